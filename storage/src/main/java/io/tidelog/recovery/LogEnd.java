@@ -170,7 +170,8 @@ final class LogEnd {
     if (known.start() < end) {
       losses.endsEarly(found.nextOffset(), end);
     }
-    if (last.sizeBytes() == 0) {
+    // Its .txnindex may be all that tells of aborted records in the segments before it.
+    if (last.sizeBytes() == 0 && !around.disk().exists(last.aborted().path())) {
       segments.remove(last);
       removal.delete(last);
     } else {

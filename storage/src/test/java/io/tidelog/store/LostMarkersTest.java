@@ -46,6 +46,8 @@ class LostMarkersTest {
     DAMAGED,
     /** The log ends before the marker. */
     CUT,
+    /** The log has no bytes. */
+    EMPTIED,
     /** There is no such log. */
     GONE
   }
@@ -82,6 +84,7 @@ class LostMarkersTest {
     switch (loss) {
       case DAMAGED -> new Damage(harmed).invert(marker.file(), marker.end() - 1);
       case CUT -> new Damage(harmed).cut(marker.file(), marker.position());
+      case EMPTIED -> new Damage(harmed).cut(marker.file(), 0);
       case GONE -> harmed.delete(marker.file());
     }
     if (stop == Stop.KILLED) {
