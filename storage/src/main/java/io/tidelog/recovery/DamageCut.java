@@ -1,10 +1,13 @@
 package io.tidelog.recovery;
 
+import io.tidelog.checkpoint.LostOffsets;
+import io.tidelog.checkpoint.MalformedFileException;
 import io.tidelog.log.LogSurroundings;
 import io.tidelog.recovery.SegmentRecovery.Outcome;
 import io.tidelog.segment.DamagedStretch;
 import io.tidelog.segment.Rescanned;
 import io.tidelog.segment.Segment;
+import io.tidelog.segment.SegmentFiles;
 import java.io.IOException;
 import java.nio.file.Path;
 import java.util.ArrayList;
@@ -38,7 +41,11 @@ final class DamageCut {
     for (int i = 0; i < read.found().size(); i++) {
       int index = read.first() + i;
       long base = segments.get(index).baseOffset();
-      if (i > 0 && base > fromOffset && base != end && gaps == GapRule.DAMAGE) {
+      if (i > 0
+          && base > fromOffset
+          && base != end
+          && gaps == GapRule.DAMAGE
+          && !isGivenUp(end, segments.get(index))) {
         cutFrom(segments, index, end);
         return read.first(i);
       }
@@ -49,6 +56,17 @@ final class DamageCut {
       end = read.found().get(i).nextOffset();
     }
     return read;
+  }
+
+  /** Whether a repair has left the gap from an offset up to a segment: no crash has torn that. */
+  private boolean isGivenUp(long from, Segment next) throws IOException {
+    try {
+      LostOffsets noted = new LostOffsets(around.disk(), next.path(SegmentFiles.LOG).getParent());
+      return noted.read().stream()
+          .anyMatch(lost -> lost.start() <= from && lost.end() >= next.baseOffset());
+    } catch (MalformedFileException toldByACheck) {
+      return false;
+    }
   }
 
   /** What a segment is that begins later than the one before it ends. */

@@ -19,6 +19,7 @@ import java.util.Map;
 import java.util.TreeMap;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.Arguments;
@@ -210,6 +211,23 @@ class LostMarkersTest {
         try (KafkaLog kafka = KafkaLog.openClean(folder, Lab.ORDERS_ID, Map.of())) {
           kafka.commitTo(kafka.end());
           assertThat(kafka.committed()).as(name(marker)).isEqualTo(held(harmed));
+        }
+      }
+    }
+  }
+
+  @Test
+  void what_a_repair_keeps_past_the_recovery_point_the_next_start_keeps_too() throws IOException {
+    for (FullScan.Batch marker : markers) {
+      try (SimDisk harmed = without(marker, Loss.DAMAGED, Stop.KILLED)) {
+        harmed.delete(DATA.resolve("recovery-point-offset-checkpoint"));
+        repair(name(marker), harmed);
+        Map<Long, String> repaired = held(harmed);
+        try (Lab lab = Lab.open(harmed, DATA, SETTINGS).harmed()) {
+          assertThat(held(harmed)).as(name(marker)).isEqualTo(repaired);
+          assertThat(repaired)
+              .as(name(marker))
+              .containsAllEntriesOf(CommittedReader.all(lab.orders()));
         }
       }
     }
