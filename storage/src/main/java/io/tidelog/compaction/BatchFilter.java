@@ -31,15 +31,18 @@ final class BatchFilter {
   private Map<Long, LastBatch> lastBatches = Map.of();
   private long highWatermark;
   private int tombstones;
+  private long firstUnread = Long.MAX_VALUE;
 
   /**
    * What holds for one run.
    *
+   * @param start where the log begins
+   * @param first the first offset that the keys tell of
    * @param latest the last offset that the keys tell of
    * @param nowMs when the run began
    * @param deleteRetentionMs how far from now a new delete horizon is
    */
-  record Rules(long latest, long nowMs, long deleteRetentionMs) {
+  record Rules(long start, long first, long latest, long nowMs, long deleteRetentionMs) {
 
     boolean isPast(RecordBatch batch) {
       return batch.hasDeleteHorizon() && batch.baseTimestamp() <= nowMs;
@@ -89,6 +92,15 @@ final class BatchFilter {
     return kept.cardinality();
   }
 
+  /**
+   * Where the first tombstone without a delete horizon was met in what is said to be compacted;
+   * {@link Long#MAX_VALUE} if none was. What it deletes may still be there, so it gets no horizon
+   * before its key is read.
+   */
+  long firstUnread() {
+    return firstUnread;
+  }
+
   private boolean isNeededEmpty(RecordBatch batch) {
     LastBatch last = batch.hasProducerId() ? lastBatches.get(batch.producerId()) : null;
     return (last != null && last.is(batch)) || batch.nextOffset() == highWatermark;
@@ -125,6 +137,11 @@ final class BatchFilter {
     RecordBatch batch = source.batch();
     boolean needsHorizon =
         (tombstones > 0 || isOfNothing) && !batch.hasDeleteHorizon() && rules.newHorizonMs() >= 0;
+    long offset = Math.max(batch.baseOffset(), rules.start);
+    if (needsHorizon && tombstones > 0 && offset < rules.first) {
+      firstUnread = Math.min(firstUnread, offset);
+      needsHorizon = false;
+    }
     if (kept.cardinality() == batch.recordCount() && !needsHorizon) {
       tools.write(batch, target);
       return;

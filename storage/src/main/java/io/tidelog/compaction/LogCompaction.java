@@ -120,9 +120,9 @@ public final class LogCompaction implements Closeable {
     return copying != null && copying.isDone();
   }
 
-  /** Up to where the log is compacted once the run is done. */
+  /** Up to where the log is compacted; to be asked once the run is done. */
   public long compactedTo() {
-    return scan.latest() + 1;
+    return Math.min(scan.latest() + 1, copying.filter.firstUnread());
   }
 
   public Outcome outcome() {
@@ -162,6 +162,8 @@ public final class LogCompaction implements Closeable {
               tools,
               transactions,
               new BatchFilter.Rules(
+                  log.view().start(),
+                  plan.firstDirtyOffset(),
                   scan.latest(),
                   around.clock().millis(),
                   settings.compaction().deleteRetentionMs()));
@@ -169,7 +171,7 @@ public final class LogCompaction implements Closeable {
     }
 
     private boolean isReached(Segment segment) {
-      return segment.baseOffset() < compactedTo();
+      return segment.baseOffset() <= scan.latest();
     }
 
     long step(long maxBytes) throws IOException {

@@ -7,8 +7,11 @@ import io.tidelog.checkpoint.TopicId;
 import io.tidelog.checkpoint.TopicPartition;
 import io.tidelog.compaction.CompactionPlan;
 import io.tidelog.disk.DiskFile;
+import io.tidelog.log.AppendSource;
 import io.tidelog.log.LogSettings;
 import io.tidelog.log.PartitionLog;
+import io.tidelog.record.RecordBatchWriter;
+import io.tidelog.record.compress.KafkaCodecs;
 import io.tidelog.segment.Segment;
 import io.tidelog.segment.SegmentFiles;
 import io.tidelog.testkit.SimDisk;
@@ -196,6 +199,26 @@ class OneBadPartitionTest {
       }
       assertThat(withoutKey).isEmpty();
       assertThat(x.view().end()).isEqualTo(end);
+    }
+  }
+
+  @Test
+  void a_checkpoint_that_is_too_high_brings_no_deleted_key_back() throws IOException {
+    try (Lab lab = lab(disk, COMPACT);
+        KafkaCodecs codecs = KafkaCodecs.create()) {
+      Lab.append(lab.orders(), lab.clock.millis(), "d:deleted");
+      RecordBatchWriter tombstone = new RecordBatchWriter(codecs).begin();
+      tombstone.append(lab.clock.millis(), ByteBuffer.wrap(new byte[] {'d'}), null);
+      lab.orders().append(Lab.copy(tombstone.finish()), 0, AppendSource.CLIENT);
+    }
+    new OffsetCheckpoint(disk, DATA, OffsetCheckpoint.Kind.CLEANER).write(Map.of(X, 2L));
+    try (Lab lab = lab(disk, COMPACT)) {
+      for (int run = 0; run < 2; run++) {
+        fill(lab.orders(), lab.clock.millis());
+        lab.compact();
+        lab.clock.advanceMs(lab.orders().settings().compaction().deleteRetentionMs() + 1);
+      }
+      assertThat(Lab.entries(lab.orders(), 4096)).noneMatch(entry -> "d".equals(entry.key()));
     }
   }
 
