@@ -68,6 +68,7 @@ public final class SavedConfigs {
     }
     Path metadata = folders.remove(TopicPartition.METADATA);
     if (metadata == null) {
+      WholeMetadata.requireNoneNoted(disk, directories);
       return Optional.empty();
     }
     MetadataReplay replay = WholeMetadata.read(disk, metadata, folders.values());

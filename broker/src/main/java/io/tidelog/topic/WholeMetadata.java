@@ -66,6 +66,23 @@ final class WholeMetadata {
     return replay;
   }
 
+  /**
+   * For data directories without a metadata log: it may lie elsewhere, unless a checkpoint names
+   * it.
+   *
+   * @throws LostMetadataException if one does
+   */
+  static void requireNoneNoted(Disk disk, Collection<Path> directories) throws IOException {
+    for (Path directory : directories) {
+      Path folder = directory.resolve(TopicPartition.METADATA.folderName());
+      long end = notedEnd(disk, folder);
+      if (end > 0) {
+        throw new LostMetadataException(
+            folder, "%s is gone, which was on disk up to offset %d".formatted(folder, end));
+      }
+    }
+  }
+
   private Optional<String> loss(Collection<Path> partitions) throws IOException {
     Optional<String> damage = replay.damage().map(CorruptLogException::getMessage);
     if (damage.isPresent() && wasStoppedCleanly) {

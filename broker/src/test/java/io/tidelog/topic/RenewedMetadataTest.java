@@ -151,4 +151,18 @@ class RenewedMetadataTest extends WithDirectory {
         .isInstanceOf(RefusedDirectoryException.class)
         .hasMessageContaining("/data/meta.properties is missing");
   }
+
+  @Test
+  void metadata_whose_folder_is_gone_begin_anew_too() throws IOException {
+    try (TestTopics topics = TestTopics.start(disk)) {
+      topics.create(NewTopic.named("invoices"));
+    }
+    disk.rename(METADATA, Path.of("/gone"));
+
+    repair(disk);
+
+    try (TestTopics topics = TestTopics.start(disk)) {
+      assertThat(topics.topics().find("invoices")).isPresent();
+    }
+  }
 }

@@ -1,9 +1,12 @@
 package io.tidelog.repair;
 
+import io.tidelog.checkpoint.TopicPartition;
+import io.tidelog.disk.Disk;
 import io.tidelog.repair.RepairStep.Kind;
 import io.tidelog.verify.Finding;
 import io.tidelog.verify.FindingKind;
 import java.io.IOException;
+import java.nio.file.Path;
 import java.util.EnumSet;
 import java.util.List;
 import java.util.Optional;
@@ -51,5 +54,18 @@ final class MetadataRepair {
     return mends.isEmpty() && renewal.isPresent()
         ? List.of(renewal.get().plan(log.disk(), log.folder()))
         : mends;
+  }
+
+  /** An empty folder in the place of one that is gone; the next plan begins the log in it. */
+  static RepairStep folder(Disk disk, Path missing, Checkpoints checkpoints) {
+    return new RepairStep(
+        Kind.RENEW_METADATA,
+        missing,
+        "make it again, to begin it anew with the topics whose folders are here; their configs are lost",
+        List.of(checkpoints.missing(TopicPartition.METADATA)),
+        quarantine -> {
+          disk.createDirectories(missing);
+          disk.syncDirectory(missing.getParent());
+        });
   }
 }

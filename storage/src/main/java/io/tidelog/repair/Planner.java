@@ -84,6 +84,10 @@ final class Planner {
     for (Finding finding : findings) {
       if (finding.kind() == FindingKind.FOLDER_MISSING) {
         steps.add(folder(finding.file(), checkpoints));
+      } else if (finding.kind() == FindingKind.METADATA_LOST
+          && directory.equals(finding.file().getParent())
+          && !disk.exists(finding.file())) {
+        steps.add(MetadataRepair.folder(disk, finding.file(), checkpoints));
       }
     }
     boolean areLogsSound = steps.isEmpty();
