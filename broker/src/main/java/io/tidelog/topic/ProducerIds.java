@@ -2,6 +2,7 @@ package io.tidelog.topic;
 
 import java.util.List;
 import java.util.concurrent.CompletableFuture;
+import java.util.random.RandomGenerator;
 import org.apache.kafka.common.metadata.ProducerIdsRecord;
 import org.apache.kafka.image.MetadataImage;
 import org.apache.kafka.server.common.ApiMessageAndVersion;
@@ -52,13 +53,13 @@ final class ProducerIds {
   }
 
   /**
-   * The record that goes on where no id was ever given, whichever records are lost: each of them
-   * took one block at most.
-   *
-   * @param end the offset after the last record of the metadata log
+   * The record that goes on where no id was ever given, whichever records are lost. Nothing may
+   * tell how many these were, and an earlier leap may be among them: so it leaps far, and by
+   * chance.
    */
-  static ApiMessageAndVersion pastAll(int nodeId, MetadataImage image, long end) {
-    return record(nodeId, Math.max(image.producerIds().nextProducerId(), end * BLOCK));
+  static ApiMessageAndVersion pastAll(int nodeId, MetadataImage image, RandomGenerator random) {
+    return record(
+        nodeId, image.producerIds().nextProducerId() + random.nextLong(1L << 32, 1L << 48));
   }
 
   private synchronized void use(long first) {

@@ -37,7 +37,7 @@ public final class RenewedMetadata implements MetadataRenewal {
 
   /**
    * @param directories all data directories of the broker
-   * @param random gives ids to topics that have lost theirs
+   * @param random gives ids to topics that have lost theirs, and says where producer ids go on
    */
   public RenewedMetadata(List<Path> directories, RandomGenerator random) {
     this.directories = List.copyOf(directories);
@@ -55,8 +55,8 @@ public final class RenewedMetadata implements MetadataRenewal {
     FoundTopics found = new FoundTopics(disk, node, random);
     found.compareWith(known, left);
     List<ApiMessageAndVersion> records = new ArrayList<>();
-    if (!left.lost().isEmpty()) {
-      records.addAll(afterLoss(known, left.end(), node.nodeId()));
+    if (!left.lost().isEmpty() || !found.created().isEmpty()) {
+      records.addAll(afterLoss(known, node.nodeId()));
     }
     records.addAll(found.records());
     MetadataImage next = with(known, left, records);
@@ -78,9 +78,9 @@ public final class RenewedMetadata implements MetadataRenewal {
   }
 
   /** What must be right whichever records are lost. */
-  private static List<ApiMessageAndVersion> afterLoss(MetadataImage known, long end, int nodeId) {
+  private List<ApiMessageAndVersion> afterLoss(MetadataImage known, int nodeId) {
     List<ApiMessageAndVersion> records = new ArrayList<>();
-    records.add(ProducerIds.pastAll(nodeId, known, end));
+    records.add(ProducerIds.pastAll(nodeId, known, random));
     if (!known.cluster().brokers().containsKey(nodeId)) {
       records.addAll(new Leadership(nodeId, true).take(known).records());
       records.add(Features.withoutEligibleReplicas());

@@ -97,12 +97,12 @@ final class WholeMetadata {
           "%s ends at offset %d, expected at least %d, up to where it was on disk"
               .formatted(folder, replay.end(), end));
     }
-    return damage.isPresent()
+    return damage.isPresent() || replay.end() == 0
         ? forgotten(partitions)
             .map(
                 partition ->
                     "%s, and with it the topic of %s, which holds records"
-                        .formatted(damage.get(), partition))
+                        .formatted(damage.orElse(folder + " has lost all its records"), partition))
         : Optional.empty();
   }
 

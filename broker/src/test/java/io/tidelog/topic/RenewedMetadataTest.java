@@ -165,4 +165,26 @@ class RenewedMetadataTest extends WithDirectory {
       assertThat(topics.topics().find("invoices")).isPresent();
     }
   }
+
+  @Test
+  void emptied_metadata_whose_end_nobody_noted_give_no_producer_id_twice() throws IOException {
+    long given;
+    try (TestTopics topics = TestTopics.start(disk)) {
+      topics.create(NewTopic.named("invoices"));
+      given = TestTopics.await(topics.topics().nextProducerId());
+    }
+    overwrite(DATA.resolve("invoices-0").resolve(METADATA_LOG.getFileName()), 0, new byte[] {0});
+    disk.delete(DATA.resolve(".kafka_cleanshutdown"));
+    disk.delete(DATA.resolve("recovery-point-offset-checkpoint"));
+    try (DiskFile log = disk.open(METADATA_LOG)) {
+      log.truncate(0);
+    }
+    assertRefused("__cluster_metadata-0", "invoices-0");
+
+    repair(disk);
+
+    try (TestTopics topics = TestTopics.start(disk)) {
+      assertThat(TestTopics.await(topics.topics().nextProducerId())).isGreaterThan(given);
+    }
+  }
 }
