@@ -37,7 +37,7 @@ import org.apache.kafka.server.common.ApiMessageAndVersion;
 final class FoundTopics {
   private static final ServerSettings DEFAULTS = new ServerSettings(Map.of());
   private static final Map<String, String> KEEP_ALL =
-      Map.of("retention.ms", "-1", "retention.bytes", "-1");
+      Map.of("cleanup.policy", "delete", "retention.ms", "-1", "retention.bytes", "-1");
   private static final Map<String, String> COMPACTED_NEVER_AGAIN =
       Map.of("cleanup.policy", "compact", "min.compaction.lag.ms", "" + Long.MAX_VALUE);
 

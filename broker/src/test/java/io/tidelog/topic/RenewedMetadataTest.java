@@ -187,4 +187,19 @@ class RenewedMetadataTest extends WithDirectory {
       assertThat(TestTopics.await(topics.topics().nextProducerId())).isGreaterThan(given);
     }
   }
+
+  @Test
+  void a_topic_that_is_lost_is_not_compacted_by_the_default_of_the_server() throws IOException {
+    try (TestTopics topics = TestTopics.start(disk)) {
+      topics.create(NewTopic.named("invoices").withConfigs(Map.of("cleanup.policy", "delete")));
+    }
+    damage(disk, "invoices");
+
+    repair(disk);
+
+    try (TestTopics topics = TestTopics.start(disk, Map.of("log.cleanup.policy", "compact"))) {
+      Topic found = topics.topics().find("invoices").orElseThrow();
+      assertThat(found.partitions().get(0).log().settings().compacts()).isFalse();
+    }
+  }
 }
