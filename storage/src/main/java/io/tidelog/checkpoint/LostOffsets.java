@@ -8,7 +8,7 @@ import java.util.List;
 /**
  * The offsets of one partition that a repair has given up, in {@code lost-offsets-checkpoint} of
  * its folder: with it a check can tell a loss that is known from a new one. So can a start after a
- * crash, which ends a log at no such gap. Kafka does not read it.
+ * crash, which need not end a log at such a gap. Kafka does not read it.
  *
  * <pre>
  *  line     field      meaning

@@ -174,6 +174,11 @@ public final class LogProducers {
     states.check(marker);
   }
 
+  /** Whether a transaction is open. */
+  public boolean isAnyInTransaction() {
+    return !states.inTransaction().isEmpty();
+  }
+
   private static Origin origin(AppendSource source) {
     return switch (source) {
       case CLIENT -> Origin.CLIENT;

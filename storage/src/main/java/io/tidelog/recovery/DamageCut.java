@@ -2,6 +2,7 @@ package io.tidelog.recovery;
 
 import io.tidelog.checkpoint.LostOffsets;
 import io.tidelog.checkpoint.MalformedFileException;
+import io.tidelog.log.LogProducers;
 import io.tidelog.log.LogSurroundings;
 import io.tidelog.recovery.SegmentRecovery.Outcome;
 import io.tidelog.segment.DamagedStretch;
@@ -22,11 +23,17 @@ final class DamageCut {
   private final LogSurroundings around;
   private final SegmentRecovery recovery;
   private final SegmentRemoval removal;
+  private final LogProducers producers;
 
-  DamageCut(LogSurroundings around, SegmentRecovery recovery, SegmentRemoval removal) {
+  DamageCut(
+      LogSurroundings around,
+      SegmentRecovery recovery,
+      SegmentRemoval removal,
+      LogProducers producers) {
     this.around = around;
     this.recovery = recovery;
     this.removal = removal;
+    this.producers = producers;
   }
 
   /**
@@ -45,7 +52,7 @@ final class DamageCut {
           && base > fromOffset
           && base != end
           && gaps == GapRule.DAMAGE
-          && !isGivenUp(end, segments.get(index))) {
+          && !mayGoOn(segments, index, end)) {
         cutFrom(segments, index, end);
         return read.first(i);
       }
@@ -56,6 +63,12 @@ final class DamageCut {
       end = read.found().get(i).nextOffset();
     }
     return read;
+  }
+
+  /** Not where a transaction is open: its abort may be lost, and no index of it was durable. */
+  private boolean mayGoOn(List<Segment> segments, int index, long from) throws IOException {
+    return isGivenUp(from, segments.get(index))
+        && !producers.before(from, segments.subList(0, index)).isAnyInTransaction();
   }
 
   /** Whether a repair has left the gap from an offset up to a segment: no crash has torn that. */

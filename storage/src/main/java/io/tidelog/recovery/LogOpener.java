@@ -191,7 +191,7 @@ public final class LogOpener {
   }
 
   private Outcome cut(List<Segment> segments, Outcome read) throws IOException {
-    DamageCut cut = new DamageCut(around, recovery(), removal);
+    DamageCut cut = new DamageCut(around, recovery(), removal, producers);
     if (settings.endsAtDamage()) {
       return cut.cut(segments, read, DamageCut.GapRule.DAMAGE, 0);
     }

@@ -218,16 +218,29 @@ class LostMarkersTest {
 
   @Test
   void what_a_repair_keeps_past_the_recovery_point_the_next_start_keeps_too() throws IOException {
+    FullScan.Batch firstOfARound = FullScan.of(disk, FOLDER).batches().get(7);
+    try (SimDisk harmed = without(firstOfARound, Loss.DAMAGED, Stop.KILLED)) {
+      harmed.delete(DATA.resolve("recovery-point-offset-checkpoint"));
+      repair("no transaction is open", harmed);
+      isServed("no transaction is open", harmed);
+    }
+  }
+
+  @Test
+  void a_power_cut_that_takes_the_indexes_too_shows_nothing_aborted() throws IOException {
     for (FullScan.Batch marker : markers) {
       try (SimDisk harmed = without(marker, Loss.DAMAGED, Stop.KILLED)) {
         harmed.delete(DATA.resolve("recovery-point-offset-checkpoint"));
+        for (String file : harmed.list(FOLDER)) {
+          if (file.endsWith(".txnindex")) {
+            harmed.delete(FOLDER.resolve(file));
+          }
+        }
         repair(name(marker), harmed);
-        Map<Long, String> repaired = held(harmed);
         try (Lab lab = Lab.open(harmed, DATA, SETTINGS).harmed()) {
-          assertThat(held(harmed)).as(name(marker)).isEqualTo(repaired);
-          assertThat(repaired)
+          assertThat(CommittedReader.all(lab.orders()).keySet())
               .as(name(marker))
-              .containsAllEntriesOf(CommittedReader.all(lab.orders()));
+              .isSubsetOf(committed.keySet());
         }
       }
     }
