@@ -2,7 +2,6 @@ package io.tidelog.log;
 
 import io.tidelog.segment.Extent;
 import io.tidelog.segment.Segment;
-import io.tidelog.segment.SegmentFiles;
 import java.nio.file.Path;
 import java.util.Arrays;
 
@@ -120,7 +119,7 @@ public final class LogView {
 
   /** The folder that the files lie in. */
   Path directory() {
-    return active().path(SegmentFiles.LOG).getParent();
+    return active().directory();
   }
 
   Segment[] segments() {

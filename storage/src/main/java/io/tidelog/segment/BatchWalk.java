@@ -136,10 +136,6 @@ public final class BatchWalk {
     return batch;
   }
 
-  private RecordBatch batchInWindow() {
-    return RecordBatch.at(window.bytes(), window.indexOf(position));
-  }
-
   /**
    * Compares the bytes of the batch at hand with their CRC, a window at a time: a wrong length
    * costs no memory.
@@ -201,7 +197,7 @@ public final class BatchWalk {
         pieceBytes = Math.max(pieceBytes, Math.min(2 * pieceBytes, mostPieceBytes));
       }
     }
-    batch = batchInWindow();
+    batch = window.batchAt(position);
   }
 
   /** Has these many bytes of the batch at hand in the window, and is a view of them. */
@@ -210,7 +206,7 @@ public final class BatchWalk {
       pieceBytes = Math.max(pieceBytes, bytes);
       fill(position, bytes, pieceBytes);
     }
-    batch = batchInWindow();
+    batch = window.batchAt(position);
   }
 
   /** Has bytes from a position on in the window, and says how many there are before {@code end}. */

@@ -83,7 +83,7 @@ final class IndexCheck {
       return NOT_INDEXED; // its append is under way
     }
     position(entry, logBytes, window);
-    long first = RecordBatch.at(window.bytes(), window.indexOf(position)).baseOffset();
+    long first = window.batchAt(position).baseOffset();
     return first <= offset ? position : NOT_INDEXED;
   }
 
@@ -117,7 +117,7 @@ final class IndexCheck {
    * @throws CorruptLogException if it is not
    */
   void time(int entry, int logBytes, WalkWindow window) throws IOException {
-    if (entry >= foundTimes || isKnownToBeSound(entry)) {
+    if (isKnownToBeSound(entry)) {
       batchOfTime(entry, logBytes, window);
       return;
     }
@@ -137,7 +137,24 @@ final class IndexCheck {
     }
   }
 
+  /**
+   * A position at or before the batch of an entry of the time index. Where times rise the offset
+   * index names that very batch, so one header checks both entries.
+   *
+   * @throws CorruptLogException if the entry is not right
+   */
+  int startOfTime(int entry, int logBytes, WalkWindow window) throws IOException {
+    int start = startFor(times.offset(entry), logBytes, window);
+    if (start == 0 || !isKnownToBeSound(entry) || !isOf(entry, start, window.batchAt(start))) {
+      time(entry, logBytes, window);
+    }
+    return start;
+  }
+
   private boolean isKnownToBeSound(int entry) {
+    if (entry >= foundTimes) {
+      return true;
+    }
     synchronized (soundTimes) {
       return soundTimes.get(entry);
     }
@@ -164,8 +181,12 @@ final class IndexCheck {
   }
 
   private boolean isAt(int entry, SoundWalk walk) throws IOException {
-    return walk.batch().maxTimestamp() == times.timestamp(entry)
-        && endsWith(times.offset(entry), walk.position(), walk.batch());
+    return isOf(entry, walk.position(), walk.batch());
+  }
+
+  private boolean isOf(int entry, int position, RecordBatch header) throws IOException {
+    return header.maxTimestamp() == times.timestamp(entry)
+        && endsWith(times.offset(entry), position, header);
   }
 
   private void requireBatchOfTime(int entry, SoundWalk walk) throws IOException {

@@ -163,7 +163,11 @@ final class IndexFile {
   /** How a number in an entry is written. */
   enum Width {
     UNSIGNED_INT,
-    LONG
+    LONG;
+
+    long read(ByteBuffer bytes, int at) {
+      return this == LONG ? bytes.getLong(at) : Integer.toUnsignedLong(bytes.getInt(at));
+    }
   }
 
   /**
@@ -171,21 +175,25 @@ final class IndexFile {
    * fall from one entry to the next.
    */
   int floor(int field, Width width, long key) throws IOException {
-    int low = 0;
-    int high = entries - 1;
-    while (low <= high) {
-      int middle = (low + high) >>> 1;
-      long found =
-          width == Width.LONG
-              ? longAt(middle, field)
-              : Integer.toUnsignedLong(intAt(middle, field));
-      if (found <= key) {
-        low = middle + 1;
-      } else {
-        high = middle - 1;
-      }
+    int count = entries;
+    Contents now = contents;
+    if (count > now.written && width.read(now.tail, field) <= key) {
+      return now.written + floor(now.tail, count - now.written, field, width, key);
     }
-    return high;
+    int inFile = Math.min(count, now.written);
+    Contents mapped = holding(inFile - 1);
+    return floor(mapped.map, Math.min(inFile, mapped.mapped), field, width, key);
+  }
+
+  /** The same among the first entries in a buffer. */
+  private int floor(ByteBuffer bytes, int count, int field, Width width, long key) {
+
+    int low = 0;
+    for (int left = count; left > 1; left -= left >>> 1) {
+      int middle = low + (left >>> 1);
+      low = width.read(bytes, middle * entryBytes + field) <= key ? middle : low;
+    }
+    return count > 0 && width.read(bytes, low * entryBytes + field) <= key ? low : -1;
   }
 
   /**
@@ -206,7 +214,7 @@ final class IndexFile {
               .put(0, tail, 0, used);
       contents = new Contents(now.map, now.mapped, now.written, tail);
     }
-    return tail.duplicate().position(used);
+    return tail.position(used); // readers go by absolute positions
   }
 
   /** Makes the entry that was put into {@link #roomForOne} visible. */

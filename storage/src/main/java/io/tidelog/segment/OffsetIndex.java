@@ -79,7 +79,7 @@ final class OffsetIndex {
   }
 
   /** The last entry whose position is at most this, or -1. */
-  int floorByPosition(int position) throws IOException {
+  int floorByPosition(long position) throws IOException {
     return file.floor(POSITION_AT, Width.UNSIGNED_INT, position);
   }
 }

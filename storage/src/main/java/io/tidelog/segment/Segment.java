@@ -110,6 +110,11 @@ public final class Segment implements TimedSegment {
     return sizeBytes;
   }
 
+  /** The partition's folder. */
+  public Path directory() {
+    return setting.directory();
+  }
+
   /** The path of one of the segment's files. */
   public Path path(String suffix) {
     return SegmentFiles.path(setting.directory(), baseOffset, suffix);
@@ -308,52 +313,27 @@ public final class Segment implements TimedSegment {
     log.unpin();
   }
 
-  /** A question to the indexes. */
-  @FunctionalInterface
-  private interface Search {
-    /**
-     * @throws CorruptLogException if an entry that the answer relies on is wrong
-     */
-    int in(SegmentIndexes indexes) throws IOException;
-  }
-
-  private int search(Search question, WalkWindow window) throws IOException {
+  /**
+   * Asks the indexes for a position; they are made anew if the answer would rely on a wrong entry.
+   */
+  int search(SegmentIndexes.Search question, long key, WalkWindow window) throws IOException {
     try {
-      return question.in(indexes());
+      return question.in(indexes(), key, sizeBytes, window);
     } catch (CorruptLogException damageOrAppend) {
       window.forget();
-      return searchAlone(question);
+      return searchAlone(question, key, window);
     }
   }
 
   /** Asks while no entry is being added: one may be there before the size counts its batch. */
-  private synchronized int searchAlone(Search question) throws IOException {
+  private synchronized int searchAlone(SegmentIndexes.Search question, long key, WalkWindow window)
+      throws IOException {
     try {
-      return question.in(indexes());
+      return question.in(indexes(), key, sizeBytes, window);
     } catch (CorruptLogException damage) {
       repairIndexes(damage);
-      return question.in(indexes());
+      return question.in(indexes(), key, sizeBytes, window);
     }
-  }
-
-  /** Where the batch of an offset starts, or {@link IndexCheck#NOT_INDEXED}. */
-  int startOf(long offset, WalkWindow window) throws IOException {
-    return search(found -> found.startOf(offset, sizeBytes, window), window);
-  }
-
-  /** A position at or before the batch that holds this offset. */
-  int startFor(long offset, WalkWindow window) throws IOException {
-    return search(found -> found.startFor(offset, sizeBytes, window), window);
-  }
-
-  /** The start of the last indexed batch at or before a position. */
-  int startAtOrBefore(int position, WalkWindow window) throws IOException {
-    return search(found -> found.startAtOrBefore(position, sizeBytes, window), window);
-  }
-
-  /** A position such that no record before it has a timestamp this large. */
-  int startForTime(long timestamp, WalkWindow window) throws IOException {
-    return search(found -> found.startForTime(timestamp, sizeBytes, window), window);
   }
 
   DiskFile file() throws IOException {

@@ -28,25 +28,26 @@ public final class SegmentBatches {
    * @throws LostOffsetsException if the offset is lost with damage
    */
   public int positionOf(long offset, Extent extent) throws IOException {
-    int position;
-    List<DamagedStretch> passed = new ArrayList<>(0);
     try (WalkWindow window = WalkWindow.borrow()) {
-      position = segment.startOf(offset, window);
-      if (position != IndexCheck.NOT_INDEXED && isKnown(position, extent, window)) {
-        return position;
-      }
-      SoundWalk walk = walkToward(offset, extent, passed, window);
-      while (walk.next() && walk.batch().lastOffset() < offset) {
-        // Goes on to the batch that may hold it.
-      }
-      position = walk.position();
+      int position = segment.search(SegmentIndexes::startOf, offset, window);
+      return position != IndexCheck.NOT_INDEXED && isKnown(position, extent, window)
+          ? position
+          : walkTo(offset, extent, window);
+    }
+  }
+
+  private int walkTo(long offset, Extent extent, WalkWindow window) throws IOException {
+    List<DamagedStretch> passed = new ArrayList<>(0);
+    SoundWalk walk = walkToward(offset, extent, passed, window);
+    while (walk.next() && walk.batch().lastOffset() < offset) {
+      // Goes on to the batch that may hold it.
     }
     for (DamagedStretch stretch : passed) {
       if (stretch.holds(offset)) {
         throw new LostOffsetsException(stretch);
       }
     }
-    return position;
+    return walk.position();
   }
 
   /**
@@ -54,7 +55,7 @@ public final class SegmentBatches {
    * the index bears witness.
    */
   private boolean isKnown(int position, Extent extent, WalkWindow window) {
-    RecordBatch header = RecordBatch.at(window.bytes(), window.indexOf(position));
+    RecordBatch header = window.batchAt(position);
     return header.sizeBytes() <= extent.bytes() - position && checked.covers(position, header);
   }
 
@@ -62,7 +63,7 @@ public final class SegmentBatches {
   private SoundWalk walkToward(
       long offset, Extent extent, List<DamagedStretch> passed, WalkWindow window)
       throws IOException {
-    int start = segment.startFor(offset, window);
+    int start = segment.search(SegmentIndexes::startFor, offset, window);
     SoundWalk.Reading reading = reading(Math.min(start, extent.bytes()), extent);
     return SoundWalk.in(
         window,
@@ -187,7 +188,8 @@ public final class SegmentBatches {
    */
   public Boundary boundary(int from, int at, int to) throws IOException {
     try (WalkWindow window = WalkWindow.borrow()) {
-      int start = Math.max(from, segment.startAtOrBefore(Math.min(at, to - 1), window));
+      int indexed = segment.search(SegmentIndexes::startAtOrBefore, Math.min(at, to - 1), window);
+      int start = Math.max(from, indexed);
       BatchWalk walk = BatchWalk.in(window, segment.file(), start, to);
       int boundary = walk.position();
       long nextOffset = segment.baseOffset();
@@ -211,8 +213,8 @@ public final class SegmentBatches {
    */
   public SoundWalk walkForTimestamp(
       long timestamp, long fromOffset, Extent extent, WalkWindow window) throws IOException {
-    int ofOffset = segment.startFor(fromOffset, window);
-    int start = Math.max(ofOffset, segment.startForTime(timestamp, window));
+    int ofOffset = segment.search(SegmentIndexes::startFor, fromOffset, window);
+    int start = Math.max(ofOffset, segment.search(SegmentIndexes::startForTime, timestamp, window));
     return SoundWalk.in(window, segment.file(), reading(Math.min(extent.bytes(), start), extent));
   }
 

@@ -132,6 +132,15 @@ final class SegmentIndexes {
         || times.entries() >= maxIndexBytes / TimeIndex.ENTRY_BYTES - 1;
   }
 
+  /** One of the questions below: from an offset, a position or a time to a position. */
+  @FunctionalInterface
+  interface Search {
+    /**
+     * @throws CorruptLogException if an entry that the answer relies on is wrong
+     */
+    int in(SegmentIndexes indexes, long key, int logBytes, WalkWindow window) throws IOException;
+  }
+
   /** Where the batch of an offset starts, or {@link IndexCheck#NOT_INDEXED}. */
   int startOf(long offset, int logBytes, WalkWindow window) throws IOException {
     return check.startOf(offset, logBytes, window);
@@ -143,7 +152,7 @@ final class SegmentIndexes {
   }
 
   /** The start of the last indexed batch at or before a position. */
-  int startAtOrBefore(int position, int logBytes, WalkWindow window) throws IOException {
+  int startAtOrBefore(long position, int logBytes, WalkWindow window) throws IOException {
     int entry = offsets.floorByPosition(position);
     return entry < 0 ? 0 : check.position(entry, logBytes, window);
   }
@@ -151,11 +160,7 @@ final class SegmentIndexes {
   /** A position such that no record before it has a timestamp this large. */
   int startForTime(long timestamp, int logBytes, WalkWindow window) throws IOException {
     int entry = times.floorByTimestamp(timestamp);
-    if (entry < 0) {
-      return 0;
-    }
-    check.time(entry, logBytes, window);
-    return check.startFor(times.offset(entry), logBytes, window);
+    return entry < 0 ? 0 : check.startOfTime(entry, logBytes, window);
   }
 
   /** The last offset of a batch; not that of its header if both indexes name another one. */

@@ -1,6 +1,7 @@
 package io.tidelog.segment;
 
 import io.tidelog.disk.DiskFile;
+import io.tidelog.record.RecordBatch;
 import java.io.IOException;
 import java.nio.ByteBuffer;
 
@@ -69,6 +70,11 @@ public final class WalkWindow implements AutoCloseable {
   /** Where a byte of the file is in {@link #bytes}. */
   int indexOf(int position) {
     return position - at;
+  }
+
+  /** A view of the batch at a position, whose header is held. */
+  RecordBatch batchAt(int position) {
+    return RecordBatch.at(bytes, indexOf(position));
   }
 
   /** How many bytes are held from a position on. */

@@ -5,10 +5,7 @@ import io.tidelog.log.NoRoomException;
 import java.io.IOException;
 import java.nio.file.Path;
 import java.util.List;
-import java.util.Map;
 import java.util.concurrent.CopyOnWriteArrayList;
-import java.util.function.Function;
-import java.util.stream.Collectors;
 
 /**
  * The room that a store's file systems have, and what could not be written for lack of it. Clients
@@ -18,10 +15,10 @@ public final class DiskSpace {
   private static final long LOOKS_EVERY_MS = 1_000;
 
   private final StoreEvents events;
-  private final Map<Path, Room> rooms;
+  private final List<Room> rooms;
   private final List<Debt> debts = new CopyOnWriteArrayList<>();
 
-  private DiskSpace(StoreEvents events, Map<Path, Room> rooms) {
+  private DiskSpace(StoreEvents events, List<Room> rooms) {
     this.events = events;
     this.rooms = rooms;
   }
@@ -31,10 +28,7 @@ public final class DiskSpace {
     DiskSpace space =
         new DiskSpace(
             around.events(),
-            directories.stream()
-                .collect(
-                    Collectors.toUnmodifiableMap(
-                        Function.identity(), path -> new Room(around, path, reservedBytes))));
+            directories.stream().map(path -> new Room(around, path, reservedBytes)).toList());
     space.look();
     return space;
   }
@@ -70,18 +64,24 @@ public final class DiskSpace {
   /**
    * Takes room for a batch.
    *
-   * @throws NoRoomException if there is none in that data directory
+   * @param folder of a partition
+   * @throws NoRoomException if there is none in its data directory
    */
-  void take(Path directory, int batchBytes) throws NoRoomException {
+  void take(Path folder, int batchBytes) throws NoRoomException {
     if (!debts.isEmpty()) {
       throw new NoRoomException(
-          directory, "the disk was full at the start, and what has to come first is not written");
+          folder.getParent(),
+          "the disk was full at the start, and what has to come first is not written");
     }
-    rooms.get(directory).take(batchBytes);
+    for (int i = 0; i < rooms.size(); i++) {
+      if (rooms.get(i).holds(folder)) {
+        rooms.get(i).take(batchBytes);
+      }
+    }
   }
 
   private void look() {
-    rooms.values().forEach(Room::askIfDue);
+    rooms.forEach(Room::askIfDue);
     for (Debt debt : List.copyOf(debts)) {
       try {
         debt.pay();

@@ -60,6 +60,11 @@ final class Room {
     this.setReserveBytes = reservedBytes;
   }
 
+  /** Whether a partition's folder lies here. Asked at each append, so it makes no path. */
+  boolean holds(Path folder) {
+    return folder.getNameCount() == directory.getNameCount() + 1 && folder.startsWith(directory);
+  }
+
   /**
    * Takes room for a batch.
    *

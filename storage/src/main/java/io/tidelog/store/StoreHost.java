@@ -61,7 +61,7 @@ final class StoreHost implements LogHost {
 
   @Override
   public void takeRoom(Path folder, int batchBytes) throws NoRoomException {
-    space.take(folder.getParent(), batchBytes);
+    space.take(folder, batchBytes);
   }
 
   @Override

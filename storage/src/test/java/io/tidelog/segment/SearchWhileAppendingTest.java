@@ -53,7 +53,8 @@ class SearchWhileAppendingTest {
     try {
       while (!isOver.get()) {
         try (WalkWindow window = WalkWindow.borrow()) {
-          assertThat(segment.startFor(APPENDS, window)).isLessThanOrEqualTo(segment.sizeBytes());
+          assertThat(segment.search(SegmentIndexes::startFor, APPENDS, window))
+              .isLessThanOrEqualTo(segment.sizeBytes());
         }
       }
     } catch (IOException e) {
