@@ -18,6 +18,7 @@ import java.util.Map;
 import java.util.Optional;
 import java.util.OptionalInt;
 import java.util.TreeMap;
+import java.util.concurrent.ConcurrentHashMap;
 import java.util.function.Function;
 import java.util.zip.CRC32;
 import org.apache.kafka.image.ConfigurationsImage;
@@ -114,11 +115,14 @@ public final class Admission {
 
   private Function<TopicPartition, LogSettings> settings(
       ConfigLookup lookup, ConfigurationsImage configs) {
+    Map<String, LogSettings> byTopic = new ConcurrentHashMap<>();
+    Function<String, LogSettings> ofTopic =
+        topic ->
+            lookup.logSettings(configs, configs.configMapForResource(ConfigLookup.topic(topic)));
     return partition ->
         partition.equals(TopicPartition.METADATA)
             ? server.metadataLog()
-            : lookup.logSettings(
-                configs, configs.configMapForResource(ConfigLookup.topic(partition.topic())));
+            : byTopic.computeIfAbsent(partition.topic(), ofTopic);
   }
 
   /** The folders of partitions in service. */

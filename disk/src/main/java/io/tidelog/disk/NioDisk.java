@@ -8,10 +8,9 @@ import java.nio.file.LinkOption;
 import java.nio.file.NoSuchFileException;
 import java.nio.file.Path;
 import java.nio.file.StandardCopyOption;
-import java.nio.file.StandardOpenOption;
 import java.nio.file.attribute.FileTime;
+import java.util.Arrays;
 import java.util.List;
-import java.util.stream.Stream;
 
 /**
  * The real disk. Paths are those of the default file system; symbolic links are followed.
@@ -26,13 +25,13 @@ public final class NioDisk implements Disk {
 
   @Override
   public List<String> list(Path directory) throws IOException {
-    return Explained.call(
-        directory,
-        () -> {
-          try (Stream<Path> entries = Files.list(directory)) {
-            return entries.map(entry -> entry.getFileName().toString()).sorted().toList();
-          }
-        });
+    String[] names = directory.toFile().list(); // half the system calls of a directory stream
+    if (names == null) {
+      Explained.call(directory, () -> Files.newDirectoryStream(directory)).close(); // says why
+      throw new IOException(directory + " could not be listed; try again");
+    }
+    Arrays.sort(names);
+    return List.of(names);
   }
 
   @Override
@@ -72,18 +71,12 @@ public final class NioDisk implements Disk {
 
   @Override
   public DiskFile open(Path file) throws IOException {
-    return Explained.call(
-        file, () -> NioFile.open(file, StandardOpenOption.READ, StandardOpenOption.WRITE));
+    return Explained.call(file, () -> NioFile.open(file));
   }
 
   @Override
   public DiskFile openReadOnly(Path file) throws IOException {
-    return Explained.call(
-        file,
-        () -> {
-          NioFile.requireFile(file);
-          return NioFile.open(file, StandardOpenOption.READ);
-        });
+    return Explained.call(file, () -> NioFile.openReadOnly(file));
   }
 
   @Override

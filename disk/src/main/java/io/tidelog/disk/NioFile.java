@@ -53,11 +53,7 @@ final class NioFile implements DiskFile {
   }
 
   static NioFile create(Path path) throws IOException {
-    return wrap(
-        path,
-        FileChannel.open(path, Set.of(StandardOpenOption.CREATE_NEW, READ, WRITE)),
-        READ,
-        WRITE);
+    return wrap(path, FileChannel.open(path, Set.of(StandardOpenOption.CREATE_NEW, READ, WRITE)));
   }
 
   /**
@@ -76,12 +72,17 @@ final class NioFile implements DiskFile {
     return found;
   }
 
-  static NioFile open(Path path, OpenOption... options) throws IOException {
+  static NioFile open(Path path) throws IOException {
     try {
-      return wrap(path, FileChannel.open(path, options), options);
+      return wrap(path, FileChannel.open(path, READ, WRITE));
     } catch (FileSystemException e) {
       throw Files.isDirectory(path) ? NotAFileException.directory(path) : e;
     }
+  }
+
+  static NioFile openReadOnly(Path path) throws IOException {
+    Object fileKey = requireFile(path).fileKey();
+    return new NioFile(path, new OpenOption[] {READ}, FileChannel.open(path, READ), fileKey);
   }
 
   /** Opens a directory, whose names can be synced. */
@@ -90,14 +91,9 @@ final class NioFile implements DiskFile {
         path, new OpenOption[] {READ}, FileChannel.open(path, READ), attributes(path).fileKey());
   }
 
-  private static NioFile wrap(Path path, FileChannel channel, OpenOption... options)
-      throws IOException {
+  private static NioFile wrap(Path path, FileChannel channel) throws IOException {
     try {
-      BasicFileAttributes found = attributes(path);
-      if (found.isDirectory()) { // which Linux opens, and fails the first read without a name
-        throw NotAFileException.directory(path);
-      }
-      return new NioFile(path, options, channel, found.fileKey());
+      return new NioFile(path, new OpenOption[] {READ, WRITE}, channel, fileKey(path));
     } catch (IOException e) {
       channel.close();
       throw e;

@@ -7,6 +7,7 @@ import java.util.ArrayList;
 import java.util.Collection;
 import java.util.List;
 import java.util.function.Predicate;
+import java.util.regex.Pattern;
 
 /**
  * The text form that offset and leader-epoch checkpoints share. Each line ends with a line feed.
@@ -23,6 +24,7 @@ import java.util.function.Predicate;
  */
 final class CheckpointLines<T> {
   private static final String VERSION = "0";
+  private static final Pattern BLANKS = Pattern.compile("\\s+");
   private static final int MAX_BYTES = 256 << 20;
 
   /** How one entry is written on a line. */
@@ -88,7 +90,7 @@ final class CheckpointLines<T> {
     try (LineReader lines = file.anyLines()) {
       for (String line = lines.next(); line != null; line = lines.next()) {
         try {
-          T entry = format.parse(line.split("\\s+"));
+          T entry = format.parse(BLANKS.split(line));
           if (wanted.test(entry)) {
             sound.add(entry);
           }
@@ -131,7 +133,7 @@ final class CheckpointLines<T> {
         throw malformed(entries.size() + 3, line, format.expected() + ", and a line feed");
       }
       try {
-        entries.add(format.parse(line.split("\\s+")));
+        entries.add(format.parse(BLANKS.split(line)));
       } catch (IllegalArgumentException e) {
         throw malformed(entries.size() + 3, line, format.expected());
       }

@@ -1,7 +1,6 @@
 package io.tidelog.log;
 
 import io.tidelog.checkpoint.TopicPartition;
-import io.tidelog.disk.Disk;
 import io.tidelog.producer.CorruptSnapshotException;
 import io.tidelog.producer.EndTransactionMarker;
 import io.tidelog.producer.OffsetRange;
@@ -18,7 +17,6 @@ import io.tidelog.segment.Extent;
 import io.tidelog.segment.LogPart;
 import io.tidelog.segment.Segment;
 import java.io.IOException;
-import java.nio.file.Path;
 import java.util.Collection;
 import java.util.List;
 import java.util.Optional;
@@ -39,22 +37,12 @@ public final class LogProducers {
   private volatile long syncedTo;
   private TransactionReplay transactions;
 
-  private LogProducers(TopicPartition partition, ProducerSnapshots snapshots) {
+  /** Knows nobody yet; {@link #restore} makes the state. */
+  public LogProducers(TopicPartition partition, ProducerSnapshots snapshots) {
     this.partition = partition;
     this.states = new ProducerStates(partition);
     this.snapshots = snapshots;
     this.transactions = new TransactionReplay(states, 0, 0);
-  }
-
-  /** Finds the snapshots in a partition's folder; {@link #restore} then makes the state. */
-  public static LogProducers open(Disk disk, Path directory, TopicPartition partition)
-      throws IOException {
-    return new LogProducers(partition, ProducerSnapshots.open(disk, directory));
-  }
-
-  /** Of a folder that cannot be looked into: nobody is known. */
-  public static LogProducers unread(Disk disk, Path directory, TopicPartition partition) {
-    return new LogProducers(partition, ProducerSnapshots.unread(disk, directory));
   }
 
   /**

@@ -24,6 +24,7 @@ import java.util.regex.Pattern;
 public final class ProducerSnapshots {
   private static final String SUFFIX = ".snapshot";
 
+  private static final int OFFSET_DIGITS = 20;
   private static final Pattern NAME = Pattern.compile("[0-9]{20}\\.snapshot");
   private static final String LARGEST_NAME = fileName(Long.MAX_VALUE);
 
@@ -38,22 +39,25 @@ public final class ProducerSnapshots {
 
   /** Finds the snapshots in a folder, without reading them. */
   public static ProducerSnapshots open(Disk disk, Path directory) throws IOException {
+    return among(disk.list(directory), disk, directory);
+  }
+
+  /** The same where the names in the folder are known. */
+  public static ProducerSnapshots among(List<String> names, Disk disk, Path directory) {
     ProducerSnapshots snapshots = new ProducerSnapshots(disk, directory);
-    for (String name : disk.list(directory)) {
-      if (NAME.matcher(name).matches() && name.compareTo(LARGEST_NAME) <= 0) {
+    for (String name : names) {
+      if (name.endsWith(SUFFIX)
+          && NAME.matcher(name).matches()
+          && name.compareTo(LARGEST_NAME) <= 0) {
         snapshots.offsets.add(Long.parseLong(name.substring(0, name.length() - SUFFIX.length())));
       }
     }
     return snapshots;
   }
 
-  /** Those of a folder that cannot be looked into: none. */
-  public static ProducerSnapshots unread(Disk disk, Path directory) {
-    return new ProducerSnapshots(disk, directory);
-  }
-
   private static String fileName(long offset) {
-    return "%020d%s".formatted(offset, SUFFIX);
+    String digits = Long.toString(offset);
+    return "0".repeat(OFFSET_DIGITS - digits.length()) + digits + SUFFIX;
   }
 
   private Path path(long offset) {

@@ -2,7 +2,6 @@ package io.tidelog.recovery;
 
 import io.tidelog.checkpoint.LeaderEpochCheckpoint;
 import io.tidelog.checkpoint.MalformedFileException;
-import io.tidelog.disk.Disk;
 import io.tidelog.log.LeaderEpochs;
 import io.tidelog.producer.OffsetRange;
 import io.tidelog.segment.Extent;
@@ -40,12 +39,12 @@ final class EpochRecovery {
   }
 
   /** Reads the file, and says so if that is damaged. */
-  static EpochRecovery open(Disk disk, Path directory, Consumer<String> repairs)
-      throws IOException {
-    LeaderEpochCheckpoint file = new LeaderEpochCheckpoint(disk, directory);
-    Path path = directory.resolve(LeaderEpochCheckpoint.FILE_NAME);
+  static EpochRecovery open(Listing listing, Consumer<String> repairs) throws IOException {
+    LeaderEpochCheckpoint file = new LeaderEpochCheckpoint(listing.disk(), listing.folder());
+    Path path = listing.folder().resolve(LeaderEpochCheckpoint.FILE_NAME);
     try {
-      State state = disk.exists(path) ? State.READ : State.MISSING;
+      State state =
+          listing.names().contains(LeaderEpochCheckpoint.FILE_NAME) ? State.READ : State.MISSING;
       return new EpochRecovery(LeaderEpochs.open(file), state, path, repairs);
     } catch (MalformedFileException damage) {
       repairs.accept(damage.getMessage());

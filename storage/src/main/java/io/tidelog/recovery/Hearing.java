@@ -2,7 +2,6 @@ package io.tidelog.recovery;
 
 import io.tidelog.checkpoint.LeaderEpochCheckpoint;
 import io.tidelog.checkpoint.OffsetCheckpoint.Kind;
-import io.tidelog.disk.Disk;
 import io.tidelog.recovery.HeardStart.Ruling;
 import io.tidelog.segment.CorruptLogException;
 import java.io.IOException;
@@ -21,16 +20,16 @@ final class Hearing {
       ". If the records from %d to %d were not deleted, stop, set both to where the log is to"
           + " begin, and take .cut off the names of its segments; none of their files was removed";
 
-  private final Disk disk;
+  private final Listing listing;
   private final Path folder;
   private final Consumer<String> repairs;
 
   /**
    * @param repairs told of each number that is not believed
    */
-  Hearing(Disk disk, Path folder, Consumer<String> repairs) {
-    this.disk = disk;
-    this.folder = folder;
+  Hearing(Listing listing, Consumer<String> repairs) {
+    this.listing = listing;
+    this.folder = listing.folder();
     this.repairs = repairs;
   }
 
@@ -41,7 +40,7 @@ final class Hearing {
    *     the lower one might show what was deleted, the higher one hide what was not
    */
   KnownState of(KnownState known) throws IOException {
-    HeardStart start = StartWitness.hear(disk, folder, known);
+    HeardStart start = StartWitness.hear(listing, known);
     if (start.ruling() == Ruling.CONTRADICTED && known.stop() == KnownState.Stop.CLEAN) {
       throw contradicted(start);
     }
@@ -65,7 +64,7 @@ final class Hearing {
     if (!known.isOverstated(Math.max(0, known.highWatermark()))) {
       return known;
     }
-    HeldBatches held = HeldBatches.in(disk, folder);
+    HeldBatches held = new HeldBatches(listing);
     if (held.logs().isEmpty() || !known.isOverstated(held.end())) {
       return known;
     }

@@ -10,7 +10,6 @@ import java.nio.file.Path;
 import java.util.NavigableSet;
 import java.util.OptionalInt;
 import java.util.OptionalLong;
-import java.util.TreeSet;
 
 /**
  * What the logs in a partition's folder say of its offsets, by their names and the headers of their
@@ -19,18 +18,13 @@ import java.util.TreeSet;
 final class HeldBatches {
   private final Disk disk;
   private final Path folder;
-  private final NavigableSet<Long> logs = new TreeSet<>();
+  private final NavigableSet<Long> logs;
   private OptionalLong end = OptionalLong.empty();
 
-  private HeldBatches(Disk disk, Path folder) {
-    this.disk = disk;
-    this.folder = folder;
-  }
-
-  static HeldBatches in(Disk disk, Path folder) throws IOException {
-    HeldBatches held = new HeldBatches(disk, folder);
-    held.logs.addAll(SegmentFiles.baseOffsets(disk.list(folder), SegmentFiles.LOG));
-    return held;
+  HeldBatches(Listing listing) {
+    this.disk = listing.disk();
+    this.folder = listing.folder();
+    this.logs = listing.logs();
   }
 
   /** The base offsets in the names of the logs. */

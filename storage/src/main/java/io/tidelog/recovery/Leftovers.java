@@ -5,6 +5,7 @@ import io.tidelog.segment.SegmentFiles;
 import io.tidelog.segment.TxnIndex;
 import java.io.IOException;
 import java.nio.file.Path;
+import java.util.ArrayList;
 import java.util.List;
 import java.util.NavigableSet;
 import java.util.OptionalLong;
@@ -21,23 +22,21 @@ final class Leftovers {
   private static final List<String> CACHES =
       List.of(SegmentFiles.OFFSET_INDEX, SegmentFiles.TIME_INDEX, SegmentFiles.TXN_INDEX);
 
-  private final Disk disk;
-  private final Path directory;
-  private final NavigableSet<Long> logs = new TreeSet<>();
+  private final NavigableSet<Long> logs;
   private final NavigableSet<Long> setAside = new TreeSet<>();
   private final NavigableSet<Long> missing = new TreeSet<>();
 
-  private Leftovers(Disk disk, Path directory) {
-    this.disk = disk;
-    this.directory = directory;
+  private Leftovers(NavigableSet<Long> logs) {
+    this.logs = logs;
   }
 
   /** Removes them; that the last logs are missing is not told, since the log's end shows it. */
-  static void remove(
-      Disk disk, Path directory, KnownState known, LossReport losses, LostMarkers markers)
+  static void remove(Listing listing, KnownState known, LossReport losses, LostMarkers markers)
       throws IOException {
-    Leftovers leftovers = new Leftovers(disk, directory);
-    List<String> useless = leftovers.find();
+    Disk disk = listing.disk();
+    Path directory = listing.folder();
+    Leftovers leftovers = new Leftovers(listing.logs());
+    List<String> useless = leftovers.find(listing.names());
     for (long base : leftovers.missing) {
       Long next = leftovers.logs.higher(base);
       long end = next == null ? Math.max(known.recoveryPoint(), base) : next;
@@ -57,13 +56,16 @@ final class Leftovers {
     }
   }
 
-  private List<String> find() throws IOException {
-    List<String> names = disk.list(directory);
-    logs.addAll(SegmentFiles.baseOffsets(names, SegmentFiles.LOG));
+  private List<String> find(List<String> names) {
     setAside.addAll(SegmentFiles.baseOffsets(names, SegmentFiles.LOG + SegmentFiles.DELETED));
-    return names.stream()
-        .filter(name -> USELESS.stream().anyMatch(name::endsWith) || isOrphan(name))
-        .toList();
+    List<String> useless = new ArrayList<>();
+    for (String name : names) {
+      String ending = name.substring(Math.max(0, name.lastIndexOf('.')));
+      if (USELESS.contains(ending) || isOrphan(name)) {
+        useless.add(name);
+      }
+    }
+    return useless;
   }
 
   private boolean isOrphan(String name) {

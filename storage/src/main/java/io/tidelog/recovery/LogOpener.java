@@ -9,6 +9,7 @@ import io.tidelog.log.LogSurroundings;
 import io.tidelog.log.OutOfService;
 import io.tidelog.log.PartitionLog;
 import io.tidelog.producer.OffsetRange;
+import io.tidelog.producer.ProducerSnapshots;
 import io.tidelog.recovery.SegmentRecovery.Outcome;
 import io.tidelog.segment.Segment;
 import io.tidelog.segment.SegmentFiles;
@@ -32,6 +33,7 @@ public final class LogOpener {
   private final LogSurroundings around;
   private final LogSettings settings;
   private final KnownState known;
+  private final Listing listing;
   private final LossReport losses;
   private final EpochRecovery epochRecovery;
   private final LeaderEpochs epochs;
@@ -46,18 +48,21 @@ public final class LogOpener {
       PartitionLog.Identity identity,
       LogSurroundings around,
       LogSettings settings,
-      KnownState known)
+      KnownState known,
+      Listing listing)
       throws IOException {
+    this.listing = listing;
     this.identity = identity;
     this.around = around;
     this.settings = settings;
     this.known = known;
     this.losses = new LossReport(identity.directory(), known, around.host()::repaired);
-    this.epochRecovery =
-        EpochRecovery.open(around.disk(), identity.directory(), around.host()::repaired);
+    this.epochRecovery = EpochRecovery.open(listing, around.host()::repaired);
     this.epochs = epochRecovery.epochs();
     this.producers =
-        LogProducers.open(around.disk(), identity.directory(), identity.topicPartition());
+        new LogProducers(
+            identity.topicPartition(),
+            ProducerSnapshots.among(listing.names(), around.disk(), identity.directory()));
     this.removal = new SegmentRemoval(identity, around);
     this.aborted = new TxnIndexRecovery(producers, around.host()::repaired);
   }
@@ -69,9 +74,9 @@ public final class LogOpener {
       LogSettings settings,
       KnownState known)
       throws IOException {
-    KnownState heard =
-        new Hearing(around.disk(), identity.directory(), around.host()::repaired).of(known);
-    return new LogOpener(identity, around, settings, heard).open();
+    Listing listing = Listing.of(around.disk(), identity.directory());
+    KnownState heard = new Hearing(listing, around.host()::repaired).of(known);
+    return new LogOpener(identity, around, settings, heard, listing).open();
   }
 
   /**
@@ -95,7 +100,9 @@ public final class LogOpener {
             Math.max(start, known.recoveryPoint()),
             known.recoveryPoint(),
             LeaderEpochs.lost(new LeaderEpochCheckpoint(around.disk(), directory)),
-            LogProducers.unread(around.disk(), directory, identity.topicPartition()));
+            new LogProducers(
+                identity.topicPartition(),
+                ProducerSnapshots.among(List.of(), around.disk(), directory)));
     return new OutOfService(identity, around, settings).because(why, contents);
   }
 
@@ -103,7 +110,7 @@ public final class LogOpener {
     List<Segment> segments = findSegments();
     try {
       LostMarkers markers = new LostMarkers(producers, segments);
-      Leftovers.remove(around.disk(), identity.directory(), known, losses, markers);
+      Leftovers.remove(listing, known, losses, markers);
       return open(segments);
     } catch (IOException | RuntimeException e) {
       for (Segment segment : segments) {
@@ -141,9 +148,8 @@ public final class LogOpener {
   }
 
   private List<Segment> findSegments() throws IOException {
-    List<String> names = around.disk().list(identity.directory());
-    NavigableSet<Long> baseOffsets = SegmentFiles.baseOffsets(names, SegmentFiles.LOG);
-    SegmentFiles.baseOffsets(names, SegmentFiles.TXN_INDEX).stream()
+    NavigableSet<Long> baseOffsets = listing.logs();
+    SegmentFiles.baseOffsets(listing.names(), SegmentFiles.TXN_INDEX).stream()
         .filter(baseOffsets::contains)
         .forEach(aborted::found);
     List<Segment> segments = new ArrayList<>();

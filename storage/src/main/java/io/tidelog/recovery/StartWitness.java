@@ -36,7 +36,12 @@ public final class StartWitness {
    * @param known what the checkpoints say
    */
   public static HeardStart hear(Disk disk, Path folder, KnownState known) throws IOException {
-    return new StartWitness(known, HeldBatches.in(disk, folder), epochs(disk, folder)).hear();
+    return hear(Listing.of(disk, folder), known);
+  }
+
+  static HeardStart hear(Listing listing, KnownState known) throws IOException {
+    List<EpochEntry> epochs = epochs(listing.disk(), listing.folder());
+    return new StartWitness(known, new HeldBatches(listing), epochs).hear();
   }
 
   private static List<EpochEntry> epochs(Disk disk, Path folder) throws IOException {

@@ -4,6 +4,7 @@ import io.tidelog.checkpoint.LeaderEpochCheckpoint;
 import io.tidelog.log.LeaderEpochs;
 import io.tidelog.log.LogProducers;
 import io.tidelog.producer.OffsetRange;
+import io.tidelog.producer.ProducerSnapshots;
 import io.tidelog.recovery.LostMarkers;
 import io.tidelog.repair.RepairStep.Kind;
 import io.tidelog.segment.LogPart;
@@ -84,7 +85,8 @@ final class CacheRepair {
   }
 
   private LogProducers producers() throws IOException {
-    return LogProducers.open(target.disk(), target.folder(), target.partition());
+    return new LogProducers(
+        target.partition(), ProducerSnapshots.open(target.disk(), target.folder()));
   }
 
   /** A snapshot that is wrong goes. */

@@ -22,6 +22,9 @@ final class IndexFile {
   private static final int FIRST_TAIL_BYTES = 256;
   private static final int CHUNK_BYTES = 4096;
 
+  /** The few entries of a nearly empty segment are read instead: a map would take a page. */
+  private static final int MOST_COPIED_BYTES = 24;
+
   /** What is added to the name of a directory in the place of the file. */
   private static final String DIRECTORY = ".directory";
 
@@ -334,7 +337,12 @@ final class IndexFile {
     ByteBuffer map;
     try (DiskFile file = disk.openReadOnly(path)) {
       requireWritten(file);
-      map = file.map(0, neededBytes);
+      if (neededBytes > MOST_COPIED_BYTES) {
+        map = file.map(0, neededBytes);
+      } else {
+        map = ByteBuffer.allocate((int) neededBytes);
+        file.read(map, 0);
+      }
     } catch (NoSuchFileException gone) {
       throw new CorruptLogException(path, 0, "the file is missing");
     }

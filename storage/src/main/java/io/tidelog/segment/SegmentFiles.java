@@ -51,8 +51,10 @@ public final class SegmentFiles {
       return OptionalLong.empty();
     }
     String digits = name.substring(0, OFFSET_DIGITS);
-    if (!digits.chars().allMatch(c -> c >= '0' && c <= '9')) {
-      return OptionalLong.empty();
+    for (int i = 0; i < OFFSET_DIGITS; i++) {
+      if (digits.charAt(i) < '0' || digits.charAt(i) > '9') {
+        return OptionalLong.empty();
+      }
     }
     try {
       return OptionalLong.of(Long.parseLong(digits));
