@@ -5,6 +5,7 @@ import io.tidelog.segment.Segment;
 import java.io.IOException;
 import java.util.List;
 import java.util.concurrent.locks.ReentrantLock;
+import java.util.function.LongConsumer;
 import java.util.function.Supplier;
 
 /**
@@ -18,6 +19,7 @@ final class Flusher {
   private final LeaderEpochs epochs;
   private final LogProducers producers;
   private final ReentrantLock lock = new ReentrantLock();
+
   private volatile long recoveryPoint;
   private volatile long lastFlushMs;
 
@@ -101,13 +103,34 @@ final class Flusher {
   }
 
   /**
-   * The active segment's indexes too, complete as those of a closed one: the last step before a
-   * clean stop. Kafka takes the last time entry for the largest timestamp of the segment.
+   * The last step before a clean stop: as {@link #flush}, with a snapshot of the producers, and the
+   * active segment's indexes complete as those of a closed one. Kafka takes the last time entry for
+   * the largest timestamp of the segment. A log that is still as a clean stop left it does not wait
+   * for the disk.
+   *
+   * @param flushed told the end once the records are durable, even if the rest then fails
    */
-  void flushActiveIndexes(LogView view) throws IOException {
+  void finish(LogView view, LongConsumer flushed) throws IOException {
     view.active().seal();
+    if (isAsFound(view)) {
+      return;
+    }
+    producers.takeSnapshot(view.end());
+    view.active().cutExcess();
+    flushed.accept(flush(() -> view));
+    if (missing != null) {
+      throw missing;
+    }
     view.active().syncIndexes();
     around.disk().syncDirectory(view.directory());
+  }
+
+  private boolean isAsFound(LogView view) throws IOException {
+    return view.end() == Math.min(recoveryPoint, view.highWatermark())
+        && indexesSyncedTo == view.active().baseOffset()
+        && epochs.isSaved()
+        && producers.knowsBefore(view.end())
+        && view.active().isAsFound();
   }
 
   private void sync(LogView view, int index) throws IOException {
@@ -166,13 +189,6 @@ final class Flusher {
       sync.run();
     } catch (DiskFullException full) {
       missing = full;
-    }
-  }
-
-  /** Throws what kept the last flush from writing all, if anything did. */
-  void requireComplete() throws DiskFullException {
-    if (missing != null) {
-      throw missing;
     }
   }
 

@@ -152,6 +152,11 @@ public final class LeaderEpochs {
     }
   }
 
+  /** Whether the file says what is in memory. */
+  synchronized boolean isSaved() {
+    return entries.equals(saved);
+  }
+
   /** Makes the file say what is in memory, durably. */
   public synchronized void save() throws IOException {
     save(entries);

@@ -370,11 +370,7 @@ final class LogWriter {
       throw new IOException(closed.getMessage(), cause);
     }
     try {
-      producers.takeSnapshot(view.end());
-      view.active().cutExcess();
-      commitTo(flusher.flush(this::view));
-      flusher.requireComplete();
-      flusher.flushActiveIndexes(view);
+      flusher.finish(view, this::commitTo);
     } catch (SyncFailedException e) {
       closed = new LogClosedException(closed.getMessage() + ", unclean", e);
       throw e;

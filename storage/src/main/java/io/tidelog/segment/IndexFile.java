@@ -34,6 +34,9 @@ final class IndexFile {
   private volatile Contents contents;
   private volatile int entries;
 
+  /** How many entries the file had when it was taken up; -1 if this process made it. */
+  private volatile int foundEntries = -1;
+
   /**
    * What is where.
    *
@@ -98,7 +101,9 @@ final class IndexFile {
           sizeBytes,
           "the file has " + sizeBytes + " bytes, expected a multiple of " + entryBytes);
     }
-    return new IndexFile(disk, path, entryBytes, (int) (sizeBytes / entryBytes));
+    IndexFile index = new IndexFile(disk, path, entryBytes, (int) (sizeBytes / entryBytes));
+    index.foundEntries = index.entries;
+    return index;
   }
 
   private static long sizeOfFile(Disk disk, Path path) throws IOException {
@@ -147,6 +152,15 @@ final class IndexFile {
 
   int entries() {
     return entries;
+  }
+
+  /** Whether nothing was added or replaced since it was taken up, and all of it is still there. */
+  boolean isAsFound() {
+    try {
+      return entries == foundEntries && disk.sizeBytes(path) == (long) entries * entryBytes;
+    } catch (IOException toldByTheNextSync) {
+      return false;
+    }
   }
 
   int intAt(int entry, int field) throws IOException {
@@ -316,6 +330,7 @@ final class IndexFile {
       file.write(bytes, 0);
     }
     disk.rename(fresh, path);
+    foundEntries = -1;
     entries = kept;
     contents = new Contents(ByteBuffer.allocate(0), 0, kept, ByteBuffer.allocate(0));
   }

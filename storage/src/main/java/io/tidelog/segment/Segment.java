@@ -232,6 +232,11 @@ public final class Segment implements TimedSegment {
     aborted.sync(setting.repairs());
   }
 
+  /** Whether the files are as they were taken up. After a crash the last segment's never are. */
+  public boolean isAsFound() throws IOException {
+    return indexes().areAsFound() && aborted.isAsFound() && file().sizeBytes() == sizeBytes;
+  }
+
   /** Ends the segment's active life: its indexes are complete, in memory if not on disk. */
   public void seal() throws IOException {
     indexes().seal();

@@ -181,6 +181,11 @@ final class SegmentIndexes {
     times.file().writeIfPossible();
   }
 
+  /** Whether both are as they were taken up. */
+  boolean areAsFound() {
+    return offsets.file().isAsFound() && times.file().isAsFound();
+  }
+
   /** Makes both files durable. */
   void sync() throws IOException {
     offsets.file().sync();

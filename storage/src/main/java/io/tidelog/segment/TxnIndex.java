@@ -253,6 +253,12 @@ public final class TxnIndex {
     }
   }
 
+  /** Whether it has nothing that its file lacks. */
+  boolean isAsFound() {
+    IndexFile known = file;
+    return known == null || known.entries() == 0 || known.isAsFound();
+  }
+
   /** Makes it durable, but for its name. */
   void sync() throws IOException {
     if (!isEmpty()) {
