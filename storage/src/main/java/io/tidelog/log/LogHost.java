@@ -9,6 +9,9 @@ public interface LogHost {
   /** Makes {@link PartitionLog#startToSave} durable. */
   void saveStart(PartitionLog log) throws IOException;
 
+  /** Learns that the recovery point of a log has passed a closed segment of this size. */
+  void flushed(Path folder, int segmentBytes) throws IOException;
+
   /** Makes a log's recovery point durable. */
   void saveRecoveryPoint(PartitionLog log) throws IOException;
 

@@ -188,7 +188,7 @@ final class LogWriter {
         Segment.create(around.segmentSetting(view.directory(), settings), before.end());
     view = before.withSegments(segments);
     rollRule.drawJitter(settings);
-    around.host().later(0, this::flushInBackground);
+    around.host().later(0, () -> flushInBackground(before.active()));
   }
 
   /** Lets nobody read below an offset any more, which is durable already. */
@@ -300,9 +300,10 @@ final class LogWriter {
   }
 
   /** After a roll the closed segment is made durable, so that a crash need not read it again. */
-  private void flushInBackground() {
+  private void flushInBackground(Segment rolled) {
     try {
       flush();
+      around.host().flushed(view.directory(), rolled.sizeBytes());
     } catch (LogClosedException goneMeanwhile) {
       // There is nothing to flush.
     } catch (IOException e) {

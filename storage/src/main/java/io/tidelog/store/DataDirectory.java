@@ -30,6 +30,9 @@ import java.util.function.ToLongFunction;
 final class DataDirectory implements Closeable {
   private static final String LOCK = ".lock";
 
+  /** Of closed segments that are durable, a start after a crash reads less than this again. */
+  private static final long MOST_UNSAVED_BYTES = 64 << 20;
+
   private final Path path;
   private final DiskLock lock;
   private final CleanShutdownMarker marker;
@@ -41,6 +44,7 @@ final class DataDirectory implements Closeable {
   private final StoreEvents events;
   private final Set<PartitionLog> expected = ConcurrentHashMap.newKeySet();
   private volatile long brokerEpoch = -1;
+  private long unsavedBytes;
 
   /** Whether the checkpoints name logs that were deleted since they were written. */
   private volatile boolean namesGone;
@@ -237,7 +241,20 @@ final class DataDirectory implements Closeable {
     recoveryPoints.write(offsets(logs, PartitionLog::recoveryPoint));
   }
 
-  synchronized void saveHighWatermarks(Collection<PartitionLog> logs) throws IOException {
+  /**
+   * Counts bytes that have become durable; whether so many have that the checkpoints should say so
+   * now.
+   */
+  synchronized boolean isCheckpointDueAfter(int flushedBytes) {
+    unsavedBytes += flushedBytes;
+    return unsavedBytes >= MOST_UNSAVED_BYTES;
+  }
+
+  /** Recovery points, starts and high watermarks. */
+  synchronized void saveCheckpoints(Collection<PartitionLog> logs) throws IOException {
+    unsavedBytes = 0;
+    saveRecoveryPoints(logs);
+    saveStarts(logs);
     highWatermarks.write(offsets(logs, log -> log.view().highWatermark()));
   }
 

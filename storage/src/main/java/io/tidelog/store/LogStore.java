@@ -303,10 +303,7 @@ public final class LogStore implements Closeable {
   public void saveCheckpoints() throws IOException {
     cleanOffsets.saveForgotten();
     for (DataDirectory directory : directories) {
-      Collection<PartitionLog> held = logsIn(directory);
-      directory.saveRecoveryPoints(held);
-      directory.saveStarts(held);
-      directory.saveHighWatermarks(held);
+      directory.saveCheckpoints(logsIn(directory));
     }
   }
 

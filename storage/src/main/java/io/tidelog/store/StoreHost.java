@@ -60,6 +60,14 @@ final class StoreHost implements LogHost {
   }
 
   @Override
+  public void flushed(Path folder, int segmentBytes) throws IOException {
+    DataDirectory directory = placing.at(folder.getParent());
+    if (directory.isCheckpointDueAfter(segmentBytes)) {
+      directory.saveCheckpoints(logsIn(directory));
+    }
+  }
+
+  @Override
   public void takeRoom(Path folder, int batchBytes) throws NoRoomException {
     space.take(folder, batchBytes);
   }
