@@ -5,6 +5,7 @@ import io.tidelog.bench.life.Restart;
 import io.tidelog.bench.life.Start;
 import io.tidelog.bench.load.Durable;
 import io.tidelog.bench.load.EndToEnd;
+import io.tidelog.bench.load.FirstRead;
 import io.tidelog.bench.load.Footprint;
 import io.tidelog.bench.load.Growth;
 import io.tidelog.bench.load.IdempotentProduce;
@@ -73,6 +74,7 @@ final class Loads {
     all.add(new Idle());
     all.add(new Restart());
     all.add(new Crash());
+    all.add(new FirstRead());
     all.add(new Growth(Growth.Of.CONNECTIONS, plan.sizes().connectionSteps()));
     all.add(new Growth(Growth.Of.PARTITIONS, plan.sizes().partitionSteps()));
     all.add(new Footprint());

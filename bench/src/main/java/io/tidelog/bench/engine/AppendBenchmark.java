@@ -9,9 +9,7 @@ import java.nio.file.StandardOpenOption;
 import java.util.concurrent.TimeUnit;
 import org.openjdk.jmh.annotations.Benchmark;
 import org.openjdk.jmh.annotations.BenchmarkMode;
-import org.openjdk.jmh.annotations.Fork;
 import org.openjdk.jmh.annotations.Level;
-import org.openjdk.jmh.annotations.Measurement;
 import org.openjdk.jmh.annotations.Mode;
 import org.openjdk.jmh.annotations.OutputTimeUnit;
 import org.openjdk.jmh.annotations.Param;
@@ -19,7 +17,6 @@ import org.openjdk.jmh.annotations.Scope;
 import org.openjdk.jmh.annotations.Setup;
 import org.openjdk.jmh.annotations.State;
 import org.openjdk.jmh.annotations.TearDown;
-import org.openjdk.jmh.annotations.Warmup;
 
 /**
  * How long does it take to validate, number and write a batch of 1 KiB records into the page cache?
@@ -27,9 +24,6 @@ import org.openjdk.jmh.annotations.Warmup;
  */
 @BenchmarkMode(Mode.AverageTime)
 @OutputTimeUnit(TimeUnit.MICROSECONDS)
-@Fork(3)
-@Warmup(iterations = 3, time = 1)
-@Measurement(iterations = 5, time = 1)
 public class AppendBenchmark {
 
   /** What is appended. */
@@ -119,13 +113,13 @@ public class AppendBenchmark {
 
   /** Tidelog. */
   @Benchmark
-  public long tidelog(Ours ours, Produced produced) throws IOException {
+  public long appendTidelog(Ours ours, Produced produced) throws IOException {
     return ours.log.append(Batches.again(produced.batch));
   }
 
   /** Kafka. */
   @Benchmark
-  public long kafka(Kafkas kafkas, Produced produced) throws IOException {
+  public long appendKafka(Kafkas kafkas, Produced produced) throws IOException {
     return kafkas.log.append(Batches.again(produced.batch));
   }
 }

@@ -8,6 +8,7 @@ import io.tidelog.log.LogSettings;
 import io.tidelog.log.LogSlice;
 import io.tidelog.log.PartitionLog;
 import io.tidelog.log.ReadUpTo;
+import io.tidelog.segment.Segment;
 import io.tidelog.store.LogStore;
 import io.tidelog.store.StoreSettings;
 import java.io.IOException;
@@ -22,6 +23,8 @@ final class OurLog implements AutoCloseable {
   private final PartitionLog log =
       store.create(new TopicPartition("bench", 0), new TopicId(1, 1), LogSettings.DEFAULTS);
 
+  private final Segment first = log.segments().get(0);
+
   OurLog() throws IOException {}
 
   /** Appends a batch, which stays as it is but for its offset and epoch. */
@@ -35,6 +38,11 @@ final class OurLog implements AutoCloseable {
     int bytes = slice.sizeBytes();
     slice.release();
     return bytes;
+  }
+
+  /** Reads bytes of the first segment, past the indexes. */
+  int readAt(ByteBuffer target, long position) throws IOException {
+    return first.read(target, position);
   }
 
   long offsetAtTime(long timestampMs) throws IOException {

@@ -7,15 +7,12 @@ import java.util.concurrent.TimeUnit;
 import org.apache.kafka.common.record.internal.DefaultRecordBatch;
 import org.openjdk.jmh.annotations.Benchmark;
 import org.openjdk.jmh.annotations.BenchmarkMode;
-import org.openjdk.jmh.annotations.Fork;
-import org.openjdk.jmh.annotations.Measurement;
 import org.openjdk.jmh.annotations.Mode;
 import org.openjdk.jmh.annotations.OutputTimeUnit;
 import org.openjdk.jmh.annotations.Scope;
 import org.openjdk.jmh.annotations.Setup;
 import org.openjdk.jmh.annotations.State;
 import org.openjdk.jmh.annotations.TearDown;
-import org.openjdk.jmh.annotations.Warmup;
 
 /**
  * How long does it take to find where a read begins: at a random offset, one after the other, at
@@ -25,12 +22,10 @@ import org.openjdk.jmh.annotations.Warmup;
  */
 @BenchmarkMode(Mode.AverageTime)
 @OutputTimeUnit(TimeUnit.MICROSECONDS)
-@Fork(3)
-@Warmup(iterations = 3, time = 1)
-@Measurement(iterations = 5, time = 1)
 public class ReadBenchmark {
   private static final int BATCHES = 16_384;
   private static final int RECORDS = 16;
+  private static final int BATCH_BYTES = Batches.plain(RECORDS).limit();
   private static final long END = (long) BATCHES * RECORDS;
   private static final int MAX_BYTES = 16 * 1024 + 512;
   private static final int BASE_TIMESTAMP_AT = 27;
@@ -42,6 +37,8 @@ public class ReadBenchmark {
   @State(Scope.Thread)
   public static class Places {
     private final SplittableRandom random = new SplittableRandom(1);
+    private final ByteBuffer header =
+        ByteBuffer.allocateDirect(DefaultRecordBatch.RECORD_BATCH_OVERHEAD);
     private long next;
 
     private long random() {
@@ -123,6 +120,14 @@ public class ReadBenchmark {
   @Benchmark
   public int randomTidelog(Ours ours, Places places) throws IOException {
     return found(ours.log.read(places.random(), MAX_BYTES));
+  }
+
+  /** The floor: the two headers that tell where the answer begins and ends, and no search. */
+  @Benchmark
+  public int bareReads(Ours ours, Places places) throws IOException {
+    long position = places.random() / RECORDS * BATCH_BYTES;
+    return found(ours.log.readAt(places.header.clear(), position))
+        + ours.log.readAt(places.header.clear(), position + BATCH_BYTES);
   }
 
   @Benchmark

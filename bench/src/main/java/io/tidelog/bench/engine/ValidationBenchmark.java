@@ -20,8 +20,6 @@ import org.apache.kafka.storage.internals.log.AppendOrigin;
 import org.apache.kafka.storage.internals.log.LogValidator;
 import org.openjdk.jmh.annotations.Benchmark;
 import org.openjdk.jmh.annotations.BenchmarkMode;
-import org.openjdk.jmh.annotations.Fork;
-import org.openjdk.jmh.annotations.Measurement;
 import org.openjdk.jmh.annotations.Mode;
 import org.openjdk.jmh.annotations.OutputTimeUnit;
 import org.openjdk.jmh.annotations.Param;
@@ -29,7 +27,6 @@ import org.openjdk.jmh.annotations.Scope;
 import org.openjdk.jmh.annotations.Setup;
 import org.openjdk.jmh.annotations.State;
 import org.openjdk.jmh.annotations.TearDown;
-import org.openjdk.jmh.annotations.Warmup;
 
 /**
  * How long does it take to validate a produced batch of 64 records of 1 KiB, plain and packed: CRC,
@@ -38,9 +35,6 @@ import org.openjdk.jmh.annotations.Warmup;
 @BenchmarkMode(Mode.AverageTime)
 @OutputTimeUnit(TimeUnit.MICROSECONDS)
 @State(Scope.Thread)
-@Fork(3)
-@Warmup(iterations = 3, time = 1)
-@Measurement(iterations = 5, time = 1)
 public class ValidationBenchmark {
   private static final int RECORDS = 64;
   private static final long HOUR_MS = 3_600_000;
@@ -77,7 +71,7 @@ public class ValidationBenchmark {
 
   /** Tidelog. */
   @Benchmark
-  public long tidelog() {
+  public long validateTidelog() {
     return validator
         .validate(
             Batches.again(batch), Origin.CLIENT, BatchRules.DEFAULT, System.currentTimeMillis())
@@ -86,7 +80,7 @@ public class ValidationBenchmark {
 
   /** Kafka: the CRC, which its log checks, and its validator. */
   @Benchmark
-  public long kafka() {
+  public long validateKafka() {
     MemoryRecords records = MemoryRecords.readableRecords(Batches.again(batch));
     for (MutableRecordBatch each : records.batches()) {
       each.ensureValid();

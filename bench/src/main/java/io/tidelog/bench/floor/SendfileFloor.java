@@ -4,13 +4,14 @@ import io.tidelog.bench.result.Figure;
 import io.tidelog.bench.result.Sample;
 import io.tidelog.bench.run.Plan;
 import io.tidelog.bench.run.Subject;
+import io.tidelog.bench.wire.Payload;
 import java.io.EOFException;
 import java.io.IOException;
+import java.io.OutputStream;
 import java.nio.ByteBuffer;
 import java.nio.channels.SocketChannel;
 import java.nio.file.Files;
 import java.nio.file.Path;
-import java.nio.file.StandardOpenOption;
 import java.time.Duration;
 
 /** What it costs to send pieces of 1 MiB of a file that is in the page cache, by sendfile. */
@@ -33,16 +34,20 @@ public final class SendfileFloor implements Subject {
   /** Starts it; a sample holds the figure, in processor seconds for each GiB. */
   public static SendfileFloor start(Path directory, Plan plan, Figure figure) throws IOException {
     Path file = directory.resolve("sent");
-    byte[] mib = new byte[BareLoop.MIB];
-    for (int i = 0; i < FILE_MIB; i++) {
-      Files.write(file, mib, StandardOpenOption.CREATE, StandardOpenOption.APPEND);
+    // Written as the brokers' logs are: the size of a write decides that of the page cache's
+    // pieces.
+    byte[] batch = new byte[Payload.KIB_16.batch().sizeInBytes()];
+    try (OutputStream out = Files.newOutputStream(file)) {
+      for (int left = FILE_MIB * BareLoop.MIB; left > 0; left -= batch.length) {
+        out.write(batch, 0, Math.min(left, batch.length));
+      }
     }
     return new SendfileFloor(new LoopProcess("send", file), plan, figure, file);
   }
 
   @Override
   public void warmUp() throws IOException {
-    run(plan.warmUp());
+    run(plan.span());
   }
 
   @Override

@@ -18,6 +18,9 @@ record ArrivalTimes(Topic topic, long records) {
   private static final Duration POLL = Duration.ofSeconds(20);
   private static final int DIGITS = 3;
 
+  /** The first tenth is not timed: the clients are still connecting. */
+  private static final int LEAD_IN_PARTS = 10;
+
   /** Begins; completed when the last one has come, or failed if one is missing. */
   CompletableFuture<Histogram> receive() {
     CompletableFuture<Histogram> done = new CompletableFuture<>();
@@ -43,8 +46,9 @@ record ArrivalTimes(Topic topic, long records) {
       while (next < records) {
         long before = next;
         for (ConsumerRecord<byte[], byte[]> each : consumer.poll(POLL)) {
-          latencies.recordValue(System.nanoTime() - ByteBuffer.wrap(each.value()).getLong());
-          next++;
+          if (next++ >= records / LEAD_IN_PARTS) {
+            latencies.recordValue(System.nanoTime() - ByteBuffer.wrap(each.value()).getLong());
+          }
         }
         if (next == before) {
           throw new IllegalStateException(next + " records came, expected " + records);

@@ -35,6 +35,8 @@ public final class EndToEnd implements Load {
   private static final long RECORDS_PER_SECOND = 2000;
   private static final long EVERY_NS = TimeUnit.SECONDS.toNanos(1) / RECORDS_PER_SECOND;
   private static final int VALUE_BYTES = 100;
+  private static final int WARM_UP_RUNS = 3;
+  private static final int WARM_UP_SPEED = 4;
   private static final double MS = 1e6;
 
   @Override
@@ -54,24 +56,26 @@ public final class EndToEnd implements Load {
 
   private record Running(Serving serving) implements Subject {
 
-    /** Longer than elsewhere: at this rate compiled code comes slowly. */
+    /** Longer than elsewhere, and at a higher rate: at its own, compiled code comes slowly. */
     @Override
     public void warmUp() throws Exception {
-      run(serving.plan().warmUp().multipliedBy(2));
+      for (int i = 0; i < WARM_UP_RUNS; i++) {
+        run(serving.plan().warmUp(), EVERY_NS / WARM_UP_SPEED);
+      }
     }
 
     @Override
     public Sample sample() throws Exception {
-      return run(serving.span().multipliedBy(2));
+      return run(serving.span().multipliedBy(2), EVERY_NS);
     }
 
-    private Sample run(Duration span) throws Exception {
+    private Sample run(Duration span, long everyNs) throws Exception {
       Topic topic = serving.topic(1);
-      long records = span.toNanos() / EVERY_NS;
+      long records = span.toNanos() / everyNs;
       ArrivalTimes arrivals = new ArrivalTimes(topic, records);
       CompletableFuture<Histogram> received = arrivals.receive();
       double before = serving.cpuSeconds();
-      send(topic, records);
+      send(topic, records, everyNs);
       Histogram latencies = received.get(1, TimeUnit.MINUTES);
       double cpuSeconds = serving.cpuSeconds() - before;
       EndOffsets.requireAdded(topic, 0, records);
@@ -83,14 +87,14 @@ public final class EndToEnd implements Load {
           .with(P999, latencies.getValueAtPercentile(99.9) / MS);
     }
 
-    private static void send(Topic topic, long records) throws IOException {
+    private static void send(Topic topic, long records, long everyNs) throws IOException {
       Acknowledgements acknowledgements = new Acknowledgements();
       try (KafkaProducer<byte[], byte[]> producer =
           JavaClients.producer(topic, Map.of("acks", "1", "linger.ms", "0"))) {
         producer.partitionsFor(topic.name());
         long due = System.nanoTime();
         for (long i = 0; i < records; i++) {
-          due += EVERY_NS;
+          due += everyNs;
           while (System.nanoTime() < due) {
             LockSupport.parkNanos(due - System.nanoTime());
           }

@@ -17,11 +17,13 @@ import java.util.List;
 import java.util.Map;
 
 /**
- * Memory for each connection that has sent something once, and for each partition with a record.
+ * Memory for each connection that has sent something once, and for each partition with a record;
+ * and how long a clean stop takes when each of these has something to make durable.
  */
 public final class Footprint implements Load {
   private static final Figure CONNECTION = Figure.of("idle connection", "KiB");
   private static final Figure PARTITION = Figure.of("partition", "KiB");
+  private static final Figure STOP = Figure.of("stop, all written to", "ms");
   private static final double KIB_PER_MIB = 1024;
   private static final Duration MOST = Duration.ofMinutes(5);
 
@@ -32,7 +34,7 @@ public final class Footprint implements Load {
 
   @Override
   public List<Figure> figures() {
-    return List.of(CONNECTION, PARTITION);
+    return List.of(CONNECTION, PARTITION, STOP);
   }
 
   @Override
@@ -68,7 +70,10 @@ public final class Footprint implements Load {
         Topic many = serving.topic(partitions, Map.of());
         produce(serving, many, 1);
         double grown = serving.server().figures().residentMiB();
+        long stopping = System.nanoTime();
+        serving.server().stop();
         return new Sample()
+            .with(STOP, (System.nanoTime() - stopping) / 1e6)
             .with(CONNECTION, (connected - atFirst) * KIB_PER_MIB / connections)
             .with(PARTITION, (grown - connected) * KIB_PER_MIB / partitions);
       }

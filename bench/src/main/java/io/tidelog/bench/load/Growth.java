@@ -88,12 +88,12 @@ public final class Growth implements Load {
 
     @Override
     public void warmUp() throws Exception {
-      run(serving.plan().warmUp().dividedBy(2));
+      run(serving.plan().warmUp().dividedBy(steps.size()));
     }
 
     @Override
     public Sample sample() throws Exception {
-      return run(serving.span());
+      return run(serving.span().dividedBy(2));
     }
 
     private Sample run(Duration span) throws Exception {

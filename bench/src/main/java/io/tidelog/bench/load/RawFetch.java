@@ -7,8 +7,6 @@ import io.tidelog.bench.run.Load;
 import io.tidelog.bench.run.Plan;
 import io.tidelog.bench.run.Subject;
 import io.tidelog.bench.server.Server;
-import io.tidelog.bench.wire.FetchWork;
-import io.tidelog.bench.wire.Payload;
 import io.tidelog.bench.wire.Pipeline;
 import io.tidelog.bench.wire.Tally;
 import java.io.IOException;
@@ -63,13 +61,9 @@ public record RawFetch(String name, int connections, int batches, List<Figure> f
 
     @Override
     Sample run(Duration span) throws Exception {
-      FetchWork.Step step =
-          new FetchWork.Step(batches * written.batchBytes(), batches * Payload.KIB_16.records());
+
       Pipeline pipeline =
-          new Pipeline(
-              serving.connect(connections),
-              new FetchWork(written.topic(), step, written.records()),
-              DEPTH);
+          new Pipeline(serving.connect(connections), written.fetches(batches), DEPTH);
       double before = serving.cpuSeconds();
       Tally tally = pipeline.run(span, NO_BOUND);
       return RawFigures.sample(tally, serving.cpuSeconds() - before);

@@ -86,7 +86,9 @@ public final class Serving implements AutoCloseable {
   private RawConnection connection() throws IOException {
     while (true) {
       try {
-        return RawConnection.to(server.port());
+        RawConnection connection = RawConnection.to(server.port());
+        connection.versions(); // else thousands overrun the backlog, and wait a second each
+        return connection;
       } catch (IOException notYet) {
         server.requireAlive();
         if (!connections.isEmpty()) {

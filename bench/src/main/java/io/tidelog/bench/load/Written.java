@@ -1,6 +1,7 @@
 package io.tidelog.bench.load;
 
 import io.tidelog.bench.wire.EndOffsets;
+import io.tidelog.bench.wire.FetchWork;
 import io.tidelog.bench.wire.Payload;
 import io.tidelog.bench.wire.Pipeline;
 import io.tidelog.bench.wire.ProduceWork;
@@ -18,6 +19,17 @@ import java.util.Map;
  */
 record Written(Topic topic, int batchBytes, long records) {
   private static final int DEPTH = 16;
+
+  long batches() {
+    return records / Payload.KIB_16.records();
+  }
+
+  /** Fetches of so many batches each. */
+  FetchWork fetches(int batches) {
+    FetchWork.Step step =
+        new FetchWork.Step(batches * batchBytes, batches * Payload.KIB_16.records());
+    return new FetchWork(topic, step, records);
+  }
 
   static Written fill(Serving serving, long bytes) throws Exception {
     Topic topic = serving.topic(1, Map.of());

@@ -15,6 +15,8 @@ public final class Report {
   private final Map<String, String> facts;
   private final List<Comparison> rows = new ArrayList<>();
 
+  private final long begunNs = System.nanoTime();
+
   private Report(Map<String, String> facts) {
     this.facts = facts;
   }
@@ -53,6 +55,7 @@ public final class Report {
     String now =
         DateTimeFormatter.ofPattern("yyyyMMdd-HHmmss", Locale.ROOT)
             .format(LocalDateTime.now(ZoneOffset.UTC));
+    facts.put("took", (System.nanoTime() - begunNs) / 1_000_000_000 + " s");
     Path stem = folder.resolve(now + "-" + kind);
     ResultFile.write(stem, facts, rows);
     System.out.println("\nwritten to " + stem + ".md and .json");

@@ -43,7 +43,7 @@ public record Plan(String name, int pairs, Times times, Sizes sizes) {
       new Plan(
           "full",
           5,
-          new Times(Duration.ofSeconds(4), Duration.ofSeconds(3), Duration.ofSeconds(12)),
+          new Times(Duration.ofSeconds(8), Duration.ofSeconds(2), Duration.ofSeconds(8)),
           new Sizes(
               2L << 30,
               4L << 30,

@@ -7,8 +7,6 @@ import java.util.List;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.locks.LockSupport;
 import org.apache.kafka.common.Uuid;
-import org.apache.kafka.common.message.ApiVersionsRequestData;
-import org.apache.kafka.common.message.ApiVersionsResponseData;
 import org.apache.kafka.common.message.CreateTopicsRequestData;
 import org.apache.kafka.common.message.CreateTopicsRequestData.CreatableTopic;
 import org.apache.kafka.common.message.CreateTopicsRequestData.CreatableTopicCollection;
@@ -48,7 +46,7 @@ public final class FirstProduce {
    */
   public static Moments await(RunningServer server) throws IOException {
     try (RawConnection connection = retry(server, () -> RawConnection.to(server.port()))) {
-      retry(server, () -> versions(connection));
+      retry(server, connection::versions);
       long answeredNs = System.nanoTime();
       Topic topic = retry(server, () -> create(connection, server.port()));
       retry(server, () -> produce(connection, topic));
@@ -70,15 +68,6 @@ public final class FirstProduce {
         LockSupport.parkNanos(TRY_EVERY_NS);
       }
     }
-  }
-
-  private static ApiVersionsResponseData versions(RawConnection connection) throws IOException {
-    ApiVersionsResponseData answer =
-        new ApiVersionsResponseData(
-            connection.ask(ApiKeys.API_VERSIONS, (short) 0, new ApiVersionsRequestData()),
-            (short) 0);
-    RefusedException.throwIfError("ApiVersions", answer.errorCode(), null);
-    return answer;
   }
 
   private static Topic create(RawConnection connection, int port) throws IOException {

@@ -7,6 +7,8 @@ import java.net.InetSocketAddress;
 import java.net.StandardSocketOptions;
 import java.nio.ByteBuffer;
 import java.nio.channels.SocketChannel;
+import org.apache.kafka.common.message.ApiVersionsRequestData;
+import org.apache.kafka.common.message.ApiVersionsResponseData;
 import org.apache.kafka.common.protocol.ApiKeys;
 import org.apache.kafka.common.protocol.ApiMessage;
 import org.apache.kafka.common.protocol.ByteBufferAccessor;
@@ -73,6 +75,17 @@ public final class RawConnection implements AutoCloseable {
   ByteBufferAccessor ask(ApiKeys api, short version, ApiMessage body) throws IOException {
     send(Frame.of(api, version, body));
     return body(receive(), api, version);
+  }
+
+  /**
+   * Asks for ApiVersions, as each client does first: the broker has accepted the connection then.
+   */
+  public ApiVersionsResponseData versions() throws IOException {
+    ApiVersionsResponseData answer =
+        new ApiVersionsResponseData(
+            ask(ApiKeys.API_VERSIONS, (short) 0, new ApiVersionsRequestData()), (short) 0);
+    RefusedException.throwIfError("ApiVersions", answer.errorCode(), null);
+    return answer;
   }
 
   /** The body of an answer. */
