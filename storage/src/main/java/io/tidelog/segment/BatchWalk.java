@@ -57,8 +57,14 @@ public final class BatchWalk {
 
   /** A walk in a window that is lent, in small pieces first, and larger ones as it goes on. */
   static BatchWalk in(WalkWindow window, DiskFile file, int from, int to) {
+    return in(window, file, from, to, 0);
+  }
+
+  /** The same for one that will go over about so many bytes. */
+  static BatchWalk in(WalkWindow window, DiskFile file, int from, int to, int expectedBytes) {
     BatchWalk walk = new BatchWalk(file, from, to, window);
-    walk.pieceBytes = HEADER_WINDOW_BYTES;
+    walk.pieceBytes =
+        HEADER_WINDOW_BYTES + Math.min(expectedBytes, SCAN_WINDOW_BYTES - HEADER_WINDOW_BYTES);
     walk.mostPieceBytes = SCAN_WINDOW_BYTES;
     return walk;
   }
@@ -212,7 +218,7 @@ public final class BatchWalk {
   /** Has bytes from a position on in the window, and says how many there are before {@code end}. */
   private int holdSome(int at, int end) throws IOException {
     if (!isHeld(at, 1)) {
-      fill(at, 1, pieceBytes);
+      fill(at, 1, Math.max(pieceBytes, Math.min(end - at, mostPieceBytes)));
     }
     return Math.min(end - at, window.heldFrom(file, at));
   }

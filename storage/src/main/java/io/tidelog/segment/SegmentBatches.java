@@ -160,10 +160,13 @@ public final class SegmentBatches {
     List<DamagedStretch> met = new ArrayList<>(0);
     long first = known > from ? LogPart.AS_FOUND : firstOffset;
     LogPart part = new LogPart(from, extent.bytes(), first, extent.endOffset());
-    SoundWalk walk = SoundWalk.over(segment.file(), new SoundWalk.Reading(part, checked, met::add));
+    SoundWalk.Reading reading = new SoundWalk.Reading(part, checked, met::add);
     int sound = from;
-    while (sound < Math.max(atLeast, from + 1) && walk.next() && met.isEmpty()) {
-      sound = walk.end();
+    try (WalkWindow window = WalkWindow.borrow()) {
+      SoundWalk walk = SoundWalk.in(window, segment.file(), reading, Math.max(0, atLeast - from));
+      while (sound < Math.max(atLeast, from + 1) && walk.next() && met.isEmpty()) {
+        sound = walk.end();
+      }
     }
     met.forEach(this::met);
     if (sound == from) {

@@ -90,8 +90,14 @@ public final class SoundWalk {
 
   /** A walk in a window that is lent, over a few batches first. */
   static SoundWalk in(WalkWindow window, DiskFile file, Reading reading) {
+    return in(window, file, reading, 0);
+  }
+
+  /** The same for one that will go over about so many bytes. */
+  static SoundWalk in(WalkWindow window, DiskFile file, Reading reading, int expectedBytes) {
     LogPart part = reading.part;
-    return new SoundWalk(BatchWalk.in(window, file, part.from(), part.to()), file, reading);
+    return new SoundWalk(
+        BatchWalk.in(window, file, part.from(), part.to(), expectedBytes), file, reading);
   }
 
   /**
