@@ -2,6 +2,7 @@ package io.tidelog.topic;
 
 import io.tidelog.store.CleanerSettings;
 import io.tidelog.store.Compactor;
+import java.util.Map;
 import org.apache.kafka.image.ConfigurationsImage;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
@@ -12,6 +13,7 @@ final class LiveCleaner {
 
   private final Compactor compactor;
   private final ConfigLookup configs;
+  private Map<String, String> values;
   private CleanerSettings current;
 
   /**
@@ -20,15 +22,20 @@ final class LiveCleaner {
   LiveCleaner(Compactor compactor, ConfigLookup configs) {
     this.compactor = compactor;
     this.configs = configs;
-    this.current =
-        CleanerConfigs.settings(configs.serverValues(configs.altered(ConfigurationsImage.EMPTY)));
+    this.values = configs.serverValues(configs.altered(ConfigurationsImage.EMPTY));
+    this.current = CleanerConfigs.settings(values);
   }
 
   /** Follows what the metadata log has now. */
   void follow(ConfigurationsImage image) {
+    Map<String, String> before = values;
+    values = configs.serverValues(configs.altered(image));
+    if (values.equals(before)) {
+      return;
+    }
     CleanerSettings wanted;
     try {
-      wanted = CleanerConfigs.settings(configs.serverValues(configs.altered(image)));
+      wanted = CleanerConfigs.settings(values);
     } catch (IllegalArgumentException notOurs) {
       LOG.warn("Compaction goes on as before: {}", notOurs.getMessage());
       return;

@@ -10,9 +10,9 @@ import java.nio.charset.StandardCharsets;
 import java.util.List;
 
 /**
- * Uses every command but {@code serve} once, on a broker that runs for this purpose and on what it
- * leaves: so that the JVMs can write down the classes that they need, for quick starts. The
- * launcher runs it with the options that make them do that.
+ * Runs a broker, and uses every other command once on it and on what it leaves: so that the JVMs
+ * can write down the classes that they need, for quick starts. The launcher runs it with the
+ * options that make them do that.
  */
 public final class Rehearsal {
   private static final String TOPIC = "rehearsal";
@@ -23,10 +23,15 @@ public final class Rehearsal {
   /**
    * Rehearses.
    *
-   * @param args {@code tools}, the broker's address and its data directory; or {@code verify} and
-   *     that directory
+   * @param args those of {@code tidelog serve}; or {@code tools}, the broker's address and its data
+   *     directory; or {@code verify} and that directory
    */
   public static void main(String[] args) {
+    if (args[0].equals("serve")) {
+      Tidelog.run(silent(), Runnable::run, args); // stops at once: the next start finds a directory
+      Tidelog.main(args);
+      return;
+    }
     StopSignal stop = StopSignal.install();
     if (args[0].equals("verify")) {
       perform("verify", args[1]);
@@ -49,6 +54,7 @@ public final class Rehearsal {
       perform(
           "produce", TOPIC, "--key-separator=:", "--compression=" + codec, "--bootstrap", address);
     }
+    perform("topics", "create", "created", "--partitions=2", "--bootstrap", address);
     perform("topics", "list", "--bootstrap", address);
     perform("topics", "describe", TOPIC, "--bootstrap", address);
     perform("consume", TOPIC, "--exit-at-end", "--format=json", "--bootstrap", address);

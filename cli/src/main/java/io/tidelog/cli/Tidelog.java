@@ -1,11 +1,14 @@
 package io.tidelog.cli;
 
 import io.tidelog.cli.terminal.ExitCode;
+import io.tidelog.cli.terminal.StampedLog;
 import io.tidelog.cli.terminal.StopRequest;
 import io.tidelog.cli.terminal.StopSignal;
 import io.tidelog.cli.terminal.Streams;
 import io.tidelog.cli.verify.VerifyCommand;
 import io.tidelog.disk.NioDisk;
+import java.time.LocalDateTime;
+import java.time.ZoneId;
 import java.util.Optional;
 import java.util.concurrent.Callable;
 
@@ -17,8 +20,8 @@ public final class Tidelog {
   private Tidelog() {}
 
   /**
-   * Runs the command that the arguments name, and ends the process with its exit code: always,
-   * since threads of a broker that did not get to its feet would keep it.
+   * Runs the command that the arguments name, and ends the process with its exit code, even where
+   * threads of a broker that did not get to its feet would keep it.
    */
   public static void main(String[] args) {
     Streams streams =
@@ -26,6 +29,7 @@ public final class Tidelog {
             Boolean.getBoolean(TERMINAL_PROPERTY)
                 ? Streams.ErrorOutput.TERMINAL
                 : Streams.ErrorOutput.REDIRECTED);
+    System.setErr(new StampedLog(System.err, () -> LocalDateTime.now(ZoneId.systemDefault())));
     StopSignal stop = StopSignal.install();
     int exitCode = ExitCode.FAILED;
     try {

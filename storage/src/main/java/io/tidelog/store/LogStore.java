@@ -14,8 +14,8 @@ import java.io.IOException;
 import java.nio.file.FileAlreadyExistsException;
 import java.nio.file.Path;
 import java.time.InstantSource;
+import java.util.ArrayList;
 import java.util.Collection;
-import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Objects;
@@ -188,9 +188,9 @@ public final class LogStore implements Closeable {
     for (DataDirectory directory : directories) {
       directory.requireForgotten(logsIn(directory));
     }
-    Map<NewPartition, Path> places = new LinkedHashMap<>();
+    List<NewPartitions.Placed> places = new ArrayList<>();
     Placing.Round round = placing.round(this::logsIn);
-    wanted.forEach(partition -> places.put(partition, round.next(partition.partition())));
+    wanted.forEach(one -> places.add(new NewPartitions.Placed(one, round.next(one.partition()))));
     new NewPartitions(around.disk(), logSurroundings)
         .create(places, waitingThreads(places.size()))
         .forEach(log -> logs.put(log.topicPartition(), log));

@@ -10,8 +10,7 @@ import java.io.IOException;
 import java.nio.file.FileAlreadyExistsException;
 import java.nio.file.Path;
 import java.util.Collection;
-import java.util.LinkedHashSet;
-import java.util.Map;
+import java.util.List;
 import java.util.Queue;
 import java.util.concurrent.ConcurrentLinkedQueue;
 
@@ -29,20 +28,23 @@ final class NewPartitions {
     this.surroundings = surroundings;
   }
 
+  /** A partition, and the data directory that it is to lie in. */
+  record Placed(NewPartition wanted, Path dataDirectory) {}
+
   /**
    * Creates each in its data directory.
    *
    * @throws FileAlreadyExistsException if there is something of one's name
    * @throws IOException if one cannot be created; what was made is removed as far as that goes
    */
-  Collection<PartitionLog> create(Map<NewPartition, Path> places, int threads) throws IOException {
+  Collection<PartitionLog> create(List<Placed> places, int threads) throws IOException {
     try {
       try (ParallelWork work = ParallelWork.start(threads)) {
-        for (Map.Entry<NewPartition, Path> place : places.entrySet()) {
-          work.add(() -> made.add(create(place.getKey(), place.getValue())));
+        for (Placed place : places) {
+          work.add(() -> made.add(create(place.wanted, place.dataDirectory)));
         }
       }
-      for (Path dataDirectory : new LinkedHashSet<>(places.values())) {
+      for (Path dataDirectory : places.stream().map(Placed::dataDirectory).distinct().toList()) {
         disk.syncDirectory(dataDirectory);
       }
       return made;

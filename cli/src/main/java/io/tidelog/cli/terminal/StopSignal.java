@@ -26,11 +26,17 @@ public final class StopSignal implements StopRequest {
     action.set(newAction);
   }
 
-  /** The command has ended and all its output is written: ends the process. */
+  /**
+   * The command has ended and all its output is written: the last call of the main thread. One that
+   * succeeded has left no thread, so the process ends with this one; System.exit would spend 20 ms
+   * looking for a logger.
+   */
   public void exit(int code) {
     exitCode = code;
     finished.countDown();
-    System.exit(code);
+    if (code != ExitCode.OK) {
+      System.exit(code);
+    }
   }
 
   /** Runs when the JVM goes down, for a signal or because of {@link #exit}. */
