@@ -332,19 +332,19 @@ public final class PartitionLog {
     }
   }
 
-  /** The group sync's part: what was written is made durable, then acknowledged. */
+  /** The group sync's part: what was written is made durable and committed; nobody is told yet. */
   void syncAndCommit() {
     try {
       writer.commitTo(writer.flush());
     } catch (LogClosedException goneMeanwhile) {
-      return;
+      // There is nothing to commit.
+
     } catch (IOException e) {
       if (!isClosed()) {
         around.host().noticed(this + " waits for its disk: " + e.getMessage());
         around.host().later(RETRY_MS, () -> writer.commitment().written(this));
       }
     }
-    tellListeners();
   }
 
   /**

@@ -36,7 +36,7 @@ final class StoreHost implements LogHost {
     this.space = space;
     this.served = served;
     this.cleanOffsets = cleanOffsets;
-    this.groupSync = new GroupSync(around.scheduler()::execute);
+    this.groupSync = new GroupSync(around.scheduler()::execute, around.clock());
   }
 
   private Collection<PartitionLog> logsIn(DataDirectory directory) {

@@ -81,6 +81,20 @@ class GroupSyncTest {
   }
 
   @Test
+  void producers_that_do_not_come_again_hold_nobody_up_whatever_the_clock_does()
+      throws IOException {
+    PartitionLog log = lab.orders();
+    for (long syncMs : new long[] {1, 3_600_000, -3_600_000}) {
+      disk.watch((call, bytes) -> lab.clock.advanceMs(call.kind() == Kind.SYNC ? syncMs : 0));
+      for (int producers : new int[] {8, 1}) {
+        append(log, producers);
+        lab.scheduler.runNext();
+        assertThat(log.view().highWatermark()).isEqualTo(log.view().end());
+      }
+    }
+  }
+
+  @Test
   void the_first_one_makes_the_new_files_names_durable_too() throws IOException {
     append(lab.orders(), 1);
     lab.scheduler.runDue();
