@@ -45,10 +45,13 @@ final class LedPartitions {
             patience.complete(null);
           }
         });
-    CompletableFuture<Void> all =
-        CompletableFuture.allOf(
-            byIndex.values().stream().map(Led::settled).toArray(CompletableFuture<?>[]::new));
-    return CompletableFuture.anyOf(all, patience).thenApply(done -> null);
+    return CompletableFuture.anyOf(allSettled(), patience).thenApply(done -> null);
+  }
+
+  /** Done when all partitions led at this moment are settled, however long it takes. */
+  CompletableFuture<Void> allSettled() {
+    return CompletableFuture.allOf(
+        byIndex.values().stream().map(Led::settled).toArray(CompletableFuture<?>[]::new));
   }
 
   Optional<Led> find(TopicPartition partition) {

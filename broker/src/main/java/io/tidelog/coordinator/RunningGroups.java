@@ -18,7 +18,6 @@ import org.apache.kafka.coordinator.common.runtime.CoordinatorRuntimeMetricsImpl
 import org.apache.kafka.coordinator.group.GroupConfigManager;
 import org.apache.kafka.coordinator.group.GroupCoordinator;
 import org.apache.kafka.coordinator.group.GroupCoordinatorConfig;
-import org.apache.kafka.coordinator.group.GroupCoordinatorRecordSerde;
 import org.apache.kafka.coordinator.group.GroupCoordinatorService;
 import org.apache.kafka.coordinator.group.metrics.GroupCoordinatorMetrics;
 import org.apache.kafka.image.MetadataDelta;
@@ -33,6 +32,7 @@ import org.apache.kafka.server.util.PartitionMetadataClient;
 final class RunningGroups implements OnDemand.Hosted {
   private final Topics topics;
   private final LedPartitions led = new LedPartitions();
+  private final MissedDeletions missed = new MissedDeletions();
   private final Metrics metrics = new Metrics();
   private final MetricsRegistry registry = new MetricsRegistry();
   private final ClockTimer timer;
@@ -52,11 +52,7 @@ final class RunningGroups implements OnDemand.Hosted {
             .withWriter(new StateWriter(led, needs.admission()))
             .withLoader(
                 new StateLoader<>(
-                    led,
-                    outside.executor(),
-                    time,
-                    config.offsetsLoadBufferSize(),
-                    new GroupCoordinatorRecordSerde()))
+                    led, outside.executor(), time, config.offsetsLoadBufferSize(), missed))
             .withCoordinatorRuntimeMetrics(
                 new CoordinatorRuntimeMetricsImpl(
                     metrics, GroupCoordinatorMetrics.METRICS_GROUP, false))
@@ -104,7 +100,12 @@ final class RunningGroups implements OnDemand.Hosted {
 
   @Override
   public CompletableFuture<Void> settled() {
+    CompletableFuture<?> unused = led.allSettled().thenRun(this::dropOffsetsOfGoneTopics);
     return led.settled(timer);
+  }
+
+  private void dropOffsetsOfGoneTopics() {
+    missed.before(topics.image()).ifPresent(deletion -> feed.changed(deletion, topics::image));
   }
 
   /**

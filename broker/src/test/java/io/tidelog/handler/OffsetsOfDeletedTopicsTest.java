@@ -106,6 +106,29 @@ class OffsetsOfDeletedTopicsTest {
   }
 
   @Test
+  void they_go_even_if_the_broker_ends_before_the_groups_hear_of_it() throws IOException {
+    server.groups.close();
+    server.deleteTopic("topic");
+    server = server.restart();
+    server.createTopic("topic", 1);
+    awaitGone();
+  }
+
+  @Test
+  void those_of_a_later_topic_of_the_same_name_stay_over_restarts() throws IOException {
+    for (int offset = 1; offset <= 2; offset++) {
+      server.deleteTopic("topic");
+      topic = server.createTopic("topic", 1);
+      Offsets.of(server, "group-0").commit(topic, 0, offset);
+    }
+    server.groups.close();
+    server.deleteTopic("other");
+    server = server.restart();
+    server.await(() -> !topicsWithOffsets(0).contains("other"));
+    assertThat(Offsets.of(server, "group-0").committed(topic, 0)).isEqualTo(2);
+  }
+
+  @Test
   void several_groups_are_answered_at_once_each_for_itself() {
     OffsetFetchResponse answer =
         Offsets.of(server, "")
