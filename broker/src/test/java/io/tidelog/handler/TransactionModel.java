@@ -11,6 +11,7 @@ import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.NavigableMap;
+import java.util.Optional;
 import java.util.Set;
 
 /** What was answered to producers, and what readers may and must see because of it. */
@@ -110,11 +111,24 @@ final class TransactionModel {
       checkEveryStart(log, committed);
       checkUncommitted(index, all);
       checkEveryStartOfAll(log, all);
+      assertThat(log.view().stable())
+          .as("last stable offset of %s", log)
+          .isEqualTo(firstOpen(all).orElse(log.view().highWatermark()));
       seen.add(new Seen(all, committed, log.view().stable()));
     }
     for (Unit unit : units) {
       checkOutcome(unit, seen);
     }
+  }
+
+  /** The offset of the first of these records whose transaction is open. */
+  private Optional<Long> firstOpen(NavigableMap<Long, String> all) {
+    List<String> open =
+        openOf.values().stream()
+            .flatMap(unit -> unit.records.stream())
+            .map(Written::value)
+            .toList();
+    return all.keySet().stream().filter(offset -> open.contains(all.get(offset))).findFirst();
   }
 
   private static void checkEveryStart(PartitionLog log, NavigableMap<Long, String> committed)
