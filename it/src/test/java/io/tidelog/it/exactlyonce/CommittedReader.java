@@ -21,6 +21,7 @@ final class CommittedReader implements AutoCloseable {
   private final Thread thread = new Thread(this::run, "reader");
   private final AtomicInteger count = new AtomicInteger();
   private volatile boolean stopped;
+  private volatile boolean reachedEnd;
   private volatile RuntimeException failure;
 
   private CommittedReader(KafkaConsumer<String, String> consumer, int partitions) {
@@ -63,6 +64,11 @@ final class CommittedReader implements AutoCloseable {
           values.get(record.partition()).add(record.value());
           count.incrementAndGet();
         }
+        if (!reachedEnd
+            && consumer.assignment().stream()
+                .allMatch(of -> consumer.currentLag(of).orElse(1) == 0)) {
+          reachedEnd = true;
+        }
       }
     } catch (RuntimeException e) {
       failure = e;
@@ -75,6 +81,11 @@ final class CommittedReader implements AutoCloseable {
       throw failure;
     }
     return count.get();
+  }
+
+  /** Whether it has once had all that was stable. */
+  boolean hasReachedEnd() {
+    return reachedEnd;
   }
 
   /** What it has read of each partition. */

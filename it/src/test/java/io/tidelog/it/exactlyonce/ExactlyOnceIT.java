@@ -67,6 +67,10 @@ class ExactlyOnceIT {
       assertThat(reader.values()).isEqualTo(input);
       workers.stop();
       OpenTransactions.assertNone(bootstrap, ROUND_LIMIT);
+      try (CommittedReader late = CommittedReader.start(bootstrap, PARTITIONS)) {
+        await("the end of the output", late::hasReachedEnd);
+        assertThat(late.values()).as("read anew, to the end").isEqualTo(input);
+      }
       System.out.printf("SOAK %d rounds passed, %d records%n", ROUNDS, sent);
       assertThat(broker.stop()).isZero();
     } finally {
