@@ -5,6 +5,7 @@ import java.io.IOException;
 import java.net.InetSocketAddress;
 import java.net.StandardSocketOptions;
 import java.nio.channels.ServerSocketChannel;
+import java.nio.channels.SocketChannel;
 import java.util.function.LongSupplier;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
@@ -84,13 +85,23 @@ public final class Server implements AutoCloseable {
    * @throws ListenException if the address cannot be listened on
    */
   public static void requireFree(NetSettings settings) throws IOException {
-    bind(settings).close();
+    requireResolved(settings);
+    // It does not listen: a client that came just now would be accepted, and then reset.
+    try (SocketChannel probe = SocketChannel.open()) {
+      probe.setOption(StandardSocketOptions.SO_REUSEADDR, true).bind(settings.listen());
+    } catch (IOException e) {
+      throw ListenException.of(settings.listen(), e);
+    }
   }
 
-  private static ServerSocketChannel bind(NetSettings settings) throws IOException {
+  private static void requireResolved(NetSettings settings) throws ListenException {
     if (settings.listen().isUnresolved()) {
       throw ListenException.unknownHost(settings.listen());
     }
+  }
+
+  private static ServerSocketChannel bind(NetSettings settings) throws IOException {
+    requireResolved(settings);
     ServerSocketChannel channel = ServerSocketChannel.open();
     try {
       channel.configureBlocking(false);
