@@ -11,6 +11,7 @@ import java.nio.file.StandardCopyOption;
 import java.nio.file.attribute.FileTime;
 import java.util.Arrays;
 import java.util.List;
+import java.util.stream.Stream;
 
 /**
  * The real disk. Paths are those of the default file system; symbolic links are followed.
@@ -27,11 +28,16 @@ public final class NioDisk implements Disk {
   public List<String> list(Path directory) throws IOException {
     String[] names = directory.toFile().list(); // half the system calls of a directory stream
     if (names == null) {
-      Explained.call(directory, () -> Files.newDirectoryStream(directory)).close(); // says why
-      throw new IOException(directory + " could not be listed; try again");
+      return Explained.call(directory, () -> listOrSayWhy(directory));
     }
     Arrays.sort(names);
     return List.of(names);
+  }
+
+  private static List<String> listOrSayWhy(Path directory) throws IOException {
+    try (Stream<Path> entries = Files.list(directory)) {
+      return entries.map(entry -> entry.getFileName().toString()).sorted().toList();
+    }
   }
 
   @Override
