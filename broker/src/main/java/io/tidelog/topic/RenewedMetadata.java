@@ -55,15 +55,18 @@ public final class RenewedMetadata implements MetadataRenewal {
     FoundTopics found = new FoundTopics(disk, node, random);
     found.compareWith(known, left);
     List<ApiMessageAndVersion> records = new ArrayList<>();
-    if (!left.lost().isEmpty() || !found.created().isEmpty()) {
+    boolean isLossy = !left.lost().isEmpty() || !found.created().isEmpty();
+    if (isLossy) {
       records.addAll(afterLoss(known, node.nodeId()));
     }
     records.addAll(found.records());
-    MetadataImage next = with(known, left, records);
+    MetadataImage all = with(known, left, records);
+    KeepingConfigs keeping = new KeepingConfigs(all);
+    MetadataImage next = isLossy ? with(all, left, keeping.records()) : all;
     return new RepairStep(
         RepairStep.Kind.RENEW_METADATA,
         folder,
-        sentence(left, found, next),
+        sentence(left, found, next) + (isLossy ? "; " + keeping.sentence() : ""),
         left.lost(),
         quarantine -> write(files, next, left.quorum(), quarantine));
   }
@@ -117,7 +120,7 @@ public final class RenewedMetadata implements MetadataRenewal {
     StringBuilder text = new StringBuilder("begin it anew with a snapshot (topics: ");
     text.append(next.topics().topicsByName().size()).append(')');
     if (!left.lost().isEmpty()) {
-      text.append("; what the lost records altered, configs above all, is as it was before them");
+      text.append("; what the lost records altered is as it was before them");
     }
     if (!found.created().isEmpty()) {
       text.append("; known by their folders alone, with configs that keep every record: ")

@@ -44,7 +44,7 @@ class RenewedMetadataCrashTest extends WithDirectory {
           .containsExactlyInAnyOrder("before", "invoices", "after");
       assertThat(topics.topics().find("invoices").orElseThrow().partitionCount()).isEqualTo(2);
       Topic before = topics.topics().find("before").orElseThrow();
-      assertThat(before.partitions().get(0).log().settings().retentionMs()).isEqualTo(5);
+      assertThat(before.partitions().get(0).log().settings().retentionMs()).isEqualTo(-1);
       topics.create(NewTopic.named("later"));
     }
   }

@@ -6,6 +6,7 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import io.tidelog.checkpoint.PartitionMetadata;
 import io.tidelog.checkpoint.TopicId;
 import io.tidelog.disk.DiskFile;
+import io.tidelog.log.LogSettings;
 import io.tidelog.repair.Repair;
 import io.tidelog.testkit.SimDisk;
 import io.tidelog.verify.VerifyOptions;
@@ -49,6 +50,10 @@ class RenewedMetadataTest extends WithDirectory {
     }
   }
 
+  static LogSettings settings(TestTopics topics, String topic) {
+    return topics.topics().find(topic).orElseThrow().partitions().get(0).log().settings();
+  }
+
   private static long retentionMs(Topic topic) {
     return topic.partitions().get(0).log().settings().retentionMs();
   }
@@ -79,10 +84,10 @@ class RenewedMetadataTest extends WithDirectory {
   @Test
   void what_came_before_and_after_the_damage_counts() throws IOException {
     try (TestTopics topics = TestTopics.start(disk)) {
-      topics.create(NewTopic.named("before").withConfigs(Map.of("retention.ms", "5")));
+      topics.create(NewTopic.named("before").withConfigs(Map.of("delete.retention.ms", "5")));
       Topic deleted = topics.create(NewTopic.named("deleted-later"));
       topics.create(NewTopic.named("invoices"));
-      topics.create(NewTopic.named("after").withConfigs(Map.of("retention.ms", "6")));
+      topics.create(NewTopic.named("after").withConfigs(Map.of("delete.retention.ms", "6")));
       topics.delete(deleted);
     }
     damage(disk, "invoices");
@@ -92,8 +97,8 @@ class RenewedMetadataTest extends WithDirectory {
     try (TestTopics topics = TestTopics.start(disk)) {
       assertThat(topics.topics().image().topics().topicsByName().keySet())
           .containsExactlyInAnyOrder("before", "invoices", "after");
-      assertThat(retentionMs(topics.topics().find("before").orElseThrow())).isEqualTo(5);
-      assertThat(retentionMs(topics.topics().find("after").orElseThrow())).isEqualTo(6);
+      assertThat(settings(topics, "before").compaction().deleteRetentionMs()).isEqualTo(5);
+      assertThat(settings(topics, "after").compaction().deleteRetentionMs()).isEqualTo(6);
     }
   }
 
@@ -200,6 +205,34 @@ class RenewedMetadataTest extends WithDirectory {
     try (TestTopics topics = TestTopics.start(disk, Map.of("log.cleanup.policy", "compact"))) {
       Topic found = topics.topics().find("invoices").orElseThrow();
       assertThat(found.partitions().get(0).log().settings().compacts()).isFalse();
+    }
+  }
+
+  /** Nobody knows what a lost record was about: it may have raised the retention of any topic. */
+  @Test
+  void after_a_loss_all_topics_keep_every_record_and_the_plan_names_what_they_had()
+      throws IOException {
+    Map<String, String> configs = Map.of("retention.ms", "5", "max.compaction.lag.ms", "7");
+    try (TestTopics topics = TestTopics.start(disk)) {
+      topics.create(NewTopic.named("own").withConfigs(configs));
+      topics.create(NewTopic.named("plain"));
+      topics.delete(topics.create(NewTopic.named("invoices")));
+    }
+    damage(disk, "invoices");
+
+    RenewedMetadata renewal = new RenewedMetadata(List.of(DATA), new SplittableRandom(1));
+    assertThat(renewal.plan(disk, METADATA).does())
+        .contains("keep every record", "own retention.ms=5", "own max.compaction.lag.ms=7");
+    repair(disk);
+
+    Map<String, String> server =
+        Map.of("log.cleanup.policy", "compact,delete", "log.retention.bytes", "1");
+    try (TestTopics topics = TestTopics.start(disk, server)) {
+      for (String topic : List.of("own", "plain")) {
+        assertThat(settings(topics, topic).retentionMs()).isEqualTo(-1);
+        assertThat(settings(topics, topic).retentionBytes()).isEqualTo(-1);
+        assertThat(settings(topics, topic).compaction().minLagMs()).isEqualTo(Long.MAX_VALUE);
+      }
     }
   }
 }

@@ -178,7 +178,7 @@ class RepairCommandTest {
     assertThat(plan.exitCode()).isEqualTo(ExitCode.FAILED);
     assertThat(plan.lines().get(0))
         .startsWith("would step=renew-metadata file=" + metadata + " lostOffsets=0")
-        .endsWith("alone, with configs that keep every record: orders");
+        .contains("alone, with configs that keep every record: orders; all topics but");
     assertThat(run.exitCode()).as(run.out()).isEqualTo(ExitCode.OK);
     assertThat(
             temporary
