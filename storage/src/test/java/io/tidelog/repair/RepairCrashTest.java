@@ -23,7 +23,8 @@ import org.junit.jupiter.api.Test;
 
 /**
  * The power is cut at every disk call of a repair; repairing again completes it: the directory
- * verifies, no record that could be read is lost, and what was cut is in quarantine.
+ * verifies, no record that could be read is lost, and what was cut is in quarantine. After two of
+ * these cuts, or all with {@code ./dev sweep cuts}, it is cut at every call of the next repair too.
  */
 class RepairCrashTest {
   private static final Path PARTITION = SmallDirectory.DATA.resolve("orders-0");
@@ -60,6 +61,13 @@ class RepairCrashTest {
             .sideBySide()
             .afterEachCut((disk, facts) -> check(disk, damage, lost));
     assertThat(cuts).isGreaterThan(5);
+    long pairs =
+        CrashSweep.<String>of((disk, facts) -> repair(disk))
+            .startingWith(disk -> directory.writeTo(disk, damage))
+            .seeds(1)
+            .everyFirstCut((int) cuts / 2)
+            .afterEachCutTwice(RepairCrashTest::repair, (disk, facts) -> check(disk, damage, lost));
+    assertThat(pairs).isGreaterThan(5);
   }
 
   private static void repair(SimDisk disk) throws IOException {

@@ -81,9 +81,12 @@ public final class CrashSweep<T> {
     return this;
   }
 
-  /** Of the first of two cuts, only every so many-th is done; each of them unless told. */
+  /**
+   * Of the first of two cuts, only every so many-th is done; each of them unless told, and with
+   * {@code -Dsweep.whole=true}.
+   */
   public CrashSweep<T> everyFirstCut(int number) {
-    firstCuts = number;
+    firstCuts = Boolean.getBoolean("sweep.whole") ? 1 : number;
     return this;
   }
 
@@ -138,7 +141,7 @@ public final class CrashSweep<T> {
   public long afterEachCutTwice(Preparation recovery, Check<T> check) throws Exception {
     long pairs = 0;
     long cuts = run(NO_CUT).changes + 1;
-    for (long cut = 1; cut <= cuts; cut += firstCuts) {
+    for (long cut = 1 + firstCuts / 2; cut <= cuts; cut += firstCuts) {
       Run run = run(cut);
       for (long seed = 0; seed < seeds; seed++) {
         long second = 0;

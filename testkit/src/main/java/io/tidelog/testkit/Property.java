@@ -20,7 +20,8 @@ import java.util.random.RandomGenerator;
  * nothing.
  *
  * <p>The lists are the same in every run. {@code -Dtidelog.seed=N} tries the one list that a
- * failure named; {@code -Dtidelog.seconds=N} tries other ones for so long.
+ * failure named; {@code -Dtidelog.seconds=N} tries other ones for so long, and {@code
+ * -Dtidelog.runs=N} so many that are the same in every run.
  *
  * @param <T> an operation; its {@code toString} is what a failure shows
  */
@@ -84,7 +85,7 @@ public final class Property<T> {
       tryFor(seconds, claim);
       return;
     }
-    for (int run = 0; run < runs; run++) {
+    for (int run = 0; run < Integer.getInteger("tidelog.runs", runs); run++) {
       tryOne(name.hashCode() + (long) run, claim);
     }
   }
