@@ -137,7 +137,7 @@ public final class LogProducers {
       Segment segment, long endOffset, long indexedTo, Consumer<AbortedTransaction> sink)
       throws IOException {
     new ProducerReplay(this, segment, new Extent(segment.sizeBytes(), endOffset))
-        .run(segment.baseOffset(), indexedTo, sink);
+        .index(indexedTo, sink);
   }
 
   /**

@@ -1,7 +1,9 @@
 package io.tidelog.log;
 
+import io.tidelog.producer.ProducerState;
 import io.tidelog.segment.AbortedTransaction;
 import io.tidelog.segment.CorruptLogException;
+import io.tidelog.segment.DamagedMarker;
 import io.tidelog.segment.DamagedStretch;
 import io.tidelog.segment.Extent;
 import io.tidelog.segment.LogPart;
@@ -22,11 +24,21 @@ final class ProducerReplay {
   private final LogProducers producers;
   private final Segment segment;
   private final Extent extent;
+  private boolean isIndexing;
 
   ProducerReplay(LogProducers producers, Segment segment, Extent extent) {
     this.producers = producers;
     this.segment = segment;
     this.extent = extent;
+  }
+
+  /**
+   * Takes in all batches, for a new index. Only here does a {@link DamagedMarker} count: to end a
+   * transaction without an entry would show its records.
+   */
+  void index(long indexedTo, Consumer<AbortedTransaction> sink) throws IOException {
+    isIndexing = true;
+    run(segment.baseOffset(), indexedTo, sink);
   }
 
   /**
@@ -44,6 +56,9 @@ final class ProducerReplay {
     do {
       isBatch = walk.next();
       for (DamagedStretch stretch : met) {
+        if (isIndexing && stretch.part().endOffset() <= Math.min(soundTo, indexedTo)) {
+          hear(stretch.part());
+        }
         passTo(stretch.part().endOffset(), Math.min(soundTo, indexedTo), sink);
       }
       met.clear();
@@ -53,6 +68,14 @@ final class ProducerReplay {
       }
     } while (isBatch);
     passTo(extent.endOffset(), soundTo, sink);
+  }
+
+  private void hear(LogPart damage) throws IOException {
+    List<Long> open =
+        producers.states().inTransaction().stream().map(ProducerState::producerId).toList();
+    TransactionReplay replay = producers.transactions();
+    DamagedMarker.aborted(segment, damage, open)
+        .ifPresent(id -> replay.takeAbort(id, damage.firstOffset(), damage.endOffset()));
   }
 
   /** Whether the segment's index can be believed. */

@@ -104,6 +104,13 @@ public final class TransactionReplay {
     return true;
   }
 
+  /** Damage that comes next was a marker that aborts, unless the index knows what it was. */
+  void takeAbort(long producerId, long marker, long endOffset) {
+    if (marker >= next && indexed.subMap(next, endOffset).isEmpty()) {
+      tell(marker, states.endWithoutMarker(producerId, marker).map(TransactionReplay::aborted));
+    }
+  }
+
   /** Compaction may leave any number of them, among which there is no need to tell apart. */
   private void note(OffsetRange gap) {
     int last = gaps.size() - 1;

@@ -7,12 +7,15 @@ import io.tidelog.producer.OffsetRange;
 import io.tidelog.producer.ProducerSnapshots;
 import io.tidelog.recovery.LostMarkers;
 import io.tidelog.repair.RepairStep.Kind;
+import io.tidelog.segment.AbortedTransaction;
+import io.tidelog.segment.CorruptLogException;
 import io.tidelog.segment.LogPart;
 import io.tidelog.segment.Segment;
 import io.tidelog.segment.SegmentFiles;
 import io.tidelog.segment.TxnIndex;
 import java.io.IOException;
 import java.nio.file.Path;
+import java.util.ArrayList;
 import java.util.List;
 import java.util.NavigableSet;
 
@@ -82,6 +85,26 @@ final class CacheRepair {
     TxnIndex index = TxnIndex.at(target.disk(), target.path(baseOffset, SegmentFiles.TXN_INDEX));
     target.withSegments(
         segments -> new LostMarkers(producers(), segments).keep(index, baseOffset, baseOffset));
+  }
+
+  /** Before damage is taken out of a log: the index gets the abort that only its bytes tell. */
+  void keepDamagedMarker(long baseOffset, LogPart damage) throws IOException {
+    target.withSegments(
+        segments -> {
+          List<Segment> earlier =
+              segments.stream().filter(each -> each.baseOffset() < baseOffset).toList();
+          Segment segment = segments.get(earlier.size());
+          try {
+            segment.aborted().sound(baseOffset);
+          } catch (CorruptLogException allThatWasOpenCountsAsAborted) {
+            return;
+          }
+          List<AbortedTransaction> told = new ArrayList<>();
+          LogProducers then = producers().before(baseOffset, earlier);
+          then.replay(segment, LogPart.OPEN, LogPart.OPEN, told::add);
+          told.removeIf(aborted -> aborted.lastOffset() != damage.firstOffset());
+          segment.aborted().addAll(told);
+        });
   }
 
   private LogProducers producers() throws IOException {

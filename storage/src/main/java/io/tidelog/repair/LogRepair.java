@@ -4,6 +4,7 @@ import io.tidelog.disk.DiskFile;
 import io.tidelog.producer.OffsetRange;
 import io.tidelog.repair.LogSurvey.Run;
 import io.tidelog.repair.RepairStep.Kind;
+import io.tidelog.segment.DamagedMarker;
 import io.tidelog.segment.DamagedStretch;
 import io.tidelog.segment.LogPart;
 import io.tidelog.segment.OffsetWitness;
@@ -133,6 +134,7 @@ final class LogRepair {
   }
 
   private void remove(Quarantine quarantine) throws IOException {
+    keepDamagedMarkers();
     quarantine.keep(log.file());
     remove();
   }
@@ -142,6 +144,14 @@ final class LogRepair {
     keepAborted();
     removeIndexes(log.baseOffset());
     target.remove(target.path(log.baseOffset(), SegmentFiles.TXN_INDEX));
+  }
+
+  private void keepDamagedMarkers() throws IOException {
+    for (DamagedStretch stretch : log.damage()) {
+      if (DamagedMarker.fits(stretch.part()) && stretch.part().firstOffset() < knownEnd) {
+        new CacheRepair(target).keepDamagedMarker(log.baseOffset(), stretch.part());
+      }
+    }
   }
 
   private void keepAborted() throws IOException {
@@ -166,6 +176,7 @@ final class LogRepair {
   }
 
   private void cut(int to, Quarantine quarantine) throws IOException {
+    keepDamagedMarkers();
     quarantine.keep(log.file(), to, log.sizeBytes());
     keepAborted();
     truncate(to);
@@ -204,6 +215,7 @@ final class LogRepair {
   }
 
   private void takeOutDamage(Quarantine quarantine) throws IOException {
+    keepDamagedMarkers();
     for (DamagedStretch stretch : log.damage()) {
       quarantine.keep(log.file(), stretch.part().from(), stretch.part().to());
     }

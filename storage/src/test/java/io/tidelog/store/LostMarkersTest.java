@@ -25,6 +25,7 @@ import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.Arguments;
 import org.junit.jupiter.params.provider.EnumSource;
 import org.junit.jupiter.params.provider.MethodSource;
+import org.junit.jupiter.params.provider.ValueSource;
 
 /**
  * Whatever takes away the marker that ended a transaction, aborted or committed: a reader of
@@ -241,6 +242,33 @@ class LostMarkersTest {
           assertThat(CommittedReader.all(lab.orders()).keySet())
               .as(name(marker))
               .isSubsetOf(committed.keySet());
+        }
+      }
+    }
+  }
+
+  /** In its attributes, its producer, its type and its value. */
+  @ParameterizedTest
+  @ValueSource(ints = {22, 50, 69, 75})
+  void a_marker_with_a_flipped_bit_tells_how_it_ended_where_its_index_is_gone(int at)
+      throws IOException {
+    for (FullScan.Batch marker : markers) {
+      try (SimDisk harmed = disk.restart(2)) {
+        Damage damage = new Damage(harmed);
+        int position = marker.position() + at;
+        damage.write(marker.file(), position, (byte) (damage.bytes(marker.file())[position] ^ 1));
+        Path index = Path.of(marker.file().toString().replace(".log", ".txnindex"));
+        if (harmed.exists(index) && at % 2 == 0) {
+          harmed.delete(index);
+        } else if (harmed.exists(index)) {
+          damage.cut(index, 0);
+        }
+        try (SimDisk repaired = harmed.restart(3)) {
+          repair(name(marker), repaired);
+          isServed("repaired " + name(marker), repaired);
+        }
+        try (SimDisk asItIs = harmed.restart(3)) {
+          isServed(name(marker), asItIs);
         }
       }
     }
