@@ -152,6 +152,7 @@ public final class LogOpener {
     SegmentFiles.baseOffsets(listing.names(), SegmentFiles.TXN_INDEX).stream()
         .filter(baseOffsets::contains)
         .forEach(aborted::found);
+
     List<Segment> segments = new ArrayList<>();
     for (long baseOffset : baseOffsets) {
       segments.add(
@@ -244,7 +245,7 @@ public final class LogOpener {
   }
 
   private long beginWithoutAny(List<Segment> segments) throws IOException {
-    long first = known.reached();
+    long first = Math.max(known.reached(), SegmentFiles.reached(listing.names()));
     if (first > 0) {
       losses.hasNoLog(first);
     }

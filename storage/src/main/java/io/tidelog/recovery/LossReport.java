@@ -50,7 +50,7 @@ final class LossReport {
   /** There is no log at all, and there was one up to an offset. */
   void hasNoLog(long end) {
     repairs.accept(
-        "%s holds no .log file, expected those up to offset %d, as the checkpoints beside it say; the log begins there. %s"
+        "%s holds no .log file, expected those up to offset %d, as its other files or the checkpoints beside it say; the log begins there. %s"
             .formatted(directory, end, RESTORE));
   }
 

@@ -9,6 +9,8 @@ import java.io.IOException;
 import java.nio.file.Path;
 import java.util.EnumMap;
 import java.util.Map;
+import java.util.Set;
+import java.util.TreeSet;
 
 /**
  * What the checkpoints of a data directory say, as far as they can be read: the same for a start, a
@@ -74,6 +76,13 @@ public final class SavedOffsets {
   /** All that a checkpoint says, nothing if it cannot be read. */
   public Map<TopicPartition, Long> of(Kind kind) {
     return offsets.getOrDefault(kind, Map.of());
+  }
+
+  /** The partitions that have a recovery point or a start, which is saved sooner. */
+  public Set<TopicPartition> partitions() {
+    Set<TopicPartition> named = new TreeSet<>(of(Kind.RECOVERY_POINT).keySet());
+    named.addAll(of(Kind.LOG_START).keySet());
+    return named;
   }
 
   /** What they say of a partition; an old high watermark may be that of one that was deleted. */

@@ -175,7 +175,7 @@ final class CacheRepair {
         "begin it, so that the log goes on at offset %d: records up to there were on disk once and"
                 .formatted(lost.end())
             + " are gone",
-        List.of(lost),
+        lost.start() < lost.end() ? List.of(lost) : List.of(),
         quarantine -> {
           target.disk().createDirectories(target.folder());
           target.disk().syncDirectory(target.folder().getParent());

@@ -1,6 +1,7 @@
 package io.tidelog.repair;
 
 import io.tidelog.checkpoint.OffsetCheckpoint.Kind;
+import io.tidelog.producer.OffsetRange;
 import io.tidelog.repair.RepairStep.Work;
 import io.tidelog.segment.LogPart;
 import io.tidelog.segment.SegmentFiles;
@@ -76,6 +77,7 @@ final class PartitionRepair {
       return List.of(swap.step());
     }
     leftovers();
+    allLogsMissing();
     if (kinds.contains(FindingKind.LOG_STRAY)) {
       strays();
       return steps;
@@ -109,6 +111,17 @@ final class PartitionRepair {
         remove(finding.file(), "remove it: an interrupted step left it");
       } else if (finding.kind() == FindingKind.LOG_MISSING) {
         orphans(finding);
+      }
+    }
+  }
+
+  /** The names of what is left over may tell more than the checkpoints. */
+  private void allLogsMissing() throws IOException {
+    if (target.logs().isEmpty()) {
+      OffsetRange noted = checkpoints.missing(target.partition());
+      long reached = SegmentFiles.reached(target.disk().list(target.folder()));
+      if (reached > noted.end()) {
+        steps.add(caches.goOnBehind(new OffsetRange(noted.start(), reached)));
       }
     }
   }

@@ -6,6 +6,7 @@ import java.util.List;
 import java.util.NavigableSet;
 import java.util.OptionalLong;
 import java.util.TreeSet;
+import java.util.stream.Stream;
 
 /**
  * The names of the files of a segment: its base offset in 20 digits, then a suffix.
@@ -70,5 +71,12 @@ public final class SegmentFiles {
       baseOffset(name, suffix).ifPresent(baseOffsets::add);
     }
     return baseOffsets;
+  }
+
+  /** How far a log has come at least, by the names of its indexes and snapshots; 0 without any. */
+  public static long reached(Collection<String> names) {
+    return Stream.of(OFFSET_INDEX, TIME_INDEX, TXN_INDEX, SNAPSHOT)
+        .flatMap(suffix -> baseOffsets(names, suffix).stream())
+        .reduce(0L, Math::max);
   }
 }

@@ -160,9 +160,9 @@ final class DataDirectory implements Closeable {
     foundPartitions.add(folder.partition());
   }
 
-  /** Partitions that have no folder here, but a recovery point. */
+  /** Partitions that have no folder here, but a recovery point or a start. */
   Set<TopicPartition> missing() {
-    Set<TopicPartition> missing = new TreeSet<>(saved.of(Kind.RECOVERY_POINT).keySet());
+    Set<TopicPartition> missing = new TreeSet<>(saved.partitions());
     missing.removeAll(foundPartitions);
     return missing;
   }

@@ -1,7 +1,6 @@
 package io.tidelog.verify;
 
 import io.tidelog.checkpoint.MetaProperties;
-import io.tidelog.checkpoint.OffsetCheckpoint.Kind;
 import io.tidelog.checkpoint.PartitionFolder;
 import io.tidelog.checkpoint.PartitionMetadata;
 import io.tidelog.checkpoint.TopicId;
@@ -56,7 +55,7 @@ final class AgreementCheck {
     tellMissing();
   }
 
-  /** Partitions that the metadata know, with a recovery point but no folder anywhere. */
+  /** Partitions that the metadata know, with a recovery point or a start but no folder anywhere. */
   private void tellMissing() throws IOException {
     Set<TopicPartition> here = new HashSet<>();
     for (Path directory : states.keySet()) {
@@ -67,7 +66,7 @@ final class AgreementCheck {
     states.forEach(
         (directory, state) ->
             state.saved().stream()
-                .flatMap(saved -> saved.of(Kind.RECOVERY_POINT).keySet().stream())
+                .flatMap(saved -> saved.partitions().stream())
                 .filter(partition -> !here.contains(partition) && isInMetadata(partition, state))
                 .forEach(partition -> tellMissing(partition, directory, state)));
   }

@@ -141,7 +141,7 @@ public final class CrashSweep<T> {
   public long afterEachCutTwice(Preparation recovery, Check<T> check) throws Exception {
     long pairs = 0;
     long cuts = run(NO_CUT).changes + 1;
-    for (long cut = 1 + firstCuts / 2; cut <= cuts; cut += firstCuts) {
+    for (long cut = 1L + firstCuts / 2; cut <= cuts; cut += firstCuts) {
       Run run = run(cut);
       for (long seed = 0; seed < seeds; seed++) {
         long second = 0;
