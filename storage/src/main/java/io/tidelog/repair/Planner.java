@@ -76,7 +76,7 @@ final class Planner {
       steps.addAll(
           partition.equals(TopicPartition.METADATA)
               ? metadata.steps(target, usual, findings)
-              : usual);
+              : withAllLost(usual, target, checkpoints));
       if (own.stream().anyMatch(finding -> OF_TOPIC_ID.contains(finding.kind()))) {
         topicIds.of(target).ifPresent(steps::add);
       }
@@ -105,6 +105,16 @@ final class Planner {
         .filter(finding -> finding.severity().compareTo(Severity.WARNING) >= 0)
         .forEach(beyond::add);
     return new Repair.Plan(steps, steps.isEmpty() ? beyond : List.of());
+  }
+
+  private List<RepairStep> withAllLost(
+      List<RepairStep> steps, Target target, Checkpoints checkpoints) throws IOException {
+    boolean isCompacted =
+        topics
+            .flatMap(catalog -> catalog.find(target.partition().topic()))
+            .filter(topic -> topic.cleanup() == TopicCatalog.Cleanup.COMPACT)
+            .isPresent();
+    return isCompacted ? steps : new CutAtStart(target, checkpoints).toldIn(steps);
   }
 
   private Optional<TopicCatalog> topics() {

@@ -12,7 +12,7 @@ import java.util.List;
  * @param kind what it is
  * @param file what it changes
  * @param does what it does, as a sentence without subject and full stop
- * @param lost the offsets whose records nobody can read afterwards, nor could before
+ * @param lost the offsets whose records nobody can read afterwards, nor could without it
  * @param work the doing
  */
 public record RepairStep(Kind kind, Path file, String does, List<OffsetRange> lost, Work work) {

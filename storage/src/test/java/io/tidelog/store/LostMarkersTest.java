@@ -3,6 +3,7 @@ package io.tidelog.store;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.tidelog.log.PartitionLog;
+import io.tidelog.producer.OffsetRange;
 import io.tidelog.repair.Repair;
 import io.tidelog.testkit.SimDisk;
 import io.tidelog.verify.Finding;
@@ -269,6 +270,27 @@ class LostMarkersTest {
         }
         try (SimDisk asItIs = harmed.restart(3)) {
           isServed(name(marker), asItIs);
+        }
+      }
+    }
+  }
+
+  @Test
+  void past_the_recovery_point_the_plan_names_all_that_the_next_start_lacks() throws IOException {
+    List<FullScan.Batch> batches = FullScan.of(disk, FOLDER).batches();
+    for (FullScan.Batch batch : batches.subList(1, 22)) {
+      try (SimDisk harmed = without(batch, Loss.DAMAGED, Stop.KILLED)) {
+        harmed.delete(DATA.resolve("recovery-point-offset-checkpoint"));
+        Repair.Plan plan = new Repair(harmed, DATA, OPTIONS).plan();
+        repair(name(batch), harmed);
+        try (Lab lab = Lab.open(harmed, DATA, SETTINGS).harmed()) {
+          long at = batch.header().baseOffset();
+          long end = lab.orders().view().end();
+          assertThat(plan.steps().stream().flatMap(step -> step.lost().stream()))
+              .containsExactly(
+                  end == batches.size()
+                      ? new OffsetRange(at, at + 1)
+                      : new OffsetRange(end, batches.size()));
         }
       }
     }
