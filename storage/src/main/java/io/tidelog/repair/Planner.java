@@ -81,15 +81,7 @@ final class Planner {
         topicIds.of(target).ifPresent(steps::add);
       }
     }
-    for (Finding finding : findings) {
-      if (finding.kind() == FindingKind.FOLDER_MISSING) {
-        steps.add(folder(finding.file(), checkpoints));
-      } else if (finding.kind() == FindingKind.METADATA_LOST
-          && directory.equals(finding.file().getParent())
-          && !disk.exists(finding.file())) {
-        steps.add(MetadataRepair.folder(disk, finding.file(), checkpoints));
-      }
-    }
+    steps.addAll(missingFolders(findings, checkpoints));
     boolean areLogsSound = steps.isEmpty();
     if (areLogsSound) {
       steps.addAll(checkpoints.steps(findings));
@@ -105,6 +97,21 @@ final class Planner {
         .filter(finding -> finding.severity().compareTo(Severity.WARNING) >= 0)
         .forEach(beyond::add);
     return new Repair.Plan(steps, steps.isEmpty() ? beyond : List.of());
+  }
+
+  private List<RepairStep> missingFolders(List<Finding> findings, Checkpoints checkpoints)
+      throws IOException {
+    List<RepairStep> steps = new ArrayList<>();
+    for (Finding finding : findings) {
+      if (finding.kind() == FindingKind.FOLDER_MISSING) {
+        steps.add(folder(finding.file(), checkpoints));
+      } else if (finding.kind() == FindingKind.METADATA_LOST
+          && directory.equals(finding.file().getParent())
+          && !disk.exists(finding.file())) {
+        steps.add(MetadataRepair.folder(disk, finding.file(), checkpoints));
+      }
+    }
+    return steps;
   }
 
   private List<RepairStep> withAllLost(
