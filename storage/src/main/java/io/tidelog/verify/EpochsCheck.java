@@ -47,7 +47,7 @@ final class EpochsCheck {
     for (SegmentFacts segment : segments) {
       List<EpochStart> starts = segment.epochs();
       for (int i = 0; i < starts.size(); i++) {
-        long next = i + 1 < starts.size() ? starts.get(i + 1).offset() : segment.nextOffset();
+        long next = i + 1 < starts.size() ? starts.get(i + 1).endBefore() : segment.nextOffset();
         long from = firstKept(entries);
         if (next > from || next == from && from == end) { // where all is deleted the last one stays
           compare(entries, starts.get(i), segment);

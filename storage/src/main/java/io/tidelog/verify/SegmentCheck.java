@@ -38,6 +38,7 @@ final class SegmentCheck {
   private Traits traits = new Traits(false, false);
   private NullKeys nullKeys = NullKeys.NONE;
   private long batches;
+  private long settledTo;
   private boolean hasOldBatches;
   private int scanned;
 
@@ -261,8 +262,9 @@ final class SegmentCheck {
   private void settled(BatchFacts batch) {
     if (batch.epoch() != RecordBatch.NO_LEADER_EPOCH
         && (epochs.isEmpty() || epochs.get(epochs.size() - 1).epoch() != batch.epoch())) {
-      epochs.add(new EpochStart(batch.epoch(), batch.baseOffset(), batch.position()));
+      epochs.add(new EpochStart(batch.epoch(), batch.baseOffset(), batch.position(), settledTo));
     }
+    settledTo = batch.nextOffset();
     indexes.add(batch);
   }
 }

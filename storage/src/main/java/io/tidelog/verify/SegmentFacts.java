@@ -57,8 +57,9 @@ record SegmentFacts(
    * @param epoch the epoch
    * @param offset the first offset that has it
    * @param position where that batch starts
+   * @param endBefore the offset after the batch before it in its segment; a gap may follow
    */
-  record EpochStart(int epoch, long offset, int position) {}
+  record EpochStart(int epoch, long offset, int position, long endBefore) {}
 
   /**
    * What batches are like.
