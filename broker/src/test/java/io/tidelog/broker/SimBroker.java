@@ -11,6 +11,7 @@ import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.SplittableRandom;
+import java.util.concurrent.CompletableFuture;
 
 /** Starts brokers on a simulated disk and clock. */
 final class SimBroker {
@@ -50,8 +51,12 @@ final class SimBroker {
     private final List<Runnable> held = new ArrayList<>();
     private boolean holds;
 
-    synchronized void hold() {
-      holds = true;
+    /** Waits for the work that has begun: a run of syncs would take on later appends too. */
+    void hold() {
+      synchronized (this) {
+        holds = true;
+      }
+      CompletableFuture.runAsync(() -> {}, real::execute).join();
     }
 
     synchronized void release() {
