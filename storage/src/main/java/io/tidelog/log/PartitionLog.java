@@ -300,7 +300,7 @@ public final class PartitionLog {
   /**
    * Cuts the log so that it ends at the batch boundary at or before an offset; epochs, producer
    * state and all offsets follow. Durable when it returns. If the disk fails meanwhile the log is
-   * closed.
+   * closed. A transaction that compaction has passed may not be open again if its marker is cut.
    *
    * @throws OffsetOutOfRangeException below the start offset
    */

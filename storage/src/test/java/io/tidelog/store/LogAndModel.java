@@ -218,10 +218,14 @@ final class LogAndModel {
     }
   }
 
-  /** Cuts the end off, but not in the batch in which the start lies. */
+  /**
+   * Cuts the end off, but not in the batch in which the start lies; nor in a compacted transaction,
+   * where no log can tell a gap from a lost marker.
+   */
   void truncate(int at) throws IOException {
     long offset = model.start() + at % (model.end() - model.start() + 1);
-    if (offset < model.end() && model.at(offset).baseOffset() < model.start()) {
+    if ((offset < model.end() && model.at(offset).baseOffset() < model.start())
+        || model.reopensCompacted(offset)) {
       return;
     }
     log().truncateTo(offset);

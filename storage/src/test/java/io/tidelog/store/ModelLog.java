@@ -20,6 +20,7 @@ final class ModelLog {
   private long start;
   private long end;
   private long durableEnd;
+  private long compactedTo;
   private boolean hasForgotten;
 
   /**
@@ -111,7 +112,15 @@ final class ModelLog {
       end = batches.isEmpty() ? 0 : batches.get(batches.size() - 1).endOffset();
       end = Math.max(end, start);
       durableEnd = Math.min(durableEnd, end);
+      compactedTo = Math.min(compactedTo, end);
     }
+  }
+
+  /** Whether a cut leaves a transaction open over which compaction has gone. */
+  boolean reopensCompacted(long offset) {
+    return transactions().stream()
+        .filter(transaction -> !transaction.isDecidedBelow(offset))
+        .anyMatch(open -> open.parts.get(0).endOffset() < Math.min(offset, compactedTo));
   }
 
   /** From here on a producer of which compaction left nothing may be known by an earlier batch. */
@@ -252,6 +261,7 @@ final class ModelLog {
    * @param found the records that are there now
    */
   void compact(long below, List<Lab.Entry> found, long nowMs) {
+    compactedTo = Math.max(compactedTo, below);
     Set<Long> aborted = new HashSet<>();
     aborted().forEach(batch -> batch.entries.forEach(entry -> aborted.add(entry.offset())));
     compacted.upTo(below, entries(), aborted, nowMs).agreesWith(found);
