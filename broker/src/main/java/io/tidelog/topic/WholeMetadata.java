@@ -9,8 +9,10 @@ import io.tidelog.checkpoint.TopicPartition;
 import io.tidelog.disk.Disk;
 import io.tidelog.disk.DiskFile;
 import io.tidelog.segment.CorruptLogException;
+import io.tidelog.segment.LogPart;
 import io.tidelog.segment.SegmentFiles;
 import io.tidelog.segment.SoundBatches;
+import io.tidelog.segment.TornWrite;
 import io.tidelog.verify.LostMetadataException;
 import java.io.IOException;
 import java.nio.file.Path;
@@ -91,6 +93,9 @@ final class WholeMetadata {
     if (damage.isPresent() && isInTheMiddle(replay.damage().get())) {
       return damage.map(found -> found + "; sound metadata follow it");
     }
+    if (damage.isPresent() && !mayBeTorn(replay.damage().get())) {
+      return damage.map(found -> found + ", which is not what a crash leaves");
+    }
     long end = notedEnd(disk, folder);
     if (replay.end() < end) {
       return Optional.of(
@@ -123,6 +128,14 @@ final class WholeMetadata {
       return SoundBatches.isAnyIn(
           log, (int) damage.position(), (int) disk.sizeBytes(damage.file()));
     }
+  }
+
+  private boolean mayBeTorn(CorruptLogException damage) throws IOException {
+    int size = (int) disk.sizeBytes(damage.file());
+    return TornWrite.mayExplain(
+        disk,
+        damage.file(),
+        new LogPart((int) damage.position(), size, replay.end(), LogPart.OPEN));
   }
 
   /** A partition that cannot have got its records before the metadata had its topic. */

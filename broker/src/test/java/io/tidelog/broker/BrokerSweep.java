@@ -108,6 +108,22 @@ final class BrokerSweep {
     return files;
   }
 
+  /**
+   * Whether a crash leaves the same, so that the log ends there: what was not synced is cut, gone
+   * or zeros, or its very last batch is unsound. The crash sweeps have these.
+   */
+  boolean isAsOfCrash(SweepCase damage) {
+    if (damage.stop() != SweepCase.Stop.UNSYNCED || !damage.file().toString().endsWith(".log")) {
+      return false;
+    }
+    HeldBatch last =
+        batchesOf(damage.topic()).stream()
+            .max(Comparator.comparing(HeldBatch::first))
+            .orElseThrow();
+    return damage.how() != SweepCase.How.FLIP
+        || (damage.file().equals(last.file) && damage.at() >= last.position);
+  }
+
   /** What is wrong with what the broker does; empty if nothing is. */
   List<String> faults(SweepCase damage) throws IOException {
     SimDisk disk = directory.copy();

@@ -31,6 +31,8 @@ class BrokerSweepTest {
     long seed = Long.getLong("sweep.seed", 1);
     BrokerSweep sweep = BrokerSweep.of(SweptDirectory.build());
     List<SweepCase> cases = cases(sweep.files(), new SplittableRandom(seed));
+    cases.removeIf(sweep::isAsOfCrash);
+
     Map<String, List<String>> faults = new TreeMap<>();
     for (SweepCase damage : cases) {
       List<String> found = sweep.faults(damage);

@@ -2,6 +2,7 @@ package io.tidelog.broker;
 
 import io.tidelog.checkpoint.LeaderEpochCheckpoint;
 import io.tidelog.checkpoint.OffsetCheckpoint;
+import io.tidelog.checkpoint.TopicPartition;
 import io.tidelog.disk.DiskFile;
 import io.tidelog.repair.Repair;
 import io.tidelog.testkit.SimDisk;
@@ -9,6 +10,8 @@ import io.tidelog.verify.VerifyOptions;
 import java.io.IOException;
 import java.nio.ByteBuffer;
 import java.nio.file.Path;
+import java.util.Map;
+import java.util.TreeMap;
 
 /**
  * One damage to one file.
@@ -34,11 +37,20 @@ record SweepCase(How how, Path file, int at, Stop stop) {
     CLEAN,
     /** The clean-shutdown marker is gone. */
     UNCLEAN,
+    /** The same, and no log is known to be durable: as long as it has not rolled. */
+    UNSYNCED,
     /** After a clean stop the directory was repaired. */
     REPAIRED
   }
 
   void doTo(SimDisk disk) throws IOException {
+    if (stop == Stop.UNSYNCED) {
+      OffsetCheckpoint points =
+          new OffsetCheckpoint(disk, SweptDirectory.DATA, OffsetCheckpoint.Kind.RECOVERY_POINT);
+      Map<TopicPartition, Long> none = new TreeMap<>(points.read());
+      none.replaceAll((partition, offset) -> 0L);
+      points.write(none);
+    }
     switch (how) {
       case FLIP -> change(disk, 1);
       case CUT -> {
@@ -54,7 +66,7 @@ record SweepCase(How how, Path file, int at, Stop stop) {
               ByteBuffer.allocate(8).putInt(1_000).putInt(1_000_000).flip(),
               disk.sizeBytes(file));
     }
-    if (stop == Stop.UNCLEAN && disk.exists(SweptDirectory.MARKER)) {
+    if (isAfterCrash() && disk.exists(SweptDirectory.MARKER)) {
       disk.delete(SweptDirectory.MARKER);
     }
     if (stop == Stop.REPAIRED) {
@@ -85,6 +97,10 @@ record SweepCase(How how, Path file, int at, Stop stop) {
     String owner = folder.startsWith("__cluster_metadata") ? "metadata " : "";
     int dot = name.lastIndexOf('.');
     return owner + (dot > 0 && Character.isDigit(name.charAt(0)) ? name.substring(dot) : name);
+  }
+
+  boolean isAfterCrash() {
+    return stop == Stop.UNCLEAN || stop == Stop.UNSYNCED;
   }
 
   /** Whether a repair has told what is lost, so that the start need not. */

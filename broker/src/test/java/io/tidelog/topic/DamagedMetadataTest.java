@@ -41,6 +41,17 @@ class DamagedMetadataTest extends WithDirectory {
   }
 
   @Test
+  void a_changed_byte_in_the_last_batch_is_not_taken_for_what_a_crash_tore() throws IOException {
+    try (TestTopics topics = TestTopics.start(disk)) {
+      topics.create(NewTopic.named("orders"));
+    }
+    disk.delete(DATA.resolve(".kafka_cleanshutdown"));
+    disk.delete(DATA.resolve("recovery-point-offset-checkpoint"));
+    overwrite(METADATA_LOG, (int) disk.sizeBytes(METADATA_LOG) - 1, new byte[] {99});
+    assertRefused("__cluster_metadata-0", "CRC", "not what a crash leaves");
+  }
+
+  @Test
   void a_metadata_log_whose_file_is_gone_is_refused() throws IOException {
     try (TestTopics topics = TestTopics.start(disk)) {
       topics.create(NewTopic.named("orders"));

@@ -2,17 +2,16 @@ package io.tidelog.recovery;
 
 import io.tidelog.disk.Disk;
 import io.tidelog.disk.DiskFile;
-import io.tidelog.record.RecordBatch;
 import io.tidelog.segment.Segment;
 import io.tidelog.segment.SegmentFiles;
 import io.tidelog.segment.SoundBatches;
+import io.tidelog.segment.TornWrite;
 import java.io.IOException;
 import java.nio.ByteBuffer;
 import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Optional;
-import java.util.zip.CRC32C;
 
 /**
  * Keeps a copy of what recovery cuts: {@code <base offset>.log.<position>.cut} in the partition's
@@ -57,28 +56,8 @@ final class CutCopy {
    */
   boolean isTornAppend(Segment segment, int from) throws IOException {
     try (DiskFile log = disk.openReadOnly(segment.path(SegmentFiles.LOG))) {
-      int bytes = segment.sizeBytes() - from;
-      if (bytes < RecordBatch.HEADER_BYTES) {
-        return true;
-      }
-      ByteBuffer header = ByteBuffer.allocate(RecordBatch.HEADER_BYTES);
-      log.read(header, from);
-      RecordBatch torn = RecordBatch.at(header.flip(), 0);
-      boolean isCut =
-          torn.magic() == RecordBatch.MAGIC
-              && torn.batchLength() > bytes - RecordBatch.LOG_OVERHEAD_BYTES
-              && torn.crc() != crcOf(log, from + RecordBatch.ATTRIBUTES_AT);
-      return isCut || isZeroFrom(log, from);
+      return TornWrite.endsEarly(log, from) || isZeroFrom(log, from);
     }
-  }
-
-  private static long crcOf(DiskFile log, int from) throws IOException {
-    CRC32C crc = new CRC32C();
-    ByteBuffer piece = ByteBuffer.allocate(PIECE_BYTES);
-    for (int at = from; log.read(piece.clear(), at) > 0; at += piece.limit()) {
-      crc.update(piece.flip());
-    }
-    return crc.getValue();
   }
 
   private static boolean isZeroFrom(DiskFile log, int from) throws IOException {
@@ -129,8 +108,10 @@ final class CutCopy {
 
   private Path freePath(Path log, int from) throws IOException {
     Path path = log.resolveSibling(log.getFileName() + "." + from + SUFFIX);
-    if (disk.exists(path)) {
-      disk.delete(path);
+    for (int other = 2;
+        disk.exists(path);
+        other++) { // an earlier cut there may have kept other bytes
+      path = log.resolveSibling(log.getFileName() + "." + from + "-" + other + SUFFIX);
     }
     return path;
   }

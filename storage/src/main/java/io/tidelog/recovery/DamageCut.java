@@ -3,21 +3,23 @@ package io.tidelog.recovery;
 import io.tidelog.checkpoint.LostOffsets;
 import io.tidelog.checkpoint.MalformedFileException;
 import io.tidelog.log.LogProducers;
+import io.tidelog.log.LogSettings;
 import io.tidelog.log.LogSurroundings;
 import io.tidelog.recovery.SegmentRecovery.Outcome;
 import io.tidelog.segment.DamagedStretch;
 import io.tidelog.segment.Rescanned;
 import io.tidelog.segment.Segment;
-import io.tidelog.segment.SegmentFiles;
+import io.tidelog.segment.TornWrite;
 import java.io.IOException;
 import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.stream.Stream;
 
 /**
- * Ends a log at its first damage past an offset: after a crash all that was not durable may be torn
- * anywhere, and a log whose records mean nothing without those before them ends at any damage. What
- * is cut is kept in copies, if it holds anything sound.
+ * Ends a log where a crash has torn it, so that it is a beginning of what was written: at the first
+ * gap or {@link TornWrite} past the recovery point. A log whose records mean nothing without those
+ * before them ends at any damage. What is cut is kept in copies, if it holds anything sound.
  */
 final class DamageCut {
   private final LogSurroundings around;
@@ -39,11 +41,13 @@ final class DamageCut {
   /**
    * Cuts a log that was read.
    *
-   * @param fromOffset damage before this offset stays
+   * @param recoveryPoint all before this offset was durable
    * @return what is left, of which the last segment was read once more if it was cut
    */
-  Outcome cut(List<Segment> segments, Outcome read, GapRule gaps, long fromOffset)
+  Outcome cut(List<Segment> segments, Outcome read, LogSettings settings, long recoveryPoint)
       throws IOException {
+    long fromOffset = settings.endsAtDamage() ? 0 : recoveryPoint;
+    boolean mayHaveGaps = settings.compacts() && !settings.endsAtDamage();
     long end = segments.get(read.first()).baseOffset();
     for (int i = 0; i < read.found().size(); i++) {
       int index = read.first() + i;
@@ -51,16 +55,22 @@ final class DamageCut {
       if (i > 0
           && base > fromOffset
           && base != end
-          && gaps == GapRule.DAMAGE
+          && !mayHaveGaps
           && !mayGoOn(segments, index, end)) {
         cutFrom(segments, index, end);
         return read.first(i);
       }
-      DamagedStretch damage = SegmentRecovery.firstDamage(read.found().get(i), fromOffset);
-      if (damage != null) {
-        return read.first(i).with(cutAt(segments, index, damage));
+      Rescanned found = read.found().get(i);
+      for (DamagedStretch damage :
+          Stream.concat(found.damage().stream(), found.tail().stream()).toList()) {
+        if (damage.part().firstOffset() >= fromOffset
+            && (settings.endsAtDamage()
+                || TornWrite.mayExplain(around.disk(), damage.file(), damage.part()))) {
+          return read.first(i).with(cutAt(segments, index, damage));
+        }
       }
-      end = read.found().get(i).nextOffset();
+      boolean keepsTail = found.tail().isPresent() && index + 1 < segments.size();
+      end = keepsTail ? segments.get(index + 1).baseOffset() : found.nextOffset();
     }
     return read;
   }
@@ -74,20 +84,12 @@ final class DamageCut {
   /** Whether a repair has left the gap from an offset up to a segment: no crash has torn that. */
   private boolean isGivenUp(long from, Segment next) throws IOException {
     try {
-      LostOffsets noted = new LostOffsets(around.disk(), next.path(SegmentFiles.LOG).getParent());
+      LostOffsets noted = new LostOffsets(around.disk(), next.directory());
       return noted.read().stream()
           .anyMatch(lost -> lost.start() <= from && lost.end() >= next.baseOffset());
     } catch (MalformedFileException toldByACheck) {
       return false;
     }
-  }
-
-  /** What a segment is that begins later than the one before it ends. */
-  enum GapRule {
-    /** As compaction may leave it. */
-    NONE,
-    /** The end of the earlier one is lost. */
-    DAMAGE
   }
 
   private void cutFrom(List<Segment> segments, int index, long end) throws IOException {

@@ -55,8 +55,18 @@ public final class InterruptedSwaps {
       } else if (logs().contains(base) && !drafts.contains(base)) {
         swap.finish();
       } else {
+        keepOnlyLog(base);
         swap.undo();
       }
+    }
+  }
+
+  /** Where an index is left of the old log and nothing else, a draft may hold its records. */
+  private void keepOnlyLog(long base) throws IOException {
+    Path draft = SegmentFiles.path(directory, base, SegmentFiles.LOG + SegmentFiles.CLEANED);
+    Path index = SegmentFiles.path(directory, base, SegmentFiles.OFFSET_INDEX);
+    if (!logs().contains(base) && disk.exists(draft) && disk.exists(index)) {
+      copies.insteadOf(draft);
     }
   }
 

@@ -36,6 +36,10 @@ final class Leftovers {
     Disk disk = listing.disk();
     Path directory = listing.folder();
     Leftovers leftovers = new Leftovers(listing.logs());
+    if (known.stop() != KnownState.Stop.CLEAN) { // it may have come between two changes of name
+      leftovers.setAside.addAll(
+          SegmentFiles.baseOffsets(listing.names(), SegmentFiles.LOG + SegmentFiles.DELETED));
+    }
     List<String> useless = leftovers.find(listing.names());
     for (long base : leftovers.missing) {
       Long next = leftovers.logs.higher(base);
@@ -43,6 +47,10 @@ final class Leftovers {
       if (known.shouldHave(base, end)) {
         Path index = SegmentFiles.path(directory, base, SegmentFiles.TXN_INDEX);
         markers.keep(TxnIndex.at(disk, index), base, end);
+        Path aside = SegmentFiles.path(directory, base, SegmentFiles.LOG + SegmentFiles.DELETED);
+        if (useless.remove(aside.getFileName().toString())) {
+          new CutCopy(disk).insteadOf(aside); // all that is left of these records
+        }
       }
     }
     for (String name : useless) {
@@ -57,7 +65,7 @@ final class Leftovers {
   }
 
   private List<String> find(List<String> names) {
-    setAside.addAll(SegmentFiles.baseOffsets(names, SegmentFiles.LOG + SegmentFiles.DELETED));
+
     List<String> useless = new ArrayList<>();
     for (String name : names) {
       String ending = name.substring(Math.max(0, name.lastIndexOf('.')));

@@ -185,26 +185,23 @@ public final class LogOpener {
 
   private long afterCrash(List<Segment> segments) throws IOException {
     LogEnd logEnd = logEnd();
-    Outcome outcome = cut(segments, logEnd.read(segments));
+    Outcome outcome =
+        new DamageCut(around, recovery(), removal, producers)
+            .cut(segments, logEnd.read(segments), settings, known.recoveryPoint());
     long soundEnd = logEnd.soundEnd(segments, outcome);
     if (known.start() > soundEnd) {
       return startAfresh(segments, soundEnd);
     }
     deleteBelowStart();
     LogEnd.Found found = afterCut(logEnd, segments, outcome);
-    long durableTo = Math.min(known.recoveryPoint(), found.end());
-    aborted.rebuild(segments, found.firstRead(), new OffsetRange(durableTo, found.end()));
-    return found.end();
-  }
-
-  private Outcome cut(List<Segment> segments, Outcome read) throws IOException {
-    DamageCut cut = new DamageCut(around, recovery(), removal, producers);
-    if (settings.endsAtDamage()) {
-      return cut.cut(segments, read, DamageCut.GapRule.DAMAGE, 0);
+    long damagedTo = outcome.damagedTo(segments);
+    if (damagedTo > 0) {
+      aborted.seenDamage();
     }
-    DamageCut.GapRule gaps =
-        settings.compacts() ? DamageCut.GapRule.NONE : DamageCut.GapRule.DAMAGE;
-    return cut.cut(segments, read, gaps, known.recoveryPoint());
+    // No crash has torn what lies before damage that stays: the aborts in it are in the index.
+    long indexedTo = Math.min(Math.max(known.recoveryPoint(), damagedTo), found.end());
+    aborted.rebuild(segments, found.firstRead(), new OffsetRange(indexedTo, found.end()));
+    return found.end();
   }
 
   private LogEnd.Found afterCut(LogEnd logEnd, List<Segment> segments, Outcome outcome)

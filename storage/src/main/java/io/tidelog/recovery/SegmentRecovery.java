@@ -11,7 +11,6 @@ import io.tidelog.segment.SegmentBatches;
 import java.io.IOException;
 import java.util.ArrayList;
 import java.util.List;
-import java.util.stream.Stream;
 
 /**
  * Reads segments again, from one on: indexes and epochs are made anew from the sound batches,
@@ -41,6 +40,20 @@ final class SegmentRecovery {
   record Outcome(int first, List<Rescanned> found) {
     Rescanned last() {
       return found.get(found.size() - 1);
+    }
+
+    /** The offset after the last damage in the middle of these segments, 0 if there is none. */
+    long damagedTo(List<Segment> segments) {
+      long to = 0;
+      for (int i = 0; i < found.size(); i++) {
+        for (DamagedStretch stretch : found.get(i).damage()) {
+          to = stretch.part().endOffset();
+        }
+        if (found.get(i).tail().isPresent() && first + i + 1 < segments.size()) {
+          to = segments.get(first + i + 1).baseOffset();
+        }
+      }
+      return to;
     }
 
     /** What was found in the first few. */
@@ -105,14 +118,6 @@ final class SegmentRecovery {
       epochs.note(batch.leaderEpoch(), batch.baseOffset());
     }
     aborted.seen(batch);
-  }
-
-  /** The first damage in a segment at or after an offset, or null. */
-  static DamagedStretch firstDamage(Rescanned found, long fromOffset) {
-    return Stream.concat(found.damage().stream(), found.tail().stream())
-        .filter(each -> each.part().firstOffset() >= fromOffset)
-        .findFirst()
-        .orElse(null);
   }
 
   /**

@@ -40,10 +40,15 @@ final class TxnIndexRecovery {
     sawMarker |= batch.isControl() && batch.hasProducerId();
   }
 
+  /** Damage in such a segment, which may have been a marker. */
+  void seenDamage() {
+    sawMarker = true;
+  }
+
   /**
    * Makes the indexes of the segments from one on anew, after all their batches were seen.
    *
-   * @param log its durable end, up to where the indexes were durable too, and its end
+   * @param log up to where the indexes lack no abort, and its end
    */
   void rebuild(List<Segment> segments, int first, OffsetRange log) throws IOException {
     long from = segments.get(first).baseOffset();

@@ -26,7 +26,7 @@ final class FolderCheck {
   private static final Pattern LEFTOVER =
       Pattern.compile(".*\\.(deleted|cleaned|swap|tmp|new|part)");
   private static final Pattern CUT =
-      Pattern.compile("[0-9]{20}\\.(log|log\\.swap|index|timeindex)\\.[0-9]+\\.cut");
+      Pattern.compile("[0-9]{20}\\.(log|log\\.[a-z]+|index|timeindex)\\.[0-9-]+\\.cut");
   private static final Pattern METADATA_NAME =
       Pattern.compile("[0-9]{20}-[0-9]{10}\\.checkpoint|quorum-state|bootstrap\\.checkpoint");
 

@@ -7,6 +7,7 @@ import io.tidelog.recovery.KnownState;
 import io.tidelog.recovery.StrayLogs;
 import io.tidelog.segment.LogPart;
 import io.tidelog.segment.SegmentFiles;
+import io.tidelog.segment.TornWrite;
 import io.tidelog.verify.PartitionContext.Compaction;
 import io.tidelog.verify.SegmentFacts.EpochStart;
 import java.io.IOException;
@@ -99,15 +100,23 @@ final class PartitionCheck {
     return context.files().path(segment.baseOffset(), SegmentFiles.LOG);
   }
 
-  private void tellDamage(SegmentFacts segment, int index) {
+  private void tellDamage(SegmentFacts segment, int index) throws IOException {
     for (Stretch stretch : segment.damage()) {
       boolean isAtEnd = stretch.isTail() && isEmptyFrom(index + 1);
       long end = endOf(stretch, index);
-      FindingKind kind = kindOf(stretch, isAtEnd);
+      FindingKind kind =
+          isChanged(segment, stretch) ? FindingKind.BATCH_DAMAGED : kindOf(stretch, isAtEnd);
       findings.add(
           Finding.of(kind, log(segment), stretch.position(), stretch.found(), stretch.expected())
               .about(stretch.offset(), end));
     }
+  }
+
+  /** Whether the crash cannot have done it. */
+  private boolean isChanged(SegmentFacts segment, Stretch stretch) throws IOException {
+    LogPart part = new LogPart(stretch.position(), stretch.end(), stretch.offset(), LogPart.OPEN);
+    return context.state().stop() == Stop.CRASHED
+        && !TornWrite.mayExplain(context.disk(), log(segment), part);
   }
 
   private boolean isEmptyFrom(int index) {

@@ -104,6 +104,26 @@ class LostFilesAreToldTest {
     theLogGoesOnAtTen(9);
   }
 
+  @ParameterizedTest
+  @ValueSource(strings = {".cleaned", ".deleted"})
+  void a_log_that_has_the_name_of_a_leftover_is_kept(String ending) throws IOException {
+    byte[] records = new Damage(disk).bytes(log(8));
+    disk.rename(log(8), Path.of(log(8) + ending));
+    lab().harmed().close();
+    assertThat(new Damage(disk).bytes(Path.of(log(8) + ending + ".0.cut"))).isEqualTo(records);
+  }
+
+  @Test
+  void a_second_cut_at_a_place_keeps_the_copy_of_the_first() throws IOException {
+    int end = (int) disk.sizeBytes(log(8));
+    for (byte junk = 1; junk <= 2; junk++) {
+      new Damage(disk).write(log(8), end, new byte[] {junk});
+      lab().close();
+    }
+    assertThat(new Damage(disk).bytes(Path.of(log(8) + "." + end + ".cut"))).containsExactly(1);
+    assertThat(new Damage(disk).bytes(Path.of(log(8) + "." + end + "-2.cut"))).containsExactly(2);
+  }
+
   private void theLogGoesOnAtTen(int end) throws IOException {
     try (Lab lab = lab().leaving(FindingKind.OFFSETS_MISSING)) {
       assertThat(lab.events)

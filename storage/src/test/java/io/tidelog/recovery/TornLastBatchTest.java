@@ -139,7 +139,7 @@ class TornLastBatchTest {
     FullScan.Batch torn = batches.get(5);
     assertThat(torn.file()).isNotEqualTo(batches.get(0).file());
     assertThat(torn.file()).isNotEqualTo(batches.get(BATCHES - 1).file());
-    new Damage(whole).invert(torn.file(), torn.end() - 1);
+    new Damage(whole).cut(torn.file(), torn.end() - 1);
     assertThat(endsAfter(5, whole, SMALL_SEGMENTS)).singleElement().asString().contains(".cut");
     assertThat(whole.list(FOLDER)).anyMatch(name -> name.endsWith(".cut"));
   }

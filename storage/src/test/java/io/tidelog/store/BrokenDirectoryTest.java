@@ -66,13 +66,13 @@ class BrokenDirectoryTest {
     replace(RECOVERY_POINTS, text);
     Path firstLog = FOLDER.resolve("00000000000000000000.log");
     new Damage(disk).invert(firstLog, (int) disk.sizeBytes(firstLog) - 1);
-    try (Lab lab = lab()) {
+    try (Lab lab = lab().leaving(FindingKind.BATCH_DAMAGED)) {
       assertThat(lab.events.get(0)).contains(RECOVERY_POINTS + " line ").contains("read again");
       assertThat(lab.events.get(1)).contains(firstLog.toString());
-      assertThat(lab.orders().view().end()).isLessThan(10);
+      assertThat(lab.orders().view().end()).isEqualTo(10);
       assertThat(lab.store.wasStoppedCleanly()).isFalse();
     }
-    try (Lab lab = lab()) {
+    try (Lab lab = lab().leaving(FindingKind.BATCH_DAMAGED)) {
       assertThat(lab.events).isEmpty();
     }
   }

@@ -3,8 +3,11 @@ package io.tidelog.store;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.tidelog.log.PartitionLog;
+import io.tidelog.producer.EndTransactionMarker.Outcome;
 import io.tidelog.producer.OffsetRange;
+import io.tidelog.producer.TransactionProtocol;
 import io.tidelog.repair.Repair;
+import io.tidelog.testkit.SimClock;
 import io.tidelog.testkit.SimDisk;
 import io.tidelog.verify.Finding;
 import io.tidelog.verify.FindingKind;
@@ -271,6 +274,39 @@ class LostMarkersTest {
         try (SimDisk asItIs = harmed.restart(3)) {
           isServed(name(marker), asItIs);
         }
+      }
+    }
+  }
+
+  @Test
+  void past_the_recovery_point_a_changed_byte_takes_its_batch_and_no_other() throws IOException {
+    List<FullScan.Batch> batches = FullScan.of(disk, FOLDER).batches();
+    for (FullScan.Batch batch : batches.subList(0, batches.size() - 1)) {
+      try (SimDisk harmed = without(batch, Loss.DAMAGED, Stop.KILLED)) {
+        harmed.delete(DATA.resolve("recovery-point-offset-checkpoint"));
+        isServed(name(batch), harmed);
+      }
+    }
+  }
+
+  @Test
+  void the_only_marker_of_a_log_is_heard_though_it_is_damaged_and_its_index_is_gone()
+      throws IOException {
+    try (SimDisk other = new SimDisk(2)) {
+      other.createDirectories(DATA);
+      try (Lab lab = Lab.open(other, DATA, SETTINGS)) {
+        Writers writers = Writers.withKeys();
+        writers.transactional(21, 1, SimClock.START_MS).to(lab.orders(), 0);
+        lab.orders().appendMarker(writers.end(21, Outcome.ABORT, TransactionProtocol.V1), 0);
+        Lab.append(lab.orders(), SimClock.START_MS, "plain");
+      }
+      FullScan.Batch marker = FullScan.of(other, FOLDER).batches().get(1);
+      new Damage(other).invert(marker.file(), marker.end() - 1);
+      other.delete(FOLDER.resolve("00000000000000000000.txnindex"));
+      other.delete(DATA.resolve(".kafka_cleanshutdown"));
+      other.delete(DATA.resolve("recovery-point-offset-checkpoint"));
+      try (Lab lab = Lab.open(other, DATA, SETTINGS).harmed()) {
+        assertThat(CommittedReader.all(lab.orders())).isEqualTo(Map.of(2L, "plain"));
       }
     }
   }
