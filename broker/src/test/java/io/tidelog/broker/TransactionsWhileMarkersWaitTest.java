@@ -179,6 +179,8 @@ class TransactionsWhileMarkersWaitTest {
       }
     }
     try (DataClient reader = broker.dataClient().readCommitted()) {
+      // The abort is answered before its marker is durable: this fetch waits for the marker.
+      reader.waiting(60_000, 1).fetch(topic, 0, 11);
       PartitionData read = reader.fetch(topic, 0, 0);
       assertThat(read.lastStableOffset()).isEqualTo(12);
       assertThat(read.abortedTransactions())
