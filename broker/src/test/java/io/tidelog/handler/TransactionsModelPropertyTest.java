@@ -211,11 +211,18 @@ class TransactionsModelPropertyTest {
       }
     }
 
-    /** An acknowledgement waits until the record is durable. */
+    /**
+     * An acknowledgement waits until the record is durable. The coordinator may be about to ask for
+     * the sync that takes it along, and may append markers behind it.
+     */
     private void acknowledge(int partition) {
       PartitionLog log = topic.partition(partition).orElseThrow().log();
-      time.advanceMs(0);
-      assertThat(disk.isPowerCut() || log.view().highWatermark() == log.view().end()).isTrue();
+      long end = log.view().end();
+      server.await(
+          () -> {
+            time.advanceMs(0);
+            return disk.isPowerCut() || log.view().highWatermark() >= end;
+          });
     }
 
     private void end(int producer, TransactionResult result) {
