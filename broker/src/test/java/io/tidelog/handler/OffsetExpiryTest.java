@@ -57,10 +57,15 @@ class OffsetExpiryTest {
     }
   }
 
-  /** Lets minutes pass, and the expiry that came due be carried out. */
+  /**
+   * Lets minutes pass, and the expiry that came due be carried out. One by one: a check sets the
+   * time of the next on its own thread, and the clock must not run away meanwhile.
+   */
   private void pass(long minutes) {
-    server.time.advanceMs(minutes * MINUTE_MS);
-    groups();
+    for (long minute = 0; minute < minutes; minute++) {
+      server.time.advanceMs(MINUTE_MS);
+      groups();
+    }
   }
 
   private List<String> groups() {
