@@ -16,6 +16,7 @@ import org.apache.kafka.common.message.EndTxnRequestData;
 import org.apache.kafka.common.message.EndTxnResponseData;
 import org.apache.kafka.common.message.InitProducerIdRequestData;
 import org.apache.kafka.common.message.InitProducerIdResponseData;
+import org.apache.kafka.common.message.ListTransactionsRequestData;
 import org.apache.kafka.common.message.ProduceRequestData;
 import org.apache.kafka.common.message.ProduceRequestData.PartitionProduceData;
 import org.apache.kafka.common.message.ProduceRequestData.TopicProduceData;
@@ -35,6 +36,7 @@ import org.apache.kafka.common.requests.AddOffsetsToTxnResponse;
 import org.apache.kafka.common.requests.AddPartitionsToTxnResponse;
 import org.apache.kafka.common.requests.EndTxnResponse;
 import org.apache.kafka.common.requests.InitProducerIdResponse;
+import org.apache.kafka.common.requests.ListTransactionsResponse;
 import org.apache.kafka.common.requests.ProduceRequest;
 import org.apache.kafka.common.requests.ProduceResponse;
 import org.apache.kafka.common.requests.TxnOffsetCommitResponse;
@@ -84,7 +86,10 @@ final class TransactionClient implements Closeable {
     return wire.call(request, type);
   }
 
-  /** A request that is made again while the transaction before is being completed. */
+  /**
+   * A request that is made again while the transaction before is being completed, or while a
+   * coordinator loads: the broker waits for that only for a second.
+   */
   @FunctionalInterface
   private interface Step {
     Errors take() throws IOException;
@@ -93,7 +98,8 @@ final class TransactionClient implements Closeable {
   private static Errors patiently(Step step) throws IOException {
     long deadline = System.nanoTime() + PATIENCE_NANOS;
     Errors error = step.take();
-    while (error == Errors.CONCURRENT_TRANSACTIONS && System.nanoTime() < deadline) {
+    while ((error == Errors.CONCURRENT_TRANSACTIONS || error == Errors.COORDINATOR_LOAD_IN_PROGRESS)
+        && System.nanoTime() < deadline) {
       error = step.take();
     }
     return error;
@@ -106,7 +112,21 @@ final class TransactionClient implements Closeable {
   }
 
   Errors start() throws IOException {
-    return patiently(this::tryToStart);
+    Errors error = patiently(this::tryToStart);
+    return error == Errors.NONE ? awaitLoaded() : error;
+  }
+
+  /** Waits until all partitions of the coordinator are loaded, not only that of this id. */
+  private Errors awaitLoaded() throws IOException {
+    return patiently(
+        () ->
+            Errors.forCode(
+                ask(
+                        ApiKeys.LIST_TRANSACTIONS,
+                        new ListTransactionsRequestData(),
+                        ListTransactionsResponse.class)
+                    .data()
+                    .errorCode()));
   }
 
   private Errors tryToStart() throws IOException {
@@ -200,6 +220,10 @@ final class TransactionClient implements Closeable {
   }
 
   Errors commitOffset(String group, Topic topic, long offset) throws IOException {
+    return patiently(() -> tryToCommitOffset(group, topic, offset));
+  }
+
+  private Errors tryToCommitOffset(String group, Topic topic, long offset) throws IOException {
     short at = at(ApiKeys.TXN_OFFSET_COMMIT);
     TxnOffsetCommitRequestTopic row =
         TxnOffsetCommitResponse.useTopicIds(at)
