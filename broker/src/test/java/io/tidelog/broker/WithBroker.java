@@ -6,7 +6,10 @@ import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.io.TempDir;
 
-/** A test with a fresh broker on a real directory and one client. */
+/**
+ * A test with a fresh broker on a real directory and one client. It has one event loop on any
+ * machine: tests count on requests of several connections being read in turn.
+ */
 abstract class WithBroker {
   @TempDir Path directory;
   TestBroker broker;
@@ -14,7 +17,7 @@ abstract class WithBroker {
 
   @BeforeEach
   void start() throws IOException {
-    broker = TestBroker.start(directory);
+    broker = TestBroker.start(BrokerSettings.embedded(directory).with("num.network.threads", "1"));
     client = broker.dataClient();
   }
 
