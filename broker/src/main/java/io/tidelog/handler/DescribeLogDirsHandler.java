@@ -10,6 +10,7 @@ import io.tidelog.topic.Topic;
 import io.tidelog.topic.Topics;
 import java.io.IOException;
 import java.nio.file.Path;
+import java.util.Collection;
 import java.util.HashSet;
 import java.util.List;
 import java.util.Map;
@@ -49,6 +50,8 @@ public final class DescribeLogDirsHandler implements RequestHandler {
     Map<Path, Map<String, DescribeLogDirsTopic>> held = new TreeMap<>();
     topics.node().directoryIds().keySet().forEach(path -> held.put(path, new TreeMap<>()));
     Wanted wanted = Wanted.by(asked);
+    // First, or a partition that arrives meanwhile is told in its old place and without a copy.
+    Collection<MovingLog> moves = topics.places().moving();
     for (Topic topic : topics.all()) {
       for (Partition partition : topic.partitions()) {
         if (wanted.contains(topic.name(), partition.index())) {
@@ -56,7 +59,7 @@ public final class DescribeLogDirsHandler implements RequestHandler {
         }
       }
     }
-    for (MovingLog moving : topics.places().moving()) {
+    for (MovingLog moving : moves) {
       var partition = moving.partition();
       if (wanted.contains(partition.topic(), partition.partition())) {
         partitions(held.get(moving.directory()), partition.topic()).add(copy(moving));
