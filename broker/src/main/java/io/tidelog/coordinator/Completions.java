@@ -51,11 +51,20 @@ final class Completions {
   }
 
   /**
-   * Begins to carry out a decision; no effect if that is under way.
+   * Begins to carry out a state that is a decision, unless that is under way. Any other state says
+   * that the decision before it has been carried out.
    *
-   * @param ending a committed state that says how the transaction ends
+   * @param state told in the order of the log
    */
-  void begin(TransactionMetadata ending) {
+  void committed(TransactionMetadata state) {
+    if (TransactionShard.isEnding(state)) {
+      begin(state);
+    } else {
+      underWay.remove(state.transactionalId());
+    }
+  }
+
+  private void begin(TransactionMetadata ending) {
     Completion completion = new Completion(ending);
     if (underWay.putIfAbsent(ending.transactionalId(), completion) == null) {
       completion.write();

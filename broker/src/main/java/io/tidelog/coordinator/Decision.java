@@ -1,7 +1,7 @@
 package io.tidelog.coordinator;
 
+import java.util.List;
 import java.util.Optional;
-import org.apache.kafka.coordinator.common.runtime.CoordinatorResult;
 import org.apache.kafka.coordinator.transaction.TransactionMetadata;
 
 /**
@@ -21,8 +21,8 @@ record Decision<T>(Optional<TransactionMetadata> next, T answer) {
     return new Decision<>(Optional.of(next), answer);
   }
 
-  /** As the runtime of coordinators takes it: it answers with the decision once it is committed. */
-  CoordinatorResult<Decision<T>, TransactionRecord> result() {
-    return new CoordinatorResult<>(next.map(TransactionRecord::of).stream().toList(), this);
+  /** What has to be written for it. */
+  List<TransactionRecord> records() {
+    return next.map(TransactionRecord::of).stream().toList();
   }
 }

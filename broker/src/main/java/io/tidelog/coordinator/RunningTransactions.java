@@ -139,14 +139,27 @@ final class RunningTransactions implements OnDemand.Hosted {
    */
   <T> CompletableFuture<T> change(
       String what, String transactionalId, Function<TransactionShard, Decision<T>> decide) {
-    return runtime
-        .scheduleWriteOperation(
-            what, partitionOf(transactionalId), shard -> decide.apply(shard).result())
-        .thenApply(
-            decision -> {
-              decision.next().filter(TransactionShard::isEnding).ifPresent(completions::begin);
-              return decision.answer();
-            });
+    return runtime.scheduleWriteOperation(
+        what,
+        partitionOf(transactionalId),
+        shard -> {
+          Decision<T> decision = decide.apply(shard);
+          return carriedOut(
+              decision.next().stream().toList(), decision.records(), decision.answer());
+        });
+  }
+
+  /**
+   * A result whose states are carried out as they are committed, on the coordinator's thread. A
+   * step that the caller adds to the operation's future may run any time later: its markers would
+   * end the producer's next transaction.
+   */
+  private <T> CoordinatorResult<T, TransactionRecord> carriedOut(
+      List<TransactionMetadata> states, List<TransactionRecord> records, T answer) {
+    CompletableFuture<Void> committed = new CompletableFuture<>();
+    CompletableFuture<?> unused = committed.thenRun(() -> states.forEach(completions::committed));
+    return new CoordinatorResult<>(
+        records, answer, committed, /* replayRecords= */ true, /* isAtomic= */ true);
   }
 
   /** Asks one shard for what is committed. */
@@ -181,18 +194,12 @@ final class RunningTransactions implements OnDemand.Hosted {
 
   /** Goes on with what was decided before these transactions were loaded. */
   private void resume(TopicPartition loaded) {
-    carryOut(runtime.scheduleWriteOperation("resume", loaded, RunningTransactions::decided));
+    CompletableFuture<?> unused = runtime.scheduleWriteOperation("resume", loaded, this::decided);
   }
 
   /** All that is decided and may have to be carried out: what is under way already stays so. */
-  private static CoordinatorResult<List<TransactionMetadata>, TransactionRecord> decided(
-      TransactionShard shard) {
-    return new CoordinatorResult<>(List.of(), shard.select(TransactionShard::isEnding));
-  }
-
-  private void carryOut(CompletableFuture<List<TransactionMetadata>> decided) {
-    CompletableFuture<?> unused =
-        decided.thenAccept(endings -> endings.forEach(completions::begin));
+  private CoordinatorResult<Void, TransactionRecord> decided(TransactionShard shard) {
+    return carriedOut(shard.select(TransactionShard::isEnding), List.of(), null);
   }
 
   private void abortTimedOut() {
@@ -203,9 +210,7 @@ final class RunningTransactions implements OnDemand.Hosted {
             aborted -> {
               CompletableFuture<?> unused = aborted.thenAccept(Overdue::tell);
             });
-    runtime
-        .scheduleWriteAllOperation("resume", RunningTransactions::decided)
-        .forEach(this::carryOut);
+    runtime.scheduleWriteAllOperation("resume", this::decided);
   }
 
   private void forgetExpired() {
