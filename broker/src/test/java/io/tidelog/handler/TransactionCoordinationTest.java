@@ -10,6 +10,7 @@ import io.tidelog.log.ReadUpTo;
 import io.tidelog.topic.Topic;
 import java.io.IOException;
 import java.nio.file.Path;
+import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
@@ -61,6 +62,16 @@ class TransactionCoordinationTest {
     server = server.restart();
     topic = server.topics.find("topic").orElseThrow();
     producer = producer.at(server);
+  }
+
+  /** A week of them would be 60,000, all in line before the test's next question. */
+  private void startWithoutChecksOfTimeouts(Map<String, String> more) throws IOException {
+    Map<String, String> settings = new HashMap<>(more);
+    settings.put("transaction.abort.timed.out.transaction.cleanup.interval.ms", "2000000000");
+    server.close();
+    server = GroupServer.start(directory, settings);
+    topic = server.topics.find("topic").orElseThrow();
+    producer = new TransactionalProducer(server, "id");
   }
 
   @Test
@@ -118,6 +129,7 @@ class TransactionCoordinationTest {
 
   @Test
   void a_transactional_id_that_nobody_uses_is_forgotten_also_after_a_restart() throws IOException {
+    startWithoutChecksOfTimeouts(Map.of());
     producer.start();
     producer.write(topic, 0, "a");
     producer.end(TransactionResult.COMMIT);
@@ -132,17 +144,7 @@ class TransactionCoordinationTest {
 
   @Test
   void a_transaction_that_is_open_is_not_forgotten() throws IOException {
-    server.close();
-    server =
-        GroupServer.start(
-            directory,
-            Map.of(
-                "transactional.id.expiration.ms",
-                "1000",
-                "transaction.abort.timed.out.transaction.cleanup.interval.ms",
-                "2000000000"));
-    topic = server.topics.find("topic").orElseThrow();
-    producer = new TransactionalProducer(server, "id");
+    startWithoutChecksOfTimeouts(Map.of("transactional.id.expiration.ms", "1000"));
     producer.start();
     producer.write(topic, 0, "a");
     server.time.advanceMs(TimeUnit.HOURS.toMillis(2));
