@@ -37,7 +37,7 @@ final class Loads {
   static List<Load> all(Plan plan) {
     List<Load> all = new ArrayList<>();
     all.add(new RawProduce("produce-1k", Payload.ONE_KIB, ONE, perRequest(1 / 6.0)));
-    all.add(new RawProduce("produce-16k", Payload.KIB_16, ONE, perRequest(1 / 4.0)));
+    all.add(new RawProduce("produce-16k", Payload.KIB_16, ONE, withFloor(1 / 4.0)));
     all.add(
         new RawProduce(
             "produce-1m",
@@ -56,8 +56,8 @@ final class Loads {
     all.add(packed("produce-zstd", CompressionType.ZSTD, Checks.USUAL, 1 / 3.0));
     all.add(packed("produce-lz4-header", CompressionType.LZ4, Checks.HEADER, 1 / 6.0));
     all.add(packed("produce-zstd-header", CompressionType.ZSTD, Checks.HEADER, 1 / 6.0));
-    all.add(new RawFetch("fetch-16k", FOUR, 1, perRequest(1 / 6.0)));
-    all.add(new RawFetch("fetch-64k", FOUR, 4, perRequest(1 / 4.0)));
+    all.add(new RawFetch("fetch-16k", FOUR, 1, withFloor(1 / 6.0)));
+    all.add(new RawFetch("fetch-64k", FOUR, 4, withFloor(1 / 4.0)));
     all.add(
         new RawFetch(
             "fetch-1m",
@@ -85,8 +85,17 @@ final class Loads {
     return List.of(RawFigures.PER_REQUEST.atMost(target), RawFigures.RATE);
   }
 
+  private static List<Figure> withFloor(double target) {
+    return List.of(
+        RawFigures.PER_REQUEST.atMost(target), RawFigures.RATE, RawFigures.PER_GIB.besideFloor());
+  }
+
   private static Load packed(String name, CompressionType type, Checks checks, double target) {
     return new RawProduce(
-        name, Payload.packed(Compression.of(type).build()), ONE, checks, perRequest(target));
+        name,
+        Payload.packed(Compression.of(type).build()),
+        ONE,
+        checks,
+        checks == Checks.HEADER ? withFloor(target) : perRequest(target));
   }
 }

@@ -11,14 +11,14 @@ import java.nio.file.Path;
 import java.nio.file.StandardOpenOption;
 
 /**
- * The child process. {@code receive FILE}: what comes over one connection goes to the file, and
- * each whole MiB is acknowledged with one byte. {@code send FILE}: each byte that comes is answered
- * with the next MiB of the file, by sendfile. The port is printed first; it ends with the
- * connection.
+ * The child process. {@code receive FILE PIECE_BYTES}: what comes over one connection goes to the
+ * file piece by piece, and each is acknowledged with one byte. {@code send FILE PIECE_BYTES}: each
+ * byte that comes is answered with the next piece of the file, by sendfile. The port is printed
+ * first; it ends with the connection.
  */
 public final class BareLoop {
-  /** Bytes of one request or answer. */
-  static final int MIB = 1 << 20;
+  /** One read takes so much, or one piece. */
+  private static final int READ_BYTES = 256 << 10;
 
   private BareLoop() {}
 
@@ -29,10 +29,12 @@ public final class BareLoop {
       server.bind(new InetSocketAddress(InetAddress.getLoopbackAddress(), 0));
       System.out.println(server.socket().getLocalPort());
       try (SocketChannel peer = server.accept()) {
+        peer.socket().setTcpNoDelay(true);
+        int pieceBytes = Integer.parseInt(args[2]);
         if (args[0].equals("receive")) {
-          receive(peer, file);
+          receive(peer, file, pieceBytes);
         } else {
-          send(peer, file);
+          send(peer, file, pieceBytes);
         }
       }
     }
@@ -44,30 +46,41 @@ public final class BareLoop {
         : FileChannel.open(file, StandardOpenOption.READ);
   }
 
-  private static void receive(SocketChannel peer, FileChannel file) throws IOException {
-    ByteBuffer bytes = ByteBuffer.allocateDirect(MIB);
-    ByteBuffer acknowledgement = ByteBuffer.allocateDirect(1);
+  private static void receive(SocketChannel peer, FileChannel file, int pieceBytes)
+      throws IOException {
+    int pieces = Math.max(1, READ_BYTES / pieceBytes);
+    ByteBuffer bytes = ByteBuffer.allocateDirect(pieces * pieceBytes);
+    ByteBuffer acknowledgements = ByteBuffer.allocateDirect(pieces);
+    int written = 0;
     while (peer.read(bytes) >= 0) {
-      if (!bytes.hasRemaining()) {
-        bytes.flip();
-        while (bytes.hasRemaining()) {
-          file.write(bytes);
+      int whole = bytes.position() / pieceBytes;
+      for (int i = written; i < whole; i++) {
+        ByteBuffer piece = bytes.slice(i * pieceBytes, pieceBytes);
+        while (piece.hasRemaining()) {
+          file.write(piece);
         }
+      }
+      peer.write(acknowledgements.clear().limit(whole - written));
+      written = whole % pieces;
+      if (whole == pieces) {
         bytes.clear();
-        peer.write(acknowledgement.clear());
       }
     }
   }
 
-  private static void send(SocketChannel peer, FileChannel file) throws IOException {
-    ByteBuffer request = ByteBuffer.allocateDirect(1);
+  private static void send(SocketChannel peer, FileChannel file, int pieceBytes)
+      throws IOException {
+    ByteBuffer requests = ByteBuffer.allocateDirect(READ_BYTES);
+    long last = file.size() - pieceBytes;
     long at = 0;
-    while (peer.read(request.clear()) >= 0) {
-      long end = at + MIB;
-      while (at < end) {
-        at += file.transferTo(at, end - at, peer);
+    while (peer.read(requests.clear()) >= 0) {
+      for (int i = 0; i < requests.position(); i++) {
+        long end = at + pieceBytes;
+        while (at < end) {
+          at += file.transferTo(at, end - at, peer);
+        }
+        at = end <= last ? end : 0;
       }
-      at = end < file.size() ? end : 0;
     }
   }
 }

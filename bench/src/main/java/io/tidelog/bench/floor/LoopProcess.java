@@ -6,6 +6,7 @@ import java.io.IOException;
 import java.io.InputStreamReader;
 import java.net.InetAddress;
 import java.net.InetSocketAddress;
+import java.net.StandardSocketOptions;
 import java.nio.channels.SocketChannel;
 import java.nio.charset.StandardCharsets;
 import java.nio.file.Path;
@@ -13,11 +14,13 @@ import java.util.List;
 
 /** A bare loop that runs, and the connection to it. */
 final class LoopProcess implements AutoCloseable {
+  private final int pieceBytes;
   private final Process process;
   private final SocketChannel channel;
 
   /** Starts one; as the servers do, it runs on the Java of this process. */
-  LoopProcess(String loop, Path file) throws IOException {
+  LoopProcess(String loop, Path file, int pieceBytes) throws IOException {
+    this.pieceBytes = pieceBytes;
     this.process =
         new ProcessBuilder(
                 List.of(
@@ -27,7 +30,8 @@ final class LoopProcess implements AutoCloseable {
                     System.getProperty("java.class.path"),
                     BareLoop.class.getName(),
                     loop,
-                    file.toString()))
+                    file.toString(),
+                    Integer.toString(pieceBytes)))
             .redirectError(ProcessBuilder.Redirect.INHERIT)
             .start();
     this.channel = connect();
@@ -41,7 +45,13 @@ final class LoopProcess implements AutoCloseable {
       throw new IOException("the bare loop did not start");
     }
     return SocketChannel.open(
-        new InetSocketAddress(InetAddress.getLoopbackAddress(), Integer.parseInt(port)));
+            new InetSocketAddress(InetAddress.getLoopbackAddress(), Integer.parseInt(port)))
+        .setOption(StandardSocketOptions.TCP_NODELAY, true);
+  }
+
+  /** Bytes of one request or answer. */
+  int pieceBytes() {
+    return pieceBytes;
   }
 
   SocketChannel channel() {

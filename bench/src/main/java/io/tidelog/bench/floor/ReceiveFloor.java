@@ -2,6 +2,7 @@ package io.tidelog.bench.floor;
 
 import io.tidelog.bench.result.Figure;
 import io.tidelog.bench.result.Sample;
+import io.tidelog.bench.run.PageCache;
 import io.tidelog.bench.run.Plan;
 import io.tidelog.bench.run.Subject;
 import java.io.EOFException;
@@ -12,9 +13,9 @@ import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Duration;
 
-/** What it costs to receive a stream and to write it to a file, in pieces of 1 MiB. */
+/** What it costs to receive a stream and to write it to a file, one batch at a time. */
 public final class ReceiveFloor implements Subject {
-  private static final int DEPTH = 8;
+  private static final int DEPTH = 32;
 
   private final LoopProcess loop;
   private final Plan plan;
@@ -30,12 +31,13 @@ public final class ReceiveFloor implements Subject {
   }
 
   /** Starts it; a sample holds the figure, in processor seconds for each GiB. */
-  public static ReceiveFloor start(Path directory, Plan plan, Figure figure) throws IOException {
+  public static ReceiveFloor start(Path directory, Plan plan, Figure figure, int pieceBytes)
+      throws IOException {
     Path file = directory.resolve("received");
-    return new ReceiveFloor(new LoopProcess("receive", file), plan, figure, file);
+    return new ReceiveFloor(new LoopProcess("receive", file, pieceBytes), plan, figure, file);
   }
 
-  /** Makes the loop compiled code: a few hundred turns. */
+  /** Makes the loop compiled code. */
   @Override
   public void warmUp() throws IOException {
     run(plan.warmUp(), plan.sizes().mostBytes() / 4);
@@ -43,12 +45,13 @@ public final class ReceiveFloor implements Subject {
 
   @Override
   public Sample sample() throws IOException {
+    PageCache.touch(plan.sizes().mostBytes());
     return run(plan.span(), plan.sizes().mostBytes());
   }
 
   private Sample run(Duration span, long mostBytes) throws IOException {
     SocketChannel channel = loop.channel();
-    ByteBuffer bytes = ByteBuffer.allocateDirect(BareLoop.MIB);
+    ByteBuffer bytes = ByteBuffer.allocateDirect(loop.pieceBytes());
     ByteBuffer acknowledgements = ByteBuffer.allocateDirect(DEPTH);
     long end = System.nanoTime() + span.toNanos();
     double before = loop.cpuSeconds();
@@ -56,7 +59,7 @@ public final class ReceiveFloor implements Subject {
     long acknowledged = 0;
     boolean isOver = false;
     while (!isOver || acknowledged < sent) {
-      isOver = System.nanoTime() >= end || sent * BareLoop.MIB >= mostBytes;
+      isOver = System.nanoTime() >= end || sent * loop.pieceBytes() >= mostBytes;
       if (isOver && acknowledged == sent) {
         break;
       }
@@ -71,11 +74,11 @@ public final class ReceiveFloor implements Subject {
         acknowledged += read;
       }
     }
-    written += sent * BareLoop.MIB;
+    written += sent * loop.pieceBytes();
     if (Files.size(file) != written) {
       throw new IOException(file + " has " + Files.size(file) + " bytes, expected " + written);
     }
-    double gibibytes = (double) (sent * BareLoop.MIB) / (1 << 30);
+    double gibibytes = (double) (sent * loop.pieceBytes()) / (1 << 30);
     return new Sample().with(figure, (loop.cpuSeconds() - before) / gibibytes);
   }
 

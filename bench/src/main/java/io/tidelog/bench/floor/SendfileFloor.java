@@ -14,10 +14,10 @@ import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Duration;
 
-/** What it costs to send pieces of 1 MiB of a file that is in the page cache, by sendfile. */
+/** What it costs to send pieces of a file that is in the page cache, by sendfile. */
 public final class SendfileFloor implements Subject {
-  private static final int FILE_MIB = 256;
-  private static final int DEPTH = 8;
+  private static final int FILE_BYTES = 256 << 20;
+  private static final int DEPTH = 16;
 
   private final LoopProcess loop;
   private final Plan plan;
@@ -32,22 +32,23 @@ public final class SendfileFloor implements Subject {
   }
 
   /** Starts it; a sample holds the figure, in processor seconds for each GiB. */
-  public static SendfileFloor start(Path directory, Plan plan, Figure figure) throws IOException {
+  public static SendfileFloor start(Path directory, Plan plan, Figure figure, int pieceBytes)
+      throws IOException {
     Path file = directory.resolve("sent");
     // Written as the brokers' logs are: the size of a write decides that of the page cache's
     // pieces.
     byte[] batch = new byte[Payload.KIB_16.batch().sizeInBytes()];
     try (OutputStream out = Files.newOutputStream(file)) {
-      for (int left = FILE_MIB * BareLoop.MIB; left > 0; left -= batch.length) {
+      for (int left = FILE_BYTES; left > 0; left -= batch.length) {
         out.write(batch, 0, Math.min(left, batch.length));
       }
     }
-    return new SendfileFloor(new LoopProcess("send", file), plan, figure, file);
+    return new SendfileFloor(new LoopProcess("send", file, pieceBytes), plan, figure, file);
   }
 
   @Override
   public void warmUp() throws IOException {
-    run(plan.span());
+    run(plan.span().dividedBy(2));
   }
 
   @Override
@@ -58,18 +59,18 @@ public final class SendfileFloor implements Subject {
   private Sample run(Duration span) throws IOException {
     SocketChannel channel = loop.channel();
     ByteBuffer request = ByteBuffer.allocateDirect(1);
-    ByteBuffer bytes = ByteBuffer.allocateDirect(2 * BareLoop.MIB);
+    ByteBuffer bytes = ByteBuffer.allocateDirect(2 << 20);
     long end = System.nanoTime() + span.toNanos();
     double before = loop.cpuSeconds();
     long asked = 0;
     long received = 0;
     boolean isOver = false;
-    while (!isOver || received < asked * BareLoop.MIB) {
+    while (!isOver || received < asked * loop.pieceBytes()) {
       isOver = System.nanoTime() >= end;
-      if (isOver && received == asked * BareLoop.MIB) {
+      if (isOver && received == asked * loop.pieceBytes()) {
         break;
       }
-      if (!isOver && asked * BareLoop.MIB - received < (long) DEPTH * BareLoop.MIB) {
+      if (!isOver && asked * loop.pieceBytes() - received < (long) DEPTH * loop.pieceBytes()) {
         channel.write(request.clear());
         asked++;
       } else {

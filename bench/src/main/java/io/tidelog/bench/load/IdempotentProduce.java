@@ -3,6 +3,7 @@ package io.tidelog.bench.load;
 import io.tidelog.bench.result.Figure;
 import io.tidelog.bench.result.Sample;
 import io.tidelog.bench.run.Load;
+import io.tidelog.bench.run.PageCache;
 import io.tidelog.bench.run.Plan;
 import io.tidelog.bench.run.Subject;
 import io.tidelog.bench.server.Server;
@@ -49,6 +50,7 @@ public final class IdempotentProduce implements Load {
       List<RawConnection> connections = serving.connect(CONNECTIONS);
       Pipeline pipeline =
           new Pipeline(connections, new IdempotentWork(topic, Payload.KIB_16, connections), DEPTH);
+      PageCache.touch(serving.plan().sizes().mostBytes());
       double before = serving.cpuSeconds();
       Tally tally = pipeline.run(span, serving.plan().sizes().mostBytes() / KIB_16);
       double cpuSeconds = serving.cpuSeconds() - before;

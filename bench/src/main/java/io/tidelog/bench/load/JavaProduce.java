@@ -3,6 +3,7 @@ package io.tidelog.bench.load;
 import io.tidelog.bench.result.Figure;
 import io.tidelog.bench.result.Sample;
 import io.tidelog.bench.run.Load;
+import io.tidelog.bench.run.PageCache;
 import io.tidelog.bench.run.Plan;
 import io.tidelog.bench.run.Subject;
 import io.tidelog.bench.server.Server;
@@ -53,10 +54,11 @@ public final class JavaProduce implements Load {
       double before;
       try (KafkaProducer<byte[], byte[]> producer = JavaClients.producer(topic, Map.of())) {
         producer.partitionsFor(topic.name());
+        PageCache.touch(serving.plan().sizes().mostBytes() / 2);
         before = serving.cpuSeconds();
         begun = System.nanoTime();
         end = begun + span.toNanos();
-        long most = serving.plan().sizes().mostBytes() / value.length;
+        long most = serving.plan().sizes().mostBytes() / 2 / value.length;
         while (System.nanoTime() < end && records < most) {
           producer.send(new ProducerRecord<>(topic.name(), value), acknowledgements);
           records++;

@@ -7,6 +7,7 @@ import io.tidelog.bench.run.Load;
 import io.tidelog.bench.run.Plan;
 import io.tidelog.bench.run.Subject;
 import io.tidelog.bench.server.Server;
+import io.tidelog.bench.wire.Payload;
 import io.tidelog.bench.wire.Pipeline;
 import io.tidelog.bench.wire.Tally;
 import java.io.IOException;
@@ -19,7 +20,7 @@ import java.util.Optional;
  * Fetch from the page cache, pipelined.
  *
  * @param name what it is called
- * @param connections over how many connections; one where there is a floor, which has one too
+ * @param connections over how many connections; a floor has one
  * @param batches how many 16 KiB batches a request asks for
  * @param figures what is asked of it
  */
@@ -47,7 +48,12 @@ public record RawFetch(String name, int connections, int batches, List<Figure> f
     boolean hasFloor =
         figures.stream().anyMatch(figure -> figure.against() == Figure.Against.FLOOR);
     return hasFloor
-        ? Optional.of(SendfileFloor.start(directory, plan, RawFigures.PER_GIB))
+        ? Optional.of(
+            SendfileFloor.start(
+                directory,
+                plan,
+                RawFigures.PER_GIB,
+                batches * Payload.KIB_16.batch().sizeInBytes()))
         : Optional.empty();
   }
 

@@ -4,6 +4,7 @@ import io.tidelog.bench.floor.ReceiveFloor;
 import io.tidelog.bench.result.Figure;
 import io.tidelog.bench.result.Sample;
 import io.tidelog.bench.run.Load;
+import io.tidelog.bench.run.PageCache;
 import io.tidelog.bench.run.Plan;
 import io.tidelog.bench.run.Subject;
 import io.tidelog.bench.server.Server;
@@ -62,7 +63,8 @@ public record RawProduce(
   @Override
   public Optional<Subject> floor(Path directory, Plan plan) throws IOException {
     return hasFloor()
-        ? Optional.of(ReceiveFloor.start(directory, plan, RawFigures.PER_GIB))
+        ? Optional.of(
+            ReceiveFloor.start(directory, plan, RawFigures.PER_GIB, payload.batch().sizeInBytes()))
         : Optional.empty();
   }
 
@@ -92,6 +94,7 @@ public record RawProduce(
               serving.connect(CONNECTIONS),
               ProduceWork.toAll(topic, batch),
               depth(batch.sizeInBytes()));
+      PageCache.touch(serving.plan().sizes().mostBytes());
       double before = serving.cpuSeconds();
       long most = serving.plan().sizes().mostBytes() / batch.sizeInBytes() / partitions;
       Tally tally = pipeline.run(span, most);

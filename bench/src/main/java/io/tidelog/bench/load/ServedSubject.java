@@ -5,7 +5,7 @@ import io.tidelog.bench.run.Subject;
 import java.io.IOException;
 import java.time.Duration;
 
-/** A load on one server that warms up with what it measures, for a shorter time. */
+/** A load on one server that warms up with what it measures. */
 abstract class ServedSubject implements Subject {
   final Serving serving;
 
@@ -20,7 +20,11 @@ abstract class ServedSubject implements Subject {
 
   @Override
   public final void warmUp() throws Exception {
-    run(serving.plan().warmUp());
+    // Sample by sample: one may end early, and the code for a new topic has to be compiled too.
+    long end = System.nanoTime() + serving.plan().warmUp().toNanos();
+    do {
+      sample();
+    } while (System.nanoTime() < end);
   }
 
   @Override

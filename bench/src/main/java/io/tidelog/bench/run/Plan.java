@@ -56,8 +56,8 @@ public record Plan(String name, int pairs, Times times, Sizes sizes) {
       new Plan(
           "quick",
           3,
-          new Times(Duration.ofSeconds(1), Duration.ofSeconds(1), Duration.ofSeconds(3)),
-          new Sizes(1L << 29, 1L << 30, 500, List.of(1, 100, 1000), List.of(1, 100, 1000)));
+          new Times(Duration.ofMillis(500), Duration.ofMillis(500), Duration.ofSeconds(2)),
+          new Sizes(1L << 28, 1L << 29, 300, List.of(1, 100, 1000), List.of(1, 100, 1000)));
 
   /** One pair: shows that a load works, measures nothing. */
   public static final Plan TRY =

@@ -5,21 +5,35 @@ import io.tidelog.testkit.Ports;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
+import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
+import java.util.stream.Stream;
 
 /**
  * Apache Kafka as its own scripts start it: one node that is broker and controller, with their heap
  * and collector.
- *
- * @param java the Java to run it with
- * @param classPath Kafka and all that it needs
  */
-public record KafkaServer(Path java, String classPath) implements Server {
+public final class KafkaServer implements Server {
   /** The settings that were prepared name it. */
   private static final int ANY_PORT = 0;
 
   private static final List<String> JVM_OPTIONS = KafkaJvm.options("-Xmx1G", "-Xms1G");
+
+  private final Path java;
+  private final String classPath;
+
+  /** The files that Kafka's tool has written, by name: it takes seconds, so it is run once. */
+  private final Map<Path, byte[]> formatted = new HashMap<>();
+
+  /**
+   * @param java the Java to run it with
+   * @param classPath Kafka and all that it needs
+   */
+  public KafkaServer(Path java, String classPath) {
+    this.java = java;
+    this.classPath = classPath;
+  }
 
   @Override
   public String name() {
@@ -30,6 +44,17 @@ public record KafkaServer(Path java, String classPath) implements Server {
   public void prepare(Path directory, int port) throws IOException, InterruptedException {
     KafkaNode node = KafkaNode.on(java, classPath, directory.resolve("data"), port, Ports.free());
     Files.writeString(settings(directory), node.properties());
+    if (formatted.isEmpty()) {
+      format(node, directory);
+    }
+    for (Map.Entry<Path, byte[]> file : formatted.entrySet()) {
+      Path copy = directory.resolve(file.getKey());
+      Files.createDirectories(copy.getParent());
+      Files.write(copy, file.getValue());
+    }
+  }
+
+  private void format(KafkaNode node, Path directory) throws IOException, InterruptedException {
     Path output = directory.resolve("format.log");
     Process format =
         node.format(settings(directory))
@@ -39,6 +64,11 @@ public record KafkaServer(Path java, String classPath) implements Server {
     if (format.waitFor() != 0) {
       throw new IOException(
           "Kafka's directory could not be formatted:\n" + Files.readString(output));
+    }
+    try (Stream<Path> all = Files.walk(directory.resolve("data"))) {
+      for (Path file : all.filter(Files::isRegularFile).toList()) {
+        formatted.put(directory.relativize(file), Files.readAllBytes(file));
+      }
     }
   }
 
