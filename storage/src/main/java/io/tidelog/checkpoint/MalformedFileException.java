@@ -31,7 +31,9 @@ public final class MalformedFileException extends IOException {
 
   private static String shown(String found) {
     String cut = found.length() <= SHOWN_CHARS ? found : found.substring(0, SHOWN_CHARS) + "…";
-    return '"' + cut.replaceAll("\\p{Cntrl}", "�") + '"';
+    StringBuilder quoted = new StringBuilder("\"");
+    cut.chars().forEach(each -> quoted.append(Character.isISOControl(each) ? '�' : (char) each));
+    return quoted.append('"').toString();
   }
 
   public Path file() {

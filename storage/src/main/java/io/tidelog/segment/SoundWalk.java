@@ -255,7 +255,8 @@ public final class SoundWalk {
     if (end == part.to() || isFollowedByLater()) {
       return;
     }
-    int other = SoundBatches.next(file, part.rest(end, expected));
+    // Wherever that one ends: a walk that knows the end of the log must judge as recovery did.
+    int other = SoundBatches.next(file, new LogPart(end, part.to(), expected, LogPart.OPEN));
     if (other < part.to()) {
       BatchWalk there = BatchWalk.oneHeader(file, other, part.to());
       there.next();

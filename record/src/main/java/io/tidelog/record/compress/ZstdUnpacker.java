@@ -1,5 +1,6 @@
 package io.tidelog.record.compress;
 
+import com.github.luben.zstd.Zstd;
 import com.github.luben.zstd.ZstdDecompressCtx;
 import com.github.luben.zstd.ZstdException;
 import io.tidelog.record.Unpacker;
@@ -17,6 +18,11 @@ final class ZstdUnpacker implements Unpacker, NativeState {
   private ByteBuffer in;
   private boolean isWithinFrame;
   private long unpackedBytes;
+
+  /** What the frame's header still promises, if it names a size. */
+  private long owedBytes;
+
+  private boolean hasSize;
 
   @Override
   public void open(ByteBuffer packed) {
@@ -52,7 +58,16 @@ final class ZstdUnpacker implements Unpacker, NativeState {
   private void step(ByteBuffer target) {
     int targetBefore = target.position();
     int inBefore = in.position();
+    if (!isWithinFrame) {
+      owedBytes = Zstd.getDirectByteBufferFrameContentSize(in, inBefore, in.remaining());
+      hasSize = owedBytes >= 0;
+    }
     isWithinFrame = !zstd.decompressDirectByteBufferStream(target, in);
+    owedBytes -= target.position() - targetBefore;
+    // zstd does not compare after an empty last block, unless the target has room for all at once.
+    if (!isWithinFrame && hasSize && owedBytes != 0) {
+      throw Damage.of("zstd", "the frame has another size than its header says");
+    }
     boolean stuck = target.position() == targetBefore && in.position() == inBefore;
     if (stuck && isWithinFrame) {
       throw Damage.of("zstd", "the frame is cut");
