@@ -193,7 +193,8 @@ final class RunningTransactions implements OnDemand.Hosted {
   }
 
   /** Goes on with what was decided before these transactions were loaded. */
-  private void resume(TopicPartition loaded) {
+  private void resume(TopicPartition loaded, TransactionShard shard) {
+    shard.recall(needs.forgotten(), led.require(loaded).log().view().end());
     CompletableFuture<?> unused = runtime.scheduleWriteOperation("resume", loaded, this::decided);
   }
 

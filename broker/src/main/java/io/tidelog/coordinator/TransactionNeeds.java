@@ -10,9 +10,11 @@ import org.apache.kafka.server.common.TransactionVersion;
  * @param inForce the level of the feature {@code transaction.version}
  * @param ids gives producer ids
  * @param markers tells partitions how a transaction ended
+ * @param forgotten asks partitions which transactions are open
  */
 record TransactionNeeds(
     TransactionSettings settings,
     Supplier<TransactionVersion> inForce,
     SpareProducerIds ids,
-    MarkerWriter markers) {}
+    MarkerWriter markers,
+    ForgottenPartitions forgotten) {}

@@ -1,8 +1,11 @@
 package io.tidelog.coordinator;
 
 import java.util.ArrayList;
+import java.util.HashSet;
 import java.util.List;
 import java.util.Optional;
+import java.util.Set;
+import java.util.function.Consumer;
 import java.util.function.Predicate;
 import org.apache.kafka.common.protocol.Errors;
 import org.apache.kafka.coordinator.common.runtime.CoordinatorMetadataImage;
@@ -22,18 +25,27 @@ final class TransactionShard implements CoordinatorShard<TransactionRecord> {
   private static final int FIRST_CAPACITY = 16;
 
   private final TimelineHashMap<String, TransactionMetadata> states;
-  private final Runnable whenLoaded;
+  private final Consumer<TransactionShard> whenLoaded;
+
+  /** While it is loaded: the ids after whose last record no offset is missing. Else null. */
+  private Set<String> sure = new HashSet<>();
+
+  private long nextOffset;
 
   /**
    * @param whenLoaded told when all records have been replayed
    */
-  TransactionShard(SnapshotRegistry snapshots, Runnable whenLoaded) {
+  TransactionShard(SnapshotRegistry snapshots, Consumer<TransactionShard> whenLoaded) {
     this.states = new TimelineHashMap<>(snapshots, FIRST_CAPACITY);
     this.whenLoaded = whenLoaded;
   }
 
   @Override
   public void replay(long offset, long producerId, short producerEpoch, TransactionRecord record) {
+    if (sure != null) {
+      passTo(offset);
+      sure.add(record.transactionalId());
+    }
     if (record.state() == null) {
       states.remove(record.transactionalId());
     } else {
@@ -43,7 +55,23 @@ final class TransactionShard implements CoordinatorShard<TransactionRecord> {
 
   @Override
   public void onLoaded(CoordinatorMetadataImage image) {
-    whenLoaded.run();
+    whenLoaded.accept(this);
+    sure = null;
+  }
+
+  private void passTo(long offset) {
+    if (offset != nextOffset) {
+      sure = new HashSet<>();
+    }
+    nextOffset = offset + 1;
+  }
+
+  /** As the last step of the loading: completes the states whose last record may be missing. */
+  void recall(ForgottenPartitions forgotten, long endOffset) {
+    passTo(endOffset);
+    forgotten
+        .addTo(select(state -> !sure.contains(state.transactionalId())))
+        .forEach(state -> states.put(state.transactionalId(), state));
   }
 
   /** The newest state, committed or not. */

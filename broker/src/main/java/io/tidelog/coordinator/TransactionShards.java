@@ -1,6 +1,6 @@
 package io.tidelog.coordinator;
 
-import java.util.function.Consumer;
+import java.util.function.BiConsumer;
 import org.apache.kafka.common.TopicPartition;
 import org.apache.kafka.common.utils.Time;
 import org.apache.kafka.common.utils.internals.LogContext;
@@ -13,14 +13,14 @@ import org.apache.kafka.timeline.SnapshotRegistry;
 /** Makes the shards; of what it is offered they need where to keep their snapshots. */
 final class TransactionShards
     implements CoordinatorShardBuilder<TransactionShard, TransactionRecord> {
-  private final Consumer<TopicPartition> whenLoaded;
+  private final BiConsumer<TopicPartition, TransactionShard> whenLoaded;
   private SnapshotRegistry snapshots;
   private TopicPartition partition;
 
   /**
    * @param whenLoaded told of each partition whose transactions are loaded
    */
-  TransactionShards(Consumer<TopicPartition> whenLoaded) {
+  TransactionShards(BiConsumer<TopicPartition, TransactionShard> whenLoaded) {
     this.whenLoaded = whenLoaded;
   }
 
@@ -64,6 +64,6 @@ final class TransactionShards
   @Override
   public TransactionShard build() {
     TopicPartition loaded = partition;
-    return new TransactionShard(snapshots, () -> whenLoaded.accept(loaded));
+    return new TransactionShard(snapshots, shard -> whenLoaded.accept(loaded, shard));
   }
 }

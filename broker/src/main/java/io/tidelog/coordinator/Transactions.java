@@ -55,7 +55,9 @@ public final class Transactions implements TransactionAdmission, TopicsListener,
     this.markers =
         new MarkerWriter(
             topics, (partition, marker) -> groups.get().completeTransaction(partition, marker));
-    TransactionNeeds needs = new TransactionNeeds(settings, this::inForce, ids, markers);
+    TransactionNeeds needs =
+        new TransactionNeeds(
+            settings, this::inForce, ids, markers, new ForgottenPartitions(topics));
     this.host =
         new OnDemand<>(
             topics,

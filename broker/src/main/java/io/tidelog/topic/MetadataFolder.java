@@ -133,8 +133,9 @@ record MetadataFolder(Disk disk, Path path) {
     try (DiskFile log = disk.openReadOnly(file)) {
       BatchWalk walk = BatchWalk.scan(log, 0, size(file));
       while (walk.next()) {
+        boolean isPastSnapshot = end >= replay.end();
         end = walk.batch().nextOffset();
-        if (end > replay.end()) {
+        if (isPastSnapshot || end > replay.end()) {
           add(file, walk, replay);
         }
       }
@@ -145,9 +146,10 @@ record MetadataFolder(Disk disk, Path path) {
   private void add(Path file, BatchWalk walk, MetadataReplay replay) throws IOException {
     RecordBatch batch = walk.soundBatch();
     if (batch.baseOffset() != replay.end()) {
-      throw lost(
-          "%s at byte %d: found offset %d, expected %d"
-              .formatted(file, walk.position(), batch.baseOffset(), replay.end()));
+      throw new CorruptLogException(
+          file,
+          walk.position(),
+          "found offset %d, expected %d".formatted(batch.baseOffset(), replay.end()));
     }
     understand(file, batch, () -> replay.add(batch));
   }

@@ -110,18 +110,12 @@ final class BrokerSweep {
 
   /**
    * Whether a crash leaves the same, so that the log ends there: what was not synced is cut, gone
-   * or zeros, or its very last batch is unsound. The crash sweeps have these.
+   * or zeros. The crash sweeps have these.
    */
   boolean isAsOfCrash(SweepCase damage) {
-    if (damage.stop() != SweepCase.Stop.UNSYNCED || !damage.file().toString().endsWith(".log")) {
-      return false;
-    }
-    HeldBatch last =
-        batchesOf(damage.topic()).stream()
-            .max(Comparator.comparing(HeldBatch::first))
-            .orElseThrow();
-    return damage.how() != SweepCase.How.FLIP
-        || (damage.file().equals(last.file) && damage.at() >= last.position);
+    return damage.isUnsynced()
+        && damage.file().toString().endsWith(".log")
+        && damage.how() != SweepCase.How.FLIP;
   }
 
   /** What is wrong with what the broker does; empty if nothing is. */
@@ -267,7 +261,7 @@ final class BrokerSweep {
     HeldBatch last =
         batches.get(name).stream().max(Comparator.comparing(HeldBatch::first)).orElseThrow();
     return name.equals("compacted")
-        && damage.stop() == SweepCase.Stop.UNCLEAN
+        && damage.isAfterCrash()
         && damage.how() == SweepCase.How.FLIP
         && damage.file().equals(last.file)
         && damage.at() >= last.position

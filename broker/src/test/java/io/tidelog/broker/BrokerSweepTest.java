@@ -23,6 +23,9 @@ class BrokerSweepTest {
   private static final int SAMPLES = Integer.getInteger("sweep.samples", 3);
   private static final boolean WHOLE = Boolean.getBoolean("sweep.whole");
 
+  /** A pattern for the cases, as a failure prints them. */
+  private static final String ONLY = System.getProperty("sweep.only", ".*");
+
   /** Kinds of files that no start reads. */
   private static final Set<String> UNREAD = Set.of(".lock", "metadata .deleted");
 
@@ -31,7 +34,7 @@ class BrokerSweepTest {
     long seed = Long.getLong("sweep.seed", 1);
     BrokerSweep sweep = BrokerSweep.of(SweptDirectory.build());
     List<SweepCase> cases = cases(sweep.files(), new SplittableRandom(seed));
-    cases.removeIf(sweep::isAsOfCrash);
+    cases.removeIf(damage -> sweep.isAsOfCrash(damage) || !damage.toString().matches(ONLY));
 
     Map<String, List<String>> faults = new TreeMap<>();
     for (SweepCase damage : cases) {

@@ -82,7 +82,7 @@ class RepairedMetadataTest {
     for (Map.Entry<Path, byte[]> file : sweep.files().entrySet()) {
       String kind = SweepCase.kind(file.getKey());
       if (kind.equals("metadata .log") || kind.equals("metadata .checkpoint")) {
-        for (Stop stop : Stop.values()) {
+        for (Stop stop : List.of(Stop.CLEAN, Stop.UNCLEAN, Stop.REPAIRED)) {
           cases.add(new SweepCase(How.DELETE, file.getKey(), 0, stop));
           cases.add(new SweepCase(How.ZERO, file.getKey(), 0, stop));
           int sizeBytes = file.getValue().length;

@@ -40,11 +40,13 @@ record SweepCase(How how, Path file, int at, Stop stop) {
     /** The same, and no log is known to be durable: as long as it has not rolled. */
     UNSYNCED,
     /** After a clean stop the directory was repaired. */
-    REPAIRED
+    REPAIRED,
+    /** It was repaired where no log was known to be durable. */
+    UNSYNCED_REPAIRED
   }
 
   void doTo(SimDisk disk) throws IOException {
-    if (stop == Stop.UNSYNCED) {
+    if (isUnsynced()) {
       OffsetCheckpoint points =
           new OffsetCheckpoint(disk, SweptDirectory.DATA, OffsetCheckpoint.Kind.RECOVERY_POINT);
       Map<TopicPartition, Long> none = new TreeMap<>(points.read());
@@ -69,7 +71,7 @@ record SweepCase(How how, Path file, int at, Stop stop) {
     if (isAfterCrash() && disk.exists(SweptDirectory.MARKER)) {
       disk.delete(SweptDirectory.MARKER);
     }
-    if (stop == Stop.REPAIRED) {
+    if (isRepaired()) {
       new Repair(disk, SweptDirectory.DATA, VerifyOptions.batches().withThreads(1))
           .apply(SweptDirectory.DATA.resolveSibling("quarantine"), step -> {});
     }
@@ -100,12 +102,16 @@ record SweepCase(How how, Path file, int at, Stop stop) {
   }
 
   boolean isAfterCrash() {
-    return stop == Stop.UNCLEAN || stop == Stop.UNSYNCED;
+    return stop == Stop.UNCLEAN || isUnsynced();
+  }
+
+  boolean isUnsynced() {
+    return stop == Stop.UNSYNCED || stop == Stop.UNSYNCED_REPAIRED;
   }
 
   /** Whether a repair has told what is lost, so that the start need not. */
   boolean isRepaired() {
-    return stop == Stop.REPAIRED;
+    return stop == Stop.REPAIRED || stop == Stop.UNSYNCED_REPAIRED;
   }
 
   /** Whether it is to one of the two files that tell where a log begins. */

@@ -52,6 +52,19 @@ class DamagedMetadataTest extends WithDirectory {
   }
 
   @Test
+  void a_last_batch_with_too_low_an_offset_is_not_passed_over() throws IOException {
+    int last;
+    try (TestTopics topics = TestTopics.start(disk)) {
+      last = (int) disk.sizeBytes(METADATA_LOG);
+      topics.create(NewTopic.named("orders"));
+    }
+    disk.delete(DATA.resolve(".kafka_cleanshutdown"));
+    disk.delete(DATA.resolve("recovery-point-offset-checkpoint"));
+    overwrite(METADATA_LOG, last, new byte[] {0, 0, 0, 0, 0, 0, 0, 1});
+    assertRefused("__cluster_metadata-0", "at byte " + last);
+  }
+
+  @Test
   void a_metadata_log_whose_file_is_gone_is_refused() throws IOException {
     try (TestTopics topics = TestTopics.start(disk)) {
       topics.create(NewTopic.named("orders"));

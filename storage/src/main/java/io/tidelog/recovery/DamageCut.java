@@ -69,10 +69,33 @@ final class DamageCut {
           return read.first(i).with(cutAt(segments, index, damage));
         }
       }
-      boolean keepsTail = found.tail().isPresent() && index + 1 < segments.size();
+      boolean keepsTail =
+          found.tail().isPresent()
+              && found.nextOffset() >= fromOffset
+              && index + 1 < segments.size();
       end = keepsTail ? segments.get(index + 1).baseOffset() : found.nextOffset();
     }
     return read;
+  }
+
+  /** The offset after the last damage that {@link #cut} has left past the recovery point, or 0. */
+  long damagedTo(List<Segment> segments, Outcome left, long recoveryPoint) throws IOException {
+    long to = 0;
+    for (int i = 0; i < left.found().size(); i++) {
+      Rescanned found = left.found().get(i);
+      for (DamagedStretch stretch : found.damage()) {
+        to = stretch.part().endOffset();
+      }
+      DamagedStretch tail = found.tail().orElse(null);
+      int next = left.first() + i + 1;
+      if (tail != null && tail.part().firstOffset() >= recoveryPoint) {
+        to =
+            next < segments.size()
+                ? segments.get(next).baseOffset()
+                : TornWrite.endOffset(around.disk(), tail.file(), tail.part());
+      }
+    }
+    return to > recoveryPoint ? to : 0;
   }
 
   /** Not where a transaction is open: its abort may be lost, and no index of it was durable. */

@@ -175,7 +175,7 @@ public final class LogOpener {
   }
 
   private long afterCleanStop(List<Segment> segments) throws IOException {
-    LogEnd.Found found = logEnd().afterCleanStop(segments);
+    LogEnd.Found found = logEnd(known).afterCleanStop(segments);
     deleteBelowStart();
     if (found.firstRead() < segments.size()) {
       aborted.rebuild(segments, found.firstRead(), new OffsetRange(found.end(), found.end()));
@@ -184,22 +184,23 @@ public final class LogOpener {
   }
 
   private long afterCrash(List<Segment> segments) throws IOException {
-    LogEnd logEnd = logEnd();
+    DamageCut cut = new DamageCut(around, recovery(), removal, producers);
     Outcome outcome =
-        new DamageCut(around, recovery(), removal, producers)
-            .cut(segments, logEnd.read(segments), settings, known.recoveryPoint());
+        cut.cut(segments, logEnd(known).read(segments), settings, known.recoveryPoint());
+    // The crash has torn nothing up to the end of damage that stays: it is as if that was durable.
+    long damagedTo = cut.damagedTo(segments, outcome, known.recoveryPoint());
+    if (damagedTo > 0) {
+      aborted.seenDamage();
+    }
+    long wholeTo = Math.max(known.recoveryPoint(), damagedTo);
+    LogEnd logEnd = logEnd(known.durableTo(wholeTo));
     long soundEnd = logEnd.soundEnd(segments, outcome);
     if (known.start() > soundEnd) {
       return startAfresh(segments, soundEnd);
     }
     deleteBelowStart();
     LogEnd.Found found = afterCut(logEnd, segments, outcome);
-    long damagedTo = outcome.damagedTo(segments);
-    if (damagedTo > 0) {
-      aborted.seenDamage();
-    }
-    // No crash has torn what lies before damage that stays: the aborts in it are in the index.
-    long indexedTo = Math.min(Math.max(known.recoveryPoint(), damagedTo), found.end());
+    long indexedTo = Math.min(wholeTo, found.end());
     aborted.rebuild(segments, found.firstRead(), new OffsetRange(indexedTo, found.end()));
     return found.end();
   }
@@ -220,8 +221,8 @@ public final class LogOpener {
     return new SegmentRecovery(settings, known, epochs, aborted);
   }
 
-  private LogEnd logEnd() {
-    return new LogEnd(around, settings, known, recovery(), new LogEnd.Removing(removal, losses));
+  private LogEnd logEnd(KnownState state) {
+    return new LogEnd(around, settings, state, recovery(), new LogEnd.Removing(removal, losses));
   }
 
   private void deleteBelowStart() throws IOException {

@@ -3,7 +3,6 @@ package io.tidelog.recovery;
 import io.tidelog.log.LeaderEpochs;
 import io.tidelog.log.LogSettings;
 import io.tidelog.record.RecordBatch;
-import io.tidelog.segment.DamagedStretch;
 import io.tidelog.segment.LogPart;
 import io.tidelog.segment.Rescanned;
 import io.tidelog.segment.Segment;
@@ -40,20 +39,6 @@ final class SegmentRecovery {
   record Outcome(int first, List<Rescanned> found) {
     Rescanned last() {
       return found.get(found.size() - 1);
-    }
-
-    /** The offset after the last damage in the middle of these segments, 0 if there is none. */
-    long damagedTo(List<Segment> segments) {
-      long to = 0;
-      for (int i = 0; i < found.size(); i++) {
-        for (DamagedStretch stretch : found.get(i).damage()) {
-          to = stretch.part().endOffset();
-        }
-        if (found.get(i).tail().isPresent() && first + i + 1 < segments.size()) {
-          to = segments.get(first + i + 1).baseOffset();
-        }
-      }
-      return to;
     }
 
     /** What was found in the first few. */

@@ -114,13 +114,20 @@ final class Checkpoints {
     return saved.has(Kind.LOG_START);
   }
 
-  /** Writes where a log begins; all other lines stay. */
-  void saveStart(TopicPartition partition, long start, Quarantine quarantine) throws IOException {
-    quarantine.keep(file(Kind.LOG_START));
-    OffsetCheckpoint starts = new OffsetCheckpoint(disk, directory, Kind.LOG_START);
-    Map<TopicPartition, Long> lines = new TreeMap<>(starts.read());
-    lines.put(partition, start);
-    starts.write(lines);
+  /** A step of the plan will save this one. */
+  void planRecoveryPoint(TopicPartition partition, long offset) {
+    Map<TopicPartition, Long> lines = new TreeMap<>(offsets.get(Kind.RECOVERY_POINT));
+    lines.put(partition, offset);
+    offsets.put(Kind.RECOVERY_POINT, lines);
+  }
+
+  /** Writes one line; all others that can be read stay. */
+  void save(Kind kind, TopicPartition partition, long offset, Quarantine quarantine)
+      throws IOException {
+    quarantine.keep(file(kind));
+    Map<TopicPartition, Long> lines = new TreeMap<>(readLines(kind));
+    lines.put(partition, offset);
+    new OffsetCheckpoint(disk, directory, kind).write(lines);
   }
 
   /** What is to be done. */

@@ -19,8 +19,7 @@ final class CutAtStart {
   private static final String WHY =
       "; a transaction is open at offset %d, past the recovery point, and may have been aborted"
           + " there: the next start ends the log there, keeps what follows in .cut files and uses"
-          + " its offsets again (unless a power cut did this damage, a start and a clean stop before"
-          + " the repair keep them)";
+          + " its offsets again";
 
   private final Target target;
   private final Checkpoints checkpoints;

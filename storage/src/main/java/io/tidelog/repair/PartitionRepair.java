@@ -83,6 +83,7 @@ final class PartitionRepair {
       return steps;
     }
     if (has(OF_LOG)) {
+      new DurableDamage(target, checkpoints, findings).plan().ifPresent(steps::add);
       logs();
     }
     if (steps.isEmpty() && has(OF_GAP)) {

@@ -1,6 +1,7 @@
 package io.tidelog.repair;
 
 import io.tidelog.checkpoint.LeaderEpochCheckpoint;
+import io.tidelog.checkpoint.OffsetCheckpoint;
 import io.tidelog.checkpoint.OffsetCheckpoint.Kind;
 import io.tidelog.producer.OffsetRange;
 import io.tidelog.recovery.HeardStart;
@@ -47,7 +48,8 @@ final class StartRepair {
             quarantine -> {
               keepDoubtful(heard, quarantine);
               epochs.run(quarantine);
-              checkpoints.saveStart(target.partition(), heard.start(), quarantine);
+              checkpoints.save(
+                  OffsetCheckpoint.Kind.LOG_START, target.partition(), heard.start(), quarantine);
             }));
   }
 

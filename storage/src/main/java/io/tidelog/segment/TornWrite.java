@@ -16,6 +16,11 @@ import java.util.zip.CRC32C;
  */
 public final class TornWrite {
   private static final int SECTOR_BYTES = 512;
+  private static final int CRC_POLYNOMIAL = 0x82F63B78;
+  private static final int UNKNOWN = -1;
+
+  /** Of torn batches this long, one in 256 has the CRC of one with a flipped bit. */
+  private static final int MOST_SEARCHED_BYTES = 2 << 20;
 
   private TornWrite() {}
 
@@ -29,37 +34,102 @@ public final class TornWrite {
 
   /** Whether a file ends inside of the batch at a position; not if its length alone is wrong. */
   public static boolean endsEarly(DiskFile log, int from) throws IOException {
-    ByteBuffer header = ByteBuffer.allocate(RecordBatch.HEADER_BYTES);
-    if (log.read(header, from) < RecordBatch.HEADER_BYTES) {
+    if (log.sizeBytes() - from < RecordBatch.HEADER_BYTES) {
       return true;
     }
-    RecordBatch torn = RecordBatch.at(header.flip(), 0);
+    RecordBatch torn = headerAt(log, from);
     return torn.magic() == RecordBatch.MAGIC
         && torn.batchLength() > log.sizeBytes() - from - RecordBatch.LOG_OVERHEAD_BYTES
-        && torn.crc() != crcFrom(log, from + RecordBatch.ATTRIBUTES_AT);
+        && crcDifference(log, torn, from, log.sizeBytes()) != 0;
   }
 
-  private static long crcFrom(DiskFile log, int from) throws IOException {
+  /**
+   * The offset after the damaged batch with which a log ends, by what is left of its header; the
+   * first offset of these bytes if they were no batch.
+   *
+   * @param tail which no power cut explains
+   */
+  public static long endOffset(Disk disk, Path file, LogPart tail) throws IOException {
+    try (DiskFile log = disk.openReadOnly(file)) {
+      RecordBatch header = headerAt(log, tail.from());
+      if (header.baseOffset() != tail.firstOffset()
+          && header.sizeBytes() != tail.to() - tail.from()) {
+        return tail.firstOffset();
+      }
+      int count = header.lastOffsetDelta() + 1;
+      if (count != header.recordCount()) { // one of the two is damaged: the CRC says which
+        header.buffer().putInt(RecordBatch.LAST_OFFSET_DELTA_AT, header.recordCount() - 1);
+        count =
+            crcDifference(log, header, tail.from(), tail.to()) == 0 ? header.recordCount() : count;
+      }
+      return tail.firstOffset() + Math.max(0, count);
+    }
+  }
+
+  private static RecordBatch headerAt(DiskFile log, int from) throws IOException {
+    ByteBuffer header = ByteBuffer.allocate(RecordBatch.HEADER_BYTES);
+    log.read(header, from);
+    return RecordBatch.at(header.clear(), 0);
+  }
+
+  /** The bits in which a header's CRC is not that of itself and the records up to a position. */
+  private static int crcDifference(DiskFile log, RecordBatch header, int from, long to)
+      throws IOException {
     CRC32C crc = new CRC32C();
+    crc.update(header.buffer().duplicate().position(RecordBatch.ATTRIBUTES_AT));
     ByteBuffer piece = ByteBuffer.allocate(1 << 16);
-    for (int at = from; log.read(piece.clear(), at) > 0; at += piece.limit()) {
+    for (long at = (long) from + RecordBatch.HEADER_BYTES; at < to; at += piece.capacity()) {
+      log.read(piece.clear().limit((int) Math.min(piece.capacity(), to - at)), at);
       crc.update(piece.flip());
     }
-    return crc.getValue();
+    return (int) (crc.getValue() ^ header.crc());
   }
 
+  /** Records may hold zeros too: where the CRC says which byte is wrong, others do not count. */
   private static boolean lacksSector(DiskFile log, LogPart part) throws IOException {
+    // A base offset begins with zeros of its own.
+    int from = part.from() + Long.numberOfLeadingZeros(part.firstOffset()) / Byte.SIZE;
+    int wrong = onlyWrongByte(log, part);
+    if (wrong == UNKNOWN) {
+      return hasZeros(log, from, part.to());
+    }
+    return hasZeros(log, from, part.from() + RecordBatch.ATTRIBUTES_AT)
+        || hasZeros(log, Math.max(from, wrong - wrong % SECTOR_BYTES), wrong + 1);
+  }
+
+  /**
+   * Where one bit keeps a batch from matching its CRC; its start if that is not in the contents.
+   */
+  private static int onlyWrongByte(DiskFile log, LogPart part) throws IOException {
+    int bytes = part.to() - part.from() - RecordBatch.ATTRIBUTES_AT;
+    if (bytes > MOST_SEARCHED_BYTES) {
+      return UNKNOWN;
+    }
+    int difference = crcDifference(log, headerAt(log, part.from()), part.from(), part.to());
+    if (Integer.bitCount(difference) <= 1) {
+      return part.from();
+    }
+    // The CRC is run backwards, bit by bit, to where the difference came in.
+    for (int bit = 0; bit < bytes * Byte.SIZE; bit++) {
+      difference = difference < 0 ? ((difference ^ CRC_POLYNOMIAL) << 1) | 1 : difference << 1;
+      if (difference == 1) {
+        return part.to() - 1 - bit / Byte.SIZE;
+      }
+    }
+    return UNKNOWN;
+  }
+
+  /**
+   * Whether zeros fill the rest of the first sector, or a later one that begins before {@code to}.
+   */
+  private static boolean hasZeros(DiskFile log, int from, int to) throws IOException {
     ByteBuffer piece = ByteBuffer.allocate(SECTOR_BYTES);
     ByteBuffer zeros = ByteBuffer.allocate(SECTOR_BYTES);
-    // A base offset begins with zeros of its own.
-    long at = (long) part.from() + Long.numberOfLeadingZeros(part.firstOffset()) / Byte.SIZE;
-    while (at < part.to()) {
-      int bytes = (int) (SECTOR_BYTES - at % SECTOR_BYTES);
-      log.read(piece.clear().limit(bytes), at);
+    for (long at = from; at < to; at += SECTOR_BYTES - at % SECTOR_BYTES) {
+      log.read(piece.clear().limit((int) (SECTOR_BYTES - at % SECTOR_BYTES)), at);
       if (piece.flip().equals(zeros.limit(piece.limit()))) {
         return true;
       }
-      at += bytes;
     }
     return false;
   }

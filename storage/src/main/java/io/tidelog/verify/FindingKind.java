@@ -12,7 +12,7 @@ public enum FindingKind {
   UNSYNCED_DAMAGE(
       Severity.WARNING,
       "a crash took batches that were not on disk yet, and sound ones follow them",
-      "nothing: the next start keeps what is sound"),
+      "the next start ends the log there and keeps a copy of the rest; to serve the rest, tidelog repair first"),
   UNSOUND_TAIL(
       Severity.WARNING,
       "the log ends with bytes that are not a sound batch, and nobody knows how it was stopped",

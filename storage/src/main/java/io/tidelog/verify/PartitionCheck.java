@@ -104,19 +104,20 @@ final class PartitionCheck {
     for (Stretch stretch : segment.damage()) {
       boolean isAtEnd = stretch.isTail() && isEmptyFrom(index + 1);
       long end = endOf(stretch, index);
-      FindingKind kind =
-          isChanged(segment, stretch) ? FindingKind.BATCH_DAMAGED : kindOf(stretch, isAtEnd);
+      FindingKind kind = kindOf(stretch, isAtEnd);
+      LogPart part = new LogPart(stretch.position(), stretch.end(), stretch.offset(), LogPart.OPEN);
+      if (kind != FindingKind.BATCH_DAMAGED
+          && context.state().stop() == Stop.CRASHED
+          && !TornWrite.mayExplain(context.disk(), log(segment), part)) {
+        kind = FindingKind.BATCH_DAMAGED;
+        if (stretch.isTail() && index + 1 == segments.size()) {
+          end = TornWrite.endOffset(context.disk(), log(segment), part);
+        }
+      }
       findings.add(
           Finding.of(kind, log(segment), stretch.position(), stretch.found(), stretch.expected())
               .about(stretch.offset(), end));
     }
-  }
-
-  /** Whether the crash cannot have done it. */
-  private boolean isChanged(SegmentFacts segment, Stretch stretch) throws IOException {
-    LogPart part = new LogPart(stretch.position(), stretch.end(), stretch.offset(), LogPart.OPEN);
-    return context.state().stop() == Stop.CRASHED
-        && !TornWrite.mayExplain(context.disk(), log(segment), part);
   }
 
   private boolean isEmptyFrom(int index) {

@@ -77,19 +77,21 @@ class TornLastBatchTest {
 
   @ParameterizedTest
   @ValueSource(strings = {ONE_SEGMENT, SMALL_SEGMENTS})
-  void any_wrong_byte_that_the_checksum_covers_ends_the_log_before_its_batch(String segmentBytes)
-      throws IOException {
+  void any_wrong_byte_that_the_checksum_covers_takes_its_batch_and_leaves_its_offsets_used(
+      String segmentBytes) throws IOException {
     SimDisk whole = crashed(segmentBytes, 0);
     FullScan.Batch last = FullScan.of(whole, FOLDER).lastBatch();
     int afterLeaderEpoch = 16;
     for (int at = last.position() + afterLeaderEpoch; at < last.end(); at++) {
       SimDisk disk = whole.restart(at);
       new Damage(disk).invert(last.file(), at);
-      assertThat(endsAfter(BATCHES - 1, disk, segmentBytes))
-          .as("byte %d inverted", at)
-          .singleElement()
-          .asString()
-          .contains(last.file() + " at byte " + last.position());
+      try (Lab lab = lab(disk, segmentBytes).leaving(FindingKind.BATCH_DAMAGED)) {
+        assertThat(lab.events)
+            .anyMatch(event -> event.contains(last.file() + " at byte " + last.position()));
+        assertThat(append(lab.orders()))
+            .as("byte %d inverted", at)
+            .isEqualTo((long) BATCHES * RECORDS_PER_BATCH);
+      }
     }
   }
 

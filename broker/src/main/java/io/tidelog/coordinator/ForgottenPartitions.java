@@ -1,0 +1,73 @@
+package io.tidelog.coordinator;
+
+import io.tidelog.producer.ActiveProducer;
+import io.tidelog.topic.Partition;
+import io.tidelog.topic.Topic;
+import io.tidelog.topic.Topics;
+import java.util.ArrayList;
+import java.util.HashMap;
+import java.util.HashSet;
+import java.util.List;
+import java.util.Map;
+import java.util.Set;
+import org.apache.kafka.common.TopicPartition;
+import org.apache.kafka.coordinator.transaction.TransactionMetadata;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+
+/**
+ * Damage may take the record that added a partition to a transaction. No marker would end it there,
+ * and the producer's next commit would count for its records too. So the partitions are asked.
+ */
+final class ForgottenPartitions {
+  private static final Logger LOG = LoggerFactory.getLogger(ForgottenPartitions.class);
+
+  private final Topics topics;
+
+  private record Producer(long id, short epoch) {}
+
+  ForgottenPartitions(Topics topics) {
+    this.topics = topics;
+  }
+
+  /** Those of these states that lack partitions in which their transaction is open, with these. */
+  List<TransactionMetadata> addTo(List<TransactionMetadata> doubtful) {
+    Map<Producer, Set<TopicPartition>> open = doubtful.isEmpty() ? Map.of() : openTransactions();
+    List<TransactionMetadata> mended = new ArrayList<>();
+    for (TransactionMetadata state : doubtful) {
+      Set<TopicPartition> found =
+          open.getOrDefault(new Producer(state.producerId(), state.producerEpoch()), Set.of());
+      if (!TransactionShard.isEnding(state) && !state.topicPartitions().containsAll(found)) {
+        LOG.warn(
+            "Transaction \"{}\" is open in {}, though no record of the coordinator says so; it goes on until it is ended or times out",
+            state.transactionalId(),
+            found);
+        mended.add(
+            Transition.after(
+                state,
+                before ->
+                    before.prepareAddPartitions(
+                        found,
+                        before.txnLastUpdateTimestamp(),
+                        before.clientTransactionVersion())));
+      }
+    }
+    return mended;
+  }
+
+  private Map<Producer, Set<TopicPartition>> openTransactions() {
+    Map<Producer, Set<TopicPartition>> open = new HashMap<>();
+    for (Topic topic : topics.all()) {
+      for (Partition partition : topic.partitions()) {
+        for (ActiveProducer producer : partition.log().activeProducers()) {
+          if (producer.transactionStart().isPresent()) {
+            open.computeIfAbsent(
+                    new Producer(producer.producerId(), producer.epoch()), first -> new HashSet<>())
+                .add(new TopicPartition(topic.name(), partition.index()));
+          }
+        }
+      }
+    }
+    return open;
+  }
+}

@@ -1,0 +1,75 @@
+package io.tidelog.repair;
+
+import io.tidelog.checkpoint.OffsetCheckpoint.Kind;
+import io.tidelog.producer.OffsetRange;
+import io.tidelog.segment.Segment;
+import io.tidelog.verify.Finding;
+import io.tidelog.verify.FindingKind;
+import java.io.IOException;
+import java.util.List;
+import java.util.Optional;
+import java.util.stream.Stream;
+
+/**
+ * Moves the recovery point past damage that no crash has done, before that is taken out: the next
+ * start would take the gap for the work of the crash, and end the log there.
+ */
+final class DurableDamage {
+  private final Target target;
+  private final Checkpoints checkpoints;
+  private final List<Finding> findings;
+
+  DurableDamage(Target target, Checkpoints checkpoints, List<Finding> findings) {
+    this.target = target;
+    this.checkpoints = checkpoints;
+    this.findings = findings;
+  }
+
+  /** The step, if one is needed; those that are planned after it go by the new recovery point. */
+  Optional<RepairStep> plan() {
+    long torn =
+        offsets(FindingKind.UNSYNCED_DAMAGE)
+            .mapToLong(OffsetRange::start)
+            .min()
+            .orElse(Long.MAX_VALUE);
+    long end =
+        offsets(FindingKind.BATCH_DAMAGED)
+            .mapToLong(OffsetRange::end)
+            .filter(each -> each <= torn)
+            .max()
+            .orElse(0);
+    if (checkpoints.areOfCleanStop()
+        || end <= checkpoints.offset(Kind.RECOVERY_POINT, target.partition())) {
+      return Optional.empty();
+    }
+    checkpoints.planRecoveryPoint(target.partition(), end);
+    return Optional.of(
+        RepairStep.of(
+            RepairStep.Kind.REWRITE_CHECKPOINT,
+            target.folder(),
+            "make its logs durable and move its recovery point to %d, past damage that the crash has not done"
+                .formatted(end),
+            quarantine -> moveTo(end, quarantine)));
+  }
+
+  private Stream<OffsetRange> offsets(FindingKind kind) {
+    return findings.stream()
+        .filter(finding -> finding.kind() == kind)
+        .flatMap(finding -> finding.offsets().stream());
+  }
+
+  private void moveTo(long end, Quarantine quarantine) throws IOException {
+    target.withSegments(
+        segments -> {
+          for (Segment segment : segments) {
+            segment.syncLog();
+          }
+        });
+    target.disk().syncDirectory(target.folder());
+    // A recovery point past the last sound batch is believed only with this second witness.
+    if (checkpoints.offset(Kind.HIGH_WATERMARK, target.partition()) < end) {
+      checkpoints.save(Kind.HIGH_WATERMARK, target.partition(), end, quarantine);
+    }
+    checkpoints.save(Kind.RECOVERY_POINT, target.partition(), end, quarantine);
+  }
+}
