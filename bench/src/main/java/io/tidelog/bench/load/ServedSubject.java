@@ -20,11 +20,10 @@ abstract class ServedSubject implements Subject {
 
   @Override
   public final void warmUp() throws Exception {
-    // Sample by sample: one may end early, and the code for a new topic has to be compiled too.
-    long end = System.nanoTime() + serving.plan().warmUp().toNanos();
-    do {
+    // Sample by sample: the code for a new topic has to be compiled too.
+    for (long i = Math.max(1, serving.plan().warmUp().dividedBy(serving.span())); i > 0; i--) {
       sample();
-    } while (System.nanoTime() < end);
+    }
   }
 
   @Override
