@@ -10,14 +10,17 @@ import java.util.HashSet;
 import java.util.List;
 import java.util.Map;
 import java.util.Set;
+import java.util.function.Predicate;
 import org.apache.kafka.common.TopicPartition;
 import org.apache.kafka.coordinator.transaction.TransactionMetadata;
+import org.apache.kafka.coordinator.transaction.TransactionState;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Damage may take the record that added a partition to a transaction. No marker would end it there,
- * and the producer's next commit would count for its records too. So the partitions are asked.
+ * Damage may take the record that added a partition to a transaction, or the marker there. No
+ * marker would end it there, and the producer's next commit would count for its records too. So the
+ * partitions are asked.
  */
 final class ForgottenPartitions {
   private static final Logger LOG = LoggerFactory.getLogger(ForgottenPartitions.class);
@@ -32,7 +35,8 @@ final class ForgottenPartitions {
 
   /** Those of these states that lack partitions in which their transaction is open, with these. */
   List<TransactionMetadata> addTo(List<TransactionMetadata> doubtful) {
-    Map<Producer, Set<TopicPartition>> open = doubtful.isEmpty() ? Map.of() : openTransactions();
+    Map<Producer, Set<TopicPartition>> open =
+        doubtful.isEmpty() ? Map.of() : openTransactions(any -> true);
     List<TransactionMetadata> mended = new ArrayList<>();
     for (TransactionMetadata state : doubtful) {
       Set<TopicPartition> found =
@@ -55,12 +59,32 @@ final class ForgottenPartitions {
     return mended;
   }
 
-  private Map<Producer, Set<TopicPartition>> openTransactions() {
+  /** Those of these states whose commit marker a partition has lost, as they were before it. */
+  List<TransactionMetadata> commitAgain(List<TransactionMetadata> sure) {
+    Map<Producer, Set<TopicPartition>> open =
+        sure.isEmpty() ? Map.of() : openTransactions(ActiveProducer::mayHaveEnded);
+    List<TransactionMetadata> mended = new ArrayList<>();
+    for (TransactionMetadata state : sure) {
+      int raised = state.clientTransactionVersion().supportsEpochBump() ? 1 : 0;
+      Set<TopicPartition> found =
+          open.get(new Producer(state.producerId(), (short) (state.producerEpoch() - raised)));
+      if (found != null && state.state() == TransactionState.COMPLETE_COMMIT) {
+        LOG.warn(
+            "Transaction \"{}\" was committed; its marker is written to {} again",
+            state.transactionalId(),
+            found);
+        mended.add(Transition.copyOf(state, TransactionState.PREPARE_COMMIT, found));
+      }
+    }
+    return mended;
+  }
+
+  private Map<Producer, Set<TopicPartition>> openTransactions(Predicate<ActiveProducer> wanted) {
     Map<Producer, Set<TopicPartition>> open = new HashMap<>();
     for (Topic topic : topics.all()) {
       for (Partition partition : topic.partitions()) {
         for (ActiveProducer producer : partition.log().activeProducers()) {
-          if (producer.transactionStart().isPresent()) {
+          if (producer.transactionStart().isPresent() && wanted.test(producer)) {
             open.computeIfAbsent(
                     new Producer(producer.producerId(), producer.epoch()), first -> new HashSet<>())
                 .add(new TopicPartition(topic.name(), partition.index()));

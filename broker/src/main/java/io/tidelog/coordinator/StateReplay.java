@@ -39,6 +39,7 @@ final class StateReplay<U> {
   private final CoordinatorPlayback<U> playback;
   private final Deserializer<U> records;
   private final int bufferBytes;
+  private final MissingMarkers missing;
   private ByteBuffer buffer = ByteBuffer.allocate(0);
   private long written;
   private long committed;
@@ -51,6 +52,7 @@ final class StateReplay<U> {
     this.playback = playback;
     this.records = records;
     this.bufferBytes = bufferBytes;
+    this.missing = new MissingMarkers(log, playback);
   }
 
   /**
@@ -68,6 +70,7 @@ final class StateReplay<U> {
     }
     // A log may end past its last record: nothing was played, but the next append lands there.
     if (offset > written) {
+      missing.finish();
       reached(offset);
     }
     return true;
@@ -79,8 +82,12 @@ final class StateReplay<U> {
     try {
       MemoryRecords read = read(from);
       for (RecordBatch batch : read.batches()) {
+        missing.before(batch);
         replay(batch);
         offset = batch.nextOffset();
+        if (offset == end) {
+          missing.finish();
+        }
         reached(offset);
       }
       return read.sizeInBytes() == 0 ? end : offset;

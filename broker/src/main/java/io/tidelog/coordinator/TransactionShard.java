@@ -66,9 +66,15 @@ final class TransactionShard implements CoordinatorShard<TransactionRecord> {
     nextOffset = offset + 1;
   }
 
-  /** As the last step of the loading: completes the states whose last record may be missing. */
+  /**
+   * As the last step of the loading: mends the states that damage has set apart from their
+   * partitions.
+   */
   void recall(ForgottenPartitions forgotten, long endOffset) {
     passTo(endOffset);
+    forgotten
+        .commitAgain(select(state -> sure.contains(state.transactionalId())))
+        .forEach(state -> states.put(state.transactionalId(), state));
     forgotten
         .addTo(select(state -> !sure.contains(state.transactionalId())))
         .forEach(state -> states.put(state.transactionalId(), state));

@@ -1,7 +1,10 @@
 package io.tidelog.coordinator;
 
+import java.util.Set;
 import java.util.function.Function;
+import org.apache.kafka.common.TopicPartition;
 import org.apache.kafka.coordinator.transaction.TransactionMetadata;
+import org.apache.kafka.coordinator.transaction.TransactionState;
 import org.apache.kafka.coordinator.transaction.TxnTransitMetadata;
 
 /**
@@ -18,12 +21,14 @@ final class Transition {
    */
   static TransactionMetadata after(
       TransactionMetadata before, Function<TransactionMetadata, TxnTransitMetadata> step) {
-    TransactionMetadata next = copyOf(before);
+    TransactionMetadata next = copyOf(before, before.state(), before.topicPartitions());
     next.completeTransitionTo(step.apply(next));
     return next;
   }
 
-  private static TransactionMetadata copyOf(TransactionMetadata state) {
+  /** The same transaction in any phase and partitions, whatever the rules say. */
+  static TransactionMetadata copyOf(
+      TransactionMetadata state, TransactionState phase, Set<TopicPartition> partitions) {
     return new TransactionMetadata(
         state.transactionalId(),
         state.producerId(),
@@ -32,8 +37,8 @@ final class Transition {
         state.producerEpoch(),
         state.lastProducerEpoch(),
         state.txnTimeoutMs(),
-        state.state(),
-        state.topicPartitions(),
+        phase,
+        partitions,
         state.txnStartTimestamp(),
         state.txnLastUpdateTimestamp(),
         state.clientTransactionVersion());

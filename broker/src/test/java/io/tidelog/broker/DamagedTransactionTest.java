@@ -4,6 +4,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import io.tidelog.broker.SweepCase.How;
 import io.tidelog.broker.SweepCase.Stop;
+import io.tidelog.testkit.SimClock;
 import io.tidelog.testkit.SimDisk;
 import io.tidelog.topic.Topic;
 import java.io.IOException;
@@ -13,14 +14,15 @@ import java.util.Map;
 import java.util.stream.Stream;
 import org.apache.kafka.common.TopicPartition;
 import org.apache.kafka.common.protocol.Errors;
-import org.apache.kafka.common.utils.Utils;
+import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.Arguments;
 import org.junit.jupiter.params.provider.MethodSource;
 
 /** A transaction whose last batch is damaged does not get the outcome of the one after it. */
+@Timeout(60)
 class DamagedTransactionTest {
-  private static final String STATES = "__transaction_state-" + Utils.abs("id".hashCode()) % 50;
+  private static final String STATES = "__transaction_state-0";
 
   private final SimDisk disk = new SimDisk(1);
 
@@ -61,6 +63,57 @@ class DamagedTransactionTest {
         .containsExactly("new");
   }
 
+  @ParameterizedTest
+  @MethodSource("all")
+  void the_marker_of_offsets_that_were_aborted(Stop stop, int version) throws IOException {
+    commitOffset(0, version, TransactionClient::abort);
+    damageEndOf("__consumer_offsets-0", stop);
+    assertThat(commitOffset(1, version, TransactionClient::commit))
+        .containsEntry("group-0", CoordinatedState.NOTHING)
+        .containsEntry("group-1", "7");
+  }
+
+  @ParameterizedTest
+  @MethodSource("all")
+  void the_marker_of_offsets_that_were_committed(Stop stop, int version) throws IOException {
+    commitOffset(0, version, TransactionClient::commit);
+    damageEndOf("__consumer_offsets-0", stop);
+    assertThat(commitOffset(1, version, TransactionClient::abort))
+        .containsEntry("group-0", "7")
+        .containsEntry("group-1", CoordinatedState.NOTHING);
+  }
+
+  /** One run of the broker; what the coordinators say once the transaction is complete. */
+  private Map<String, String> commitOffset(int group, int version, Ending ending)
+      throws IOException {
+    try (TestBroker broker = start();
+        TransactionClient producer = new TransactionClient(broker.connect(), "id-0", version)) {
+      Topic topic = broker.topics().find("orders").orElseThrow();
+      assertThat(producer.start()).isEqualTo(Errors.NONE);
+      CoordinatedState.of(broker, topic); // both coordinators are loaded
+      assertThat(producer.addOffsets("group-" + group)).isEqualTo(Errors.NONE);
+      assertThat(producer.commitOffset("group-" + group, topic, 7)).isEqualTo(Errors.NONE);
+      assertThat(ending.of(producer)).isEqualTo(Errors.NONE);
+      while (!CoordinatedState.of(broker, topic).get("id-0").contains("Complete")) {
+        Thread.onSpinWait();
+      }
+      return CoordinatedState.of(broker, topic);
+    }
+  }
+
+  private TestBroker start() throws IOException {
+    BrokerSettings settings =
+        BrokerSettings.embedded(SimBroker.DIRECTORY)
+            .with("offsets.topic.num.partitions", "1")
+            .with("transaction.state.log.num.partitions", "1");
+    TestBroker broker =
+        TestBroker.start(settings, SimBroker.around(disk, new SimClock(), SimBroker.background()));
+    if (broker.topics().all().isEmpty()) {
+      broker.create("orders", 1, Map.of("message.timestamp.type", "LogAppendTime"));
+    }
+    return broker.harmed();
+  }
+
   /** A producer's start waits for the markers. */
   private static Errors completed(Errors ended, TransactionClient producer) throws IOException {
     return ended == Errors.NONE ? producer.start() : ended;
@@ -79,11 +132,9 @@ class DamagedTransactionTest {
 
   /** One run of the broker; the values that are committed at its end. */
   private List<String> transact(String value, int version, Ending ending) throws IOException {
-    try (TestBroker broker = SimBroker.start(disk).harmed();
+    try (TestBroker broker = start();
         TransactionClient producer = new TransactionClient(broker.connect(), "id", version)) {
-      if (broker.topics().find("orders").isEmpty()) {
-        broker.create("orders", 1, Map.of("message.timestamp.type", "LogAppendTime"));
-      }
+
       Topic topic = broker.topics().find("orders").orElseThrow();
       assertThat(producer.start()).isEqualTo(Errors.NONE);
       assertThat(producer.add(new TopicPartition("orders", 0))).isEqualTo(Errors.NONE);

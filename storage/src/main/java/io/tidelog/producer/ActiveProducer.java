@@ -11,6 +11,7 @@ import java.util.OptionalLong;
  * @param lastTimestampMs of its last batch or marker
  * @param coordinatorEpoch of its last marker, -1 if there was none
  * @param transactionStart where its open transaction begins
+ * @param mayHaveEnded whether offsets are missing since then, and its marker perhaps with them
  */
 public record ActiveProducer(
     long producerId,
@@ -18,15 +19,17 @@ public record ActiveProducer(
     int lastSequence,
     long lastTimestampMs,
     int coordinatorEpoch,
-    OptionalLong transactionStart) {
+    OptionalLong transactionStart,
+    boolean mayHaveEnded) {
 
-  static ActiveProducer of(ProducerState state) {
+  static ActiveProducer of(ProducerState state, ProducerStates all) {
     return new ActiveProducer(
         state.producerId(),
         state.epoch(),
         state.lastSequence(),
         state.lastTimestampMs(),
         state.coordinatorEpoch(),
-        state.transactionStart());
+        state.transactionStart(),
+        all.mayHaveEnded(state));
   }
 }

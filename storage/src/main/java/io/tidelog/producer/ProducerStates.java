@@ -265,6 +265,6 @@ public final class ProducerStates {
 
   /** All producers as they are now. */
   public List<ActiveProducer> active() {
-    return producers.values().stream().map(ActiveProducer::of).toList();
+    return producers.values().stream().map(state -> ActiveProducer.of(state, this)).toList();
   }
 }

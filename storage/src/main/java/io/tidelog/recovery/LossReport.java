@@ -33,6 +33,9 @@ final class LossReport {
 
   /** The log ends below its recovery point and goes on at an offset. */
   void endsEarly(long end, long goesOnAt) {
+    if (end >= known.recoveryPoint()) {
+      return; // a damaged last batch, which tells of itself
+    }
     repairs.accept(
         "%s ends at offset %d, expected at least %d, up to where it was on disk according to %s: no record from %d to %d can be read, and the log goes on at %d. %s%s"
             .formatted(

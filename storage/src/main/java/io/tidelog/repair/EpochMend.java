@@ -63,7 +63,7 @@ final class EpochMend {
   private List<RepairStep> steps() {
     BitSet right = mostBatchesThatRise();
     List<RepairStep> steps = new ArrayList<>();
-    int epoch = stamps.isEmpty() ? 0 : stamps.get(right.nextSetBit(0)).epoch;
+    int epoch = right.isEmpty() ? 0 : stamps.get(right.nextSetBit(0)).epoch;
     for (int i = 0; i < stamps.size(); i++) {
       if (right.get(i)) {
         epoch = stamps.get(i).epoch;
@@ -110,6 +110,9 @@ final class EpochMend {
     long[] batches = new long[stamps.size()];
     int[] before = new int[stamps.size()];
     for (int i = 0; i < stamps.size(); i++) {
+      if (stamps.get(i).epoch < 0) {
+        continue;
+      }
       Map.Entry<Integer, Integer> lower = bestByEpoch.floorEntry(stamps.get(i).epoch);
       before[i] = lower == null ? -1 : lower.getValue();
       batches[i] = stamps.get(i).batches + (lower == null ? 0 : batches[lower.getValue()]);

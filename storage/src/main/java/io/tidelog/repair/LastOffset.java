@@ -39,7 +39,12 @@ final class LastOffset {
 
   /** The step that mends it; empty if it is right, or nobody knows. */
   Optional<RepairStep> step() throws IOException {
-    return target.logs().isEmpty() ? Optional.empty() : mend(target.logs().last());
+    for (long base : target.logs().descendingSet()) {
+      if (target.disk().sizeBytes(target.path(base, SegmentFiles.LOG)) > 0) {
+        return mend(base);
+      }
+    }
+    return Optional.empty();
   }
 
   private boolean isPossible(Path log, long end) {
@@ -60,7 +65,9 @@ final class LastOffset {
     nextOffset = base;
     target.eachBatch(base, this::visit);
     Path log = target.path(base, SegmentFiles.LOG);
-    if (baseOffset <= expected || !isPossible(log, expected + nextOffset - baseOffset)) {
+    long end = expected + nextOffset - baseOffset;
+    Long empty = target.logs().higher(base); // a start has gone on behind the batch
+    if (baseOffset <= expected || !(empty == null ? isPossible(log, end) : end == empty)) {
       return Optional.empty();
     }
     int at = position + RecordBatch.BASE_OFFSET_AT;

@@ -86,7 +86,7 @@ final class PartitionRepair {
       new DurableDamage(target, checkpoints, findings).plan().ifPresent(steps::add);
       logs();
     }
-    if (steps.isEmpty() && has(OF_GAP)) {
+    if (steps.isEmpty() && (has(OF_GAP) || has(OF_LOG))) {
       List<Finding> gaps = findings.stream().filter(gap -> OF_GAP.contains(gap.kind())).toList();
       new LastOffset(target, checkpoints, gaps).step().ifPresent(steps::add);
     }

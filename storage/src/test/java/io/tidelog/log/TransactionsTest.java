@@ -260,8 +260,9 @@ class TransactionsTest {
     end(SECOND, Outcome.ABORT);
     assertThat(log.activeProducers())
         .containsExactlyInAnyOrder(
-            new ActiveProducer(11, (short) 4, 1, SimClock.START_MS, -1, OptionalLong.of(0)),
-            new ActiveProducer(12, (short) 0, -1, SimClock.START_MS, 7, OptionalLong.empty()));
+            new ActiveProducer(11, (short) 4, 1, SimClock.START_MS, -1, OptionalLong.of(0), false),
+            new ActiveProducer(
+                12, (short) 0, -1, SimClock.START_MS, 7, OptionalLong.empty(), false));
   }
 
   @Test

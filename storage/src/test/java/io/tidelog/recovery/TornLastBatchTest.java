@@ -5,6 +5,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import io.tidelog.checkpoint.OffsetCheckpoint;
 import io.tidelog.disk.DiskFile;
 import io.tidelog.log.PartitionLog;
+import io.tidelog.repair.Repair;
 import io.tidelog.segment.IndexWalk;
 import io.tidelog.store.Damage;
 import io.tidelog.store.FullScan;
@@ -12,6 +13,7 @@ import io.tidelog.store.Lab;
 import io.tidelog.testkit.SimClock;
 import io.tidelog.testkit.SimDisk;
 import io.tidelog.verify.FindingKind;
+import io.tidelog.verify.VerifyOptions;
 import java.io.IOException;
 import java.nio.file.Path;
 import java.util.List;
@@ -131,6 +133,30 @@ class TornLastBatchTest {
       }
       disk.close();
     }
+  }
+
+  @Test
+  void a_raised_base_offset_is_mended_after_a_start_has_gone_on_behind_it() throws IOException {
+    SimDisk disk = crashed(ONE_SEGMENT, 0);
+    FullScan.Batch last = FullScan.of(disk, FOLDER).lastBatch();
+    new Damage(disk).invert(last.file(), last.position() + 6);
+    lab(disk, ONE_SEGMENT).harmed().close();
+    Repair repair = new Repair(disk, FOLDER.getParent(), VerifyOptions.batches().withThreads(1));
+    assertThat(repair.apply(Path.of("/quarantine"), step -> {})).matches(Repair.Plan::isSound);
+    assertThat(FullScan.of(disk, FOLDER).lastBatch().header().baseOffset()).isEqualTo(27);
+  }
+
+  @Test
+  void a_negative_leader_epoch_is_mended_though_no_other_batch_outvotes_it() throws IOException {
+    SimDisk disk = new SimDisk(1);
+    try (Lab lab = lab(disk, ONE_SEGMENT)) {
+      append(lab.orders());
+    }
+    new Damage(disk)
+        .write(FullScan.of(disk, FOLDER).lastBatch().file(), 12, new byte[] {Byte.MIN_VALUE});
+    Repair repair = new Repair(disk, FOLDER.getParent(), VerifyOptions.batches().withThreads(1));
+    assertThat(repair.apply(Path.of("/quarantine"), step -> {})).matches(Repair.Plan::isSound);
+    assertThat(FullScan.of(disk, FOLDER).lastBatch().header().leaderEpoch()).isZero();
   }
 
   @Test
