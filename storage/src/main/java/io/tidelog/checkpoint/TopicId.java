@@ -59,13 +59,16 @@ public record TopicId(long high, long low) {
 
   /** Whether this differs from another in so few characters that one of the two is damaged. */
   public boolean isAlmost(TopicId other) {
+    if (equals(other)) {
+      return false;
+    }
     String text = toString();
     String others = other.toString();
     int wrong = 0;
     for (int i = 0; i < text.length(); i++) {
       wrong += text.charAt(i) == others.charAt(i) ? 0 : 1;
     }
-    return wrong > 0 && wrong <= MOST_WRONG_CHARACTERS;
+    return wrong <= MOST_WRONG_CHARACTERS;
   }
 
   // Written out because Java would make them at their first call, in some milliseconds.

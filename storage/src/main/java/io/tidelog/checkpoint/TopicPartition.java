@@ -40,10 +40,13 @@ public record TopicPartition(String topic, int partition) implements Comparable<
     if (name.equals(".") || name.equals("..")) {
       return Optional.of("a topic name may not be \"" + name + "\"");
     }
-    return name.chars().allMatch(TopicPartition::isLegal)
-        ? Optional.empty()
-        : Optional.of(
+    for (int i = 0; i < name.length(); i++) {
+      if (!isLegal(name.charAt(i))) {
+        return Optional.of(
             "topic name \"" + name + "\" has a character other than a-z, A-Z, 0-9, '.', '_', '-'");
+      }
+    }
+    return Optional.empty();
   }
 
   private static boolean isLegal(int c) {

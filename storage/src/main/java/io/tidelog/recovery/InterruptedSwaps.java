@@ -35,15 +35,21 @@ public final class InterruptedSwaps {
     this.copies = new CutCopy(disk);
   }
 
-  /** Ends all that there are in a partition's folder, before anybody else looks at its logs. */
-  public static void settle(Segment.Setting setting) throws IOException {
+  /**
+   * Ends all that there are in a partition's folder, before anybody else looks at its logs.
+   *
+   * @return what lies there afterwards
+   */
+  public static Listing settle(Segment.Setting setting) throws IOException {
+    Listing found = Listing.of(setting.disk(), setting.directory());
+    if (found.names().stream().noneMatch(InterruptedSwaps::isNew)) {
+      return found;
+    }
     new InterruptedSwaps(setting).settle();
+    return Listing.of(setting.disk(), setting.directory());
   }
 
   private void settle() throws IOException {
-    if (disk.list(directory).stream().noneMatch(InterruptedSwaps::isNew)) {
-      return;
-    }
     NavigableSet<Long> drafts = bases(SegmentFiles.CLEANED, SegmentFiles.DATA_SUFFIXES);
     NavigableSet<Long> begun = bases(SegmentFiles.SWAP, SegmentFiles.DATA_SUFFIXES);
     begun.addAll(drafts);

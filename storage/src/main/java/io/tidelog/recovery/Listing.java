@@ -13,9 +13,10 @@ import java.util.NavigableSet;
  * @param names of all files
  * @param logs the base offsets in the names of the logs
  */
-record Listing(Disk disk, Path folder, List<String> names, NavigableSet<Long> logs) {
+public record Listing(Disk disk, Path folder, List<String> names, NavigableSet<Long> logs) {
 
-  static Listing of(Disk disk, Path folder) throws IOException {
+  /** Lists a folder. */
+  public static Listing of(Disk disk, Path folder) throws IOException {
     List<String> names = disk.list(folder);
     return new Listing(disk, folder, names, SegmentFiles.baseOffsets(names, SegmentFiles.LOG));
   }

@@ -67,14 +67,14 @@ public final class LogOpener {
     this.aborted = new TxnIndexRecovery(producers, around.host()::repaired);
   }
 
-  /** Opens the log in a folder, which must exist. */
+  /** Opens the log in a folder that has not changed since it was listed. */
   public static PartitionLog open(
       PartitionLog.Identity identity,
       LogSurroundings around,
       LogSettings settings,
-      KnownState known)
+      KnownState known,
+      Listing listing)
       throws IOException {
-    Listing listing = Listing.of(around.disk(), identity.directory());
     KnownState heard = new Hearing(listing, around.host()::repaired).of(known);
     return new LogOpener(identity, around, settings, heard, listing).open();
   }

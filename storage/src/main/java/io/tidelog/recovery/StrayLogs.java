@@ -72,11 +72,16 @@ public final class StrayLogs {
   /**
    * Gives them their right names, or those of copies. Looks only at logs without a time index
    * behind one that has it, so that a start reads nothing else.
+   *
+   * @param found what lies in the folder
+   * @return what lies there afterwards
    */
-  public void putRight(Consumer<String> repairs) throws IOException {
-    List<String> names = disk.list(folder);
-    NavigableSet<Long> logs = logs(names);
-    NavigableSet<Long> indexed = indexed(names);
+  public Listing putRight(Listing found, Consumer<String> repairs) throws IOException {
+    NavigableSet<Long> logs = found.logs();
+    if (logs.size() < 2) {
+      return found;
+    }
+    NavigableSet<Long> indexed = indexed(found.names());
     for (long base : logs) {
       Long before = indexed.lower(base);
       if (before != null && !indexed.contains(base)) {
@@ -86,6 +91,7 @@ public final class StrayLogs {
         }
       }
     }
+    return indexed.size() == logs.size() ? found : Listing.of(disk, folder);
   }
 
   /**

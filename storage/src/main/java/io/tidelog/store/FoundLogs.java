@@ -9,6 +9,7 @@ import io.tidelog.log.LogSurroundings;
 import io.tidelog.log.PartitionLog;
 import io.tidelog.recovery.InterruptedSwaps;
 import io.tidelog.recovery.KnownState;
+import io.tidelog.recovery.Listing;
 import io.tidelog.recovery.LogOpener;
 import io.tidelog.recovery.StrayLogs;
 import io.tidelog.segment.CorruptLogException;
@@ -117,16 +118,14 @@ final class FoundLogs {
       throws IOException {
     try {
       KnownState known = directory.known(partition);
-      InterruptedSwaps.settle(
-          logSurroundings.segmentSetting(path, settings.logSettings().apply(partition)));
-      new StrayLogs(around.disk(), path, known.end()).putRight(logSurroundings.host()::repaired);
+      LogSettings logSettings = settings.logSettings().apply(partition);
       TopicId topicId = new FolderOwner(around, path).find(settings.topicIds().apply(partition));
-      add(
-          LogOpener.open(
-              new PartitionLog.Identity(partition, topicId, path),
-              logSurroundings,
-              settings.logSettings().apply(partition),
-              known));
+      Listing settled = InterruptedSwaps.settle(logSurroundings.segmentSetting(path, logSettings));
+      Listing listing =
+          new StrayLogs(around.disk(), path, known.end())
+              .putRight(settled, logSurroundings.host()::repaired);
+      PartitionLog.Identity identity = new PartitionLog.Identity(partition, topicId, path);
+      add(LogOpener.open(identity, logSurroundings, logSettings, known, listing));
     } catch (NotAFileException | CorruptLogException unusable) {
       add(unread(directory, partition, path, unusable));
     }

@@ -5,6 +5,7 @@ import io.tidelog.disk.Disk;
 import io.tidelog.log.LogSurroundings;
 import io.tidelog.log.PartitionLog;
 import io.tidelog.recovery.KnownState;
+import io.tidelog.recovery.Listing;
 import io.tidelog.recovery.LogOpener;
 import java.io.IOException;
 import java.nio.file.FileAlreadyExistsException;
@@ -69,7 +70,8 @@ final class NewPartitions {
               new PartitionLog.Identity(wanted.partition(), wanted.topicId(), folder),
               surroundings,
               wanted.settings(),
-              KnownState.NEW);
+              KnownState.NEW,
+              Listing.of(disk, folder));
       writeId(log);
       return log;
     } catch (IOException e) {
