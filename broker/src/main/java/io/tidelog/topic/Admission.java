@@ -10,6 +10,7 @@ import io.tidelog.disk.NotAFileException;
 import io.tidelog.log.LogSettings;
 import io.tidelog.record.RecordBatch;
 import io.tidelog.segment.SegmentFiles;
+import io.tidelog.verify.OldBatch;
 import java.io.IOException;
 import java.nio.ByteBuffer;
 import java.nio.file.Path;
@@ -20,7 +21,6 @@ import java.util.OptionalInt;
 import java.util.TreeMap;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.function.Function;
-import java.util.zip.CRC32;
 import org.apache.kafka.image.ConfigurationsImage;
 import org.apache.kafka.image.MetadataImage;
 import org.apache.kafka.image.TopicImage;
@@ -32,8 +32,6 @@ import org.apache.kafka.image.TopicImage;
 public final class Admission {
   private static final String LOCK = ".lock";
   private static final byte OLDEST_FORMAT = RecordBatch.MAGIC;
-  private static final int OLD_SIZE_AT = 8;
-  private static final int OLD_CRC_AT = 12;
 
   private final Disk disk;
   private final List<Path> directories;
@@ -173,7 +171,7 @@ public final class Admission {
         ByteBuffer start = ByteBuffer.allocate(RecordBatch.HEADER_BYTES);
         boolean isWhole = log.read(start, 0) == RecordBatch.HEADER_BYTES;
         byte format = start.get(RecordBatch.MAGIC_AT);
-        if (isWhole && format >= 0 && format < OLDEST_FORMAT && isOldMessage(log, start)) {
+        if (isWhole && format >= 0 && format < OLDEST_FORMAT && beginsWithOldMessage(log)) {
           throw new RefusedDirectoryException(
               "%s begins with records in format version %d, which only Kafka reads; the oldest that is served here is %d."
                   .formatted(file, format, OLDEST_FORMAT));
@@ -185,17 +183,7 @@ public final class Admission {
     }
   }
 
-  /** An entry of an old format: offset, size, and a message that begins with its CRC-32. */
-  private static boolean isOldMessage(DiskFile log, ByteBuffer start) throws IOException {
-    int messageBytes = start.getInt(OLD_SIZE_AT);
-    int checkedBytes = messageBytes - Integer.BYTES;
-    if (checkedBytes <= 0 || checkedBytes > log.sizeBytes()) {
-      return false;
-    }
-    ByteBuffer checked = ByteBuffer.allocate(checkedBytes);
-    log.read(checked, OLD_CRC_AT + Integer.BYTES);
-    CRC32 crc = new CRC32();
-    crc.update(checked.flip());
-    return (int) crc.getValue() == start.getInt(OLD_CRC_AT);
+  private static boolean beginsWithOldMessage(DiskFile log) throws IOException {
+    return OldBatch.at(log, 0, (int) Math.min(log.sizeBytes(), Integer.MAX_VALUE)) != null;
   }
 }

@@ -9,6 +9,7 @@ import io.tidelog.log.AppendSource;
 import io.tidelog.log.PartitionLog;
 import io.tidelog.record.RecordBatchWriter;
 import io.tidelog.record.compress.KafkaCodecs;
+import io.tidelog.testkit.fuzz.MemoryBound;
 import java.io.IOException;
 import java.nio.ByteBuffer;
 import java.nio.file.Path;
@@ -218,6 +219,16 @@ class AdmissionTest extends WithDirectory {
     assertThat(admit()).isNotNull();
     overwrite(DATA.resolve("orders-0/00000000000000000000.log"), 0, new byte[80]);
     assertThat(admit()).isNotNull();
+  }
+
+  @Test
+  void a_length_in_such_damage_costs_no_memory() throws Exception {
+    try (TestTopics topics = TestTopics.start(disk)) {
+      topics.create(NewTopic.named("orders"));
+    }
+    byte[] damaged = ByteBuffer.allocate(32 << 20).putInt(8, 30 << 20).array();
+    overwrite(DATA.resolve("orders-0/00000000000000000000.log"), 0, damaged);
+    MemoryBound.of(8 << 20, 0).check(damaged.length, () -> admission().admit(OptionalInt.empty()));
   }
 
   /** One of format 1: offset, size, CRC, format, and the rest. */

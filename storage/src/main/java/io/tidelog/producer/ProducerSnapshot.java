@@ -69,6 +69,9 @@ public final class ProducerSnapshot {
   private static final short VERSION = 1;
   private static final long MAX_BYTES = 1L << 30;
 
+  /** A longer file is read only if its count agrees with its length. */
+  private static final int SMALL_BYTES = 1 << 20;
+
   private ProducerSnapshot() {}
 
   /**
@@ -82,6 +85,11 @@ public final class ProducerSnapshot {
       if (sizeBytes < HEADER_BYTES || sizeBytes > MAX_BYTES) {
         throw new CorruptSnapshotException(
             file, 0, sizeBytes + " bytes", HEADER_BYTES + " to " + MAX_BYTES);
+      }
+      if (sizeBytes > SMALL_BYTES) {
+        ByteBuffer header = ByteBuffer.allocate(HEADER_BYTES);
+        opened.read(header, 0);
+        requireCount(file, header.getInt(COUNT_AT), sizeBytes);
       }
       ByteBuffer contents = ByteBuffer.allocate((int) sizeBytes);
       opened.read(contents, 0);
@@ -103,19 +111,24 @@ public final class ProducerSnapshot {
           file, CRC_AT, "CRC 0x%08x".formatted(stored), "0x%08x".formatted(computed));
     }
     int count = contents.getInt(COUNT_AT);
-    if (contents.limit() != HEADER_BYTES + (long) count * ENTRY_BYTES) {
-      throw new CorruptSnapshotException(
-          file,
-          COUNT_AT,
-          count + " entries in " + contents.limit() + " bytes",
-          "10 bytes and 46 for each entry");
-    }
+    requireCount(file, count, contents.limit());
     contents.position(HEADER_BYTES);
     List<ProducerState> states = new ArrayList<>(count);
     while (contents.hasRemaining()) {
       states.add(ProducerState.readFrom(contents));
     }
     return states;
+  }
+
+  private static void requireCount(Path file, int count, long sizeBytes)
+      throws CorruptSnapshotException {
+    if (sizeBytes != HEADER_BYTES + (long) count * ENTRY_BYTES) {
+      throw new CorruptSnapshotException(
+          file,
+          COUNT_AT,
+          count + " entries in " + sizeBytes + " bytes",
+          "10 bytes and 46 for each entry");
+    }
   }
 
   /** The bytes of a snapshot. */

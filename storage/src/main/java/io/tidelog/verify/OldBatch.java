@@ -20,7 +20,7 @@ import java.util.zip.CRC32;
  * @param sizeBytes all of it
  * @param offset its offset
  */
-record OldBatch(int sizeBytes, long offset) {
+public record OldBatch(int sizeBytes, long offset) {
   static final int HEADER_BYTES = 17;
 
   private static final int LENGTH_AT = 8;
@@ -30,7 +30,7 @@ record OldBatch(int sizeBytes, long offset) {
   private static final int PIECE_BYTES = 1 << 16;
 
   /** The message at a position, if a sound one of these versions stands there; else null. */
-  static OldBatch at(DiskFile log, int position, int to) throws IOException {
+  public static OldBatch at(DiskFile log, int position, int to) throws IOException {
     ByteBuffer piece = ByteBuffer.allocate(PIECE_BYTES);
     log.read(piece.limit(Math.min(HEADER_BYTES, to - position)), position);
     if (piece.flip().limit() < HEADER_BYTES) {
