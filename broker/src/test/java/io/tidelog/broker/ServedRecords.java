@@ -69,7 +69,8 @@ record ServedRecords(
       }
       long next = take(answer, offset, records);
       if (next <= offset) {
-        return records; // nothing follows: a gap up to the end
+        throw new AssertionError(
+            "%s-0 gives nothing at %d, before %d".formatted(topic.name(), offset, end));
       }
       offset = next;
     }
