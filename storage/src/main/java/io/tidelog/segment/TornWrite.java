@@ -52,18 +52,33 @@ public final class TornWrite {
   public static long endOffset(Disk disk, Path file, LogPart tail) throws IOException {
     try (DiskFile log = disk.openReadOnly(file)) {
       RecordBatch header = headerAt(log, tail.from());
-      if (header.baseOffset() != tail.firstOffset()
-          && header.sizeBytes() != tail.to() - tail.from()) {
-        return tail.firstOffset();
-      }
-      int count = header.lastOffsetDelta() + 1;
-      if (count != header.recordCount()) { // one of the two is damaged: the CRC says which
-        header.buffer().putInt(RecordBatch.LAST_OFFSET_DELTA_AT, header.recordCount() - 1);
-        count =
-            crcDifference(log, header, tail.from(), tail.to()) == 0 ? header.recordCount() : count;
-      }
-      return tail.firstOffset() + Math.max(0, count);
+      boolean wasBatch =
+          header.baseOffset() == tail.firstOffset()
+              || header.sizeBytes() == tail.to() - tail.from()
+              || crcDifference(log, header, tail.from(), tail.to()) == 0;
+      return tail.firstOffset() + (wasBatch ? Math.max(0, offsetsOf(log, header, tail)) : 0);
     }
+  }
+
+  /**
+   * Two fields tell. If they differ the CRC says which is right; if neither, each byte counts as a
+   * record.
+   */
+  private static int offsetsOf(DiskFile log, RecordBatch header, LogPart tail) throws IOException {
+    int byDelta = header.lastOffsetDelta() + 1;
+    if (byDelta == header.recordCount() && byDelta > 0) {
+      return byDelta;
+    }
+    for (int count : new int[] {byDelta, header.recordCount()}) {
+      header
+          .buffer()
+          .putInt(RecordBatch.LAST_OFFSET_DELTA_AT, count - 1)
+          .putInt(RecordBatch.RECORD_COUNT_AT, count);
+      if (crcDifference(log, header, tail.from(), tail.to()) == 0) {
+        return count;
+      }
+    }
+    return tail.to() - tail.from();
   }
 
   private static RecordBatch headerAt(DiskFile log, int from) throws IOException {

@@ -52,6 +52,18 @@ class TornWriteTest {
   }
 
   @Test
+  void an_overwritten_header_neither_frees_offsets_nor_takes_billions() throws IOException {
+    for (int value : new int[] {0x7f, 0xff}) {
+      byte[] batch = batch();
+      Arrays.fill(batch, 23, 61, (byte) value);
+      assertThat(TornWrite.endOffset(disk, LOG, written(batch, 0))).isEqualTo(5 + batch.length);
+    }
+    byte[] batch = batch();
+    Arrays.fill(batch, 0, 16, (byte) 0x55);
+    assertThat(TornWrite.endOffset(disk, LOG, written(batch, 0))).isEqualTo(7);
+  }
+
+  @Test
   void each_lost_sector_is_though_it_held_a_single_bit() throws IOException {
     for (int position = 0; position < 512; position++) {
       for (int from = -position; from < batch().length; from += 512) {
