@@ -10,6 +10,7 @@ import java.util.HashSet;
 import java.util.List;
 import java.util.Map;
 import java.util.Set;
+import java.util.function.BinaryOperator;
 import java.util.function.Predicate;
 import org.apache.kafka.common.TopicPartition;
 import org.apache.kafka.coordinator.transaction.TransactionMetadata;
@@ -38,7 +39,14 @@ final class ForgottenPartitions {
     Map<Producer, Set<TopicPartition>> open =
         doubtful.isEmpty() ? Map.of() : openTransactions(any -> true);
     List<TransactionMetadata> mended = new ArrayList<>();
-    for (TransactionMetadata state : doubtful) {
+    Map<Long, Short> epochs = new HashMap<>();
+    open.keySet()
+        .forEach(
+            producer ->
+                epochs.merge(producer.id, producer.epoch, BinaryOperator.maxBy(Short::compare)));
+    for (TransactionMetadata saved : doubtful) {
+      TransactionMetadata state =
+          caughtUp(saved, epochs.getOrDefault(saved.producerId(), (short) -1));
       Set<TopicPartition> found =
           open.getOrDefault(new Producer(state.producerId(), state.producerEpoch()), Set.of());
       if (!TransactionShard.isEnding(state) && !state.topicPartitions().containsAll(found)) {
@@ -57,6 +65,15 @@ final class ForgottenPartitions {
       }
     }
     return mended;
+  }
+
+  /** A state is over if its producer has begun a later transaction, which is open in this epoch. */
+  private static TransactionMetadata caughtUp(TransactionMetadata state, short epoch) {
+    boolean isRaised =
+        TransactionShard.isEnding(state) && state.clientTransactionVersion().supportsEpochBump();
+    return epoch > state.producerEpoch() - (isRaised ? 1 : 0)
+        ? Transition.copyOf(state, epoch, TransactionState.EMPTY, Set.of())
+        : state;
   }
 
   /** Those of these states whose commit marker a partition has lost, as they were before it. */

@@ -66,9 +66,13 @@ public final class Groups implements TopicsListener, Closeable {
 
   private final Topics topics;
   private final OnDemand<RunningGroups> host;
+  private final UnendedOffsets unended;
 
   private Groups(Topics topics, GroupNeeds needs, Surroundings around) {
     this.topics = topics;
+    this.unended =
+        new UnendedOffsets(
+            topics, needs.admission(), new MarkerWriter(topics, this::completeTransaction));
     this.host =
         new OnDemand<>(
             topics,
@@ -182,8 +186,17 @@ public final class Groups implements TopicsListener, Closeable {
    */
   public CompletableFuture<TxnOffsetCommitResponseData> commitTransactionalOffsets(
       AuthorizableRequestContext from, TxnOffsetCommitRequestData request) {
-    return ask(
-        groups -> groups.commitTransactionalOffsets(from, request, BufferSupplier.NO_CACHING));
+    ProducerClaim producer =
+        new ProducerClaim(request.transactionalId(), request.producerId(), request.producerEpoch());
+    JoinRule rule = JoinRule.ofOffsetCommit(from.requestVersion());
+    return offsetsOf(request.groupId())
+        .thenCompose(offsets -> unended.endBefore(producer, offsets, rule))
+        .thenCompose(
+            ended ->
+                ask(
+                    groups ->
+                        groups.commitTransactionalOffsets(
+                            from, request, BufferSupplier.NO_CACHING)));
   }
 
   /** The partition of {@code __consumer_offsets} that a group's offsets are in. */

@@ -29,12 +29,21 @@ final class Transition {
   /** The same transaction in any phase and partitions, whatever the rules say. */
   static TransactionMetadata copyOf(
       TransactionMetadata state, TransactionState phase, Set<TopicPartition> partitions) {
+    return copyOf(state, state.producerEpoch(), phase, partitions);
+  }
+
+  /** The same in any epoch. */
+  static TransactionMetadata copyOf(
+      TransactionMetadata state,
+      short epoch,
+      TransactionState phase,
+      Set<TopicPartition> partitions) {
     return new TransactionMetadata(
         state.transactionalId(),
         state.producerId(),
         state.prevProducerId(),
         state.prepareNoTransit().nextProducerId(),
-        state.producerEpoch(),
+        epoch,
         state.lastProducerEpoch(),
         state.txnTimeoutMs(),
         phase,

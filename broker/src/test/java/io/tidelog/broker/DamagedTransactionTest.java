@@ -18,6 +18,7 @@ import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.Arguments;
 import org.junit.jupiter.params.provider.MethodSource;
+import org.junit.jupiter.params.provider.ValueSource;
 
 /** A transaction whose last batch is damaged does not get the outcome of the one after it. */
 @Timeout(60)
@@ -81,6 +82,29 @@ class DamagedTransactionTest {
     assertThat(commitOffset(1, version, TransactionClient::abort))
         .containsEntry("group-0", "7")
         .containsEntry("group-1", CoordinatedState.NOTHING);
+  }
+
+  @ParameterizedTest
+  @MethodSource("all")
+  void the_same_after_the_producer_has_started_again(Stop stop, int version) throws IOException {
+    commitOffset(0, version, TransactionClient::commit);
+    transact("between", version, producer -> completed(producer.commit(), producer));
+    damageEndOf("__consumer_offsets-0", stop);
+    assertThat(commitOffset(1, version, TransactionClient::abort))
+        .containsEntry("group-0", "7")
+        .containsEntry("group-1", CoordinatedState.NOTHING);
+  }
+
+  @ParameterizedTest
+  @ValueSource(ints = {3, 13})
+  void all_records_of_the_last_epoch(int version) throws IOException {
+    transact("first", version, producer -> completed(producer.commit(), producer));
+    Path log = SimBroker.DIRECTORY.resolve(STATES).resolve("00000000000000000000.log");
+    int kept = (int) disk.sizeBytes(log);
+    transact("old", version, producer -> Errors.NONE);
+    new SweepCase(How.CUT, log, kept, Stop.REPAIRED).doTo(disk);
+    assertThat(transact("new", version, producer -> completed(producer.commit(), producer)))
+        .containsExactly("first", "new");
   }
 
   /** One run of the broker; what the coordinators say once the transaction is complete. */
