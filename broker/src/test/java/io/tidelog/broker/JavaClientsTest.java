@@ -118,9 +118,9 @@ class JavaClientsTest {
       assertThat(consumer.offsetsForTimes(Map.of(partition, Batches.NOW + 100)).get(partition))
           .isNull();
       consumer.seek(partition, 40);
-      assertThat(consumer.poll(Duration.ofSeconds(5)).iterator().next().value()).isEqualTo("v40");
+      assertThat(consumer.poll(Duration.ofSeconds(30)).iterator().next().value()).isEqualTo("v40");
       consumer.seek(partition, 99);
-      assertThat(consumer.poll(Duration.ofSeconds(5)).count()).isEqualTo(1);
+      assertThat(consumer.poll(Duration.ofSeconds(30)).count()).isEqualTo(1);
     }
   }
 

@@ -104,10 +104,15 @@ final class JavaTransactionRows {
     return client.consumer(Map.of("group.id", client.name("transactions")));
   }
 
+  /** A commit returns before its markers are written, and old consumers do not wait for them. */
   private void checkOffset(TopicPartition partition, long offset) {
+    JavaClient.await("offset " + offset + " is committed", () -> position(partition) == offset);
+  }
+
+  private long position(TopicPartition partition) {
     try (KafkaConsumer<String, String> consumer = member()) {
       consumer.assign(List.of(partition));
-      JavaClient.checkEqual(consumer.position(partition), offset);
+      return consumer.position(partition);
     }
   }
 
