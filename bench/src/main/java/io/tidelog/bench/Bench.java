@@ -25,8 +25,8 @@ public final class Bench {
    * Measures.
    *
    * @param args the {@code tidelog} launcher, the Java to run Kafka with, the folder for results,
-   *     then {@code quick} or {@code try} if it is to be shorter, and names of loads; without a
-   *     name: all
+   *     then {@code quick} or {@code try} if it is to be shorter, {@code warm} if longer, and names
+   *     of loads; without a name: all
    */
   public static void main(String[] args) throws Exception {
     Runtime.getRuntime().addShutdownHook(new Thread(Bench::killChildren));
@@ -61,7 +61,7 @@ public final class Bench {
   private record Place(Path java, Path results) {}
 
   private static Plan plan(List<String> names) {
-    for (Plan plan : List.of(Plan.QUICK, Plan.TRY)) {
+    for (Plan plan : List.of(Plan.WARM, Plan.QUICK, Plan.TRY)) {
       if (names.remove(plan.name())) {
         return plan;
       }

@@ -89,7 +89,7 @@ public final class RepairCommand implements Callable<Integer> {
       return exitCode;
     } catch (DiskLockedException used) {
       throw CommandException.unreachable(
-          used.getMessage() + "; stop the broker first, tidelog verify looks at one at work");
+          used.getMessage() + "; tidelog verify also looks at a broker at work");
     } catch (NotALogDirectoryException | PartitionFolderException wrong) {
       throw CommandException.usage(wrong.getMessage());
     } catch (IOException e) {
