@@ -22,6 +22,9 @@ public final class TornWrite {
   /** Of torn batches this long, one in 256 has the CRC of one with a flipped bit. */
   private static final int MOST_SEARCHED_BYTES = 2 << 20;
 
+  /** Generous: records differ in their offsets, so that zstd packs about two into a byte. */
+  private static final int MOST_RECORDS_PER_BYTE = 1024;
+
   private TornWrite() {}
 
   /** Whether a power cut may be why a part of a log holds no sound batch. */
@@ -61,14 +64,16 @@ public final class TornWrite {
   }
 
   /**
-   * Two fields tell. If they differ the CRC says which is right; if neither, each byte counts as a
-   * record.
+   * Two fields tell. If they differ the CRC says which is right; if neither, the largest number
+   * that is possible counts, and at least one for each byte.
    */
   private static int offsetsOf(DiskFile log, RecordBatch header, LogPart tail) throws IOException {
     int byDelta = header.lastOffsetDelta() + 1;
     if (byDelta == header.recordCount() && byDelta > 0) {
       return byDelta;
     }
+    int bytes = tail.to() - tail.from();
+    int most = bytes;
     for (int count : new int[] {byDelta, header.recordCount()}) {
       header
           .buffer()
@@ -77,8 +82,9 @@ public final class TornWrite {
       if (crcDifference(log, header, tail.from(), tail.to()) == 0) {
         return count;
       }
+      most = count / MOST_RECORDS_PER_BYTE <= bytes ? Math.max(most, count) : most;
     }
-    return tail.to() - tail.from();
+    return most;
   }
 
   private static RecordBatch headerAt(DiskFile log, int from) throws IOException {

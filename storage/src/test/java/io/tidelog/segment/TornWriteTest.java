@@ -64,6 +64,17 @@ class TornWriteTest {
   }
 
   @Test
+  void a_compressed_batch_keeps_more_offsets_than_it_has_bytes() throws IOException {
+    SimpleRecord[] records = new SimpleRecord[5000];
+    Arrays.fill(records, new SimpleRecord(1, new byte[] {1}));
+    ByteBuffer packed = MemoryRecords.withRecords(5L, Compression.zstd().build(), records).buffer();
+    byte[] batch = Arrays.copyOf(packed.array(), packed.limit());
+    Arrays.fill(batch, 57, 65, (byte) 0x55);
+    assertThat(batch).hasSizeLessThan(5000);
+    assertThat(TornWrite.endOffset(disk, LOG, written(batch, 0))).isEqualTo(5005);
+  }
+
+  @Test
   void each_lost_sector_is_though_it_held_a_single_bit() throws IOException {
     for (int position = 0; position < 512; position++) {
       for (int from = -position; from < batch().length; from += 512) {
