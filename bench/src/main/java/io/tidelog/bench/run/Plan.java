@@ -51,7 +51,7 @@ public record Plan(String name, int pairs, Times times, Sizes sizes) {
               List.of(1, 10, 100, 1000, 5000),
               List.of(1, 100, 2000, 10_000)));
 
-  /** The same after a minute of load: shows how much of a ratio is the compilers'. */
+  /** The same after 30 samples: shows how much of a ratio is the compilers'. */
   public static final Plan WARM =
       new Plan(
           "warm",
