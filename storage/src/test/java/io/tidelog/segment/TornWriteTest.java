@@ -68,7 +68,8 @@ class TornWriteTest {
     SimpleRecord[] records = new SimpleRecord[5000];
     Arrays.fill(records, new SimpleRecord(1, new byte[] {1}));
     ByteBuffer packed = MemoryRecords.withRecords(5L, Compression.zstd().build(), records).buffer();
-    byte[] batch = Arrays.copyOf(packed.array(), packed.limit());
+    byte[] batch = new byte[packed.remaining()];
+    packed.get(batch);
     Arrays.fill(batch, 57, 65, (byte) 0x55);
     assertThat(batch).hasSizeLessThan(5000);
     assertThat(TornWrite.endOffset(disk, LOG, written(batch, 0))).isEqualTo(5005);
