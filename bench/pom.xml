@@ -23,6 +23,7 @@
     <dependency><groupId>org.apache.kafka</groupId><artifactId>kafka-storage</artifactId></dependency>
     <dependency><groupId>org.hdrhistogram</groupId><artifactId>HdrHistogram</artifactId><version>2.2.2</version></dependency>
     <dependency><groupId>org.openjdk.jmh</groupId><artifactId>jmh-core</artifactId><version>${jmh.version}</version></dependency>
+    <dependency><groupId>tools.profiler</groupId><artifactId>async-profiler</artifactId><version>4.1</version><scope>runtime</scope></dependency>
     <!-- Apache Kafka itself, started as a process of its own. -->
     <dependency><groupId>org.apache.kafka</groupId><artifactId>kafka_2.13</artifactId><scope>runtime</scope></dependency>
     <dependency><groupId>org.apache.kafka</groupId><artifactId>kafka-server</artifactId><scope>runtime</scope></dependency>

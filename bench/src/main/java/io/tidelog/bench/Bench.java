@@ -1,15 +1,20 @@
 package io.tidelog.bench;
 
+import io.tidelog.bench.engine.Operation;
+import io.tidelog.bench.result.Comparison;
 import io.tidelog.bench.result.Report;
 import io.tidelog.bench.run.Load;
 import io.tidelog.bench.run.Pairs;
 import io.tidelog.bench.run.Plan;
+import io.tidelog.bench.run.Scratch;
 import io.tidelog.bench.server.KafkaServer;
+import io.tidelog.bench.server.RunningServer;
+import io.tidelog.bench.server.Server;
 import io.tidelog.bench.server.TidelogServer;
-import java.io.IOException;
 import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.concurrent.Callable;
 
 /**
  * Runs loads on Tidelog and on Apache Kafka in turn, prints a row for each figure as soon as it is
@@ -19,46 +24,46 @@ public final class Bench {
   private static final int OPTIONS_FROM = 3;
   private static final int USAGE = 2;
 
-  private Bench() {}
+  private final Server tidelog;
+  private final Server kafka;
+  private final Plan plan;
+  private final Report report;
+
+  private Bench(Server tidelog, Server kafka, Plan plan, Report report) {
+    this.tidelog = tidelog;
+    this.kafka = kafka;
+    this.plan = plan;
+    this.report = report;
+  }
 
   /**
    * Measures.
    *
    * @param args the {@code tidelog} launcher, the Java to run Kafka with, the folder for results,
    *     then {@code quick} or {@code try} if it is to be shorter, {@code warm} if longer, and names
-   *     of loads; without a name: all
+   *     as {@link Choice} has them
    */
   public static void main(String[] args) throws Exception {
-    Runtime.getRuntime().addShutdownHook(new Thread(Bench::killChildren));
+    RunningServer.killAllAtExit();
     List<String> names = new ArrayList<>(List.of(args).subList(OPTIONS_FROM, args.length));
     Plan plan = plan(names);
-    List<Load> all = Loads.all(plan);
-    List<String> known = all.stream().map(Load::name).toList();
+    List<String> known = Choice.names(plan);
     if (!known.containsAll(names)) {
       names.removeAll(known);
       System.err.println("there is no load " + names + "; these are there: " + known);
       System.exit(USAGE);
     }
-    List<Load> wanted =
-        all.stream().filter(load -> names.isEmpty() || names.contains(load.name())).toList();
     Path java = Path.of(args[1]);
-    Pairs pairs =
-        new Pairs(
-            new TidelogServer(Path.of(args[0])),
-            new KafkaServer(java, System.getProperty("java.class.path")),
-            plan);
-    boolean isWhole = new Bench().measure(wanted, pairs, plan, new Place(java, Path.of(args[2])));
+    Server kafka = new KafkaServer(java, System.getProperty("java.class.path"));
+    Report report = Report.begin(java, plan.name() + ", " + plan.pairs() + " pairs");
+    new Bench(new TidelogServer(Path.of(args[0])), kafka, plan, report)
+        .measure(Choice.of(names, plan));
+    if (!plan.equals(Plan.TRY) && !report.isEmpty()) {
+      report.write(Path.of(args[2]), plan.name() + (names.isEmpty() ? "" : "-part"));
+    }
     // Whatever a client has left running is not waited for.
-    System.exit(isWhole ? 0 : 1);
+    System.exit(report.isWhole() ? 0 : 1);
   }
-
-  /** No broker outlives the bench, however it ends. */
-  private static void killChildren() {
-    ProcessHandle.current().children().forEach(ProcessHandle::destroyForcibly);
-  }
-
-  /** Where it is measured, and where that is written down. */
-  private record Place(Path java, Path results) {}
 
   private static Plan plan(List<String> names) {
     for (Plan plan : List.of(Plan.WARM, Plan.QUICK, Plan.TRY)) {
@@ -69,23 +74,37 @@ public final class Bench {
     return Plan.FULL;
   }
 
-  /** Whether every load ended. One that fails is said, and costs none of the others' rows. */
-  private boolean measure(List<Load> loads, Pairs pairs, Plan plan, Place place)
-      throws IOException {
-    Report report = Report.begin(place.java, plan.name() + ", " + plan.pairs() + " pairs");
-    boolean isWhole = true;
-    for (Load load : loads) {
-      try {
-        pairs.run(load).forEach(report::add);
-      } catch (Exception e) {
-        isWhole = false;
-        System.out.println(load.name() + " failed: " + e);
-        e.printStackTrace();
+  private void measure(Choice choice) throws Exception {
+    for (Operation operation : choice.operations()) {
+      add(operation.name(), () -> operation.measure(plan));
+    }
+    for (Load.OfLife load : choice.ofLife()) {
+      add(load.name(), () -> new Pairs(plan).run(load, tidelog, kafka));
+    }
+    if (!choice.ofRequests().isEmpty()) {
+      serve(choice.ofRequests());
+    }
+  }
+
+  /** The same two processes serve all of these, as brokers do that have run for a while. */
+  private void serve(List<Load.OfRequests> loads) throws Exception {
+    try (Scratch scratch = new Scratch();
+        RunningServer our = RunningServer.startNew(tidelog, scratch.folder("tidelog"));
+        RunningServer their = RunningServer.startNew(kafka, scratch.folder("kafka"))) {
+      Loads.runIn(our, plan);
+      Loads.runIn(their, plan);
+      for (Load.OfRequests load : loads) {
+        add(load.name(), () -> new Pairs(plan).run(load, our, their));
       }
     }
-    if (!plan.equals(Plan.TRY) && !report.isEmpty()) {
-      report.write(place.results, plan.name());
+  }
+
+  /** A load that fails is said, and the next one is tried. */
+  private void add(String name, Callable<List<Comparison>> rows) {
+    try {
+      rows.call().forEach(report::add);
+    } catch (Exception e) {
+      report.failed(name, e);
     }
-    return isWhole;
   }
 }

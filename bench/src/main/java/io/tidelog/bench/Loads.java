@@ -19,6 +19,8 @@ import io.tidelog.bench.load.RawProduce.Checks;
 import io.tidelog.bench.result.Figure;
 import io.tidelog.bench.run.Load;
 import io.tidelog.bench.run.Plan;
+import io.tidelog.bench.run.Subject;
+import io.tidelog.bench.server.RunningServer;
 import io.tidelog.bench.wire.Payload;
 import java.util.ArrayList;
 import java.util.List;
@@ -33,9 +35,28 @@ final class Loads {
 
   private Loads() {}
 
-  /** All of them, in the order of the table. */
-  static List<Load> all(Plan plan) {
-    List<Load> all = new ArrayList<>();
+  /** Has a new server compile what most requests run through, before any load warms up. */
+  static void runIn(RunningServer server, Plan plan) throws Exception {
+    for (Load.OfRequests load :
+        List.of(
+            new RawFetch("fetch", FOUR, 1, List.of()),
+            new RawProduce("produce", Payload.ONE_KIB, ONE, List.of()))) {
+      try (Subject subject = load.on(server, plan)) {
+        subject.warmUp();
+        subject.warmUp();
+      }
+    }
+  }
+
+  /** Those that start servers. */
+  static List<Load.OfLife> ofLife() {
+    return List.of(
+        new Start(), new Idle(), new Restart(), new Crash(), new FirstRead(), new Footprint());
+  }
+
+  /** Those on servers that run; what leaves many partitions behind comes last. */
+  static List<Load.OfRequests> ofRequests(Plan plan) {
+    List<Load.OfRequests> all = new ArrayList<>();
     all.add(new RawProduce("produce-1k", Payload.ONE_KIB, ONE, perRequest(1 / 6.0)));
     all.add(new RawProduce("produce-16k", Payload.KIB_16, ONE, withFloor(1 / 4.0)));
     all.add(
@@ -70,14 +91,8 @@ final class Loads {
     all.add(new JavaConsume());
     all.add(new EndToEnd());
     all.add(new Durable());
-    all.add(new Start());
-    all.add(new Idle());
-    all.add(new Restart());
-    all.add(new Crash());
-    all.add(new FirstRead());
-    all.add(new Growth(Growth.Of.CONNECTIONS, plan.sizes().connectionSteps()));
-    all.add(new Growth(Growth.Of.PARTITIONS, plan.sizes().partitionSteps()));
-    all.add(new Footprint());
+    plan.sizes().connectionSteps().forEach(count -> all.add(Growth.ofConnections(count)));
+    plan.sizes().partitionSteps().forEach(count -> all.add(Growth.ofPartitions(count)));
     return all;
   }
 
@@ -90,7 +105,8 @@ final class Loads {
         RawFigures.PER_REQUEST.atMost(target), RawFigures.RATE, RawFigures.PER_GIB.besideFloor());
   }
 
-  private static Load packed(String name, CompressionType type, Checks checks, double target) {
+  private static RawProduce packed(
+      String name, CompressionType type, Checks checks, double target) {
     return new RawProduce(
         name,
         Payload.packed(Compression.of(type).build()),

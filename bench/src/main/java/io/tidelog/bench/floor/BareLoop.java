@@ -42,7 +42,7 @@ public final class BareLoop {
 
   private static FileChannel open(String loop, Path file) throws IOException {
     return loop.equals("receive")
-        ? FileChannel.open(file, StandardOpenOption.CREATE, StandardOpenOption.WRITE)
+        ? FileChannel.open(file, StandardOpenOption.CREATE, StandardOpenOption.APPEND)
         : FileChannel.open(file, StandardOpenOption.READ);
   }
 

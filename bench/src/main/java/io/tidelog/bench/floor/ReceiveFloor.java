@@ -8,9 +8,11 @@ import io.tidelog.bench.run.Subject;
 import java.io.EOFException;
 import java.io.IOException;
 import java.nio.ByteBuffer;
+import java.nio.channels.FileChannel;
 import java.nio.channels.SocketChannel;
 import java.nio.file.Files;
 import java.nio.file.Path;
+import java.nio.file.StandardOpenOption;
 import java.time.Duration;
 
 /** What it costs to receive a stream and to write it to a file, one batch at a time. */
@@ -21,13 +23,14 @@ public final class ReceiveFloor implements Subject {
   private final Plan plan;
   private final Figure figure;
   private final Path file;
-  private long written;
+  private final PageCache pageCache;
 
   private ReceiveFloor(LoopProcess loop, Plan plan, Figure figure, Path file) {
     this.loop = loop;
     this.plan = plan;
     this.figure = figure;
     this.file = file;
+    this.pageCache = new PageCache(plan);
   }
 
   /** Starts it; a sample holds the figure, in processor seconds for each GiB. */
@@ -40,12 +43,12 @@ public final class ReceiveFloor implements Subject {
   /** Makes the loop compiled code. */
   @Override
   public void warmUp() throws IOException {
-    run(plan.warmUp(), plan.sizes().mostBytes() / 4);
+    sample();
   }
 
   @Override
   public Sample sample() throws IOException {
-    PageCache.touch(plan.sizes().mostBytes());
+    pageCache.touch();
     return run(plan.span(), plan.sizes().mostBytes());
   }
 
@@ -74,12 +77,16 @@ public final class ReceiveFloor implements Subject {
         acknowledged += read;
       }
     }
-    written += sent * loop.pieceBytes();
+    double cpuSeconds = loop.cpuSeconds() - before;
+    long written = sent * loop.pieceBytes();
     if (Files.size(file) != written) {
       throw new IOException(file + " has " + Files.size(file) + " bytes, expected " + written);
     }
-    double gibibytes = (double) (sent * loop.pieceBytes()) / (1 << 30);
-    return new Sample().with(figure, (loop.cpuSeconds() - before) / gibibytes);
+    pageCache.used(written);
+    try (FileChannel received = FileChannel.open(file, StandardOpenOption.WRITE)) {
+      received.truncate(0);
+    }
+    return new Sample().with(figure, cpuSeconds * (1 << 30) / written);
   }
 
   @Override

@@ -21,7 +21,7 @@ import java.util.List;
 import java.util.Map;
 
 /** kill -9 right after gibibytes were written, and the start after it until all of it is served. */
-public final class Crash implements Load {
+public final class Crash implements Load.OfLife {
   private static final Figure TIME = Figure.of("served again", "ms").atMost(1 / 10.0);
   private static final Duration MOST = Duration.ofMinutes(5);
   private static final int DEPTH = 8;
@@ -68,11 +68,6 @@ public final class Crash implements Load {
       long requests = plan.sizes().crashBytes() / batch.sizeInBytes();
       Tally tally = new Pipeline(serving.connect(1), work, DEPTH).run(MOST, requests);
       return tally.requests() * Payload.MIB_1.records();
-    }
-
-    @Override
-    public void close() {
-      // Each sample has killed its server.
     }
   }
 }

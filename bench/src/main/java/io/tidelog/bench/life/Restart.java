@@ -19,7 +19,7 @@ import java.util.List;
 import java.util.Map;
 
 /** A start after a clean stop, with many partitions, until all are served; and the stop. */
-public final class Restart implements Load {
+public final class Restart implements Load.OfLife {
   private static final Figure TIME = Figure.of("all served", "ms").atMost(1 / 12.0);
   private static final Figure MEMORY = Figure.of("resident", "MiB").atMost(1 / 3.0);
   private static final Figure STOP = Figure.of("clean stop", "ms").atMost(1 / 10.0);
@@ -62,11 +62,6 @@ public final class Restart implements Load {
         double stopMs = (System.nanoTime() - stopping) / 1e6;
         return new Sample().with(TIME, ms).with(MEMORY, residentMiB).with(STOP, stopMs);
       }
-    }
-
-    @Override
-    public void close() {
-      // Each sample has stopped its server.
     }
   }
 }

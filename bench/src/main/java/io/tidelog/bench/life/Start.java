@@ -9,7 +9,6 @@ import io.tidelog.bench.run.Subject;
 import io.tidelog.bench.server.RunningServer;
 import io.tidelog.bench.server.Server;
 import io.tidelog.bench.wire.FirstProduce;
-import java.io.IOException;
 import java.nio.file.Path;
 import java.util.List;
 
@@ -17,7 +16,7 @@ import java.util.List;
  * From exec on an empty directory to the first answer and the first acknowledged record, and the
  * memory then.
  */
-public final class Start implements Load {
+public final class Start implements Load.OfLife {
   private static final Figure ANSWER = Figure.of("first answer", "ms");
   private static final Figure TIME = Figure.of("first record", "ms").atMost(1 / 10.0);
   private static final Figure MEMORY = Figure.of("resident", "MiB").atMost(1 / 4.0);
@@ -59,11 +58,6 @@ public final class Start implements Load {
       } finally {
         Scratch.delete(folder);
       }
-    }
-
-    @Override
-    public void close() throws IOException {
-      // Each sample has stopped its server.
     }
   }
 }

@@ -5,7 +5,7 @@ import io.tidelog.bench.result.Sample;
 import io.tidelog.bench.run.Load;
 import io.tidelog.bench.run.Plan;
 import io.tidelog.bench.run.Subject;
-import io.tidelog.bench.server.Server;
+import io.tidelog.bench.server.RunningServer;
 import io.tidelog.bench.wire.EndOffsets;
 import io.tidelog.bench.wire.Payload;
 import io.tidelog.bench.wire.Pipeline;
@@ -14,7 +14,6 @@ import io.tidelog.bench.wire.RawConnection;
 import io.tidelog.bench.wire.Tally;
 import io.tidelog.bench.wire.Topic;
 import java.io.IOException;
-import java.nio.file.Path;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
@@ -28,7 +27,7 @@ import org.HdrHistogram.Histogram;
  * acknowledgement means: on disk. Tidelog has tidelog.durability=fsync for that, Kafka
  * flush.messages=1.
  */
-public final class Durable implements Load {
+public final class Durable implements Load.OfRequests {
   private static final Figure RATE = Figure.of("acknowledged", "records/s").atLeast(5);
   private static final Figure P50 = Figure.of("p50", "ms");
   private static final Figure P99 = Figure.of("p99", "ms");
@@ -48,9 +47,8 @@ public final class Durable implements Load {
   }
 
   @Override
-  public Subject on(Server server, Path directory, Plan plan) throws Exception {
-    return new Running(
-        Serving.start(server, directory, plan), Executors.newFixedThreadPool(PRODUCERS));
+  public Subject on(RunningServer server, Plan plan) throws Exception {
+    return new Running(Serving.of(server, plan), Executors.newFixedThreadPool(PRODUCERS));
   }
 
   private static final class Running extends ServedSubject {

@@ -5,12 +5,11 @@ import io.tidelog.bench.result.Sample;
 import io.tidelog.bench.run.Load;
 import io.tidelog.bench.run.Plan;
 import io.tidelog.bench.run.Subject;
-import io.tidelog.bench.server.Server;
+import io.tidelog.bench.server.RunningServer;
 import io.tidelog.bench.wire.EndOffsets;
 import io.tidelog.bench.wire.Topic;
 import java.io.IOException;
 import java.nio.ByteBuffer;
-import java.nio.file.Path;
 import java.time.Duration;
 import java.util.List;
 import java.util.Map;
@@ -26,7 +25,7 @@ import org.apache.kafka.clients.producer.ProducerRecord;
  * An open loop: a record has a time at which it is to be sent, and its latency counts from there,
  * however late it is sent.
  */
-public final class EndToEnd implements Load {
+public final class EndToEnd implements Load.OfRequests {
   private static final Figure CPU = Figure.of("broker CPU", "us/record").atMost(1 / 5.0);
   private static final Figure P50 = Figure.of("p50", "ms");
   private static final Figure P99 = Figure.of("p99", "ms").atMost(1 / 4.0);
@@ -35,7 +34,7 @@ public final class EndToEnd implements Load {
   private static final long RECORDS_PER_SECOND = 2000;
   private static final long EVERY_NS = TimeUnit.SECONDS.toNanos(1) / RECORDS_PER_SECOND;
   private static final int VALUE_BYTES = 100;
-  private static final int WARM_UP_RUNS = 3;
+  private static final int WARM_UP_RUNS = 2;
   private static final int WARM_UP_SPEED = 4;
   private static final double MS = 1e6;
 
@@ -50,8 +49,8 @@ public final class EndToEnd implements Load {
   }
 
   @Override
-  public Subject on(Server server, Path directory, Plan plan) throws Exception {
-    return new Running(Serving.start(server, directory, plan));
+  public Subject on(RunningServer server, Plan plan) throws Exception {
+    return new Running(Serving.of(server, plan));
   }
 
   private record Running(Serving serving) implements Subject {

@@ -20,7 +20,7 @@ import java.util.List;
  * What does it cost that Tidelog checks indexes and batches when it first relies on them? A start
  * after a clean stop on a large log until the first MiB is fetched; then all of the log, twice.
  */
-public final class FirstRead implements Load {
+public final class FirstRead implements Load.OfLife {
   private static final Figure TIME = Figure.of("start to first MiB", "ms");
   private static final Figure FIRST = Figure.of("CPU, first pass", "s/GiB");
   private static final Figure AGAIN = Figure.of("CPU, second pass", "s/GiB");
@@ -70,11 +70,6 @@ public final class FirstRead implements Load {
       try (RawConnection connection = RawConnection.to(written.topic().port())) {
         return new Pipeline(List.of(connection), written.fetches(BATCHES), 1).run(MOST, requests);
       }
-    }
-
-    @Override
-    public void close() {
-      // Each sample has stopped its server.
     }
   }
 }

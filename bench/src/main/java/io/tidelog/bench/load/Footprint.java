@@ -20,7 +20,7 @@ import java.util.Map;
  * Memory for each connection that has sent something once, and for each partition with a record;
  * and how long a clean stop takes when each of these has something to make durable.
  */
-public final class Footprint implements Load {
+public final class Footprint implements Load.OfLife {
   private static final Figure CONNECTION = Figure.of("idle connection", "KiB");
   private static final Figure PARTITION = Figure.of("partition", "KiB");
   private static final Figure STOP = Figure.of("stop, all written to", "ms");
@@ -89,11 +89,6 @@ public final class Footprint implements Load {
       int requests = Math.max(connections, topic.partitions());
       new Pipeline(serving.connect(connections), ProduceWork.inTurn(topic, batch), 1)
           .run(MOST, requests);
-    }
-
-    @Override
-    public void close() {
-      // Each sample has closed its server.
     }
   }
 }

@@ -5,7 +5,7 @@ import io.tidelog.bench.result.Sample;
 import io.tidelog.bench.run.Load;
 import io.tidelog.bench.run.Plan;
 import io.tidelog.bench.run.Subject;
-import io.tidelog.bench.server.Server;
+import io.tidelog.bench.server.RunningServer;
 import io.tidelog.bench.wire.EndOffsets;
 import io.tidelog.bench.wire.Payload;
 import io.tidelog.bench.wire.Pipeline;
@@ -13,116 +13,82 @@ import io.tidelog.bench.wire.ProduceWork;
 import io.tidelog.bench.wire.Tally;
 import io.tidelog.bench.wire.Topic;
 import java.io.IOException;
-import java.nio.file.Path;
 import java.time.Duration;
-import java.util.ArrayList;
-import java.util.LinkedHashMap;
 import java.util.List;
-import java.util.Map;
 
 /**
- * Does a request cost the same whatever else there is? Produce of 1 KiB a request, the same number
- * on their way each time, over more and more connections or to more and more partitions in turn.
+ * Does a request cost the same whatever else there is? One step of the answer: produce of 1 KiB a
+ * request, 64 on their way, over connections in turn and to partitions in turn. A topic of many
+ * stays: its deletion would still go on during the next step.
+ *
+ * @param name what it is called
+ * @param connections how many there are
+ * @param partitions how many are written to
  */
-public final class Growth implements Load {
+public record Growth(String name, int connections, int partitions) implements Load.OfRequests {
   private static final int DEPTH = 64;
-  private static final int KIB = 1024;
   private static final int USUAL_CONNECTIONS = 4;
+  private static final Duration MOST = Duration.ofMinutes(5);
 
-  private final Of of;
-  private final List<Integer> steps;
+  /** After so many batches a partition has its first epoch and its first index entries. */
+  private static final long SETTLING_BATCHES = 10;
 
-  /** What there is more and more of. */
-  public enum Of {
-    CONNECTIONS,
-    PARTITIONS;
-
-    private String label() {
-      return name().toLowerCase(java.util.Locale.ROOT);
-    }
+  /** So many connections to one partition. */
+  public static Growth ofConnections(int count) {
+    return new Growth("connections-" + count, count, 1);
   }
 
-  /** Growth in these steps. */
-  public Growth(Of of, List<Integer> steps) {
-    this.of = of;
-    this.steps = List.copyOf(steps);
-  }
-
-  @Override
-  public String name() {
-    return "growth-" + of.label();
+  /** So many partitions. */
+  public static Growth ofPartitions(int count) {
+    return new Growth("partitions-" + count, USUAL_CONNECTIONS, count);
   }
 
   @Override
   public List<Figure> figures() {
-    return steps.stream().map(this::figure).toList();
-  }
-
-  private Figure figure(int step) {
-    return Figure.of("CPU, " + step + " " + of.label(), "us");
+    return List.of(RawFigures.PER_REQUEST);
   }
 
   @Override
-  public Subject on(Server server, Path directory, Plan plan) throws Exception {
-    Serving serving = Serving.start(server, directory, plan);
-    try {
-      Map<Integer, Topic> topics = new LinkedHashMap<>();
-      for (int step : steps) {
-        topics.put(step, serving.topic(of == Of.PARTITIONS ? step : 1, Map.of()));
-      }
-      return new Running(serving, topics);
-    } catch (Exception e) {
-      serving.close();
-      throw e;
-    }
+  public Subject on(RunningServer server, Plan plan) throws Exception {
+    Serving serving = Serving.of(server, plan);
+    Running running = new Running(serving, serving.topic(partitions));
+    running.pipeline().run(MOST, SETTLING_BATCHES * partitions);
+    return running;
   }
 
-  private final class Running implements Subject {
-    private final Serving serving;
-    private final Map<Integer, Topic> topics;
+  private final class Running extends ServedSubject {
+    private final Topic topic;
+    private final ProduceWork work;
 
-    Running(Serving serving, Map<Integer, Topic> topics) {
-      this.serving = serving;
-      this.topics = topics;
+    Running(Serving serving, Topic topic) {
+      super(serving);
+      this.topic = topic;
+      this.work = ProduceWork.inTurn(topic, Payload.ONE_KIB.batch());
+    }
+
+    private Pipeline pipeline() throws IOException {
+      return new Pipeline(serving.connect(connections), work, DEPTH);
     }
 
     @Override
-    public void warmUp() throws Exception {
-      run(serving.plan().warmUp().dividedBy(steps.size()));
-    }
-
-    @Override
-    public Sample sample() throws Exception {
-      return run(serving.span().dividedBy(2));
-    }
-
-    private Sample run(Duration span) throws Exception {
-      Sample sample = new Sample();
-      for (int step : steps) {
-        sample.with(figure(step), microseconds(step, span));
-      }
-      return sample;
-    }
-
-    private double microseconds(int step, Duration span) throws IOException {
-      Topic topic = topics.get(step);
+    Sample run(Duration span) throws IOException {
       long end = EndOffsets.sum(topic);
-      int connections = of == Of.CONNECTIONS ? step : USUAL_CONNECTIONS;
-      Pipeline pipeline =
-          new Pipeline(
-              new ArrayList<>(serving.connect(connections)),
-              ProduceWork.inTurn(topic, Payload.ONE_KIB.batch()),
-              DEPTH);
+      Pipeline pipeline = pipeline();
+      pageCache.touch();
       double before = serving.cpuSeconds();
-      Tally tally = pipeline.run(span, serving.plan().sizes().mostBytes() / 4 / KIB);
+      Tally tally = pipeline.run(span.dividedBy(2), Long.MAX_VALUE);
       double cpuSeconds = serving.cpuSeconds() - before;
+      pageCache.used(tally.bytes());
       EndOffsets.requireAdded(topic, end, tally.requests());
-      return cpuSeconds * 1e6 / tally.requests();
+      return RawFigures.sample(tally, cpuSeconds);
     }
 
     @Override
     public void close() throws IOException {
-      serving.close();
+      if (partitions == 1) {
+        topic.delete();
+      }
+      super.close();
     }
   }
 }

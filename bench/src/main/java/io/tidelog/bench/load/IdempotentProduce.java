@@ -3,10 +3,9 @@ package io.tidelog.bench.load;
 import io.tidelog.bench.result.Figure;
 import io.tidelog.bench.result.Sample;
 import io.tidelog.bench.run.Load;
-import io.tidelog.bench.run.PageCache;
 import io.tidelog.bench.run.Plan;
 import io.tidelog.bench.run.Subject;
-import io.tidelog.bench.server.Server;
+import io.tidelog.bench.server.RunningServer;
 import io.tidelog.bench.wire.EndOffsets;
 import io.tidelog.bench.wire.IdempotentWork;
 import io.tidelog.bench.wire.Payload;
@@ -14,12 +13,11 @@ import io.tidelog.bench.wire.Pipeline;
 import io.tidelog.bench.wire.RawConnection;
 import io.tidelog.bench.wire.Tally;
 import io.tidelog.bench.wire.Topic;
-import java.nio.file.Path;
 import java.time.Duration;
 import java.util.List;
 
 /** Produce by four idempotent producers, 16 KiB a request. */
-public final class IdempotentProduce implements Load {
+public final class IdempotentProduce implements Load.OfRequests {
   private static final int CONNECTIONS = 4;
   private static final int DEPTH = 16;
   private static final int KIB_16 = 16 * 1024;
@@ -35,8 +33,8 @@ public final class IdempotentProduce implements Load {
   }
 
   @Override
-  public Subject on(Server server, Path directory, Plan plan) throws Exception {
-    return new Running(Serving.start(server, directory, plan));
+  public Subject on(RunningServer server, Plan plan) throws Exception {
+    return new Running(Serving.of(server, plan));
   }
 
   private static final class Running extends ServedSubject {
@@ -50,10 +48,11 @@ public final class IdempotentProduce implements Load {
       List<RawConnection> connections = serving.connect(CONNECTIONS);
       Pipeline pipeline =
           new Pipeline(connections, new IdempotentWork(topic, Payload.KIB_16, connections), DEPTH);
-      PageCache.touch(serving.plan().sizes().mostBytes());
+      pageCache.touch();
       double before = serving.cpuSeconds();
       Tally tally = pipeline.run(span, serving.plan().sizes().mostBytes() / KIB_16);
       double cpuSeconds = serving.cpuSeconds() - before;
+      pageCache.used(tally.bytes());
       EndOffsets.requireAdded(topic, 0, tally.requests() * Payload.KIB_16.records());
       topic.delete();
       return RawFigures.sample(tally, cpuSeconds);

@@ -12,7 +12,7 @@ import java.util.List;
 import java.util.concurrent.locks.LockSupport;
 
 /** A server with one topic and one connection that asks nothing. */
-public final class Idle implements Load {
+public final class Idle implements Load.OfLife {
   private static final Figure CPU = Figure.of("idle CPU", "% of a core").atMost(1 / 20.0);
   private static final Figure MEMORY = Figure.of("resident", "MiB").atMost(1 / 4.0);
   private static final Figure SHARE = Figure.of("proportional", "MiB");

@@ -5,16 +5,15 @@ import io.tidelog.bench.result.Sample;
 import io.tidelog.bench.run.Load;
 import io.tidelog.bench.run.Plan;
 import io.tidelog.bench.run.Subject;
-import io.tidelog.bench.server.Server;
+import io.tidelog.bench.server.RunningServer;
 import java.io.IOException;
-import java.nio.file.Path;
 import java.time.Duration;
 import java.util.List;
 import org.apache.kafka.clients.consumer.ConsumerRecord;
 import org.apache.kafka.clients.consumer.KafkaConsumer;
 
 /** Kafka's Java consumer with its defaults, 1 KiB records from the page cache. */
-public final class JavaConsume implements Load {
+public final class JavaConsume implements Load.OfRequests {
   private static final Duration POLL = Duration.ofSeconds(10);
   private static final long FILL_BYTES = 1L << 28;
   private static final double MIB = 1 << 20;
@@ -30,14 +29,9 @@ public final class JavaConsume implements Load {
   }
 
   @Override
-  public Subject on(Server server, Path directory, Plan plan) throws Exception {
-    Serving serving = Serving.start(server, directory, plan);
-    try {
-      return new Running(serving, Written.fill(serving, FILL_BYTES));
-    } catch (Exception e) {
-      serving.close();
-      throw e;
-    }
+  public Subject on(RunningServer server, Plan plan) throws Exception {
+    Serving serving = Serving.of(server, plan);
+    return new Running(serving, Written.fill(serving, FILL_BYTES));
   }
 
   private static final class Running extends ServedSubject {
@@ -46,6 +40,12 @@ public final class JavaConsume implements Load {
     Running(Serving serving, Written written) {
       super(serving);
       this.written = written;
+    }
+
+    @Override
+    public void close() throws IOException {
+      written.topic().delete();
+      super.close();
     }
 
     @Override

@@ -3,14 +3,12 @@ package io.tidelog.bench.load;
 import io.tidelog.bench.result.Figure;
 import io.tidelog.bench.result.Sample;
 import io.tidelog.bench.run.Load;
-import io.tidelog.bench.run.PageCache;
 import io.tidelog.bench.run.Plan;
 import io.tidelog.bench.run.Subject;
-import io.tidelog.bench.server.Server;
+import io.tidelog.bench.server.RunningServer;
 import io.tidelog.bench.wire.EndOffsets;
 import io.tidelog.bench.wire.Payload;
 import io.tidelog.bench.wire.Topic;
-import java.nio.file.Path;
 import java.time.Duration;
 import java.util.List;
 import java.util.Map;
@@ -19,7 +17,7 @@ import org.apache.kafka.clients.producer.KafkaProducer;
 import org.apache.kafka.clients.producer.ProducerRecord;
 
 /** Kafka's Java producer with its defaults, records of 1 KiB, as fast as it can. */
-public final class JavaProduce implements Load {
+public final class JavaProduce implements Load.OfRequests {
   static final Figure RATE = Figure.of("throughput", "MiB/s").atLeast(1);
   private static final double MIB = 1 << 20;
 
@@ -34,8 +32,8 @@ public final class JavaProduce implements Load {
   }
 
   @Override
-  public Subject on(Server server, Path directory, Plan plan) throws Exception {
-    return new Running(Serving.start(server, directory, plan));
+  public Subject on(RunningServer server, Plan plan) throws Exception {
+    return new Running(Serving.of(server, plan));
   }
 
   private static final class Running extends ServedSubject {
@@ -54,7 +52,7 @@ public final class JavaProduce implements Load {
       double before;
       try (KafkaProducer<byte[], byte[]> producer = JavaClients.producer(topic, Map.of())) {
         producer.partitionsFor(topic.name());
-        PageCache.touch(serving.plan().sizes().mostBytes() / 2);
+        pageCache.touch();
         before = serving.cpuSeconds();
         begun = System.nanoTime();
         end = begun + span.toNanos();
@@ -67,6 +65,7 @@ public final class JavaProduce implements Load {
         end = System.nanoTime();
       }
       double cpuSeconds = serving.cpuSeconds() - before;
+      pageCache.used(records * value.length);
       acknowledgements.requireAll();
       EndOffsets.requireAdded(topic, 0, records);
       topic.delete();

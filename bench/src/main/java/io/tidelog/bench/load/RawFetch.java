@@ -6,7 +6,7 @@ import io.tidelog.bench.result.Sample;
 import io.tidelog.bench.run.Load;
 import io.tidelog.bench.run.Plan;
 import io.tidelog.bench.run.Subject;
-import io.tidelog.bench.server.Server;
+import io.tidelog.bench.server.RunningServer;
 import io.tidelog.bench.wire.Payload;
 import io.tidelog.bench.wire.Pipeline;
 import io.tidelog.bench.wire.Tally;
@@ -25,7 +25,7 @@ import java.util.Optional;
  * @param figures what is asked of it
  */
 public record RawFetch(String name, int connections, int batches, List<Figure> figures)
-    implements Load {
+    implements Load.OfRequests {
   private static final int DEPTH = 16;
   private static final long FILL_BYTES = 1L << 28;
 
@@ -33,14 +33,9 @@ public record RawFetch(String name, int connections, int batches, List<Figure> f
   private static final long NO_BOUND = Long.MAX_VALUE;
 
   @Override
-  public Subject on(Server server, Path directory, Plan plan) throws Exception {
-    Serving serving = Serving.start(server, directory, plan);
-    try {
-      return new Running(serving, Written.fill(serving, FILL_BYTES));
-    } catch (Exception e) {
-      serving.close();
-      throw e;
-    }
+  public Subject on(RunningServer server, Plan plan) throws Exception {
+    Serving serving = Serving.of(server, plan);
+    return new Running(serving, Written.fill(serving, FILL_BYTES));
   }
 
   @Override
@@ -63,6 +58,12 @@ public record RawFetch(String name, int connections, int batches, List<Figure> f
     Running(Serving serving, Written written) {
       super(serving);
       this.written = written;
+    }
+
+    @Override
+    public void close() throws IOException {
+      written.topic().delete();
+      super.close();
     }
 
     @Override

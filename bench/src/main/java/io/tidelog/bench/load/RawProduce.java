@@ -4,9 +4,9 @@ import io.tidelog.bench.floor.ReceiveFloor;
 import io.tidelog.bench.result.Figure;
 import io.tidelog.bench.result.Sample;
 import io.tidelog.bench.run.Load;
-import io.tidelog.bench.run.PageCache;
 import io.tidelog.bench.run.Plan;
 import io.tidelog.bench.run.Subject;
+import io.tidelog.bench.server.RunningServer;
 import io.tidelog.bench.server.Server;
 import io.tidelog.bench.wire.EndOffsets;
 import io.tidelog.bench.wire.Payload;
@@ -33,7 +33,7 @@ import java.util.Optional;
  */
 public record RawProduce(
     String name, Payload payload, int partitions, Checks checks, List<Figure> figures)
-    implements Load {
+    implements Load.OfRequests {
   private static final int CONNECTIONS = 4;
   private static final int DEPTH = 32;
 
@@ -56,8 +56,8 @@ public record RawProduce(
   }
 
   @Override
-  public Subject on(Server server, Path directory, Plan plan) throws Exception {
-    return new Running(Serving.start(server, directory, plan));
+  public Subject on(RunningServer server, Plan plan) throws Exception {
+    return new Running(Serving.of(server, plan));
   }
 
   @Override
@@ -94,11 +94,12 @@ public record RawProduce(
               serving.connect(CONNECTIONS),
               ProduceWork.toAll(topic, batch),
               depth(batch.sizeInBytes()));
-      PageCache.touch(serving.plan().sizes().mostBytes());
+      pageCache.touch();
       double before = serving.cpuSeconds();
       long most = serving.plan().sizes().mostBytes() / batch.sizeInBytes() / partitions;
       Tally tally = pipeline.run(span, most);
       double cpuSeconds = serving.cpuSeconds() - before;
+      pageCache.used(tally.bytes());
       EndOffsets.requireAdded(topic, 0, tally.requests() * partitions * payload.records());
       topic.delete();
       return RawFigures.sample(tally, cpuSeconds);

@@ -1,6 +1,7 @@
 package io.tidelog.bench.load;
 
 import io.tidelog.bench.result.Sample;
+import io.tidelog.bench.run.PageCache;
 import io.tidelog.bench.run.Subject;
 import java.io.IOException;
 import java.time.Duration;
@@ -8,14 +9,16 @@ import java.time.Duration;
 /** A load on one server that warms up with what it measures. */
 abstract class ServedSubject implements Subject {
   final Serving serving;
+  final PageCache pageCache;
 
   /**
-   * A load that has the server to itself.
+   * A load that has the server to itself for now.
    *
    * @param serving closed with this
    */
   ServedSubject(Serving serving) {
     this.serving = serving;
+    this.pageCache = new PageCache(serving.plan());
   }
 
   @Override

@@ -24,18 +24,28 @@ public final class Serving implements AutoCloseable {
 
   private final RunningServer server;
   private final Plan plan;
+  private final Runnable atClose;
   private final List<RawConnection> connections = new ArrayList<>();
-  private int topics;
 
-  private Serving(RunningServer server, Plan plan) {
+  private Serving(RunningServer server, Plan plan, Runnable atClose) {
     this.server = server;
     this.plan = plan;
+    this.atClose = atClose;
   }
 
-  /** Starts a server on an empty directory and waits until it can be connected to. */
+  /** Of a server that outlives this; waits until it can be connected to. */
+  public static Serving of(RunningServer server, Plan plan) throws IOException {
+    return connected(new Serving(server, plan, () -> {}));
+  }
+
+  /** The same for one that is started on an empty directory now, and killed when this is closed. */
   public static Serving start(Server server, Path directory, Plan plan)
       throws IOException, InterruptedException {
-    Serving serving = new Serving(RunningServer.startNew(server, directory), plan);
+    RunningServer running = RunningServer.startNew(server, directory);
+    return connected(new Serving(running, plan, running::kill));
+  }
+
+  private static Serving connected(Serving serving) throws IOException {
     try {
       serving.connect(1);
       return serving;
@@ -72,7 +82,7 @@ public final class Serving implements AutoCloseable {
 
   /** A topic of a name of its own, with configs. */
   public Topic topic(int partitions, Map<String, String> configs) throws Exception {
-    return Topic.create(server.port(), "load-" + topics++, partitions, configs);
+    return Topic.create(server.port(), server.nextTopicName(), partitions, configs);
   }
 
   /** So many connections; those that were made before are the first of them. */
@@ -110,6 +120,6 @@ public final class Serving implements AutoCloseable {
     for (RawConnection connection : connections) {
       connection.close();
     }
-    server.close();
+    atClose.run();
   }
 }

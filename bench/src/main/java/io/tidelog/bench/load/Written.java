@@ -8,7 +8,6 @@ import io.tidelog.bench.wire.ProduceWork;
 import io.tidelog.bench.wire.Tally;
 import io.tidelog.bench.wire.Topic;
 import java.time.Duration;
-import java.util.Map;
 
 /**
  * A topic of one partition that was filled with 16 KiB batches, to be read.
@@ -32,7 +31,7 @@ record Written(Topic topic, int batchBytes, long records) {
   }
 
   static Written fill(Serving serving, long bytes) throws Exception {
-    Topic topic = serving.topic(1, Map.of());
+    Topic topic = serving.topic(1);
     var batch = Payload.KIB_16.batch();
     Pipeline pipeline = new Pipeline(serving.connect(1), ProduceWork.toAll(topic, batch), DEPTH);
     Tally tally = pipeline.run(Duration.ofMinutes(5), bytes / batch.sizeInBytes());

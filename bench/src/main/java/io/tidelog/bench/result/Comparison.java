@@ -48,7 +48,7 @@ public record Comparison(String load, Figure figure, List<Double> ours, List<Dou
 
   /** Whether a target was set. */
   public boolean hasTarget() {
-    return !figure.goal().equals(Figure.Goal.NONE);
+    return figure.hasTarget();
   }
 
   /** Whether the median of the ratios is within the target. */

@@ -43,6 +43,11 @@ public record Figure(String name, String unit, Against against, Goal goal) {
     return name + ", " + unit;
   }
 
+  /** Whether a target was set. */
+  public boolean hasTarget() {
+    return !goal.equals(Goal.NONE);
+  }
+
   /** A figure without a target, beside Kafka's. */
   public static Figure of(String name, String unit) {
     return new Figure(name, unit, Against.KAFKA, Goal.NONE);

@@ -2,16 +2,14 @@ package io.tidelog.bench.result;
 
 import java.io.IOException;
 import java.nio.file.Path;
-import java.time.LocalDateTime;
-import java.time.ZoneOffset;
-import java.time.format.DateTimeFormatter;
 import java.util.ArrayList;
 import java.util.List;
-import java.util.Locale;
 import java.util.Map;
 
 /** What one run measured: each row is printed as soon as it is known, all are written down. */
 public final class Report {
+  private static final String FAILED = "failed";
+
   private final Map<String, String> facts;
   private final List<Comparison> rows = new ArrayList<>();
 
@@ -41,6 +39,18 @@ public final class Report {
     rows.add(row);
   }
 
+  /** Tells of a load that gave no rows, here and in the files. */
+  public void failed(String load, Exception why) {
+    System.out.println(load + " failed: " + why);
+    why.printStackTrace();
+    facts.merge(FAILED, load, (before, next) -> before + ", " + next);
+  }
+
+  /** Whether no load has failed. */
+  public boolean isWhole() {
+    return !facts.containsKey(FAILED);
+  }
+
   /** Whether it has no row. */
   public boolean isEmpty() {
     return rows.isEmpty();
@@ -52,11 +62,9 @@ public final class Report {
    * @param kind the end of the files' names
    */
   public void write(Path folder, String kind) throws IOException {
-    String now =
-        DateTimeFormatter.ofPattern("yyyyMMdd-HHmmss", Locale.ROOT)
-            .format(LocalDateTime.now(ZoneOffset.UTC));
+
     facts.put("took", (System.nanoTime() - begunNs) / 1_000_000_000 + " s");
-    Path stem = folder.resolve(now + "-" + kind);
+    Path stem = ResultFile.stem(folder, kind);
     ResultFile.write(stem, facts, rows);
     System.out.println("\nwritten to " + stem + ".md and .json");
   }

@@ -3,8 +3,12 @@ package io.tidelog.bench.result;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
+import java.time.LocalDateTime;
+import java.time.ZoneOffset;
+import java.time.format.DateTimeFormatter;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.Locale;
 import java.util.Map;
 import java.util.stream.Collectors;
 
@@ -20,14 +24,29 @@ public final class ResultFile {
    */
   public static void write(Path stem, Map<String, String> facts, List<Comparison> rows)
       throws IOException {
+    List<String> table = new ArrayList<>(List.of(Table.head()));
+    rows.forEach(row -> table.add(Table.row(row)));
+    writeTable(stem, facts, table);
+    Files.writeString(Path.of(stem + ".json"), json(facts, rows));
+  }
+
+  /** Writes the first of them alone, from the lines of any table. */
+  public static void writeTable(Path stem, Map<String, String> facts, List<String> table)
+      throws IOException {
     Files.createDirectories(stem.toAbsolutePath().getParent());
     List<String> text = new ArrayList<>();
     facts.forEach((name, value) -> text.add("- " + name + ": " + value));
     text.add("");
-    text.add(Table.head());
-    rows.forEach(row -> text.add(Table.row(row)));
+    text.addAll(table);
     Files.write(Path.of(stem + ".md"), text);
-    Files.writeString(Path.of(stem + ".json"), json(facts, rows));
+  }
+
+  /** The path, without an ending, of a result of this moment. */
+  public static Path stem(Path folder, String kind) {
+    String now =
+        DateTimeFormatter.ofPattern("yyyyMMdd-HHmmss", Locale.ROOT)
+            .format(LocalDateTime.now(ZoneOffset.UTC));
+    return folder.resolve(now + "-" + kind);
   }
 
   static String json(Map<String, String> facts, List<Comparison> rows) {

@@ -11,11 +11,22 @@ import java.nio.file.StandardOpenOption;
  * pays for getting it again, more than for the write; a broker whose page cache is full does not.
  */
 public final class PageCache {
-  private PageCache() {}
+  private final ByteBuffer piece = ByteBuffer.allocateDirect(1 << 20);
+  private final long mostBytes;
+  private long bytes;
 
-  /** Uses so much of it and frees it, for the sample that follows at once. */
-  public static void touch(long bytes) throws IOException {
-    ByteBuffer piece = ByteBuffer.allocateDirect(1 << 20);
+  /** For the samples of one load on one server. */
+  public PageCache(Plan plan) {
+    this.mostBytes = plan.sizes().mostBytes();
+  }
+
+  /** A sample has written so much; the next one may write twice that. */
+  public void used(long writtenBytes) {
+    bytes = Math.max(bytes, Math.min(mostBytes, 2 * writtenBytes));
+  }
+
+  /** Uses enough of it and frees it, for the sample that follows at once. */
+  public void touch() throws IOException {
     try (FileChannel file =
         FileChannel.open(
             Files.createTempFile("tidelog-bench", null),

@@ -3,68 +3,78 @@ package io.tidelog.bench.run;
 import io.tidelog.bench.result.Comparison;
 import io.tidelog.bench.result.Figure;
 import io.tidelog.bench.result.Sample;
+import io.tidelog.bench.server.RunningServer;
 import io.tidelog.bench.server.Server;
 import java.util.ArrayList;
+import java.util.Collections;
+import java.util.IdentityHashMap;
 import java.util.List;
-import java.util.Optional;
+import java.util.Map;
 
 /**
  * Runs a load on both servers in turn, and on the floor if it has one. Who comes first changes from
  * pair to pair, so that neither always finds the machine as the other left it.
  */
 public final class Pairs {
-  private final Server tidelog;
-  private final Server kafka;
   private final Plan plan;
 
-  /** Compares these two. */
-  public Pairs(Server tidelog, Server kafka, Plan plan) {
-    this.tidelog = tidelog;
-    this.kafka = kafka;
+  /** As many and as long as a plan says. */
+  public Pairs(Plan plan) {
     this.plan = plan;
   }
 
   /** One row for each figure. */
-  public List<Comparison> run(Load load) throws Exception {
-    List<Sample> ours = new ArrayList<>();
-    List<Sample> theirs = new ArrayList<>();
-    List<Sample> floors = new ArrayList<>();
+  public List<Comparison> run(Load.OfRequests load, RunningServer tidelog, RunningServer kafka)
+      throws Exception {
+    try (Scratch scratch = new Scratch();
+        Subject our = load.on(tidelog, plan);
+        Subject their = load.on(kafka, plan);
+        Subject floor = load.floor(scratch.folder("floor"), plan).orElseGet(NoFloor::new)) {
+      return rows(load, our, their, floor);
+    }
+  }
+
+  /** One row for each figure. */
+  public List<Comparison> run(Load.OfLife load, Server tidelog, Server kafka) throws Exception {
     try (Scratch scratch = new Scratch();
         Subject our = load.on(tidelog, scratch.folder("tidelog"), plan);
         Subject their = load.on(kafka, scratch.folder("kafka"), plan)) {
-      our.warmUp();
-      their.warmUp();
-      for (int i = 0; i < plan.pairs(); i++) {
-        if (i % 2 == 0) {
-          ours.add(our.sample());
-          theirs.add(their.sample());
-        } else {
-          theirs.add(their.sample());
-          ours.add(our.sample());
-        }
-        Optional<Subject> floor = load.floor(scratch.folder("floor" + i), plan);
-        if (floor.isPresent()) {
-          try (Subject bare = floor.get()) {
-            bare.warmUp();
-            floors.add(bare.sample());
-          }
-        }
-      }
+      return rows(load, our, their, new NoFloor());
     }
-    return load.figures().stream()
-        .map(figure -> row(load, figure, ours, isFloor(figure) ? floors : theirs))
-        .toList();
   }
 
-  private static boolean isFloor(Figure figure) {
-    return figure.against() == Figure.Against.FLOOR;
-  }
-
-  private static Comparison row(Load load, Figure figure, List<Sample> ours, List<Sample> theirs) {
-    return new Comparison(load.name(), figure, values(figure, ours), values(figure, theirs));
+  private List<Comparison> rows(Load load, Subject our, Subject their, Subject floor)
+      throws Exception {
+    List<Subject> order = new ArrayList<>(List.of(their, our, floor));
+    Map<Subject, List<Sample>> samples = new IdentityHashMap<>();
+    for (Subject subject : order) {
+      subject.warmUp();
+      samples.put(subject, new ArrayList<>());
+    }
+    for (int i = 0; i < plan.pairs(); i++) {
+      for (Subject subject : order) {
+        samples.get(subject).add(subject.sample());
+      }
+      Collections.reverse(order);
+    }
+    List<Comparison> rows = new ArrayList<>();
+    for (Figure figure : load.figures()) {
+      List<Sample> other = samples.get(figure.against() == Figure.Against.FLOOR ? floor : their);
+      rows.add(
+          new Comparison(
+              load.name(), figure, values(figure, samples.get(our)), values(figure, other)));
+    }
+    return rows;
   }
 
   private static List<Double> values(Figure figure, List<Sample> samples) {
     return samples.stream().map(sample -> sample.value(figure)).toList();
+  }
+
+  private record NoFloor() implements Subject {
+    @Override
+    public Sample sample() {
+      return new Sample();
+    }
   }
 }

@@ -17,6 +17,7 @@ public interface Subject extends AutoCloseable {
    */
   Sample sample() throws Exception;
 
+  /** Ends what lasts from one sample to the next. */
   @Override
-  void close() throws IOException;
+  default void close() throws IOException {}
 }

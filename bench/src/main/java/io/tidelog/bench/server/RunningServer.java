@@ -17,6 +17,7 @@ public final class RunningServer implements AutoCloseable {
   private final Path log;
   private final long startedNs;
   private final ProcessFigures figures;
+  private int topics;
 
   private RunningServer(Server server, int port, Process process, Path log, long startedNs) {
     this.server = server;
@@ -46,6 +47,22 @@ public final class RunningServer implements AutoCloseable {
             .redirectOutput(ProcessBuilder.Redirect.appendTo(log.toFile()));
     long startedNs = System.nanoTime();
     return new RunningServer(server, port, command.start(), log, startedNs);
+  }
+
+  /** No broker outlives this process, however it ends. */
+  public static void killAllAtExit() {
+    Runnable kill =
+        () -> ProcessHandle.current().children().forEach(ProcessHandle::destroyForcibly);
+    Runtime.getRuntime().addShutdownHook(new Thread(kill));
+  }
+
+  /** One that it has not given before. */
+  public String nextTopicName() {
+    return "load-" + topics++;
+  }
+
+  public long pid() {
+    return process.pid();
   }
 
   public Server server() {

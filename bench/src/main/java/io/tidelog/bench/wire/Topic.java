@@ -1,9 +1,10 @@
 package io.tidelog.bench.wire;
 
+import java.io.IOException;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
-import java.util.concurrent.ExecutionException;
+import java.util.concurrent.CompletionException;
 import org.apache.kafka.clients.admin.Admin;
 import org.apache.kafka.clients.admin.AdminClientConfig;
 import org.apache.kafka.clients.admin.CreateTopicsResult;
@@ -44,9 +45,11 @@ public record Topic(int port, String name, Uuid id, int partitions) {
   }
 
   /** Deletes it. */
-  public void delete() throws ExecutionException, InterruptedException {
+  public void delete() throws IOException {
     try (Admin admin = admin(port)) {
-      admin.deleteTopics(List.of(name)).all().get();
+      admin.deleteTopics(List.of(name)).all().toCompletionStage().toCompletableFuture().join();
+    } catch (CompletionException e) {
+      throw new IOException(name + " was not deleted", e);
     }
   }
 

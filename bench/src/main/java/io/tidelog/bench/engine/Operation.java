@@ -2,15 +2,12 @@ package io.tidelog.bench.engine;
 
 import io.tidelog.bench.result.Comparison;
 import io.tidelog.bench.result.Figure;
-import io.tidelog.bench.result.Report;
-import java.io.IOException;
-import java.nio.file.Path;
+import io.tidelog.bench.run.Plan;
 import java.util.ArrayList;
 import java.util.Collections;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
-import java.util.regex.Pattern;
 import org.openjdk.jmh.profile.GCProfiler;
 import org.openjdk.jmh.results.RunResult;
 import org.openjdk.jmh.runner.Runner;
@@ -21,31 +18,23 @@ import org.openjdk.jmh.runner.options.TimeValue;
 import org.openjdk.jmh.runner.options.VerboseMode;
 
 /**
- * Runs the JMH benchmarks of both engines in turn, a fresh JVM each time, and reports time and
- * allocation as ratios of pairs, as the other benches do.
+ * What is asked of both engines. Its JMH benchmarks run in turn, a fresh JVM each time.
+ *
+ * @param name in the table
+ * @param time with its target
+ * @param parameters of the benchmarks
+ * @param methods Tidelog's, Kafka's, and the floor's if there is one
  */
-public final class EngineBench {
-  private static final int PAIRS = 5;
+public record Operation(
+    String name, Figure time, Map<String, String> parameters, List<String> methods) {
   private static final int WARM_UP_ITERATIONS = 3;
   private static final int ITERATIONS = 2;
-  private static final TimeValue ITERATION = TimeValue.milliseconds(500);
+  private static final int ITERATIONS_PER_SPAN = 4;
   private static final Figure TIME = Figure.of("time", "us");
   private static final Figure ALLOCATED = Figure.of("allocated", "B");
 
-  private EngineBench() {}
-
-  /**
-   * What is asked of both engines.
-   *
-   * @param name in the table
-   * @param time with its target
-   * @param parameters of the benchmarks
-   * @param methods Tidelog's, Kafka's, and the floor's if there is one
-   */
-  private record Operation(
-      String name, Figure time, Map<String, String> parameters, List<String> methods) {}
-
-  private static List<Operation> operations() {
+  /** All that there are. */
+  public static List<Operation> all() {
     List<Operation> all = new ArrayList<>();
     all.add(append(1, TIME, "appendTidelog", "appendKafka"));
     all.add(append(16, TIME.atMost(1 / 2.0), "appendTidelog", "appendKafka", "bareWrite"));
@@ -70,63 +59,41 @@ public final class EngineBench {
     return new Operation("lookup-" + name, time, Map.of(), List.of(methods));
   }
 
-  /**
-   * Measures.
-   *
-   * @param args the Java that this runs on, the folder for results, and a regular expression that
-   *     is found in the names of the operations wanted
-   */
-  public static void main(String[] args) throws IOException, RunnerException {
-    Pattern wanted = Pattern.compile(args[2]);
-    List<Operation> some =
-        operations().stream().filter(each -> wanted.matcher(each.name).find()).toList();
-    if (some.isEmpty()) {
-      System.err.println(
-          "there is no operation "
-              + wanted
-              + "; these are there: "
-              + operations().stream().map(Operation::name).toList());
-      System.exit(2);
-    }
-    Report report = Report.begin(Path.of(args[0]), "engine, " + PAIRS + " pairs");
-    for (Operation operation : some) {
-      measure(operation, report);
-    }
-    report.write(Path.of(args[1]), "engine");
-  }
-
-  private static void measure(Operation operation, Report report) throws RunnerException {
+  /** Its rows: time and allocation. */
+  public List<Comparison> measure(Plan plan) throws RunnerException {
+    TimeValue iteration = TimeValue.milliseconds(plan.span().toMillis() / ITERATIONS_PER_SPAN);
     Map<String, List<RunResult>> runs = new HashMap<>();
-    List<String> order = new ArrayList<>(operation.methods);
-    for (int pair = 0; pair < PAIRS; pair++) {
+    List<String> order = new ArrayList<>(methods);
+    for (int pair = 0; pair < plan.pairs(); pair++) {
       for (String method : order) {
-        runs.computeIfAbsent(method, first -> new ArrayList<>()).add(fork(operation, method));
+        runs.computeIfAbsent(method, first -> new ArrayList<>()).add(fork(method, iteration));
       }
       Collections.reverse(order);
     }
-    List<RunResult> ours = runs.get(operation.methods.get(0));
-    List<RunResult> theirs = runs.get(operation.methods.get(1));
-    report.add(new Comparison(operation.name, operation.time, times(ours), times(theirs)));
-    for (String floor : operation.methods.subList(2, order.size())) {
-      report.add(
-          new Comparison(operation.name, TIME.besideFloor(), times(ours), times(runs.get(floor))));
+    List<RunResult> ours = runs.get(methods.get(0));
+    List<RunResult> theirs = runs.get(methods.get(1));
+    List<Comparison> rows = new ArrayList<>();
+    rows.add(new Comparison(name, time, times(ours), times(theirs)));
+    for (String floor : methods.subList(2, order.size())) {
+      rows.add(new Comparison(name, TIME.besideFloor(), times(ours), times(runs.get(floor))));
     }
-    report.add(new Comparison(operation.name, ALLOCATED, bytes(ours), bytes(theirs)));
+    rows.add(new Comparison(name, ALLOCATED, bytes(ours), bytes(theirs)));
+    return rows;
   }
 
-  private static RunResult fork(Operation operation, String method) throws RunnerException {
+  private RunResult fork(String method, TimeValue iteration) throws RunnerException {
     ChainedOptionsBuilder options =
         new OptionsBuilder()
             .include("\\." + method + "$")
             .forks(1)
             .warmupIterations(WARM_UP_ITERATIONS)
-            .warmupTime(ITERATION)
+            .warmupTime(iteration)
             .measurementIterations(ITERATIONS)
-            .measurementTime(ITERATION)
+            .measurementTime(iteration)
             .addProfiler(GCProfiler.class)
             .shouldFailOnError(true)
             .verbosity(VerboseMode.SILENT);
-    operation.parameters.forEach(options::param);
+    parameters.forEach(options::param);
     return new Runner(options.build()).runSingle();
   }
 

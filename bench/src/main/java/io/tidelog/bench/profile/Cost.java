@@ -1,0 +1,69 @@
+package io.tidelog.bench.profile;
+
+import java.util.Arrays;
+import java.util.EnumMap;
+import java.util.List;
+import java.util.Locale;
+import java.util.Map;
+import java.util.regex.Pattern;
+
+/**
+ * What a sample of a stack is counted as: the first of these that one of its frames tells of. A
+ * system call includes the JDK's code around it.
+ */
+public enum Cost {
+  FILE_WRITE("NioFile\\.write"),
+  FSYNC("FileChannelImpl\\.force"),
+  FILE_READ("NioFile\\.read"),
+  SENDFILE("NioFile\\.transferTo"),
+  SOCKET_READ("SocketChannelImpl\\.read"),
+  SOCKET_WRITE("SocketChannelImpl\\.write"),
+  WAITING("EPoll\\.wait|Unsafe\\.(un)?park|SelectorImpl\\.wakeup"),
+  CRC("CRC32C"),
+  UNPACKING("record/compress/"),
+  RECORDS("BatchValidator\\.checkRecords"),
+  JIT_AND_GC("CompileBroker::|VMThread::run|WorkerThread::run"),
+  /** The protocol, the handlers and the log's own work. */
+  REST("");
+
+  /** Between two samples of a load its topic is deleted, which gives the page cache back. */
+  private static final Pattern NOT_MEASURED =
+      Pattern.compile("NioDisk\\.delete|NioFile\\.close|DeletedFolder");
+
+  private final Pattern frame;
+
+  Cost(String frame) {
+    this.frame = Pattern.compile(frame);
+  }
+
+  /** What a table calls it. */
+  public String label() {
+    return name().toLowerCase(Locale.ROOT).replace('_', ' ');
+  }
+
+  /**
+   * The share of each, in percent and in the order above.
+   *
+   * @param stacks collapsed: on each line the frames, a space, and the number of samples
+   */
+  public static Map<Cost, Double> shares(List<String> stacks) {
+    Map<Cost, Double> shares = new EnumMap<>(Cost.class);
+    Arrays.stream(values()).forEach(cost -> shares.put(cost, 0.0));
+    for (String stack : stacks) {
+      if (!NOT_MEASURED.matcher(stack).find()) {
+        double samples = Double.parseDouble(stack.substring(stack.lastIndexOf(' ') + 1));
+        shares.merge(of(stack), samples, Double::sum);
+      }
+    }
+    double all = shares.values().stream().mapToDouble(samples -> samples).sum();
+    shares.replaceAll((cost, samples) -> 100 * samples / all);
+    return shares;
+  }
+
+  private static Cost of(String stack) {
+    return Arrays.stream(values())
+        .filter(cost -> cost.frame.matcher(stack).find())
+        .findFirst()
+        .orElseThrow();
+  }
+}
