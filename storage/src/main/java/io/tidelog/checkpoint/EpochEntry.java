@@ -6,4 +6,17 @@ package io.tidelog.checkpoint;
  * @param epoch from 0
  * @param startOffset the first offset written under it
  */
-public record EpochEntry(int epoch, long startOffset) {}
+public record EpochEntry(int epoch, long startOffset) {
+  // Written out because Java would make them at their first call, in some milliseconds.
+  @Override
+  public boolean equals(Object other) {
+    return other instanceof EpochEntry that
+        && epoch == that.epoch
+        && startOffset == that.startOffset;
+  }
+
+  @Override
+  public int hashCode() {
+    return 31 * epoch + Long.hashCode(startOffset);
+  }
+}
