@@ -43,12 +43,8 @@ record UnendedOffsets(Topics topics, TransactionAdmission admission, MarkerWrite
         .find(offsets.topic())
         .flatMap(topic -> topic.partition(offsets.partition()))
         .map(Partition::log)
-        .filter(log -> log.view().stable() < log.view().end())
-        .stream()
-        .flatMap(log -> log.activeProducers().stream())
-        .filter(producer -> producer.producerId() == next.producerId())
-        .filter(producer -> producer.mayHaveEnded() && producer.epoch() < next.producerEpoch())
-        .findAny();
+        .flatMap(log -> log.activeProducer(next.producerId()))
+        .filter(producer -> producer.mayHaveEnded() && producer.epoch() < next.producerEpoch());
   }
 
   private static EndTransactionMarker commitOf(ActiveProducer producer) {

@@ -168,8 +168,7 @@ public final class PartitionLog {
    * What a batch needs with which a producer begins a transaction here: to be taken before the
    * transaction coordinator is asked whether this partition is part of the transaction.
    *
-   * @return empty if the transaction is open here already, in that epoch: then it may be appended
-   *     at once
+   * @return empty if the transaction is open here already in that epoch: the batch needs none
    * @throws ProducerStateException the epoch is old
    */
   public Optional<TransactionGuard> guardTransaction(FirstBatch batch) {
@@ -199,8 +198,7 @@ public final class PartitionLog {
    * at the bound, or between it and the end: what is there may not be given out yet.
    *
    * @throws OffsetOutOfRangeException below the start or above the end
-   * @throws io.tidelog.segment.CorruptLogException the file does not hold a batch where one should
-   *     be
+   * @throws io.tidelog.segment.CorruptLogException the file has no batch where one should be
    */
   public LogSlice read(long offset, int maxBytes, ReadUpTo upTo) throws IOException {
     return ask(now -> reader.read(now, new LogReader.Request(offset, maxBytes, upTo)));
@@ -266,6 +264,11 @@ public final class PartitionLog {
     return writer.askProducers(ProducerStates::active);
   }
 
+  /** What is remembered of one. */
+  public Optional<ActiveProducer> activeProducer(long producerId) {
+    return writer.askProducers(states -> states.active(producerId));
+  }
+
   /** Forgets producers that wrote nothing for longer than producer.id.expiration.ms. */
   public void expireProducers() {
     writer.expireProducers();
@@ -312,9 +315,7 @@ public final class PartitionLog {
     }
   }
 
-  /**
-   * Makes everything appended so far durable and moves the recovery point. Appends go on meanwhile.
-   */
+  /** Makes all appended so far durable and moves the recovery point. Appends go on meanwhile. */
   public void flush() throws IOException {
     try {
       writer.flush();
@@ -338,7 +339,6 @@ public final class PartitionLog {
       writer.commitTo(writer.flush());
     } catch (LogClosedException goneMeanwhile) {
       // There is nothing to commit.
-
     } catch (IOException e) {
       if (!isClosed()) {
         around.host().noticed(this + " waits for its disk: " + e.getMessage());

@@ -263,6 +263,12 @@ public final class ProducerStates {
     return Collections.unmodifiableCollection(producers.values());
   }
 
+  /** One producer as it is now. */
+  public Optional<ActiveProducer> active(long producerId) {
+    return Optional.ofNullable(producers.get(producerId))
+        .map(state -> ActiveProducer.of(state, this));
+  }
+
   /** All producers as they are now. */
   public List<ActiveProducer> active() {
     return producers.values().stream().map(state -> ActiveProducer.of(state, this)).toList();
