@@ -27,7 +27,7 @@ import org.openjdk.jmh.runner.options.VerboseMode;
  */
 public record Operation(
     String name, Figure time, Map<String, String> parameters, List<String> methods) {
-  private static final int WARM_UP_ITERATIONS = 3;
+  private static final int WARM_UP_ITERATIONS = 5;
   private static final int ITERATIONS = 2;
   private static final int ITERATIONS_PER_SPAN = 4;
   private static final Figure TIME = Figure.of("time", "us");

@@ -22,6 +22,8 @@ import java.util.Map;
  */
 public final class Footprint implements Load.OfLife {
   private static final Figure CONNECTION = Figure.of("idle connection", "KiB");
+  private static final Figure HEAP = Figure.of("its live heap", "KiB");
+  private static final int MORE_CONNECTIONS = 1000;
   private static final Figure PARTITION = Figure.of("partition", "KiB");
   private static final Figure STOP = Figure.of("stop, all written to", "ms");
   private static final double KIB_PER_MIB = 1024;
@@ -34,7 +36,7 @@ public final class Footprint implements Load.OfLife {
 
   @Override
   public List<Figure> figures() {
-    return List.of(CONNECTION, PARTITION, STOP);
+    return List.of(CONNECTION, HEAP, PARTITION, STOP);
   }
 
   @Override
@@ -70,13 +72,22 @@ public final class Footprint implements Load.OfLife {
         Topic many = serving.topic(partitions, Map.of());
         produce(serving, many, 1);
         double grown = serving.server().figures().residentMiB();
+        double heapKiB = heapOfOneMore(serving, connections);
         long stopping = System.nanoTime();
         serving.server().stop();
         return new Sample()
+            .with(HEAP, heapKiB)
             .with(STOP, (System.nanoTime() - stopping) / 1e6)
             .with(CONNECTION, (connected - atFirst) * KIB_PER_MIB / connections)
             .with(PARTITION, (grown - connected) * KIB_PER_MIB / partitions);
       }
+    }
+
+    /** Without garbage and compiled code, which count as resident too. */
+    private static double heapOfOneMore(Serving serving, int connections) throws IOException {
+      double before = serving.server().figures().liveHeapKiB();
+      serving.connect(connections + MORE_CONNECTIONS);
+      return (serving.server().figures().liveHeapKiB() - before) / MORE_CONNECTIONS;
     }
 
     private static int last(List<Integer> steps) {

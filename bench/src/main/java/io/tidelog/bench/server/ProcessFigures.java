@@ -1,8 +1,11 @@
 package io.tidelog.bench.server;
 
 import java.io.IOException;
+import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
 import java.nio.file.Path;
+import java.util.regex.Matcher;
+import java.util.regex.Pattern;
 
 /**
  * What Linux says of a process: processor time of all its threads, in the program and in the
@@ -14,6 +17,8 @@ public final class ProcessFigures {
 
   private static final int UTIME = 11;
   private static final int STIME = 12;
+
+  private static final Pattern HEAP_TOTAL = Pattern.compile("(?m)^Total +\\d+ +(\\d+)");
 
   private final Path folder;
 
@@ -37,6 +42,21 @@ public final class ProcessFigures {
   /** The same, with pages that others share counted by their share. */
   public double proportionalMiB() throws IOException {
     return kibibytes("smaps_rollup", "Pss:") / 1024;
+  }
+
+  /** What is left in a JVM's heap after a full collection, which this causes, in KiB. */
+  public double liveHeapKiB() throws IOException {
+    String jcmd = Path.of(System.getProperty("java.home"), "bin", "jcmd").toString();
+    Process asked =
+        new ProcessBuilder(jcmd, folder.getFileName().toString(), "GC.class_histogram")
+            .redirectErrorStream(true)
+            .start();
+    String answer = new String(asked.getInputStream().readAllBytes(), StandardCharsets.UTF_8);
+    Matcher total = HEAP_TOTAL.matcher(answer);
+    if (!total.find()) {
+      throw new IOException(jcmd + " gave no total for " + folder + ": " + answer);
+    }
+    return Double.parseDouble(total.group(1)) / 1024;
   }
 
   private double kibibytes(String file, String name) throws IOException {

@@ -1,0 +1,24 @@
+package io.tidelog.bench.profile;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import java.util.List;
+import org.junit.jupiter.api.Test;
+
+class CostTest {
+  @Test
+  void a_sample_counts_once_and_a_deletion_not_at_all() {
+    List<String> stacks =
+        List.of(
+            "BatchValidator.checkRecords;io/tidelog/record/compress/Lz4Unpacker.read 3",
+            "BatchValidator.checkRecords;RecordCursor.next 1",
+            "Loop.run;itable stub 6",
+            "NioDisk.delete;unlink 50");
+
+    assertThat(Cost.shares(stacks))
+        .containsEntry(Cost.UNPACKING, 30.0)
+        .containsEntry(Cost.RECORDS, 10.0)
+        .containsEntry(Cost.REST, 60.0)
+        .containsEntry(Cost.FILE_WRITE, 0.0);
+  }
+}
