@@ -1,6 +1,7 @@
 package io.tidelog.bench;
 
 import io.tidelog.bench.engine.Operation;
+import io.tidelog.bench.result.Figure;
 import io.tidelog.bench.run.Load;
 import io.tidelog.bench.run.Plan;
 import java.util.ArrayList;
@@ -18,13 +19,16 @@ record Choice(
   /** Names all operations. */
   private static final String ENGINE = "engine";
 
-  /** What has one of these names. Without any: all loads, and the operations that have a target. */
+  /**
+   * What has one of these names. Without any: what has a target, and unless it is to be quick the
+   * other loads too.
+   */
   static Choice of(List<String> names, Plan plan) {
     if (names.isEmpty()) {
       return new Choice(
           Operation.all().stream().filter(each -> each.time().hasTarget()).toList(),
-          Loads.ofLife(),
-          Loads.ofRequests(plan));
+          usual(Loads.ofLife(), plan),
+          usual(Loads.ofRequests(plan), plan));
     }
     return new Choice(
         Operation.all().stream()
@@ -32,6 +36,14 @@ record Choice(
             .toList(),
         Loads.ofLife().stream().filter(each -> names.contains(each.name())).toList(),
         Loads.ofRequests(plan).stream().filter(each -> names.contains(each.name())).toList());
+  }
+
+  private static <T extends Load> List<T> usual(List<T> loads, Plan plan) {
+    return plan.equals(Plan.QUICK)
+        ? loads.stream()
+            .filter(load -> load.figures().stream().anyMatch(Figure::hasTarget))
+            .toList()
+        : loads;
   }
 
   /** The names that there are. */
