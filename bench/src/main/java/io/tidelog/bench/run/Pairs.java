@@ -9,7 +9,6 @@ import java.util.ArrayList;
 import java.util.Collections;
 import java.util.IdentityHashMap;
 import java.util.List;
-import java.util.Map;
 
 /**
  * Runs a load on both servers in turn, and on the floor if it has one. Who comes first changes from
@@ -46,7 +45,7 @@ public final class Pairs {
   private List<Comparison> rows(Load load, Subject our, Subject their, Subject floor)
       throws Exception {
     List<Subject> order = new ArrayList<>(List.of(their, our, floor));
-    Map<Subject, List<Sample>> samples = new IdentityHashMap<>();
+    IdentityHashMap<Subject, List<Sample>> samples = new IdentityHashMap<>();
     for (Subject subject : order) {
       subject.warmUp();
       samples.put(subject, new ArrayList<>());
