@@ -50,14 +50,19 @@ public final class Bench {
     List<String> known = Choice.names(plan);
     if (!known.containsAll(names)) {
       names.removeAll(known);
-      System.err.println("there is no load " + names + "; these are there: " + known);
+      System.err.println(
+          "there is no load " + names + " in a " + plan.name() + " run; these are there: " + known);
       System.exit(USAGE);
     }
     Path java = Path.of(args[1]);
     Server kafka = new KafkaServer(java, System.getProperty("java.class.path"));
     Report report = Report.begin(java, plan.name() + ", " + plan.pairs() + " pairs");
-    new Bench(new TidelogServer(Path.of(args[0])), kafka, plan, report)
-        .measure(Choice.of(names, plan));
+    try {
+      new Bench(new TidelogServer(Path.of(args[0])), kafka, plan, report)
+          .measure(Choice.of(names, plan));
+    } catch (Exception e) {
+      report.failed("the run", e);
+    }
     if (!plan.equals(Plan.TRY) && !report.isEmpty()) {
       report.write(Path.of(args[2]), plan.name() + (names.isEmpty() ? "" : "-part"));
     }

@@ -51,7 +51,13 @@ final class Loads {
   /** Those that start servers. */
   static List<Load.OfLife> ofLife() {
     return List.of(
-        new Start(), new Idle(), new Restart(), new Crash(), new FirstRead(), new Footprint());
+        new Start(),
+        new Idle(),
+        new Restart(),
+        Crash.asByDefault(),
+        Crash.withShortSession(),
+        new FirstRead(),
+        new Footprint());
   }
 
   /** Those on servers that run; what leaves many partitions behind comes last. */

@@ -48,12 +48,12 @@ public final class SendfileFloor implements Subject {
 
   @Override
   public void warmUp() throws IOException {
-    run(plan.span().dividedBy(2));
+    sample();
   }
 
   @Override
   public Sample sample() throws IOException {
-    return run(plan.span());
+    return run(plan.span().dividedBy(2));
   }
 
   private Sample run(Duration span) throws IOException {

@@ -19,26 +19,47 @@ import java.nio.file.Path;
 import java.time.Duration;
 import java.util.List;
 import java.util.Map;
+import java.util.function.UnaryOperator;
 
 /** kill -9 right after gibibytes were written, and the start after it until all of it is served. */
 public final class Crash implements Load.OfLife {
-  private static final Figure TIME = Figure.of("served again", "ms").atMost(1 / 10.0);
+  private static final Figure TIME = Figure.of("served again", "ms");
   private static final Duration MOST = Duration.ofMinutes(5);
   private static final int DEPTH = 8;
 
+  private final String name;
+  private final Figure figure;
+  private final UnaryOperator<Server> setUp;
+
+  private Crash(String name, Figure figure, UnaryOperator<Server> setUp) {
+    this.name = name;
+    this.figure = figure;
+    this.setUp = setUp;
+  }
+
+  /** With the defaults, by which Kafka waits 9 s for the session of the killed process to end. */
+  public static Crash asByDefault() {
+    return new Crash("crash", TIME.atMost(1 / 10.0), UnaryOperator.identity());
+  }
+
+  /** With a session that ends while the logs are recovered. */
+  public static Crash withShortSession() {
+    return new Crash("crash-short-session", TIME, Server::withShortSession);
+  }
+
   @Override
   public String name() {
-    return "crash";
+    return name;
   }
 
   @Override
   public List<Figure> figures() {
-    return List.of(TIME);
+    return List.of(figure);
   }
 
   @Override
   public Subject on(Server server, Path directory, Plan plan) {
-    return new Anew(server, directory, plan);
+    return new Anew(setUp.apply(server), directory, plan);
   }
 
   private record Anew(Server server, Path directory, Plan plan) implements Subject {

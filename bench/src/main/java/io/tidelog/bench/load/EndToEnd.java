@@ -55,7 +55,7 @@ public final class EndToEnd implements Load.OfRequests {
 
   private record Running(Serving serving) implements Subject {
 
-    /** Longer than elsewhere, and at a higher rate: at its own, compiled code comes slowly. */
+    /** At a higher rate: at its own, compiled code comes slowly. */
     @Override
     public void warmUp() throws Exception {
       for (int i = 0; i < WARM_UP_RUNS; i++) {

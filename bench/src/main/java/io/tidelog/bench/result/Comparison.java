@@ -51,9 +51,9 @@ public record Comparison(String load, Figure figure, List<Double> ours, List<Dou
     return figure.hasTarget();
   }
 
-  /** Whether the median of the ratios is within the target. */
+  /** Whether the medians are within the target. */
   public boolean isMet() {
-    return figure.goal().isMetBy(ratio());
+    return figure.goal().isMetBy(ratio(), median(ours));
   }
 
   /** The middle one, or the mean of the two in the middle. */

@@ -21,26 +21,39 @@ public record Figure(String name, String unit, Against against, Goal goal) {
    *
    * @param least the smallest
    * @param most the largest
+   * @param mostOwn the largest value of Tidelog, whatever that of the other
    */
-  public record Goal(double least, double most) {
+  public record Goal(double least, double most, double mostOwn) {
     static final Goal NONE = new Goal(0, Double.POSITIVE_INFINITY);
 
+    private Goal(double least, double most) {
+      this(least, most, Double.POSITIVE_INFINITY);
+    }
+
     /** How a table shows it. */
-    String text() {
+    String text(String unit) {
+      if (Double.isFinite(mostOwn)) {
+        return String.format("at most %.0f %s", mostOwn, unit);
+      }
       if (least > 0) {
         return String.format("at least %.3g", least);
       }
       return Double.isInfinite(most) ? "" : String.format("at most %.3g", most);
     }
 
-    boolean isMetBy(double ratio) {
-      return ratio >= least && ratio <= most;
+    boolean isMetBy(double ratio, double own) {
+      return ratio >= least && ratio <= most && own <= mostOwn;
     }
   }
 
   /** What a sample calls it: name and unit. */
   public String key() {
     return name + ", " + unit;
+  }
+
+  /** The goal as a table shows it. */
+  String target() {
+    return goal.text(unit);
   }
 
   /** Whether a target was set. */
@@ -56,6 +69,11 @@ public record Figure(String name, String unit, Against against, Goal goal) {
   /** The same, with a largest ratio. */
   public Figure atMost(double ratio) {
     return new Figure(name, unit, against, new Goal(0, ratio));
+  }
+
+  /** The same, with a largest value instead of a ratio. */
+  public Figure valueAtMost(double value) {
+    return new Figure(name, unit, against, new Goal(0, Double.POSITIVE_INFINITY, value));
   }
 
   /** The same, with a smallest ratio. */

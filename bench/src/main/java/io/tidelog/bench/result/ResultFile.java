@@ -64,14 +64,19 @@ public final class ResultFile {
     fields.add("\"figure\": " + quoted(row.figure().name()));
     fields.add("\"unit\": " + quoted(row.figure().unit()));
     fields.add("\"against\": " + quoted(row.figure().against().name()));
-    fields.add("\"ratio\": " + row.ratio());
-    fields.add("\"least\": " + row.leastRatio());
-    fields.add("\"most\": " + row.mostRatio());
-    fields.add("\"target\": " + quoted(row.figure().goal().text()));
+    fields.add("\"ratio\": " + number(row.ratio()));
+    fields.add("\"least\": " + number(row.leastRatio()));
+    fields.add("\"most\": " + number(row.mostRatio()));
+    fields.add("\"target\": " + quoted(row.figure().target()));
     fields.add("\"met\": " + (row.hasTarget() ? Boolean.toString(row.isMet()) : "null"));
     fields.add("\"tidelog\": " + row.ours());
     fields.add("\"beside\": " + row.theirs());
     return fields.stream().collect(Collectors.joining(", ", "    {", "}"));
+  }
+
+  /** JSON has none for what was divided by zero. */
+  private static String number(double ratio) {
+    return Double.isFinite(ratio) ? Double.toString(ratio) : "null";
   }
 
   private static String quoted(String text) {

@@ -30,7 +30,7 @@ public final class Table {
         row.figure().against().name().toLowerCase(Locale.ROOT),
         ratio(row.ratio()),
         ratio(row.leastRatio()) + " to " + ratio(row.mostRatio()),
-        row.figure().goal().text(),
+        row.figure().target(),
         met(row));
   }
 

@@ -22,6 +22,7 @@ public final class KafkaServer implements Server {
 
   private final Path java;
   private final String classPath;
+  private final String moreSettings;
 
   /** The files that Kafka's tool has written, by name: it takes seconds, so it is run once. */
   private final Map<Path, byte[]> formatted = new HashMap<>();
@@ -31,8 +32,19 @@ public final class KafkaServer implements Server {
    * @param classPath Kafka and all that it needs
    */
   public KafkaServer(Path java, String classPath) {
+    this(java, classPath, "");
+  }
+
+  private KafkaServer(Path java, String classPath, String moreSettings) {
     this.java = java;
     this.classPath = classPath;
+    this.moreSettings = moreSettings;
+  }
+
+  @Override
+  public Server withShortSession() {
+    return new KafkaServer(
+        java, classPath, "\nbroker.session.timeout.ms=2000\nbroker.heartbeat.interval.ms=500\n");
   }
 
   @Override
@@ -43,7 +55,7 @@ public final class KafkaServer implements Server {
   @Override
   public void prepare(Path directory, int port) throws IOException, InterruptedException {
     KafkaNode node = KafkaNode.on(java, classPath, directory.resolve("data"), port, Ports.free());
-    Files.writeString(settings(directory), node.properties());
+    Files.writeString(settings(directory), node.properties() + moreSettings);
     if (formatted.isEmpty()) {
       format(node, directory);
     }

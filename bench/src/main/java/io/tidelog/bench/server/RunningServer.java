@@ -49,7 +49,7 @@ public final class RunningServer implements AutoCloseable {
     return new RunningServer(server, port, command.start(), log, startedNs);
   }
 
-  /** No broker outlives this process, however it ends. */
+  /** No broker outlives this process, unless that gets SIGKILL. */
   public static void killAllAtExit() {
     Runnable kill =
         () -> ProcessHandle.current().children().forEach(ProcessHandle::destroyForcibly);

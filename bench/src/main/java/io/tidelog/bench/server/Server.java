@@ -16,6 +16,13 @@ public interface Server {
   /** The command that starts it on what was prepared. */
   ProcessBuilder command(Path directory, int port);
 
+  /**
+   * The same server, set to wait less after a kill for the session of its former process to end.
+   */
+  default Server withShortSession() {
+    return this;
+  }
+
   /** What a topic needs so that an acknowledgement means: on disk. */
   Map<String, String> durableTopic();
 

@@ -52,4 +52,13 @@ class ComparisonTest {
         .contains("\"met\": true")
         .contains("\"tidelog\": [1.0], \"beside\": [4.0]");
   }
+
+  @Test
+  void a_target_for_the_value_itself_is_not_met_by_a_good_ratio() {
+    Figure bytes = Figure.of("allocated", "B").valueAtMost(64);
+
+    assertThat(Table.row(new Comparison("append", bytes, List.of(65.0), List.of(5000.0))))
+        .contains("at most 64 B", "NO");
+    assertThat(new Comparison("append", bytes, List.of(64.0), List.of(1.0)).isMet()).isTrue();
+  }
 }
