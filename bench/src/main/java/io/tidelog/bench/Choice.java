@@ -6,6 +6,8 @@ import io.tidelog.bench.run.Load;
 import io.tidelog.bench.run.Plan;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.Set;
+import java.util.function.Predicate;
 
 /**
  * What a run measures.
@@ -19,9 +21,12 @@ record Choice(
   /** Names all operations. */
   private static final String ENGINE = "engine";
 
+  /** These have no target and take minutes. */
+  private static final Set<String> ONLY_BY_NAME = Set.of("first-read", "crash-short-session");
+
   /**
-   * What has one of these names. Without any: what has a target, and unless it is to be quick the
-   * other loads too.
+   * What has one of these names. Without any: what has a target, and unless it is to be quick
+   * growth and footprint too.
    */
   static Choice of(List<String> names, Plan plan) {
     if (names.isEmpty()) {
@@ -39,11 +44,11 @@ record Choice(
   }
 
   private static <T extends Load> List<T> usual(List<T> loads, Plan plan) {
-    return plan.equals(Plan.QUICK)
-        ? loads.stream()
-            .filter(load -> load.figures().stream().anyMatch(Figure::hasTarget))
-            .toList()
-        : loads;
+    Predicate<Load> isUsual =
+        plan.equals(Plan.QUICK)
+            ? load -> load.figures().stream().anyMatch(Figure::hasTarget)
+            : load -> !ONLY_BY_NAME.contains(load.name());
+    return loads.stream().filter(isUsual).toList();
   }
 
   /** The names that there are. */

@@ -51,6 +51,7 @@ final class OurLog implements AutoCloseable {
 
   @Override
   public void close() throws IOException {
+    log.abandon(); // else all of it is synced before it is deleted
     store.close();
     scratch.close();
   }
