@@ -97,7 +97,7 @@ final class HeldAppends {
 
   /** The markers that have been written meanwhile have made the guards void. */
   private void askAgain() {
-    held.stream().filter(PartitionAppend::isHeld).forEach(PartitionAppend::begin);
+    held.stream().filter(PartitionAppend::isHeld).forEach(PartitionAppend::beginAgain);
     if (held.stream().anyMatch(PartitionAppend::isHeld)) {
       ask();
     } else {

@@ -3,6 +3,7 @@ package io.tidelog.handler;
 import io.tidelog.coordinator.JoinRule;
 import io.tidelog.log.AppendSource;
 import io.tidelog.log.Appended;
+import io.tidelog.log.Offer;
 import io.tidelog.producer.FirstBatch;
 import io.tidelog.producer.ProducerStateException;
 import io.tidelog.producer.TransactionGuard;
@@ -35,6 +36,7 @@ final class PartitionAppend {
   private final PartitionProduceResponse response;
   private JoinRule rule;
   private TransactionGuard guard;
+  private Offer offer;
   private Unacknowledged unacknowledged;
 
   PartitionAppend(FoundPartition found, PartitionProduceData sent, EngineErrors errors) {
@@ -50,10 +52,10 @@ final class PartitionAppend {
   }
 
   /**
-   * Appends the batch, or finds out why not. A batch that begins a transaction here is held until
-   * {@link #goOn}.
+   * Makes the batch an {@link #offer}, or finds out why not. A batch that begins a transaction here
+   * is held until {@link #goOn}.
    */
-  void run(ProduceRequestData request, short version) {
+  void prepare(ProduceRequestData request, short version) {
     if (!found.isUsable()) {
       response.setErrorCode(found.error().code());
       return;
@@ -62,8 +64,40 @@ final class PartitionAppend {
       checkAllowed(request, version);
       if (sent.isTransactional()) {
         rule = JoinRule.ofProduce(version);
-        begin();
-      } else {
+        takeGuard();
+      }
+      if (!isHeld()) {
+        offer = new Offer(sent.bytes(), found.partition().leaderEpoch());
+      }
+    } catch (RuntimeException refused) {
+      explain(refused);
+    }
+  }
+
+  /** Puts its offer, if it has one, into the queue. */
+  void offer(AppendQueue queue) {
+    if (offer != null) {
+      queue.add(found.log(), offer);
+    }
+  }
+
+  /** Takes in what has become of its offer, if it has one. */
+  void settle() {
+    try {
+      if (offer != null) {
+        written(offer.outcome());
+      }
+    } catch (IOException | RuntimeException refused) {
+      explain(refused);
+    }
+  }
+
+  /** Appends a batch that is held if its transaction is open now, else takes a new guard. */
+  void beginAgain() {
+    guard = null;
+    try {
+      takeGuard();
+      if (!isHeld()) {
         append(TransactionGuard.NONE);
       }
     } catch (IOException | RuntimeException refused) {
@@ -71,21 +105,12 @@ final class PartitionAppend {
     }
   }
 
-  /** Appends a batch of a transaction that is open here, else holds it under a guard. */
-  void begin() {
-    guard = null;
-    try {
-      RecordBatch batch = sent.header();
-      FirstBatch first =
-          new FirstBatch(
-              batch.producerId(), batch.producerEpoch(), batch.baseSequence(), rule.protocol());
-      guard = found.log().guardTransaction(first).orElse(null);
-      if (guard == null) {
-        append(TransactionGuard.NONE);
-      }
-    } catch (IOException | RuntimeException refused) {
-      explain(refused);
-    }
+  private void takeGuard() {
+    RecordBatch batch = sent.header();
+    FirstBatch first =
+        new FirstBatch(
+            batch.producerId(), batch.producerEpoch(), batch.baseSequence(), rule.protocol());
+    guard = found.log().guardTransaction(first).orElse(null);
   }
 
   /** Whether the batch waits for the transaction coordinator. */
@@ -152,7 +177,7 @@ final class PartitionAppend {
     return name().toString();
   }
 
-  /** The answer for this partition, right after {@link #run} unless it waits. */
+  /** The answer for this partition, after {@link #settle} unless it waits. */
   PartitionProduceResponse response() {
     return response;
   }

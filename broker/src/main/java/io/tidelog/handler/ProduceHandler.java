@@ -2,10 +2,13 @@ package io.tidelog.handler;
 
 import io.tidelog.coordinator.Transactions;
 import io.tidelog.protocol.Answer;
+import io.tidelog.protocol.EventLoop;
 import io.tidelog.protocol.PeerFaults;
 import io.tidelog.protocol.Request;
 import io.tidelog.protocol.RequestHandler;
 import io.tidelog.topic.Topics;
+import java.util.Map;
+import java.util.concurrent.ConcurrentHashMap;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
@@ -20,6 +23,7 @@ public final class ProduceHandler implements RequestHandler {
   private final Transactions transactions;
   private final EngineErrors errors;
   private final PeerFaults faults = new PeerFaults(LOG::info, System::nanoTime);
+  private final Map<EventLoop, AppendQueue> queues = new ConcurrentHashMap<>();
 
   public ProduceHandler(Topics topics, Transactions transactions) {
     this.topics = topics;
@@ -29,6 +33,7 @@ public final class ProduceHandler implements RequestHandler {
 
   @Override
   public void handle(Request request, Answer answer) {
-    new ProduceRun(request, answer, errors, faults, transactions).start(topics);
+    AppendQueue queue = queues.computeIfAbsent(request.loop(), AppendQueue::new);
+    new ProduceRun(request, answer, errors, faults, transactions).start(topics, queue);
   }
 }

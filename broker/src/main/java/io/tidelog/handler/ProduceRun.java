@@ -17,8 +17,9 @@ import org.apache.kafka.common.protocol.Errors;
 import org.apache.kafka.common.requests.ProduceRequest;
 
 /**
- * One request to produce. What may be written is written at once; a batch that begins a transaction
- * in its partition waits until the transaction coordinator has admitted it.
+ * One request to produce. What may be written is written in this round of the loop, by its {@link
+ * AppendQueue}; a batch that begins a transaction in its partition waits until the transaction
+ * coordinator has admitted it.
  *
  * <p>acks=0 gets no answer, and a closed connection where something failed. acks=1 and acks=all
  * mean the same on one node: the answer waits until the high watermark has passed the batch, which
@@ -35,6 +36,7 @@ final class ProduceRun {
   private final PeerFaults faults;
   private final Transactions transactions;
   private final ProduceResponseData response = new ProduceResponseData();
+  private final List<PartitionAppend> appends = new ArrayList<>();
   private final List<Unacknowledged> waiting = new ArrayList<>(0);
   private boolean failed;
 
@@ -52,17 +54,39 @@ final class ProduceRun {
     this.transactions = transactions;
   }
 
-  void start(Topics topics) {
-    List<PartitionAppend> appends = appends(topics);
+  void start(Topics topics, AppendQueue queue) {
+    locate(topics);
     try {
       TransactionalBatches.check(produce.data().transactionalId(), appends);
     } catch (ApiException refused) {
       refuse(refused);
       return;
     }
+    boolean isAnyHeld = false;
+    for (PartitionAppend append : appends) {
+      append.prepare(produce.data(), request.version());
+      append.offer(queue);
+      isAnyHeld |= append.isHeld();
+    }
+    if (!isAnyHeld) {
+      request.queue();
+    }
+    queue.whenAppended(this);
+    if (produce.acks() == 0) {
+      queue.appendNow(); // if it fails, no request after it may be started
+    }
+  }
+
+  /** An error of ours has come in the way. */
+  void fail(Throwable cause) {
+    answer.fail(cause);
+  }
+
+  /** Goes on after what it has offered was appended or refused. */
+  void appended() {
     List<PartitionAppend> held = new ArrayList<>(0);
     for (PartitionAppend append : appends) {
-      append.run(produce.data(), request.version());
+      append.settle();
       if (append.isHeld()) {
         held.add(append);
       } else {
@@ -76,9 +100,8 @@ final class ProduceRun {
     }
   }
 
-  /** What is to be appended, each with its row in the answer. */
-  private List<PartitionAppend> appends(Topics topics) {
-    List<PartitionAppend> appends = new ArrayList<>();
+  /** Finds what is to be appended, each with its row in the answer. */
+  private void locate(Topics topics) {
     for (TopicProduceData topic : produce.data().topicData()) {
       TopicProduceResponse answers = answerFor(topic);
       response.responses().add(answers);
@@ -89,7 +112,6 @@ final class ProduceRun {
         answers.partitionResponses().add(append.response());
       }
     }
-    return appends;
   }
 
   /** Nothing of it is appended. */

@@ -36,7 +36,7 @@ final class AnswerQueue {
     }
     boolean onlyProducesWait = unanswered == unansweredProduces;
     return unanswered == 0
-        || (onlyProducesWait && apiKey == ApiKeys.PRODUCE.id && exchanges.getLast().isAppended());
+        || (onlyProducesWait && apiKey == ApiKeys.PRODUCE.id && exchanges.getLast().hasItsPlace());
   }
 
   void add(Exchange exchange) {
@@ -50,6 +50,11 @@ final class AnswerQueue {
     unanswered--;
     unansweredProduces -= exchange.isProduce() ? 1 : 0;
     endsHere |= exchange.outcome() == Outcome.CLOSE;
+  }
+
+  /** Whether the last request is appended before this round of the loop ends. */
+  boolean hasQueuedAppend() {
+    return !exchanges.isEmpty() && exchanges.getLast().request().isQueued();
   }
 
   /** Whether an answer closes the connection, so that no request after it may be started. */

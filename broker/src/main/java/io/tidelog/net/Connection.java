@@ -205,7 +205,9 @@ final class Connection implements Loop.Selectable {
     boolean beginsFrame = !reader.isInsideFrame();
     int read = reader.read(channel);
     if (read < 0) {
-      closeSilent("its client ended it");
+      if (!answers.hasQueuedAppend()) { // else it is answered first: the end is read again
+        closeSilent("its client ended it");
+      }
       return false;
     }
     lastMoveNanos = loop.nanoTime();

@@ -52,9 +52,9 @@ final class Exchange implements Answer, Runnable {
     return request.apiKey() == ApiKeys.PRODUCE;
   }
 
-  /** Whether what a produce request brought has been written or refused. */
-  boolean isAppended() {
-    return answered || !request.holdsBuffer();
+  /** Whether what a produce request brought can no longer be passed by what a later one brings. */
+  boolean hasItsPlace() {
+    return answered || !request.holdsBuffer() || request.isQueued();
   }
 
   long startedNanos() {

@@ -10,8 +10,8 @@ import java.nio.channels.ReadableByteChannel;
  * place, in pooled buffers.
  *
  * <p>A length reserves nothing: the buffer is at most twice what has come of the frame, or as large
- * as frames of this connection have lately been (at most {@value #MAX_USUAL_BYTES}), so that a
- * steady stream is received without a copy.
+ * as this connection has lately sent at once (at most {@value #MAX_USUAL_BYTES}), so that a steady
+ * stream is received without a copy.
  */
 final class FrameReader {
   private static final int LENGTH_BYTES = Integer.BYTES;
@@ -21,19 +21,20 @@ final class FrameReader {
    * Up to here a buffer that a read has filled makes the next one larger, for peers that send many
    * small frames.
    */
-  private static final int MANY_FRAMES_BYTES = 64 << 10;
+  private static final int MANY_FRAMES_BYTES = 256 << 10;
 
   /**
    * From here on a frame is read to its end and no further, so that the next one starts in a buffer
-   * of its own.
+   * of its own; until its length has come it is taken to be as long as the last one.
    */
-  private static final int LONG_FRAME_BYTES = 32 << 10;
+  private static final int LONG_FRAME_BYTES = 96 << 10;
 
   private final BufferPool pool;
   private final int maxFrameBytes;
   private ReceiveBuffer buffer;
   private int frameStart;
   private int usualBytes = BufferPool.SMALLEST_BYTES;
+  private int lastFrameBytes;
   private boolean filled;
 
   FrameReader(BufferPool pool, int maxFrameBytes) {
@@ -63,13 +64,16 @@ final class FrameReader {
    */
   int read(ReadableByteChannel channel) throws IOException {
     ByteBuffer bytes = buffer.bytes();
-    long end = frameStart + frameBytes();
-    boolean toFrameEnd = frameBytes() >= LONG_FRAME_BYTES && end <= bytes.capacity();
-    bytes.limit(toFrameEnd ? (int) end : bytes.capacity());
+    long expectedBytes = unread() < LENGTH_BYTES ? lastFrameBytes : frameBytes();
+    boolean isLong = expectedBytes >= LONG_FRAME_BYTES;
+    long end = isLong ? frameStart + expectedBytes : Long.MAX_VALUE;
+    bytes.limit((int) Math.min(end, bytes.capacity()));
     int read = channel.read(bytes);
     filled = !bytes.hasRemaining();
-    if (filled && usualBytes < MANY_FRAMES_BYTES) {
-      usualBytes *= 2;
+    if (filled && !isLong) {
+      expect(Math.max(usualBytes, Math.min(MANY_FRAMES_BYTES, 2 * usualBytes)));
+    } else if (read < usualBytes / 2) {
+      expect(usualBytes - usualBytes / 8);
     }
     return read;
   }
@@ -104,8 +108,8 @@ final class FrameReader {
     }
     int start = frameStart + LENGTH_BYTES;
     frameStart = start + length;
-    int frameBytes = LENGTH_BYTES + length;
-    usualBytes = Math.min(MAX_USUAL_BYTES, Math.max(frameBytes, usualBytes - usualBytes / 8));
+    lastFrameBytes = LENGTH_BYTES + length;
+    expect(usualBytes);
     return buffer.bytes().slice(start, length);
   }
 
@@ -137,6 +141,12 @@ final class FrameReader {
       buffer.release();
       buffer = null;
     }
+  }
+
+  /** The next buffer is to have about this size, and room for a frame like the last one. */
+  private void expect(int sizeBytes) {
+    int leastBytes = Math.max(BufferPool.SMALLEST_BYTES, lastFrameBytes);
+    usualBytes = Math.min(MAX_USUAL_BYTES, Math.max(leastBytes, sizeBytes));
   }
 
   private int unread() {

@@ -16,8 +16,8 @@
  *
  * A request is started when every earlier request of its connection has been answered, sent or not.
  * Produce requests are the exception: one is also started while only produce requests are waiting
- * for their answers, so that those which wait for the disk share a group fsync; but not before the
- * last one has let go of its bytes: a batch that begins a transaction is written later than it
+ * for their answers, so that they share a write, and a group fsync; but not before the last one has
+ * its place in the order of appends: a batch that begins a transaction is written later than it
  * came, and those behind it must not pass it. Kafka starts no request before the answer to the one
  * before it has been sent, which a client cannot tell from this.
  *

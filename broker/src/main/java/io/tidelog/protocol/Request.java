@@ -23,6 +23,7 @@ public final class Request implements AuthorizableRequestContext {
   private final Peer peer;
   private final EventLoop loop;
   private final AtomicReference<FrameBuffer> buffer;
+  private boolean isQueued;
 
   Request(
       RequestHeader header, AbstractRequest body, Peer peer, EventLoop loop, FrameBuffer buffer) {
@@ -71,6 +72,19 @@ public final class Request implements AuthorizableRequestContext {
     if (held != null) {
       held.release();
     }
+  }
+
+  /**
+   * Says that what it brought is appended before this round of its loop ends, and before what later
+   * requests bring. Only from the loop's thread.
+   */
+  public void queue() {
+    isQueued = true;
+  }
+
+  /** Whether it was {@link #queue}d and its bytes are still needed. */
+  public boolean isQueued() {
+    return isQueued && holdsBuffer();
   }
 
   /** Whether the bytes of this request may still be needed. */

@@ -137,6 +137,11 @@ public final class RawClient implements Closeable {
     }
   }
 
+  /** Sends no more, and says so; answers can still be received. */
+  public void endSending() throws IOException {
+    socket.shutdownOutput();
+  }
+
   /** Closes at once with a reset, as a client does that is killed. */
   public void vanish() throws IOException {
     socket.setSoLinger(true, 0);

@@ -37,6 +37,12 @@ public interface DiskFile extends Closeable {
   void write(ByteBuffer source, long position) throws IOException;
 
   /**
+   * As {@link #write(ByteBuffer, long)} for several buffers, one after the other: in one call to
+   * the system where it has one.
+   */
+  void write(ByteBuffer[] sources, long position) throws IOException;
+
+  /**
    * Sends bytes to a channel without a copy through the heap where the system can.
    *
    * @return how many bytes the channel took; less than {@code count} if it is full or the file ends

@@ -132,6 +132,47 @@ final class NioFile implements DiskFile {
     }
   }
 
+  /** Buffers in the heap go one by one: the JDK would keep a direct copy of each. */
+  @Override
+  public void write(ByteBuffer[] sources, long position) throws IOException {
+    int[] starts = new int[sources.length];
+    for (int i = 0; i < sources.length; i++) {
+      if (!sources[i].isDirect()) {
+        writeEach(sources, position);
+        return;
+      }
+      starts[i] = sources[i].position();
+    }
+    try {
+      repeatable((file, unused, at) -> gather(file, sources, starts, at), null, position);
+    } catch (IOException e) {
+      throw Explained.orSame(path, e);
+    }
+  }
+
+  private void writeEach(ByteBuffer[] sources, long position) throws IOException {
+    long at = position;
+    for (ByteBuffer source : sources) {
+      int sizeBytes = source.remaining();
+      write(source, at);
+      at += sizeBytes;
+    }
+  }
+
+  /** The JDK gathers only at the channel's own position, which nothing else here uses. */
+  private synchronized long gather(
+      FileChannel file, ByteBuffer[] sources, int[] starts, long position) throws IOException {
+    long leftBytes = 0;
+    for (int i = 0; i < sources.length; i++) {
+      leftBytes += sources[i].position(starts[i]).remaining();
+    }
+    file.position(position);
+    while (leftBytes > 0) {
+      leftBytes -= file.write(sources);
+    }
+    return 0;
+  }
+
   @Override
   public void truncate(long sizeBytes) throws IOException {
     repeatable((file, unused, size) -> file.truncate(size).size(), null, sizeBytes);

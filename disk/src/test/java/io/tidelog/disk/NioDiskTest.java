@@ -13,7 +13,10 @@ import java.nio.file.FileAlreadyExistsException;
 import java.nio.file.Files;
 import java.nio.file.NoSuchFileException;
 import java.nio.file.Path;
+import java.util.Arrays;
+import java.util.List;
 import java.util.Random;
+import java.util.stream.IntStream;
 import org.junit.jupiter.api.Assumptions;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
@@ -21,6 +24,24 @@ import org.junit.jupiter.api.io.TempDir;
 class NioDiskTest {
   @TempDir Path root;
   private final Disk disk = new NioDisk();
+
+  @Test
+  void more_buffers_than_the_system_takes_at_once_are_written_in_their_order(@TempDir Path folder)
+      throws IOException {
+    ByteBuffer numbers = ByteBuffer.allocate(3000 * Integer.BYTES);
+    IntStream.range(0, 3000).forEach(numbers::putInt);
+    for (ByteBuffer all :
+        List.of(numbers, ByteBuffer.allocateDirect(numbers.limit()).put(numbers.array()))) {
+      ByteBuffer[] pieces = new ByteBuffer[3000];
+      Arrays.setAll(pieces, i -> all.slice(i * Integer.BYTES, Integer.BYTES));
+      try (DiskFile file = new NioDisk().create(folder.resolve("direct-" + all.isDirect()))) {
+        file.write(pieces, 5);
+        ByteBuffer back = ByteBuffer.allocate(numbers.limit() + 1);
+        file.read(back, 5);
+        assertThat(back.flip()).isEqualTo(numbers.rewind());
+      }
+    }
+  }
 
   @Test
   void bytes_are_read_back_from_heap_and_direct_buffers() throws IOException {

@@ -1,24 +1,18 @@
 package io.tidelog.log;
 
 import io.tidelog.disk.DiskFullException;
-import io.tidelog.producer.EndTransactionMarker;
 import io.tidelog.producer.ProducerStates;
-import io.tidelog.producer.TransactionGuard;
-import io.tidelog.producer.WrittenBatch;
-import io.tidelog.record.RecordBatch;
-import io.tidelog.segment.AbortedTransaction;
 import io.tidelog.segment.Segment;
 import java.io.IOException;
 import java.util.Arrays;
 import java.util.List;
-import java.util.Optional;
 import java.util.concurrent.locks.ReentrantLock;
 import java.util.function.Function;
 
 /**
- * All that changes a log, one change at a time, under its lock: append, roll, moves of the start
- * and the high watermark, truncation. Each change ends by publishing the next view. Whoever takes
- * the flusher's lock too takes that first.
+ * All that changes a log, one change at a time, under its lock: roll, moves of the start and the
+ * high watermark, truncation, and what {@link LogAppender} does. Each change ends by publishing the
+ * next view. Whoever takes the flusher's lock too takes that first.
  */
 final class LogWriter {
   private final PartitionLog.Identity identity;
@@ -77,7 +71,7 @@ final class LogWriter {
     return producers;
   }
 
-  /** Shows another view; only within {@link #alone}. */
+  /** Shows another view; only under the lock. */
   void publish(LogView next) {
     view = next;
   }
@@ -96,86 +90,13 @@ final class LogWriter {
     return around.host().commitment(settings.durability());
   }
 
-  /** Numbers a valid batch, writes it and publishes it, unless it is there already. */
-  Appended append(RecordBatch batch, int leaderEpoch, AppendSource source, TransactionGuard guard)
-      throws IOException {
-    lock.lock();
-    try {
-      requireOpen();
-      Optional<WrittenBatch> there = producers.check(batch, source, guard);
-      if (there.isPresent()) {
-        return Appended.again(there.get(), view.start());
-      }
-      if (source == AppendSource.CLIENT) {
-        around.host().takeRoom(view.directory(), batch.sizeBytes());
-      }
-      return appendNew(batch, leaderEpoch);
-    } finally {
-      lock.unlock();
-    }
+  /** Held during each change. */
+  ReentrantLock lock() {
+    return lock;
   }
 
-  /** The same for the batch of a marker that ends a transaction. */
-  Appended append(RecordBatch batch, int leaderEpoch, EndTransactionMarker marker)
-      throws IOException {
-    lock.lock();
-    try {
-      requireOpen();
-      producers.check(marker);
-      return appendNew(batch, leaderEpoch);
-    } finally {
-      lock.unlock();
-    }
-  }
-
-  private Appended appendNew(RecordBatch batch, int leaderEpoch) throws IOException {
-    if (rollRule.isDue(view, batch, settings)) {
-      roll();
-    }
-    LogView before = view;
-    long base = before.end();
-    batch.stampBaseOffset(base);
-    batch.stampLeaderEpoch(leaderEpoch);
-    write(before.active(), batch);
-    epochs.note(leaderEpoch, base);
-    Optional<AbortedTransaction> aborted = producers.apply(batch);
-    if (aborted.isPresent()) {
-      note(before.active(), aborted.get());
-    }
-    long end = batch.nextOffset();
-    long highWatermark = commitment().highWatermarkAfter(before.highWatermark(), end);
-    view =
-        before.withEnd(
-            end,
-            before.active().sizeBytes(),
-            highWatermark,
-            stableBelow(before.start(), highWatermark));
-    return Appended.now(batch, before.start());
-  }
-
-  /** If a batch can neither be written nor be taken back, nothing may come after it. */
-  private void write(Segment active, RecordBatch batch) throws IOException {
-    try {
-      active.append(batch);
-    } catch (IOException e) {
-      try {
-        active.cutExcess();
-      } catch (IOException alsoFailed) {
-        e.addSuppressed(alsoFailed);
-        fail(e);
-      }
-      throw e;
-    }
-  }
-
-  /** Readers that do not know of it would take the records for good ones. */
-  private void note(Segment active, AbortedTransaction aborted) throws IOException {
-    try {
-      active.aborted().append(aborted);
-    } catch (IOException e) {
-      fail(e);
-      throw e;
-    }
+  RollRule rollRule() {
+    return rollRule;
   }
 
   /** Closes the active segment and begins a new one at the end offset. */
@@ -385,7 +306,7 @@ final class LogWriter {
         segments[segments.length - 1].sizeBytes());
   }
 
-  private long stableBelow(long start, long highWatermark) {
+  long stableBelow(long start, long highWatermark) {
     return Math.max(start, producers.states().stableBelow(highWatermark));
   }
 

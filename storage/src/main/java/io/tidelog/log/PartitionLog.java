@@ -8,7 +8,6 @@ import io.tidelog.producer.FirstBatch;
 import io.tidelog.producer.ProducerStateException;
 import io.tidelog.producer.ProducerStates;
 import io.tidelog.producer.TransactionGuard;
-import io.tidelog.record.RecordBatch;
 import io.tidelog.segment.Segment;
 import java.io.IOException;
 import java.nio.ByteBuffer;
@@ -18,12 +17,7 @@ import java.util.Optional;
 
 /**
  * The log of one partition. One writer at a time, any number of readers without a lock; made by the
- * recovery package's opener.
- *
- * <p>An append goes: validate the batch, check its sequence number, roll if due, stamp base offset
- * and leader epoch into the given buffer, one write, note it in the indexes, publish the next
- * {@link LogView}. Until it is published nobody sees any of it, and what a failed append leaves
- * past the end is cut, or overwritten by the next one.
+ * recovery package's opener. {@link LogAppender} has the way of an append.
  */
 public final class PartitionLog {
   private static final long RETRY_MS = 1000;
@@ -31,6 +25,7 @@ public final class PartitionLog {
   private final Identity identity;
   private final LogSurroundings around;
   private final LogWriter writer;
+  private final LogAppender appender;
   private final LogReader reader;
   private final LogStart start;
   private final LogListeners listeners = new LogListeners();
@@ -50,6 +45,7 @@ public final class PartitionLog {
     this.identity = identity;
     this.around = around;
     this.writer = new LogWriter(identity, around, settings, contents);
+    this.appender = new LogAppender(writer, around);
     AbortedCheck check = new AbortedCheck(writer, around);
     this.reader = new LogReader(identity.topicPartition.toString(), new AbortedSearch(check));
     this.start = new LogStart(this, around.host(), writer);
@@ -146,16 +142,27 @@ public final class PartitionLog {
   public Appended append(
       ByteBuffer produced, int leaderEpoch, AppendSource source, TransactionGuard guard)
       throws IOException {
-    Appended appended;
-    try (Validation validation = around.validations().borrow()) {
-      RecordBatch batch =
-          validation.validate(produced, source, settings(), around.clock().millis());
-      appended = writer.append(batch, leaderEpoch, source, guard);
-    }
+    Appended appended = appender.append(produced, leaderEpoch, source, guard);
     if (!appended.duplicate()) {
       wasWritten();
     }
     return appended;
+  }
+
+  /**
+   * Appends clients' batches as {@link #append} does one after the other, with as few writes as can
+   * be: the kernel takes half as much for a byte of a long one. Each offer has its own outcome;
+   * those of a write that fails are refused together.
+   */
+  public void appendAll(List<Offer> offers) {
+    appender.appendAll(offers);
+    try {
+      if (offers.stream().anyMatch(Offer::isWritten)) {
+        wasWritten();
+      }
+    } catch (IOException | RuntimeException e) {
+      offers.stream().filter(Offer::isAccepted).forEach(offer -> offer.refuse(e));
+    }
   }
 
   private void wasWritten() throws IOException {
@@ -183,11 +190,7 @@ public final class PartitionLog {
    *     written here; nothing was written
    */
   public Appended appendMarker(EndTransactionMarker marker, int leaderEpoch) throws IOException {
-    Appended appended;
-    try (Validation validation = around.validations().borrow()) {
-      RecordBatch batch = validation.batchOf(marker, settings(), around.clock().millis());
-      appended = writer.append(batch, leaderEpoch, marker);
-    }
+    Appended appended = appender.appendMarker(marker, leaderEpoch);
     wasWritten();
     return appended;
   }

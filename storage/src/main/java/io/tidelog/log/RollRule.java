@@ -22,13 +22,24 @@ final class RollRule {
   /** Whether a batch must go to a new segment; it is not numbered yet. */
   boolean isDue(LogView view, RecordBatch batch, LogSettings settings) throws IOException {
     Segment active = view.active();
-    if (!active.canHold(view.end() + batch.lastOffsetDelta())) {
-      return true;
-    }
-    return active.sizeBytes() > 0
-        && (active.sizeBytes() > settings.segmentBytes() - batch.sizeBytes()
-            || ageMs(active, batch) > settings.segmentMs() - jitterMs
-            || active.isIndexFull(settings.segmentIndexBytes()));
+    return !active.canHold(view.end() + batch.lastOffsetDelta())
+        || (active.sizeBytes() > 0 && isSpent(active, batch, settings, 0, 0));
+  }
+
+  /** Whether a batch is sure to go to the active segment after a run that is not written yet. */
+  boolean allowsAfter(BatchRun run, Segment active, RecordBatch batch, LogSettings settings)
+      throws IOException {
+    return active.sizeBytes() > 0 // else its age is not known yet
+        && active.canHold(run.nextOffset() + batch.lastOffsetDelta())
+        && !isSpent(active, batch, settings, run.sizeBytes(), run.batches().size());
+  }
+
+  private boolean isSpent(
+      Segment active, RecordBatch batch, LogSettings settings, int bytesBefore, int batchesBefore)
+      throws IOException {
+    return (long) active.sizeBytes() + bytesBefore + batch.sizeBytes() > settings.segmentBytes()
+        || ageMs(active, batch) > settings.segmentMs() - jitterMs
+        || active.isIndexFull(settings.segmentIndexBytes(), batchesBefore);
   }
 
   private long ageMs(Segment active, RecordBatch batch) throws IOException {

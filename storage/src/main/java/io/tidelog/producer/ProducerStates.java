@@ -115,6 +115,17 @@ public final class ProducerStates {
   }
 
   /**
+   * Whether a client's batch is sure to pass {@link #check} once an earlier one of its producer,
+   * which has passed, is applied.
+   */
+  public boolean continues(RecordBatch earlier, RecordBatch batch) {
+    return batch.producerEpoch() == earlier.producerEpoch()
+        && batch.baseSequence() == RecordBatch.addToSequence(earlier.lastSequence(), 1)
+        && batch.isTransactional() == earlier.isTransactional()
+        && !pending.containsKey(batch.producerId());
+  }
+
+  /**
    * Whether a marker may be written; changes nothing.
    *
    * @throws ProducerStateException if it may not

@@ -8,6 +8,8 @@ import java.nio.ByteBuffer;
 import java.nio.channels.WritableByteChannel;
 import java.nio.file.NoSuchFileException;
 import java.nio.file.Path;
+import java.util.Arrays;
+import java.util.List;
 import java.util.function.Consumer;
 
 /**
@@ -125,9 +127,9 @@ public final class Segment implements TimedSegment {
     return offset - baseOffset >= 0 && offset - baseOffset <= Integer.MAX_VALUE;
   }
 
-  /** Whether no more index entries fit. */
-  public boolean isIndexFull(int maxIndexBytes) throws IOException {
-    return indexes().isFull(maxIndexBytes);
+  /** Whether no more index entries fit, once so many more were made. */
+  public boolean isIndexFull(int maxIndexBytes, int moreEntries) throws IOException {
+    return indexes().isFull(maxIndexBytes, moreEntries);
   }
 
   /** Largest timestamp of a batch, ms, or -1. */
@@ -164,13 +166,25 @@ public final class Segment implements TimedSegment {
    *     overwritten or cut
    */
   public void append(RecordBatch batch) throws IOException {
-    int position = sizeBytes;
-    ByteBuffer bytes = batch.buffer().slice(batch.position(), batch.sizeBytes());
-    file().write(bytes, position);
-    synchronized (this) {
-      indexes().note(batch, position);
-      sizeBytes = position + batch.sizeBytes();
-    }
+    file().write(bytesOf(batch), sizeBytes);
+    note(batch);
+  }
+
+  /** Writes batches past the end, in one call. They are appended as each is {@link #note}d. */
+  public void writeAhead(List<RecordBatch> run) throws IOException {
+    ByteBuffer[] bytes = new ByteBuffer[run.size()];
+    Arrays.setAll(bytes, i -> bytesOf(run.get(i)));
+    file().write(bytes, sizeBytes);
+  }
+
+  private static ByteBuffer bytesOf(RecordBatch batch) {
+    return batch.buffer().slice(batch.position(), batch.sizeBytes());
+  }
+
+  /** Moves the end past the batch that was written there. */
+  public synchronized void note(RecordBatch batch) throws IOException {
+    indexes().note(batch, sizeBytes);
+    sizeBytes = sizeBytes + batch.sizeBytes();
   }
 
   /** Cuts off what a failed append may have left past the end. */

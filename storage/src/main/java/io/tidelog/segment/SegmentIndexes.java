@@ -124,12 +124,12 @@ final class SegmentIndexes {
   }
 
   /**
-   * Whether no entry may be added to an index of at most this many bytes; the time index keeps one
-   * for the closing entry.
+   * Whether no entry may be added to an index of at most this many bytes, after so many more; the
+   * time index keeps one for the closing entry.
    */
-  boolean isFull(int maxIndexBytes) {
-    return offsets.entries() >= maxIndexBytes / OffsetIndex.ENTRY_BYTES
-        || times.entries() >= maxIndexBytes / TimeIndex.ENTRY_BYTES - 1;
+  boolean isFull(int maxIndexBytes, int moreEntries) {
+    return offsets.entries() + moreEntries >= maxIndexBytes / OffsetIndex.ENTRY_BYTES
+        || times.entries() + moreEntries >= maxIndexBytes / TimeIndex.ENTRY_BYTES - 1;
   }
 
   /** One of the questions below: from an offset, a position or a time to a position. */

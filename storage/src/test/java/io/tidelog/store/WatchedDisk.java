@@ -9,6 +9,7 @@ import java.io.IOException;
 import java.nio.ByteBuffer;
 import java.nio.channels.WritableByteChannel;
 import java.nio.file.Path;
+import java.util.Arrays;
 import java.util.List;
 
 /** A disk that tells a test of each call that reads or changes something, before it happens. */
@@ -158,6 +159,12 @@ public final class WatchedDisk implements Disk {
     public void write(ByteBuffer source, long position) throws IOException {
       tell(Kind.WRITE, path(), source.remaining());
       file.write(source, position);
+    }
+
+    @Override
+    public void write(ByteBuffer[] sources, long position) throws IOException {
+      tell(Kind.WRITE, path(), Arrays.stream(sources).mapToLong(ByteBuffer::remaining).sum());
+      file.write(sources, position);
     }
 
     @Override

@@ -9,6 +9,7 @@ import java.nio.channels.ClosedChannelException;
 import java.nio.channels.NonWritableChannelException;
 import java.nio.channels.WritableByteChannel;
 import java.nio.file.Path;
+import java.util.Arrays;
 
 /** An open file on a {@link SimDisk}. */
 final class SimFile implements DiskFile {
@@ -61,6 +62,14 @@ final class SimFile implements DiskFile {
           int part = disk.partOf(source.remaining());
           writeWhatFits(source.slice(source.position(), part), position);
         });
+  }
+
+  @Override
+  public void write(ByteBuffer[] sources, long position) throws IOException {
+    ByteBuffer all =
+        ByteBuffer.allocate(Arrays.stream(sources).mapToInt(ByteBuffer::remaining).sum());
+    Arrays.stream(sources).forEach(all::put);
+    write(all.flip(), position);
   }
 
   private void writeWhatFits(ByteBuffer source, long position) throws IOException {

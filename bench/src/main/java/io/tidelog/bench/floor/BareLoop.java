@@ -12,9 +12,9 @@ import java.nio.file.StandardOpenOption;
 
 /**
  * The child process. {@code receive FILE PIECE_BYTES}: what comes over one connection goes to the
- * file piece by piece, and each is acknowledged with one byte. {@code send FILE PIECE_BYTES}: each
- * byte that comes is answered with the next piece of the file, by sendfile. The port is printed
- * first; it ends with the connection.
+ * file, all whole pieces of a read in one write, and each is acknowledged with one byte. {@code
+ * send FILE PIECE_BYTES}: each byte that comes is answered with the next piece of the file, by
+ * sendfile. The port is printed first; it ends with the connection.
  */
 public final class BareLoop {
   /** One read takes so much, or one piece. */
@@ -54,11 +54,9 @@ public final class BareLoop {
     int written = 0;
     while (peer.read(bytes) >= 0) {
       int whole = bytes.position() / pieceBytes;
-      for (int i = written; i < whole; i++) {
-        ByteBuffer piece = bytes.slice(i * pieceBytes, pieceBytes);
-        while (piece.hasRemaining()) {
-          file.write(piece);
-        }
+      ByteBuffer fresh = bytes.slice(written * pieceBytes, (whole - written) * pieceBytes);
+      while (fresh.hasRemaining()) {
+        file.write(fresh);
       }
       peer.write(acknowledgements.clear().limit(whole - written));
       written = whole % pieces;

@@ -15,7 +15,7 @@ import java.nio.file.Path;
 import java.nio.file.StandardOpenOption;
 import java.time.Duration;
 
-/** What it costs to receive a stream and to write it to a file, one batch at a time. */
+/** What it costs to receive a stream and to write it to a file, in whole batches. */
 public final class ReceiveFloor implements Subject {
   private static final int DEPTH = 32;
 
