@@ -15,7 +15,7 @@ public interface Commitment {
         }
 
         @Override
-        public void written(PartitionLog log) {
+        public void written(PartitionLog log, int batches) {
           // Committed already.
         }
       };
@@ -28,6 +28,6 @@ public interface Commitment {
    */
   long highWatermarkAfter(long highWatermark, long end);
 
-  /** Told after each append, outside of the log's lock, so that it can commit later. */
-  void written(PartitionLog log);
+  /** Told after so many batches were appended, outside of the log's lock, so that it can commit later. */
+  void written(PartitionLog log, int batches);
 }

@@ -48,11 +48,12 @@ public final class GroupSync implements Commitment {
   }
 
   @Override
-  public void written(PartitionLog log) {
+  public void written(PartitionLog log, int batches) {
     lock.lock();
     try {
       waiting.add(log);
-      if (++waitingAppends == expectedAppends) {
+      waitingAppends += batches;
+      if (waitingAppends >= expectedAppends) {
         gathered.signal();
       }
       if (running) {

@@ -144,7 +144,7 @@ public final class PartitionLog {
       throws IOException {
     Appended appended = appender.append(produced, leaderEpoch, source, guard);
     if (!appended.duplicate()) {
-      wasWritten();
+      wasWritten(1);
     }
     return appended;
   }
@@ -157,16 +157,17 @@ public final class PartitionLog {
   public void appendAll(List<Offer> offers) {
     appender.appendAll(offers);
     try {
-      if (offers.stream().anyMatch(Offer::isWritten)) {
-        wasWritten();
+      int written = (int) offers.stream().filter(Offer::isWritten).count();
+      if (written > 0) {
+        wasWritten(written);
       }
     } catch (IOException | RuntimeException e) {
       offers.stream().filter(Offer::isAccepted).forEach(offer -> offer.refuse(e));
     }
   }
 
-  private void wasWritten() throws IOException {
-    writer.commitment().written(this);
+  private void wasWritten(int batches) throws IOException {
+    writer.commitment().written(this, batches);
     flushIfDue();
     tellListeners();
   }
@@ -191,7 +192,7 @@ public final class PartitionLog {
    */
   public Appended appendMarker(EndTransactionMarker marker, int leaderEpoch) throws IOException {
     Appended appended = appender.appendMarker(marker, leaderEpoch);
-    wasWritten();
+    wasWritten(1);
     return appended;
   }
 
@@ -345,7 +346,7 @@ public final class PartitionLog {
     } catch (IOException e) {
       if (!isClosed()) {
         around.host().noticed(this + " waits for its disk: " + e.getMessage());
-        around.host().later(RETRY_MS, () -> writer.commitment().written(this));
+        around.host().later(RETRY_MS, () -> writer.commitment().written(this, 1));
       }
     }
   }
