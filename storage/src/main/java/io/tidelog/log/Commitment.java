@@ -28,6 +28,9 @@ public interface Commitment {
    */
   long highWatermarkAfter(long highWatermark, long end);
 
-  /** Told after so many batches were appended, outside of the log's lock, so that it can commit later. */
+  /**
+   * Told after so many batches were appended, outside of the log's lock, so that it can commit
+   * later.
+   */
   void written(PartitionLog log, int batches);
 }
