@@ -22,29 +22,50 @@ final class AppendQueue {
   /** Each holds a receive buffer. */
   private static final int MOST_REQUESTS = 256;
 
+  /**
+   * What is not records takes up to a hundred times its bytes in the heap, until the answer is
+   * sent. After so many such bytes in a round, no request waits for the next.
+   */
+  private static final int MOST_FIELD_BYTES = 64 << 10;
+
   private final EventLoop loop;
   private final Map<PartitionLog, List<Offer>> offers = new LinkedHashMap<>();
   private final Queue<ProduceRun> requests = new ArrayDeque<>();
-  private long sizeBytes;
+  private long offeredBytes;
+  private long fieldBytes;
+  private boolean isInRound;
 
   AppendQueue(EventLoop loop) {
     this.loop = loop;
   }
 
-  /** Adds a batch; its request follows with {@link #whenAppended}. */
-  void add(PartitionLog log, Offer offer) {
-    offers.computeIfAbsent(log, first -> new ArrayList<>()).add(offer);
-    sizeBytes += offer.sizeBytes();
+  /** Appends what a request offers and lets it go on; that may be before this returns. */
+  void add(ProduceRun request) {
+    if (!isInRound) {
+      loop.execute(this::endRound);
+      isInRound = true;
+    }
+    requests.add(request);
+    fieldBytes += request.sizeBytes();
+    for (PartitionAppend append : request.appends()) {
+      Offer offer = append.offer();
+      if (offer != null) {
+        offers.computeIfAbsent(append.log(), first -> new ArrayList<>()).add(offer);
+        offeredBytes += offer.sizeBytes();
+        fieldBytes -= offer.sizeBytes();
+      }
+    }
+    if (offeredBytes >= MOST_BYTES
+        || requests.size() >= MOST_REQUESTS
+        || fieldBytes >= MOST_FIELD_BYTES) {
+      appendNow();
+    }
   }
 
-  /** Lets a request go on once its batches were appended; that may be before this returns. */
-  void whenAppended(ProduceRun request) {
-    requests.add(request);
-    if (sizeBytes >= MOST_BYTES || requests.size() >= MOST_REQUESTS) {
-      appendNow();
-    } else if (requests.size() == 1) {
-      loop.execute(this::appendNow);
-    }
+  private void endRound() {
+    isInRound = false;
+    fieldBytes = 0;
+    appendNow();
   }
 
   /** Appends all, and lets their requests go on; each is answered, whatever is thrown. */
@@ -53,7 +74,7 @@ final class AppendQueue {
       offers.forEach(PartitionLog::appendAll);
     } finally {
       offers.clear();
-      sizeBytes = 0;
+      offeredBytes = 0;
       for (ProduceRun request = requests.poll(); request != null; request = requests.poll()) {
         try {
           request.appended();

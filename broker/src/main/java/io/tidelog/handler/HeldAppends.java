@@ -97,7 +97,7 @@ final class HeldAppends {
 
   /** The markers that have been written meanwhile have made the guards void. */
   private void askAgain() {
-    held.stream().filter(PartitionAppend::isHeld).forEach(PartitionAppend::beginAgain);
+    held.stream().filter(PartitionAppend::isHeld).forEach(PartitionAppend::begin);
     if (held.stream().anyMatch(PartitionAppend::isHeld)) {
       ask();
     } else {

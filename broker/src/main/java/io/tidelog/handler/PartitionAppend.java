@@ -4,6 +4,7 @@ import io.tidelog.coordinator.JoinRule;
 import io.tidelog.log.AppendSource;
 import io.tidelog.log.Appended;
 import io.tidelog.log.Offer;
+import io.tidelog.log.PartitionLog;
 import io.tidelog.producer.FirstBatch;
 import io.tidelog.producer.ProducerStateException;
 import io.tidelog.producer.TransactionGuard;
@@ -52,21 +53,32 @@ final class PartitionAppend {
   }
 
   /**
-   * Makes the batch an {@link #offer}, or finds out why not. A batch that begins a transaction here
-   * is held until {@link #goOn}.
+   * Appends the batch, or finds out why not. A batch that begins a transaction here is held until
+   * {@link #goOn}.
    */
-  void prepare(ProduceRequestData request, short version) {
-    if (!found.isUsable()) {
-      response.setErrorCode(found.error().code());
-      return;
-    }
+  void run(ProduceRequestData request, short version) {
     try {
-      checkAllowed(request, version);
+      if (!isAllowed(request, version)) {
+        return;
+      }
       if (sent.isTransactional()) {
         rule = JoinRule.ofProduce(version);
-        takeGuard();
+        begin();
+      } else {
+        append(TransactionGuard.NONE);
       }
-      if (!isHeld()) {
+    } catch (IOException | RuntimeException refused) {
+      explain(refused);
+    }
+  }
+
+  /**
+   * Instead of {@link #run}, for a batch outside of transactions: makes it an {@link #offer}, or
+   * finds out why not.
+   */
+  void prepare(ProduceRequestData request, short version) {
+    try {
+      if (isAllowed(request, version)) {
         offer = new Offer(sent.bytes(), found.partition().leaderEpoch());
       }
     } catch (RuntimeException refused) {
@@ -74,14 +86,16 @@ final class PartitionAppend {
     }
   }
 
-  /** Puts its offer, if it has one, into the queue. */
-  void offer(AppendQueue queue) {
-    if (offer != null) {
-      queue.add(found.log(), offer);
-    }
+  /** What is to be offered to the {@link #log}; null if nothing is. */
+  Offer offer() {
+    return offer;
   }
 
-  /** Takes in what has become of its offer, if it has one. */
+  PartitionLog log() {
+    return found.log();
+  }
+
+  /** Takes in what has become of its offer, if it has made one. */
   void settle() {
     try {
       if (offer != null) {
@@ -92,25 +106,21 @@ final class PartitionAppend {
     }
   }
 
-  /** Appends a batch that is held if its transaction is open now, else takes a new guard. */
-  void beginAgain() {
+  /** Appends a batch of a transaction that is open here, else holds it under a guard. */
+  void begin() {
     guard = null;
     try {
-      takeGuard();
-      if (!isHeld()) {
+      RecordBatch batch = sent.header();
+      FirstBatch first =
+          new FirstBatch(
+              batch.producerId(), batch.producerEpoch(), batch.baseSequence(), rule.protocol());
+      guard = found.log().guardTransaction(first).orElse(null);
+      if (guard == null) {
         append(TransactionGuard.NONE);
       }
     } catch (IOException | RuntimeException refused) {
       explain(refused);
     }
-  }
-
-  private void takeGuard() {
-    RecordBatch batch = sent.header();
-    FirstBatch first =
-        new FirstBatch(
-            batch.producerId(), batch.producerEpoch(), batch.baseSequence(), rule.protocol());
-    guard = found.log().guardTransaction(first).orElse(null);
   }
 
   /** Whether the batch waits for the transaction coordinator. */
@@ -177,7 +187,7 @@ final class PartitionAppend {
     return name().toString();
   }
 
-  /** The answer for this partition, after {@link #settle} unless it waits. */
+  /** The answer for this partition, right after {@link #run} or {@link #settle} unless it waits. */
   PartitionProduceResponse response() {
     return response;
   }
@@ -188,7 +198,11 @@ final class PartitionAppend {
   }
 
   /** The rules that depend on the request; those of the batch alone are the log's. */
-  private void checkAllowed(ProduceRequestData request, short version) {
+  private boolean isAllowed(ProduceRequestData request, short version) {
+    if (!found.isUsable()) {
+      response.setErrorCode(found.error().code());
+      return false;
+    }
     if (version < FIRST_VERSION_WITH_ZSTD && sent.isCompressedWith(Compression.ZSTD)) {
       throw new UnsupportedCompressionTypeException(
           "zstd needs Produce v" + FIRST_VERSION_WITH_ZSTD + ", this is v" + version);
@@ -200,6 +214,7 @@ final class PartitionAppend {
       throw new InvalidTopicException(
           found.topic().name() + " is written by the broker alone, not by clients");
     }
+    return true;
   }
 
   private void written(Appended appended) {

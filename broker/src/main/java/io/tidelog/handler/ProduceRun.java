@@ -17,9 +17,9 @@ import org.apache.kafka.common.protocol.Errors;
 import org.apache.kafka.common.requests.ProduceRequest;
 
 /**
- * One request to produce. What may be written is written in this round of the loop, by its {@link
- * AppendQueue}; a batch that begins a transaction in its partition waits until the transaction
- * coordinator has admitted it.
+ * One request to produce. What may be written is written in this round of the loop, mostly by its
+ * {@link AppendQueue}; a batch that begins a transaction in its partition waits until the
+ * transaction coordinator has admitted it.
  *
  * <p>acks=0 gets no answer, and a closed connection where something failed. acks=1 and acks=all
  * mean the same on one node: the answer waits until the high watermark has passed the batch, which
@@ -62,19 +62,25 @@ final class ProduceRun {
       refuse(refused);
       return;
     }
-    boolean isAnyHeld = false;
-    for (PartitionAppend append : appends) {
-      append.prepare(produce.data(), request.version());
-      append.offer(queue);
-      isAnyHeld |= append.isHeld();
+    // No request may be started after one without acks has failed, nor pass one that is held.
+    if (produce.acks() == 0 || produce.data().transactionalId() != null) {
+      queue.appendNow();
+      appends.forEach(append -> append.run(produce.data(), request.version()));
+      appended();
+    } else {
+      appends.forEach(append -> append.prepare(produce.data(), request.version()));
+      request.keepPlace();
+      queue.add(this);
     }
-    if (!isAnyHeld) {
-      request.queue();
-    }
-    queue.whenAppended(this);
-    if (produce.acks() == 0) {
-      queue.appendNow(); // if it fails, no request after it may be started
-    }
+  }
+
+  List<PartitionAppend> appends() {
+    return appends;
+  }
+
+  /** Bytes of the request, with its records. */
+  int sizeBytes() {
+    return request.sizeBytes();
   }
 
   /** An error of ours has come in the way. */
@@ -82,7 +88,7 @@ final class ProduceRun {
     answer.fail(cause);
   }
 
-  /** Goes on after what it has offered was appended or refused. */
+  /** Goes on after each batch was appended, refused or held. */
   void appended() {
     List<PartitionAppend> held = new ArrayList<>(0);
     for (PartitionAppend append : appends) {

@@ -52,9 +52,9 @@ final class AnswerQueue {
     endsHere |= exchange.outcome() == Outcome.CLOSE;
   }
 
-  /** Whether the last request is appended before this round of the loop ends. */
-  boolean hasQueuedAppend() {
-    return !exchanges.isEmpty() && exchanges.getLast().request().isQueued();
+  /** Whether answers are to come, and wait for nothing but appends. */
+  boolean awaitsOnlyAppends() {
+    return !exchanges.isEmpty() && outbox.isEmpty() && unanswered == unansweredProduces;
   }
 
   /** Whether an answer closes the connection, so that no request after it may be started. */

@@ -141,6 +141,11 @@ final class Connection implements Loop.Selectable {
 
   /** Closes a connection from which no more is expected. */
   void closeSilent(String reason) {
+    tellClosed(reason);
+    close();
+  }
+
+  private void tellClosed(String reason) {
     if (isInsideFrame()) {
       LOG.warn(
           "Closed the connection from {}: {} inside a frame, after {}",
@@ -150,7 +155,6 @@ final class Connection implements Loop.Selectable {
     } else {
       LOG.debug("Closed the connection from {}: {}", peer, reason);
     }
-    close();
   }
 
   void close() {
@@ -205,9 +209,7 @@ final class Connection implements Loop.Selectable {
     boolean beginsFrame = !reader.isInsideFrame();
     int read = reader.read(channel);
     if (read < 0) {
-      if (!answers.hasQueuedAppend()) { // else it is answered first: the end is read again
-        closeSilent("its client ended it");
-      }
+      ended();
       return false;
     }
     lastMoveNanos = loop.nanoTime();
@@ -217,6 +219,15 @@ final class Connection implements Loop.Selectable {
     pace.received(read, lastMoveNanos);
     service.events().received(read);
     return reader.filledItsRoom();
+  }
+
+  /** The client sends no more. It may still listen, to hear what was stored. */
+  private void ended() {
+    tellClosed("its client ended it");
+    isClosing = true;
+    if (!answers.awaitsOnlyAppends()) {
+      close();
+    }
   }
 
   /** Starts requests and sends answers until neither can go on. */

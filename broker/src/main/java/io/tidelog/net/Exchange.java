@@ -54,7 +54,7 @@ final class Exchange implements Answer, Runnable {
 
   /** Whether what a produce request brought can no longer be passed by what a later one brings. */
   boolean hasItsPlace() {
-    return answered || !request.holdsBuffer() || request.isQueued();
+    return answered || !request.holdsBuffer() || request.keepsPlace();
   }
 
   long startedNanos() {

@@ -201,7 +201,10 @@ final class FrameReader {
       frameStart = 0;
       return true;
     }
-    ByteBuffer larger = pool.acquireToFinish(wanted, this);
+    ByteBuffer larger = usualBytes > wanted ? pool.acquire(usualBytes) : null;
+    if (larger == null) {
+      larger = pool.acquireToFinish(wanted, this);
+    }
     if (larger == null) {
       old.limit(old.capacity()).position(frameStart + have);
       return false;

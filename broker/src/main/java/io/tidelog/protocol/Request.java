@@ -20,15 +20,23 @@ import org.apache.kafka.server.authorizer.AuthorizableRequestContext;
 public final class Request implements AuthorizableRequestContext {
   private final RequestHeader header;
   private final AbstractRequest body;
+  private final int sizeBytes;
   private final Peer peer;
   private final EventLoop loop;
   private final AtomicReference<FrameBuffer> buffer;
-  private boolean isQueued;
+  private boolean keepsPlace;
 
-  Request(
-      RequestHeader header, AbstractRequest body, Peer peer, EventLoop loop, FrameBuffer buffer) {
-    this.header = header;
-    this.body = body;
+  /**
+   * What a frame holds.
+   *
+   * @param sizeBytes of the frame
+   */
+  record Contents(RequestHeader header, AbstractRequest body, int sizeBytes) {}
+
+  Request(Contents contents, Peer peer, EventLoop loop, FrameBuffer buffer) {
+    this.header = contents.header;
+    this.body = contents.body;
+    this.sizeBytes = contents.sizeBytes;
     this.peer = peer;
     this.loop = loop;
     this.buffer = new AtomicReference<>(buffer);
@@ -55,6 +63,11 @@ public final class Request implements AuthorizableRequestContext {
     return type.cast(body);
   }
 
+  /** Bytes of its frame, without the length. */
+  public int sizeBytes() {
+    return sizeBytes;
+  }
+
   public Peer peer() {
     return peer;
   }
@@ -75,16 +88,16 @@ public final class Request implements AuthorizableRequestContext {
   }
 
   /**
-   * Says that what it brought is appended before this round of its loop ends, and before what later
-   * requests bring. Only from the loop's thread.
+   * Promises that what later requests bring is appended after what this one has brought, so that
+   * they may be started. Only from the loop's thread.
    */
-  public void queue() {
-    isQueued = true;
+  public void keepPlace() {
+    keepsPlace = true;
   }
 
-  /** Whether it was {@link #queue}d and its bytes are still needed. */
-  public boolean isQueued() {
-    return isQueued && holdsBuffer();
+  /** Whether {@link #keepPlace} was called. */
+  public boolean keepsPlace() {
+    return keepsPlace;
   }
 
   /** Whether the bytes of this request may still be needed. */

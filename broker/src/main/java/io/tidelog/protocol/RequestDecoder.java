@@ -37,13 +37,14 @@ public final class RequestDecoder {
   public Request decode(ByteBuffer frame, Peer peer, EventLoop loop, FrameBuffer buffer)
       throws BadRequestException {
     ApiKeys api = offeredApi(frame);
+    int sizeBytes = frame.remaining();
     RequestHeader header = header(frame);
-    AbstractRequest body = body(header, frame);
+    Request.Contents contents = new Request.Contents(header, body(header, frame), sizeBytes);
     if (api.requiresDelayedAllocation) {
-      return new Request(header, body, peer, loop, buffer);
+      return new Request(contents, peer, loop, buffer);
     }
     buffer.release();
-    return new Request(header, body, peer, loop, null);
+    return new Request(contents, peer, loop, null);
   }
 
   private ApiKeys offeredApi(ByteBuffer frame) throws BadRequestException {

@@ -91,6 +91,23 @@ class PipelinedProduceTest extends WithBroker {
     }
   }
 
+  @Test
+  void also_when_it_waits_for_the_disk_or_behind_a_request_that_is_refused() throws IOException {
+    Topic topic = broker.create("durable", 1, Map.of("tidelog.durability", "fsync"));
+    for (int i = 0; i < 20; i++) {
+      try (RawClient wire = broker.connect()) {
+        sendAtOnce(
+            wire,
+            List.of(
+                client.produceRequest(topic, 0, Batches.of("a")),
+                client.produceRequest(topic, 1, Batches.of("nowhere"))));
+        wire.endSending();
+        assertThat(outcomes(wire, 2)).containsExactly("NONE " + i, "UNKNOWN_TOPIC_OR_PARTITION -1");
+        assertThat(wire.isClosedByBroker()).isTrue();
+      }
+    }
+  }
+
   private static void sendAtOnce(RawClient wire, List<AbstractRequest> requests)
       throws IOException {
     ByteArrayOutputStream all = new ByteArrayOutputStream();

@@ -7,6 +7,7 @@ import io.tidelog.protocol.FrameBuffer;
 import java.nio.ByteBuffer;
 import java.nio.channels.ReadableByteChannel;
 import java.util.ArrayList;
+import java.util.Collections;
 import java.util.List;
 import java.util.Random;
 import org.junit.jupiter.api.Test;
@@ -85,6 +86,35 @@ class FrameReaderTest {
       reader.rest();
     }
     assertThat(moves).as("buffers used for the last frame").isEqualTo(1);
+  }
+
+  @Test
+  void a_buffer_grows_with_what_comes_at_once_up_to_a_bound_and_shrinks_again() throws Exception {
+    List<byte[]> frames = Collections.nCopies(2_000, new byte[1_000]);
+    assertThat(buffersFor(Arriving.of(frames, 1 << 20))).isSorted().endsWith(256L << 10);
+    assertThat(buffersFor(Arriving.of(frames, 1_004)))
+        .last()
+        .satisfies(bytes -> assertThat(bytes).isLessThanOrEqualTo(2L * BufferPool.SMALLEST_BYTES));
+  }
+
+  /** The memory that is used at each read of a stream, whose frames are held as produces are. */
+  private List<Long> buffersFor(Arriving stream) throws Exception {
+    List<Long> used = new ArrayList<>();
+    List<FrameBuffer> claims = new ArrayList<>();
+    while (stream.bytes().hasRemaining()) {
+      reader.makeRoom();
+      claims.forEach(FrameBuffer::release);
+      claims.clear();
+      reader.read(stream);
+      used.add(pool.usedBytes());
+      while (reader.hasNext()) {
+        reader.next();
+        claims.add(reader.claim());
+      }
+      reader.rest();
+    }
+    claims.forEach(FrameBuffer::release);
+    return used;
   }
 
   @Test

@@ -19,9 +19,9 @@ import org.apache.kafka.common.requests.RequestHeader;
 import org.apache.kafka.common.resource.ResourceType;
 
 /** Frames and what surrounds them, for tests without a socket. */
-final class Frames {
+public final class Frames {
   static final RequestHandler UNUSED = (request, answer) -> {};
-  static final Peer PEER =
+  public static final Peer PEER =
       new Peer(
           "id",
           new InetSocketAddress(InetAddress.getLoopbackAddress(), 9092),
@@ -31,7 +31,7 @@ final class Frames {
   private Frames() {}
 
   /** Every API and version that Kafka's messages know, but for ApiVersions as always. */
-  static OfferedApis everything() {
+  public static OfferedApis everything() {
     OfferedApis.Builder apis = OfferedApis.builder(new NoFacts());
     for (ApiKeys api : ApiKeys.values()) {
       if (api != ApiKeys.API_VERSIONS && api.hasValidVersion()) {
@@ -53,7 +53,7 @@ final class Frames {
   }
 
   /** A request's frame without its length. */
-  static ByteBuffer of(ApiKeys api, short version, ApiMessage body) {
+  public static ByteBuffer of(ApiKeys api, short version, ApiMessage body) {
     ByteBuffer header = header(api, version);
     ByteBuffer bytes = MessageUtil.toByteBufferAccessor(body, version).buffer();
     return ByteBuffer.allocateDirect(header.remaining() + bytes.remaining())

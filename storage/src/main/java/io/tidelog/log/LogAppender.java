@@ -134,20 +134,20 @@ final class LogAppender {
   }
 
   private boolean mayJoin(BatchRun run, RecordBatch batch) throws IOException {
-    if (!writer.rollRule().allowsAfter(run, writer.view().active(), batch, writer.settings())) {
-      return false;
-    }
+    LogView view = writer.view();
+    return writer.rollRule().allowsAfter(run, view.active(), batch, writer.settings())
+        && isNextOfProducer(run, batch)
+        && around.host().takeKnownRoom(view.directory(), batch.sizeBytes());
+  }
+
+  private boolean isNextOfProducer(BatchRun run, RecordBatch batch) {
     RecordBatch earlier = run.lastOfProducerOf(batch);
+    if (earlier != null) {
+      return writer.producers().states().continues(earlier, batch);
+    }
     try {
-      if (earlier == null) {
-        return check(batch, AppendSource.CLIENT, TransactionGuard.NONE).isEmpty();
-      }
-      if (!writer.producers().states().continues(earlier, batch)) {
-        return false;
-      }
-      takeRoom(batch);
-      return true;
-    } catch (ProducerStateException | NoRoomException toldWhenItIsFirst) {
+      return writer.producers().check(batch, AppendSource.CLIENT, TransactionGuard.NONE).isEmpty();
+    } catch (ProducerStateException toldWhenItIsFirst) {
       return false;
     }
   }
@@ -175,13 +175,9 @@ final class LogAppender {
       return Optional.of(Appended.again(there.get(), writer.view().start()));
     }
     if (source == AppendSource.CLIENT) {
-      takeRoom(batch);
+      around.host().takeRoom(writer.view().directory(), batch.sizeBytes());
     }
     return Optional.empty();
-  }
-
-  private void takeRoom(RecordBatch batch) throws NoRoomException {
-    around.host().takeRoom(writer.view().directory(), batch.sizeBytes());
   }
 
   private Appended appendNew(RecordBatch batch, int leaderEpoch) throws IOException {

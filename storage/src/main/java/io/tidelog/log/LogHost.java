@@ -23,6 +23,12 @@ public interface LogHost {
    */
   void takeRoom(Path folder, int batchBytes) throws NoRoomException;
 
+  /**
+   * The same for a batch behind others that are not written yet, of which the file system could not
+   * tell: takes room only if it is known to be there, and answers whether it was.
+   */
+  boolean takeKnownRoom(Path folder, int batchBytes);
+
   /** Learns that a log is about to be cut, so that it ends at an offset. */
   void cutting(PartitionLog log, long end) throws IOException;
 

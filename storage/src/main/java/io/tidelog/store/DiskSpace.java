@@ -80,6 +80,16 @@ public final class DiskSpace {
     }
   }
 
+  /** Takes room for a further batch if no file system has to be asked; whether it has. */
+  boolean takeKnown(Path folder, int batchBytes) {
+    for (int i = 0; i < rooms.size(); i++) {
+      if (rooms.get(i).holds(folder) && !rooms.get(i).takeKnown(batchBytes)) {
+        return false;
+      }
+    }
+    return true;
+  }
+
   private void look() {
     rooms.forEach(Room::askIfDue);
     for (Debt debt : List.copyOf(debts)) {

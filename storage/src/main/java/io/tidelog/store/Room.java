@@ -80,6 +80,11 @@ final class Room {
     }
   }
 
+  /** Takes room for a batch out of what may be appended without asking; whether that was enough. */
+  boolean takeKnown(int batchBytes) {
+    return shortage == null && unaskedBytes.addAndGet(-batchBytes) >= 0;
+  }
+
   /** Asks the file system if that is due; to be called every second. */
   synchronized void askIfDue() {
     if (shortage != null || Math.abs(around.clock().millis() - askedMs) >= unaskedMs) {

@@ -73,6 +73,11 @@ final class StoreHost implements LogHost {
   }
 
   @Override
+  public boolean takeKnownRoom(Path folder, int batchBytes) {
+    return space.takeKnown(folder, batchBytes);
+  }
+
+  @Override
   public void cutting(PartitionLog log, long end) throws IOException {
     if (served.get(log.topicPartition()) == log) {
       cleanOffsets.cut(log, end);

@@ -71,6 +71,21 @@ class SharedWritesCrashTest {
   }
 
   @Test
+  void they_leave_the_reserve_of_the_disk_alone() throws IOException {
+    try (SimDisk disk = new SimDisk(1)) {
+      disk.createDirectories(DATA);
+      try (Lab lab = Lab.open(disk, DATA, Map.of(), 50_000)) {
+        append(lab.orders(), 1);
+        disk.limitSpace(53_000);
+        lab.scheduler.advanceMs(30_000);
+        List<Offer> offers = append(lab.orders(), 200);
+        assertThat(offers.get(20).outcome().baseOffset()).isEqualTo(21);
+        assertThat(disk.usableBytes(DATA)).isBetween(50_000L, 50_200L);
+      }
+    }
+  }
+
+  @Test
   void a_power_cut_at_any_call_loses_nothing_that_was_acknowledged() throws Exception {
     assertThat(sweep().afterEachCut(SharedWritesCrashTest::check)).isGreaterThan(40);
   }
