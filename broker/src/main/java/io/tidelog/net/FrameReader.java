@@ -23,6 +23,9 @@ final class FrameReader {
    */
   private static final int MANY_FRAMES_BYTES = 256 << 10;
 
+  /** And up to so many frames, since other connections wait while those of one read are served. */
+  private static final int MANY_FRAMES = 64;
+
   /**
    * From here on a frame is read to its end and no further, so that the next one starts in a buffer
    * of its own; until its length has come it is taken to be as long as the last one.
@@ -71,7 +74,8 @@ final class FrameReader {
     int read = channel.read(bytes);
     filled = !bytes.hasRemaining();
     if (filled && !isLong) {
-      expect(Math.max(usualBytes, Math.min(MANY_FRAMES_BYTES, 2 * usualBytes)));
+      long manyBytes = Math.min(MANY_FRAMES_BYTES, (long) MANY_FRAMES * lastFrameBytes);
+      expect((int) Math.min(manyBytes, 2L * usualBytes));
     } else if (read < usualBytes / 2) {
       expect(usualBytes - usualBytes / 8);
     }

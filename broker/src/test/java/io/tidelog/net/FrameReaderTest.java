@@ -90,9 +90,19 @@ class FrameReaderTest {
 
   @Test
   void a_buffer_grows_with_what_comes_at_once_up_to_a_bound_and_shrinks_again() throws Exception {
-    List<byte[]> frames = Collections.nCopies(2_000, new byte[1_000]);
+    List<byte[]> frames = Collections.nCopies(500, new byte[5_000]);
     assertThat(buffersFor(Arriving.of(frames, 1 << 20))).isSorted().endsWith(256L << 10);
-    assertThat(buffersFor(Arriving.of(frames, 1_004)))
+    assertThat(buffersFor(Arriving.of(frames, 1_000)))
+        .last()
+        .satisfies(bytes -> assertThat(bytes).isLessThanOrEqualTo(2L * BufferPool.SMALLEST_BYTES));
+  }
+
+  @Test
+  void a_flood_of_tiny_frames_is_read_in_small_pieces_even_after_large_ones() throws Exception {
+    List<byte[]> frames = new ArrayList<>(Collections.nCopies(200, new byte[5_000]));
+    frames.addAll(Collections.nCopies(50_000, new byte[20]));
+    assertThat(buffersFor(Arriving.of(frames, 1 << 20)))
+        .contains(256L << 10)
         .last()
         .satisfies(bytes -> assertThat(bytes).isLessThanOrEqualTo(2L * BufferPool.SMALLEST_BYTES));
   }
