@@ -23,10 +23,12 @@ import java.util.Optional;
  * appended. Any doubt ends such a {@link BatchRun}, so the files are those of single appends.
  */
 final class LogAppender {
+  private final PartitionLog log;
   private final LogWriter writer;
   private final LogSurroundings around;
 
-  LogAppender(LogWriter writer, LogSurroundings around) {
+  LogAppender(PartitionLog log, LogWriter writer, LogSurroundings around) {
+    this.log = log;
     this.writer = writer;
     this.around = around;
   }
@@ -34,35 +36,63 @@ final class LogAppender {
   /** Appends a batch, unless it is there already. */
   Appended append(ByteBuffer produced, int leaderEpoch, AppendSource source, TransactionGuard guard)
       throws IOException {
+    Appended appended;
     try (Validation validation = around.validations().borrow()) {
       RecordBatch batch = validation.validate(produced, source, writer.settings(), nowMs());
       writer.lock().lock();
       try {
         Optional<Appended> there = check(batch, source, guard);
-        return there.isPresent() ? there.get() : appendNew(batch, leaderEpoch);
+        if (there.isPresent()) {
+          return there.get();
+        }
+        appended = appendNew(batch, leaderEpoch);
       } finally {
         writer.lock().unlock();
       }
     }
+    wereWritten(1);
+    return appended;
   }
 
   /** Appends the marker that ends a transaction. */
   Appended appendMarker(EndTransactionMarker marker, int leaderEpoch) throws IOException {
+    Appended appended;
     try (Validation validation = around.validations().borrow()) {
       RecordBatch batch = validation.batchOf(marker, writer.settings(), nowMs());
       writer.lock().lock();
       try {
         writer.requireOpen();
         writer.producers().check(marker);
-        return appendNew(batch, leaderEpoch);
+        appended = appendNew(batch, leaderEpoch);
       } finally {
         writer.lock().unlock();
       }
     }
+    wereWritten(1);
+    return appended;
   }
 
   /** Appends clients' batches; each offer is accepted or refused. */
   void appendAll(List<Offer> offers) {
+    validateAndAppend(offers);
+    try {
+      int written = (int) offers.stream().filter(Offer::isWritten).count();
+      if (written > 0) {
+        wereWritten(written);
+      }
+    } catch (IOException | RuntimeException e) {
+      offers.stream().filter(Offer::isAccepted).forEach(offer -> offer.refuse(e));
+    }
+  }
+
+  /** What follows appends, outside of the lock. */
+  private void wereWritten(int batches) throws IOException {
+    writer.commitment().written(log, batches);
+    log.flushIfDue();
+    log.tellListeners();
+  }
+
+  private void validateAndAppend(List<Offer> offers) {
     try (Validation validation = around.validations().borrow()) {
       List<Offer> valid = new ArrayList<>(offers.size());
       long nowMs = nowMs();

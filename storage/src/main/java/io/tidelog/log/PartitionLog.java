@@ -45,7 +45,7 @@ public final class PartitionLog {
     this.identity = identity;
     this.around = around;
     this.writer = new LogWriter(identity, around, settings, contents);
-    this.appender = new LogAppender(writer, around);
+    this.appender = new LogAppender(this, writer, around);
     AbortedCheck check = new AbortedCheck(writer, around);
     this.reader = new LogReader(identity.topicPartition.toString(), new AbortedSearch(check));
     this.start = new LogStart(this, around.host(), writer);
@@ -142,11 +142,7 @@ public final class PartitionLog {
   public Appended append(
       ByteBuffer produced, int leaderEpoch, AppendSource source, TransactionGuard guard)
       throws IOException {
-    Appended appended = appender.append(produced, leaderEpoch, source, guard);
-    if (!appended.duplicate()) {
-      wasWritten(1);
-    }
-    return appended;
+    return appender.append(produced, leaderEpoch, source, guard);
   }
 
   /**
@@ -156,20 +152,6 @@ public final class PartitionLog {
    */
   public void appendAll(List<Offer> offers) {
     appender.appendAll(offers);
-    try {
-      int written = (int) offers.stream().filter(Offer::isWritten).count();
-      if (written > 0) {
-        wasWritten(written);
-      }
-    } catch (IOException | RuntimeException e) {
-      offers.stream().filter(Offer::isAccepted).forEach(offer -> offer.refuse(e));
-    }
-  }
-
-  private void wasWritten(int batches) throws IOException {
-    writer.commitment().written(this, batches);
-    flushIfDue();
-    tellListeners();
   }
 
   /**
@@ -191,9 +173,7 @@ public final class PartitionLog {
    *     written here; nothing was written
    */
   public Appended appendMarker(EndTransactionMarker marker, int leaderEpoch) throws IOException {
-    Appended appended = appender.appendMarker(marker, leaderEpoch);
-    wasWritten(1);
-    return appended;
+    return appender.appendMarker(marker, leaderEpoch);
   }
 
   /**
