@@ -1,12 +1,13 @@
 package io.tidelog.bench;
 
 import io.tidelog.bench.engine.Operation;
+import io.tidelog.bench.load.Footprint;
+import io.tidelog.bench.load.Growth;
 import io.tidelog.bench.result.Figure;
 import io.tidelog.bench.run.Load;
 import io.tidelog.bench.run.Plan;
 import java.util.ArrayList;
 import java.util.List;
-import java.util.Set;
 import java.util.function.Predicate;
 
 /**
@@ -21,34 +22,27 @@ record Choice(
   /** Names all operations. */
   private static final String ENGINE = "engine";
 
-  /** These have no target and take minutes. */
-  private static final Set<String> ONLY_BY_NAME = Set.of("first-read", "crash-short-session");
+  /** Names the loads that tell what more connections and partitions cost. */
+  private static final String GROWTH = "growth";
 
-  /**
-   * What has one of these names. Without any: what has a target, and unless it is to be quick
-   * growth and footprint too.
-   */
+  /** What has one of these names; without any, what has a target. */
   static Choice of(List<String> names, Plan plan) {
-    if (names.isEmpty()) {
-      return new Choice(
-          Operation.all().stream().filter(each -> each.time().hasTarget()).toList(),
-          usual(Loads.ofLife(), plan),
-          usual(Loads.ofRequests(plan), plan));
-    }
+    Predicate<Operation> isOperation =
+        names.isEmpty()
+            ? each -> each.time().hasTarget()
+            : each -> names.contains(ENGINE) || names.contains(each.name());
+    Predicate<Load> isLoad =
+        names.isEmpty()
+            ? each -> each.figures().stream().anyMatch(Figure::hasTarget)
+            : each -> names.contains(each.name()) || (names.contains(GROWTH) && isOfGrowth(each));
     return new Choice(
-        Operation.all().stream()
-            .filter(each -> names.contains(ENGINE) || names.contains(each.name()))
-            .toList(),
-        Loads.ofLife().stream().filter(each -> names.contains(each.name())).toList(),
-        Loads.ofRequests(plan).stream().filter(each -> names.contains(each.name())).toList());
+        Operation.all().stream().filter(isOperation).toList(),
+        Loads.ofLife().stream().filter(isLoad).toList(),
+        Loads.ofRequests(plan).stream().filter(isLoad).toList());
   }
 
-  private static <T extends Load> List<T> usual(List<T> loads, Plan plan) {
-    Predicate<Load> isUsual =
-        plan.equals(Plan.QUICK)
-            ? load -> load.figures().stream().anyMatch(Figure::hasTarget)
-            : load -> !ONLY_BY_NAME.contains(load.name());
-    return loads.stream().filter(isUsual).toList();
+  private static boolean isOfGrowth(Load load) {
+    return load instanceof Growth || load instanceof Footprint;
   }
 
   /** The names that there are. */
@@ -56,6 +50,7 @@ record Choice(
     List<String> names = new ArrayList<>();
     Loads.ofRequests(plan).forEach(load -> names.add(load.name()));
     Loads.ofLife().forEach(load -> names.add(load.name()));
+    names.add(GROWTH);
     names.add(ENGINE);
     Operation.all().forEach(operation -> names.add(operation.name()));
     return names;

@@ -37,7 +37,7 @@ public final class Profiles {
    * Profiles.
    *
    * @param args the {@code tidelog} launcher, its Java, the folder for results, one for the stacks,
-   *     and names of loads; without a name: all
+   *     and names of loads; without a name: those with a target
    */
   public static void main(String[] args) throws Exception {
     RunningServer.killAllAtExit();

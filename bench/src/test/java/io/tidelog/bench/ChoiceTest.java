@@ -10,13 +10,29 @@ import org.junit.jupiter.api.Test;
 
 class ChoiceTest {
   @Test
-  void the_whole_table_has_the_engine_and_the_largest_steps() {
+  void the_whole_table_has_the_engine_and_all_loads_with_a_target() {
     Choice all = Choice.of(List.of(), Plan.FULL);
 
     assertThat(all.operations())
         .extracting(Operation::name)
         .containsExactly("append-16x1k", "lookup-random", "lookup-tail", "lookup-time");
+    assertThat(all.ofLife())
+        .extracting(Load::name)
+        .containsExactly("start", "idle", "restart", "crash");
     assertThat(all.ofRequests())
+        .extracting(Load::name)
+        .hasSize(16)
+        .startsWith("produce-1k")
+        .endsWith("durable");
+  }
+
+  @Test
+  void growth_has_the_footprint_and_the_largest_steps() {
+    Choice growth = Choice.of(List.of("growth"), Plan.FULL);
+
+    assertThat(growth.operations()).isEmpty();
+    assertThat(growth.ofLife()).extracting(Load::name).containsExactly("footprint");
+    assertThat(growth.ofRequests())
         .extracting(Load::name)
         .contains("connections-5000")
         .endsWith("partitions-10000");
