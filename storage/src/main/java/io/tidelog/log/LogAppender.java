@@ -100,8 +100,8 @@ final class LogAppender {
         try {
           offer.valid(
               validation.validate(offer.produced(), AppendSource.CLIENT, writer.settings(), nowMs));
-        } catch (RuntimeException invalid) {
-          offer.refuse(invalid);
+        } catch (RuntimeException | LinkageError | OutOfMemoryError invalid) {
+          offer.refuse(invalid); // a codec that cannot load, or unpack, fails this batch alone
           continue;
         }
         valid.add(offer);

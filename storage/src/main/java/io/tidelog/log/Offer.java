@@ -13,7 +13,7 @@ public final class Offer {
   private final int leaderEpoch;
   private RecordBatch batch;
   private Appended appended;
-  private Exception refusal;
+  private Throwable refusal;
 
   /**
    * @param produced one batch, from position to limit; it is numbered in place
@@ -39,6 +39,9 @@ public final class Offer {
     }
     if (refusal instanceof RuntimeException refused) {
       throw refused;
+    }
+    if (refusal instanceof Error error) {
+      throw error;
     }
     if (appended == null) {
       throw new IllegalStateException("the batch was neither appended nor refused");
@@ -76,7 +79,7 @@ public final class Offer {
   /**
    * @param cause an {@link IOException} or an unchecked one
    */
-  void refuse(Exception cause) {
+  void refuse(Throwable cause) {
     appended = null;
     refusal = cause;
   }
