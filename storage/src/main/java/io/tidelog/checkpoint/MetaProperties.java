@@ -40,6 +40,7 @@ public record MetaProperties(
   private static final String VERSION = "version";
   private static final String CLUSTER_ID = "cluster.id";
   private static final String NODE_ID = "node.id";
+  private static final String BROKER_ID = "broker.id";
   private static final String DIRECTORY_ID = "directory.id";
 
   public MetaProperties {
@@ -56,6 +57,29 @@ public record MetaProperties(
     try {
       return Optional.of(new Parser(file.path(), file.read()).parse());
     } catch (NoSuchFileException e) {
+      return Optional.empty();
+    }
+  }
+
+  /**
+   * The contents of a version 0 file, which a broker in ZooKeeper mode writes.
+   *
+   * @param brokerId the value of {@code broker.id}
+   * @param clusterId empty for older brokers, which did not record it
+   */
+  public record ZooKeeperIdentity(int brokerId, Optional<String> clusterId) {}
+
+  /**
+   * Recognizes a directory written in ZooKeeper mode, whose file {@link #read} rejects.
+   *
+   * @return empty if the file is missing or is not a valid version 0 file
+   */
+  public static Optional<ZooKeeperIdentity> readZooKeeperIdentity(Disk disk, Path dataDirectory)
+      throws IOException {
+    StateFile file = new StateFile(disk, dataDirectory.resolve(FILE_NAME), MAX_BYTES);
+    try {
+      return new Parser(file.path(), file.read()).parseVersionZero();
+    } catch (NoSuchFileException | MalformedFileException e) {
       return Optional.empty();
     }
   }
@@ -103,16 +127,23 @@ public record MetaProperties(
       if (!version.trim().equals("1")) {
         throw malformed(VERSION, version, "version 1");
       }
-      return new MetaProperties(
-          take(CLUSTER_ID, "the cluster's id"), nodeId(), directoryId(), left);
+      return new MetaProperties(take(CLUSTER_ID, "<id>"), id(NODE_ID), directoryId(), left);
     }
 
-    private int nodeId() throws IOException {
-      String found = take(NODE_ID, "the broker's number");
+    Optional<ZooKeeperIdentity> parseVersionZero() throws IOException {
+      if (!take(VERSION, "0").trim().equals("0")) {
+        return Optional.empty();
+      }
+      return Optional.of(
+          new ZooKeeperIdentity(id(BROKER_ID), Optional.ofNullable(left.get(CLUSTER_ID))));
+    }
+
+    private int id(String key) throws IOException {
+      String found = take(key, "<id>");
       try {
         return CheckpointLines.number(found);
       } catch (IllegalArgumentException e) {
-        throw malformed(NODE_ID, found, "a number from 0");
+        throw malformed(key, found, "a non-negative integer");
       }
     }
 
@@ -142,7 +173,7 @@ public record MetaProperties(
           at > 0 && text.charAt(at - 1) != '\n' ? line - 1 : line,
           found,
           expected,
-          "Restore it; without it nobody can tell whose directory this is.");
+          "Restore the file: it identifies the cluster and node that own this directory.");
     }
   }
 }
