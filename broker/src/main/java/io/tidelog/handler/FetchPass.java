@@ -8,7 +8,6 @@ import io.tidelog.log.ReadUpTo;
 import io.tidelog.protocol.SliceRecords;
 import io.tidelog.record.RecordBatch;
 import java.io.IOException;
-import java.nio.ByteBuffer;
 import java.util.List;
 import org.apache.kafka.common.message.FetchRequestData.FetchPartition;
 import org.apache.kafka.common.message.FetchResponseData;
@@ -16,8 +15,6 @@ import org.apache.kafka.common.message.FetchResponseData.AbortedTransaction;
 import org.apache.kafka.common.message.FetchResponseData.EpochEndOffset;
 import org.apache.kafka.common.message.FetchResponseData.PartitionData;
 import org.apache.kafka.common.protocol.Errors;
-import org.apache.kafka.common.record.TimestampType;
-import org.apache.kafka.common.record.internal.DefaultRecordBatch;
 import org.apache.kafka.common.record.internal.MemoryRecords;
 import org.apache.kafka.common.requests.FetchResponse;
 
@@ -102,11 +99,11 @@ final class FetchPass {
     LogView view = log.view();
     FetchPartition asked = partition.asked();
     long offset = asked.fetchOffset();
-    if (offset < view.start() || offset > view.end()) {
+    EpochEndOffset diverging = asked.lastFetchedEpoch() < 0 ? null : divergence(partition);
+    if (offset < view.start() || (diverging == null && offset > view.end())) {
       fail(partition, Errors.OFFSET_OUT_OF_RANGE);
       return;
     }
-    EpochEndOffset diverging = asked.lastFetchedEpoch() < 0 ? null : divergence(partition);
     boolean hasRecords = diverging == null && offset < view.bound(fetch.bound());
     if (hasRecords && Math.min(asked.partitionMaxBytes(), fetch.maxBytes()) < 0) {
       fail(partition, Errors.UNKNOWN_SERVER_ERROR); // as Kafka says of limits below 0
@@ -118,9 +115,6 @@ final class FetchPass {
       PartitionData data = describe(asked, view);
       if (hasRecords) {
         addRecords(data, slice(asked, log));
-        if (bytes == 0) {
-          addGap(data, offset, view.bound(fetch.bound()));
-        }
       }
       if (diverging != null) {
         urgent = true;
@@ -158,29 +152,6 @@ final class FetchPass {
     if (!slice.aborted().isEmpty()) {
       data.setAbortedTransactions(slice.aborted().stream().map(FetchPass::asToldOf).toList());
     }
-  }
-
-  /**
-   * Where the last offsets of a log are lost, only a batch without records brings a reader to its
-   * end.
-   */
-  private void addGap(PartitionData data, long from, long end) {
-    ByteBuffer batch = ByteBuffer.allocate(RecordBatch.HEADER_BYTES);
-    DefaultRecordBatch.writeEmptyHeader(
-        batch,
-        RecordBatch.MAGIC,
-        RecordBatch.NO_PRODUCER_ID,
-        RecordBatch.NO_PRODUCER_EPOCH,
-        RecordBatch.NO_SEQUENCE,
-        from,
-        from + Math.min(end - from, Integer.MAX_VALUE) - 1,
-        RecordBatch.NO_LEADER_EPOCH,
-        TimestampType.CREATE_TIME,
-        RecordBatch.NO_TIMESTAMP,
-        false,
-        false);
-    data.setRecords(MemoryRecords.readableRecords(batch.flip()));
-    bytes += RecordBatch.HEADER_BYTES;
   }
 
   private static AbortedTransaction asToldOf(io.tidelog.segment.AbortedTransaction aborted) {

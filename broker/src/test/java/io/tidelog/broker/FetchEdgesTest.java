@@ -128,6 +128,24 @@ class FetchEdgesTest extends WithBroker {
   }
 
   @Test
+  void a_fetch_beyond_the_log_end_with_a_last_fetched_epoch_gets_the_diverging_epoch()
+      throws IOException {
+    client.waiting(LONG_MS, 1);
+    for (int version : new int[] {12, 18}) {
+      client.fetchVersion(version);
+      PartitionData beyond = fetchWith(client.at(0, 150).setLastFetchedEpoch(0));
+      assertThat(error(beyond)).isEqualTo(Errors.NONE);
+      assertThat(beyond.divergingEpoch().epoch()).isZero();
+      assertThat(beyond.divergingEpoch().endOffset()).isEqualTo(100);
+      assertThat(beyond.highWatermark()).isEqualTo(100);
+      assertThat(Batches.records(beyond)).isEmpty();
+      assertThat(error(fetchWith(client.at(0, 49).setLastFetchedEpoch(0))))
+          .as("below the log start offset")
+          .isEqualTo(Errors.OFFSET_OUT_OF_RANGE);
+    }
+  }
+
+  @Test
   void a_fetch_in_a_session_that_is_not_there_is_told_so() throws IOException {
     FetchRequest request = client.fetchRequest(topic, 0, 50);
     request.data().setSessionId(17).setSessionEpoch(3);
