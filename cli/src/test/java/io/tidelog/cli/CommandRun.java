@@ -23,6 +23,15 @@ public record CommandRun(int exitCode, byte[] outBytes, String err) {
 
   /** Runs a command with these bytes on its standard input. */
   public static CommandRun withInput(byte[] input, String... args) {
+    return run(input, false, args);
+  }
+
+  /** Runs a command as if its standard output were a terminal. */
+  public static CommandRun onTerminal(String... args) {
+    return run(new byte[0], true, args);
+  }
+
+  private static CommandRun run(byte[] input, boolean isOutTerminal, String... args) {
     ByteArrayOutputStream out = new ByteArrayOutputStream();
     ByteArrayOutputStream err = new ByteArrayOutputStream();
     int exitCode =
@@ -31,7 +40,8 @@ public record CommandRun(int exitCode, byte[] outBytes, String err) {
                 new ByteArrayInputStream(input),
                 new PrintStream(out, false, StandardCharsets.UTF_8),
                 new PrintStream(err, true, StandardCharsets.UTF_8),
-                Streams.ErrorOutput.REDIRECTED),
+                Streams.ErrorOutput.REDIRECTED,
+                isOutTerminal),
             action -> {},
             args);
     return new CommandRun(exitCode, out.toByteArray(), err.toString(StandardCharsets.UTF_8));

@@ -9,28 +9,35 @@ import java.io.PrintStream;
 import java.nio.charset.StandardCharsets;
 
 /**
- * Where a command reads and writes. Text is UTF-8.
+ * The standard streams of a command. Text is UTF-8.
  *
  * @param in standard input
- * @param out results alone; buffered, so whoever wants a line to be seen flushes it
- * @param err what a person should know: errors, progress
- * @param errors whether somebody looks at {@code err} while it is written
+ * @param out results only; buffered, so flush a line that must appear at once
+ * @param err errors, warnings and progress
+ * @param errors what {@code err} is connected to
+ * @param isOutTerminal whether {@code out} is a terminal, which gets tables and paragraphs instead
+ *     of the {@code key=value} lines that scripts parse
  */
-public record Streams(InputStream in, PrintStream out, PrintStream err, ErrorOutput errors) {
+public record Streams(
+    InputStream in, PrintStream out, PrintStream err, ErrorOutput errors, boolean isOutTerminal) {
   private static final int OUT_BUFFER_BYTES = 64 * 1024;
 
-  /** What the error output is connected to. */
+  /** What standard error is connected to. */
   public enum ErrorOutput {
-    /** A person sees it, so progress may be shown. */
+    /** A terminal, so progress may be shown. */
     TERMINAL,
-    /** A file or another program gets it. */
+    /** A file or a pipe. */
     REDIRECTED
   }
 
+  /** Streams whose standard output is a file or a pipe. */
+  public Streams(InputStream in, PrintStream out, PrintStream err, ErrorOutput errors) {
+    this(in, out, err, errors, false);
+  }
+
   /**
-   * Those of the process.
-   *
-   * @param errors see {@link ErrorOutput}; the launcher finds it out, for Java cannot
+   * The streams of this process. The launcher detects terminals with {@code test -t}, because
+   * {@link System#console} also depends on standard input and differs between Java versions.
    */
   public static Streams ofProcess(ErrorOutput errors) {
     return new Streams(
@@ -40,6 +47,7 @@ public record Streams(InputStream in, PrintStream out, PrintStream err, ErrorOut
             false,
             StandardCharsets.UTF_8),
         new PrintStream(new FileOutputStream(FileDescriptor.err), true, StandardCharsets.UTF_8),
-        errors);
+        errors,
+        Boolean.getBoolean("tidelog.stdout.terminal"));
   }
 }
