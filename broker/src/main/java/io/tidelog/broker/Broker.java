@@ -1,8 +1,9 @@
 package io.tidelog.broker;
 
-import io.tidelog.coordinator.GroupConfigs;
-import io.tidelog.coordinator.Groups;
-import io.tidelog.coordinator.Transactions;
+import io.tidelog.config.ServerSettings;
+import io.tidelog.coordinator.group.GroupConfigs;
+import io.tidelog.coordinator.group.Groups;
+import io.tidelog.coordinator.txn.Transactions;
 import io.tidelog.disk.NioDisk;
 import io.tidelog.handler.ClusterApis;
 import io.tidelog.handler.DataApis;
@@ -11,18 +12,17 @@ import io.tidelog.handler.FetchSessions;
 import io.tidelog.handler.GroupApis;
 import io.tidelog.handler.TopicApis;
 import io.tidelog.handler.TransactionApis;
+import io.tidelog.metadata.IdentityFiles;
+import io.tidelog.metadata.NodeIdentity;
+import io.tidelog.metadata.StartupValidator;
 import io.tidelog.net.NetEvents;
 import io.tidelog.net.Server;
 import io.tidelog.protocol.OfferedApis;
+import io.tidelog.replica.Topics;
 import io.tidelog.store.LogStore;
 import io.tidelog.store.StoreSettings;
 import io.tidelog.store.Surroundings;
 import io.tidelog.store.ThreadScheduler;
-import io.tidelog.topic.Admission;
-import io.tidelog.topic.IdentityFiles;
-import io.tidelog.topic.NodeIdentity;
-import io.tidelog.topic.ServerSettings;
-import io.tidelog.topic.Topics;
 import java.io.Closeable;
 import java.io.IOException;
 import java.net.InetSocketAddress;
@@ -110,7 +110,8 @@ public final class Broker implements AutoCloseable {
       Server.requireFree(settings.net(listener)); // recovery changes files
     }
     ServerSettings server = new ServerSettings(settings.explicit());
-    Admission admission = new Admission(around.disk(), settings.dataDirectories(), server);
+    StartupValidator admission =
+        new StartupValidator(around.disk(), settings.dataDirectories(), server);
     StoreSettings storeSettings =
         settings.store(admission.admit(settings.nodeId())).withTopicIds(admission.topicIds());
     LogStore store = parts.add(LogStore.open(settings.dataDirectories(), storeSettings, around));

@@ -1,18 +1,18 @@
 package io.tidelog.broker;
 
 import io.tidelog.checkpoint.TopicPartition;
-import io.tidelog.coordinator.GroupSettings;
-import io.tidelog.coordinator.TransactionSettings;
+import io.tidelog.config.CleanerConfigs;
+import io.tidelog.config.ServerSettings;
+import io.tidelog.coordinator.group.GroupSettings;
+import io.tidelog.coordinator.txn.TransactionSettings;
 import io.tidelog.handler.AdvertisedAddress;
 import io.tidelog.log.LogSettings;
+import io.tidelog.metadata.NodeIdentity;
 import io.tidelog.net.NetLimits;
 import io.tidelog.net.NetSettings;
 import io.tidelog.net.SocketTuning;
 import io.tidelog.store.CleanerSettings;
 import io.tidelog.store.StoreSettings;
-import io.tidelog.topic.CleanerConfigs;
-import io.tidelog.topic.NodeIdentity;
-import io.tidelog.topic.ServerSettings;
 import java.net.InetSocketAddress;
 import java.nio.file.InvalidPathException;
 import java.nio.file.Path;

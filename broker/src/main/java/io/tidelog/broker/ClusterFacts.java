@@ -1,7 +1,7 @@
 package io.tidelog.broker;
 
 import io.tidelog.protocol.BrokerFacts;
-import io.tidelog.topic.Topics;
+import io.tidelog.replica.Topics;
 import java.util.HashMap;
 import java.util.Map;
 import org.apache.kafka.image.MetadataImage;

@@ -1,13 +1,13 @@
 package io.tidelog.broker;
 
-import io.tidelog.coordinator.GroupSettings;
-import io.tidelog.coordinator.TransactionSettings;
+import io.tidelog.config.ConfigValue;
+import io.tidelog.config.ServerSynonyms;
+import io.tidelog.coordinator.group.GroupSettings;
+import io.tidelog.coordinator.txn.TransactionSettings;
 import io.tidelog.handler.ServerSetting;
 import io.tidelog.log.LogSettings;
 import io.tidelog.net.NetLimits;
 import io.tidelog.store.CleanerSettings;
-import io.tidelog.topic.ConfigValue;
-import io.tidelog.topic.ServerSynonyms;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;

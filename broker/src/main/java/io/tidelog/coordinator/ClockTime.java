@@ -4,7 +4,7 @@ import java.time.InstantSource;
 import org.apache.kafka.common.utils.Time;
 
 /** The broker's clock as Kafka's code asks for it. Elapsed time is the machine's. */
-record ClockTime(InstantSource clock) implements Time {
+public record ClockTime(InstantSource clock) implements Time {
 
   @Override
   public long milliseconds() {

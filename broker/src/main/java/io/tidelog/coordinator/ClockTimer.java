@@ -21,7 +21,7 @@ import org.slf4j.LoggerFactory;
  *
  * <p>Threads: any. Tasks run on the scheduler's threads, outside the lock.
  */
-final class ClockTimer implements Timer {
+public final class ClockTimer implements Timer {
   private static final Logger LOG = LoggerFactory.getLogger(ClockTimer.class);
   private static final int SMALLEST_SWEEP = 1024;
 
@@ -34,7 +34,7 @@ final class ClockTimer implements Timer {
   private long latestMs = Long.MIN_VALUE;
   private boolean closed;
 
-  ClockTimer(Time time, Scheduler scheduler) {
+  public ClockTimer(Time time, Scheduler scheduler) {
     this.time = time;
     this.scheduler = scheduler;
   }

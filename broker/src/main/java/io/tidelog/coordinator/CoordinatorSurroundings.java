@@ -11,4 +11,5 @@ import java.util.concurrent.Executor;
  * @param scheduler wakes the timer
  * @param executor one thread, for loads and for metadata that may wait
  */
-record CoordinatorSurroundings(InstantSource clock, Scheduler scheduler, Executor executor) {}
+public record CoordinatorSurroundings(
+    InstantSource clock, Scheduler scheduler, Executor executor) {}

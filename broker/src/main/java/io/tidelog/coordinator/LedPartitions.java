@@ -1,6 +1,6 @@
 package io.tidelog.coordinator;
 
-import io.tidelog.topic.Partition;
+import io.tidelog.replica.Partition;
 import java.util.Map;
 import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
@@ -11,7 +11,7 @@ import org.apache.kafka.server.util.timer.Timer;
 import org.apache.kafka.server.util.timer.TimerTask;
 
 /** The partitions of a coordinator's topic that this broker leads now. Any thread. */
-final class LedPartitions {
+public final class LedPartitions {
   /** How long the first requests wait for the logs to be loaded before they are answered. */
   private static final long LOAD_PATIENCE_MS = 1_000;
 
@@ -22,13 +22,13 @@ final class LedPartitions {
 
   private final Map<Integer, Led> byIndex = new ConcurrentHashMap<>();
 
-  Led add(Partition partition) {
+  public Led add(Partition partition) {
     Led led = new Led(partition, new CompletableFuture<>());
     byIndex.put(partition.index(), led);
     return led;
   }
 
-  void remove(int index) {
+  public void remove(int index) {
     byIndex.remove(index);
   }
 
@@ -36,7 +36,7 @@ final class LedPartitions {
    * Done when all partitions led at this moment are settled, or when it takes so long that clients
    * should know.
    */
-  CompletableFuture<Void> settled(Timer timer) {
+  public CompletableFuture<Void> settled(Timer timer) {
     CompletableFuture<Void> patience = new CompletableFuture<>();
     timer.add(
         new TimerTask(LOAD_PATIENCE_MS) {
@@ -49,7 +49,7 @@ final class LedPartitions {
   }
 
   /** Done when all partitions led at this moment are settled, however long it takes. */
-  CompletableFuture<Void> allSettled() {
+  public CompletableFuture<Void> allSettled() {
     return CompletableFuture.allOf(
         byIndex.values().stream().map(Led::settled).toArray(CompletableFuture<?>[]::new));
   }
@@ -63,7 +63,7 @@ final class LedPartitions {
    *
    * @throws NotLeaderOrFollowerException if this broker does not lead it
    */
-  Partition require(TopicPartition partition) {
+  public Partition require(TopicPartition partition) {
     return find(partition)
         .map(Led::partition)
         .orElseThrow(() -> new NotLeaderOrFollowerException("not the leader of " + partition));

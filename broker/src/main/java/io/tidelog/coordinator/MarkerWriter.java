@@ -4,8 +4,8 @@ import io.tidelog.log.LogClosedException;
 import io.tidelog.log.PartitionLog;
 import io.tidelog.producer.EndTransactionMarker;
 import io.tidelog.producer.ProducerStateException;
-import io.tidelog.topic.Partition;
-import io.tidelog.topic.Topics;
+import io.tidelog.replica.Partition;
+import io.tidelog.replica.Topics;
 import java.io.IOException;
 import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
@@ -19,14 +19,14 @@ import org.apache.kafka.common.internals.Topic;
  * Tells partitions how a transaction ended: straight into the log, but for committed offsets, which
  * are the group coordinator's to write. Any thread.
  */
-final class MarkerWriter {
+public final class MarkerWriter {
   private final Topics topics;
   private final BiFunction<TopicPartition, EndTransactionMarker, CompletableFuture<Void>> offsets;
 
   /**
    * @param offsets writes a marker to a partition of {@code __consumer_offsets}
    */
-  MarkerWriter(
+  public MarkerWriter(
       Topics topics,
       BiFunction<TopicPartition, EndTransactionMarker, CompletableFuture<Void>> offsets) {
     this.topics = topics;
@@ -40,7 +40,7 @@ final class MarkerWriter {
    * heard from somebody newer; any other one may be gone when it is tried again. Throws nothing:
    * bugs fail the future too.
    */
-  CompletableFuture<Void> write(TopicPartition name, EndTransactionMarker marker) {
+  public CompletableFuture<Void> write(TopicPartition name, EndTransactionMarker marker) {
     try {
       return tell(name, marker);
     } catch (RuntimeException e) {

@@ -10,7 +10,7 @@ package io.tidelog.coordinator;
 public record ProducerClaim(String transactionalId, long producerId, short producerEpoch) {
 
   /** Whether it has a name at all. */
-  boolean isNamed() {
+  public boolean isNamed() {
     return transactionalId != null && !transactionalId.isEmpty();
   }
 }

@@ -21,7 +21,7 @@ import org.slf4j.LoggerFactory;
  *
  * @param <U> a record as the coordinator takes it
  */
-final class StateLoader<U> implements CoordinatorLoader<U> {
+public final class StateLoader<U> implements CoordinatorLoader<U> {
   private static final Logger LOG = LoggerFactory.getLogger(StateLoader.class);
 
   private final LedPartitions led;
@@ -34,7 +34,7 @@ final class StateLoader<U> implements CoordinatorLoader<U> {
   /**
    * @param bufferBytes how much of a log to read at a time; one batch may take more
    */
-  StateLoader(
+  public StateLoader(
       LedPartitions led, Executor executor, Time time, int bufferBytes, Deserializer<U> records) {
     this.led = led;
     this.executor = executor;

@@ -11,7 +11,7 @@ import io.tidelog.producer.ProducerStateException;
 import io.tidelog.producer.TransactionGuard;
 import io.tidelog.producer.TransactionProtocol;
 import io.tidelog.record.InvalidBatchException;
-import io.tidelog.topic.Partition;
+import io.tidelog.replica.Partition;
 import java.io.IOException;
 import java.util.Collections;
 import java.util.Map;
@@ -40,7 +40,7 @@ import org.slf4j.LoggerFactory;
  * <p>The coordinator foretells the end offset of each append and reloads the partition if it was
  * wrong. That holds because it is the only writer: clients may not produce to this topic.
  */
-final class StateWriter implements PartitionWriter {
+public final class StateWriter implements PartitionWriter {
   private static final Logger LOG = LoggerFactory.getLogger(StateWriter.class);
 
   private final LedPartitions led;
@@ -59,7 +59,7 @@ final class StateWriter implements PartitionWriter {
   /**
    * @param admission asked before a transaction's first batch is written
    */
-  StateWriter(LedPartitions led, TransactionAdmission admission) {
+  public StateWriter(LedPartitions led, TransactionAdmission admission) {
     this.led = led;
     this.admission = admission;
   }
@@ -165,7 +165,7 @@ final class StateWriter implements PartitionWriter {
       long producerId,
       short producerEpoch,
       int apiVersion) {
-    JoinRule rule = JoinRule.ofOffsetCommit(apiVersion);
+    PartitionVerificationMode rule = PartitionVerificationMode.ofOffsetCommit(apiVersion);
     FirstBatch first =
         new FirstBatch(
             producerId, producerEpoch, io.tidelog.record.RecordBatch.NO_SEQUENCE, rule.protocol());

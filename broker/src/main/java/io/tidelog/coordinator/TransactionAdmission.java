@@ -16,5 +16,5 @@ public interface TransactionAdmission {
    * @return the partitions that may not, each with the error that its writer is told
    */
   CompletableFuture<Map<TopicPartition, Errors>> admit(
-      ProducerClaim producer, Set<TopicPartition> partitions, JoinRule rule);
+      ProducerClaim producer, Set<TopicPartition> partitions, PartitionVerificationMode rule);
 }

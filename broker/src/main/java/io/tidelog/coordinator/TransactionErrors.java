@@ -14,7 +14,7 @@ public final class TransactionErrors {
   private TransactionErrors() {}
 
   /** What somebody is told whose request to the coordinator failed. */
-  static Errors of(Throwable failure) {
+  public static Errors of(Throwable failure) {
     Throwable cause = cause(failure);
     Errors error = Errors.forException(cause);
     return switch (error) {
@@ -31,14 +31,14 @@ public final class TransactionErrors {
   }
 
   /** What was thrown, without the wrapping of futures. */
-  static Throwable cause(Throwable failure) {
+  public static Throwable cause(Throwable failure) {
     return failure instanceof CompletionException && failure.getCause() != null
         ? failure.getCause()
         : failure;
   }
 
   /** The exception for what a partition's log refused. */
-  static ApiException of(ProducerStateException refused) {
+  public static ApiException of(ProducerStateException refused) {
     return of(refused.reason()).exception(refused.getMessage());
   }
 

@@ -1,8 +1,8 @@
 package io.tidelog.handler;
 
 import io.tidelog.log.PartitionLog;
-import io.tidelog.protocol.Answer;
 import io.tidelog.protocol.EventLoop;
+import io.tidelog.protocol.Responder;
 import java.util.ArrayList;
 import java.util.List;
 import org.apache.kafka.common.message.ProduceResponseData;
@@ -16,7 +16,7 @@ final class AcknowledgementWait {
   private final List<Unacknowledged> waiting;
   private final EngineErrors errors;
   private final ProduceResponseData response;
-  private final Answer answer;
+  private final Responder answer;
   private LogWatch watch;
   private EventLoop.Timeout timeout;
 
@@ -24,7 +24,7 @@ final class AcknowledgementWait {
       List<Unacknowledged> waiting,
       EngineErrors errors,
       ProduceResponseData response,
-      Answer answer) {
+      Responder answer) {
     this.waiting = new ArrayList<>(waiting);
     this.errors = errors;
     this.response = response;

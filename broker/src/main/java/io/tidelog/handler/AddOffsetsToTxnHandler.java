@@ -1,11 +1,11 @@
 package io.tidelog.handler;
 
-import io.tidelog.coordinator.Groups;
 import io.tidelog.coordinator.ProducerClaim;
-import io.tidelog.coordinator.Transactions;
-import io.tidelog.protocol.Answer;
+import io.tidelog.coordinator.group.Groups;
+import io.tidelog.coordinator.txn.Transactions;
 import io.tidelog.protocol.Request;
 import io.tidelog.protocol.RequestHandler;
+import io.tidelog.protocol.Responder;
 import java.util.Set;
 import org.apache.kafka.common.message.AddOffsetsToTxnRequestData;
 import org.apache.kafka.common.message.AddOffsetsToTxnResponseData;
@@ -23,7 +23,7 @@ final class AddOffsetsToTxnHandler implements RequestHandler {
   }
 
   @Override
-  public void handle(Request request, Answer answer) {
+  public void handle(Request request, Responder answer) {
     AddOffsetsToTxnRequestData asked = request.body(AddOffsetsToTxnRequest.class).data();
     ProducerClaim producer =
         new ProducerClaim(asked.transactionalId(), asked.producerId(), asked.producerEpoch());

@@ -1,11 +1,11 @@
 package io.tidelog.handler;
 
 import io.tidelog.coordinator.ProducerClaim;
-import io.tidelog.coordinator.Transactions;
-import io.tidelog.protocol.Answer;
+import io.tidelog.coordinator.txn.Transactions;
 import io.tidelog.protocol.Request;
 import io.tidelog.protocol.RequestHandler;
-import io.tidelog.topic.Topics;
+import io.tidelog.protocol.Responder;
+import io.tidelog.replica.Topics;
 import java.util.ArrayList;
 import java.util.HashMap;
 import java.util.List;
@@ -38,7 +38,7 @@ final class AddPartitionsToTxnHandler implements RequestHandler {
   }
 
   @Override
-  public void handle(Request request, Answer answer) {
+  public void handle(Request request, Responder answer) {
     AddPartitionsToTxnRequest sent = request.body(AddPartitionsToTxnRequest.class);
     boolean isOfBroker = request.version() >= FIRST_VERSION_OF_BROKERS;
     AddPartitionsToTxnRequest asked = isOfBroker ? sent : sent.normalizeRequest();

@@ -1,11 +1,11 @@
 package io.tidelog.handler;
 
-import io.tidelog.protocol.Answer;
+import io.tidelog.controller.QuotaEdit;
+import io.tidelog.controller.TopicAdmin.Intent;
 import io.tidelog.protocol.Request;
 import io.tidelog.protocol.RequestHandler;
-import io.tidelog.topic.QuotaEdit;
-import io.tidelog.topic.TopicAdmin.Intent;
-import io.tidelog.topic.Topics;
+import io.tidelog.protocol.Responder;
+import io.tidelog.replica.Topics;
 import java.util.ArrayList;
 import java.util.HashMap;
 import java.util.List;
@@ -34,12 +34,12 @@ final class AlterClientQuotasHandler implements RequestHandler {
   }
 
   @Override
-  public void handle(Request request, Answer answer) {
+  public void handle(Request request, Responder answer) {
     AlterClientQuotasRequest asked = request.body(AlterClientQuotasRequest.class);
     Background.answer(background, answer, () -> alter(asked, answer));
   }
 
-  private void alter(AlterClientQuotasRequest asked, Answer answer) {
+  private void alter(AlterClientQuotasRequest asked, Responder answer) {
     Map<ClientQuotaEntity, ApiError> errors = new HashMap<>();
     List<QuotaEdit> edits = new ArrayList<>();
     for (ClientQuotaAlteration part : asked.entries()) {

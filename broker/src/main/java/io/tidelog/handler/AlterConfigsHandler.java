@@ -1,12 +1,12 @@
 package io.tidelog.handler;
 
-import io.tidelog.coordinator.GroupConfigs;
-import io.tidelog.protocol.Answer;
+import io.tidelog.config.ConfigEdit;
+import io.tidelog.controller.TopicAdmin.Intent;
+import io.tidelog.coordinator.group.GroupConfigs;
 import io.tidelog.protocol.Request;
 import io.tidelog.protocol.RequestHandler;
-import io.tidelog.topic.ConfigEdit;
-import io.tidelog.topic.TopicAdmin.Intent;
-import io.tidelog.topic.Topics;
+import io.tidelog.protocol.Responder;
+import io.tidelog.replica.Topics;
 import java.util.Map;
 import java.util.TreeMap;
 import java.util.TreeSet;
@@ -31,7 +31,7 @@ public final class AlterConfigsHandler implements RequestHandler {
   }
 
   @Override
-  public void handle(Request request, Answer answer) {
+  public void handle(Request request, Responder answer) {
     AlterConfigsRequestData asked = request.body(AlterConfigsRequest.class).data();
     LaterAnswer.to(answer)
         .with(

@@ -1,10 +1,10 @@
 package io.tidelog.handler;
 
-import io.tidelog.protocol.Answer;
 import io.tidelog.protocol.Request;
 import io.tidelog.protocol.RequestHandler;
-import io.tidelog.topic.Topic;
-import io.tidelog.topic.Topics;
+import io.tidelog.protocol.Responder;
+import io.tidelog.replica.Topic;
+import io.tidelog.replica.Topics;
 import java.util.HashSet;
 import java.util.List;
 import java.util.Set;
@@ -31,7 +31,7 @@ final class AlterPartitionReassignmentsHandler implements RequestHandler {
   }
 
   @Override
-  public void handle(Request request, Answer answer) {
+  public void handle(Request request, Responder answer) {
     AlterPartitionReassignmentsRequestData asked =
         request.body(AlterPartitionReassignmentsRequest.class).data();
     AlterPartitionReassignmentsResponseData body =

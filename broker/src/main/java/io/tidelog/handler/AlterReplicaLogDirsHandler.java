@@ -1,11 +1,11 @@
 package io.tidelog.handler;
 
 import io.tidelog.checkpoint.TopicPartition;
-import io.tidelog.protocol.Answer;
 import io.tidelog.protocol.Request;
 import io.tidelog.protocol.RequestHandler;
-import io.tidelog.topic.ReplicaPlaces;
-import io.tidelog.topic.Topics;
+import io.tidelog.protocol.Responder;
+import io.tidelog.replica.LogDirAssignments;
+import io.tidelog.replica.Topics;
 import java.nio.file.Path;
 import java.util.LinkedHashMap;
 import java.util.Map;
@@ -29,7 +29,7 @@ final class AlterReplicaLogDirsHandler implements RequestHandler {
   private static final int COPYS_ID_AND_SUFFIX_CHARS = 40;
 
   private final Topics topics;
-  private final ReplicaPlaces places;
+  private final LogDirAssignments places;
   private final Executor background;
 
   /**
@@ -42,7 +42,7 @@ final class AlterReplicaLogDirsHandler implements RequestHandler {
   }
 
   @Override
-  public void handle(Request request, Answer answer) {
+  public void handle(Request request, Responder answer) {
     AlterReplicaLogDirsRequestData wanted = request.body(AlterReplicaLogDirsRequest.class).data();
     Background.answer(background, answer, () -> answer.complete(move(wanted)));
   }

@@ -1,10 +1,10 @@
 package io.tidelog.handler;
 
-import io.tidelog.protocol.Answer;
+import io.tidelog.controller.Outcome;
 import io.tidelog.protocol.Request;
 import io.tidelog.protocol.RequestHandler;
-import io.tidelog.topic.Outcome;
-import io.tidelog.topic.Topics;
+import io.tidelog.protocol.Responder;
+import io.tidelog.replica.Topics;
 import org.apache.kafka.common.message.AlterUserScramCredentialsResponseData;
 import org.apache.kafka.common.message.AlterUserScramCredentialsResponseData.AlterUserScramCredentialsResult;
 import org.apache.kafka.common.requests.AlterUserScramCredentialsRequest;
@@ -14,7 +14,7 @@ import org.apache.kafka.common.requests.ApiError;
 record AlterUserScramCredentialsHandler(Topics topics) implements RequestHandler {
 
   @Override
-  public void handle(Request request, Answer answer) {
+  public void handle(Request request, Responder answer) {
     LaterAnswer.to(answer)
         .with(
             topics

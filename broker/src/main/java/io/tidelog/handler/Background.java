@@ -1,6 +1,6 @@
 package io.tidelog.handler;
 
-import io.tidelog.protocol.Answer;
+import io.tidelog.protocol.Responder;
 import java.util.concurrent.Executor;
 import java.util.concurrent.RejectedExecutionException;
 import org.apache.kafka.common.protocol.Errors;
@@ -10,7 +10,7 @@ final class Background {
   private Background() {}
 
   /** Runs the work on the executor. If it throws, or may not run any more, the request fails. */
-  static void answer(Executor executor, Answer answer, Runnable work) {
+  static void answer(Executor executor, Responder answer, Runnable work) {
     try {
       executor.execute(
           () -> {

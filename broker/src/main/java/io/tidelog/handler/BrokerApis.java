@@ -1,13 +1,13 @@
 package io.tidelog.handler;
 
-import io.tidelog.coordinator.GroupConfigs;
-import io.tidelog.coordinator.GroupSettings;
-import io.tidelog.coordinator.Groups;
-import io.tidelog.coordinator.Transactions;
+import io.tidelog.coordinator.group.GroupConfigs;
+import io.tidelog.coordinator.group.GroupSettings;
+import io.tidelog.coordinator.group.Groups;
+import io.tidelog.coordinator.txn.Transactions;
 import io.tidelog.protocol.BrokerFacts;
 import io.tidelog.protocol.OfferedApis;
+import io.tidelog.replica.Topics;
 import io.tidelog.store.Surroundings;
-import io.tidelog.topic.Topics;
 import java.io.Closeable;
 import java.net.InetSocketAddress;
 import java.util.List;

@@ -1,11 +1,11 @@
 package io.tidelog.handler;
 
-import io.tidelog.topic.ConfigLookup;
-import io.tidelog.topic.ConfigValue;
-import io.tidelog.topic.ServerConfigs;
-import io.tidelog.topic.ServerSynonyms;
-import io.tidelog.topic.TopicConfigs;
-import io.tidelog.topic.Topics;
+import io.tidelog.config.ConfigLookup;
+import io.tidelog.config.ConfigValue;
+import io.tidelog.config.ServerConfigs;
+import io.tidelog.config.ServerSynonyms;
+import io.tidelog.config.TopicConfigs;
+import io.tidelog.replica.Topics;
 import java.util.ArrayList;
 import java.util.Collection;
 import java.util.List;

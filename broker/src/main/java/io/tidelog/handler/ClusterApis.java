@@ -1,9 +1,9 @@
 package io.tidelog.handler;
 
+import io.tidelog.metadata.NodeIdentity;
 import io.tidelog.protocol.BrokerFacts;
 import io.tidelog.protocol.OfferedApis;
-import io.tidelog.topic.NodeIdentity;
-import io.tidelog.topic.Topics;
+import io.tidelog.replica.Topics;
 import java.time.InstantSource;
 import java.util.concurrent.Executor;
 import org.apache.kafka.common.protocol.ApiKeys;

@@ -1,10 +1,10 @@
 package io.tidelog.handler;
 
-import io.tidelog.coordinator.GroupConfigs;
-import io.tidelog.topic.ConfigEdit;
-import io.tidelog.topic.Outcome;
-import io.tidelog.topic.TopicAdmin;
-import io.tidelog.topic.TopicAdmin.Intent;
+import io.tidelog.config.ConfigEdit;
+import io.tidelog.controller.Outcome;
+import io.tidelog.controller.TopicAdmin;
+import io.tidelog.controller.TopicAdmin.Intent;
+import io.tidelog.coordinator.group.GroupConfigs;
 import java.util.Collection;
 import java.util.HashMap;
 import java.util.LinkedHashMap;

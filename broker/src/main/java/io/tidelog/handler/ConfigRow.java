@@ -1,6 +1,6 @@
 package io.tidelog.handler;
 
-import io.tidelog.topic.ConfigValue;
+import io.tidelog.config.ConfigValue;
 import java.util.List;
 import org.apache.kafka.clients.admin.ConfigEntry.ConfigSource;
 import org.apache.kafka.common.config.ConfigDef;

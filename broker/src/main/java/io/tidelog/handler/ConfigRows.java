@@ -1,12 +1,12 @@
 package io.tidelog.handler;
 
-import io.tidelog.coordinator.GroupConfigs;
-import io.tidelog.topic.ClientMetrics;
-import io.tidelog.topic.ConfigLookup;
-import io.tidelog.topic.ConfigValue;
-import io.tidelog.topic.ServerSynonyms;
-import io.tidelog.topic.TopicConfigs;
-import io.tidelog.topic.Topics;
+import io.tidelog.config.ClientMetrics;
+import io.tidelog.config.ConfigLookup;
+import io.tidelog.config.ConfigValue;
+import io.tidelog.config.ServerSynonyms;
+import io.tidelog.config.TopicConfigs;
+import io.tidelog.coordinator.group.GroupConfigs;
+import io.tidelog.replica.Topics;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;

@@ -1,7 +1,7 @@
 package io.tidelog.handler;
 
-import io.tidelog.coordinator.Groups;
-import io.tidelog.coordinator.Transactions;
+import io.tidelog.coordinator.group.Groups;
+import io.tidelog.coordinator.txn.Transactions;
 import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
 import org.apache.kafka.common.requests.FindCoordinatorRequest.CoordinatorType;

@@ -1,11 +1,11 @@
 package io.tidelog.handler;
 
-import io.tidelog.protocol.Answer;
+import io.tidelog.controller.MorePartitions;
+import io.tidelog.controller.TopicAdmin.Intent;
 import io.tidelog.protocol.Request;
 import io.tidelog.protocol.RequestHandler;
-import io.tidelog.topic.MorePartitions;
-import io.tidelog.topic.TopicAdmin.Intent;
-import io.tidelog.topic.Topics;
+import io.tidelog.protocol.Responder;
+import io.tidelog.replica.Topics;
 import java.util.List;
 import java.util.Optional;
 import org.apache.kafka.common.message.CreatePartitionsRequestData;
@@ -26,7 +26,7 @@ public final class CreatePartitionsHandler implements RequestHandler {
   }
 
   @Override
-  public void handle(Request request, Answer answer) {
+  public void handle(Request request, Responder answer) {
     CreatePartitionsRequestData asked = request.body(CreatePartitionsRequest.class).data();
     Unique<String, CreatePartitionsTopic> unique =
         Unique.of(asked.topics(), CreatePartitionsTopic::name);

@@ -1,13 +1,13 @@
 package io.tidelog.handler;
 
-import io.tidelog.protocol.Answer;
+import io.tidelog.controller.CreatedTopic;
+import io.tidelog.controller.NewTopic;
+import io.tidelog.controller.Outcome;
+import io.tidelog.controller.TopicAdmin.Intent;
 import io.tidelog.protocol.Request;
 import io.tidelog.protocol.RequestHandler;
-import io.tidelog.topic.CreatedTopic;
-import io.tidelog.topic.NewTopic;
-import io.tidelog.topic.Outcome;
-import io.tidelog.topic.TopicAdmin.Intent;
-import io.tidelog.topic.Topics;
+import io.tidelog.protocol.Responder;
+import io.tidelog.replica.Topics;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
@@ -32,7 +32,7 @@ public final class CreateTopicsHandler implements RequestHandler {
   }
 
   @Override
-  public void handle(Request request, Answer answer) {
+  public void handle(Request request, Responder answer) {
     CreateTopicsRequestData asked = request.body(CreateTopicsRequest.class).data();
     Unique<String, CreatableTopic> unique = Unique.of(asked.topics(), CreatableTopic::name);
     boolean asksForMetadataLog = unique.parts().remove(Topic.CLUSTER_METADATA_TOPIC_NAME) != null;

@@ -1,8 +1,8 @@
 package io.tidelog.handler;
 
-import io.tidelog.coordinator.Transactions;
+import io.tidelog.coordinator.txn.Transactions;
 import io.tidelog.protocol.OfferedApis;
-import io.tidelog.topic.Topics;
+import io.tidelog.replica.Topics;
 import java.util.concurrent.Executor;
 import org.apache.kafka.common.protocol.ApiKeys;
 

@@ -1,10 +1,10 @@
 package io.tidelog.handler;
 
 import io.tidelog.log.PartitionLog;
-import io.tidelog.protocol.Answer;
 import io.tidelog.protocol.Request;
 import io.tidelog.protocol.RequestHandler;
-import io.tidelog.topic.Topics;
+import io.tidelog.protocol.Responder;
+import io.tidelog.replica.Topics;
 import java.io.IOException;
 import java.util.concurrent.Executor;
 import org.apache.kafka.common.message.DeleteRecordsRequestData;
@@ -37,7 +37,7 @@ public final class DeleteRecordsHandler implements RequestHandler {
   }
 
   @Override
-  public void handle(Request request, Answer answer) {
+  public void handle(Request request, Responder answer) {
     DeleteRecordsRequestData asked = request.body(DeleteRecordsRequest.class).data();
     Background.answer(diskWork, answer, () -> answer.complete(respond(asked)));
   }

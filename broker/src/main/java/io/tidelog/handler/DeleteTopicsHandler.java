@@ -1,10 +1,10 @@
 package io.tidelog.handler;
 
-import io.tidelog.protocol.Answer;
 import io.tidelog.protocol.Request;
 import io.tidelog.protocol.RequestHandler;
-import io.tidelog.topic.Topic;
-import io.tidelog.topic.Topics;
+import io.tidelog.protocol.Responder;
+import io.tidelog.replica.Topic;
+import io.tidelog.replica.Topics;
 import java.util.ArrayList;
 import java.util.HashSet;
 import java.util.List;
@@ -35,7 +35,7 @@ public final class DeleteTopicsHandler implements RequestHandler {
   }
 
   @Override
-  public void handle(Request request, Answer answer) {
+  public void handle(Request request, Responder answer) {
     if (!topics.settings().deletesTopics()) {
       answer.fail(
           request.version() < FIRST_VERSION_WITH_DELETION_DISABLED
@@ -52,7 +52,7 @@ public final class DeleteTopicsHandler implements RequestHandler {
   }
 
   private void delete(
-      List<DeletableTopicResult> accepted, List<DeletableTopicResult> refused, Answer answer) {
+      List<DeletableTopicResult> accepted, List<DeletableTopicResult> refused, Responder answer) {
     List<Uuid> ids = accepted.stream().map(DeletableTopicResult::topicId).toList();
     LaterAnswer.to(answer)
         .with(

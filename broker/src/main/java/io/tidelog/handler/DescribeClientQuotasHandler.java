@@ -1,9 +1,9 @@
 package io.tidelog.handler;
 
-import io.tidelog.protocol.Answer;
 import io.tidelog.protocol.Request;
 import io.tidelog.protocol.RequestHandler;
-import io.tidelog.topic.Topics;
+import io.tidelog.protocol.Responder;
+import io.tidelog.replica.Topics;
 import org.apache.kafka.common.errors.ApiException;
 import org.apache.kafka.common.requests.DescribeClientQuotasRequest;
 
@@ -16,7 +16,7 @@ final class DescribeClientQuotasHandler implements RequestHandler {
   }
 
   @Override
-  public void handle(Request request, Answer answer) {
+  public void handle(Request request, Responder answer) {
     DescribeClientQuotasRequest asked = request.body(DescribeClientQuotasRequest.class);
     try {
       answer.complete(topics.image().clientQuotas().describe(asked.data()));

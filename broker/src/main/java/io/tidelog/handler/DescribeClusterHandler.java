@@ -1,9 +1,9 @@
 package io.tidelog.handler;
 
-import io.tidelog.protocol.Answer;
+import io.tidelog.metadata.NodeIdentity;
 import io.tidelog.protocol.Request;
 import io.tidelog.protocol.RequestHandler;
-import io.tidelog.topic.NodeIdentity;
+import io.tidelog.protocol.Responder;
 import java.net.InetSocketAddress;
 import org.apache.kafka.clients.admin.EndpointType;
 import org.apache.kafka.common.message.DescribeClusterRequestData;
@@ -23,7 +23,7 @@ public final class DescribeClusterHandler implements RequestHandler {
   }
 
   @Override
-  public void handle(Request request, Answer answer) {
+  public void handle(Request request, Responder answer) {
     DescribeClusterRequestData asked = request.body(DescribeClusterRequest.class).data();
     EndpointType wanted = EndpointType.fromId(asked.endpointType());
     answer.complete(

@@ -1,10 +1,10 @@
 package io.tidelog.handler;
 
-import io.tidelog.protocol.Answer;
+import io.tidelog.config.ConfigLookup;
 import io.tidelog.protocol.Request;
 import io.tidelog.protocol.RequestHandler;
-import io.tidelog.topic.ConfigLookup;
-import io.tidelog.topic.Topics;
+import io.tidelog.protocol.Responder;
+import io.tidelog.replica.Topics;
 import java.util.Collection;
 import java.util.List;
 import org.apache.kafka.common.config.ConfigResource;
@@ -39,7 +39,7 @@ public final class DescribeConfigsHandler implements RequestHandler {
   }
 
   @Override
-  public void handle(Request request, Answer answer) {
+  public void handle(Request request, Responder answer) {
     DescribeConfigsRequestData asked = request.body(DescribeConfigsRequest.class).data();
     MetadataImage image = topics.image();
     answer.complete(

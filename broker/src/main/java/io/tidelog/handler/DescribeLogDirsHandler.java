@@ -1,13 +1,13 @@
 package io.tidelog.handler;
 
 import io.tidelog.disk.Disk;
-import io.tidelog.protocol.Answer;
 import io.tidelog.protocol.Request;
 import io.tidelog.protocol.RequestHandler;
+import io.tidelog.protocol.Responder;
+import io.tidelog.replica.Partition;
+import io.tidelog.replica.Topic;
+import io.tidelog.replica.Topics;
 import io.tidelog.store.MovingLog;
-import io.tidelog.topic.Partition;
-import io.tidelog.topic.Topic;
-import io.tidelog.topic.Topics;
 import java.io.IOException;
 import java.nio.file.Path;
 import java.util.Collection;
@@ -41,7 +41,7 @@ public final class DescribeLogDirsHandler implements RequestHandler {
   }
 
   @Override
-  public void handle(Request request, Answer answer) {
+  public void handle(Request request, Responder answer) {
     DescribeLogDirsRequest asked = request.body(DescribeLogDirsRequest.class);
     Background.answer(background, answer, () -> answer.complete(describe(asked)));
   }

@@ -1,10 +1,10 @@
 package io.tidelog.handler;
 
 import io.tidelog.producer.ActiveProducer;
-import io.tidelog.protocol.Answer;
 import io.tidelog.protocol.Request;
 import io.tidelog.protocol.RequestHandler;
-import io.tidelog.topic.Topics;
+import io.tidelog.protocol.Responder;
+import io.tidelog.replica.Topics;
 import org.apache.kafka.common.errors.InvalidTopicException;
 import org.apache.kafka.common.internals.Topic;
 import org.apache.kafka.common.message.DescribeProducersRequestData.TopicRequest;
@@ -27,7 +27,7 @@ final class DescribeProducersHandler implements RequestHandler {
   }
 
   @Override
-  public void handle(Request request, Answer answer) {
+  public void handle(Request request, Responder answer) {
     DescribeProducersResponseData response = new DescribeProducersResponseData();
     for (TopicRequest asked : request.body(DescribeProducersRequest.class).data().topics()) {
       TopicResponse topic = new TopicResponse().setName(asked.name());

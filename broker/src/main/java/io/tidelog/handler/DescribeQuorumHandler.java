@@ -1,10 +1,10 @@
 package io.tidelog.handler;
 
-import io.tidelog.protocol.Answer;
+import io.tidelog.metadata.NodeIdentity;
 import io.tidelog.protocol.Request;
 import io.tidelog.protocol.RequestHandler;
-import io.tidelog.topic.NodeIdentity;
-import io.tidelog.topic.Topics;
+import io.tidelog.protocol.Responder;
+import io.tidelog.replica.Topics;
 import java.net.InetSocketAddress;
 import java.time.InstantSource;
 import java.util.List;
@@ -37,7 +37,7 @@ final class DescribeQuorumHandler implements RequestHandler {
   }
 
   @Override
-  public void handle(Request request, Answer answer) {
+  public void handle(Request request, Responder answer) {
     DescribeQuorumRequestData asked = request.body(DescribeQuorumRequest.class).data();
     if (isAboutMetadata(asked)) {
       answer.complete(describe(request));

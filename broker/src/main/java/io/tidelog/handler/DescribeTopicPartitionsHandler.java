@@ -1,11 +1,11 @@
 package io.tidelog.handler;
 
-import io.tidelog.protocol.Answer;
 import io.tidelog.protocol.Request;
 import io.tidelog.protocol.RequestHandler;
-import io.tidelog.topic.Partition;
-import io.tidelog.topic.Topic;
-import io.tidelog.topic.Topics;
+import io.tidelog.protocol.Responder;
+import io.tidelog.replica.Partition;
+import io.tidelog.replica.Topic;
+import io.tidelog.replica.Topics;
 import java.util.Iterator;
 import java.util.List;
 import java.util.Optional;
@@ -37,7 +37,7 @@ public final class DescribeTopicPartitionsHandler implements RequestHandler {
   }
 
   @Override
-  public void handle(Request request, Answer answer) {
+  public void handle(Request request, Responder answer) {
     DescribeTopicPartitionsRequestData asked =
         request.body(DescribeTopicPartitionsRequest.class).data();
     boolean asksForAll = asked.topics().isEmpty();

@@ -1,9 +1,9 @@
 package io.tidelog.handler;
 
-import io.tidelog.coordinator.Transactions;
-import io.tidelog.protocol.Answer;
+import io.tidelog.coordinator.txn.Transactions;
 import io.tidelog.protocol.Request;
 import io.tidelog.protocol.RequestHandler;
+import io.tidelog.protocol.Responder;
 import java.util.List;
 import java.util.concurrent.CompletableFuture;
 import org.apache.kafka.common.message.DescribeTransactionsResponseData;
@@ -19,7 +19,7 @@ final class DescribeTransactionsHandler implements RequestHandler {
   }
 
   @Override
-  public void handle(Request request, Answer answer) {
+  public void handle(Request request, Responder answer) {
     List<CompletableFuture<TransactionState>> found =
         request.body(DescribeTransactionsRequest.class).data().transactionalIds().stream()
             .map(transactions::describe)

@@ -1,10 +1,10 @@
 package io.tidelog.handler;
 
-import io.tidelog.protocol.Answer;
 import io.tidelog.protocol.Request;
 import io.tidelog.protocol.RequestHandler;
-import io.tidelog.topic.Topic;
-import io.tidelog.topic.Topics;
+import io.tidelog.protocol.Responder;
+import io.tidelog.replica.Topic;
+import io.tidelog.replica.Topics;
 import java.util.Optional;
 import org.apache.kafka.common.ElectionType;
 import org.apache.kafka.common.errors.InvalidRequestException;
@@ -26,7 +26,7 @@ final class ElectLeadersHandler implements RequestHandler {
   }
 
   @Override
-  public void handle(Request request, Answer answer) {
+  public void handle(Request request, Responder answer) {
     ElectLeadersRequestData asked = request.body(ElectLeadersRequest.class).data();
     if (asked.electionType() != ElectionType.PREFERRED.value
         && asked.electionType() != ElectionType.UNCLEAN.value) {

@@ -1,10 +1,10 @@
 package io.tidelog.handler;
 
 import io.tidelog.coordinator.ProducerClaim;
-import io.tidelog.coordinator.Transactions;
-import io.tidelog.protocol.Answer;
+import io.tidelog.coordinator.txn.Transactions;
 import io.tidelog.protocol.Request;
 import io.tidelog.protocol.RequestHandler;
+import io.tidelog.protocol.Responder;
 import org.apache.kafka.common.message.EndTxnResponseData;
 import org.apache.kafka.common.requests.EndTxnRequest;
 import org.apache.kafka.server.common.TransactionVersion;
@@ -21,7 +21,7 @@ final class EndTxnHandler implements RequestHandler {
   }
 
   @Override
-  public void handle(Request request, Answer answer) {
+  public void handle(Request request, Responder answer) {
     EndTxnRequest asked = request.body(EndTxnRequest.class);
     ProducerClaim producer =
         new ProducerClaim(

@@ -1,7 +1,7 @@
 package io.tidelog.handler;
 
 import io.tidelog.protocol.RequestHandler;
-import io.tidelog.topic.Topics;
+import io.tidelog.replica.Topics;
 import org.apache.kafka.common.protocol.Errors;
 
 /**

@@ -1,7 +1,7 @@
 package io.tidelog.handler;
 
 import io.tidelog.log.ReadUpTo;
-import io.tidelog.topic.Topics;
+import io.tidelog.replica.Topics;
 import org.apache.kafka.common.message.FetchRequestData;
 import org.apache.kafka.common.message.FetchResponseData;
 import org.apache.kafka.common.requests.FetchRequest;

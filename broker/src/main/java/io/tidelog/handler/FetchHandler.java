@@ -1,9 +1,9 @@
 package io.tidelog.handler;
 
-import io.tidelog.protocol.Answer;
 import io.tidelog.protocol.Request;
 import io.tidelog.protocol.RequestHandler;
-import io.tidelog.topic.Topics;
+import io.tidelog.protocol.Responder;
+import io.tidelog.replica.Topics;
 import java.io.Closeable;
 import org.apache.kafka.common.message.FetchResponseData;
 import org.apache.kafka.common.protocol.Errors;
@@ -38,7 +38,7 @@ public final class FetchHandler implements RequestHandler, Closeable {
   }
 
   @Override
-  public void handle(Request request, Answer answer) {
+  public void handle(Request request, Responder answer) {
     FetchRequest asked = request.body(FetchRequest.class);
     Isolation.check(asked.data().isolationLevel());
     FetchSessions.check(asked.metadata().sessionId());
@@ -55,7 +55,7 @@ public final class FetchHandler implements RequestHandler, Closeable {
     parked.close();
   }
 
-  private void serve(Request request, Answer answer, FetchContext context) {
+  private void serve(Request request, Responder answer, FetchContext context) {
     FetchSurroundings around =
         new FetchSurroundings(maxBytes, errors, topics.node().nodeId(), request.peer(), address);
     Fetch fetch = new Fetch(request.body(FetchRequest.class), context, around);
@@ -76,7 +76,7 @@ public final class FetchHandler implements RequestHandler, Closeable {
   }
 
   /** What has changed is named: the rest stands in the session. */
-  private void resume(Request request, Answer answer, FetchRequest asked) {
+  private void resume(Request request, Responder answer, FetchRequest asked) {
     FetchMetadata metadata = asked.metadata();
     FetchSession session = sessions.find(metadata.sessionId());
     Errors error =

@@ -1,7 +1,7 @@
 package io.tidelog.handler;
 
-import io.tidelog.protocol.Answer;
 import io.tidelog.protocol.EventLoop;
+import io.tidelog.protocol.Responder;
 import java.util.concurrent.RejectedExecutionException;
 import java.util.concurrent.atomic.AtomicBoolean;
 
@@ -14,12 +14,12 @@ final class FetchWait {
   private final Fetch fetch;
   private final ParkedFetches parked;
   private final EventLoop loop;
-  private final Answer answer;
+  private final Responder answer;
   private final AtomicBoolean isLookDue = new AtomicBoolean();
   private EventLoop.Timeout timeout;
   private boolean over;
 
-  private FetchWait(Fetch fetch, ParkedFetches parked, EventLoop loop, Answer answer) {
+  private FetchWait(Fetch fetch, ParkedFetches parked, EventLoop loop, Responder answer) {
     this.fetch = fetch;
     this.parked = parked;
     this.loop = loop;
@@ -27,7 +27,7 @@ final class FetchWait {
   }
 
   /** Answers now if there is reason to, else later. */
-  static void start(Fetch fetch, ParkedFetches parked, EventLoop loop, Answer answer) {
+  static void start(Fetch fetch, ParkedFetches parked, EventLoop loop, Responder answer) {
     FetchPass pass = fetch.read();
     if (pass.suffices() || fetch.maxWaitMs() <= 0 || fetch.isEmpty()) {
       answer.complete(fetch.end(pass));

@@ -3,7 +3,7 @@ package io.tidelog.handler;
 import io.tidelog.log.LogListener;
 import io.tidelog.log.LogView;
 import io.tidelog.log.PartitionLog;
-import io.tidelog.topic.Topics;
+import io.tidelog.replica.Topics;
 import java.util.concurrent.atomic.AtomicReference;
 import org.apache.kafka.common.Uuid;
 import org.apache.kafka.common.message.FetchRequestData.FetchPartition;

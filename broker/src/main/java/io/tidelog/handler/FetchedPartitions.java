@@ -1,7 +1,7 @@
 package io.tidelog.handler;
 
 import io.tidelog.log.ReadUpTo;
-import io.tidelog.topic.Topics;
+import io.tidelog.replica.Topics;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;

@@ -1,8 +1,8 @@
 package io.tidelog.handler;
 
-import io.tidelog.protocol.Answer;
 import io.tidelog.protocol.Request;
 import io.tidelog.protocol.RequestHandler;
+import io.tidelog.protocol.Responder;
 import java.net.InetSocketAddress;
 import java.util.List;
 import java.util.Optional;
@@ -37,7 +37,7 @@ final class FindCoordinatorHandler implements RequestHandler {
   }
 
   @Override
-  public void handle(Request request, Answer answer) {
+  public void handle(Request request, Responder answer) {
     FindCoordinatorRequestData asked = request.body(FindCoordinatorRequest.class).data();
     Optional<CompletableFuture<Void>> ready = coordinators.ready(asked.keyType());
     if (ready.isEmpty()) {

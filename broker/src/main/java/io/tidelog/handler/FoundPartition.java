@@ -3,9 +3,9 @@ package io.tidelog.handler;
 import io.tidelog.log.EpochEnd;
 import io.tidelog.log.PartitionLog;
 import io.tidelog.record.RecordBatch;
-import io.tidelog.topic.Partition;
-import io.tidelog.topic.Topic;
-import io.tidelog.topic.Topics;
+import io.tidelog.replica.Partition;
+import io.tidelog.replica.Topic;
+import io.tidelog.replica.Topics;
 import org.apache.kafka.common.Uuid;
 import org.apache.kafka.common.protocol.Errors;
 

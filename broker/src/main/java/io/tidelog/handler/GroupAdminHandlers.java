@@ -1,8 +1,8 @@
 package io.tidelog.handler;
 
-import io.tidelog.coordinator.Groups;
-import io.tidelog.protocol.Answer;
+import io.tidelog.coordinator.group.Groups;
 import io.tidelog.protocol.Request;
+import io.tidelog.protocol.Responder;
 import java.util.List;
 import org.apache.kafka.common.message.ConsumerGroupDescribeRequestData;
 import org.apache.kafka.common.message.ConsumerGroupDescribeResponseData;
@@ -23,7 +23,7 @@ final class GroupAdminHandlers {
     this.groups = groups;
   }
 
-  void describeClassic(Request request, Answer answer) {
+  void describeClassic(Request request, Responder answer) {
     DescribeGroupsRequestData asked = request.body(DescribeGroupsRequest.class).data();
     LaterAnswer.to(answer)
         .with(
@@ -38,7 +38,7 @@ final class GroupAdminHandlers {
             });
   }
 
-  void describeConsumer(Request request, Answer answer) {
+  void describeConsumer(Request request, Responder answer) {
     ConsumerGroupDescribeRequestData asked =
         request.body(ConsumerGroupDescribeRequest.class).data();
     LaterAnswer.to(answer)
@@ -54,11 +54,11 @@ final class GroupAdminHandlers {
             });
   }
 
-  void list(Request request, Answer answer) {
+  void list(Request request, Responder answer) {
     LaterAnswer.to(answer).with(groups.list(request, request.body(ListGroupsRequest.class).data()));
   }
 
-  void delete(Request request, Answer answer) {
+  void delete(Request request, Responder answer) {
     List<String> names =
         request.body(DeleteGroupsRequest.class).data().groupsNames().stream().distinct().toList();
     LaterAnswer.to(answer)

@@ -1,9 +1,9 @@
 package io.tidelog.handler;
 
-import io.tidelog.coordinator.Groups;
-import io.tidelog.coordinator.Transactions;
+import io.tidelog.coordinator.group.Groups;
+import io.tidelog.coordinator.txn.Transactions;
 import io.tidelog.protocol.OfferedApis;
-import io.tidelog.topic.Topics;
+import io.tidelog.replica.Topics;
 import org.apache.kafka.common.protocol.ApiKeys;
 import org.apache.kafka.server.common.GroupVersion;
 import org.apache.kafka.server.common.StreamsVersion;

@@ -1,8 +1,8 @@
 package io.tidelog.handler;
 
-import io.tidelog.coordinator.Groups;
-import io.tidelog.protocol.Answer;
+import io.tidelog.coordinator.group.Groups;
 import io.tidelog.protocol.Request;
+import io.tidelog.protocol.Responder;
 import org.apache.kafka.common.protocol.Errors;
 import org.apache.kafka.common.requests.ConsumerGroupHeartbeatRequest;
 import org.apache.kafka.common.requests.HeartbeatRequest;
@@ -23,14 +23,14 @@ final class GroupMembershipHandlers {
     this.groups = groups;
   }
 
-  void join(Request request, Answer answer) {
+  void join(Request request, Responder answer) {
     LaterAnswer.to(answer)
         .with(
             groups.join(request, request.body(JoinGroupRequest.class).data()),
             joined -> new JoinGroupResponse(joined, request.version()).data());
   }
 
-  void sync(Request request, Answer answer) {
+  void sync(Request request, Responder answer) {
     SyncGroupRequest asked = request.body(SyncGroupRequest.class);
     if (!asked.areMandatoryProtocolTypeAndNamePresent()) {
       answer.complete(asked.getErrorResponse(Errors.INCONSISTENT_GROUP_PROTOCOL.exception()));
@@ -39,19 +39,19 @@ final class GroupMembershipHandlers {
     LaterAnswer.to(answer).with(groups.sync(request, asked.data()));
   }
 
-  void heartbeat(Request request, Answer answer) {
+  void heartbeat(Request request, Responder answer) {
     LaterAnswer.to(answer)
         .with(groups.heartbeat(request, request.body(HeartbeatRequest.class).data()));
   }
 
-  void leave(Request request, Answer answer) {
+  void leave(Request request, Responder answer) {
     LaterAnswer.to(answer)
         .with(
             groups.leave(request, request.body(LeaveGroupRequest.class).normalizedData()),
             left -> new LeaveGroupResponse(left, request.version()).data());
   }
 
-  void consumerHeartbeat(Request request, Answer answer) {
+  void consumerHeartbeat(Request request, Responder answer) {
     LaterAnswer.to(answer)
         .with(
             groups.consumerHeartbeat(

@@ -1,8 +1,8 @@
 package io.tidelog.handler;
 
-import io.tidelog.coordinator.JoinRule;
+import io.tidelog.coordinator.PartitionVerificationMode;
 import io.tidelog.coordinator.ProducerClaim;
-import io.tidelog.coordinator.Transactions;
+import io.tidelog.coordinator.txn.Transactions;
 import io.tidelog.protocol.EventLoop;
 import io.tidelog.protocol.Request;
 import io.tidelog.record.RecordBatch;
@@ -28,7 +28,7 @@ final class HeldAppends {
   private final Request request;
   private final Transactions transactions;
   private final List<PartitionAppend> held;
-  private final JoinRule rule;
+  private final PartitionVerificationMode rule;
   private final ProducerClaim producer;
   private final long startNanos;
   private Runnable done;
@@ -40,7 +40,7 @@ final class HeldAppends {
     this.request = request;
     this.transactions = transactions;
     this.held = held;
-    this.rule = JoinRule.ofProduce(request.version());
+    this.rule = PartitionVerificationMode.ofProduce(request.version());
     RecordBatch batch = held.get(0).batch().header();
     this.producer =
         new ProducerClaim(
@@ -78,7 +78,7 @@ final class HeldAppends {
 
   private void answered(Map<TopicPartition, Errors> refused) {
     boolean isAhead = refused.containsValue(Errors.CONCURRENT_TRANSACTIONS);
-    if (isAhead && rule == JoinRule.ADD && isPatient()) {
+    if (isAhead && rule == PartitionVerificationMode.ADD && isPatient()) {
       request.loop().schedule(this::askAgain, transactions.settings().joinBackoffMs());
       return;
     }

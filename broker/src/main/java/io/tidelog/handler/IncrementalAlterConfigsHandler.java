@@ -1,18 +1,18 @@
 package io.tidelog.handler;
 
-import io.tidelog.coordinator.GroupConfigs;
-import io.tidelog.protocol.Answer;
+import io.tidelog.config.ClientMetrics;
+import io.tidelog.config.ConfigEdit;
+import io.tidelog.config.ConfigSteps;
+import io.tidelog.config.ConfigSteps.Step;
+import io.tidelog.config.ConfigSteps.Verb;
+import io.tidelog.config.ServerConfigs;
+import io.tidelog.config.TopicConfigs;
+import io.tidelog.controller.TopicAdmin.Intent;
+import io.tidelog.coordinator.group.GroupConfigs;
 import io.tidelog.protocol.Request;
 import io.tidelog.protocol.RequestHandler;
-import io.tidelog.topic.ClientMetrics;
-import io.tidelog.topic.ConfigEdit;
-import io.tidelog.topic.ConfigSteps;
-import io.tidelog.topic.ConfigSteps.Step;
-import io.tidelog.topic.ConfigSteps.Verb;
-import io.tidelog.topic.ServerConfigs;
-import io.tidelog.topic.TopicAdmin.Intent;
-import io.tidelog.topic.TopicConfigs;
-import io.tidelog.topic.Topics;
+import io.tidelog.protocol.Responder;
+import io.tidelog.replica.Topics;
 import java.util.Collection;
 import java.util.List;
 import java.util.Map;
@@ -40,7 +40,7 @@ public final class IncrementalAlterConfigsHandler implements RequestHandler {
   }
 
   @Override
-  public void handle(Request request, Answer answer) {
+  public void handle(Request request, Responder answer) {
     IncrementalAlterConfigsRequestData asked =
         request.body(IncrementalAlterConfigsRequest.class).data();
     LaterAnswer.to(answer)

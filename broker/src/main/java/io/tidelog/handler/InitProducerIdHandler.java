@@ -1,14 +1,14 @@
 package io.tidelog.handler;
 
 import io.tidelog.coordinator.ProducerClaim;
-import io.tidelog.coordinator.ProducerGrant;
-import io.tidelog.coordinator.StartingProducer;
-import io.tidelog.coordinator.Transactions;
-import io.tidelog.protocol.Answer;
+import io.tidelog.coordinator.txn.ProducerGrant;
+import io.tidelog.coordinator.txn.StartingProducer;
+import io.tidelog.coordinator.txn.Transactions;
 import io.tidelog.protocol.Request;
 import io.tidelog.protocol.RequestHandler;
+import io.tidelog.protocol.Responder;
 import io.tidelog.record.RecordBatch;
-import io.tidelog.topic.Topics;
+import io.tidelog.replica.Topics;
 import java.util.Optional;
 import org.apache.kafka.common.errors.InvalidRequestException;
 import org.apache.kafka.common.message.InitProducerIdRequestData;
@@ -31,7 +31,7 @@ final class InitProducerIdHandler implements RequestHandler {
   }
 
   @Override
-  public void handle(Request request, Answer answer) {
+  public void handle(Request request, Responder answer) {
     InitProducerIdRequestData asked = request.body(InitProducerIdRequest.class).data();
     if ((asked.producerId() == RecordBatch.NO_PRODUCER_ID)
         != (asked.producerEpoch() == RecordBatch.NO_PRODUCER_EPOCH)) {

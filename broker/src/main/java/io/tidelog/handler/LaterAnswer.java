@@ -1,6 +1,6 @@
 package io.tidelog.handler;
 
-import io.tidelog.protocol.Answer;
+import io.tidelog.protocol.Responder;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionException;
 import java.util.function.Function;
@@ -8,13 +8,13 @@ import org.apache.kafka.common.protocol.ApiMessage;
 
 /** Gives an answer when a future is done, on the thread that completes it. */
 final class LaterAnswer {
-  private final Answer answer;
+  private final Responder answer;
 
-  private LaterAnswer(Answer answer) {
+  private LaterAnswer(Responder answer) {
     this.answer = answer;
   }
 
-  static LaterAnswer to(Answer answer) {
+  static LaterAnswer to(Responder answer) {
     return new LaterAnswer(answer);
   }
 

@@ -1,9 +1,9 @@
 package io.tidelog.handler;
 
-import io.tidelog.protocol.Answer;
 import io.tidelog.protocol.Request;
 import io.tidelog.protocol.RequestHandler;
-import io.tidelog.topic.Topics;
+import io.tidelog.protocol.Responder;
+import io.tidelog.replica.Topics;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Set;
@@ -32,7 +32,7 @@ public final class ListConfigResourcesHandler implements RequestHandler {
   }
 
   @Override
-  public void handle(Request request, Answer answer) {
+  public void handle(Request request, Responder answer) {
     ListConfigResourcesRequest asked = request.body(ListConfigResourcesRequest.class);
     Set<Byte> supported = asked.supportedResourceTypes();
     Set<Byte> wanted = new TreeSet<>(asked.data().resourceTypes());

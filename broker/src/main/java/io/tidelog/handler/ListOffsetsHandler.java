@@ -3,10 +3,10 @@ package io.tidelog.handler;
 import io.tidelog.log.LogView;
 import io.tidelog.log.OffsetAtTime;
 import io.tidelog.log.ReadUpTo;
-import io.tidelog.protocol.Answer;
 import io.tidelog.protocol.Request;
 import io.tidelog.protocol.RequestHandler;
-import io.tidelog.topic.Topics;
+import io.tidelog.protocol.Responder;
+import io.tidelog.replica.Topics;
 import java.io.IOException;
 import java.util.HashSet;
 import java.util.Set;
@@ -42,7 +42,7 @@ public final class ListOffsetsHandler implements RequestHandler {
   }
 
   @Override
-  public void handle(Request request, Answer answer) {
+  public void handle(Request request, Responder answer) {
     ListOffsetsRequest asked = request.body(ListOffsetsRequest.class);
     Isolation.check(asked.data().isolationLevel());
     if (searches(asked.data())) {

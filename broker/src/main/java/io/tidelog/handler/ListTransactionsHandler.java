@@ -1,9 +1,9 @@
 package io.tidelog.handler;
 
-import io.tidelog.coordinator.Transactions;
-import io.tidelog.protocol.Answer;
+import io.tidelog.coordinator.txn.Transactions;
 import io.tidelog.protocol.Request;
 import io.tidelog.protocol.RequestHandler;
+import io.tidelog.protocol.Responder;
 import org.apache.kafka.common.requests.ListTransactionsRequest;
 
 /** ListTransactions, filtered by state, producer id, duration and transactional id. */
@@ -15,7 +15,7 @@ final class ListTransactionsHandler implements RequestHandler {
   }
 
   @Override
-  public void handle(Request request, Answer answer) {
+  public void handle(Request request, Responder answer) {
     LaterAnswer.to(answer)
         .with(transactions.list(request.body(ListTransactionsRequest.class).data()));
   }

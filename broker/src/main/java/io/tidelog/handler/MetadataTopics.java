@@ -1,8 +1,8 @@
 package io.tidelog.handler;
 
-import io.tidelog.topic.NodeIdentity;
-import io.tidelog.topic.Partition;
-import io.tidelog.topic.Topic;
+import io.tidelog.metadata.NodeIdentity;
+import io.tidelog.replica.Partition;
+import io.tidelog.replica.Topic;
 import java.net.InetSocketAddress;
 import java.util.ArrayList;
 import java.util.List;

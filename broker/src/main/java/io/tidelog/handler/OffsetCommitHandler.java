@@ -1,11 +1,11 @@
 package io.tidelog.handler;
 
-import io.tidelog.coordinator.Groups;
-import io.tidelog.protocol.Answer;
+import io.tidelog.coordinator.group.Groups;
 import io.tidelog.protocol.Request;
 import io.tidelog.protocol.RequestHandler;
-import io.tidelog.topic.Topic;
-import io.tidelog.topic.Topics;
+import io.tidelog.protocol.Responder;
+import io.tidelog.replica.Topic;
+import io.tidelog.replica.Topics;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Optional;
@@ -32,7 +32,7 @@ final class OffsetCommitHandler implements RequestHandler {
   }
 
   @Override
-  public void handle(Request request, Answer answer) {
+  public void handle(Request request, Responder answer) {
     OffsetCommitRequestData asked = request.body(OffsetCommitRequest.class).data();
     boolean byId = OffsetCommitResponse.useTopicIds(request.version());
     OffsetCommitResponse.Builder response = OffsetCommitResponse.newBuilder(byId);

@@ -1,11 +1,11 @@
 package io.tidelog.handler;
 
-import io.tidelog.coordinator.Groups;
-import io.tidelog.protocol.Answer;
+import io.tidelog.coordinator.group.Groups;
 import io.tidelog.protocol.Request;
 import io.tidelog.protocol.RequestHandler;
-import io.tidelog.topic.Topic;
-import io.tidelog.topic.Topics;
+import io.tidelog.protocol.Responder;
+import io.tidelog.replica.Topic;
+import io.tidelog.replica.Topics;
 import java.util.Optional;
 import org.apache.kafka.common.message.OffsetDeleteRequestData;
 import org.apache.kafka.common.message.OffsetDeleteRequestData.OffsetDeleteRequestPartition;
@@ -29,7 +29,7 @@ final class OffsetDeleteHandler implements RequestHandler {
   }
 
   @Override
-  public void handle(Request request, Answer answer) {
+  public void handle(Request request, Responder answer) {
     OffsetDeleteRequestData asked = request.body(OffsetDeleteRequest.class).data();
     OffsetDeleteResponse.Builder response = new OffsetDeleteResponse.Builder();
     OffsetDeleteRequestTopicCollection known = new OffsetDeleteRequestTopicCollection();

@@ -1,12 +1,12 @@
 package io.tidelog.handler;
 
-import io.tidelog.coordinator.Groups;
-import io.tidelog.coordinator.Groups.Stability;
-import io.tidelog.protocol.Answer;
+import io.tidelog.coordinator.group.Groups;
+import io.tidelog.coordinator.group.Groups.Stability;
 import io.tidelog.protocol.Request;
 import io.tidelog.protocol.RequestHandler;
-import io.tidelog.topic.Topic;
-import io.tidelog.topic.Topics;
+import io.tidelog.protocol.Responder;
+import io.tidelog.replica.Topic;
+import io.tidelog.replica.Topics;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Optional;
@@ -36,7 +36,7 @@ final class OffsetFetchHandler implements RequestHandler {
   }
 
   @Override
-  public void handle(Request request, Answer answer) {
+  public void handle(Request request, Responder answer) {
     OffsetFetchRequest asked = request.body(OffsetFetchRequest.class);
     List<CompletableFuture<OffsetFetchResponseGroup>> fetches = new ArrayList<>();
     for (OffsetFetchRequestGroup group : asked.groups()) {

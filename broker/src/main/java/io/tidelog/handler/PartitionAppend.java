@@ -1,6 +1,6 @@
 package io.tidelog.handler;
 
-import io.tidelog.coordinator.JoinRule;
+import io.tidelog.coordinator.PartitionVerificationMode;
 import io.tidelog.log.AppendSource;
 import io.tidelog.log.Appended;
 import io.tidelog.log.Offer;
@@ -35,7 +35,7 @@ final class PartitionAppend {
   private final SentBatch sent;
   private final EngineErrors errors;
   private final PartitionProduceResponse response;
-  private JoinRule rule;
+  private PartitionVerificationMode rule;
   private TransactionGuard guard;
   private Offer offer;
   private Unacknowledged unacknowledged;
@@ -62,7 +62,7 @@ final class PartitionAppend {
         return;
       }
       if (sent.isTransactional()) {
-        rule = JoinRule.ofProduce(version);
+        rule = PartitionVerificationMode.ofProduce(version);
         begin();
       } else {
         append(TransactionGuard.NONE);
@@ -155,7 +155,7 @@ final class PartitionAppend {
           NOT_COORDINATOR ->
           notVerified(refusal);
       case CONCURRENT_TRANSACTIONS ->
-          rule == JoinRule.ADD ? refusal.exception() : notVerified(refusal);
+          rule == PartitionVerificationMode.ADD ? refusal.exception() : notVerified(refusal);
       default -> refusal.exception();
     };
   }

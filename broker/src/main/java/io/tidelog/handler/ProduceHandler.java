@@ -1,12 +1,12 @@
 package io.tidelog.handler;
 
-import io.tidelog.coordinator.Transactions;
-import io.tidelog.protocol.Answer;
+import io.tidelog.coordinator.txn.Transactions;
 import io.tidelog.protocol.EventLoop;
 import io.tidelog.protocol.PeerFaults;
 import io.tidelog.protocol.Request;
 import io.tidelog.protocol.RequestHandler;
-import io.tidelog.topic.Topics;
+import io.tidelog.protocol.Responder;
+import io.tidelog.replica.Topics;
 import java.util.Map;
 import java.util.concurrent.ConcurrentHashMap;
 import org.slf4j.Logger;
@@ -32,7 +32,7 @@ public final class ProduceHandler implements RequestHandler {
   }
 
   @Override
-  public void handle(Request request, Answer answer) {
+  public void handle(Request request, Responder answer) {
     AppendQueue queue = queues.computeIfAbsent(request.loop(), AppendQueue::new);
     new ProduceRun(request, answer, errors, faults, transactions).start(topics, queue);
   }

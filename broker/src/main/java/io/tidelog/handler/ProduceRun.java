@@ -1,10 +1,10 @@
 package io.tidelog.handler;
 
-import io.tidelog.coordinator.Transactions;
-import io.tidelog.protocol.Answer;
+import io.tidelog.coordinator.txn.Transactions;
 import io.tidelog.protocol.PeerFaults;
 import io.tidelog.protocol.Request;
-import io.tidelog.topic.Topics;
+import io.tidelog.protocol.Responder;
+import io.tidelog.replica.Topics;
 import java.util.ArrayList;
 import java.util.List;
 import org.apache.kafka.common.errors.ApiException;
@@ -31,7 +31,7 @@ final class ProduceRun {
 
   private final Request request;
   private final ProduceRequest produce;
-  private final Answer answer;
+  private final Responder answer;
   private final EngineErrors errors;
   private final PeerFaults faults;
   private final Transactions transactions;
@@ -42,7 +42,7 @@ final class ProduceRun {
 
   ProduceRun(
       Request request,
-      Answer answer,
+      Responder answer,
       EngineErrors errors,
       PeerFaults faults,
       Transactions transactions) {

@@ -1,8 +1,8 @@
 package io.tidelog.handler;
 
-import io.tidelog.protocol.Answer;
 import io.tidelog.protocol.Request;
 import io.tidelog.protocol.RequestHandler;
+import io.tidelog.protocol.Responder;
 import org.apache.kafka.common.Uuid;
 import org.apache.kafka.common.message.AddRaftVoterRequestData;
 import org.apache.kafka.common.message.AddRaftVoterResponseData;
@@ -32,7 +32,7 @@ final class RaftVoterHandlers {
     return this::remove;
   }
 
-  private void add(Request request, Answer answer) {
+  private void add(Request request, Responder answer) {
     AddRaftVoterRequestData asked = request.body(AddRaftVoterRequest.class).data();
     Voter voter = new Voter(asked.clusterId(), asked.voterId(), asked.voterDirectoryId());
     ApiError error = refuse(voter, "Add", "adding");
@@ -42,7 +42,7 @@ final class RaftVoterHandlers {
             .setErrorMessage(error.message()));
   }
 
-  private void remove(Request request, Answer answer) {
+  private void remove(Request request, Responder answer) {
     RemoveRaftVoterRequestData asked = request.body(RemoveRaftVoterRequest.class).data();
     Voter voter = new Voter(asked.clusterId(), asked.voterId(), asked.voterDirectoryId());
     ApiError error = refuse(voter, "Remove", "removing");

@@ -1,6 +1,6 @@
 package io.tidelog.handler;
 
-import io.tidelog.topic.Outcome;
+import io.tidelog.controller.Outcome;
 import org.apache.kafka.common.requests.ApiError;
 
 /** The error that an outcome stands for on the wire. */

@@ -1,8 +1,8 @@
 package io.tidelog.handler;
 
-import io.tidelog.protocol.Answer;
 import io.tidelog.protocol.Request;
 import io.tidelog.protocol.RequestHandler;
+import io.tidelog.protocol.Responder;
 
 /**
  * Lets the receive buffer go before a handler that may wait for long: for messages that hold no
@@ -11,7 +11,7 @@ import io.tidelog.protocol.RequestHandler;
 record ReleasingHandler(RequestHandler handler) implements RequestHandler {
 
   @Override
-  public void handle(Request request, Answer answer) {
+  public void handle(Request request, Responder answer) {
     request.releaseBuffer();
     handler.handle(request, answer);
   }

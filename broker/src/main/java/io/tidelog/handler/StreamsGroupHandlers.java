@@ -1,15 +1,15 @@
 package io.tidelog.handler;
 
-import io.tidelog.coordinator.Groups;
-import io.tidelog.coordinator.StreamsHeartbeat;
-import io.tidelog.protocol.Answer;
+import io.tidelog.controller.CreatedTopic;
+import io.tidelog.controller.NewTopic;
+import io.tidelog.controller.Outcome;
+import io.tidelog.controller.TopicAdmin.Intent;
+import io.tidelog.coordinator.group.Groups;
+import io.tidelog.coordinator.group.StreamsHeartbeat;
 import io.tidelog.protocol.Request;
 import io.tidelog.protocol.RequestHandler;
-import io.tidelog.topic.CreatedTopic;
-import io.tidelog.topic.NewTopic;
-import io.tidelog.topic.Outcome;
-import io.tidelog.topic.TopicAdmin.Intent;
-import io.tidelog.topic.Topics;
+import io.tidelog.protocol.Responder;
+import io.tidelog.replica.Topics;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.concurrent.CompletableFuture;
@@ -62,7 +62,7 @@ final class StreamsGroupHandlers {
                     request.body(StreamsGroupTopologyDescriptionUpdateRequest.class).data()));
   }
 
-  private void beat(Request request, Answer answer) {
+  private void beat(Request request, Responder answer) {
     StreamsGroupHeartbeatRequestData asked =
         request.body(StreamsGroupHeartbeatRequest.class).data();
     try {
@@ -154,7 +154,7 @@ final class StreamsGroupHandlers {
     return answer;
   }
 
-  private void describe(Request request, Answer answer) {
+  private void describe(Request request, Responder answer) {
     StreamsGroupDescribeRequestData asked = request.body(StreamsGroupDescribeRequest.class).data();
     LaterAnswer.to(answer)
         .with(

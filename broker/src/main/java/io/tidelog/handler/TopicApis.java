@@ -1,9 +1,9 @@
 package io.tidelog.handler;
 
-import io.tidelog.coordinator.GroupConfigs;
+import io.tidelog.coordinator.group.GroupConfigs;
 import io.tidelog.disk.Disk;
 import io.tidelog.protocol.OfferedApis;
-import io.tidelog.topic.Topics;
+import io.tidelog.replica.Topics;
 import java.util.Collection;
 import java.util.concurrent.Executor;
 import org.apache.kafka.common.protocol.ApiKeys;

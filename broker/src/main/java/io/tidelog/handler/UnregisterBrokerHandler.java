@@ -1,8 +1,8 @@
 package io.tidelog.handler;
 
-import io.tidelog.protocol.Answer;
 import io.tidelog.protocol.Request;
 import io.tidelog.protocol.RequestHandler;
+import io.tidelog.protocol.Responder;
 import org.apache.kafka.common.errors.BrokerIdNotRegisteredException;
 import org.apache.kafka.common.errors.InvalidRequestException;
 import org.apache.kafka.common.requests.UnregisterBrokerRequest;
@@ -19,7 +19,7 @@ final class UnregisterBrokerHandler implements RequestHandler {
   }
 
   @Override
-  public void handle(Request request, Answer answer) {
+  public void handle(Request request, Responder answer) {
     int id = request.body(UnregisterBrokerRequest.class).data().brokerId();
     answer.fail(
         id == nodeId

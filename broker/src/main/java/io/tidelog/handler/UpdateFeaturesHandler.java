@@ -1,14 +1,14 @@
 package io.tidelog.handler;
 
-import io.tidelog.protocol.Answer;
+import io.tidelog.controller.FeatureUpdate;
+import io.tidelog.controller.FeatureUpdate.Range;
+import io.tidelog.controller.FeatureUpdate.Step;
+import io.tidelog.controller.TopicAdmin.Intent;
 import io.tidelog.protocol.BrokerFacts;
 import io.tidelog.protocol.Request;
 import io.tidelog.protocol.RequestHandler;
-import io.tidelog.topic.FeatureUpdate;
-import io.tidelog.topic.FeatureUpdate.Range;
-import io.tidelog.topic.FeatureUpdate.Step;
-import io.tidelog.topic.TopicAdmin.Intent;
-import io.tidelog.topic.Topics;
+import io.tidelog.protocol.Responder;
+import io.tidelog.replica.Topics;
 import java.util.HashMap;
 import java.util.Map;
 import java.util.concurrent.CompletionException;
@@ -37,7 +37,7 @@ final class UpdateFeaturesHandler implements RequestHandler {
   }
 
   @Override
-  public void handle(Request request, Answer answer) {
+  public void handle(Request request, Responder answer) {
     UpdateFeaturesRequestData asked = request.body(UpdateFeaturesRequest.class).data();
     Intent intent = asked.validateOnly() ? Intent.CHECK : Intent.CARRY_OUT;
     LaterAnswer.to(answer)

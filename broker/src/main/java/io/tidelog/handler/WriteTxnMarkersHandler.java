@@ -1,12 +1,12 @@
 package io.tidelog.handler;
 
-import io.tidelog.coordinator.Transactions;
+import io.tidelog.coordinator.txn.Transactions;
 import io.tidelog.producer.EndTransactionMarker;
 import io.tidelog.producer.EndTransactionMarker.Outcome;
 import io.tidelog.producer.TransactionProtocol;
-import io.tidelog.protocol.Answer;
 import io.tidelog.protocol.Request;
 import io.tidelog.protocol.RequestHandler;
+import io.tidelog.protocol.Responder;
 import java.util.ArrayList;
 import java.util.HashMap;
 import java.util.List;
@@ -39,7 +39,7 @@ final class WriteTxnMarkersHandler implements RequestHandler {
       long producerId, TopicPartition partition, CompletableFuture<Errors> outcome) {}
 
   @Override
-  public void handle(Request request, Answer answer) {
+  public void handle(Request request, Responder answer) {
     List<Write> writes = new ArrayList<>();
     for (TxnMarkerEntry entry : request.body(WriteTxnMarkersRequest.class).markers()) {
       for (TopicPartition partition : entry.partitions()) {

@@ -1,8 +1,8 @@
 package io.tidelog.net;
 
-import io.tidelog.protocol.Answer;
 import io.tidelog.protocol.AnswerEncoder;
 import io.tidelog.protocol.Request;
+import io.tidelog.protocol.Responder;
 import java.util.concurrent.RejectedExecutionException;
 import java.util.concurrent.atomic.AtomicBoolean;
 import org.apache.kafka.common.errors.ApiException;
@@ -15,10 +15,10 @@ import org.slf4j.LoggerFactory;
 
 /**
  * One request under way and the place for its answer. Whoever gives the answer, on whatever thread,
- * makes its contents visible to the loop by queueing this; everything but {@link Answer}'s verbs
+ * makes its contents visible to the loop by queueing this; everything but {@link Responder}'s verbs
  * belongs to the loop.
  */
-final class Exchange implements Answer, Runnable {
+final class Exchange implements Responder, Runnable {
   private static final Logger LOG = LoggerFactory.getLogger(Exchange.class);
 
   /** What is to happen when this request's turn to be answered comes. */

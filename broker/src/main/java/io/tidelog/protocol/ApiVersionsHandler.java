@@ -35,7 +35,7 @@ final class ApiVersionsHandler implements RequestHandler {
   }
 
   @Override
-  public void handle(Request request, Answer answer) {
+  public void handle(Request request, Responder answer) {
     ApiVersionsRequest asked = request.body(ApiVersionsRequest.class);
     Errors error = check(asked);
     if (error == Errors.NONE) {

@@ -10,7 +10,7 @@
  * <p>Uses: log (for {@link io.tidelog.log.LogSlice}), Kafka's message and request classes, slf4j.
  *
  * <p>Threads: a request is decoded and handed over on its connection's event loop. An {@link
- * io.tidelog.protocol.Answer} may be given on any thread, {@link
+ * io.tidelog.protocol.Responder} may be given on any thread, {@link
  * io.tidelog.protocol.Request#releaseBuffer} too; everything else here is immutable or stays on the
  * loop.
  */

@@ -1,9 +1,9 @@
 package io.tidelog.broker;
 
 import io.tidelog.record.RecordBatch;
+import io.tidelog.replica.Topic;
 import io.tidelog.testkit.SimClock;
 import io.tidelog.testkit.SimDisk;
-import io.tidelog.topic.Topic;
 import java.io.IOException;
 import java.nio.ByteBuffer;
 import java.nio.file.Path;

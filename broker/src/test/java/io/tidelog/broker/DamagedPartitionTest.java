@@ -4,7 +4,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import io.tidelog.record.RecordBatch;
-import io.tidelog.topic.Topic;
+import io.tidelog.replica.Topic;
 import io.tidelog.verify.FindingKind;
 import java.io.IOException;
 import java.nio.ByteBuffer;

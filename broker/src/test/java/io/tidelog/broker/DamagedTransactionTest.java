@@ -4,9 +4,9 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import io.tidelog.broker.SweepCase.How;
 import io.tidelog.broker.SweepCase.Stop;
+import io.tidelog.replica.Topic;
 import io.tidelog.testkit.SimClock;
 import io.tidelog.testkit.SimDisk;
-import io.tidelog.topic.Topic;
 import java.io.IOException;
 import java.nio.file.Path;
 import java.util.List;

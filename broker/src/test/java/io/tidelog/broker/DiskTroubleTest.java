@@ -3,10 +3,10 @@ package io.tidelog.broker;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
+import io.tidelog.replica.Topic;
 import io.tidelog.testkit.DiskCall;
 import io.tidelog.testkit.SimClock;
 import io.tidelog.testkit.SimDisk;
-import io.tidelog.topic.Topic;
 import java.io.IOException;
 import java.util.List;
 import java.util.Map;

@@ -3,9 +3,9 @@ package io.tidelog.broker;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.tidelog.broker.SimBroker.HeldScheduler;
+import io.tidelog.replica.Topic;
 import io.tidelog.testkit.SimClock;
 import io.tidelog.testkit.SimDisk;
-import io.tidelog.topic.Topic;
 import java.io.IOException;
 import java.util.List;
 import java.util.Map;

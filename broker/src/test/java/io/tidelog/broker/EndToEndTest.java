@@ -2,7 +2,7 @@ package io.tidelog.broker;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import io.tidelog.topic.Topic;
+import io.tidelog.replica.Topic;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.util.List;

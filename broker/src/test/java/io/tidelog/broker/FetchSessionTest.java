@@ -4,7 +4,7 @@ import static io.tidelog.broker.SessionClient.indexes;
 import static io.tidelog.broker.SessionClient.partitions;
 import static org.assertj.core.api.Assertions.assertThat;
 
-import io.tidelog.topic.Topic;
+import io.tidelog.replica.Topic;
 import java.io.IOException;
 import java.util.List;
 import java.util.Map;

@@ -2,12 +2,12 @@ package io.tidelog.broker;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import io.tidelog.replica.Topic;
 import io.tidelog.store.Scheduler;
 import io.tidelog.store.Surroundings;
 import io.tidelog.testkit.RoomSweep;
 import io.tidelog.testkit.SimClock;
 import io.tidelog.testkit.SimDisk;
-import io.tidelog.topic.Topic;
 import java.io.IOException;
 import java.util.ArrayList;
 import java.util.List;

@@ -3,7 +3,7 @@ package io.tidelog.broker;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
-import io.tidelog.topic.Topic;
+import io.tidelog.replica.Topic;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;

@@ -3,7 +3,7 @@ package io.tidelog.broker;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
-import io.tidelog.topic.FeatureLevels;
+import io.tidelog.metadata.FeatureLevels;
 import java.io.IOException;
 import java.nio.file.Path;
 import java.time.Duration;

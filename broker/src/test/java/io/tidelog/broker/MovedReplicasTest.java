@@ -4,7 +4,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import io.tidelog.net.RawClient;
-import io.tidelog.topic.Topic;
+import io.tidelog.replica.Topic;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;

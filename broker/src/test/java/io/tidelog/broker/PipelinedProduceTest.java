@@ -3,7 +3,7 @@ package io.tidelog.broker;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.tidelog.net.RawClient;
-import io.tidelog.topic.Topic;
+import io.tidelog.replica.Topic;
 import java.io.ByteArrayOutputStream;
 import java.io.IOException;
 import java.util.ArrayList;

@@ -3,7 +3,7 @@ package io.tidelog.broker;
 import static io.tidelog.broker.SessionClient.partitions;
 import static org.assertj.core.api.Assertions.assertThat;
 
-import io.tidelog.topic.Topic;
+import io.tidelog.replica.Topic;
 import java.io.IOException;
 import java.util.Map;
 import org.apache.kafka.common.message.FetchResponseData;

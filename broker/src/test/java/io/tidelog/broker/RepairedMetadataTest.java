@@ -4,11 +4,11 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import io.tidelog.broker.SweepCase.How;
 import io.tidelog.broker.SweepCase.Stop;
+import io.tidelog.config.ServerSettings;
+import io.tidelog.metadata.StartupValidator;
+import io.tidelog.metadata.repair.MetadataRebuilder;
 import io.tidelog.repair.Repair;
 import io.tidelog.testkit.SimDisk;
-import io.tidelog.topic.Admission;
-import io.tidelog.topic.RenewedMetadata;
-import io.tidelog.topic.ServerSettings;
 import io.tidelog.verify.LostMetadataException;
 import io.tidelog.verify.Severity;
 import io.tidelog.verify.Verifier;
@@ -60,7 +60,8 @@ class RepairedMetadataTest {
 
   private static boolean isRefused(SimDisk disk) throws IOException {
     try {
-      new Admission(disk, DIRECTORIES, new ServerSettings(Map.of())).admit(OptionalInt.empty());
+      new StartupValidator(disk, DIRECTORIES, new ServerSettings(Map.of()))
+          .admit(OptionalInt.empty());
       return false;
     } catch (LostMetadataException refused) {
       return true;
@@ -73,7 +74,7 @@ class RepairedMetadataTest {
 
   private static Repair.Plan repair(SimDisk disk) throws IOException {
     return new Repair(disk, SweptDirectory.DATA, SoundDirectories.options())
-        .with(new RenewedMetadata(DIRECTORIES, new SplittableRandom(1)))
+        .with(new MetadataRebuilder(DIRECTORIES, new SplittableRandom(1)))
         .apply(Path.of("/quarantine"), step -> {});
   }
 

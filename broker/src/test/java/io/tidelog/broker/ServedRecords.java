@@ -1,6 +1,6 @@
 package io.tidelog.broker;
 
-import io.tidelog.topic.Topic;
+import io.tidelog.replica.Topic;
 import java.io.IOException;
 import java.nio.ByteBuffer;
 import java.nio.charset.StandardCharsets;

@@ -1,9 +1,9 @@
 package io.tidelog.broker;
 
-import io.tidelog.coordinator.StateRecordCheck;
+import io.tidelog.coordinator.txn.StateRecordCheck;
 import io.tidelog.disk.Disk;
-import io.tidelog.topic.MetadataRecordCheck;
-import io.tidelog.topic.SavedConfigs;
+import io.tidelog.metadata.repair.MetadataRecordCheck;
+import io.tidelog.metadata.repair.SavedConfigs;
 import io.tidelog.verify.Finding;
 import io.tidelog.verify.FindingKind;
 import io.tidelog.verify.Severity;

@@ -1,10 +1,10 @@
 package io.tidelog.broker;
 
 import io.tidelog.disk.DiskFile;
+import io.tidelog.replica.Topic;
 import io.tidelog.store.Surroundings;
 import io.tidelog.testkit.SimClock;
 import io.tidelog.testkit.SimDisk;
-import io.tidelog.topic.Topic;
 import java.io.IOException;
 import java.nio.ByteBuffer;
 import java.nio.file.Path;

@@ -2,18 +2,18 @@ package io.tidelog.broker;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import io.tidelog.controller.CreatedTopic;
+import io.tidelog.controller.NewTopic;
+import io.tidelog.controller.Outcome;
+import io.tidelog.controller.TopicAdmin.Intent;
 import io.tidelog.disk.Disk;
 import io.tidelog.disk.NioDisk;
 import io.tidelog.log.PartitionLog;
 import io.tidelog.net.RawClient;
+import io.tidelog.replica.Topic;
+import io.tidelog.replica.Topics;
 import io.tidelog.store.Surroundings;
 import io.tidelog.store.ThreadScheduler;
-import io.tidelog.topic.CreatedTopic;
-import io.tidelog.topic.NewTopic;
-import io.tidelog.topic.Outcome;
-import io.tidelog.topic.Topic;
-import io.tidelog.topic.TopicAdmin.Intent;
-import io.tidelog.topic.Topics;
 import io.tidelog.verify.FindingKind;
 import java.io.Closeable;
 import java.io.IOException;

@@ -5,11 +5,11 @@ import io.tidelog.checkpoint.TopicPartition;
 import io.tidelog.disk.NioDisk;
 import io.tidelog.log.LogSettings;
 import io.tidelog.log.PartitionLog;
+import io.tidelog.replica.Partition;
 import io.tidelog.store.LogStore;
 import io.tidelog.store.StoreEvents;
 import io.tidelog.store.StoreSettings;
 import io.tidelog.store.Surroundings;
-import io.tidelog.topic.Partition;
 import java.io.IOException;
 import java.nio.file.Path;
 import java.util.List;
@@ -30,11 +30,11 @@ import org.apache.kafka.coordinator.group.OffsetAndMetadata;
 import org.apache.kafka.storage.internals.log.VerificationGuard;
 
 /** One partition of {@code __consumer_offsets} in a store, led at epoch 3, and a writer to it. */
-final class OffsetsLog implements AutoCloseable {
+public final class OffsetsLog implements AutoCloseable {
   static final org.apache.kafka.common.TopicPartition NAME =
       new org.apache.kafka.common.TopicPartition("__consumer_offsets", 0);
   static final int LEADER_EPOCH = 3;
-  static final TransactionAdmission ADMITS_ALL =
+  public static final TransactionAdmission ADMITS_ALL =
       (producer, partitions, rule) -> CompletableFuture.completedFuture(Map.of());
 
   final MovedTime time = new MovedTime();
@@ -70,7 +70,7 @@ final class OffsetsLog implements AutoCloseable {
   }
 
   /** A batch of one committed offset for each partition from {@code first} on. */
-  static MemoryRecords commits(int first, int count) {
+  public static MemoryRecords commits(int first, int count) {
     GroupCoordinatorRecordSerde serde = new GroupCoordinatorRecordSerde();
     SimpleRecord[] records = new SimpleRecord[count];
     for (int i = 0; i < count; i++) {

@@ -2,14 +2,14 @@ package io.tidelog.handler;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import io.tidelog.protocol.Answer;
+import io.tidelog.controller.NewTopic;
+import io.tidelog.metadata.TestTopics;
 import io.tidelog.protocol.BadRequestException;
 import io.tidelog.protocol.EventLoop;
 import io.tidelog.protocol.Frames;
 import io.tidelog.protocol.RequestDecoder;
+import io.tidelog.protocol.Responder;
 import io.tidelog.testkit.SimDisk;
-import io.tidelog.topic.NewTopic;
-import io.tidelog.topic.TestTopics;
 import java.io.IOException;
 import java.nio.ByteBuffer;
 import java.util.ArrayDeque;
@@ -109,7 +109,7 @@ class AppendQueueTest {
     handler.handle(decoder.decode(frame, Frames.PEER, loop, () -> {}), new Counted());
   }
 
-  private final class Counted implements Answer {
+  private final class Counted implements Responder {
     @Override
     public void complete(ApiMessage body) {
       unanswered--;

@@ -2,8 +2,8 @@ package io.tidelog.handler;
 
 import static org.junit.jupiter.api.DynamicTest.dynamicTest;
 
-import io.tidelog.topic.NewTopic;
-import io.tidelog.topic.Topic;
+import io.tidelog.controller.NewTopic;
+import io.tidelog.replica.Topic;
 import java.util.Map;
 import java.util.stream.IntStream;
 import java.util.stream.Stream;

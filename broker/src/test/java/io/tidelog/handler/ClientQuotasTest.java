@@ -2,8 +2,8 @@ package io.tidelog.handler;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import io.tidelog.metadata.TestTopics;
 import io.tidelog.testkit.SimDisk;
-import io.tidelog.topic.TestTopics;
 import java.util.Arrays;
 import java.util.Collection;
 import java.util.HashMap;

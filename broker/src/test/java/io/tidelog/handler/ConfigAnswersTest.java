@@ -2,10 +2,10 @@ package io.tidelog.handler;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import io.tidelog.controller.NewTopic;
 import io.tidelog.log.LogSettings;
+import io.tidelog.replica.Topic;
 import io.tidelog.testkit.SimDisk;
-import io.tidelog.topic.NewTopic;
-import io.tidelog.topic.Topic;
 import java.util.List;
 import java.util.Map;
 import org.apache.kafka.clients.admin.AlterConfigOp.OpType;

@@ -1,13 +1,16 @@
 package io.tidelog.handler;
 
-import io.tidelog.coordinator.GroupSettings;
-import io.tidelog.coordinator.Groups;
+import io.tidelog.config.ServerSettings;
+import io.tidelog.controller.NewTopic;
+import io.tidelog.controller.TopicAdmin;
 import io.tidelog.coordinator.MovedTime;
-import io.tidelog.coordinator.TransactionSettings;
-import io.tidelog.coordinator.Transactions;
+import io.tidelog.coordinator.group.GroupSettings;
+import io.tidelog.coordinator.group.Groups;
+import io.tidelog.coordinator.txn.TransactionSettings;
+import io.tidelog.coordinator.txn.Transactions;
 import io.tidelog.disk.Disk;
 import io.tidelog.disk.NioDisk;
-import io.tidelog.protocol.Answer;
+import io.tidelog.metadata.IdentityFiles;
 import io.tidelog.protocol.AnswerEncoder;
 import io.tidelog.protocol.AnswerSink;
 import io.tidelog.protocol.BadRequestException;
@@ -16,17 +19,14 @@ import io.tidelog.protocol.OfferedApis;
 import io.tidelog.protocol.Peer;
 import io.tidelog.protocol.Request;
 import io.tidelog.protocol.RequestDecoder;
+import io.tidelog.protocol.Responder;
 import io.tidelog.protocol.SliceRecords;
+import io.tidelog.replica.Topic;
+import io.tidelog.replica.Topics;
 import io.tidelog.store.LogStore;
 import io.tidelog.store.StoreEvents;
 import io.tidelog.store.StoreSettings;
 import io.tidelog.store.Surroundings;
-import io.tidelog.topic.IdentityFiles;
-import io.tidelog.topic.NewTopic;
-import io.tidelog.topic.ServerSettings;
-import io.tidelog.topic.Topic;
-import io.tidelog.topic.TopicAdmin;
-import io.tidelog.topic.Topics;
 import java.io.ByteArrayOutputStream;
 import java.io.IOException;
 import java.net.InetAddress;
@@ -245,7 +245,7 @@ final class GroupServer implements AutoCloseable {
       RequestHeader header,
       Class<? extends AbstractResponse> type,
       CompletableFuture<? extends AbstractResponse> answered)
-      implements Answer {
+      implements Responder {
 
     @Override
     public void complete(ApiMessage body) {

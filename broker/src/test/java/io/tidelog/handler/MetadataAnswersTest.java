@@ -2,8 +2,8 @@ package io.tidelog.handler;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import io.tidelog.replica.Topic;
 import io.tidelog.testkit.SimDisk;
-import io.tidelog.topic.Topic;
 import java.util.List;
 import java.util.Map;
 import org.apache.kafka.common.Uuid;

@@ -2,7 +2,7 @@ package io.tidelog.handler;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import io.tidelog.topic.Topic;
+import io.tidelog.replica.Topic;
 import java.io.IOException;
 import java.nio.file.Path;
 import java.util.List;

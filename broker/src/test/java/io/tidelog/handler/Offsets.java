@@ -1,6 +1,6 @@
 package io.tidelog.handler;
 
-import io.tidelog.topic.Topic;
+import io.tidelog.replica.Topic;
 import java.util.List;
 import org.apache.kafka.common.message.OffsetCommitRequestData;
 import org.apache.kafka.common.message.OffsetCommitRequestData.OffsetCommitRequestPartition;

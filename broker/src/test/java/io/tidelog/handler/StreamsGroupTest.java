@@ -64,7 +64,7 @@ class StreamsGroupTest {
                   .image()
                   .configs()
                   .configMapForResource(
-                      io.tidelog.topic.ConfigLookup.topic(group + "-counts-changelog")))
+                      io.tidelog.config.ConfigLookup.topic(group + "-counts-changelog")))
           .containsEntry("cleanup.policy", "compact");
       int epoch = joined.memberEpoch();
       StreamsGroupHeartbeatResponseData assigned = joined;

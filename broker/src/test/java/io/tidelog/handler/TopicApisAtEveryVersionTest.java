@@ -2,7 +2,7 @@ package io.tidelog.handler;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import io.tidelog.topic.Topic;
+import io.tidelog.replica.Topic;
 import java.util.List;
 import java.util.stream.Stream;
 import org.apache.kafka.common.message.CreatePartitionsRequestData;

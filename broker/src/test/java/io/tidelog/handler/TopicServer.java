@@ -1,19 +1,19 @@
 package io.tidelog.handler;
 
-import io.tidelog.coordinator.GroupConfigs;
-import io.tidelog.coordinator.GroupSettings;
+import io.tidelog.controller.NewTopic;
+import io.tidelog.coordinator.group.GroupConfigs;
+import io.tidelog.coordinator.group.GroupSettings;
 import io.tidelog.disk.Disk;
+import io.tidelog.metadata.TestTopics;
 import io.tidelog.net.NetEvents;
 import io.tidelog.net.NetSettings;
 import io.tidelog.net.RawClient;
 import io.tidelog.net.Server;
 import io.tidelog.protocol.BrokerFacts;
 import io.tidelog.protocol.OfferedApis;
+import io.tidelog.replica.Topic;
 import io.tidelog.testkit.SimClock;
 import io.tidelog.testkit.SimDisk;
-import io.tidelog.topic.NewTopic;
-import io.tidelog.topic.TestTopics;
-import io.tidelog.topic.Topic;
 import java.io.IOException;
 import java.net.InetAddress;
 import java.net.InetSocketAddress;

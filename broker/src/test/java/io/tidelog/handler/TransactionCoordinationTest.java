@@ -3,11 +3,11 @@ package io.tidelog.handler;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.tidelog.coordinator.ProducerClaim;
-import io.tidelog.coordinator.ProducerGrant;
-import io.tidelog.coordinator.StartingProducer;
+import io.tidelog.coordinator.txn.ProducerGrant;
+import io.tidelog.coordinator.txn.StartingProducer;
 import io.tidelog.log.LogView;
 import io.tidelog.log.ReadUpTo;
-import io.tidelog.topic.Topic;
+import io.tidelog.replica.Topic;
 import java.io.IOException;
 import java.nio.file.Path;
 import java.util.HashMap;
@@ -222,10 +222,10 @@ class TransactionCoordinationTest {
             .admin()
             .create(
                 List.of(
-                    io.tidelog.topic.NewTopic.named(name)
+                    io.tidelog.controller.NewTopic.named(name)
                         .withPartitions(1)
                         .withConfigs(Map.of("tidelog.durability", "fsync"))),
-                io.tidelog.topic.TopicAdmin.Intent.CARRY_OUT));
+                io.tidelog.controller.TopicAdmin.Intent.CARRY_OUT));
     return server.topics.find(name).orElseThrow();
   }
 

@@ -3,15 +3,15 @@ package io.tidelog.handler;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.tidelog.coordinator.ProducerClaim;
-import io.tidelog.coordinator.ProducerGrant;
+import io.tidelog.coordinator.txn.ProducerGrant;
 import io.tidelog.log.AppendSource;
 import io.tidelog.log.LogView;
 import io.tidelog.producer.EndTransactionMarker;
 import io.tidelog.producer.EndTransactionMarker.Outcome;
 import io.tidelog.producer.TransactionProtocol;
+import io.tidelog.replica.Partition;
+import io.tidelog.replica.Topic;
 import io.tidelog.testkit.SimDisk;
-import io.tidelog.topic.Partition;
-import io.tidelog.topic.Topic;
 import java.io.IOException;
 import java.nio.file.Path;
 import java.time.Duration;

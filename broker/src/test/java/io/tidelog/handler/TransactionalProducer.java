@@ -1,14 +1,14 @@
 package io.tidelog.handler;
 
-import io.tidelog.coordinator.JoinRule;
+import io.tidelog.coordinator.PartitionVerificationMode;
 import io.tidelog.coordinator.ProducerClaim;
-import io.tidelog.coordinator.ProducerGrant;
-import io.tidelog.coordinator.StartingProducer;
+import io.tidelog.coordinator.txn.ProducerGrant;
+import io.tidelog.coordinator.txn.StartingProducer;
 import io.tidelog.log.AppendSource;
 import io.tidelog.producer.FirstBatch;
 import io.tidelog.producer.TransactionGuard;
-import io.tidelog.topic.Partition;
-import io.tidelog.topic.Topic;
+import io.tidelog.replica.Partition;
+import io.tidelog.replica.Topic;
 import java.io.IOException;
 import java.nio.charset.StandardCharsets;
 import java.util.HashMap;
@@ -75,10 +75,14 @@ final class TransactionalProducer {
             .log()
             .guardTransaction(
                 new FirstBatch(
-                    grant.producerId(), grant.producerEpoch(), sequence, JoinRule.ADD.protocol()));
+                    grant.producerId(),
+                    grant.producerEpoch(),
+                    sequence,
+                    PartitionVerificationMode.ADD.protocol()));
     if (guard.isPresent()) {
       Map<TopicPartition, Errors> refused =
-          server.join(server.transactions.admit(claim(), Set.of(name), JoinRule.ADD));
+          server.join(
+              server.transactions.admit(claim(), Set.of(name), PartitionVerificationMode.ADD));
       if (!refused.isEmpty()) {
         return refused.get(name);
       }

@@ -2,17 +2,17 @@ package io.tidelog.handler;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import io.tidelog.controller.NewTopic;
+import io.tidelog.controller.TopicAdmin;
 import io.tidelog.coordinator.MovedTime;
 import io.tidelog.handler.TransactionModel.Outcome;
 import io.tidelog.log.AppendSource;
 import io.tidelog.log.PartitionLog;
+import io.tidelog.replica.Partition;
+import io.tidelog.replica.Topic;
 import io.tidelog.testkit.PowerCut;
 import io.tidelog.testkit.Property;
 import io.tidelog.testkit.SimDisk;
-import io.tidelog.topic.NewTopic;
-import io.tidelog.topic.Partition;
-import io.tidelog.topic.Topic;
-import io.tidelog.topic.TopicAdmin;
 import java.io.IOException;
 import java.nio.charset.StandardCharsets;
 import java.nio.file.Path;

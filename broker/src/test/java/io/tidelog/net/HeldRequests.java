@@ -2,9 +2,9 @@ package io.tidelog.net;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import io.tidelog.protocol.Answer;
 import io.tidelog.protocol.Request;
 import io.tidelog.protocol.RequestHandler;
+import io.tidelog.protocol.Responder;
 import java.util.concurrent.BlockingQueue;
 import java.util.concurrent.LinkedBlockingQueue;
 import java.util.concurrent.TimeUnit;
@@ -28,10 +28,10 @@ final class HeldRequests implements RequestHandler {
     return new HeldRequests(true);
   }
 
-  record Held(Request request, Answer answer) {}
+  record Held(Request request, Responder answer) {}
 
   @Override
-  public void handle(Request request, Answer answer) {
+  public void handle(Request request, Responder answer) {
     if (!keepsBuffers) {
       request.releaseBuffer();
     }

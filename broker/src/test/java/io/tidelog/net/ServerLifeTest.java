@@ -4,9 +4,9 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import io.tidelog.net.HeldRequests.Held;
-import io.tidelog.protocol.Answer;
 import io.tidelog.protocol.OfferedApis;
 import io.tidelog.protocol.RequestHandler;
+import io.tidelog.protocol.Responder;
 import java.io.IOException;
 import java.net.InetSocketAddress;
 import java.net.Socket;
@@ -241,7 +241,7 @@ class ServerLifeTest {
         each.answer().complete(longAnswer());
       }
       CompletableFuture<Void> abandoned = new CompletableFuture<>();
-      Answer last = asked.get(99).answer();
+      Responder last = asked.get(99).answer();
       asked
           .get(99)
           .request()

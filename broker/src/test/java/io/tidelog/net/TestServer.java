@@ -2,12 +2,12 @@ package io.tidelog.net;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import io.tidelog.protocol.Answer;
 import io.tidelog.protocol.BrokerFacts;
 import io.tidelog.protocol.EventLoop;
 import io.tidelog.protocol.OfferedApis;
 import io.tidelog.protocol.Request;
 import io.tidelog.protocol.RequestHandler;
+import io.tidelog.protocol.Responder;
 import java.io.Closeable;
 import java.io.IOException;
 import java.net.InetAddress;
@@ -93,7 +93,7 @@ final class TestServer implements Closeable {
   }
 
   /** Answers {@link #ask} at once. */
-  static void echo(Request request, Answer answer) {
+  static void echo(Request request, Responder answer) {
     answer.complete(echoOf(request));
   }
 
@@ -161,7 +161,7 @@ final class TestServer implements Closeable {
     assertThat(server.receiveMemoryUsedBytes()).isEqualTo(bytes);
   }
 
-  private void noteLoop(Request request, Answer answer) {
+  private void noteLoop(Request request, Responder answer) {
     anyLoop = request.loop();
     answer.complete(new DescribeClusterResponseData());
   }

@@ -98,7 +98,7 @@ class ApiVersionsTest {
     return client("good", "1.0").setClusterId(clusterId).setNodeId(nodeId);
   }
 
-  private static final class Given implements Answer {
+  private static final class Given implements Responder {
     private ApiMessage body;
 
     @Override

@@ -4,7 +4,7 @@ import io.tidelog.cli.client.TopicAdmin;
 import io.tidelog.cli.terminal.CommandException;
 import io.tidelog.disk.Disk;
 import io.tidelog.log.LogSettings;
-import io.tidelog.topic.SavedConfigs;
+import io.tidelog.metadata.repair.SavedConfigs;
 import java.io.IOException;
 import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;

@@ -11,12 +11,12 @@ import io.tidelog.cli.verify.Cluster;
 import io.tidelog.cli.verify.NamedDirectory;
 import io.tidelog.disk.Disk;
 import io.tidelog.disk.DiskLockedException;
+import io.tidelog.metadata.repair.MetadataRebuilder;
+import io.tidelog.metadata.repair.SavedConfigs;
 import io.tidelog.producer.OffsetRange;
 import io.tidelog.repair.PartitionFolderException;
 import io.tidelog.repair.Repair;
 import io.tidelog.repair.RepairStep;
-import io.tidelog.topic.RenewedMetadata;
-import io.tidelog.topic.SavedConfigs;
 import io.tidelog.verify.Finding;
 import io.tidelog.verify.NotALogDirectoryException;
 import io.tidelog.verify.VerifyOptions;
@@ -102,7 +102,7 @@ public final class RepairCommand implements Callable<Integer> {
         Cluster.toldTo(deep ? VerifyOptions.deep() : VerifyOptions.batches())
             .withTopicsFrom((where, one) -> SavedConfigs.topics(where, directories));
     return new Repair(disk, directory, options)
-        .with(new RenewedMetadata(directories, new SplittableRandom()));
+        .with(new MetadataRebuilder(directories, new SplittableRandom()));
   }
 
   private int plan(Path directory, Rows rows) throws IOException {

@@ -1,8 +1,8 @@
 package io.tidelog.cli.verify;
 
-import io.tidelog.coordinator.StateRecordCheck;
-import io.tidelog.topic.MetadataRecordCheck;
-import io.tidelog.topic.SavedConfigs;
+import io.tidelog.coordinator.txn.StateRecordCheck;
+import io.tidelog.metadata.repair.MetadataRecordCheck;
+import io.tidelog.metadata.repair.SavedConfigs;
 import io.tidelog.verify.VerifyOptions;
 
 /** What a check may know of the cluster besides the partitions' own files. */

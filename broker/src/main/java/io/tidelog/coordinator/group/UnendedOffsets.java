@@ -1,0 +1,63 @@
+package io.tidelog.coordinator.group;
+
+import io.tidelog.coordinator.MarkerWriter;
+import io.tidelog.coordinator.PartitionVerificationMode;
+import io.tidelog.coordinator.ProducerClaim;
+import io.tidelog.coordinator.TransactionAdmission;
+import io.tidelog.producer.ActiveProducer;
+import io.tidelog.producer.EndTransactionMarker;
+import io.tidelog.producer.EndTransactionMarker.Outcome;
+import io.tidelog.producer.TransactionProtocol;
+import io.tidelog.replica.Partition;
+import io.tidelog.replica.Topics;
+import java.util.Optional;
+import java.util.Set;
+import java.util.concurrent.CompletableFuture;
+import org.apache.kafka.common.TopicPartition;
+import org.apache.kafka.common.errors.CoordinatorNotAvailableException;
+
+/**
+ * A log takes a transaction whose marker is lost, and of whose abort nothing tells, for committed
+ * once its producer begins another one. The group coordinator hears of that only by a marker.
+ */
+record UnendedOffsets(Topics topics, TransactionAdmission admission, MarkerWriter markers) {
+  /**
+   * Writes that marker, if one is needed. Until a producer is admitted its own may be on the way.
+   */
+  CompletableFuture<Void> endBefore(
+      ProducerClaim next, TopicPartition offsets, PartitionVerificationMode rule) {
+    if (earlier(next, offsets).isEmpty()) {
+      return CompletableFuture.completedFuture(null);
+    }
+    return admission
+        .admit(next, Set.of(offsets), rule)
+        .thenCompose(
+            refused ->
+                earlier(next, offsets)
+                    .filter(producer -> refused.isEmpty())
+                    .map(producer -> markers.write(offsets, commitOf(producer)))
+                    .orElse(CompletableFuture.completedFuture(null)))
+        .exceptionally(
+            failure -> {
+              throw new CoordinatorNotAvailableException(failure.getMessage(), failure);
+            });
+  }
+
+  private Optional<ActiveProducer> earlier(ProducerClaim next, TopicPartition offsets) {
+    return topics
+        .find(offsets.topic())
+        .flatMap(topic -> topic.partition(offsets.partition()))
+        .map(Partition::log)
+        .flatMap(log -> log.activeProducer(next.producerId()))
+        .filter(producer -> producer.mayHaveEnded() && producer.epoch() < next.producerEpoch());
+  }
+
+  private static EndTransactionMarker commitOf(ActiveProducer producer) {
+    return new EndTransactionMarker(
+        producer.producerId(),
+        producer.epoch(),
+        Math.max(0, producer.coordinatorEpoch()),
+        Outcome.COMMIT,
+        TransactionProtocol.V1);
+  }
+}

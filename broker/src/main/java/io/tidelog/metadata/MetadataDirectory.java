@@ -1,0 +1,194 @@
+package io.tidelog.metadata;
+
+import io.tidelog.disk.Disk;
+import io.tidelog.disk.DiskFile;
+import io.tidelog.record.RecordBatch;
+import io.tidelog.segment.BatchWalk;
+import io.tidelog.segment.CorruptLogException;
+import io.tidelog.segment.SegmentFiles;
+import io.tidelog.verify.LostMetadataException;
+import java.io.IOException;
+import java.nio.file.Path;
+import java.util.ArrayList;
+import java.util.List;
+
+/**
+ * The folder of the metadata log, {@code __cluster_metadata-0}, read without changing anything: its
+ * newest snapshot, and the segments of the log.
+ *
+ * @param disk the disk
+ * @param path the folder
+ */
+public record MetadataDirectory(Disk disk, Path path) {
+
+  /** All finished snapshots, the newest last. */
+  public List<SnapshotName> snapshots() throws IOException {
+    return disk.list(path).stream()
+        .flatMap(name -> SnapshotName.parse(name).stream())
+        .sorted()
+        .toList();
+  }
+
+  /** Whether there is a log, be it an empty one; a folder that was only formatted has none. */
+  boolean hasLog() throws IOException {
+    return disk.list(path).stream()
+        .anyMatch(name -> SegmentFiles.baseOffset(name, SegmentFiles.LOG).isPresent());
+  }
+
+  /** Files of snapshots that were never finished. */
+  List<Path> unfinishedSnapshots() throws IOException {
+    return disk.list(path).stream().filter(SnapshotName::isUnfinished).map(path::resolve).toList();
+  }
+
+  /**
+   * Adds up what is there: the newest snapshot and the log after it. The log ends at the first
+   * thing in its last segment that is not a sound batch, as a crash may leave it; the replay tells.
+   *
+   * @throws LostMetadataException if something is missing or damaged
+   * @throws RefusedDirectoryException if something is not understood
+   */
+  public MetadataReplay read() throws IOException {
+    MetadataReplay replay = new MetadataReplay();
+    List<SnapshotName> snapshots = snapshots();
+    if (!snapshots.isEmpty()) {
+      readSnapshot(snapshots.get(snapshots.size() - 1), replay);
+    }
+    readLog(replay);
+    return replay;
+  }
+
+  /**
+   * Begins a replay with a snapshot.
+   *
+   * @throws LostMetadataException if it is not whole
+   */
+  public void readSnapshot(SnapshotName name, MetadataReplay replay) throws IOException {
+    Path file = path.resolve(name.fileName());
+    try (DiskFile snapshot = disk.openReadOnly(file)) {
+      BatchWalk walk = BatchWalk.scan(snapshot, 0, size(file));
+      boolean isComplete = false;
+      while (walk.next()) {
+        RecordBatch batch = walk.soundBatch();
+        understand(file, batch, () -> replay.addOf(name, batch));
+        isComplete = batch.isControl() && batch.baseOffset() > 0;
+      }
+      if (!isComplete) {
+        throw lost(file + " has no end: expected a footer in its last batch");
+      }
+    } catch (CorruptLogException damage) {
+      throw lost(damage.getMessage());
+    }
+  }
+
+  private void readLog(MetadataReplay replay) throws IOException {
+    List<Long> bases = segmentsFrom(replay.end());
+    if (bases.isEmpty()) {
+      return;
+    }
+    if (bases.get(0) > replay.end()) {
+      throw lost(
+          "%s begins at offset %d, expected %s"
+              .formatted(
+                  path,
+                  bases.get(0),
+                  replay
+                      .snapshot()
+                      .map(
+                          name ->
+                              "the offset that its newest snapshot ends with, " + name.endOffset())
+                      .orElse("a snapshot that ends there")));
+    }
+    long logEnd = bases.get(0);
+    for (int i = 0; i < bases.size(); i++) {
+      Path file = SegmentFiles.path(path, bases.get(i), SegmentFiles.LOG);
+      try {
+        logEnd = readSegment(file, bases.get(i), replay);
+      } catch (CorruptLogException damage) {
+        if (i + 1 < bases.size()) {
+          throw lost(damage.getMessage());
+        }
+        replay.endsWith(damage);
+        return;
+      }
+    }
+    if (logEnd < replay.end()) {
+      throw lost(
+          "%s ends at offset %d, expected %d or more, where its newest snapshot ends"
+              .formatted(path, logEnd, replay.end()));
+    }
+  }
+
+  /** The base offsets of the segments that hold this offset or later ones; of all if none does. */
+  private List<Long> segmentsFrom(long offset) throws IOException {
+    List<Long> bases = new ArrayList<>(SegmentFiles.baseOffsets(disk.list(path), SegmentFiles.LOG));
+    while (bases.size() > 1 && bases.get(1) <= offset) {
+      bases.remove(0);
+    }
+    return bases;
+  }
+
+  /** Adds what is not in the replay yet. @return the offset after the last batch */
+  private long readSegment(Path file, long baseOffset, MetadataReplay replay) throws IOException {
+    long end = baseOffset;
+    try (DiskFile log = disk.openReadOnly(file)) {
+      BatchWalk walk = BatchWalk.scan(log, 0, size(file));
+      while (walk.next()) {
+        boolean isPastSnapshot = end >= replay.end();
+        end = walk.batch().nextOffset();
+        if (isPastSnapshot || end > replay.end()) {
+          add(file, walk, replay);
+        }
+      }
+    }
+    return end;
+  }
+
+  private void add(Path file, BatchWalk walk, MetadataReplay replay) throws IOException {
+    RecordBatch batch = walk.soundBatch();
+    if (batch.baseOffset() != replay.end()) {
+      throw new CorruptLogException(
+          file,
+          walk.position(),
+          "found offset %d, expected %d".formatted(batch.baseOffset(), replay.end()));
+    }
+    understand(file, batch, () -> replay.add(batch));
+  }
+
+  /**
+   * Adds a batch to a replay.
+   *
+   * @throws RefusedDirectoryException if it is sound, but nothing that is known here
+   */
+  public static void understand(Path file, RecordBatch batch, Runnable adding)
+      throws RefusedDirectoryException {
+    try {
+      adding.run();
+    } catch (RuntimeException e) {
+      throw new RefusedDirectoryException(
+          "%s: the batch at offset %d is not metadata that this version understands: %s. Start the version that wrote it, or restore the folder."
+              .formatted(file, batch.baseOffset(), innermost(e).getMessage()),
+          e);
+    }
+  }
+
+  /** Kafka wraps the sentence that tells something. */
+  private static Throwable innermost(Throwable e) {
+    Throwable cause = e;
+    while (cause.getCause() != null) {
+      cause = cause.getCause();
+    }
+    return cause;
+  }
+
+  private int size(Path file) throws IOException {
+    long bytes = disk.sizeBytes(file);
+    if (bytes > Integer.MAX_VALUE) {
+      throw lost("%s has %d bytes, expected at most %d".formatted(file, bytes, Integer.MAX_VALUE));
+    }
+    return (int) bytes;
+  }
+
+  private LostMetadataException lost(String found) {
+    return new LostMetadataException(path, found);
+  }
+}
