@@ -35,14 +35,11 @@ public record ClosedLog(
   public static ClosedLog read(Disk disk, Path directory, long baseOffset, String ending)
       throws IOException {
     Path file = SegmentFiles.path(directory, baseOffset, SegmentFiles.LOG + ending);
-    List<DamagedStretch> damage = new ArrayList<>();
-    long end = baseOffset;
     try (DiskFile log = disk.openReadOnly(file)) {
-      int sizeBytes = (int) Math.min(log.sizeBytes(), Integer.MAX_VALUE);
-      SoundWalk walk = walk(log, new LogPart(0, sizeBytes, baseOffset, LogPart.OPEN), damage);
-      while (walk.next()) {
-        end = walk.batch().nextOffset();
-      }
+      SegmentScan scan = SegmentScan.read(log, baseOffset, LogPart.OPEN, SoundWalk.Trust.NONE);
+      List<DamagedStretch> damage = new ArrayList<>(scan.damage());
+      int sizeBytes = scan.sizeBytes();
+      long end = scan.nextOffset();
       long named = namedEnd(disk, directory, baseOffset, ending);
       if (named > end && damage.isEmpty()) {
         damage.add(
@@ -58,10 +55,6 @@ public record ClosedLog(
       }
       return new ClosedLog(file, baseOffset, sizeBytes, end, damage);
     }
-  }
-
-  private static SoundWalk walk(DiskFile log, LogPart part, List<DamagedStretch> damage) {
-    return SoundWalk.over(log, new SoundWalk.Reading(part, SoundWalk.Trust.NONE, damage::add));
   }
 
   /**
@@ -111,7 +104,7 @@ public record ClosedLog(
   /** Whether a sound batch has an offset. */
   boolean holds(Disk disk, long offset) throws IOException {
     try (DiskFile log = disk.openReadOnly(file)) {
-      SoundWalk walk = walk(log, all(), new ArrayList<>());
+      SoundWalk walk = PartitionDirectory.walk(log, baseOffset, SoundWalk.Trust.NONE);
       boolean isBefore = walk.next();
       while (isBefore && walk.batch().nextOffset() <= offset) {
         isBefore = walk.next();
@@ -123,7 +116,7 @@ public record ClosedLog(
   /** Where the first sound batch at or after an offset starts; its length if there is none. */
   int positionOf(Disk disk, long offset) throws IOException {
     try (DiskFile log = disk.openReadOnly(file)) {
-      SoundWalk walk = walk(log, all(), new ArrayList<>());
+      SoundWalk walk = PartitionDirectory.walk(log, baseOffset, SoundWalk.Trust.NONE);
       while (walk.next()) {
         if (walk.batch().baseOffset() >= offset) {
           return walk.position();
@@ -131,9 +124,5 @@ public record ClosedLog(
       }
       return sizeBytes;
     }
-  }
-
-  private LogPart all() {
-    return new LogPart(0, sizeBytes, baseOffset, LogPart.OPEN);
   }
 }

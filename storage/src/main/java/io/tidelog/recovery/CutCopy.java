@@ -11,7 +11,6 @@ import java.nio.ByteBuffer;
 import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.List;
-import java.util.Optional;
 
 /**
  * Keeps a copy of what recovery cuts: {@code <base offset>.log.<position>.cut} in the partition's
@@ -28,19 +27,21 @@ final class CutCopy {
     this.disk = disk;
   }
 
-  /** Copies what follows a position, if a sound batch begins somewhere in it. */
-  Optional<Path> ofTail(Segment segment, int from) throws IOException {
-    try (DiskFile log = disk.openReadOnly(segment.path(SegmentFiles.LOG))) {
-      if (!SoundBatches.isAnyIn(log, from, segment.sizeBytes())) {
-        return Optional.empty();
-      }
-      return Optional.of(copy(log, from));
-    }
+  /** The clause that a log line ends with to name the copies; empty if there are none. */
+  static String describe(List<Path> copies) {
+    return copies.isEmpty() ? "" : "; the removed data is kept in " + copies;
   }
 
-  /** Copies what follows a position. */
-  Path of(Segment segment, int from) throws IOException {
-    return of(segment.path(SegmentFiles.LOG), from);
+  /** Copies the bytes after a position, if there are any. */
+  List<Path> ofRest(Segment segment, int from) throws IOException {
+    return from < segment.sizeBytes()
+        ? List.of(of(segment.path(SegmentFiles.LOG), from))
+        : List.of();
+  }
+
+  /** Like {@link #ofRest}, but makes no copy of a torn append. */
+  List<Path> unlessTornAppend(Segment segment, int from) throws IOException {
+    return isTornAppend(segment, from) ? List.of() : ofRest(segment, from);
   }
 
   /** Copies what follows a position of a log, whatever the ending of its name. */
@@ -54,7 +55,7 @@ final class CutCopy {
    * Whether what follows a position is what a crash leaves of the last append: the beginning of a
    * batch, and no whole one whose length alone is wrong; or zeros.
    */
-  boolean isTornAppend(Segment segment, int from) throws IOException {
+  private boolean isTornAppend(Segment segment, int from) throws IOException {
     try (DiskFile log = disk.openReadOnly(segment.path(SegmentFiles.LOG))) {
       return TornWrite.endsEarly(log, from) || isZeroFrom(log, from);
     }
@@ -77,7 +78,9 @@ final class CutCopy {
   List<Path> ofSegments(List<Segment> segments) throws IOException {
     List<Path> copies = new ArrayList<>();
     for (Segment segment : segments) {
-      ofTail(segment, 0).ifPresent(copies::add);
+      if (holdsSoundBatch(segment)) {
+        copies.add(of(segment.path(SegmentFiles.LOG), 0));
+      }
     }
     return copies;
   }

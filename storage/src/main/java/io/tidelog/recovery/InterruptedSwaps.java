@@ -191,7 +191,7 @@ public final class InterruptedSwaps {
         .repairs()
         .accept(
             "%s; a compaction was interrupted before %s had its place: %s%s"
-                .formatted(reason, fresh.file().getFileName(), outcome, LogEnd.kept(kept)));
+                .formatted(reason, fresh.file().getFileName(), outcome, CutCopy.describe(kept)));
   }
 
   /**

@@ -59,7 +59,7 @@ final class Leftovers {
     for (long base : leftovers.missing) {
       Long next = leftovers.logs.higher(base);
       if (next != null) {
-        losses.lacks(base, next);
+        losses.lacksSegment(base, next);
       }
     }
   }

@@ -1,6 +1,7 @@
 package io.tidelog.recovery;
 
 import io.tidelog.checkpoint.LeaderEpochCheckpoint;
+import io.tidelog.checkpoint.TopicPartition;
 import io.tidelog.log.LeaderEpochs;
 import io.tidelog.log.LogContents;
 import io.tidelog.log.LogProducers;
@@ -10,7 +11,6 @@ import io.tidelog.log.OutOfService;
 import io.tidelog.log.PartitionLog;
 import io.tidelog.producer.OffsetRange;
 import io.tidelog.producer.ProducerSnapshots;
-import io.tidelog.recovery.SegmentRecovery.Outcome;
 import io.tidelog.segment.Segment;
 import io.tidelog.segment.SegmentFiles;
 import java.io.IOException;
@@ -18,56 +18,19 @@ import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.NavigableSet;
+import java.util.function.Consumer;
 
 /**
- * From a partition's folder to a sound log.
+ * Opens the log in a partition directory.
  *
- * <p>After a clean stop nothing is scanned but what follows the last index entry. After any other,
- * the segments from the recovery point on are read again: the headers of what was durable, every
- * byte of the rest. Damage that sound batches follow stays where it is; {@link LogEnd} judges what
- * follows the last one. Indexes, epochs, producer state and aborted transactions are brought up to
- * that end.
+ * <p>After a clean shutdown it reads only the batches after the last index entry. After an unclean
+ * one, {@link LogRecovery} rereads the segments from the recovery point on. Leader epochs, producer
+ * state and transaction indexes are then brought up to the log end offset.
  */
 public final class LogOpener {
-  private final PartitionLog.Identity identity;
-  private final LogSurroundings around;
-  private final LogSettings settings;
-  private final KnownState known;
-  private final Listing listing;
-  private final LossReport losses;
-  private final EpochRecovery epochRecovery;
-  private final LeaderEpochs epochs;
-  private final LogProducers producers;
-  private final TxnIndexRecovery aborted;
-  private final SegmentRemoval removal;
+  private LogOpener() {}
 
-  /** Of these a crash may have left some, between moving the start offset and removing them. */
-  private final List<Segment> belowStart = new ArrayList<>();
-
-  private LogOpener(
-      PartitionLog.Identity identity,
-      LogSurroundings around,
-      LogSettings settings,
-      KnownState known,
-      Listing listing)
-      throws IOException {
-    this.listing = listing;
-    this.identity = identity;
-    this.around = around;
-    this.settings = settings;
-    this.known = known;
-    this.losses = new LossReport(identity.directory(), known, around.host()::repaired);
-    this.epochRecovery = EpochRecovery.open(listing, around.host()::repaired);
-    this.epochs = epochRecovery.epochs();
-    this.producers =
-        new LogProducers(
-            identity.topicPartition(),
-            ProducerSnapshots.among(listing.names(), around.disk(), identity.directory()));
-    this.removal = new SegmentRemoval(identity, around);
-    this.aborted = new TxnIndexRecovery(producers, around.host()::repaired);
-  }
-
-  /** Opens the log in a folder that has not changed since it was listed. */
+  /** Opens the log in a directory that has not changed since it was listed. */
   public static PartitionLog open(
       PartitionLog.Identity identity,
       LogSurroundings around,
@@ -75,13 +38,60 @@ public final class LogOpener {
       KnownState known,
       Listing listing)
       throws IOException {
-    KnownState heard = new Hearing(listing, around.host()::repaired).of(known);
-    return new LogOpener(identity, around, settings, heard, listing).open();
+    Consumer<String> warnings = around.host()::repaired;
+    PartitionDirectory directory = new PartitionDirectory(listing);
+    KnownState state = LogStartOffsetResolver.reconcile(directory, known, warnings);
+    TopicPartition partition = identity.topicPartition();
+    Segment.Setting setting = around.segmentSetting(identity.directory(), settings);
+    LossReport losses = new LossReport(around.disk(), identity.directory(), state, warnings);
+    EpochRecovery epochRecovery = EpochRecovery.open(listing, warnings);
+    LeaderEpochs epochs = epochRecovery.epochs();
+    LogProducers producers =
+        new LogProducers(
+            partition,
+            ProducerSnapshots.among(listing.names(), around.disk(), identity.directory()));
+    TxnIndexRecovery aborted = new TxnIndexRecovery(producers, warnings);
+    directory.bases(SegmentFiles.TXN_INDEX).stream()
+        .filter(listing.logs()::contains)
+        .forEach(aborted::found);
+    List<Segment> segments = openSegments(setting, listing.logs());
+    try {
+      Leftovers.remove(listing, state, losses, new LostMarkers(producers, segments));
+      long end =
+          new LogRecovery(setting, settings, state, segments, epochs, aborted, losses)
+              .run(directory, partition);
+      long start = Math.max(state.start(), segments.get(0).baseOffset());
+      boolean isClean = state.stop() == KnownState.Stop.CLEAN;
+      if (!isClean) {
+        producers.removeTorn(state.recoveryPoint(), warnings);
+      }
+      OffsetRange offsets = new OffsetRange(start, end);
+      epochRecovery.complete(segments, offsets);
+      epochs.truncateTo(end, start);
+      epochs.advanceTo(start);
+      aborted.check(segments, end);
+      producers.restore(
+          segments, offsets, settings.producerCutoffMs(around.clock().millis()), warnings);
+      if (!settings.compacts()) {
+        losses.watchForGaps(segments, partition);
+      }
+      long durableTo = isClean ? end : Math.min(state.recoveryPoint(), end);
+      return new PartitionLog(
+          identity,
+          around,
+          settings,
+          new LogContents(segments, start, end, durableTo, epochs, producers));
+    } catch (IOException | RuntimeException e) {
+      for (Segment segment : segments) {
+        segment.unpin();
+      }
+      throw e;
+    }
   }
 
   /**
-   * The log in a folder in which a file cannot be used at all, closed for that reason. Nothing is
-   * changed on disk; it says of itself what the checkpoints say.
+   * Returns a closed log for a directory with an unusable file. Nothing is changed on disk. The log
+   * reports the offsets that the checkpoints have.
    */
   public static PartitionLog unread(
       PartitionLog.Identity identity,
@@ -92,7 +102,7 @@ public final class LogOpener {
       throws IOException {
     long start = Math.max(0, known.start());
     Path directory = identity.directory();
-    Segment.Setting setting = new SegmentRemoval(identity, around).setting(settings);
+    Segment.Setting setting = around.segmentSetting(directory, settings);
     LogContents contents =
         new LogContents(
             List.of(Segment.unread(setting, start)),
@@ -106,171 +116,15 @@ public final class LogOpener {
     return new OutOfService(identity, around, settings).because(why, contents);
   }
 
-  private PartitionLog open() throws IOException {
-    List<Segment> segments = findSegments();
-    try {
-      LostMarkers markers = new LostMarkers(producers, segments);
-      Leftovers.remove(listing, known, losses, markers);
-      return open(segments);
-    } catch (IOException | RuntimeException e) {
-      for (Segment segment : segments) {
-        segment.unpin();
-      }
-      for (Segment segment : belowStart) {
-        segment.unpin();
-      }
-      throw e;
-    }
-  }
-
-  private PartitionLog open(List<Segment> segments) throws IOException {
-    long end = soundEnd(segments);
-    long start = Math.max(known.start(), segments.get(0).baseOffset());
-    if (known.stop() != KnownState.Stop.CLEAN) {
-      producers.removeTorn(known.recoveryPoint(), around.host()::repaired);
-    }
-    epochRecovery.complete(segments, new OffsetRange(start, end));
-    epochs.truncateTo(end, start);
-    epochs.advanceTo(start);
-    aborted.check(segments, end);
-    producers.restore(
-        segments,
-        new OffsetRange(start, end),
-        settings.producerCutoffMs(around.clock().millis()),
-        around.host()::repaired);
-    long durableTo =
-        known.stop() == KnownState.Stop.CLEAN ? end : Math.min(known.recoveryPoint(), end);
-    return new PartitionLog(
-        identity,
-        around,
-        settings,
-        new LogContents(segments, start, end, durableTo, epochs, producers));
-  }
-
-  private List<Segment> findSegments() throws IOException {
-    NavigableSet<Long> baseOffsets = listing.logs();
-    SegmentFiles.baseOffsets(listing.names(), SegmentFiles.TXN_INDEX).stream()
-        .filter(baseOffsets::contains)
-        .forEach(aborted::found);
-
+  private static List<Segment> openSegments(Segment.Setting setting, NavigableSet<Long> baseOffsets)
+      throws IOException {
     List<Segment> segments = new ArrayList<>();
     for (long baseOffset : baseOffsets) {
       segments.add(
           baseOffset < baseOffsets.last()
-              ? Segment.open(setting(), baseOffset)
-              : Segment.openActive(setting(), baseOffset));
+              ? Segment.open(setting, baseOffset)
+              : Segment.openActive(setting, baseOffset));
     }
     return segments;
-  }
-
-  /** Brings the segments to a sound end, which is returned. */
-  private long soundEnd(List<Segment> segments) throws IOException {
-    if (segments.isEmpty()) {
-      return beginWithoutAny(segments);
-    }
-    while (segments.size() > 1 && segments.get(1).baseOffset() <= known.start()) {
-      belowStart.add(segments.remove(0));
-    }
-    return known.stop() == KnownState.Stop.CLEAN ? afterCleanStop(segments) : afterCrash(segments);
-  }
-
-  private long afterCleanStop(List<Segment> segments) throws IOException {
-    LogEnd.Found found = logEnd(known).afterCleanStop(segments);
-    deleteBelowStart();
-    if (found.firstRead() < segments.size()) {
-      aborted.rebuild(segments, found.firstRead(), new OffsetRange(found.end(), found.end()));
-    }
-    return found.end();
-  }
-
-  private long afterCrash(List<Segment> segments) throws IOException {
-    DamageCut cut = new DamageCut(around, recovery(), removal, producers);
-    Outcome outcome =
-        cut.cut(segments, logEnd(known).read(segments), settings, known.recoveryPoint());
-    // The crash has torn nothing up to the end of damage that stays: it is as if that was durable.
-    long damagedTo = cut.damagedTo(segments, outcome, known.recoveryPoint());
-    if (damagedTo > 0) {
-      aborted.seenDamage();
-    }
-    long wholeTo = Math.max(known.recoveryPoint(), damagedTo);
-    LogEnd logEnd = logEnd(known.durableTo(wholeTo));
-    long soundEnd = logEnd.soundEnd(segments, outcome);
-    if (known.start() > soundEnd) {
-      return startAfresh(segments, soundEnd);
-    }
-    deleteBelowStart();
-    LogEnd.Found found = afterCut(logEnd, segments, outcome);
-    long indexedTo = Math.min(wholeTo, found.end());
-    aborted.rebuild(segments, found.firstRead(), new OffsetRange(indexedTo, found.end()));
-    return found.end();
-  }
-
-  private LogEnd.Found afterCut(LogEnd logEnd, List<Segment> segments, Outcome outcome)
-      throws IOException {
-    if (!settings.endsAtDamage()) {
-      return logEnd.settle(segments, outcome);
-    }
-    long end = logEnd.soundEnd(segments, outcome);
-    if (end < known.recoveryPoint()) {
-      losses.endsEarly(end, end);
-    }
-    return new LogEnd.Found(end, outcome.first());
-  }
-
-  private SegmentRecovery recovery() {
-    return new SegmentRecovery(settings, known, epochs, aborted);
-  }
-
-  private LogEnd logEnd(KnownState state) {
-    return new LogEnd(around, settings, state, recovery(), new LogEnd.Removing(removal, losses));
-  }
-
-  private void deleteBelowStart() throws IOException {
-    List<Segment> doubtful = new ArrayList<>();
-    for (int i = belowStart.size() - 1; i >= 0 && endsAbove(i, known.deletedBelow()); i--) {
-      doubtful.add(belowStart.get(i));
-    }
-    removal.copies().insteadOf(doubtful);
-    while (!belowStart.isEmpty()) {
-      removal.delete(belowStart.remove(0));
-    }
-  }
-
-  private boolean endsAbove(int index, long offset) {
-    return index + 1 < belowStart.size()
-        ? belowStart.get(index + 1).baseOffset() > offset
-        : offset < known.start();
-  }
-
-  private long beginWithoutAny(List<Segment> segments) throws IOException {
-    long first = Math.max(known.reached(), SegmentFiles.reached(listing.names()));
-    if (first > 0) {
-      losses.hasNoLog(first);
-    }
-    segments.add(Segment.create(setting(), first));
-    return first;
-  }
-
-  private Segment.Setting setting() {
-    return removal.setting(settings);
-  }
-
-  /**
-   * After a crash the start offset may lie past all that is left: everything below it was deleted
-   * by request, and what followed was not on disk yet.
-   *
-   * @return where the log goes on
-   */
-  private long startAfresh(List<Segment> segments, long end) throws IOException {
-    long start = Math.max(known.start(), known.recoveryPoint());
-    segments.addAll(0, belowStart);
-    belowStart.clear();
-    List<Path> kept = removal.copies().insteadOf(segments);
-    losses.endsBelowStart(end, start, kept);
-    while (!segments.isEmpty()) {
-      removal.delete(segments.remove(0));
-    }
-    segments.add(Segment.create(setting(), start));
-    return start;
   }
 }

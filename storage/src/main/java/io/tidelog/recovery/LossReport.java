@@ -1,88 +1,124 @@
 package io.tidelog.recovery;
 
+import io.tidelog.checkpoint.OffsetCheckpoint;
 import io.tidelog.checkpoint.OffsetCheckpoint.Kind;
+import io.tidelog.checkpoint.TopicPartition;
+import io.tidelog.disk.Disk;
+import io.tidelog.segment.Segment;
 import io.tidelog.segment.SegmentFiles;
+import java.io.IOException;
 import java.nio.file.Path;
+import java.util.HashSet;
 import java.util.List;
+import java.util.Set;
 import java.util.function.Consumer;
 
-/** Says in one line each which records of a partition are not there, though they should be. */
+/** Logs one line for each range of records that a partition should have and does not. */
 final class LossReport {
-  private static final String RECOVERY_POINTS = Kind.RECOVERY_POINT.fileName();
   private static final String STARTS = Kind.LOG_START.fileName();
   private static final String RESTORE =
-      "To have them back, stop, put the missing files in place again, and see that the partition's"
+      "To recover them, stop the broker, restore the missing files, and check that the partition's"
           + " offset in "
           + STARTS
           + " is not above them";
 
+  private final Disk disk;
   private final Path directory;
   private final KnownState known;
-  private final Consumer<String> repairs;
+  private final Consumer<String> warnings;
 
-  /**
-   * @param directory the partition's folder
-   * @param known what the checkpoints say
-   * @param repairs told of each loss
-   */
-  LossReport(Path directory, KnownState known, Consumer<String> repairs) {
+  /** The end offsets of the gaps that startup has logged. */
+  private final Set<Long> reported = new HashSet<>();
+
+  LossReport(Disk disk, Path directory, KnownState known, Consumer<String> warnings) {
+    this.disk = disk;
     this.directory = directory;
     this.known = known;
-    this.repairs = repairs;
+    this.warnings = warnings;
   }
 
-  /** The log ends below its recovery point and goes on at an offset. */
-  void endsEarly(long end, long goesOnAt) {
+  /** Names the offsets in {@code [from, to)} and says how to get them back. */
+  static String missing(long from, long to) {
+    return "offsets %d to %d are missing. %s".formatted(from, to - 1, RESTORE);
+  }
+
+  /** Reports a log that ends below its recovery point; does nothing if it does not. */
+  void endsEarly(long end, long continuesAt) {
     if (end >= known.recoveryPoint()) {
-      return; // a damaged last batch, which tells of itself
+      return;
     }
-    repairs.accept(
-        "%s ends at offset %d, expected at least %d, up to where it was on disk according to %s: no record from %d to %d can be read, and the log goes on at %d. %s%s"
+    reported.add(continuesAt);
+    warnings.accept(
+        "%s ends at offset %d, expected at least %d according to %s. The log continues at %d, and %s%s"
             .formatted(
                 directory,
                 end,
                 known.recoveryPoint(),
-                RECOVERY_POINTS,
-                end,
-                known.recoveryPoint() - 1,
-                goesOnAt,
-                RESTORE,
-                goesOnAt == end ? ", before anything is written here" : ""));
+                Kind.RECOVERY_POINT.fileName(),
+                continuesAt,
+                missing(end, known.recoveryPoint()),
+                continuesAt == end ? ". Do so before anything is written to this log" : ""));
   }
 
-  /** There is no log at all, and there was one up to an offset. */
-  void hasNoLog(long end) {
-    repairs.accept(
-        "%s holds no .log file, expected those up to offset %d, as its other files or the checkpoints beside it say; the log begins there. %s"
+  /** Reports a directory without segments whose log had reached an offset. */
+  void hasNoSegment(long end) {
+    warnings.accept(
+        "%s has no .log file, but its other files or the checkpoints show records below offset %d. The log now starts there. %s"
             .formatted(directory, end, RESTORE));
   }
 
-  /** The log ends below its start and goes on at an offset; what was there is kept in files. */
-  void endsBelowStart(long end, long goesOnAt, List<Path> kept) {
-    repairs.accept(
-        "%s ends at offset %d, but begins at %d according to %s: so all of it was deleted, what followed is not on disk, and the log goes on at %d%s"
-            .formatted(
-                directory,
-                end,
-                known.start(),
-                STARTS,
-                goesOnAt,
-                kept.isEmpty() ? "" : "; what was here is kept in " + kept));
+  /** Reports a log that ends below its log start offset. */
+  void endsBelowStart(long end, long continuesAt, List<Path> kept) {
+    warnings.accept(
+        "%s ends at offset %d, but begins at %d according to %s. All its records were deleted and later ones never reached the disk, so the log continues at %d%s"
+            .formatted(directory, end, known.start(), STARTS, continuesAt, CutCopy.describe(kept)));
   }
 
   /**
-   * There is an index without its log, before another segment. A crash explains that beyond the
-   * recovery point, and below the start, where segments are dropped; then there is nothing to say.
+   * Reports an index without its segment. That is normal beyond the recovery point after a crash,
+   * and below the log start offset.
    */
-  void lacks(long baseOffset, long nextBaseOffset) {
+  void lacksSegment(long baseOffset, long nextBaseOffset) {
     if (known.shouldHave(baseOffset, nextBaseOffset)) {
-      repairs.accept(
-          "%s is missing, though its index was here: no record from offset %d to %d can be read. %s"
+      reported.add(nextBaseOffset);
+      warnings.accept(
+          "%s is missing, but its index exists: %s"
               .formatted(
                   SegmentFiles.path(directory, baseOffset, SegmentFiles.LOG),
-                  Math.max(baseOffset, known.start()),
-                  nextBaseOffset - 1,
-                  RESTORE));
+                  missing(Math.max(baseOffset, known.start()), nextBaseOffset)));
+    }
+  }
+
+  /**
+   * Makes the first read that passes the end of a closed segment report a gap after it. Finding
+   * such gaps at startup would mean opening every segment.
+   */
+  void watchForGaps(List<Segment> segments, TopicPartition partition) {
+    for (int i = 0; i + 1 < segments.size(); i++) {
+      Segment segment = segments.get(i);
+      long next = segments.get(i + 1).baseOffset();
+      if (!reported.contains(next)) {
+        segment.batches().expectEnd(next, end -> gap(partition, segment, end, next));
+      }
+    }
+  }
+
+  private void gap(TopicPartition partition, Segment segment, long end, long next) {
+    if (!isExplained(partition, end, next)) {
+      warnings.accept(
+          "%s ends at offset %d, but the next segment starts at %d: %s. To accept the loss, run `tidelog repair`"
+              .formatted(segment, end, next, missing(Math.max(end, known.start()), next)));
+    }
+  }
+
+  /** The cleaner checkpoint keeps an entry for a log that is no longer compacted. */
+  private boolean isExplained(TopicPartition partition, long from, long to) {
+    try {
+      Path logDirectory = directory.toAbsolutePath().getParent();
+      return PartitionDirectory.list(disk, directory).isGivenUp(from, to)
+          || new OffsetCheckpoint(disk, logDirectory, Kind.CLEANER).read().containsKey(partition);
+    } catch (IOException unreadable) {
+      return false;
     }
   }
 }

@@ -6,9 +6,9 @@ import java.io.IOException;
 import java.util.zip.CRC32C;
 
 /**
- * Walks the batches of a {@code .log} file by their headers, from one position up to another. The
- * one parser of the engine: reads, time searches, recovery and index rebuilding all use it. Memory
- * is one window, which grows only to a batch that the file really holds.
+ * Walks the batches of a {@code .log} file between two positions. This is the only batch parser,
+ * and it defines what a valid batch is: reads, recovery, index rebuilds and the tools all use it.
+ * It holds one window in memory, which grows only for a batch that the file really contains.
  *
  * <p>For one thread.
  */
@@ -34,6 +34,29 @@ public final class BatchWalk {
   private int next;
   private int lastSizeBytes;
   private RecordBatch batch;
+  private Defect defect;
+  private CRC32C crc;
+
+  /**
+   * Why the bytes at a position are not a valid batch.
+   *
+   * <p>Internal: not part of the released API.
+   *
+   * @param subject the field that is wrong
+   * @param value what the file has
+   * @param expected what a valid batch would have
+   */
+  public record Defect(String subject, String value, String expected) {
+    /** The subject and its value. */
+    public String found() {
+      return subject + " " + value;
+    }
+
+    @Override
+    public String toString() {
+      return subject + " is " + value + ", expected " + expected;
+    }
+  }
 
   private BatchWalk(DiskFile file, int from, int to, WalkWindow window) {
     this.file = file;
@@ -94,28 +117,55 @@ public final class BatchWalk {
     if (position == to) {
       return false;
     }
-    if (to - position < RecordBatch.HEADER_BYTES) {
-      throw damaged(
-          "a batch header needs "
-              + RecordBatch.HEADER_BYTES
-              + " bytes, the file has "
-              + (to - position)
-              + " more");
+    if (!readHeader()) {
+      throw corrupt();
+    }
+    return true;
+  }
+
+  /**
+   * Moves to the next batch if it is valid, which includes its CRC. Otherwise the walk stays there
+   * and {@link #defect} says why. Internal: not part of the released API.
+   */
+  public boolean nextValid() throws IOException {
+    position = next;
+    if (!readHeader() || !matchesCrc()) {
+      return false;
+    }
+    return batch.lastOffsetDelta() >= 0
+        || reject("last offset delta", String.valueOf(batch.lastOffsetDelta()), "0 or more");
+  }
+
+  /** Why {@link #nextValid} returned false. Internal: not part of the released API. */
+  public Defect defect() {
+    return defect;
+  }
+
+  private boolean readHeader() throws IOException {
+    int available = to - position;
+    if (available < RecordBatch.HEADER_BYTES) {
+      return reject(
+          "batch header",
+          "truncated after " + available + " bytes",
+          RecordBatch.HEADER_BYTES + " bytes");
     }
     holdHeader();
-    if (batch.batchLength() < SMALLEST_LENGTH
-        || batch.batchLength() > to - position - RecordBatch.LOG_OVERHEAD_BYTES) {
-      throw damaged(
-          "batch length is "
-              + batch.batchLength()
-              + ", expected "
-              + SMALLEST_LENGTH
-              + " to "
-              + (to - position - RecordBatch.LOG_OVERHEAD_BYTES));
-    }
     if (batch.magic() != RecordBatch.MAGIC) {
-      throw damaged(
-          "format version (magic) is " + batch.magic() + ", expected " + RecordBatch.MAGIC);
+      return reject(
+          "format version (magic)",
+          String.valueOf(batch.magic()),
+          String.valueOf(RecordBatch.MAGIC));
+    }
+    int length = batch.batchLength();
+    int most = available - RecordBatch.LOG_OVERHEAD_BYTES;
+    if (length < SMALLEST_LENGTH) {
+      return reject("batch length", String.valueOf(length), "at least " + SMALLEST_LENGTH);
+    }
+    if (length > most) {
+      return reject(
+          "batch length",
+          String.valueOf(length),
+          "at most %d: the segment ends %d bytes into this batch".formatted(most, available));
     }
     lastSizeBytes = batch.sizeBytes();
     next = position + lastSizeBytes;
@@ -149,23 +199,42 @@ public final class BatchWalk {
    * @throws CorruptLogException if they do not match
    */
   public void checkCrc() throws IOException {
-    long claimed = batch.crc();
-    int end = next;
-    CRC32C crc = new CRC32C();
-    for (int at = position + RecordBatch.ATTRIBUTES_AT; at < end; ) {
-      int bytes = holdSome(at, end);
-      crc.update(window.bytes().slice(window.indexOf(at), bytes));
-      at += bytes;
-    }
-    holdHeader();
-    if (claimed != crc.getValue()) {
-      throw damaged(
-          String.format("batch CRC is 0x%08x, contents give 0x%08x", claimed, crc.getValue()));
+    if (!matchesCrc()) {
+      throw corrupt();
     }
   }
 
-  /** Goes on at a position, which may lie before the one at hand. */
-  void seek(int at) {
+  /**
+   * The current batch with all its bytes, without a CRC check. Internal: not part of the released
+   * API.
+   */
+  public RecordBatch wholeBatch() throws IOException {
+    hold(lastSizeBytes);
+    return batch;
+  }
+
+  private boolean matchesCrc() throws IOException {
+    long stored = batch.crc();
+    if (lastSizeBytes <= pieceBytes && !isHeld(position, lastSizeBytes)) {
+      hold(lastSizeBytes); // one read, instead of one for the rest and another for the header
+    }
+    crc = crc == null ? new CRC32C() : crc;
+    crc.reset();
+    for (int at = position + RecordBatch.ATTRIBUTES_AT; at < next; ) {
+      int bytes = holdSome(at, next);
+      window.update(crc, at, bytes);
+      at += bytes;
+    }
+    holdHeader();
+    return stored == crc.getValue()
+        || reject(
+            "batch CRC",
+            "0x%08x".formatted(stored),
+            "0x%08x, the CRC of its contents".formatted(crc.getValue()));
+  }
+
+  /** Makes the walk continue at a position. Internal: not part of the released API. */
+  public void seek(int at) {
     position = at;
     next = at;
   }
@@ -180,14 +249,19 @@ public final class BatchWalk {
     return next;
   }
 
-  /** Whether an offset stands where the batch at hand ends; false if that is not held. */
-  boolean isFollowedBy(long offset) {
-    return isHeld(next, Long.BYTES) && window.bytes().getLong(window.indexOf(next)) == offset;
+  /** The base offset of the following batch; {@link LogPart#OPEN} if it is not in the window. */
+  long followingOffset() {
+    return isHeld(next, Long.BYTES) ? window.bytes().getLong(window.indexOf(next)) : LogPart.OPEN;
   }
 
-  private CorruptLogException damaged(String finding) {
+  private boolean reject(String subject, String value, String expected) {
     next = position;
-    return new CorruptLogException(file.path(), position, finding);
+    defect = new Defect(subject, value, expected);
+    return false;
+  }
+
+  private CorruptLogException corrupt() {
+    return new CorruptLogException(file.path(), position, defect.toString());
   }
 
   /**

@@ -380,6 +380,9 @@ public final class Segment implements TimedSegment {
         isActive || isRetired
             ? null
             : LostTail.keep(setting, baseOffset, sizeBytes, batches.endOfSound(sizeBytes));
+    if (lost != null) {
+      batches.takeExpectedEnd(); // the message below names the gap
+    }
     rebuildIndexes();
     setting
         .repairs()

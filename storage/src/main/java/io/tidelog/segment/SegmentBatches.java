@@ -4,7 +4,9 @@ import io.tidelog.record.RecordBatch;
 import java.io.IOException;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.concurrent.atomic.AtomicReference;
 import java.util.function.Consumer;
+import java.util.function.LongConsumer;
 
 /**
  * Finds the sound batches of a segment by offset, position and time. What this process did not
@@ -14,6 +16,10 @@ import java.util.function.Consumer;
 public final class SegmentBatches {
   private final Segment segment;
   private final CheckedBytes checked;
+  private final AtomicReference<ExpectedEnd> expectedEnd = new AtomicReference<>();
+
+  /** Where the segment should end, and whom to notify if it ends earlier. */
+  record ExpectedEnd(long offset, LongConsumer onGap) {}
 
   SegmentBatches(Segment segment, CheckedBytes checked) {
     this.segment = segment;
@@ -39,15 +45,55 @@ public final class SegmentBatches {
   private int walkTo(long offset, Extent extent, WalkWindow window) throws IOException {
     List<DamagedStretch> passed = new ArrayList<>(0);
     SoundWalk walk = walkToward(offset, extent, passed, window);
+    long end = segment.baseOffset();
     while (walk.next() && walk.batch().lastOffset() < offset) {
-      // Goes on to the batch that may hold it.
+      end = walk.batch().nextOffset();
     }
     for (DamagedStretch stretch : passed) {
       if (stretch.holds(offset)) {
         throw new LostOffsetsException(stretch);
       }
     }
+    if (walk.position() == extent.bytes() && passed.isEmpty()) {
+      reachedEnd(end, extent);
+    }
     return walk.position();
+  }
+
+  /**
+   * Checks the end of this closed segment once, when a read first reaches it. Internal: not part of
+   * the released API.
+   *
+   * @param offset the base offset of the next segment
+   * @param onGap receives the actual end offset if that is lower
+   */
+  public void expectEnd(long offset, LongConsumer onGap) {
+    expectedEnd.set(new ExpectedEnd(offset, onGap));
+  }
+
+  ExpectedEnd takeExpectedEnd() {
+    return expectedEnd.getAndSet(null);
+  }
+
+  private boolean isEndUnchecked(Extent extent) {
+    ExpectedEnd expected = expectedEnd.get();
+    return expected != null
+        && expected.offset == extent.endOffset()
+        && extent.bytes() == segment.sizeBytes()
+        && !segment.isRetired();
+  }
+
+  private void reachedEnd(long end, Extent extent) throws IOException {
+    if (!isEndUnchecked(extent)) {
+      return;
+    }
+    if (end < extent.endOffset()) {
+      segment.maxTimestamp(); // opens the indexes, which report a lost tail in more detail
+    }
+    ExpectedEnd expected = takeExpectedEnd();
+    if (expected != null && end < expected.offset) {
+      expected.onGap.accept(end);
+    }
   }
 
   /**
@@ -153,6 +199,21 @@ public final class SegmentBatches {
    * @throws LostOffsetsException if there is damage instead of the first one
    */
   public int soundTo(int from, long firstOffset, int atLeast, Extent extent) throws IOException {
+    int sound = checkTo(from, firstOffset, atLeast, extent);
+    if (from < sound && Math.min(sound, atLeast) == extent.bytes() && isEndUnchecked(extent)) {
+      long end = segment.baseOffset();
+      try (WalkWindow window = WalkWindow.borrow()) {
+        BatchWalk walk = BatchWalk.in(window, segment.file(), from, sound);
+        while (walk.next()) {
+          end = walk.batch().nextOffset();
+        }
+      }
+      reachedEnd(end, extent);
+    }
+    return sound;
+  }
+
+  private int checkTo(int from, long firstOffset, int atLeast, Extent extent) throws IOException {
     int known = Math.min(checked.soundTo(from), extent.bytes());
     if (known > from && (known >= atLeast || checked.knownAt(known) != null)) {
       return known;

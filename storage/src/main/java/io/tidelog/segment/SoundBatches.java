@@ -34,7 +34,7 @@ public final class SoundBatches {
       piece.flip();
       for (int i = 0; i + RecordBatch.HEADER_BYTES <= piece.limit(); i++) {
         if (piece.get(i + RecordBatch.MAGIC_AT) == RecordBatch.MAGIC
-            && areIn(part, RecordBatch.at(piece, i))
+            && BaseOffsetRule.fits(RecordBatch.at(piece, i), part)
             && isSound(log, at + i, part.to())) {
           return at + i;
         }
@@ -43,22 +43,7 @@ public final class SoundBatches {
     return part.to();
   }
 
-  /** Whether a part may hold a batch with such offsets. */
-  static boolean areIn(LogPart part, RecordBatch header) {
-    return header.lastOffsetDelta() >= 0
-        && header.baseOffset() >= part.firstOffset()
-        && header.nextOffset() > header.baseOffset()
-        && header.nextOffset() <= part.endOffset();
-  }
-
   private static boolean isSound(DiskFile log, int at, int to) throws IOException {
-    BatchWalk walk = BatchWalk.headers(log, at, to);
-    try {
-      walk.next();
-      walk.checkCrc();
-      return true;
-    } catch (CorruptLogException notHere) {
-      return false;
-    }
+    return BatchWalk.headers(log, at, to).nextValid();
   }
 }

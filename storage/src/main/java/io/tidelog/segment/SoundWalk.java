@@ -172,11 +172,11 @@ public final class SoundWalk {
     keepHead(walk.batch().buffer(), walk.batch().position());
     position = at;
     end = walk.end();
-    if (!SoundBatches.areIn(part.rest(at, expected), batch)) {
+    if (!fits(batch, expected)) {
       throw outOfOrder("%d or more".formatted(expected));
     }
     boolean isTrusted = trust.covers(at, batch);
-    if (!isTrusted && !isHemmedIn()) {
+    if (!isTrusted && !isContiguous()) {
       requireNoOtherNamed();
     }
     expected = expected == LogPart.AS_FOUND ? batch.baseOffset() : expected;
@@ -191,16 +191,22 @@ public final class SoundWalk {
     }
   }
 
-  /** Whether no offset is free beside those of the batch at hand, so that it can have no others. */
-  private boolean isHemmedIn() {
-    return batch.baseOffset() == expected && walk.isFollowedBy(batch.nextOffset());
+  private boolean fits(RecordBatch header, long first) {
+    return BaseOffsetRule.fits(
+        header.baseOffset(), header.lastOffsetDelta(), first, part.endOffset());
+  }
+
+  private boolean isContiguous() {
+    return BaseOffsetRule.isContiguous(
+        batch.baseOffset(), batch.lastOffsetDelta(), expected, walk.followingOffset());
   }
 
   /** That nobody names other offsets for the batch at hand which are possible. */
   private void requireNoOtherNamed() throws IOException {
     long last = trust.lastOffset(position, batch);
     long first = last - batch.lastOffsetDelta();
-    if (last != batch.lastOffset() && first >= expected && last < part.endOffset()) {
+    if (BaseOffsetRule.isOverruled(
+        batch.baseOffset(), batch.lastOffsetDelta(), last, expected, part.endOffset())) {
       expected = expected == LogPart.AS_FOUND ? first : expected;
       throw outOfOrder(
           "%d to %d, as both indexes say, %d or more".formatted(first, last, expected));
@@ -236,7 +242,7 @@ public final class SoundWalk {
     try {
       walk.next();
       return walk.batch().baseOffset() == batch.nextOffset()
-          && SoundBatches.areIn(part, walk.batch());
+          && BaseOffsetRule.fits(walk.batch(), part);
     } catch (CorruptLogException damaged) {
       return false;
     }
@@ -260,7 +266,8 @@ public final class SoundWalk {
     if (other < part.to()) {
       BatchWalk there = BatchWalk.oneHeader(file, other, part.to());
       there.next();
-      if (there.batch().baseOffset() < batch.nextOffset()) {
+      if (!BaseOffsetRule.fits(
+          batch.baseOffset(), batch.lastOffsetDelta(), expected, there.batch().baseOffset())) {
         throw outOfOrder(
             "%d or more, but less than %d, which follows at byte %d"
                 .formatted(expected, there.batch().baseOffset(), other));
@@ -272,7 +279,7 @@ public final class SoundWalk {
     try {
       walk.seek(end);
       walk.next();
-      if (!SoundBatches.areIn(part.rest(end, batch.nextOffset()), walk.batch())) {
+      if (!fits(walk.batch(), batch.nextOffset())) {
         return false;
       }
       walk.checkCrc();
@@ -297,7 +304,7 @@ public final class SoundWalk {
   private boolean isSoundAt(int at) throws IOException {
     try {
       walk.seek(at);
-      if (!walk.next() || !SoundBatches.areIn(part.rest(at, expected), walk.batch())) {
+      if (!walk.next() || !fits(walk.batch(), expected)) {
         return false;
       }
       walk.checkCrc();

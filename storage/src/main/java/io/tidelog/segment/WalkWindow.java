@@ -4,6 +4,7 @@ import io.tidelog.disk.DiskFile;
 import io.tidelog.record.RecordBatch;
 import java.io.IOException;
 import java.nio.ByteBuffer;
+import java.util.zip.Checksum;
 
 /**
  * Bytes of one file that walks over it hold. A lookup borrows one, so that it allocates no buffer
@@ -77,6 +78,13 @@ public final class WalkWindow implements AutoCloseable {
     return RecordBatch.at(bytes, indexOf(position));
   }
 
+  /** Adds held bytes to a checksum without allocating a view. */
+  void update(Checksum checksum, int position, int length) {
+    int limit = bytes.limit();
+    checksum.update(bytes.limit(indexOf(position) + length).position(indexOf(position)));
+    bytes.limit(limit).position(0);
+  }
+
   /** How many bytes are held from a position on. */
   int heldFrom(DiskFile from, int position) {
     return file == from && position >= at ? Math.max(0, at + bytes.limit() - position) : 0;
@@ -98,9 +106,8 @@ public final class WalkWindow implements AutoCloseable {
     int read = from.read(bytes.clear().limit(most), position);
     bytes.flip();
     if (read < least) {
-      throw new IOException(
-          "%s ends at byte %d, expected %d: it was cut while being read"
-              .formatted(from.path(), position + read, position + least));
+      throw new TruncatedFileException(
+          from.path(), (long) position + read, (long) position + least);
     }
     file = from;
   }

@@ -1,0 +1,388 @@
+package io.tidelog.recovery;
+
+import io.tidelog.checkpoint.TopicPartition;
+import io.tidelog.disk.Disk;
+import io.tidelog.log.LeaderEpochs;
+import io.tidelog.log.LogSettings;
+import io.tidelog.producer.OffsetRange;
+import io.tidelog.record.RecordBatch;
+import io.tidelog.recovery.RecoveryPlan.Gaps;
+import io.tidelog.recovery.RecoveryPlan.Scanned;
+import io.tidelog.recovery.RecoveryPlan.Truncation;
+import io.tidelog.segment.BaseOffsetRule;
+import io.tidelog.segment.CorruptLogException;
+import io.tidelog.segment.DamagedStretch;
+import io.tidelog.segment.LogPart;
+import io.tidelog.segment.Rescanned;
+import io.tidelog.segment.Segment;
+import io.tidelog.segment.SegmentFiles;
+import java.io.IOException;
+import java.nio.file.Path;
+import java.util.ArrayList;
+import java.util.List;
+
+/**
+ * Brings the segments of a log to a valid end: rereads those that may be incomplete, applies the
+ * {@link RecoveryPlan}, and makes the last segment ready for appends.
+ *
+ * <p>Whatever is truncated is kept in a {@code .cut} file, unless it is a torn append. Offsets that
+ * were durable are never reused: if their records are lost, the log continues after them in a new
+ * segment.
+ */
+final class LogRecovery {
+  private final Segment.Setting setting;
+  private final Disk disk;
+  private final LogSettings settings;
+  private final KnownState known;
+  private final List<Segment> segments;
+  private final LeaderEpochs epochs;
+  private final TxnIndexRecovery aborted;
+  private final LossReport losses;
+  private final CutCopy copies;
+
+  /** A crash between advancing the log start offset and deleting segments leaves these behind. */
+  private final List<Segment> belowStart = new ArrayList<>();
+
+  /** What rereading found in the last {@code scans.size()} segments. */
+  private final List<Rescanned> scans = new ArrayList<>();
+
+  /**
+   * @param segments by ascending base offset; recovery removes from and adds to this list
+   */
+  LogRecovery(
+      Segment.Setting setting,
+      LogSettings settings,
+      KnownState known,
+      List<Segment> segments,
+      LeaderEpochs epochs,
+      TxnIndexRecovery aborted,
+      LossReport losses) {
+    this.setting = setting;
+    this.disk = setting.disk();
+    this.settings = settings;
+    this.known = known;
+    this.segments = segments;
+    this.epochs = epochs;
+    this.aborted = aborted;
+    this.losses = losses;
+    this.copies = new CutCopy(disk);
+  }
+
+  /** Recovers the segments and returns the log end offset. */
+  long run(PartitionDirectory directory, TopicPartition partition) throws IOException {
+    if (segments.isEmpty()) {
+      long first = Math.max(known.reached(), SegmentFiles.reached(directory.names()));
+      if (first > 0) {
+        losses.hasNoSegment(first);
+      }
+      return continueAt(first);
+    }
+    while (segments.size() > 1 && segments.get(1).baseOffset() <= known.start()) {
+      belowStart.add(segments.remove(0));
+    }
+    try {
+      return isClean() ? afterCleanShutdown() : afterCrash(directory, partition);
+    } finally {
+      for (Segment segment : belowStart) {
+        segment.unpin();
+      }
+    }
+  }
+
+  /** Rereads the last segment only if its last headers disagree with the recovery point. */
+  private long afterCleanShutdown() throws IOException {
+    Segment last = last();
+    try {
+      long end = last.batches().endByHeaders(last.sizeBytes());
+      if (end == known.recoveryPoint() || (known.recoveryPoint() == 0 && last.sizeBytes() == 0)) {
+        deleteBelowStart();
+        return end;
+      }
+    } catch (CorruptLogException corrupt) {
+      report(corrupt.getMessage() + "; rereading the segment although the shutdown was clean");
+    }
+    int first = segments.size() - 1;
+    reread(first, last.baseOffset());
+    long end = settleEnd(known.recoveryPoint());
+    deleteBelowStart();
+    aborted.rebuild(segments, first, new OffsetRange(end, end));
+    return end;
+  }
+
+  private long afterCrash(PartitionDirectory directory, TopicPartition partition)
+      throws IOException {
+    int first = segments.size() - 1;
+    while (first > 0
+        && RecoveryRules.rereads(known.recoveryPoint(), segments.get(first).baseOffset())) {
+      first--;
+    }
+    reread(first, known.recoveryPoint());
+    RecoveryPlan plan = plan(directory, partition);
+    if (plan.truncation().isPresent()) {
+      apply(plan.truncation().get());
+    }
+    if (plan.intactTo() > known.recoveryPoint()) {
+      aborted.seenDamage();
+    }
+    long end = validEnd(plan.intactTo());
+    if (known.start() > end) {
+      return restartAtLogStart(end);
+    }
+    deleteBelowStart();
+    if (settings.endsAtDamage()) {
+      losses.endsEarly(end, end);
+    } else {
+      end = settleEnd(plan.intactTo());
+    }
+    aborted.rebuild(segments, first, new OffsetRange(Math.min(plan.intactTo(), end), end));
+    return end;
+  }
+
+  /**
+   * Rebuilds the indexes and leader epochs from the valid batches of the segments from one on.
+   *
+   * @param durableTo only the headers of batches below this offset are checked
+   */
+  private void reread(int first, long durableTo) throws IOException {
+    // Epochs below the recovery point are on disk, and compaction may have removed their batches.
+    epochs.truncateTo(Math.max(segments.get(first).baseOffset(), known.recoveryPoint()));
+    for (int i = first; i < segments.size() - 1; i++) {
+      scans.add(segments.get(i).recover(segments.get(i + 1).baseOffset(), durableTo, this::visit));
+      segments.get(i).seal();
+    }
+    Rescanned scan = last().recover(LogPart.OPEN, durableTo, this::visit);
+    if (BaseOffsetRule.isLastBatchMisplaced(
+        scan.last().baseOffset(),
+        scan.nextOffset(),
+        scan.last().baseOffset() - scan.last().gap(),
+        known.start(),
+        isClean() ? known.recoveryPoint() : LogPart.OPEN,
+        settings.compacts())) {
+      scan = last().recover(scan.nextOffset() - 1, durableTo, this::visit);
+    }
+    scans.add(scan);
+  }
+
+  private void visit(RecordBatch batch) {
+    if (batch.leaderEpoch() != epochs.at(batch.baseOffset())) {
+      epochs.note(batch.leaderEpoch(), batch.baseOffset());
+    }
+    aborted.seen(batch);
+  }
+
+  private RecoveryPlan plan(PartitionDirectory directory, TopicPartition partition)
+      throws IOException {
+    List<Scanned> scanned = new ArrayList<>();
+    for (int i = 0; i < scans.size(); i++) {
+      Rescanned scan = scans.get(i);
+      scanned.add(
+          new Scanned(
+              rereadSegment(i).baseOffset(), scan.nextOffset(), scan.damage(), scan.tail()));
+    }
+    Gaps gaps = settings.compacts() ? Gaps.COMPACTED : Gaps.UNEXPECTED;
+    return RecoveryPlan.of(
+        directory,
+        partition,
+        scanned,
+        known.recoveryPoint(),
+        settings.endsAtDamage() ? Gaps.FATAL : gaps);
+  }
+
+  private void apply(Truncation truncation) throws IOException {
+    int index = segments.size() - 1;
+    while (segments.get(index).baseOffset() > truncation.baseOffset()) {
+      index--;
+    }
+    Segment segment = segments.get(index);
+    if (truncation.cause().isEmpty()) {
+      List<Path> kept = copies.ofSegments(segments.subList(index, segments.size()));
+      deleteFrom(index);
+      report(
+          "%s: the previous segment ends at offset %d, so the log was truncated there%s"
+              .formatted(segment, truncation.offset(), CutCopy.describe(kept)));
+      return;
+    }
+    int sizeBytes = segment.sizeBytes();
+    List<Path> kept = new ArrayList<>(copies.unlessTornAppend(segment, truncation.position()));
+    kept.addAll(copies.ofSegments(segments.subList(index + 1, segments.size())));
+    segment.cutTo(truncation.position());
+    deleteFrom(index + 1);
+    scans.remove(scans.size() - 1);
+    reread(index, Long.MAX_VALUE);
+    reportTruncation(truncation.cause().get(), sizeBytes, kept);
+  }
+
+  /** Deletes the last segment first, so that a crash leaves no gap. */
+  private void deleteFrom(int index) throws IOException {
+    while (segments.size() > index) {
+      delete(last());
+      disk.syncDirectory(setting.directory());
+      removeLast();
+    }
+  }
+
+  /** The offset after the last valid batch. Compaction may have emptied a durable segment. */
+  private long validEnd(long durableTo) {
+    long end = rereadSegment(0).baseOffset();
+    for (int i = 0; i < scans.size(); i++) {
+      long base = rereadSegment(i).baseOffset();
+      if (scans.get(i).goodBytes() > 0) {
+        end = scans.get(i).nextOffset();
+      } else if (base <= durableTo) {
+        end = base;
+      }
+    }
+    return end;
+  }
+
+  /** Makes the last segment ready for appends, and returns the log end offset. */
+  private long settleEnd(long durableTo) throws IOException {
+    deleteTornSegments(durableTo);
+    rememberDamage();
+    Segment last = last();
+    Rescanned scan = lastScan();
+    if (scan.nextOffset() < durableTo) {
+      return continueAfterLoss(durableTo);
+    }
+    if (scan.tail().isPresent()) {
+      int sizeBytes = last.sizeBytes();
+      List<Path> kept =
+          isClean()
+              ? copies.ofRest(last, scan.goodBytes())
+              : copies.unlessTornAppend(last, scan.goodBytes());
+      last.cutTo(scan.goodBytes());
+      reportTruncation(scan.tail().get(), sizeBytes, kept);
+    }
+    return scan.nextOffset();
+  }
+
+  /** Deletes trailing segments that hold no valid batch and were never durable. */
+  private void deleteTornSegments(long durableTo) throws IOException {
+    long end = validEnd(durableTo);
+    while (scans.size() > 1
+        && lastScan().goodBytes() == 0
+        && last().baseOffset() > end
+        && end >= durableTo) {
+      Segment torn = last();
+      List<Path> kept = copies.ofRest(torn, 0);
+      removeLast();
+      delete(torn);
+      if (torn.sizeBytes() > 0) {
+        report(torn + " holds no valid batch and was deleted" + CutCopy.describe(kept));
+      }
+    }
+  }
+
+  /** Registers the corrupt ranges that stay, so that they are logged and reads skip them. */
+  private void rememberDamage() {
+    for (int i = 0; i < scans.size(); i++) {
+      Segment segment = rereadSegment(i);
+      scans.get(i).damage().forEach(segment.batches()::keep);
+      if (i + 1 < scans.size()) {
+        rememberTail(segment, scans.get(i), rereadSegment(i + 1).baseOffset());
+      }
+    }
+  }
+
+  private static void rememberTail(Segment segment, Rescanned scan, long endOffset) {
+    scan.tail().map(tail -> tail.endingAt(endOffset)).ifPresent(segment.batches()::keep);
+  }
+
+  private long continueAfterLoss(long end) throws IOException {
+    Segment last = last();
+    if (known.start() < end) {
+      losses.endsEarly(lastScan().nextOffset(), end);
+    }
+    // Its .txnindex may be the only record of aborts in earlier segments.
+    if (last.sizeBytes() == 0 && !disk.exists(last.aborted().path())) {
+      removeLast();
+      delete(last);
+    } else {
+      rememberTail(last, lastScan(), end);
+      last.seal();
+      last.syncIndexes();
+    }
+    return continueAt(end);
+  }
+
+  /**
+   * After a crash the log start offset can be beyond all remaining records: those below it were
+   * deleted on request, and those after it were not on disk yet.
+   */
+  private long restartAtLogStart(long end) throws IOException {
+    long start = Math.max(known.start(), known.recoveryPoint());
+    segments.addAll(0, belowStart);
+    belowStart.clear();
+    losses.endsBelowStart(end, start, copies.insteadOf(segments));
+    while (!segments.isEmpty()) {
+      delete(segments.remove(0));
+    }
+    return continueAt(start);
+  }
+
+  private long continueAt(long offset) throws IOException {
+    segments.add(Segment.create(setting, offset));
+    return offset;
+  }
+
+  /** Keeps as {@code .cut} files those segments that only one of two checkpoints calls deleted. */
+  private void deleteBelowStart() throws IOException {
+    List<Segment> doubtful = new ArrayList<>();
+    long end = known.start();
+    for (int i = belowStart.size() - 1; i >= 0 && end > known.deletedBelow(); i--) {
+      doubtful.add(belowStart.get(i));
+      end = belowStart.get(i).baseOffset();
+    }
+    copies.insteadOf(doubtful);
+    while (!belowStart.isEmpty()) {
+      delete(belowStart.remove(0));
+    }
+  }
+
+  private void delete(Segment segment) throws IOException {
+    segment.unpin();
+    for (String suffix : SegmentFiles.DATA_SUFFIXES) {
+      if (disk.exists(segment.path(suffix))) {
+        disk.delete(segment.path(suffix));
+      }
+    }
+  }
+
+  private void reportTruncation(DamagedStretch cause, int sizeBytes, List<Path> kept) {
+    report(
+        "%s at byte %d: %s; the segment was truncated from %d to %d bytes, and the log ends at offset %d%s"
+            .formatted(
+                last(),
+                cause.part().from(),
+                cause.finding(),
+                sizeBytes,
+                last().sizeBytes(),
+                lastScan().nextOffset(),
+                CutCopy.describe(kept)));
+  }
+
+  private void report(String message) {
+    setting.repairs().accept(message);
+  }
+
+  private boolean isClean() {
+    return known.stop() == KnownState.Stop.CLEAN;
+  }
+
+  private Segment last() {
+    return segments.get(segments.size() - 1);
+  }
+
+  private Rescanned lastScan() {
+    return scans.get(scans.size() - 1);
+  }
+
+  private Segment rereadSegment(int scan) {
+    return segments.get(segments.size() - scans.size() + scan);
+  }
+
+  private void removeLast() {
+    segments.remove(segments.size() - 1);
+    scans.remove(scans.size() - 1);
+  }
+}

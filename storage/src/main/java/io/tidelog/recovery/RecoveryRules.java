@@ -1,0 +1,69 @@
+package io.tidelog.recovery;
+
+import io.tidelog.disk.Disk;
+import io.tidelog.producer.OffsetRange;
+import io.tidelog.segment.DamagedStretch;
+import io.tidelog.segment.TornWrite;
+import java.io.IOException;
+
+/**
+ * The rules of recovery after an unclean shutdown. They change no file. {@link RecoveryPlan}
+ * applies them to a whole log; the tools also use them on a single finding or a planned gap.
+ *
+ * <p>Internal: not part of the released API.
+ */
+public final class RecoveryRules {
+  private RecoveryRules() {}
+
+  /** Looks up the producer state at an offset. This reads files, so the rules ask it last. */
+  @FunctionalInterface
+  public interface OpenTransactions {
+    boolean isAnyOpenAt(long offset) throws IOException;
+  }
+
+  /**
+   * Whether recovery rereads a segment and rebuilds its indexes. Indexes are durable only once the
+   * recovery point is beyond the end of their segment, not when it is exactly there.
+   *
+   * @param nextBaseOffset the base offset of the next segment; {@code Long.MAX_VALUE} for the last
+   */
+  public static boolean rereads(long recoveryPoint, long nextBaseOffset) {
+    return nextBaseOffset >= recoveryPoint;
+  }
+
+  /** Whether the crash may have lost or torn the data at an offset. */
+  public static boolean isUnflushed(long recoveryPoint, long offset) {
+    return offset >= recoveryPoint;
+  }
+
+  /**
+   * Whether a corrupt range is a torn write, at which recovery truncates the log. Any other
+   * corruption happened after the write. It stays in place, and the batches after it are served.
+   */
+  public static boolean isTornWrite(Disk disk, DamagedStretch range, long recoveryPoint)
+      throws IOException {
+    return isUnflushed(recoveryPoint, range.part().firstOffset())
+        && TornWrite.mayExplain(disk, range.file(), range.part());
+  }
+
+  /**
+   * Whether recovery truncates the log at a gap between two segments. A gap that {@code repair}
+   * recorded is no result of the crash. It still ends the log if a transaction is open there,
+   * because the abort marker may be lost and no transaction index was durable.
+   *
+   * @param gap from the end of one segment to the base offset of the next
+   * @param compacts whether compaction can explain the gap
+   * @param isGivenUp whether {@code repair} recorded the gap as lost
+   */
+  public static boolean truncatesAtGap(
+      long recoveryPoint,
+      OffsetRange gap,
+      boolean compacts,
+      boolean isGivenUp,
+      OpenTransactions transactions)
+      throws IOException {
+    return gap.end() > recoveryPoint
+        && !compacts
+        && (!isGivenUp || transactions.isAnyOpenAt(gap.start()));
+  }
+}

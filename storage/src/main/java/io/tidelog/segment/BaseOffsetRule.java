@@ -1,0 +1,89 @@
+package io.tidelog.segment;
+
+import io.tidelog.record.RecordBatch;
+import java.util.OptionalLong;
+
+/**
+ * Decides whether the base offset of a batch is right. The CRC does not cover that field, so the
+ * evidence is the neighbouring batches, the indexes and the checkpoints. Reads, recovery, {@code
+ * verify} and {@code repair} all use these pure functions.
+ *
+ * <p>Throughout, {@code first} is the offset after the previous batch. {@code end} is the base
+ * offset of whatever follows, or {@link LogPart#OPEN}.
+ *
+ * <p>Internal: not part of the released API.
+ */
+public final class BaseOffsetRule {
+  private BaseOffsetRule() {}
+
+  /** Whether all offsets of a batch lie in {@code [first, end)}. */
+  public static boolean fits(long baseOffset, int lastOffsetDelta, long first, long end) {
+    long nextOffset = baseOffset + lastOffsetDelta + 1;
+    return lastOffsetDelta >= 0
+        && baseOffset >= first
+        && nextOffset > baseOffset
+        && nextOffset <= end;
+  }
+
+  static boolean fits(RecordBatch header, LogPart part) {
+    return fits(
+        header.baseOffset(), header.lastOffsetDelta(), part.firstOffset(), part.endOffset());
+  }
+
+  /** Whether a batch has no gap on either side. It can then have no other base offset. */
+  public static boolean isContiguous(long baseOffset, int lastOffsetDelta, long first, long end) {
+    return baseOffset == first && baseOffset + lastOffsetDelta + 1 == end;
+  }
+
+  /**
+   * Whether the indexes overrule the header: they give another position in the log that fits.
+   *
+   * @param indexedLastOffset from {@link OffsetWitness}
+   */
+  public static boolean isOverruled(
+      long baseOffset, int lastOffsetDelta, long indexedLastOffset, long first, long end) {
+    long indexed = indexedLastOffset - lastOffsetDelta;
+    return indexed != baseOffset && fits(indexed, lastOffsetDelta, first, end);
+  }
+
+  /**
+   * The base offset that an otherwise intact batch must have; empty if several are possible.
+   *
+   * @param indexedLastOffset from {@link OffsetWitness}
+   * @param part the corrupt range that the batch fills
+   */
+  public static OptionalLong restore(RecordBatch header, long indexedLastOffset, LogPart part) {
+    long own = header.baseOffset();
+    int delta = header.lastOffsetDelta();
+    long first = part.firstOffset();
+    long end = part.endOffset();
+    if (isOverruled(own, delta, indexedLastOffset, first, end)) {
+      return OptionalLong.of(indexedLastOffset - delta);
+    }
+    if (end == LogPart.OPEN || isContiguous(first, delta, first, end)) {
+      return OptionalLong.of(first);
+    }
+    return fits(own, delta, first, end) ? OptionalLong.of(own) : OptionalLong.empty();
+  }
+
+  /**
+   * Whether the last batch of a log belongs directly after its predecessor, although its header
+   * leaves a gap. No later batch can expose that. Appends leave a gap only below the log start
+   * offset.
+   *
+   * @param knownEnd the log end offset if it was recorded, else {@link LogPart#OPEN}
+   * @param mayHaveGaps whether compaction can explain the gap
+   */
+  public static boolean isLastBatchMisplaced(
+      long baseOffset,
+      long nextOffset,
+      long first,
+      long logStartOffset,
+      long knownEnd,
+      boolean mayHaveGaps) {
+    long gap = baseOffset - first;
+    return gap > 0
+        && baseOffset > logStartOffset
+        && (knownEnd == LogPart.OPEN ? !mayHaveGaps : nextOffset - gap == knownEnd);
+  }
+}
