@@ -1,6 +1,7 @@
 package io.tidelog.compaction;
 
 import io.tidelog.log.LastBatch;
+import io.tidelog.log.LogSettings;
 import io.tidelog.record.BatchRemains;
 import io.tidelog.record.RecordBatch;
 import io.tidelog.record.RecordCursor;
@@ -31,18 +32,25 @@ final class BatchFilter {
   private Map<Long, LastBatch> lastBatches = Map.of();
   private long highWatermark;
   private int tombstones;
+  private boolean isOfNothing;
   private long firstUnread = Long.MAX_VALUE;
 
   /**
    * What holds for one run.
    *
    * @param start where the log begins
-   * @param first the first offset that the keys tell of
-   * @param latest the last offset that the keys tell of
+   * @param first the first offset that the key scan covered
+   * @param latest the last offset that the key scan covered
    * @param nowMs when the run began
    * @param deleteRetentionMs how far from now a new delete horizon is
    */
   record Rules(long start, long first, long latest, long nowMs, long deleteRetentionMs) {
+
+    static Rules of(
+        long start, CompactionPlan plan, KeyScan scan, LogSettings settings, long nowMs) {
+      long retentionMs = settings.compaction().deleteRetentionMs();
+      return new Rules(start, plan.firstDirtyOffset(), scan.latest(), nowMs, retentionMs);
+    }
 
     boolean isPast(RecordBatch batch) {
       return batch.hasDeleteHorizon() && batch.baseTimestamp() <= nowMs;
@@ -67,29 +75,37 @@ final class BatchFilter {
   }
 
   /**
-   * Writes what stays of the batch at hand.
-   *
-   * @return how many of its records stay
+   * Selects the records of the current batch that are kept, and returns their number. Call it once
+   * per batch, in log order.
    */
-  int filter(OpenSegment source, SegmentDraft target) throws IOException {
+  int select(OpenSegment source) throws IOException {
     RecordBatch batch = source.batch();
-    boolean isOfNothing =
+    isOfNothing =
         batch.isControl() && transactions.isOfNothing(batch, tools.records().controlType(source));
     boolean goes =
         batch.isControl() ? isOfNothing && rules.isPast(batch) : transactions.isAborted(batch);
-    if (goes) {
-      kept.clear();
-    } else {
+    kept.clear();
+    tombstones = 0;
+    if (!goes) {
       choose(source);
     }
-    if (kept.isEmpty()) {
-      if (isNeededEmpty(batch)) {
-        tools.write(tools.remains().headerOf(batch), target);
-      }
-      return 0;
-    }
-    write(source, target, isOfNothing);
     return kept.cardinality();
+  }
+
+  /** The number of tombstones among the selected records. */
+  int tombstones() {
+    return tombstones;
+  }
+
+  /** Selects the records of the current batch, writes them, and returns their number. */
+  int filter(OpenSegment source, SegmentDraft target) throws IOException {
+    int selected = select(source);
+    if (selected > 0) {
+      write(source, target);
+    } else if (isNeededEmpty(source.batch())) {
+      tools.write(tools.remains().headerOf(source.batch()), target);
+    }
+    return selected;
   }
 
   /**
@@ -111,8 +127,6 @@ final class BatchFilter {
     RecordCursor record = walk.record();
     boolean isControl = source.batch().isControl();
     boolean keepsTombstones = !rules.isPast(source.batch());
-    kept.clear();
-    tombstones = 0;
     walk.open(source);
     while (walk.next()) {
       if (isControl || stays(walk, keepsTombstones)) {
@@ -132,8 +146,7 @@ final class BatchFilter {
         && record.offset() >= tools.keys().get(walk.key(), record.keySizeBytes());
   }
 
-  private void write(OpenSegment source, SegmentDraft target, boolean isOfNothing)
-      throws IOException {
+  private void write(OpenSegment source, SegmentDraft target) throws IOException {
     RecordBatch batch = source.batch();
     boolean needsHorizon =
         (tombstones > 0 || isOfNothing) && !batch.hasDeleteHorizon() && rules.newHorizonMs() >= 0;

@@ -22,34 +22,27 @@ final class GroupRewrite implements Closeable {
   private long recordsKept;
 
   /**
-   * The run that a group is part of.
+   * Starts with an empty draft.
    *
-   * @param log whose segments they are
-   * @param tools of the run
-   * @param transactions up to the group
-   * @param filter of the run
-   */
-  record Run(LogRewrite log, Workspace tools, TransactionTrace transactions, BatchFilter filter) {}
-
-  private GroupRewrite(Run run, List<Segment> group, long end, SegmentDraft draft) {
-    this.log = run.log;
-    this.tools = run.tools;
-    this.transactions = run.transactions;
-    this.filter = run.filter;
-    this.group = group;
-    this.end = end;
-    this.draft = draft;
-  }
-
-  /**
-   * Begins with an empty draft.
-   *
+   * @param transactions traced up to the group's first batch
    * @param end the offset after the group
    */
-  static GroupRewrite begin(Run run, List<Segment> group, long end) throws IOException {
-    run.tools.discard();
-    return new GroupRewrite(
-        run, group, end, SegmentDraft.create(run.log.setting(), group.get(0).baseOffset()));
+  GroupRewrite(
+      LogRewrite log,
+      Workspace tools,
+      TransactionTrace transactions,
+      BatchFilter filter,
+      List<Segment> group,
+      long end)
+      throws IOException {
+    this.log = log;
+    this.tools = tools;
+    this.transactions = transactions;
+    this.filter = filter;
+    this.group = group;
+    this.end = end;
+    tools.discard();
+    this.draft = SegmentDraft.create(log.setting(), group.get(0).baseOffset());
   }
 
   /** Copies some more, or puts the new segment in service; how many bytes were read. */
@@ -79,7 +72,7 @@ final class GroupRewrite implements Closeable {
     Segment next = group.get(index++);
     long nextEnd = index < group.size() ? group.get(index).baseOffset() : end;
     transactions.expect(log.aborted(next.baseOffset(), nextEnd));
-    open = OpenSegment.at(next, next.baseOffset(), nextEnd);
+    open = OpenSegment.of(next).open(next.baseOffset(), nextEnd);
   }
 
   private void closeSource() throws IOException {

@@ -56,7 +56,7 @@ public final class KeyOffsets {
       long slots = maxBytes / ENTRY_BYTES;
       if (slots * load < 2) {
         throw new IllegalArgumentException(
-            "%d bytes hold no keys at a load of %s; raise log.cleaner.dedupe.buffer.size or lower log.cleaner.threads"
+            "A dedupe buffer of %d bytes per thread is too small at load factor %s; raise log.cleaner.dedupe.buffer.size or lower log.cleaner.threads"
                 .formatted(maxBytes, load));
       }
     }

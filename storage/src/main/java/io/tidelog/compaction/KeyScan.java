@@ -1,9 +1,8 @@
 package io.tidelog.compaction;
 
-import io.tidelog.log.LogRewrite;
 import io.tidelog.record.RecordBatch;
 import io.tidelog.record.RecordCursor;
-import io.tidelog.segment.Segment;
+import io.tidelog.segment.AbortedTransaction;
 import java.io.Closeable;
 import java.io.IOException;
 import java.util.List;
@@ -14,9 +13,11 @@ import java.util.List;
  * taken than that. For one thread.
  */
 final class KeyScan implements Closeable {
-  private final LogRewrite log;
   private final Workspace tools;
-  private final Range range;
+  private final List<OpenSegment.Source> segments;
+  private final long from;
+  private final long upTo;
+  private final Aborted aborted;
   private final TransactionTrace transactions = new TransactionTrace();
   private long records;
   private int counted;
@@ -25,25 +26,31 @@ final class KeyScan implements Closeable {
   private long latest;
   private boolean isDone;
 
-  /**
-   * What is read.
-   *
-   * @param segments by rising base offset
-   * @param from the first dirty offset
-   * @param upTo the offset after the last segment
-   */
-  record Range(List<Segment> segments, long from, long upTo) {}
+  /** Finds at least the aborted transactions that overlap a range of offsets. */
+  interface Aborted {
+    List<AbortedTransaction> between(long from, long upTo) throws IOException;
+  }
 
-  KeyScan(LogRewrite log, Workspace tools, Range range) {
-    this.log = log;
+  /**
+   * @param cleanable the segments below the plan's first uncleanable offset, oldest first
+   */
+  KeyScan(
+      Workspace tools, List<OpenSegment.Source> cleanable, CompactionPlan plan, Aborted aborted) {
     this.tools = tools;
-    this.range = range;
-    this.latest = range.from - 1;
+    this.from = plan.firstDirtyOffset();
+    this.upTo = plan.firstUncleanableOffset();
+    this.aborted = aborted;
+    this.latest = from - 1;
+    int first = 0;
+    while (first + 1 < cleanable.size() && cleanable.get(first + 1).baseOffset() <= from) {
+      first++;
+    }
+    this.segments = cleanable.subList(first, cleanable.size());
   }
 
   /** Reads some more; how many bytes. */
   long step(long maxBytes) throws IOException {
-    if (counted < range.segments.size()) {
+    if (counted < segments.size()) {
       count(counted++);
       return 0;
     }
@@ -64,10 +71,10 @@ final class KeyScan implements Closeable {
   private void openNext() throws IOException {
     if (index == 0) {
       tools.keys().clear(tools.room(), records);
-      transactions.expect(log.aborted(range.from, range.upTo));
+      transactions.expect(aborted.between(from, upTo));
     }
-    if (index == range.segments.size()) {
-      latest = Math.max(latest, range.upTo - 1);
+    if (index == segments.size()) {
+      latest = Math.max(latest, upTo - 1);
       isDone = true;
     } else {
       open = open(index++);
@@ -75,9 +82,9 @@ final class KeyScan implements Closeable {
   }
 
   private OpenSegment open(int segment) throws IOException {
-    boolean isLast = segment + 1 == range.segments.size();
-    long end = isLast ? range.upTo : range.segments.get(segment + 1).baseOffset();
-    return OpenSegment.at(range.segments.get(segment), range.from, end);
+    boolean isLast = segment + 1 == segments.size();
+    long end = isLast ? upTo : segments.get(segment + 1).baseOffset();
+    return segments.get(segment).open(from, end);
   }
 
   private void count(int segment) throws IOException {
@@ -94,7 +101,7 @@ final class KeyScan implements Closeable {
     } else if (!transactions.isAborted(batch)) {
       noteKeys();
     }
-    if (!isDone && batch.lastOffset() >= range.from) {
+    if (!isDone && batch.lastOffset() >= from) {
       latest = batch.lastOffset();
     }
   }
@@ -105,7 +112,7 @@ final class KeyScan implements Closeable {
     KeyOffsets keys = tools.keys();
     walk.open(open);
     while (!isDone && walk.next()) {
-      if (record.hasKey() && record.offset() >= range.from) {
+      if (record.hasKey() && record.offset() >= from) {
         if (keys.isFull()) {
           isDone = true;
         } else {
@@ -121,7 +128,12 @@ final class KeyScan implements Closeable {
     return isDone;
   }
 
-  /** The last offset that the keys tell of. */
+  /** Whether the pass rewrites the segment with this base offset. */
+  boolean covers(long baseOffset) {
+    return baseOffset <= latest;
+  }
+
+  /** The last offset that the scan covered. */
   long latest() {
     return latest;
   }

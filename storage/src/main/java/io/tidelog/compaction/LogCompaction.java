@@ -54,24 +54,9 @@ public final class LogCompaction implements Closeable {
     this.plan = plan;
     this.tools = tools;
     this.rewrite = rewrite;
-    List<Segment> closed = rewrite.left();
     this.scan =
         new KeyScan(
-            rewrite,
-            tools,
-            new KeyScan.Range(
-                dirty(closed, plan.firstDirtyOffset()),
-                plan.firstDirtyOffset(),
-                plan.firstUncleanableOffset()));
-  }
-
-  /** Those that lie at or after the one that holds an offset. */
-  private static List<Segment> dirty(List<Segment> closed, long from) {
-    int first = 0;
-    while (first + 1 < closed.size() && closed.get(first + 1).baseOffset() <= from) {
-      first++;
-    }
-    return closed.subList(first, closed.size());
+            tools, rewrite.left().stream().map(OpenSegment::of).toList(), plan, rewrite::aborted);
   }
 
   /**
@@ -143,7 +128,7 @@ public final class LogCompaction implements Closeable {
     private final List<List<Segment>> groups;
     private final long end;
     private final BatchFilter filter;
-    private final GroupRewrite.Run run;
+    private final TransactionTrace transactions = new TransactionTrace();
     private int next;
     private GroupRewrite current;
     private long bytesWritten;
@@ -151,27 +136,17 @@ public final class LogCompaction implements Closeable {
 
     Copying() throws IOException {
       List<Segment> closed = rewrite.left();
-      int count = (int) closed.stream().filter(this::isReached).count();
+      int count = (int) closed.stream().filter(each -> scan.covers(each.baseOffset())).count();
       LogSettings settings = log.settings();
       this.end =
           count < closed.size() ? closed.get(count).baseOffset() : plan.firstUncleanableOffset();
       this.groups = SegmentGroups.of(around.disk(), settings, closed.subList(0, count), end);
-      TransactionTrace transactions = new TransactionTrace();
       this.filter =
           new BatchFilter(
               tools,
               transactions,
-              new BatchFilter.Rules(
-                  log.view().start(),
-                  plan.firstDirtyOffset(),
-                  scan.latest(),
-                  around.clock().millis(),
-                  settings.compaction().deleteRetentionMs()));
-      this.run = new GroupRewrite.Run(rewrite, tools, transactions, filter);
-    }
-
-    private boolean isReached(Segment segment) {
-      return segment.baseOffset() <= scan.latest();
+              BatchFilter.Rules.of(
+                  log.view().start(), plan, scan, settings, around.clock().millis()));
     }
 
     long step(long maxBytes) throws IOException {
@@ -180,7 +155,8 @@ public final class LogCompaction implements Closeable {
       }
       if (current == null) {
         filter.protect(rewrite.lastBatches(), log.view().highWatermark());
-        current = GroupRewrite.begin(run, groups.get(next), endOf(next));
+        current =
+            new GroupRewrite(rewrite, tools, transactions, filter, groups.get(next), endOf(next));
       }
       long read = current.step(maxBytes);
       if (current.isDone()) {

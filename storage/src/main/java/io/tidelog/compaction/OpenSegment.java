@@ -1,61 +1,109 @@
 package io.tidelog.compaction;
 
+import io.tidelog.disk.Disk;
+import io.tidelog.disk.DiskFile;
 import io.tidelog.log.LogChangedException;
 import io.tidelog.record.InvalidBatchException;
 import io.tidelog.record.RecordBatch;
 import io.tidelog.segment.CorruptLogException;
 import io.tidelog.segment.DamagedStretch;
 import io.tidelog.segment.Extent;
+import io.tidelog.segment.LogPart;
 import io.tidelog.segment.LostOffsetsException;
 import io.tidelog.segment.Segment;
 import io.tidelog.segment.SegmentFiles;
 import io.tidelog.segment.SoundWalk;
+import io.tidelog.segment.TimedSegment;
 import java.io.Closeable;
 import java.io.IOException;
+import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.function.BooleanSupplier;
+import java.util.function.Consumer;
 
-/** A segment that is held open while its batches are read, each of which must be sound. */
+/** Reads the batches of a live segment for the cleaner, or of a segment file for a dry run. */
 final class OpenSegment implements Closeable {
-  private final Segment segment;
+  private final Path file;
   private final SoundWalk walk;
-  private final List<DamagedStretch> met;
+  private final long from;
+  private final List<DamagedStretch> corrupt;
+  private final BooleanSupplier isRetired;
+  private final Closeable release;
   private RecordBatch batch;
 
-  private OpenSegment(Segment segment, SoundWalk walk, List<DamagedStretch> met) {
-    this.segment = segment;
-    this.walk = walk;
-    this.met = met;
+  /** A segment that can be read more than once. */
+  record Source(long baseOffset, Opener opener) {
+
+    /** Opens it before the batch that holds an offset; {@code end} is exclusive. */
+    OpenSegment open(long offset, long end) throws IOException {
+      return opener.open(offset, end);
+    }
   }
 
-  /**
-   * Before the batch that holds an offset.
-   *
-   * @param endOffset the offset after the segment's last one
-   */
-  static OpenSegment at(Segment segment, long offset, long endOffset) throws IOException {
+  /** See {@link Source#open}. */
+  interface Opener {
+    OpenSegment open(long offset, long end) throws IOException;
+  }
+
+  private OpenSegment(
+      Path file,
+      SoundWalk walk,
+      long from,
+      List<DamagedStretch> corrupt,
+      BooleanSupplier isRetired,
+      Closeable release) {
+    this.file = file;
+    this.walk = walk;
+    this.from = from;
+    this.corrupt = corrupt;
+    this.isRetired = isRetired;
+    this.release = release;
+  }
+
+  /** A live segment. A corrupt range fails the read, because a rewrite would drop it for good. */
+  static Source of(Segment segment) {
+    return new Source(segment.baseOffset(), (offset, end) -> at(segment, offset, end));
+  }
+
+  /** A segment file that no log needs to have open. Corrupt ranges are reported and skipped. */
+  static Source ofFile(
+      Disk disk, Path file, TimedSegment segment, Consumer<DamagedStretch> skipped) {
+    return new Source(
+        segment.baseOffset(),
+        (offset, end) -> {
+          DiskFile log = disk.openReadOnly(file);
+          LogPart all = new LogPart(0, segment.sizeBytes(), segment.baseOffset(), end);
+          SoundWalk walk =
+              SoundWalk.over(log, new SoundWalk.Reading(all, SoundWalk.Trust.NONE, skipped));
+          return new OpenSegment(file, walk, offset, List.of(), () -> false, log);
+        });
+  }
+
+  private static OpenSegment at(Segment segment, long offset, long end) throws IOException {
+    Path file = segment.path(SegmentFiles.LOG);
     if (!segment.pin()) {
-      throw gone(segment);
+      throw gone(file);
     }
     try {
-      List<DamagedStretch> met = new ArrayList<>(0);
-      Extent extent = new Extent(segment.sizeBytes(), endOffset);
-      SoundWalk walk = segment.batches().walkFrom(offset, extent, met::add);
-      return new OpenSegment(segment, walk, met);
+      List<DamagedStretch> corrupt = new ArrayList<>(0);
+      Extent extent = new Extent(segment.sizeBytes(), end);
+      SoundWalk walk = segment.batches().walkFrom(offset, extent, corrupt::add);
+      return new OpenSegment(file, walk, 0, corrupt, segment::isRetired, segment::unpin);
     } catch (IOException e) {
       segment.unpin();
-      throw segment.isRetired() ? gone(segment) : e;
+      throw segment.isRetired() ? gone(file) : e;
     }
   }
 
-  private static LogChangedException gone(Segment segment) {
-    return new LogChangedException(segment + " went out of service");
+  private static LogChangedException gone(Path file) {
+    return new LogChangedException(file + " was deleted or replaced during compaction");
   }
 
   /**
-   * Goes to the next batch; false at the end.
+   * Reads the next batch; false at the end.
    *
-   * @throws CorruptLogException if it is damaged
+   * @throws CorruptLogException if it is corrupt
    */
   boolean next() throws IOException {
     try {
@@ -63,39 +111,40 @@ final class OpenSegment implements Closeable {
       batch = isThere ? walk.soundBatch() : null;
       return isThere;
     } catch (IOException e) {
-      throw segment.isRetired() ? gone(segment) : e;
+      throw isRetired.getAsBoolean() ? gone(file) : e;
     }
   }
 
-  /** As {@link #next}, for a look at the header alone. */
+  /** Like {@link #next}, but reads only the header. */
   boolean nextHeader() throws IOException {
     boolean isThere = advance();
     batch = isThere ? walk.batch() : null;
     return isThere;
   }
 
-  /** Damage is not passed over: what stands there would be lost for good. */
   private boolean advance() throws IOException {
-    boolean isThere = walk.next();
-    if (!met.isEmpty()) {
-      throw new LostOffsetsException(met.get(0));
-    }
+    boolean isThere;
+    do {
+      isThere = walk.next();
+      if (!corrupt.isEmpty()) {
+        throw new LostOffsetsException(corrupt.get(0));
+      }
+    } while (isThere && walk.batch().lastOffset() < from);
     return isThere;
   }
 
-  /** The batch at hand, until the next one. */
+  /** The current batch, valid until the next read. */
   RecordBatch batch() {
     return batch;
   }
 
-  /** What a malformed record in the batch at hand is, though the CRC says that it was sent so. */
+  /** The error for a malformed record in the current batch, whose CRC matches. */
   CorruptLogException damaged(InvalidBatchException why) {
-    return new CorruptLogException(
-        segment.path(SegmentFiles.LOG), walk.position(), why.getMessage());
+    return new CorruptLogException(file, walk.position(), why.getMessage());
   }
 
   @Override
   public void close() throws IOException {
-    segment.unpin();
+    release.close();
   }
 }

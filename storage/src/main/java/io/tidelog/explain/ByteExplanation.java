@@ -61,7 +61,8 @@ public record ByteExplanation(
     try (DiskFile opened = disk.openReadOnly(file)) {
       if (position < 0 || position >= opened.sizeBytes()) {
         throw new IndexOutOfBoundsException(
-            "%s has %d bytes, so none at %d".formatted(file, opened.sizeBytes(), position));
+            "position %d is outside %s, which has %d bytes"
+                .formatted(position, file, opened.sizeBytes()));
       }
       ByteBuffer octet = ByteBuffer.allocate(1);
       opened.read(octet, position);

@@ -1,8 +1,10 @@
 package io.tidelog.explain;
 
 import io.tidelog.checkpoint.OffsetCheckpoint;
+import io.tidelog.compaction.CompactionDryRun;
 import io.tidelog.compaction.CompactionPlan;
 import io.tidelog.compaction.CompactionPlan.Limit;
+import io.tidelog.compaction.Workspace;
 import io.tidelog.log.CompactionSettings;
 import io.tidelog.log.LogSettings;
 import io.tidelog.log.LogView;
@@ -11,15 +13,18 @@ import java.io.IOException;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Locale;
+import java.util.LongSummaryStatistics;
 import java.util.Optional;
 import java.util.OptionalLong;
 
 /**
- * Whether it is time to compact a log, why or why not, and what each segment still has to lose. It
- * asks {@link CompactionPlan}, which makes the choice; all records are taken to be below the high
- * watermark, as they are on one node.
+ * Whether compaction of a log is due, and what the next pass removes from each segment. {@link
+ * CompactionPlan} and {@link CompactionDryRun} decide; this class words the result. It assumes that
+ * the high watermark is the log end offset, as it is on one node.
  */
 public final class CompactionExplanation {
+  private static final Workspace.Limits DEFAULT_CLEANER = new Workspace.Limits(128L << 20, 0.9, 0);
+
   private final PartitionOnDisk log;
   private final LogSettings settings;
   private final long nowMs;
@@ -41,7 +46,7 @@ public final class CompactionExplanation {
    * @param plan what the next run would do, and why
    * @param notBeforeMs when that is, or may be the earliest; empty if no time tells
    * @param damage what a run would stop at
-   * @param isComplete whether all keys could be held, so that nothing more goes than is counted
+   * @param isComplete whether all dirty keys fit in the dedupe buffer, so that one pass is enough
    * @param why the reasons, as sentences
    * @param segments oldest first
    */
@@ -93,18 +98,25 @@ public final class CompactionExplanation {
     this.nowMs = nowMs;
   }
 
-  /** Looks at a log and at its line in {@code cleaner-offset-checkpoint}. */
+  /** Explains a log for a cleaner with Kafka's default dedupe buffer. */
   public static Answer of(PartitionOnDisk log, LogSettings settings, long nowMs)
+      throws IOException {
+    return of(log, settings, DEFAULT_CLEANER, nowMs);
+  }
+
+  /**
+   * Explains a log.
+   *
+   * @param cleaner the memory of one cleaner thread, which limits how far one pass gets
+   */
+  public static Answer of(
+      PartitionOnDisk log, LogSettings settings, Workspace.Limits cleaner, long nowMs)
       throws IOException {
     Long checkpoint =
         new OffsetCheckpoint(log.disk(), log.directory().getParent(), OffsetCheckpoint.Kind.CLEANER)
             .read()
             .get(log.partition());
-    long stable =
-        OpenTransactions.of(log).stream()
-            .mapToLong(OpenTransactions.Open::firstOffset)
-            .findFirst()
-            .orElse(log.end());
+    long stable = OpenTransactions.lastStableOffset(log);
     CompactionPlan plan =
         CompactionPlan.of(
             log.segments(),
@@ -112,134 +124,127 @@ public final class CompactionExplanation {
             settings,
             checkpoint == null ? OptionalLong.empty() : OptionalLong.of(checkpoint),
             nowMs);
-    return new CompactionExplanation(log, settings, plan, nowMs).answer();
+    return new CompactionExplanation(log, settings, plan, nowMs).answer(cleaner);
   }
 
   private CompactionSettings lags() {
     return settings.compaction();
   }
 
-  private Answer answer() throws IOException {
-    List<SegmentOnDisk> all = log.segments();
-    int copied = 0;
-    while (copied < all.size() && all.get(copied).baseOffset() < plan.firstUncleanableOffset()) {
-      copied++;
-    }
-    RecordsToGo records =
-        RecordsToGo.of(
-            log,
-            new RecordsToGo.Range(
-                all.subList(0, copied), plan.firstDirtyOffset(), plan.firstUncleanableOffset()),
-            nowMs);
+  private Answer answer(Workspace.Limits cleaner) throws IOException {
+    CompactionDryRun pass = new CompactionDryRun(log.disk(), log.directory());
+    pass.run(log.segments(), log.abortedFrom(0), log.start(), plan, settings, cleaner, nowMs);
     List<OfSegment> segments = new ArrayList<>();
-    for (int i = 0; i < all.size(); i++) {
-      segments.add(i < copied ? copied(i, records.in(all.get(i))) : staying(i));
+    for (int i = 0; i < log.segments().size(); i++) {
+      segments.add(i < pass.counts().size() ? cleanable(i, pass.counts().get(i)) : uncleanable(i));
     }
-    Optional<DamagedStretch> damage = Optional.ofNullable(records.damage());
-    return new Answer(
-        plan, notBefore(), damage, records.isComplete(), why() + stops(damage), segments);
+    boolean isComplete = pass.nextDirtyOffset() >= plan.firstUncleanableOffset();
+    String why = why();
+    if (!isComplete) {
+      why +=
+          " The dedupe buffer (%d bytes per cleaner thread) is full at offset %d, so the next pass ends there. Raise log.cleaner.dedupe.buffer.size to need fewer passes."
+              .formatted(cleaner.keyBytes(), pass.nextDirtyOffset());
+    }
+    if (pass.corruptRange().isPresent()) {
+      why +=
+          " The cleaner stops at a corrupt range and skips this partition until you run `tidelog repair`: %s."
+              .formatted(pass.corruptRange().get());
+    }
+    return new Answer(plan, notBefore(), pass.corruptRange(), isComplete, why, segments);
   }
 
-  private OfSegment staying(int index) throws IOException {
+  private OfSegment uncleanable(int index) throws IOException {
     return new OfSegment(
         log.segments().get(index),
         log.endOf(index),
         State.STAYS,
         Optional.empty(),
         index + 1 == log.segments().size()
-            ? "It stays as it is: it is still written to."
-            : "It stays as it is: " + limit() + ".");
+            ? "Not cleanable: it is the active segment."
+            : "Not cleanable: " + limit() + ".");
   }
 
-  private OfSegment copied(int index, RecordsToGo.Count count) throws IOException {
-    boolean isClean = log.endOf(index) <= plan.firstDirtyOffset();
+  private OfSegment cleanable(int index, CompactionDryRun.Count count) throws IOException {
+    LongSummaryStatistics horizons = count.horizonsMs();
+    boolean hasHorizon = horizons.getCount() > 0;
+    String why =
+        "The next pass removes %d of %s."
+            .formatted(count.removed(), Spoken.count(count.records(), "record"));
+    if (hasHorizon) {
+      why +=
+          " A pass after %s (%s) removes the tombstones and markers that have a delete horizon."
+              .formatted(Spoken.time(horizons.getMax()), Spoken.distance(nowMs, horizons.getMax()));
+    }
+    if (count.withoutHorizon() > 0) {
+      why +=
+          " Tombstones and markers without a delete horizon: %d. They are kept for delete.retention.ms (%s) after a pass sets it."
+              .formatted(count.withoutHorizon(), Spoken.span(lags().deleteRetentionMs()));
+    }
     return new OfSegment(
         log.segments().get(index),
         log.endOf(index),
-        isClean ? State.CLEAN : State.DIRTY,
+        log.endOf(index) <= plan.firstDirtyOffset() ? State.CLEAN : State.DIRTY,
         Optional.of(
             new Contents(
                 count.records(),
-                count.goes(),
+                count.removed(),
                 count.tombstones(),
                 count.markers(),
-                time(count.firstHorizonMs()),
-                time(count.lastHorizonMs()))),
-        contents(count));
-  }
-
-  private static OptionalLong time(long ms) {
-    return ms == RecordsToGo.Count.NO_TIME ? OptionalLong.empty() : OptionalLong.of(ms);
-  }
-
-  private String contents(RecordsToGo.Count count) {
-    String why = "%d of %d records go with the next run.".formatted(count.goes(), count.records());
-    if (count.firstHorizonMs() != RecordsToGo.Count.NO_TIME) {
-      why +=
-          " Tombstones and markers that stay go with a run after %s (%s)."
-              .formatted(
-                  Spoken.time(count.lastHorizonMs()),
-                  Spoken.distance(nowMs, count.lastHorizonMs()));
-    }
-    if (count.undated() > 0) {
-      why +=
-          " %d tombstones and markers have no delete horizon yet: one that a run has to give them is delete.retention.ms (%s) later."
-              .formatted(count.undated(), Spoken.span(lags().deleteRetentionMs()));
-    }
-    return why;
+                hasHorizon ? OptionalLong.of(horizons.getMin()) : OptionalLong.empty(),
+                hasHorizon ? OptionalLong.of(horizons.getMax()) : OptionalLong.empty())),
+        why);
   }
 
   private String why() throws IOException {
     String verdict =
         switch (plan.verdict()) {
           case NOT_COMPACTED ->
-              "It is not compacted: cleanup.policy is %s."
-                  .formatted(settings.values().get("cleanup.policy"));
-          case NOTHING_DIRTY -> "Nothing is dirty that may be compacted.";
+              "The topic is not compacted: cleanup.policy is %s."
+                  .formatted(Spoken.policy(settings));
+          case NOTHING_DIRTY -> "Compaction is not due: no cleanable segment is dirty.";
           case DUE_BY_RATIO ->
-              "It is due: %s, more than min.cleanable.dirty.ratio (%s)."
-                  .formatted(share(), lags().minDirtyRatio());
+              "Compaction is due: %s, above min.cleanable.dirty.ratio (%s)."
+                  .formatted(ratio(), lags().minDirtyRatio());
           case DUE_BY_AGE ->
-              "It is due: a dirty record is past max.compaction.lag.ms (%s) by %s."
+              "Compaction is due: a dirty record exceeds max.compaction.lag.ms (%s) by %s."
                   .formatted(Spoken.span(lags().maxLagMs()), Spoken.span(plan.overdueMs()));
           case NOT_DIRTY_ENOUGH ->
-              "It waits: %s, not more than min.cleanable.dirty.ratio (%s)%s"
-                  .formatted(share(), lags().minDirtyRatio(), missing());
+              "Compaction is not due: %s, not above min.cleanable.dirty.ratio (%s).%s"
+                  .formatted(ratio(), lags().minDirtyRatio(), whenDue());
         };
     return verdict
-        + " Segment %d stays as it is: %s.".formatted(plan.firstUncleanableOffset(), limit());
+        + " Segment %d is not cleanable: %s.".formatted(plan.firstUncleanableOffset(), limit());
   }
 
-  private String share() {
-    return "%d of %d bytes below offset %d are dirty, a share of %s"
-        .formatted(
-            plan.dirtyBytes(),
-            plan.dirtyBytes() + plan.cleanBytes(),
-            plan.firstUncleanableOffset(),
-            String.format(Locale.ROOT, "%.3f", plan.dirtyRatio()));
+  private String ratio() {
+    return String.format(
+        Locale.ROOT,
+        "the dirty ratio is %.3f (%d of %d bytes below offset %d)",
+        plan.dirtyRatio(),
+        plan.dirtyBytes(),
+        plan.dirtyBytes() + plan.cleanBytes(),
+        plan.firstUncleanableOffset());
   }
 
-  /** What makes a log due that is not dirty enough. */
-  private String missing() throws IOException {
+  private String whenDue() throws IOException {
     double ratio = lags().minDirtyRatio();
-    String bytes =
-        ratio < 1
-            ? "; %d more dirty bytes in closed segments make it due"
-                .formatted(
-                    (long)
-                            ((ratio * (plan.cleanBytes() + plan.dirtyBytes()) - plan.dirtyBytes())
-                                / (1 - ratio))
-                        + 1)
-            : "";
+    String when = "";
+    if (ratio < 1) {
+      double shortfall = ratio * (plan.cleanBytes() + plan.dirtyBytes()) - plan.dirtyBytes();
+      when +=
+          " It becomes due after %d more dirty bytes in closed segments."
+              .formatted((long) (shortfall / (1 - ratio)) + 1);
+    }
     OptionalLong overdueAtMs = overdueAt();
-    return overdueAtMs.isEmpty()
-        ? bytes + "."
-        : "%s, and max.compaction.lag.ms (%s) does at %s, %s."
-            .formatted(
-                bytes,
-                Spoken.span(lags().maxLagMs()),
-                Spoken.time(overdueAtMs.getAsLong()),
-                Spoken.distance(nowMs, overdueAtMs.getAsLong()));
+    if (overdueAtMs.isPresent()) {
+      when +=
+          " max.compaction.lag.ms (%s) makes it due at %s (%s)."
+              .formatted(
+                  Spoken.span(lags().maxLagMs()),
+                  Spoken.time(overdueAtMs.getAsLong()),
+                  Spoken.distance(nowMs, overdueAtMs.getAsLong()));
+    }
+    return when;
   }
 
   private OptionalLong notBefore() throws IOException {
@@ -278,30 +283,20 @@ public final class CompactionExplanation {
   private String limit() throws IOException {
     return switch (plan.limit()) {
       case ACTIVE_SEGMENT ->
-          "it is still written to, until %d more bytes reach segment.bytes or segment.ms (%s) is over"
+          "it is the active segment, which rolls after %d more bytes (segment.bytes) or at an age of %s (segment.ms)"
               .formatted(
                   Math.max(0, settings.segmentBytes() - log.active().sizeBytes()),
                   Spoken.span(settings.segmentMs()));
       case LAST_STABLE_OFFSET ->
-          "a transaction is open that begins in it or before (tidelog explain lso %s)"
+          "an open transaction starts in or before it (see `tidelog explain lso %s`)"
               .formatted(log.partition());
-      case HIGH_WATERMARK -> "not all of it is acknowledged";
+      case HIGH_WATERMARK -> "it has records above the high watermark";
       case MIN_COMPACTION_LAG ->
-          "its newest record is younger than min.compaction.lag.ms (%s) until %s, %s"
+          "its newest record is younger than min.compaction.lag.ms (%s) until %s (%s)"
               .formatted(
                   Spoken.span(lags().minLagMs()),
                   Spoken.time(oldEnoughAt()),
                   Spoken.distance(nowMs, oldEnoughAt()));
     };
-  }
-
-  private static String stops(Optional<DamagedStretch> damage) {
-    return damage
-        .map(
-            found ->
-                " A run stops at damage, and the log is then left alone until it is repaired: "
-                    + found
-                    + ".")
-        .orElse("");
   }
 }

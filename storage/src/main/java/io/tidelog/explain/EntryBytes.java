@@ -49,9 +49,9 @@ final class EntryBytes {
     long start = header.sizeBytes() + number * entry.sizeBytes();
     if (isUnused(start)) {
       return Meaning.of(
-          "unused room",
+          "preallocated space",
           new Field("none", start, file.sizeBytes() - start, "0"),
-          "set aside by Kafka for entries that did not come");
+          "Kafka preallocated this space for index entries and did not use it");
     }
     return inThing("entry " + number, start, entry);
   }
@@ -63,8 +63,8 @@ final class EntryBytes {
     if (bytes.limit() < layout.sizeBytes()) {
       return Meaning.of(
               thing,
-              new Field(field.name(), start + field.at(), field.size(), "cut"),
-              "the file ends inside of it")
+              new Field(field.name(), start + field.at(), field.size(), "truncated"),
+              "the file ends before this is complete")
           .damaged(
               "%s at byte %d: found %d bytes, expected %d"
                   .formatted(file.path(), start, bytes.limit(), layout.sizeBytes()));

@@ -16,17 +16,17 @@ import java.util.regex.Pattern;
  */
 public enum FileKind {
   LOG("record batches"),
-  METADATA_SNAPSHOT("snapshot of the metadata, in record batches"),
+  METADATA_SNAPSHOT("metadata snapshot"),
   OFFSET_INDEX("offset index"),
   TIME_INDEX("time index"),
   TXN_INDEX("aborted transactions"),
   PRODUCER_SNAPSHOT("producer snapshot"),
   LEADER_EPOCHS("leader epochs"),
   PARTITION_METADATA("topic id"),
-  OFFSETS("one offset for each partition"),
-  META_PROPERTIES("whose directory this is"),
-  CLEAN_STOP("mark of a clean stop"),
-  OTHER("text of no known format");
+  OFFSETS("offset checkpoint"),
+  META_PROPERTIES("cluster and node id"),
+  CLEAN_STOP("clean shutdown marker"),
+  OTHER("unknown format");
 
   private static final Pattern SEGMENT_FILE =
       Pattern.compile(
@@ -44,10 +44,13 @@ public enum FileKind {
     return meaning;
   }
 
-  static FileKind of(Path file) {
+  /** The kind of a file, by its name. */
+  public static FileKind of(Path file) {
     String name = file.getFileName().toString();
     Matcher segment = SEGMENT_FILE.matcher(name);
-    return segment.matches() ? ofSuffix(segment.group(2)) : ofName(name);
+    return segment.matches() && isOffset(segment.group(1))
+        ? ofSuffix(segment.group(2))
+        : ofName(name);
   }
 
   private static FileKind ofSuffix(String suffix) {
@@ -68,6 +71,7 @@ public enum FileKind {
     return switch (name) {
       case LeaderEpochCheckpoint.FILE_NAME -> LEADER_EPOCHS;
       case PartitionMetadata.FILE_NAME -> PARTITION_METADATA;
+      case "bootstrap.checkpoint" -> METADATA_SNAPSHOT;
       case MetaProperties.FILE_NAME -> META_PROPERTIES;
       case CleanShutdownMarker.FILE_NAME -> CLEAN_STOP;
       default -> isOffsets ? OFFSETS : OTHER;
@@ -75,12 +79,12 @@ public enum FileKind {
   }
 
   /** The base offset that the name of a segment's file gives; 0 if it gives none. */
-  static long baseOffset(Path file) {
+  public static long baseOffset(Path file) {
     Matcher segment = SEGMENT_FILE.matcher(file.getFileName().toString());
-    try {
-      return segment.matches() ? Long.parseLong(segment.group(1)) : 0;
-    } catch (NumberFormatException tooLarge) {
-      return 0;
-    }
+    return segment.matches() && isOffset(segment.group(1)) ? Long.parseLong(segment.group(1)) : 0;
+  }
+
+  private static boolean isOffset(String twentyDigits) {
+    return twentyDigits.compareTo("0" + Long.MAX_VALUE) <= 0;
   }
 }

@@ -49,22 +49,22 @@ final class LogBytes {
       int goesOnAt = SoundBatches.next(file, new LogPart(last + 1, sizeBytes, 0, LogPart.OPEN));
       return position < goesOnAt ? inDamage(damage, last, goesOnAt) : meaning(goesOnAt);
     }
-    throw new CorruptLogException(file.path(), last, "the file was cut while being read");
+    throw new CorruptLogException(file.path(), last, "the file was truncated while it was read");
   }
 
   private Meaning inDamage(CorruptLogException damage, int from, int to) {
     int at = position - from;
     String where =
         at < RecordBatch.HEADER_BYTES
-            ? "byte %d, where %s of a batch's header is expected"
+            ? "byte %d of the corrupt range, where the header field %s is expected"
                 .formatted(at, RecordBatch.HEADER.at(at).name())
-            : "byte " + at;
+            : "byte " + at + " of the corrupt range";
     return Meaning.of(
-            "damage from byte %d to %d".formatted(from, to - 1),
-            new Field("none", from, (long) to - from, where + " of the damage"),
+            "corrupt range from byte %d to %d".formatted(from, to - 1),
+            new Field("none", from, (long) to - from, where),
             to == sizeBytes
-                ? "no sound batch follows"
-                : "the next sound batch begins at byte " + to)
+                ? "no valid batch follows"
+                : "the next valid batch begins at byte " + to)
         .damaged(damage.getMessage());
   }
 
@@ -88,7 +88,9 @@ final class LogBytes {
   private static String summary(RecordBatch batch) {
     StringBuilder text = new StringBuilder();
     text.append("offsets %d to %d".formatted(batch.baseOffset(), batch.lastOffset()));
-    text.append(", %d records in %d bytes".formatted(batch.recordCount(), batch.sizeBytes()));
+    text.append(
+        ", %s in %d bytes"
+            .formatted(Spoken.count(batch.recordCount(), "record"), batch.sizeBytes()));
     text.append(", compression ").append(compression(batch));
     text.append(", leader epoch ").append(batch.leaderEpoch());
     if (batch.hasProducerId()) {
@@ -148,7 +150,7 @@ final class LogBytes {
             .formatted(
                 position - records,
                 bytes,
-                batch.compressionCode() == 0 ? "" : ", packed with " + compression(batch)));
+                batch.compressionCode() == 0 ? "" : ", compressed with " + compression(batch)));
   }
 
   private Optional<Field> inRecords(RecordBatch batch, int start) {

@@ -12,10 +12,8 @@ import io.tidelog.segment.AbortedTransaction;
 import io.tidelog.segment.BatchWalk;
 import io.tidelog.segment.CorruptLogException;
 import io.tidelog.segment.SegmentFiles;
-import io.tidelog.segment.TxnIndexWalk;
 import java.io.IOException;
 import java.nio.ByteBuffer;
-import java.nio.file.NoSuchFileException;
 import java.nio.file.Path;
 import java.util.Optional;
 import java.util.OptionalInt;
@@ -84,11 +82,7 @@ public record OffsetExplanation(
 
   /** Looks an offset up. */
   public static OffsetExplanation of(PartitionOnDisk log, long offset) throws IOException {
-    long stable =
-        OpenTransactions.of(log).stream()
-            .mapToLong(OpenTransactions.Open::firstOffset)
-            .findFirst()
-            .orElse(log.end());
+    long stable = OpenTransactions.lastStableOffset(log);
     if (offset < log.start() || offset >= log.end()) {
       return outside(offset, offset < log.start() ? Place.BELOW_START : Place.PAST_END, stable);
     }
@@ -181,28 +175,14 @@ public record OffsetExplanation(
             .max();
   }
 
-  /** The marker of an aborted transaction lies in this segment or a later one. */
   private static Optional<AbortedTransaction> aborted(
       PartitionOnDisk log, RecordBatch batch, long offset) throws IOException {
     if (!batch.isTransactional() || batch.isControl()) {
       return Optional.empty();
     }
-    for (int i = log.floor(offset); i < log.segments().size(); i++) {
-      Path index = log.segments().get(i).path(SegmentFiles.TXN_INDEX);
-      try (DiskFile file = log.disk().openReadOnly(index)) {
-        TxnIndexWalk walk = new TxnIndexWalk(file);
-        while (walk.next()) {
-          AbortedTransaction transaction = walk.transaction();
-          if (transaction.producerId() == batch.producerId()
-              && transaction.firstOffset() <= offset
-              && offset <= transaction.lastOffset()) {
-            return Optional.of(transaction);
-          }
-        }
-      } catch (NoSuchFileException nothingAborted) {
-        // A segment without an aborted transaction has no such file.
-      }
-    }
-    return Optional.empty();
+    return log.abortedFrom(offset).stream()
+        .filter(each -> each.producerId() == batch.producerId())
+        .filter(each -> each.firstOffset() <= offset && offset <= each.lastOffset())
+        .findFirst();
   }
 }

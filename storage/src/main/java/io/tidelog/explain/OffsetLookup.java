@@ -104,7 +104,7 @@ public record OffsetLookup(
           throw new CorruptLogException(
               index.path(),
               walk.position(),
-              "position %d is outside of the log's %d bytes"
+              "position %d is outside the segment, which has %d bytes"
                   .formatted(walk.logPosition(), segment.sizeBytes()));
         }
         best = new Hint(best.entry + 1, walk.logPosition(), Optional.empty());

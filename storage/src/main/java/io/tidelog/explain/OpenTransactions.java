@@ -55,6 +55,12 @@ public final class OpenTransactions {
     return new OpenTransactions(log).find();
   }
 
+  /** The first offset of the oldest open transaction, or else the log end offset. */
+  static long lastStableOffset(PartitionOnDisk log) throws IOException {
+    List<Open> open = of(log);
+    return open.isEmpty() ? log.end() : open.get(0).firstOffset();
+  }
+
   private List<Open> find() throws IOException {
     List<SegmentOnDisk> segments = log.segments();
     long start = segments.get(0).baseOffset();

@@ -3,7 +3,10 @@ package io.tidelog.explain;
 import io.tidelog.checkpoint.OffsetCheckpoint;
 import io.tidelog.checkpoint.TopicPartition;
 import io.tidelog.disk.Disk;
+import io.tidelog.disk.DiskFile;
+import io.tidelog.segment.AbortedTransaction;
 import io.tidelog.segment.SegmentFiles;
+import io.tidelog.segment.TxnIndexWalk;
 import java.io.IOException;
 import java.nio.file.NoSuchFileException;
 import java.nio.file.Path;
@@ -65,6 +68,22 @@ public record PartitionOnDisk(
   /** The offset that the next record gets. */
   public long end() throws IOException {
     return Math.max(start, active().nextOffset());
+  }
+
+  /** The aborted transactions that the segment with this offset and all later ones index. */
+  List<AbortedTransaction> abortedFrom(long offset) throws IOException {
+    List<AbortedTransaction> aborted = new ArrayList<>();
+    for (SegmentOnDisk segment : segments.subList(floor(offset), segments.size())) {
+      try (DiskFile index = disk.openReadOnly(segment.path(SegmentFiles.TXN_INDEX))) {
+        TxnIndexWalk walk = new TxnIndexWalk(index);
+        while (walk.next()) {
+          aborted.add(walk.transaction());
+        }
+      } catch (NoSuchFileException nothingAborted) {
+        // A segment without an aborted transaction has no such file.
+      }
+    }
+    return aborted;
   }
 
   /** The last segment whose base offset is at most this; the first one if there is none. */

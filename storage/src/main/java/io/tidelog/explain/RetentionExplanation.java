@@ -76,62 +76,61 @@ public final class RetentionExplanation {
   }
 
   private static String waitsFor(Answer holding) {
-    return " Segments go from the oldest on, so it waits for segment %d%s."
+    return " Segments are deleted oldest first, so this one waits for segment %d%s."
         .formatted(
             holding.verdict.segment().baseOffset(),
             holding
                 .newest
-                .map(
-                    newest -> ", whose newest record is dated " + Spoken.time(newest.timestampMs()))
+                .map(newest -> ", whose newest timestamp is " + Spoken.time(newest.timestampMs()))
                 .orElse(""));
   }
 
   private String why(Verdict verdict, Optional<SegmentOnDisk.Newest> newest) {
     return switch (verdict.reason()) {
-      case START_OFFSET -> "It goes: all of it lies below the log start offset.";
+      case START_OFFSET -> "Deletable: all its offsets are below the log start offset.";
       case SIZE ->
-          "It goes: without it the log still has the %d bytes of retention.bytes."
+          "Deletable: the log is at least retention.bytes (%d) without it."
               .formatted(settings.retentionBytes());
       case TIME ->
-          "It goes: %s, more than retention.ms (%s).".formatted(age(verdict, newest), limit());
-      case YOUNG -> young(verdict, newest);
-      case NO_TIME_LIMIT -> "It stays: retention.ms is -1, so that no age lets it go.";
+          "Deletable: %s. That is older than retention.ms (%s)."
+              .formatted(age(verdict, newest), limit());
+      case YOUNG -> "Kept: %s. %s".formatted(age(verdict, newest), expiry(verdict));
+      case NO_TIME_LIMIT -> "Kept: retention.ms is -1, so it never expires.";
       case NOT_DELETED_BY_POLICY ->
-          "It stays: cleanup.policy is %s, so that only compaction and DeleteRecords remove records."
-              .formatted(settings.values().get("cleanup.policy"));
-      case ABOVE_HIGH_WATERMARK -> "It stays: not all of it lies below the high watermark.";
-      case EMPTY -> "It stays: it is the one that is written to, and has no records.";
+          "Kept: cleanup.policy is %s, so retention does not apply."
+              .formatted(Spoken.policy(settings));
+      case ABOVE_HIGH_WATERMARK -> "Kept: it has records above the high watermark.";
+      case EMPTY -> "Kept: it is the active segment and is empty.";
     };
   }
 
-  private String young(Verdict verdict, Optional<SegmentOnDisk.Newest> newest) {
-    String due =
-        verdict.dueMs() == Verdict.NEVER
-            ? "no time will ever be late enough"
-            : "its time comes %s, %s"
-                .formatted(Spoken.time(verdict.dueMs()), Spoken.distance(nowMs, verdict.dueMs()));
-    return "It stays: %s; with retention.ms (%s) %s.".formatted(age(verdict, newest), limit(), due);
+  private String expiry(Verdict verdict) {
+    return verdict.dueMs() == Verdict.NEVER
+        ? "With retention.ms (%s) it never expires.".formatted(limit())
+        : "With retention.ms (%s) it expires at %s (%s)."
+            .formatted(
+                limit(), Spoken.time(verdict.dueMs()), Spoken.distance(nowMs, verdict.dueMs()));
   }
 
   private String age(Verdict verdict, Optional<SegmentOnDisk.Newest> newest) {
+    long ms = verdict.decidingMs();
     String when =
-        "%s, %s"
+        "%s (%s)"
             .formatted(
-                Spoken.time(verdict.decidingMs()), Spoken.distance(nowMs, verdict.decidingMs()));
+                Spoken.time(ms),
+                ms > nowMs
+                    ? Spoken.span(ms - nowMs) + " in the future"
+                    : Spoken.distance(nowMs, ms));
     if (newest.isEmpty()) {
-      return "its file was last written %s (%s)"
+      return "%s, and the file was last modified at %s"
           .formatted(
-              when,
               settings.retentionClock() == RetentionClock.APPEND
                   ? "tidelog.retention.clock is append"
-                  : "its records have no timestamp");
+                  : "its records have no timestamps",
+              when);
     }
-    return "its newest record, offset %d in the batch at byte %d, is dated %s%s"
-        .formatted(
-            newest.get().offset(),
-            newest.get().position(),
-            when,
-            verdict.decidingMs() > nowMs ? ", in the future" : "");
+    return "its newest record (offset %d, batch at byte %d) has timestamp %s"
+        .formatted(newest.get().offset(), newest.get().position(), when);
   }
 
   private String limit() {
@@ -149,7 +148,7 @@ public final class RetentionExplanation {
     for (SegmentOnDisk later : segments.subList(index + 1, segments.size())) {
       after += later.sizeBytes();
     }
-    return " It goes by size once %d more bytes are written (retention.bytes is %d)."
+    return " It becomes deletable by size after %d more bytes are written (retention.bytes is %d)."
         .formatted(settings.retentionBytes() - after, settings.retentionBytes());
   }
 }

@@ -1,13 +1,25 @@
 package io.tidelog.explain;
 
+import io.tidelog.log.LogSettings;
 import java.time.Duration;
 import java.time.Instant;
 
-/** How times are told in a sentence. */
+/** Formats times, counts and settings for use in a sentence. */
 final class Spoken {
   private static final long SECOND_MS = 1_000;
 
   private Spoken() {}
+
+  /** A number and its noun, in the singular or plural. */
+  static String count(long number, String noun) {
+    return number + " " + noun + (number == 1 ? "" : "s");
+  }
+
+  /** The value of cleanup.policy. */
+  static String policy(LogSettings settings) {
+    String policy = settings.values().get("cleanup.policy");
+    return policy.isBlank() ? "empty" : policy;
+  }
 
   /** A moment, in UTC. */
   static String time(long ms) {

@@ -5,6 +5,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import io.tidelog.compaction.CompactionPlan.DirtyFrom;
 import io.tidelog.compaction.CompactionPlan.Limit;
 import io.tidelog.compaction.CompactionPlan.Verdict;
+import io.tidelog.compaction.Workspace;
 import io.tidelog.explain.CompactionExplanation.Answer;
 import io.tidelog.explain.CompactionExplanation.OfSegment;
 import io.tidelog.explain.CompactionExplanation.State;
@@ -12,6 +13,7 @@ import io.tidelog.log.AppendSource;
 import io.tidelog.log.LogSettings;
 import io.tidelog.record.RecordBatchWriter;
 import io.tidelog.record.compress.KafkaCodecs;
+import io.tidelog.store.CleanerSettings;
 import io.tidelog.store.Damage;
 import io.tidelog.store.Lab;
 import io.tidelog.store.Writers;
@@ -120,11 +122,11 @@ class CompactionIsExplainedTest {
     assertThat(due.notBeforeMs()).hasValue(clock.millis());
     assertThat(due.isComplete()).isTrue();
     assertThat(due.why())
-        .startsWith("It is due: ")
-        .contains("a share of 1.000, more than min.cleanable.dirty.ratio (0.5).")
-        .contains("Segment 3 stays as it is: it is still written to, until ");
+        .startsWith("Compaction is due: the dirty ratio is 1.000 (")
+        .contains("below offset 3), above min.cleanable.dirty.ratio (0.5).")
+        .contains("Segment 3 is not cleanable: it is the active segment, which rolls after ");
     assertThat(states(due)).containsExactly(State.DIRTY, State.DIRTY, State.DIRTY, State.STAYS);
-    assertThat(due.segments().get(0).why()).isEqualTo("1 of 1 records go with the next run.");
+    assertThat(due.segments().get(0).why()).isEqualTo("The next pass removes 1 of 1 record.");
     assertThat(going(due)).isEqualTo(1);
 
     lab.compact();
@@ -140,7 +142,7 @@ class CompactionIsExplainedTest {
     Answer waiting = explain();
     assertThat(waiting.plan().verdict()).isEqualTo(Verdict.NOT_DIRTY_ENOUGH);
     assertThat(waiting.why())
-        .contains("It waits: ", " more dirty bytes in closed segments make it due.");
+        .contains("Compaction is not due: ", " more dirty bytes in closed segments.");
     assertThat(waiting.notBeforeMs()).isEmpty();
     assertThat(going(waiting)).isEqualTo(1);
   }
@@ -181,6 +183,29 @@ class CompactionIsExplainedTest {
   }
 
   @Test
+  void a_small_dedupe_buffer_limits_the_dry_run_as_it_limits_the_cleaner() throws IOException {
+    Workspace.Limits fourKeys = new Workspace.Limits(120, 0.9, 4096);
+    CleanerSettings cleaner =
+        new CleanerSettings(
+            CleanerSettings.Schedule.ON_REQUEST, 1, 120, 0.9, 8192, Double.MAX_VALUE, 15_000);
+    settings.put("segment.bytes", "200");
+    lab = Lab.open(disk, DATA, clock, settings, cleaner);
+    append("a:1", "a:2", "b:1", "c:1", "d:1", "e:1", "a:3", "b:2", "c:2", "e:2", "z:1");
+    PartitionOnDisk files = PartitionOnDisk.find(disk, DATA, Lab.ORDERS);
+    LogSettings topic = LogSettings.of(settings);
+
+    Answer limited = CompactionExplanation.of(files, topic, fourKeys, clock.millis());
+
+    assertThat(going(explain())).isEqualTo(5);
+    assertThat(going(limited)).isEqualTo(1);
+    assertThat(limited.isComplete()).isFalse();
+    assertThat(limited.why()).contains("(120 bytes per cleaner thread) is full at offset 5");
+    lab.compact();
+    assertThat(lab.events.stream().filter(event -> event.startsWith("COMPACTED")).findFirst())
+        .hasValueSatisfying(firstPass -> assertThat(firstPass).contains("offset 5"));
+  }
+
+  @Test
   void a_tombstone_is_told_with_the_time_from_which_on_it_goes() throws IOException {
     open();
     append("a:1");
@@ -188,8 +213,7 @@ class CompactionIsExplainedTest {
     append("b:1");
     Answer undated = explain();
     assertThat(undated.segments().get(1).why())
-        .contains(
-            "1 tombstones and markers have no delete horizon yet", "delete.retention.ms (1 h)");
+        .contains("without a delete horizon: 1.", "delete.retention.ms (1 h)");
     lab.compact();
     long horizonMs = clock.millis() + HOUR_MS;
 
@@ -199,7 +223,8 @@ class CompactionIsExplainedTest {
     assertThat(contents.tombstones()).isEqualTo(1);
     assertThat(contents.firstHorizonMs()).hasValue(horizonMs);
     assertThat(contents.lastHorizonMs()).hasValue(horizonMs);
-    assertThat(dated.segments().get(1).why()).contains("go with a run after ", "(in 1 h).");
+    assertThat(dated.segments().get(1).why())
+        .contains("A pass after ", "(in 1 h) removes the tombstones");
     assertThat(going(explainAt(horizonMs - 1))).isZero();
     assertThat(going(explainAt(horizonMs))).isEqualTo(1);
   }
@@ -213,7 +238,8 @@ class CompactionIsExplainedTest {
     assertThat(young.plan().verdict()).isEqualTo(Verdict.NOTHING_DIRTY);
     assertThat(young.plan().limit()).isEqualTo(Limit.MIN_COMPACTION_LAG);
     assertThat(young.notBeforeMs()).hasValue(clock.millis() + HOUR_MS);
-    assertThat(young.why()).contains("younger than min.compaction.lag.ms (1 h) until ", "in 1 h.");
+    assertThat(young.why())
+        .contains("younger than min.compaction.lag.ms (1 h) until ", "(in 1 h).");
     long then = young.notBeforeMs().getAsLong();
     assertThat(explainAt(then - 1).plan().limit()).isEqualTo(Limit.MIN_COMPACTION_LAG);
     assertThat(explainAt(then).plan().verdict()).isEqualTo(Verdict.DUE_BY_RATIO);
@@ -227,12 +253,13 @@ class CompactionIsExplainedTest {
     append("a:1", "a:2", "a:3");
     Answer waiting = explain();
     assertThat(waiting.plan().verdict()).isEqualTo(Verdict.NOT_DIRTY_ENOUGH);
-    assertThat(waiting.why()).contains("max.compaction.lag.ms (1 h) does at ");
+    assertThat(waiting.why()).contains("max.compaction.lag.ms (1 h) makes it due at ");
     long then = waiting.notBeforeMs().getAsLong();
     assertThat(explainAt(then - 1).plan().verdict()).isEqualTo(Verdict.NOT_DIRTY_ENOUGH);
     Answer overdue = explainAt(then);
     assertThat(overdue.plan().verdict()).isEqualTo(Verdict.DUE_BY_AGE);
-    assertThat(overdue.why()).startsWith("It is due: a dirty record is past max.compaction.lag.ms");
+    assertThat(overdue.why())
+        .startsWith("Compaction is due: a dirty record exceeds max.compaction.lag.ms");
   }
 
   @Test
@@ -246,8 +273,8 @@ class CompactionIsExplainedTest {
     Answer held = explain();
     assertThat(held.plan().limit()).isEqualTo(Limit.LAST_STABLE_OFFSET);
     assertThat(held.plan().firstUncleanableOffset()).isEqualTo(2);
-    assertThat(held.why()).contains("(tidelog explain lso orders-0)");
-    assertThat(held.segments().get(2).why()).startsWith("It stays as it is: a transaction is open");
+    assertThat(held.why()).contains("(see `tidelog explain lso orders-0`)");
+    assertThat(held.segments().get(2).why()).startsWith("Not cleanable: an open transaction");
   }
 
   @Test
@@ -261,7 +288,8 @@ class CompactionIsExplainedTest {
     assertThat(damaged.damage()).isPresent();
     assertThat(damaged.damage().get().file()).isEqualTo(log);
     assertThat(damaged.damage().get().part().from()).isZero();
-    assertThat(damaged.why()).contains("A run stops at damage", log + " at byte 0: ");
+    assertThat(damaged.why())
+        .contains("The cleaner stops at a corrupt range", log + " at byte 0: ");
     open();
     lab.harmed();
   }
@@ -272,7 +300,7 @@ class CompactionIsExplainedTest {
     open();
     append("a:1", "a:2");
     Answer answer = explain();
-    assertThat(answer.why()).startsWith("It is not compacted: cleanup.policy is delete.");
+    assertThat(answer.why()).startsWith("The topic is not compacted: cleanup.policy is delete.");
     assertThat(answer.notBeforeMs()).isEqualTo(OptionalLong.empty());
   }
 }

@@ -125,7 +125,7 @@ class EveryByteIsExplainedTest {
     assertThat(found.field().name()).isEqualTo("records");
     assertThat(found.field().value())
         .isEqualTo(
-            "byte 17 of %d, packed with zstd"
+            "byte 17 of %d, compressed with zstd"
                 .formatted(packed.batch().orElseThrow().sizeBytes() - RecordBatch.HEADER_BYTES));
   }
 
@@ -138,9 +138,10 @@ class EveryByteIsExplainedTest {
     SampleDirectory.replace(disk, LOG, bytes);
 
     ByteExplanation found = at(LOG, second + RecordBatch.MAGIC_AT);
-    assertThat(found.thing()).isEqualTo("damage from byte %d to %d".formatted(second, third - 1));
+    assertThat(found.thing())
+        .isEqualTo("corrupt range from byte %d to %d".formatted(second, third - 1));
     assertThat(found.field().value())
-        .isEqualTo("byte 16, where magic of a batch's header is expected of the damage");
+        .isEqualTo("byte 16 of the corrupt range, where the header field magic is expected");
     assertThat(found.damage().orElseThrow()).contains("format version (magic) is 9, expected 2");
     assertThat(at(LOG, third).damage()).isEmpty();
   }
@@ -163,6 +164,6 @@ class EveryByteIsExplainedTest {
   void a_byte_that_is_not_there_is_told_so() {
     assertThatThrownBy(() -> ByteExplanation.of(disk, LOG, 1 << 20))
         .isInstanceOf(IndexOutOfBoundsException.class)
-        .hasMessageContaining("so none at 1048576");
+        .hasMessageContaining("position 1048576 is outside");
   }
 }

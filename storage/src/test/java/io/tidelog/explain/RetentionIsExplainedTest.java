@@ -21,7 +21,7 @@ import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 
-/** Case H10 and its relatives: why each segment is still here. Each record fills a segment. */
+/** Why each segment is still here. Each record fills a segment. */
 class RetentionIsExplainedTest {
   private static final Path DATA = Path.of("/data");
   private static final long MINUTE_MS = 60_000;
@@ -83,14 +83,14 @@ class RetentionIsExplainedTest {
     assertThat(answers.get(1).goesAtMs()).isEqualTo(futureMs + MINUTE_MS + 1);
     assertThat(answers.get(1).why())
         .isEqualTo(
-            "It stays: its newest record, offset 1 in the batch at byte 0, is dated %s, in 364 d 23 h, in the future; with retention.ms (1 min) its time comes %s, in 364 d 23 h."
+            "Kept: its newest record (offset 1, batch at byte 0) has timestamp %s (364 d 23 h in the future). With retention.ms (1 min) it expires at %s (in 364 d 23 h)."
                 .formatted(
                     Instant.ofEpochMilli(futureMs),
                     Instant.ofEpochMilli(futureMs + MINUTE_MS + 1)));
     assertThat(answers.get(2).goesAtMs()).isEqualTo(futureMs + MINUTE_MS + 1);
     assertThat(answers.get(2).why())
         .contains(
-            "waits for segment 1, whose newest record is dated " + Instant.ofEpochMilli(futureMs));
+            "waits for segment 1, whose newest timestamp is " + Instant.ofEpochMilli(futureMs));
   }
 
   @Test
@@ -117,7 +117,7 @@ class RetentionIsExplainedTest {
     settings.put("retention.bytes", Long.toString(10 * segmentBytes));
     assertThat(explain().get(1).why())
         .endsWith(
-            "It goes by size once %d more bytes are written (retention.bytes is %d)."
+            "It becomes deletable by size after %d more bytes are written (retention.bytes is %d)."
                 .formatted(9 * segmentBytes, 10 * segmentBytes));
   }
 
@@ -137,7 +137,7 @@ class RetentionIsExplainedTest {
         .allSatisfy(
             answer -> {
               assertThat(answer.goesAtMs()).isEqualTo(Verdict.NEVER);
-              assertThat(answer.why()).startsWith("It stays: retention.ms is -1");
+              assertThat(answer.why()).startsWith("Kept: retention.ms is -1");
             });
     settings.put("cleanup.policy", "compact");
     assertThat(explain().get(0).why()).contains("cleanup.policy is compact");
@@ -147,7 +147,7 @@ class RetentionIsExplainedTest {
   void a_timestamp_at_the_end_of_time_never_comes() throws IOException {
     append(Long.MAX_VALUE);
     assertThat(explain().get(0).goesAtMs()).isEqualTo(Verdict.NEVER);
-    assertThat(explain().get(0).why()).contains("no time will ever be late enough");
+    assertThat(explain().get(0).why()).contains("it never expires");
   }
 
   @Test
