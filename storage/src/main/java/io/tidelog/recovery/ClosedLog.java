@@ -50,8 +50,8 @@ public record ClosedLog(
                     .formatted(
                         end,
                         named == LogPart.OPEN
-                            ? "and no time index tells whether it was complete"
-                            : "its indexes name later ones")));
+                            ? "and has no time index to confirm that it is complete"
+                            : "but its indexes have later offsets")));
       }
       return new ClosedLog(file, baseOffset, sizeBytes, end, damage);
     }

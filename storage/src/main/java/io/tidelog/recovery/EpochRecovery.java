@@ -82,11 +82,11 @@ final class EpochRecovery {
     epochs.reachBackTo(log.start());
     if (state == State.READ) {
       repairs.accept(
-          "%s has no epoch for offset %d; the epochs were found again in the batches"
+          "%s has no epoch for offset %d; the leader epochs were rebuilt from the batches"
               .formatted(path, log.start()));
     }
     if (state == State.MISSING && epochs.at(first) != known) {
-      repairs.accept(path + " is missing; the epochs were found again in the batches");
+      repairs.accept(path + " is missing; the leader epochs were rebuilt from the batches");
     }
   }
 

@@ -153,7 +153,7 @@ public final class InterruptedSwaps {
     for (ClosedLog log : old) {
       new SegmentSwap(disk, directory, log.baseOffset()).clear();
     }
-    tell(fresh, old, "the new log takes the place of the old ones", kept);
+    tell(fresh, old, "the compacted segment replaces the old ones", kept);
   }
 
   /** Gives the new log its place, which ends where the next one in place begins. */
@@ -165,7 +165,7 @@ public final class InterruptedSwaps {
       keepRest(fresh, used, old);
       swap.keepBefore(next, used, setting);
     } else if (!fresh.isWhole()) {
-      tell(fresh, old, "nothing else is left of its offsets", List.of());
+      tell(fresh, old, "it is used because no other copy of its offsets exists", List.of());
     }
     swap.clear();
     swap.finish();
@@ -177,7 +177,7 @@ public final class InterruptedSwaps {
       return;
     }
     List<Path> kept = from < fresh.sizeBytes() ? List.of(copies.of(fresh.file(), from)) : List.of();
-    tell(fresh, old, "the old logs stay", kept);
+    tell(fresh, old, "the old segments stay", kept);
   }
 
   private void tell(ClosedLog fresh, List<ClosedLog> old, String outcome, List<Path> kept) {
@@ -186,11 +186,11 @@ public final class InterruptedSwaps {
             .flatMap(log -> log.damage().stream())
             .map(each -> each.file() + " at byte " + each.part().from() + ": " + each.finding())
             .findFirst()
-            .orElse(fresh.file() + " ends behind the logs that it was to replace");
+            .orElse(fresh.file() + "  ends after the segments that it should replace");
     setting
         .repairs()
         .accept(
-            "%s; a compaction was interrupted before %s had its place: %s%s"
+            "%s; compaction was interrupted before it swapped in %s: %s%s"
                 .formatted(reason, fresh.file().getFileName(), outcome, CutCopy.describe(kept)));
   }
 

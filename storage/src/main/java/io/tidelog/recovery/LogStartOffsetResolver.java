@@ -80,7 +80,9 @@ public final class LogStartOffsetResolver {
     long byCheckpoint = Math.max(known.start(), first);
     OptionalLong byEpochs = startByEpochs(byCheckpoint);
     long other = byEpochs.orElse(byCheckpoint);
-    if (byEpochs.isPresent() && other == byCheckpoint) {
+    boolean isClean = known.stop() == KnownState.Stop.CLEAN;
+    // Only a crash can leave the log start offset beyond the data on disk.
+    if (byEpochs.isPresent() && other == byCheckpoint && (!isClean || wasReached(other))) {
       return result(Ruling.AGREED, other, other);
     }
     boolean hasCheckpoint = known.start() >= 0 && !known.isUnnamed();
@@ -97,7 +99,7 @@ public final class LogStartOffsetResolver {
     if (!wasReached(high)) {
       return result(Ruling.DECIDED, low, low);
     }
-    boolean isCheckpointLate = known.stop() != KnownState.Stop.CLEAN && other == high;
+    boolean isCheckpointLate = !isClean && other == high;
     return result(Ruling.CONTRADICTED, isCheckpointLate ? high : low, low);
   }
 
@@ -129,9 +131,19 @@ public final class LogStartOffsetResolver {
     return isCovered ? OptionalLong.of(first.startOffset()) : OptionalLong.empty();
   }
 
+  /**
+   * Whether the log ever reached an offset. The recovery point and the high watermark each count
+   * unless the log and the other one contradict it.
+   */
   private boolean wasReached(long offset) throws IOException {
-    return offset <= Math.max(known.recoveryPoint(), known.highWatermark())
-        || offset <= directory.endOffset();
+    if (offset <= directory.logs().last()
+        || offset <= Math.min(known.recoveryPoint(), known.highWatermark())) {
+      return true;
+    }
+    long end = directory.endOffset();
+    return offset <= end
+        || (offset <= known.recoveryPoint() && !known.isOverstated(end))
+        || (offset <= known.highWatermark() && known.end() != end);
   }
 
   private KnownState withPossibleRecoveryPoint(Consumer<String> warnings) throws IOException {

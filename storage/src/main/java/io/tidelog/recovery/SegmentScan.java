@@ -50,7 +50,7 @@ public record SegmentScan(
       throws IOException {
     try (DiskFile log =
         disk.openReadOnly(SegmentFiles.path(directory, baseOffset, SegmentFiles.LOG))) {
-      long limit = endOffset == LogPart.OPEN ? baseOffset + Integer.MAX_VALUE + 1L : endOffset;
+      long limit = endOffset == LogPart.OPEN ? BaseOffsetRule.limit(baseOffset) : endOffset;
       Indexed trust = new Indexed(log, OffsetWitness.of(disk, directory, baseOffset));
       SegmentScan scan = read(log, baseOffset, limit, trust);
       scan.damage.replaceAll(each -> scan.isTail(each) ? each.endingAt(endOffset) : each);

@@ -110,7 +110,7 @@ public final class StrayLogs {
       disk.syncDirectory(folder);
       new SegmentSwap(disk, folder, base).clear();
       repairs.accept(
-          "%s begins inside of the log before it, where it does not belong: it has the name %s now"
+          "%s overlaps the previous segment and was renamed to %s"
               .formatted(log, right.getFileName()));
     }
   }

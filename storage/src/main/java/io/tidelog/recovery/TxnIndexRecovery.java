@@ -86,9 +86,7 @@ final class TxnIndexRecovery {
     } catch (CorruptLogException damage) {
       LogProducers then = producers.before(segment.baseOffset(), earlier);
       segment.aborted().replace(sink -> then.replay(segment, end, end, sink));
-      repairs.accept(
-          damage.getMessage()
-              + "; the aborted transactions of this segment were found again in its log");
+      repairs.accept(damage.getMessage() + "; the transaction index was rebuilt from the segment");
     }
   }
 }

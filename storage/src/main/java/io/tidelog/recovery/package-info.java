@@ -1,10 +1,13 @@
 /**
- * Job: opens a partition's folder after any shutdown and hands back a log that keeps its promises.
+ * Job: reads a partition directory, decides how to recover it, and opens its log. The offline tools
+ * use the same read-only model and the same rules as startup.
  *
- * <p>Start reading at: {@link io.tidelog.recovery.LogOpener}.
+ * <p>Start reading at: {@link io.tidelog.recovery.LogOpener}, then {@link
+ * io.tidelog.recovery.PartitionDirectory} (the model), {@link io.tidelog.recovery.RecoveryPlan}
+ * (the decision) and {@code LogRecovery} (its application).
  *
  * <p>Uses: log, segment, producer, checkpoint, record, disk.
  *
- * <p>Threads: one caller per folder; several folders may be opened at the same time.
+ * <p>Threads: one caller per directory; several directories may be opened at the same time.
  */
 package io.tidelog.recovery;

@@ -16,6 +16,11 @@ import java.util.OptionalLong;
 public final class BaseOffsetRule {
   private BaseOffsetRule() {}
 
+  /** The first offset that a segment cannot hold: its indexes store 31-bit relative offsets. */
+  public static long limit(long segmentBaseOffset) {
+    return segmentBaseOffset + Integer.MAX_VALUE + 1;
+  }
+
   /** Whether all offsets of a batch lie in {@code [first, end)}. */
   public static boolean fits(long baseOffset, int lastOffsetDelta, long first, long end) {
     long nextOffset = baseOffset + lastOffsetDelta + 1;

@@ -32,15 +32,14 @@ public record DamagedStretch(Path file, LogPart part, String finding) {
   }
 
   String consequence() {
-    String bytes =
-        "%s; bytes %d to %d hold no sound batch".formatted(finding, part.from(), part.to());
+    String bytes = "%s; bytes %d to %d are corrupt".formatted(finding, part.from(), part.to());
     if (part.endOffset() == LogPart.OPEN) {
-      return bytes + ", so nothing from offset %d on can be read".formatted(part.firstOffset());
+      return bytes + ", so offsets from %d on cannot be read".formatted(part.firstOffset());
     }
     return part.firstOffset() == part.endOffset()
-        ? bytes + " and no offset is lost with them"
+        ? bytes + " , but no offset is lost"
         : bytes
-            + ", so offsets %d to %d cannot be read, the next good offset is %d"
+            + ", so offsets %d to %d cannot be read; the next valid offset is %d"
                 .formatted(part.firstOffset(), part.endOffset() - 1, part.endOffset());
   }
 }

@@ -47,7 +47,7 @@ final class IndexCheck {
     int position = offsets.position(entry);
     if (position < 0 || position > logBytes - RecordBatch.HEADER_BYTES) {
       throw damagedOffset(
-          entry, "position " + position + " is outside of the log's " + logBytes + " bytes");
+          entry, "position " + position + " is outside the segment's " + logBytes + " bytes");
     }
     BatchWalk walk =
         isApart(entry, logBytes)
@@ -61,7 +61,7 @@ final class IndexCheck {
     if (!endsWith(offsets.offset(entry), position, walk.batch())) {
       throw damagedOffset(
           entry,
-          "offset is %d, the batch at position %d ends with %d"
+          "offset is %d, but the batch at position %d ends with %d"
               .formatted(offsets.offset(entry), position, walk.batch().lastOffset()));
     }
     return position;
@@ -127,7 +127,7 @@ final class IndexCheck {
       if (walk.batch().maxTimestamp() >= times.timestamp(entry)) {
         throw damagedTime(
             entry,
-            "timestamp is %d, the batch before at position %d has %d"
+            "timestamp is %d, but an earlier batch at position %d has %d"
                 .formatted(times.timestamp(entry), walk.position(), walk.batch().maxTimestamp()));
       }
     }

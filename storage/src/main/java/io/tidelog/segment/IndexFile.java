@@ -111,7 +111,7 @@ final class IndexFile {
       return disk.sizeBytes(path);
     } catch (NotAFileException other) {
       throw new CorruptLogException(
-          path, 0, "this is %s, expected a file".formatted(other.found()));
+          path, 0, "the path is %s, expected a file".formatted(other.found()));
     }
   }
 
@@ -278,7 +278,7 @@ final class IndexFile {
       throw new CorruptLogException(
           path,
           file.sizeBytes(),
-          "the file ends here, %d bytes were written".formatted(writtenBytes));
+          "the file ends here, but %d bytes were written".formatted(writtenBytes));
     }
   }
 

@@ -88,7 +88,7 @@ public final class IndexWalk {
       throw new CorruptLogException(
           file.path(),
           position,
-          "an entry needs %d bytes, the file has %d more"
+          "an entry needs %d bytes, but only %d remain"
               .formatted(kind.entryBytes, sizeBytes - position));
     }
     readEntry();
@@ -163,7 +163,7 @@ public final class IndexWalk {
       window.flip();
       if (window.limit() < needed) {
         throw new CorruptLogException(
-            file.path(), at + window.limit(), "the file was cut while being read");
+            file.path(), at + window.limit(), "the file was truncated while being read");
       }
     }
     return (int) (at - windowAt);

@@ -63,12 +63,11 @@ final class LostTail {
     return kept;
   }
 
-  /** What is missing, and what to do; as a sentence that begins with the log. */
-  String tell(Segment log) {
-    return ("%s has %d bytes and ends at offset %d, but its indexes tell of records up to offset"
-            + " %d: no record from %d to %d can be read. To have them back, stop, and put the"
-            + " whole file in its place; the indexes were made again, the old ones are kept in"
-            + " %s")
+  /** The log line that names the missing offsets and says how to recover them. */
+  String describe(Segment log) {
+    return ("%s has %d bytes and ends at offset %d, but its indexes have offsets up to %d: offsets"
+            + " %d to %d are missing. To recover them, stop the broker and restore the complete file."
+            + " New indexes were written; the old ones are kept in %s")
         .formatted(log, log.sizeBytes(), endOffset, lastOffset, endOffset, lastOffset, kept);
   }
 }

@@ -82,9 +82,8 @@ public final class Segment implements TimedSegment {
           Integer.MAX_VALUE,
           "the file has "
               + sizeBytes
-              + " bytes, expected at most 2147483647, so something else has written to it. Put a"
-              + " good copy in its place; or move it away, and the partition is served without its"
-              + " records");
+              + " bytes, expected at most 2147483647, so another program wrote to it. Restore the file,"
+              + " or move it away to serve the partition without its records");
     }
     return new Segment(setting, baseOffset, (int) sizeBytes);
   }
@@ -135,7 +134,11 @@ public final class Segment implements TimedSegment {
   /** Largest timestamp of a batch, ms, or -1. */
   @Override
   public long maxTimestamp() throws IOException {
-    return indexes().maxTimestamp();
+    SegmentIndexes opened = indexes();
+    if (sizeBytes == 0) {
+      batches.endsAt(baseOffset); // the only call that a read makes when it skips an empty segment
+    }
+    return opened.maxTimestamp();
   }
 
   /** When the log was last written, ms. */
@@ -287,7 +290,7 @@ public final class Segment implements TimedSegment {
   /** Makes the indexes anew from the log. */
   private synchronized void rebuildIndexes() throws IOException {
     if (isRetired) {
-      throw new NoSuchFileException(toString(), null, "the segment is out of service");
+      throw new NoSuchFileException(toString(), null, "the segment was deleted or replaced");
     }
     indexes = null;
     SoundWalk walk = batches.all(new Extent(sizeBytes, LogPart.OPEN));
@@ -388,8 +391,8 @@ public final class Segment implements TimedSegment {
         .repairs()
         .accept(
             lost != null
-                ? lost.tell(this)
-                : damage.getMessage() + "; the indexes of this segment were rebuilt from its log");
+                ? lost.describe(this)
+                : damage.getMessage() + "; the indexes were rebuilt from the segment");
   }
 
   @Override

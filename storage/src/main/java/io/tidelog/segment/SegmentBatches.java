@@ -90,6 +90,10 @@ public final class SegmentBatches {
     if (end < extent.endOffset()) {
       segment.maxTimestamp(); // opens the indexes, which report a lost tail in more detail
     }
+    endsAt(end);
+  }
+
+  void endsAt(long end) {
     ExpectedEnd expected = takeExpectedEnd();
     if (expected != null && end < expected.offset) {
       expected.onGap.accept(end);
@@ -140,7 +144,7 @@ public final class SegmentBatches {
 
   /** The first offset that is too far from the base offset. */
   private long tooLarge() {
-    return segment.baseOffset() + Integer.MAX_VALUE + 1;
+    return BaseOffsetRule.limit(segment.baseOffset());
   }
 
   /** A file that somebody else has now may look damaged to who still reads it. */
@@ -200,17 +204,24 @@ public final class SegmentBatches {
    */
   public int soundTo(int from, long firstOffset, int atLeast, Extent extent) throws IOException {
     int sound = checkTo(from, firstOffset, atLeast, extent);
-    if (from < sound && Math.min(sound, atLeast) == extent.bytes() && isEndUnchecked(extent)) {
-      long end = segment.baseOffset();
-      try (WalkWindow window = WalkWindow.borrow()) {
-        BatchWalk walk = BatchWalk.in(window, segment.file(), from, sound);
-        while (walk.next()) {
-          end = walk.batch().nextOffset();
-        }
-      }
-      reachedEnd(end, extent);
+    if (from < sound && sound == extent.bytes() && isEndUnchecked(extent)) {
+      reachedEnd(
+          atLeast < sound ? boundary(from, sound, sound).nextOffset() : endFrom(from, sound),
+          extent);
     }
     return sound;
+  }
+
+  /** Like {@link #endByHeaders}, but a sequential read does not have to open the indexes for it. */
+  private long endFrom(int from, int to) throws IOException {
+    long end = segment.baseOffset();
+    try (WalkWindow window = WalkWindow.borrow()) {
+      BatchWalk walk = BatchWalk.in(window, segment.file(), from, to);
+      while (walk.next()) {
+        end = walk.batch().nextOffset();
+      }
+    }
+    return end;
   }
 
   private int checkTo(int from, long firstOffset, int atLeast, Extent extent) throws IOException {

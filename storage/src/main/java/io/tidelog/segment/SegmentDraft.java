@@ -64,7 +64,7 @@ public final class SegmentDraft implements Closeable {
     int bytes = batches.remaining();
     if (bytes > Integer.MAX_VALUE - sizeBytes) {
       throw new IOException(
-          "%s would have more than 2147483647 bytes; set segment.bytes lower".formatted(path()));
+          "%s would exceed 2147483647 bytes; lower segment.bytes".formatted(path()));
     }
     log.write(batches.duplicate(), sizeBytes);
     for (int at = batches.position(); at < batches.limit(); ) {

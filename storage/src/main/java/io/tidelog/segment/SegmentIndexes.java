@@ -78,8 +78,7 @@ final class SegmentIndexes {
     } catch (NoSuchFileException missing) {
       throw new CorruptLogException(Path.of(missing.getFile()), 0, "the file is missing");
     } catch (AccessDeniedException denied) {
-      throw new CorruptLogException(
-          Path.of(denied.getFile()), 0, "this user may not read the file");
+      throw new CorruptLogException(Path.of(denied.getFile()), 0, "permission denied");
     }
   }
 

@@ -208,8 +208,7 @@ public final class SoundWalk {
     if (BaseOffsetRule.isOverruled(
         batch.baseOffset(), batch.lastOffsetDelta(), last, expected, part.endOffset())) {
       expected = expected == LogPart.AS_FOUND ? first : expected;
-      throw outOfOrder(
-          "%d to %d, as both indexes say, %d or more".formatted(first, last, expected));
+      throw outOfOrder("%d to %d according to both indexes".formatted(first, last));
     }
   }
 
@@ -228,7 +227,9 @@ public final class SoundWalk {
                 batch.baseOffset(),
                 batch.lastOffset(),
                 wanted,
-                part.endOffset() == LogPart.OPEN ? "" : " and less than " + part.endOffset()));
+                part.endOffset() == LogPart.OPEN
+                    ? ""
+                    : " (the segment ends below " + part.endOffset() + ")"));
   }
 
   /** Whether batch and successor fit together without a gap. */
@@ -269,7 +270,7 @@ public final class SoundWalk {
       if (!BaseOffsetRule.fits(
           batch.baseOffset(), batch.lastOffsetDelta(), expected, there.batch().baseOffset())) {
         throw outOfOrder(
-            "%d or more, but less than %d, which follows at byte %d"
+            "at least %d and below %d, the base offset of the batch at byte %d"
                 .formatted(expected, there.batch().baseOffset(), other));
       }
     }

@@ -179,7 +179,7 @@ public final class TxnIndex {
       if (aborted.firstOffset() < 0 || aborted.firstOffset() >= aborted.lastOffset()) {
         throw damaged(
             i,
-            "first offset is %d, expected one below the last, %d"
+            "first offset is %d, expected less than the last offset, %d"
                 .formatted(aborted.firstOffset(), aborted.lastOffset()));
       }
       if (aborted.lastStableOffset() < 0 || aborted.lastStableOffset() > aborted.lastOffset() + 1) {
@@ -273,8 +273,7 @@ public final class TxnIndex {
     } catch (CorruptLogException takenAway) {
       repairs.accept(
           takenAway.getMessage()
-              + "; the aborted transactions of this segment are found again in its log when"
-              + " committed records are next read");
+              + "; the transaction index will be rebuilt on the next read_committed fetch");
     }
   }
 }

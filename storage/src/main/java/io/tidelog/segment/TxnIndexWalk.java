@@ -63,7 +63,7 @@ public final class TxnIndexWalk {
       throw new CorruptLogException(
           file.path(),
           position,
-          "an entry needs %d bytes, the file has %d more".formatted(ENTRY_BYTES, read));
+          "an entry needs %d bytes, but only %d remain".formatted(ENTRY_BYTES, read));
     }
     if (entry.getShort(VERSION_AT) != VERSION) {
       throw new CorruptLogException(

@@ -49,7 +49,7 @@ final class AgreementCheck {
 
   /** Compares all of them, and these partitions. */
   void compare(List<PartitionContext> partitions) throws IOException {
-    compareIdentities();
+    compareIdentities(partitions.stream().anyMatch(partition -> !partition.isMetadata()));
     tellDoubles(partitions);
     compareTopicIds(partitions);
     tellMissing();
@@ -90,12 +90,13 @@ final class AgreementCheck {
                             FindingKind.FOLDER_MISSING,
                             directory.resolve(partition.folderName()),
                             0,
-                            "no such folder",
-                            "one with the records up to offset " + (known.reached() - 1))
+                            "no such directory",
+                            "a partition directory with records up to offset "
+                                + (known.reached() - 1))
                         .about(Math.max(0, known.start()), known.reached())));
   }
 
-  private void compareIdentities() {
+  private void compareIdentities(boolean isBroker) {
     Map<TopicId, Path> ids = new HashMap<>();
     Optional<Map.Entry<Path, MetaProperties>> first = identities.entrySet().stream().findFirst();
     identities.forEach(
@@ -103,7 +104,7 @@ final class AgreementCheck {
           MetaProperties other = first.orElseThrow().getValue();
           compare("cluster.id", directory, identity.clusterId(), other.clusterId());
           compare("node.id", directory, identity.nodeId(), other.nodeId());
-          compareWithMetadata(directory, identity.nodeId());
+          compareWithMetadata(directory, identity.nodeId(), isBroker);
           identity.directoryId().ifPresent(id -> tellIfTaken(id, directory, ids));
         });
   }
@@ -115,19 +116,20 @@ final class AgreementCheck {
           FindingKind.IDENTITY_WRONG,
           directory.resolve(MetaProperties.FILE_NAME),
           key + " " + found,
-          "%s, as %s has it".formatted(expected, first.resolve(MetaProperties.FILE_NAME)));
+          "%s, as in %s".formatted(expected, first.resolve(MetaProperties.FILE_NAME)));
     }
   }
 
-  private void compareWithMetadata(Path directory, int nodeId) {
+  private void compareWithMetadata(Path directory, int nodeId, boolean isBroker) {
     Set<Integer> brokers =
         states.get(directory).topics().map(TopicCatalog::brokers).orElse(Set.of());
-    if (!brokers.isEmpty() && !brokers.contains(nodeId)) {
+    // A controller-only node has no partitions, and the metadata do not list it as a broker.
+    if (isBroker && !brokers.isEmpty() && !brokers.contains(nodeId)) {
       tell(
           FindingKind.IDENTITY_WRONG,
           directory.resolve(MetaProperties.FILE_NAME),
           "node.id " + nodeId,
-          "one of %s, the brokers that the metadata know".formatted(brokers));
+          "one of %s, the broker ids in the cluster metadata".formatted(brokers));
     }
   }
 
@@ -138,7 +140,7 @@ final class AgreementCheck {
           FindingKind.IDENTITY_WRONG,
           directory.resolve(MetaProperties.FILE_NAME),
           "directory.id " + id,
-          "another than that of " + other.resolve(MetaProperties.FILE_NAME));
+          "a unique id, but " + other.resolve(MetaProperties.FILE_NAME) + " has the same");
     }
   }
 
@@ -152,7 +154,7 @@ final class AgreementCheck {
             FindingKind.PARTITION_TWICE,
             folder,
             "the same partition as " + other,
-            "one folder for it");
+            "one directory per partition");
       }
     }
   }
@@ -197,7 +199,7 @@ final class AgreementCheck {
                   FindingKind.TOPIC_ID_WRONG,
                   folder.resolve(PartitionMetadata.FILE_NAME),
                   "topic id " + id,
-                  "%s, as %s has it".formatted(right, folders.get(right).get(0).getFileName()));
+                  "%s, as in %s".formatted(right, folders.get(right).get(0).getFileName()));
             }
           }
         });

@@ -1,6 +1,8 @@
 package io.tidelog.verify;
 
 import io.tidelog.record.RecordBatch;
+import io.tidelog.segment.BaseOffsetRule;
+import io.tidelog.segment.LogPart;
 import io.tidelog.segment.OffsetWitness;
 import java.io.IOException;
 import java.nio.file.Path;
@@ -55,7 +57,7 @@ final class BatchOrder {
     /** A finding of this kind, if there are any. */
     void tell(Path log, FindingKind kind, FindingList sink) {
       if (count > 0) {
-        String more = count > 1 ? "; %d more such holes follow".formatted(count - 1) : "";
+        String more = count > 1 ? "; %d more gaps follow".formatted(count - 1) : "";
         sink.add(
             Finding.of(
                     kind,
@@ -98,7 +100,7 @@ final class BatchOrder {
   }
 
   /** Something else follows, and after it the log goes on at an offset. */
-  void goOnAt(long offset) throws IOException {
+  void skipTo(long offset) throws IOException {
     settle(OptionalLong.of(offset), ANY_EPOCH);
     expected = Math.max(expected, offset);
   }
@@ -117,7 +119,8 @@ final class BatchOrder {
     if (pending == null) {
       return;
     }
-    BatchFacts batch = withRightEpoch(withRightOffset(asNamed(pending, next), next), nextEpoch);
+    BatchFacts batch =
+        withRightEpoch(withRightOffset(pending, next.orElse(LogPart.OPEN)), nextEpoch);
     pending = null;
     expected = batch.nextOffset();
     if (batch.epoch() > epoch) {
@@ -126,51 +129,19 @@ final class BatchOrder {
     settled.next(batch);
   }
 
-  /**
-   * With the offset that both indexes name, if it fits as well as its own may. None other fits
-   * where there is no gap on either side: so the indexes are searched for few batches.
-   */
-  private BatchFacts asNamed(BatchFacts batch, OptionalLong next) {
-    if (batch.baseOffset() == expected
-        && next.isPresent()
-        && next.getAsLong() == batch.nextOffset()) {
+  private BatchFacts withRightOffset(BatchFacts batch, long next) {
+    int delta = batch.lastOffsetDelta();
+    if (BaseOffsetRule.isContiguous(batch.baseOffset(), delta, expected, next)) {
       return batch;
     }
-    long last = witness.lastOffset(batch.position(), batch.lastOffset(), batch.maxTimestamp());
-    long first = last - batch.lastOffsetDelta();
-    if (last == batch.lastOffset()
-        || first < expected
-        || next.isPresent() && next.getAsLong() <= last) {
-      return batch;
-    }
-    findings.add(
-        Finding.of(
-                FindingKind.BASE_OFFSET_WRONG,
-                log,
-                batch.position(),
-                "base offset " + batch.baseOffset(),
-                first + ", as both indexes say")
-            .about(first, last + 1));
-    return batch.withBaseOffset(first);
-  }
-
-  private BatchFacts withRightOffset(BatchFacts batch, OptionalLong next) {
-    long rightNext = expected + batch.lastOffsetDelta() + 1;
-    boolean wouldFit = next.isEmpty() || next.getAsLong() >= rightNext;
-    boolean isPastNext = next.isPresent() && next.getAsLong() < batch.nextOffset();
-    boolean isTooFar = batch.lastOffset() - baseOffset > Integer.MAX_VALUE;
-    if ((batch.baseOffset() < expected || isPastNext || isTooFar)
-        && batch.baseOffset() != expected
-        && wouldFit) {
-      findings.add(
-          Finding.of(
-                  FindingKind.BASE_OFFSET_WRONG,
-                  log,
-                  batch.position(),
-                  "base offset " + batch.baseOffset(),
-                  expectedOffset(next, rightNext))
-              .about(expected, rightNext));
-      return batch.withBaseOffset(expected);
+    long end = Math.min(next, BaseOffsetRule.limit(baseOffset));
+    long indexed = witness.lastOffset(batch.position(), batch.lastOffset(), batch.maxTimestamp());
+    if (BaseOffsetRule.isOverruled(batch.baseOffset(), delta, indexed, expected, end)) {
+      batch = moved(batch, indexed - delta, (indexed - delta) + ", according to both indexes");
+    } else if (!BaseOffsetRule.fits(batch.baseOffset(), delta, expected, end)
+        && BaseOffsetRule.fits(expected, delta, expected, end)) {
+      boolean isCertain = BaseOffsetRule.isContiguous(expected, delta, expected, end);
+      return moved(batch, expected, expected + (isCertain ? "" : " or more, below the next batch"));
     }
     if (batch.baseOffset() < expected) {
       findings.add(
@@ -187,10 +158,18 @@ final class BatchOrder {
     return batch;
   }
 
-  private String expectedOffset(OptionalLong next, long rightNext) {
-    return next.isPresent() && next.getAsLong() == rightNext
-        ? String.valueOf(expected)
-        : expected + " or more, below the next batch";
+  /** Reports a wrong base offset and returns the batch with the right one. */
+  private BatchFacts moved(BatchFacts batch, long offset, String expectedText) {
+    BatchFacts right = batch.withBaseOffset(offset);
+    findings.add(
+        Finding.of(
+                FindingKind.BASE_OFFSET_WRONG,
+                log,
+                batch.position(),
+                "base offset " + batch.baseOffset(),
+                expectedText)
+            .about(offset, right.nextOffset()));
+    return right;
   }
 
   private BatchFacts withRightEpoch(BatchFacts batch, int nextEpoch) {

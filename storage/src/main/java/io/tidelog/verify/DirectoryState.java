@@ -7,6 +7,7 @@ import io.tidelog.checkpoint.TopicPartition;
 import io.tidelog.disk.Disk;
 import io.tidelog.disk.DiskLockedException;
 import io.tidelog.recovery.KnownState;
+import io.tidelog.recovery.RecoveryRules;
 import io.tidelog.recovery.SavedOffsets;
 import java.io.IOException;
 import java.nio.file.Path;
@@ -92,16 +93,18 @@ record DirectoryState(Stop stop, Optional<SavedOffsets> saved, Optional<TopicCat
     return saved.filter(offsets -> offsets.has(kind)).isPresent();
   }
 
-  /**
-   * Whether a segment that ends at an offset is read again at the next start, so that its caches
-   * are made anew.
-   */
-  boolean isReadAgain(TopicPartition partition, long end) {
-    return stop == Stop.CRASHED && end > offset(Kind.RECOVERY_POINT, partition).orElse(0L);
+  /** Whether the next startup rereads a segment and rebuilds its indexes. */
+  boolean isReadAgain(TopicPartition partition, long nextBaseOffset) {
+    return stop == Stop.CRASHED && RecoveryRules.rereads(recoveryPoint(partition), nextBaseOffset);
   }
 
-  /** Whether something in a log at or after an offset may be the work of a crash. */
+  /** Whether a crash may have lost or torn the data at an offset. */
   boolean mayBeTornAt(TopicPartition partition, long offset) {
-    return stop == Stop.CRASHED && offset >= offset(Kind.RECOVERY_POINT, partition).orElse(0L);
+    return stop == Stop.CRASHED && RecoveryRules.isUnflushed(recoveryPoint(partition), offset);
+  }
+
+  /** The recovery point of a partition; 0 if it has none. */
+  long recoveryPoint(TopicPartition partition) {
+    return offset(Kind.RECOVERY_POINT, partition).orElse(0L);
   }
 }

@@ -30,7 +30,7 @@ final class HeaderCheck {
           FindingKind.HEADER_RULE,
           batch,
           position,
-          "compression " + batch.compressionCode(),
+          "compression codec " + batch.compressionCode(),
           "0 to 4");
     }
     if ((batch.attributes() & UNUSED_ATTRIBUTES) != 0) {
@@ -46,7 +46,7 @@ final class HeaderCheck {
           FindingKind.HEADER_ODD,
           batch,
           position,
-          "largest timestamp " + batch.maxTimestamp(),
+          "max timestamp " + batch.maxTimestamp(),
           "-1 or more");
     }
     checkProducer(batch, position);
@@ -68,7 +68,12 @@ final class HeaderCheck {
           "-1 or more");
     } else if (!batch.hasProducerId()) {
       if (batch.isTransactional()) {
-        tell(FindingKind.HEADER_ODD, batch, position, "a transaction without a producer id", "one");
+        tell(
+            FindingKind.HEADER_ODD,
+            batch,
+            position,
+            "a transactional batch without a producer id",
+            "a producer id");
       }
     } else if (batch.producerEpoch() < 0) {
       tell(

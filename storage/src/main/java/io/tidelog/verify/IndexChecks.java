@@ -36,6 +36,7 @@ final class IndexChecks implements AutoCloseable {
   private final List<DiskFile> opened = new ArrayList<>();
   private OffsetIndexCheck offsets;
   private TimeIndexCheck times;
+  private boolean isLegacy;
 
   private IndexChecks(PartitionContext context, long baseOffset, Trust trust, FindingList sink) {
     this.sink = sink;
@@ -110,7 +111,7 @@ final class IndexChecks implements AutoCloseable {
                 path,
                 0,
                 "no such file",
-                "the index of a segment that is here"));
+                "an index for the existing segment"));
       }
       return null;
     }
@@ -134,6 +135,16 @@ final class IndexChecks implements AutoCloseable {
     if (times != null && offsets != null && offsets.isLastIndexed(batch)) {
       times.markIndexed();
     }
+  }
+
+  /**
+   * Reports nothing about the indexes of a segment with format 0 or 1 messages. Their entries
+   * follow older rules, and Kafka before 0.10.1 wrote no time index.
+   */
+  void skipLegacySegment() {
+    isLegacy = true;
+    offsets = null;
+    times = null;
   }
 
   void passOver(Stretch damage) {
@@ -160,6 +171,9 @@ final class IndexChecks implements AutoCloseable {
    * @return one more than the last of these that an index names which somebody relies on
    */
   OptionalLong end(int logBytes, OffsetLimits missing) {
+    if (isLegacy) {
+      return OptionalLong.empty();
+    }
     boolean growsMeanwhile = context.state().stop() == Stop.RUNNING && isActive;
     OptionalLong named = OptionalLong.empty();
     if (offsets != null && !growsMeanwhile) {

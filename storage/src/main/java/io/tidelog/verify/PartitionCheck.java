@@ -1,10 +1,10 @@
 package io.tidelog.verify;
 
-import io.tidelog.checkpoint.LostOffsets;
-import io.tidelog.checkpoint.MalformedFileException;
-import io.tidelog.checkpoint.OffsetCheckpoint.Kind;
+import io.tidelog.producer.OffsetRange;
 import io.tidelog.recovery.KnownState;
+import io.tidelog.recovery.RecoveryRules;
 import io.tidelog.recovery.StrayLogs;
+import io.tidelog.segment.DamagedStretch;
 import io.tidelog.segment.LogPart;
 import io.tidelog.segment.SegmentFiles;
 import io.tidelog.segment.TornWrite;
@@ -14,6 +14,7 @@ import java.io.IOException;
 import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.Optional;
 import java.util.OptionalLong;
 
 /** Judges a partition by what was found in its segments, and what lies beside them. */
@@ -42,7 +43,7 @@ final class PartitionCheck {
     for (int i = 0; i < segments.size(); i++) {
       SegmentFacts segment = segments.get(i);
       findings.add(segment.findings());
-      tellDamage(segment, i);
+      reportDamage(segment, i);
       tellGaps(segment);
       if (i > 0) {
         compareWithNext(segments.get(i - 1), segment);
@@ -84,7 +85,7 @@ final class PartitionCheck {
                     log(segment),
                     0,
                     "base offset " + segment.baseOffset(),
-                    "%d or more, where the segment before it ends".formatted(end))
+                    "%d or more, where the previous segment ends".formatted(end))
                 .about(segment.baseOffset(), end));
         segments.remove(i--);
       }
@@ -100,19 +101,16 @@ final class PartitionCheck {
     return context.files().path(segment.baseOffset(), SegmentFiles.LOG);
   }
 
-  private void tellDamage(SegmentFacts segment, int index) throws IOException {
+  private void reportDamage(SegmentFacts segment, int index) throws IOException {
     for (Stretch stretch : segment.damage()) {
-      boolean isAtEnd = stretch.isTail() && isEmptyFrom(index + 1);
+      DamagedStretch range = stretch.in(log(segment));
+      FindingKind kind = kindOf(range, stretch.isTail() && isEmptyFrom(index + 1));
       long end = endOf(stretch, index);
-      FindingKind kind = kindOf(stretch, isAtEnd);
-      LogPart part = new LogPart(stretch.position(), stretch.end(), stretch.offset(), LogPart.OPEN);
-      if (kind != FindingKind.BATCH_DAMAGED
-          && context.state().stop() == Stop.CRASHED
-          && !TornWrite.mayExplain(context.disk(), log(segment), part)) {
-        kind = FindingKind.BATCH_DAMAGED;
-        if (stretch.isTail() && index + 1 == segments.size()) {
-          end = TornWrite.endOffset(context.disk(), log(segment), part);
-        }
+      if (kind == FindingKind.BATCH_DAMAGED
+          && stretch.isTail()
+          && index + 1 == segments.size()
+          && context.state().mayBeTornAt(context.partition(), stretch.offset())) {
+        end = TornWrite.endOffset(context.disk(), range.file(), range.part());
       }
       findings.add(
           Finding.of(kind, log(segment), stretch.position(), stretch.found(), stretch.expected())
@@ -131,19 +129,20 @@ final class PartitionCheck {
     }
     return index + 1 < segments.size()
         ? segments.get(index + 1).baseOffset()
-        : Math.max(
-            stretch.offset(),
-            context.state().offset(Kind.RECOVERY_POINT, context.partition()).orElse(0L));
+        : Math.max(stretch.offset(), recoveryPoint());
   }
 
-  private FindingKind kindOf(Stretch stretch, boolean isAtEnd) {
-    boolean isOfCrash = context.state().mayBeTornAt(context.partition(), stretch.offset());
+  private long recoveryPoint() {
+    return context.state().recoveryPoint(context.partition());
+  }
+
+  private FindingKind kindOf(DamagedStretch range, boolean isAtEnd) throws IOException {
     return switch (context.state().stop()) {
       case CLEAN -> FindingKind.BATCH_DAMAGED;
       case RUNNING -> isAtEnd ? FindingKind.TORN_TAIL : FindingKind.BATCH_DAMAGED;
       case UNKNOWN -> isAtEnd ? FindingKind.UNSOUND_TAIL : FindingKind.BATCH_DAMAGED;
       case CRASHED -> {
-        if (!isOfCrash) {
+        if (!RecoveryRules.isTornWrite(context.disk(), range, recoveryPoint())) {
           yield FindingKind.BATCH_DAMAGED;
         }
         yield isAtEnd ? FindingKind.TORN_TAIL : FindingKind.UNSYNCED_DAMAGE;
@@ -168,13 +167,18 @@ final class PartitionCheck {
         : FindingKind.OFFSETS_MISSING;
   }
 
-  private boolean isGivenUp(long start, long end) throws IOException {
-    try {
-      return new LostOffsets(context.disk(), context.files().folder())
-          .read().stream().anyMatch(range -> range.start() <= start && range.end() >= end);
-    } catch (MalformedFileException nothingNoted) {
-      return false;
-    }
+  /** A clause for the finding about a gap, if the next startup ends the log at that gap. */
+  private String truncationAt(long start, long end) throws IOException {
+    Optional<KnownState> known = context.state().known(context.partition());
+    boolean truncates =
+        known.filter(state -> state.stop() == KnownState.Stop.UNCLEAN).isPresent()
+            && RecoveryRules.truncatesAtGap(
+                recoveryPoint(),
+                new OffsetRange(start, end),
+                compaction != Compaction.NEVER,
+                context.files().isGivenUp(start, end),
+                offset -> context.files().hasOpenTransactionAt(context.partition(), offset));
+    return truncates ? " (the next startup truncates the log here)" : "";
   }
 
   private void compareWithNext(SegmentFacts earlier, SegmentFacts segment) throws IOException {
@@ -188,7 +192,7 @@ final class PartitionCheck {
                   log(segment),
                   0,
                   "base offset " + segment.baseOffset(),
-                  "%d or more, where the segment before it ends".formatted(end))
+                  "%d or more, where the previous segment ends".formatted(end))
               .about(segment.baseOffset(), end));
     } else if (end < segment.baseOffset()
         && segment.baseOffset() > context.start()
@@ -196,14 +200,14 @@ final class PartitionCheck {
         && (isLost || compaction != Compaction.SURELY)) {
       findings.add(
           Finding.of(
-                  isGivenUp(end, segment.baseOffset())
+                  context.files().isGivenUp(end, segment.baseOffset())
                       ? FindingKind.OFFSETS_GIVEN_UP
                       : isLost ? FindingKind.OFFSETS_MISSING : kindOfGap(end),
                   log(earlier),
                   context.files().sizeBytes(earlier.baseOffset(), SegmentFiles.LOG),
-                  "a log that ends at offset " + end,
+                  "a segment that ends at offset " + end + truncationAt(end, segment.baseOffset()),
                   isLost
-                      ? "%d or more, as its index has it; the next segment begins at %d"
+                      ? "%d or more, according to its index; the next segment begins at %d"
                           .formatted(earlier.known().namedEnd().getAsLong(), segment.baseOffset())
                       : "%d, where the next segment begins".formatted(segment.baseOffset()))
               .about(
@@ -236,7 +240,7 @@ final class PartitionCheck {
                   log(segment),
                   first.position(),
                   "leader epoch " + first.epoch(),
-                  before + " or more, which the segment before it has")
+                  before + "  or more, the epoch of the previous segment")
               .about(first.offset(), first.offset() + 1));
     }
   }

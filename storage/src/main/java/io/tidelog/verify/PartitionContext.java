@@ -3,6 +3,7 @@ package io.tidelog.verify;
 import io.tidelog.checkpoint.OffsetCheckpoint;
 import io.tidelog.checkpoint.TopicPartition;
 import io.tidelog.disk.Disk;
+import io.tidelog.recovery.PartitionDirectory;
 import io.tidelog.verify.TopicCatalog.Cleanup;
 import io.tidelog.verify.TopicCatalog.TopicFacts;
 import java.util.Optional;
@@ -20,12 +21,21 @@ import java.util.Set;
 record PartitionContext(
     Disk disk,
     TopicPartition partition,
-    PartitionFiles files,
+    PartitionDirectory files,
     DirectoryState state,
     VerifyOptions options) {
   private static final int DEFAULT_INDEX_INTERVAL_BYTES = 4096;
   private static final Set<String> ALWAYS_COMPACTED =
       Set.of("__consumer_offsets", "__transaction_state", "__share_group_state");
+
+  PartitionContext(
+      Disk disk,
+      TopicPartition partition,
+      PartitionFiles files,
+      DirectoryState state,
+      VerifyOptions options) {
+    this(disk, partition, files.directory(), state, options);
+  }
 
   /** Whether compaction may have removed records from the middle of the log. */
   enum Compaction {

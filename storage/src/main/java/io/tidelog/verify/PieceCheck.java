@@ -38,7 +38,7 @@ final class PieceCheck {
    * @param from where a batch should begin
    */
   PieceFacts run(int from, int to) throws IOException {
-    scan.goOnAt(from);
+    scan.seek(from);
     try (RecordsCheck records = new RecordsCheck(log, findings, contents)) {
       boolean isBatch = true;
       while (scan.end() < to && batches.size() < MOST_BATCHES && isBatch) {

@@ -2,8 +2,10 @@ package io.tidelog.verify;
 
 import io.tidelog.disk.DiskFile;
 import io.tidelog.record.RecordBatch;
+import io.tidelog.segment.BaseOffsetRule;
 import io.tidelog.segment.OffsetWitness;
 import io.tidelog.segment.SegmentFiles;
+import io.tidelog.segment.TruncatedFileException;
 import io.tidelog.verify.BatchScan.OffsetLimits;
 import io.tidelog.verify.IndexChecks.Trust;
 import io.tidelog.verify.PartitionContext.Compaction;
@@ -87,7 +89,7 @@ final class SegmentCheck {
 
   /** A broker at work may remove a segment, or cut it, while it is looked at. */
   private static boolean isGone(IOException e) {
-    return e instanceof NoSuchFileException || e instanceof CutWhileReadException;
+    return e instanceof NoSuchFileException || e instanceof TruncatedFileException;
   }
 
   private Known check(int logBytes) throws IOException {
@@ -143,7 +145,7 @@ final class SegmentCheck {
   }
 
   private OffsetLimits limits() {
-    return new OffsetLimits(baseOffset, nextBase.orElse(baseOffset + Integer.MAX_VALUE + 1L));
+    return new OffsetLimits(baseOffset, nextBase.orElse(BaseOffsetRule.limit(baseOffset)));
   }
 
   /** Indexes that the next start makes anew are no witnesses. */
@@ -189,7 +191,7 @@ final class SegmentCheck {
               : new PieceCheck(context, log, scan).run(scanned, pieces.endFrom(scanned));
       take(piece);
       if (piece.isStopped() || piece.end() >= logBytes) {
-        scan.goOnAt(piece.end());
+        scan.seek(piece.end());
         isAtEnd = stepOver(scan);
       }
     }
@@ -234,27 +236,28 @@ final class SegmentCheck {
               FindingKind.NULL_KEY,
               log,
               nullKeys.firstAt(),
-              nullKeys.count() + " records without a key, the first in the batch here",
-              "a key in each"));
+              nullKeys.count() + " records without a key, the first of them in this batch",
+              "a key in every record"));
     }
   }
 
   private void addOld(BatchScan scan) throws IOException {
     if (!hasOldBatches) {
       hasOldBatches = true;
+      indexes.skipLegacySegment();
       findings.add(
           Finding.of(
               FindingKind.OLD_FORMAT,
               log,
               scan.position(),
-              "a batch of an old format version",
-              "version " + RecordBatch.MAGIC));
+              "message format " + scan.legacyBatch().magic(),
+              "format " + RecordBatch.MAGIC));
     }
-    order.goOnAt(scan.oldBatch().offset() + 1);
+    order.skipTo(scan.legacyBatch().offset() + 1);
   }
 
   private void addDamage(Stretch stretch) throws IOException {
-    order.goOnAt(stretch.isTail() ? stretch.offset() : stretch.nextOffset());
+    order.skipTo(stretch.isTail() ? stretch.offset() : stretch.nextOffset());
     indexes.passOver(stretch);
     damage.add(stretch);
   }

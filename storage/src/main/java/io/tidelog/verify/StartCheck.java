@@ -5,14 +5,14 @@ import io.tidelog.checkpoint.OffsetCheckpoint.Kind;
 import io.tidelog.recovery.HeardStart;
 import io.tidelog.recovery.HeardStart.Ruling;
 import io.tidelog.recovery.KnownState;
-import io.tidelog.recovery.StartWitness;
+import io.tidelog.recovery.LogStartOffsetResolver;
 import io.tidelog.segment.SegmentFiles;
 import java.io.IOException;
 import java.nio.file.Path;
 import java.util.Optional;
 import java.util.OptionalLong;
 
-/** Asks what a start would ask: where a partition's log begins, and how sure that is. */
+/** Reports what {@link LogStartOffsetResolver} finds wrong with the log start offset. */
 final class StartCheck {
   private final PartitionContext context;
   private final FindingList findings;
@@ -33,7 +33,7 @@ final class StartCheck {
       return OptionalLong.empty();
     }
     try {
-      HeardStart heard = StartWitness.hear(context.disk(), context.files().folder(), known.get());
+      HeardStart heard = LogStartOffsetResolver.resolve(context.files(), known.get());
       tellMissing(heard);
       tellWrong(heard);
       return OptionalLong.of(heard.start());
@@ -49,8 +49,8 @@ final class StartCheck {
                   FindingKind.OFFSETS_MISSING,
                   context.files().path(heard.firstLog(), SegmentFiles.LOG),
                   0,
-                  "no log before it",
-                  "one with offset " + heard.missingFrom())
+                  "no earlier segment",
+                  "a segment with offset " + heard.missingFrom())
               .about(heard.missingFrom(), heard.firstLog()));
     }
   }

@@ -1,17 +1,27 @@
 package io.tidelog.verify;
 
+import io.tidelog.segment.DamagedStretch;
+import io.tidelog.segment.LogPart;
+import java.nio.file.Path;
+
 /**
- * Bytes of a log that are not sound batches.
+ * A corrupt range of a segment.
  *
- * @param position where they begin
- * @param end where the next sound batch begins, or the log ends
+ * @param position where it starts
+ * @param end where the next valid batch starts, or the file ends
  * @param offset the offset that was expected there
- * @param nextOffset that of the next sound batch, {@link #NONE} if there is none
+ * @param nextOffset the offset of the next valid batch, or {@link #NONE}
  * @param found what is there
  * @param expected what should be there
  */
 record Stretch(int position, int end, long offset, long nextOffset, String found, String expected) {
   static final long NONE = -1;
+
+  /** The same range as the recovery rules take it. */
+  DamagedStretch in(Path file) {
+    return new DamagedStretch(
+        file, new LogPart(position, end, offset, isTail() ? LogPart.OPEN : nextOffset), found);
+  }
 
   boolean isTail() {
     return nextOffset == NONE;

@@ -57,7 +57,7 @@ final class SwapCheck {
                   log.file(),
                   stretch.part().from(),
                   stretch.finding(),
-                  "a sound batch")
+                  "a valid batch")
               .about(first, Math.min(next, stretch.part().endOffset())));
     }
   }

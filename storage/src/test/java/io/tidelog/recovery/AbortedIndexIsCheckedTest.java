@@ -98,7 +98,7 @@ class AbortedIndexIsCheckedTest {
       assertThat(lab.events)
           .singleElement()
           .asString()
-          .contains("REPAIRED", index.toString(), "found again");
+          .contains("REPAIRED", index.toString(), "rebuilt");
     }
     try (Lab lab = Lab.open(damaged, DATA, SETTINGS)) {
       assertThat(aborted(lab.orders())).isEqualTo(right);
@@ -284,7 +284,7 @@ class AbortedIndexIsCheckedTest {
         assertThat(lab.events)
             .singleElement()
             .asString()
-            .contains("REPAIRED", index.toString(), "found again");
+            .contains("REPAIRED", index.toString(), "rebuilt");
       }
       damaged.close();
     }
@@ -316,7 +316,7 @@ class AbortedIndexIsCheckedTest {
       assertThat(lab.events)
           .singleElement()
           .asString()
-          .contains("REPAIRED", last.toString(), "found again");
+          .contains("REPAIRED", last.toString(), "rebuilt");
     }
   }
 

@@ -131,9 +131,8 @@ class LostFilesAreToldTest {
           .singleElement()
           .asString()
           .contains(FOLDER + " ends at offset " + end + ", expected at least 10")
-          .contains(
-              "recovery-point-offset-checkpoint", "no record from " + end + " to 9 can be read")
-          .contains("goes on at 10", "stop, put the missing files in place again");
+          .contains("recovery-point-offset-checkpoint", "offsets " + end + " to 9 are missing")
+          .contains("continues at 10", "stop the broker, restore the missing files");
       assertThat(lab.orders().view().end()).isEqualTo(10);
       assertThat(lab.orders().read(end, 1000, ReadUpTo.LOG_END).sizeBytes()).isZero();
       assertThat(lab.orders().read(9, 1000, ReadUpTo.LOG_END).sizeBytes()).isZero();
@@ -164,9 +163,8 @@ class LostFilesAreToldTest {
           .contains(
               base == 0
                   ? FOLDER
-                      + " begins with offset 4, expected a log with offset 0 too: no record from there on to 3"
-                  : log(base)
-                      + " is missing, though its index was here: no record from offset 4 to 7");
+                      + ": the first segment starts at offset 4, expected 0: offsets 0 to 3 are missing"
+                  : log(base) + " is missing, but its index exists: offsets 4 to 7 are missing");
       assertThat(lab.orders().view().end()).isEqualTo(RECORDS);
       assertThat(Lab.values(lab.orders())).hasSize(RECORDS - PER_SEGMENT);
     }
@@ -189,14 +187,18 @@ class LostFilesAreToldTest {
           .asString()
           .contains(
               log(4) + " has %d bytes and ends at offset %d".formatted(bytesLeft, 4 + batchesLeft))
-          .contains("no record from %d to 7 can be read".formatted(4 + batchesLeft))
+          .contains("offsets %d to 7 are missing".formatted(4 + batchesLeft))
           .doesNotContain("rebuilt");
     }
     Path kept = index.resolveSibling(index.getFileName() + "." + bytesLeft + ".cut");
     assertThat(new Damage(disk).bytes(kept)).isEqualTo(evidence);
     try (Lab lab = lab().leaving(FindingKind.OFFSETS_MISSING)) {
       assertThat(Lab.values(lab.orders())).hasSize(RECORDS - PER_SEGMENT + batchesLeft);
-      assertThat(lab.events).isEmpty();
+      assertThat(lab.events)
+          .singleElement()
+          .asString()
+          .contains(
+              "next segment starts at 8: offsets %d to 7 are missing".formatted(4 + batchesLeft));
     }
   }
 
@@ -221,7 +223,7 @@ class LostFilesAreToldTest {
       assertThat(lab.events)
           .singleElement()
           .asString()
-          .contains(FOLDER + " holds no .log file, expected those up to offset 10");
+          .contains(FOLDER + " has no .log file", "records below offset 10");
       assertThat(lab.orders().view().start()).isEqualTo(10);
       assertThat(Lab.append(lab.orders(), SimClock.START_MS, "new").baseOffset()).isEqualTo(10);
     }

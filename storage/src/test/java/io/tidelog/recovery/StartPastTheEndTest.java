@@ -72,6 +72,33 @@ class StartPastTheEndTest {
     }
   }
 
+  @ParameterizedTest
+  @ValueSource(
+      strings = {
+        "replication-offset-checkpoint",
+        "recovery-point-offset-checkpoint",
+        "orders-0/leader-epoch-checkpoint"
+      })
+  void after_a_clean_shutdown_a_second_wrong_checkpoint_does_not_outvote_an_intact_log(String file)
+      throws IOException {
+    write(
+        DATA.resolve(file),
+        file.startsWith("orders") ? "0\n1\n0 99999\n" : "0\n1\norders 0 99999\n");
+
+    try (Lab lab = lab()) {
+      assertThat(lab.orders().view().start()).isZero();
+      assertThat(lab.orders().view().end()).isEqualTo(RECORDS);
+      assertThat(Lab.values(lab.orders())).hasSize(RECORDS);
+      assertThat(lab.events)
+          .anyMatch(
+              event ->
+                  event.contains("begins at offset 0: log-start-offset-checkpoint says 99999"));
+    }
+    try (Lab lab = lab()) {
+      assertThat(lab.events).isEmpty();
+    }
+  }
+
   private Lab lab() throws IOException {
     return Lab.open(disk, DATA, SETTINGS);
   }
@@ -108,7 +135,7 @@ class StartPastTheEndTest {
             .contains("orders-0 begins at offset 5, expected 0, where " + EPOCHS + " begins");
         assertThatThrownBy(() -> Lab.values(lab.orders()))
             .isInstanceOf(LogClosedException.class)
-            .hasMessageContaining("one of them is damaged");
+            .hasMessageContaining("one of the two files is corrupt");
         lab.store.enforceRetention();
         PartitionLog other = lab.store.find(bills).orElseThrow();
         long end = other.view().end();
@@ -144,7 +171,7 @@ class StartPastTheEndTest {
       assertThat(lab.events)
           .singleElement()
           .asString()
-          .contains("begins at offset 5", "says nothing, its leader-epoch-checkpoint 5")
+          .contains("begins at offset 5", "says nothing, leader-epoch-checkpoint says 5")
           .contains("the records from 0 to 4");
     }
     assertThat(disk.sizeBytes(FOLDER.resolve("00000000000000000000.log.0.cut"))).isEqualTo(bytes);
@@ -182,7 +209,7 @@ class StartPastTheEndTest {
           .singleElement()
           .asString()
           .contains(FOLDER + " ends at offset 10, but begins at 99999")
-          .contains("log-start-offset-checkpoint", "goes on at 99999", "kept in")
+          .contains("log-start-offset-checkpoint", "continues at 99999", "kept in")
           .contains("00000000000000000000.log.0.cut", "00000000000000000008.log.0.cut");
       assertThat(lab.orders().view().start()).isEqualTo(99_999);
       assertThat(Lab.append(lab.orders(), SimClock.START_MS, "new").baseOffset()).isEqualTo(99_999);

@@ -127,7 +127,7 @@ class TornLastBatchTest {
       new Damage(disk).cut(last.file(), size);
       try (Lab lab =
           lab(disk, ONE_SEGMENT).leaving(FindingKind.OFFSETS_MISSING, FindingKind.BATCH_DAMAGED)) {
-        assertThat(lab.events).anyMatch(event -> event.contains("no record from 27 to 29"));
+        assertThat(lab.events).anyMatch(event -> event.contains("offsets 27 to 29 are missing"));
         assertThat(append(lab.orders())).as("cut at %d", size).isEqualTo(end);
         assertThat(Lab.bytesAt(lab.orders(), 0, 10_000).limit()).isEqualTo(last.position());
       }

@@ -149,7 +149,7 @@ class WrongOffsetInAGapTest {
         .as(flip.toString())
         .singleElement()
         .asString()
-        .contains(flip.batch.file().toString(), "as both indexes say");
+        .contains(flip.batch.file().toString(), "according to both indexes");
   }
 
   @Test
@@ -184,7 +184,7 @@ class WrongOffsetInAGapTest {
         flipEntry(harmed, flip, suffix);
         try (Lab lab = lab(harmed).harmed()) {
           assertThat(Lab.entries(lab.orders(), 500)).as(flip.toString()).isEqualTo(written);
-          assertThat(lab.events).allMatch(event -> event.contains("rebuilt from its log"));
+          assertThat(lab.events).allMatch(event -> event.contains("rebuilt from the segment"));
         }
         harmed.close();
       }

@@ -210,7 +210,7 @@ class SoundWalkTest {
     assertThat(stretches).extracting(each -> each.part().firstOffset()).containsExactly(103L, 112L);
     assertThat(stretches.get(0).toString())
         .contains(
-            LOG + " at byte ", "offsets 103 to 105 cannot be read, the next good offset is 106");
+            LOG + " at byte ", "offsets 103 to 105 cannot be read; the next valid offset is 106");
   }
 
   @Test

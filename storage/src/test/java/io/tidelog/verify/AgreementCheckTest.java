@@ -11,6 +11,7 @@ import java.nio.file.Path;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
+import java.util.Set;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 
@@ -75,6 +76,30 @@ class AgreementCheckTest {
   }
 
   @Test
+  void only_a_node_with_partitions_has_to_be_a_broker_in_the_metadata() throws IOException {
+    TopicCatalog catalog =
+        new TopicCatalog() {
+          @Override
+          public Optional<TopicFacts> find(String topic) {
+            return Optional.empty();
+          }
+
+          @Override
+          public Set<Integer> brokers() {
+            return Set.of(2, 3);
+          }
+        };
+    VerifyOptions options = VerifyOptions.batches().withTopics(catalog);
+
+    assertThat(Verifier.verify(disk, FIRST, options).atLeast(Severity.WARNING)).isEmpty();
+
+    folder(FIRST, "orders-0", new TopicId(7, 8));
+    assertThat(Verifier.verify(disk, FIRST, options).findings())
+        .extracting(Finding::kind)
+        .contains(FindingKind.IDENTITY_WRONG);
+  }
+
+  @Test
   void a_directory_id_that_two_have_is_told() throws IOException {
     identify(SECOND, "cluster", 1, 11);
     assertIdentityWrong("directory.id " + new TopicId(0, 11));
@@ -95,7 +120,7 @@ class AgreementCheckTest {
               assertThat(finding.kind()).isEqualTo(FindingKind.TOPIC_ID_WRONG);
               assertThat(finding.file())
                   .isEqualTo(FIRST.resolve("orders-0").resolve(PartitionMetadata.FILE_NAME));
-              assertThat(finding.expected()).isEqualTo(id + ", as orders-1 has it");
+              assertThat(finding.expected()).isEqualTo(id + ", as in orders-1");
             });
   }
 }

@@ -178,7 +178,7 @@ class DamageIsNamedTest {
     assertThat(findings())
         .singleElement()
         .satisfies(finding -> assertThat(finding.file()).isEqualTo(index(suffix)))
-        .satisfies(finding -> assertThat(finding.found()).contains("the file has 3 more"));
+        .satisfies(finding -> assertThat(finding.found()).contains("but only 3 remain"));
   }
 
   /** H06 (d). */

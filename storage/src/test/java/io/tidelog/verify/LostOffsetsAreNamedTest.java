@@ -64,7 +64,7 @@ class LostOffsetsAreNamedTest {
     assertThat(cause.kind()).isEqualTo(FindingKind.OFFSETS_MISSING);
     assertThat(cause.offsets().orElseThrow().start()).isEqualTo(cut.header().baseOffset());
     assertThat(cause.offsets().orElseThrow().end()).isBetween(cut.header().lastOffset(), end);
-    assertThat(cause.expected()).contains("as its index has it");
+    assertThat(cause.expected()).contains("according to its index");
   }
 
   @Test

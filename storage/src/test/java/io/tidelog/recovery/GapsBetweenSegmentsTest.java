@@ -1,0 +1,150 @@
+package io.tidelog.recovery;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import io.tidelog.checkpoint.LostOffsets;
+import io.tidelog.checkpoint.LostRange;
+import io.tidelog.checkpoint.OffsetCheckpoint;
+import io.tidelog.checkpoint.OffsetCheckpoint.Kind;
+import io.tidelog.segment.SegmentFiles;
+import io.tidelog.store.Damage;
+import io.tidelog.store.Lab;
+import io.tidelog.testkit.SimClock;
+import io.tidelog.testkit.SimDisk;
+import io.tidelog.verify.Finding;
+import io.tidelog.verify.FindingKind;
+import io.tidelog.verify.Verifier;
+import io.tidelog.verify.VerifyOptions;
+import java.io.IOException;
+import java.nio.file.Path;
+import java.util.List;
+import java.util.Map;
+import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.CsvSource;
+import org.junit.jupiter.params.provider.ValueSource;
+
+/** Ten records in segments 0, 4 and 8, and what startup, reads and the tools make of a gap. */
+class GapsBetweenSegmentsTest {
+  private static final Path DATA = Path.of("/data");
+  private static final Path FOLDER = DATA.resolve("orders-0");
+  private static final Map<String, String> SETTINGS =
+      Map.of("segment.bytes", "300", "retention.ms", "-1");
+
+  private final SimDisk disk = new SimDisk(1);
+
+  @BeforeEach
+  void writeTenRecords() throws IOException {
+    try (Lab lab = open()) {
+      for (int i = 0; i < 10; i++) {
+        Lab.append(lab.orders(), SimClock.START_MS + i, "value " + i);
+      }
+    }
+  }
+
+  private Lab open() throws IOException {
+    return Lab.open(disk, DATA, SETTINGS);
+  }
+
+  private void deleteSecondSegment() throws IOException {
+    for (String name : disk.list(FOLDER)) {
+      if (name.startsWith("%020d".formatted(4))) {
+        disk.delete(FOLDER.resolve(name));
+      }
+    }
+  }
+
+  private void crashWithRecoveryPoint(long offset) throws IOException {
+    new Damage(disk).forgetCleanStop(DATA);
+    new OffsetCheckpoint(disk, DATA, Kind.RECOVERY_POINT).write(Map.of(Lab.ORDERS, offset));
+  }
+
+  private List<Finding> findings() throws IOException {
+    return Verifier.verify(disk, DATA, VerifyOptions.batches()).findings();
+  }
+
+  @ParameterizedTest
+  @ValueSource(ints = {1, 1 << 20})
+  void the_first_read_across_a_missing_segment_logs_its_offsets_once(int maxBytes)
+      throws IOException {
+    deleteSecondSegment();
+    try (Lab lab = open().leaving(FindingKind.OFFSETS_MISSING)) {
+      assertThat(Lab.entries(lab.orders(), maxBytes)).hasSize(6);
+      assertThat(Lab.entries(lab.orders(), maxBytes)).hasSize(6);
+      assertThat(lab.events)
+          .singleElement()
+          .asString()
+          .contains("ends at offset 4, but the next segment starts at 8")
+          .contains("offsets 4 to 7 are missing");
+    }
+  }
+
+  @Test
+  void a_read_that_starts_in_the_gap_logs_the_whole_gap() throws IOException {
+    deleteSecondSegment();
+    try (Lab lab = open().leaving(FindingKind.OFFSETS_MISSING)) {
+      assertThat(Lab.bytesAt(lab.orders(), 6, 1000).getLong(0)).isEqualTo(8);
+      assertThat(lab.events).singleElement().asString().contains("offsets 4 to 7 are missing");
+    }
+  }
+
+  @Test
+  void a_gap_that_repair_recorded_is_not_logged() throws IOException {
+    deleteSecondSegment();
+    new LostOffsets(disk, FOLDER).write(List.of(new LostRange(4, 8)));
+    try (Lab lab = open()) {
+      assertThat(Lab.values(lab.orders())).hasSize(6);
+      assertThat(lab.events).isEmpty();
+    }
+  }
+
+  @Test
+  void a_gap_in_a_log_that_was_once_compacted_is_not_logged() throws IOException {
+    deleteSecondSegment();
+    new OffsetCheckpoint(disk, DATA, Kind.CLEANER).write(Map.of(Lab.ORDERS, 8L));
+    try (Lab lab = open()) {
+      assertThat(Lab.values(lab.orders())).hasSize(6);
+      assertThat(lab.events).isEmpty();
+    }
+  }
+
+  @ParameterizedTest
+  @CsvSource({"0, false, true", "4, false, true", "8, false, false", "0, true, false"})
+  void the_plan_and_verify_predict_whether_startup_truncates_at_a_gap(
+      long recoveryPoint, boolean isGivenUp, boolean truncates) throws IOException {
+    deleteSecondSegment();
+    crashWithRecoveryPoint(recoveryPoint);
+    if (isGivenUp) {
+      new LostOffsets(disk, FOLDER).write(List.of(new LostRange(4, 8)));
+    }
+    KnownState known = SavedOffsets.read(disk, DATA, (kind, why) -> {}).of(Lab.ORDERS);
+
+    RecoveryPlan plan =
+        RecoveryPlan.read(PartitionDirectory.list(disk, FOLDER), Lab.ORDERS, known, false);
+
+    assertThat(plan.truncation().map(RecoveryPlan.Truncation::offset).orElse(10L))
+        .isEqualTo(truncates ? 4 : 10);
+    assertThat(findings().stream().anyMatch(each -> each.found().contains("startup truncates")))
+        .isEqualTo(truncates);
+    try (Lab lab = open().leaving(FindingKind.OFFSETS_MISSING)) {
+      assertThat(lab.orders().view().end()).isEqualTo(truncates ? 4 : 10);
+    }
+  }
+
+  @Test
+  void verify_knows_that_startup_rereads_the_segment_that_ends_at_the_recovery_point()
+      throws IOException {
+    crashWithRecoveryPoint(8);
+    Path index = SegmentFiles.path(FOLDER, 4, SegmentFiles.TIME_INDEX);
+    byte[] intact = new Damage(disk).bytes(index);
+    new Damage(disk).cut(index, 0);
+
+    assertThat(findings())
+        .filteredOn(finding -> finding.file().equals(index))
+        .extracting(Finding::kind)
+        .containsExactly(FindingKind.INDEX_STALE);
+    open().close();
+    assertThat(new Damage(disk).bytes(index)).isEqualTo(intact);
+  }
+}
