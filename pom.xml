@@ -37,7 +37,14 @@
     <snappy.version>1.1.10.7</snappy.version>
     <errorprone.version>2.42.0</errorprone.version>
     <googleformat.version>1.28.0</googleformat.version>
-    <test.jvm.args>-Xmx1g</test.jvm.args>
+    <jackson.version>2.21.7</jackson.version>
+    <!-- A short run ends before the optimizing compiler pays off. `./dev test long` turns it on. -->
+    <test.jit>-XX:TieredStopAtLevel=1</test.jit>
+    <test.jvm.args>-Xmx1g -XX:+UseSerialGC ${test.jit}</test.jvm.args>
+    <test.forks>2</test.forks>
+    <!-- The limit of a test that states none, and of a module's tests if one ignores the interrupt. -->
+    <test.timeout>3m</test.timeout>
+    <test.fork.timeout.seconds>1800</test.fork.timeout.seconds>
   </properties>
 
   <dependencyManagement>
@@ -75,6 +82,7 @@
       <dependency><groupId>org.apache.kafka</groupId><artifactId>kafka-tools</artifactId><version>${kafka.version}</version></dependency>
       <dependency><groupId>org.apache.kafka</groupId><artifactId>kafka-streams</artifactId><version>${kafka.version}</version></dependency>
       <dependency><groupId>org.apache.kafka</groupId><artifactId>kafka_2.13</artifactId><version>${kafka.version}</version></dependency>
+      <dependency><groupId>com.fasterxml.jackson.core</groupId><artifactId>jackson-databind</artifactId><version>${jackson.version}</version></dependency>
       <dependency><groupId>com.google.re2j</groupId><artifactId>re2j</artifactId><version>1.8</version></dependency>
       <dependency><groupId>com.github.luben</groupId><artifactId>zstd-jni</artifactId><version>${zstd.version}</version></dependency>
       <dependency><groupId>at.yawk.lz4</groupId><artifactId>lz4-java</artifactId><version>${lz4.version}</version></dependency>
@@ -140,6 +148,11 @@
               <include>**/*IT.java</include>
             </includes>
             <argLine>${test.jvm.args}</argLine>
+            <forkCount>${test.forks}</forkCount>
+            <forkedProcessTimeoutInSeconds>${test.fork.timeout.seconds}</forkedProcessTimeoutInSeconds>
+            <systemPropertyVariables>
+              <junit.jupiter.execution.timeout.default>${test.timeout}</junit.jupiter.execution.timeout.default>
+            </systemPropertyVariables>
             <trimStackTrace>false</trimStackTrace>
             <redirectTestOutputToFile>false</redirectTestOutputToFile>
           </configuration>
@@ -167,6 +180,15 @@
   </build>
 
   <profiles>
+    <!-- Every case of every sweep, soaks and fuzzing by time: these take as long as they are told to. -->
+    <profile>
+      <id>long</id>
+      <properties>
+        <test.jit>-XX:+TieredCompilation</test.jit>
+        <test.timeout>24h</test.timeout>
+        <test.fork.timeout.seconds>0</test.fork.timeout.seconds>
+      </properties>
+    </profile>
     <!-- Measurements: no part of a build or of the tests, but compiled by `./dev check`. -->
     <profile>
       <id>bench</id>

@@ -17,6 +17,14 @@
     <dependency><groupId>io.tidelog</groupId><artifactId>tidelog-disk</artifactId></dependency>
     <dependency><groupId>io.tidelog</groupId><artifactId>tidelog-record</artifactId></dependency>
     <dependency><groupId>org.apache.kafka</groupId><artifactId>kafka-clients</artifactId></dependency>
+    <!-- `tidelog dump` decodes the internal topics with Kafka's record classes, which print JSON. -->
+    <dependency><groupId>com.fasterxml.jackson.core</groupId><artifactId>jackson-databind</artifactId></dependency>
+    <dependency>
+      <groupId>org.apache.kafka</groupId><artifactId>kafka-share-coordinator</artifactId>
+      <exclusions>
+        <exclusion><groupId>*</groupId><artifactId>*</artifactId></exclusion>
+      </exclusions>
+    </dependency>
     <dependency><groupId>info.picocli</groupId><artifactId>picocli</artifactId></dependency>
     <dependency><groupId>org.slf4j</groupId><artifactId>slf4j-simple</artifactId><scope>runtime</scope></dependency>
     <dependency><groupId>io.tidelog</groupId><artifactId>tidelog-testkit</artifactId><scope>test</scope></dependency>

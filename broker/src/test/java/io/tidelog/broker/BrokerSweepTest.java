@@ -4,6 +4,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import io.tidelog.broker.SweepCase.How;
 import io.tidelog.broker.SweepCase.Stop;
+import io.tidelog.testkit.Sample;
 import java.io.IOException;
 import java.nio.file.Path;
 import java.util.ArrayList;
@@ -15,16 +16,18 @@ import java.util.TreeMap;
 import org.junit.jupiter.api.Test;
 
 /**
- * The broker on damaged directories. The gate takes the same sample of each kind of file and damage
- * each time, and the cases of which it is known that Kafka falls for them; {@code ./dev sweep}
- * takes others, or every byte.
+ * The broker on damaged directories. The cases cover each kind of file and damage, and those that
+ * Kafka is known to get wrong. An ordinary run takes a {@link Sample} of them; {@code ./dev sweep}
+ * takes other positions, or every byte.
  */
 class BrokerSweepTest {
   private static final int SAMPLES = Integer.getInteger("sweep.samples", 3);
   private static final boolean WHOLE = Boolean.getBoolean("sweep.whole");
 
+  private static final String ALL = ".*";
+
   /** A pattern for the cases, as a failure prints them. */
-  private static final String ONLY = System.getProperty("sweep.only", ".*");
+  private static final String ONLY = System.getProperty("sweep.only", ALL);
 
   /** Kinds of files that no start reads. */
   private static final Set<String> UNREAD = Set.of(".lock", "metadata .deleted");
@@ -35,6 +38,14 @@ class BrokerSweepTest {
     BrokerSweep sweep = BrokerSweep.of(SweptDirectory.build());
     List<SweepCase> cases = cases(sweep.files(), new SplittableRandom(seed));
     cases.removeIf(damage -> sweep.isAsOfCrash(damage) || !damage.toString().matches(ONLY));
+    assertThat(cases).as("cases that match %s", ONLY).isNotEmpty();
+    if (ONLY.equals(ALL)) {
+      cases = Sample.oneIn(6).of(cases.size()).mapToObj(cases::get).toList();
+      assertThat(cases).extracting(SweepCase::stop).contains(Stop.values());
+      assertThat(cases)
+          .extracting(SweepCase::how)
+          .contains(How.FLIP, How.CUT, How.DELETE, How.ZERO);
+    }
 
     Map<String, List<String>> faults = new TreeMap<>();
     for (SweepCase damage : cases) {

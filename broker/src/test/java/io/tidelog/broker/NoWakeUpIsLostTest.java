@@ -5,6 +5,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import io.tidelog.replica.Topic;
 import java.nio.file.Path;
 import java.util.ArrayList;
+import java.util.Collections;
 import java.util.List;
 import java.util.concurrent.Callable;
 import java.util.concurrent.ExecutorService;
@@ -40,7 +41,9 @@ class NoWakeUpIsLostTest {
         readers.add(threads.submit(() -> read(broker, topic)));
       }
       Callable<Void> writer = () -> write(broker, topic);
-      threads.invokeAll(List.of(writer, writer));
+      for (Future<Void> written : threads.invokeAll(Collections.nCopies(WRITERS, writer))) {
+        written.get();
+      }
       for (Future<List<Long>> reader : readers) {
         assertThat(reader.get()).hasSize(WRITERS * RECORDS).isSorted().doesNotHaveDuplicates();
       }

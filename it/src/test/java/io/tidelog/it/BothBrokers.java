@@ -27,29 +27,20 @@ final class BothBrokers implements AutoCloseable {
   private static final Pattern SESSION = Pattern.compile("sessionId=[1-9][0-9]*");
   private static final Pattern PORT = Pattern.compile("port=[0-9]+");
 
-  private final KafkaProcess kafka;
   private final BrokerProcess tidelog;
   private final Side there;
   private final Side here;
 
-  private BothBrokers(KafkaProcess kafka, BrokerProcess tidelog) {
-    this.kafka = kafka;
+  private BothBrokers(String kafka, BrokerProcess tidelog) {
     this.tidelog = tidelog;
-    this.there = new Side(kafka.bootstrap(), new HashMap<>());
+    this.there = new Side(kafka, new HashMap<>());
     this.here = new Side(tidelog.bootstrap(), new HashMap<>());
   }
 
   static BothBrokers start(Path directory) throws Exception {
-    Path data = directory.resolve("kafka");
-    KafkaProcess.format(data, KafkaProcess.quick());
-    KafkaProcess kafka = KafkaProcess.start(data, KafkaProcess.quick());
-    try {
-      return new BothBrokers(
-          kafka, BrokerProcess.start(BrokerProcess.Options.of(directory.resolve("data"))));
-    } catch (IOException | RuntimeException | Error e) {
-      kafka.close();
-      throw e;
-    }
+    return new BothBrokers(
+        SharedKafka.bootstrap(),
+        BrokerProcess.start(BrokerProcess.Options.of(directory.resolve("data"))));
   }
 
   /** One of the two, with the ids that its topics have. */
@@ -113,7 +104,6 @@ final class BothBrokers implements AutoCloseable {
 
   @Override
   public void close() {
-    kafka.close();
     tidelog.close();
   }
 }

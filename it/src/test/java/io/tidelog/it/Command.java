@@ -16,6 +16,7 @@ final class Command {
   /** Runs kcat against a broker; its standard output goes to a file. */
   static void kcat(Path output, BrokerProcess broker, String... arguments)
       throws IOException, InterruptedException {
+    Prerequisite.KCAT.require();
     List<String> command = new ArrayList<>(List.of("kcat", "-b", broker.bootstrap()));
     command.addAll(List.of(arguments));
     run(output, command);
@@ -29,6 +30,8 @@ final class Command {
             List.of(
                 Path.of(System.getProperty("java.home"), "bin", "java").toString(),
                 "-Xmx512m",
+                "-XX:+UseSerialGC",
+                "-XX:TieredStopAtLevel=1",
                 "-cp",
                 System.getProperty("java.class.path"),
                 mainClass));
@@ -39,6 +42,7 @@ final class Command {
   /** Runs a program of the Node clients; its standard output goes to a file. */
   static void node(Path output, String program, String... arguments)
       throws IOException, InterruptedException {
+    Prerequisite.NODE.require();
     List<String> command = new ArrayList<>(NodeClients.command(program));
     command.addAll(List.of(arguments));
     run(output, command);

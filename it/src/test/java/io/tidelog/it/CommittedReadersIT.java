@@ -187,12 +187,7 @@ class CommittedReadersIT {
       throws Exception {
     List<String> told = platformaticAfterAbort(broker.bootstrap());
     assertThat(told).contains("read_committed 1 from beginning: 0 aborted");
-    Path data = directory.resolve("kafka-data");
-    KafkaProcess.format(data, KafkaProcess.quick());
-    try (KafkaProcess kafka = KafkaProcess.start(data, KafkaProcess.quick())) {
-      assertThat(platformaticAfterAbort(kafka.bootstrap())).isEqualTo(told);
-      kafka.stop();
-    }
+    assertThat(platformaticAfterAbort(SharedKafka.bootstrap())).isEqualTo(told);
   }
 
   /** A record, and the marker that says that it does not count. */

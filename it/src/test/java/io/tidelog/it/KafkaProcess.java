@@ -1,8 +1,12 @@
 package io.tidelog.it;
 
+import static java.nio.charset.StandardCharsets.UTF_8;
+
 import io.tidelog.testkit.KafkaNode;
 import io.tidelog.testkit.Ports;
+import java.io.ByteArrayOutputStream;
 import java.io.IOException;
+import java.io.PrintStream;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.HashMap;
@@ -11,6 +15,7 @@ import java.util.Map;
 import java.util.concurrent.ExecutionException;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.TimeoutException;
+import kafka.tools.StorageTool;
 import org.apache.kafka.clients.admin.Admin;
 import org.apache.kafka.clients.admin.DescribeClusterOptions;
 
@@ -19,7 +24,6 @@ import org.apache.kafka.clients.admin.DescribeClusterOptions;
  * and its log lie beside its data directory.
  */
 final class KafkaProcess implements AutoCloseable {
-  private static final int FORMAT_SECONDS = 60;
   private static final int START_SECONDS = 90;
   private static final int STOP_SECONDS = 60;
   private static final int ASK_MS = 2_000;
@@ -62,19 +66,15 @@ final class KafkaProcess implements AutoCloseable {
 
   /** Formats a new data directory. */
   static void format(Path data, Map<String, String> settings, String... options)
-      throws IOException, InterruptedException {
+      throws IOException {
     Path properties = data.resolveSibling("kafka.properties");
     KafkaNode node = node(data, Ports.free(), Ports.free()).with(settings);
     Files.writeString(properties, node.properties());
-    Path output = data.resolveSibling("format.log");
-    Process format =
-        node.format(properties, options)
-            .redirectErrorStream(true)
-            .redirectOutput(output.toFile())
-            .start();
-    if (!format.waitFor(FORMAT_SECONDS, TimeUnit.SECONDS) || format.exitValue() != 0) {
-      format.destroyForcibly();
-      throw new IOException("Kafka could not format " + data + ":\n" + Files.readString(output));
+    // In this JVM, which saves starting another one and loading Kafka's classes again.
+    ByteArrayOutputStream output = new ByteArrayOutputStream();
+    String[] arguments = KafkaNode.formatArguments(properties, options).toArray(String[]::new);
+    if (StorageTool.execute(arguments, new PrintStream(output, true, UTF_8)) != 0) {
+      throw new IOException("Kafka could not format " + data + ":\n" + output.toString(UTF_8));
     }
   }
 

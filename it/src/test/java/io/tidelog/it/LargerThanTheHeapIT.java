@@ -35,6 +35,7 @@ class LargerThanTheHeapIT {
 
   @Test
   void is_written_and_read_with_64_MiB_of_heap_and_fetched_by_sendfile_alone() throws Exception {
+    Prerequisite.STRACE.require();
     BrokerProcess.Options options =
         BrokerProcess.Options.of(directory.resolve("data"))
             .withJvm("-Xmx64m", "-XX:MaxDirectMemorySize=64m");

@@ -79,7 +79,8 @@ public final class RecordRelease {
         file.stream()
             .map(ZipEntry::getName)
             .filter(name -> name.startsWith(prefix) && name.endsWith(".class"))
-            .forEach(name -> lines.addAll(PublicApi.of(name.replace(".class", "").replace('/', '.'))));
+            .forEach(
+                name -> lines.addAll(PublicApi.of(name.replace(".class", "").replace('/', '.'))));
       }
     }
     return lines;
@@ -88,7 +89,8 @@ public final class RecordRelease {
   /** The settings that take effect, each with the value that the broker describes. */
   private static SortedSet<String> settings() throws Exception {
     SortedSet<String> lines = new TreeSet<>();
-    try (Broker broker = Broker.start(BrokerSettings.embedded(Files.createTempDirectory("release")))) {
+    try (Broker broker =
+        Broker.start(BrokerSettings.embedded(Files.createTempDirectory("release")))) {
       Release.brokerConfigs(broker)
           .forEach(
               (name, value) -> {
@@ -106,9 +108,23 @@ public final class RecordRelease {
           .createTopics(
               List.of(
                   topic("codecs", 2, Map.of("index.interval.bytes", "64")),
-                  topic("compacted", 1, Map.of("cleanup.policy", "compact", "segment.ms", "1", "min.cleanable.dirty.ratio", "0", "delete.retention.ms", "9000000000000")),
+                  topic(
+                      "compacted",
+                      1,
+                      Map.of(
+                          "cleanup.policy",
+                          "compact",
+                          "segment.ms",
+                          "1",
+                          "min.cleanable.dirty.ratio",
+                          "0",
+                          "delete.retention.ms",
+                          "9000000000000")),
                   topic("deleted", 1, Map.of()),
-                  topic("durable", 1, Map.of("tidelog.durability", "fsync", "tidelog.retention.clock", "append")),
+                  topic(
+                      "durable",
+                      1,
+                      Map.of("tidelog.durability", "fsync", "tidelog.retention.clock", "append")),
                   topic("repaired", 1, Map.of()),
                   topic("transactions", 1, Map.of()),
                   topic("trimmed", 1, Map.of("segment.ms", "1"))))
@@ -128,12 +144,16 @@ public final class RecordRelease {
         producer.send(new ProducerRecord<>("compacted", "key-1", null)).get();
       }
       admin.deleteTopics(List.of("deleted")).all().get();
-      admin.deleteRecords(Map.of(new TopicPartition("trimmed", 0), RecordsToDelete.beforeOffset(7))).all().get();
+      admin
+          .deleteRecords(Map.of(new TopicPartition("trimmed", 0), RecordsToDelete.beforeOffset(7)))
+          .all()
+          .get();
     }
     TopicPartition codecs = new TopicPartition("codecs", 0);
     Map<String, Object> member = Release.client(broker);
     member.put("group.id", "readers");
-    try (var consumer = new KafkaConsumer<>(member, new StringDeserializer(), new StringDeserializer());
+    try (var consumer =
+            new KafkaConsumer<>(member, new StringDeserializer(), new StringDeserializer());
         var producer = producer(broker, Map.of("transactional.id", "writer"))) {
       consumer.commitSync(Map.of(codecs, new OffsetAndMetadata(5, "plain")));
       ConsumerGroupMetadata group = consumer.groupMetadata();
@@ -142,7 +162,9 @@ public final class RecordRelease {
         producer.beginTransaction();
         send(producer, "transactions", 2);
         producer.sendOffsetsToTransaction(
-            Map.of(new TopicPartition("trimmed", 0), new OffsetAndMetadata(8 + i, "in-transaction")), group);
+            Map.of(
+                new TopicPartition("trimmed", 0), new OffsetAndMetadata(8 + i, "in-transaction")),
+            group);
         if (i == 1) {
           producer.abortTransaction();
         } else {
@@ -150,7 +172,12 @@ public final class RecordRelease {
         }
       }
     }
-    await().until(() -> Files.exists(data.resolve("cleaner-offset-checkpoint")) && Files.readString(data.resolve("cleaner-offset-checkpoint")).contains("compacted 0 15"));
+    await()
+        .until(
+            () ->
+                Files.exists(data.resolve("cleaner-offset-checkpoint"))
+                    && Files.readString(data.resolve("cleaner-offset-checkpoint"))
+                        .contains("compacted 0 15"));
   }
 
   /** Leaves the side files of a repair that gave offsets up. */
@@ -159,7 +186,12 @@ public final class RecordRelease {
     byte[] bytes = Files.readAllBytes(segment);
     bytes[bytes.length / 2] ^= 1;
     Files.write(segment, bytes);
-    Tidelog.run(Streams.ofProcess(Streams.ErrorOutput.REDIRECTED), null, "repair", "--apply", data.toString());
+    Tidelog.run(
+        Streams.ofProcess(Streams.ErrorOutput.REDIRECTED),
+        null,
+        "repair",
+        "--apply",
+        data.toString());
   }
 
   private static NewTopic topic(String name, int partitions, Map<String, String> configs) {
@@ -184,7 +216,8 @@ public final class RecordRelease {
   }
 
   private static void compress(Path data, String name) throws IOException {
-    try (ZipOutputStream zip = new ZipOutputStream(Files.newOutputStream(Release.FILES.resolve(name)));
+    try (ZipOutputStream zip =
+            new ZipOutputStream(Files.newOutputStream(Release.FILES.resolve(name)));
         Stream<Path> files = Files.walk(data)) {
       for (Path file : files.filter(Files::isRegularFile).sorted().toList()) {
         zip.putNextEntry(new ZipEntry(data.relativize(file).toString()));

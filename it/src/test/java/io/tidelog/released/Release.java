@@ -109,7 +109,8 @@ final class Release {
     try (Admin admin = Admin.create(client(broker))) {
       String id = admin.describeCluster().nodes().get().iterator().next().idString();
       ConfigResource resource = new ConfigResource(ConfigResource.Type.BROKER, id);
-      for (var entry : admin.describeConfigs(List.of(resource)).all().get().get(resource).entries()) {
+      for (var entry :
+          admin.describeConfigs(List.of(resource)).all().get().get(resource).entries()) {
         if (entry.isDefault() && entry.value() != null) {
           defaults.put(entry.name(), entry.value());
         }
@@ -139,15 +140,20 @@ final class Release {
       consumer.assign(List.of(partition));
       consumer.seekToBeginning(List.of(partition));
       long end = consumer.endOffsets(List.of(partition)).get(partition);
-      lines.add("%s %s from %d to %d".formatted(partition, isolation, consumer.position(partition), end));
+      lines.add(
+          "%s %s from %d to %d".formatted(partition, isolation, consumer.position(partition), end));
       while (consumer.position(partition) < end) {
         for (ConsumerRecord<String, String> record : consumer.poll(Duration.ofMillis(20))) {
           StringBuilder line =
               new StringBuilder(
                   "  %d %d %s %s"
-                      .formatted(record.offset(), record.timestamp(), record.key(), record.value()));
+                      .formatted(
+                          record.offset(), record.timestamp(), record.key(), record.value()));
           for (Header header : record.headers()) {
-            line.append(' ').append(header.key()).append('=').append(new String(header.value(), UTF_8));
+            line.append(' ')
+                .append(header.key())
+                .append('=')
+                .append(new String(header.value(), UTF_8));
           }
           lines.add(line.toString());
         }

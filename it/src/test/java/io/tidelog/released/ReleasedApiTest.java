@@ -47,7 +47,8 @@ class ReleasedApiTest {
 
   @Test
   void every_finding_kind_stays() throws IOException {
-    assertKept("finding-kinds.txt", Stream.of(FindingKind.values()).map(FindingKind::code).toList());
+    assertKept(
+        "finding-kinds.txt", Stream.of(FindingKind.values()).map(FindingKind::code).toList());
   }
 
   @Test

@@ -21,9 +21,11 @@ class ReleasedDirectoryIT {
     Path data = Release.extract(recorded, directory);
     try (Broker broker = Broker.start(Release.settings(data));
         var producer =
-            new KafkaProducer<>(Release.client(broker), new StringSerializer(), new StringSerializer())) {
+            new KafkaProducer<>(
+                Release.client(broker), new StringSerializer(), new StringSerializer())) {
       assertThat(Release.served(broker)).containsExactlyElementsOf(Release.lines("served.txt"));
-      assertThat(producer.send(new ProducerRecord<>("repaired", "next")).get().offset()).isEqualTo(15);
+      assertThat(producer.send(new ProducerRecord<>("repaired", "next")).get().offset())
+          .isEqualTo(15);
     }
   }
 }

@@ -1,7 +1,6 @@
 package io.tidelog.tidy;
 
 import com.sun.source.tree.CompilationUnitTree;
-import com.sun.source.tree.Tree;
 import com.sun.source.util.DocTrees;
 import com.sun.source.util.JavacTask;
 import com.sun.source.util.TreePath;
@@ -26,21 +25,8 @@ final class Sources {
    */
   record Source(Path file, CompilationUnitTree unit, DocTrees docs) {
 
-    /** The line on which a position lies. */
-    long line(long position) {
-      return unit.getLineMap().getLineNumber(position);
-    }
-
     String docComment(TreePath path) {
       return docs.getDocComment(path);
-    }
-
-    long startLine(Tree tree) {
-      return line(docs.getSourcePositions().getStartPosition(unit, tree));
-    }
-
-    long endLine(Tree tree) {
-      return line(docs.getSourcePositions().getEndPosition(unit, tree));
     }
   }
 

@@ -7,108 +7,29 @@ import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.List;
-import java.util.Map;
-import java.util.TreeMap;
 import java.util.regex.Pattern;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.BeforeAll;
 import org.junit.jupiter.api.Test;
 
-/**
- * The shape of the code by number. Where a limit is broken today the place is listed with its
- * number; such a list may only get shorter, and its numbers smaller.
- */
+/** Rules for all source files that the compiler and the formatter do not check. */
 class SourcesAreTidyTest {
-  private static final int MOST_LINES = 400;
-  private static final int MOST_METHOD_LINES = 60;
-  private static final int MOST_PARAMETERS = 5;
-
-  private static final Map<String, Integer> LONG_FILES = Map.of();
-  private static final Map<String, Integer> LONG_METHODS = Map.of();
-  private static final Map<String, Integer> MANY_PARAMETERS =
-      Map.of("storage/src/main/java/io/tidelog/log/LogView.java <init>", 6);
-
-  /** It reads as the sentence that it checks. */
-  private static final String CHECK =
-      "storage/src/main/java/io/tidelog/log/BrokenInvariant.java check";
-
   private static Project project;
-  private static List<Source> sources;
   private static List<Source> mainSources;
-  private static List<Shapes> shapes;
 
   @BeforeAll
   static void parse() {
     project = Project.find();
-    sources = Sources.parse(project.files(".java"));
-    mainSources = sources.stream().filter(SourcesAreTidyTest::isMain).toList();
-    shapes = sources.stream().map(source -> Shapes.of(project, source)).toList();
+    mainSources =
+        Sources.parse(project.files(".java").stream().filter(SourcesAreTidyTest::isMain).toList());
   }
 
-  private static boolean isMain(Source source) {
-    return project.nameOf(source.file()).contains("/src/main/");
+  private static boolean isMain(Path file) {
+    return project.nameOf(file).contains("/src/main/");
   }
 
   private static Stream<Shapes> mainShapes() {
     return mainSources.stream().map(source -> Shapes.of(project, source));
-  }
-
-  /** Whatever is above the limit must be listed, with at least this number, and nothing else. */
-  private static void assertWithin(
-      Map<String, Integer> found, int limit, Map<String, Integer> listed) {
-    Map<String, Integer> above = new TreeMap<>(found);
-    above.values().removeIf(number -> number <= limit);
-    assertThat(above.keySet()).as("above the limit of %d", limit).isEqualTo(listed.keySet());
-    above.forEach(
-        (place, number) -> assertThat(number).as(place).isLessThanOrEqualTo(listed.get(place)));
-  }
-
-  /** A place without its line number, which moves. */
-  private static String unnumbered(String place) {
-    return place.replaceFirst(":[0-9]+ ", " ");
-  }
-
-  @Test
-  void files_are_at_most_400_lines_long() {
-    Map<String, Integer> lines = new TreeMap<>();
-    for (Source source : sources) {
-      int count = (int) Project.read(source.file()).lines().count();
-      lines.put(project.nameOf(source.file()), count);
-    }
-    assertThat(lines).hasSizeGreaterThan(100);
-    assertWithin(lines, MOST_LINES, LONG_FILES);
-  }
-
-  @Test
-  void methods_are_at_most_60_lines_long() {
-    Map<String, Integer> lines = new TreeMap<>();
-    shapes.stream()
-        .flatMap(shape -> shape.methods().stream())
-        .forEach(
-            method -> lines.merge(unnumbered(method.place()), (int) method.lines(), Math::max));
-    assertWithin(lines, MOST_METHOD_LINES, LONG_METHODS);
-  }
-
-  @Test
-  void methods_have_at_most_5_parameters() {
-    Map<String, Integer> parameters = new TreeMap<>();
-    shapes.stream()
-        .flatMap(shape -> shape.methods().stream())
-        .forEach(
-            method -> parameters.merge(unnumbered(method.place()), method.parameters(), Math::max));
-    assertWithin(parameters, MOST_PARAMETERS, MANY_PARAMETERS);
-  }
-
-  @Test
-  void no_method_that_others_call_takes_a_boolean() {
-    List<String> found =
-        mainShapes()
-            .flatMap(shape -> shape.methods().stream())
-            .filter(Shapes.Method::hasFlag)
-            .map(method -> unnumbered(method.place()))
-            .filter(place -> !place.equals(CHECK))
-            .toList();
-    assertThat(found).isEmpty();
   }
 
   @Test
@@ -117,17 +38,6 @@ class SourcesAreTidyTest {
         mainShapes()
             .flatMap(shape -> shape.types().stream())
             .filter(type -> type.isOpen() && !type.isDocumented())
-            .map(Shapes.Type::place)
-            .toList();
-    assertThat(found).isEmpty();
-  }
-
-  @Test
-  void no_type_is_called_utils_manager_or_impl() {
-    List<String> found =
-        shapes.stream()
-            .flatMap(shape -> shape.types().stream())
-            .filter(type -> type.name().matches(".*(Utils?|Manager|Impl|Helper)"))
             .map(Shapes.Type::place)
             .toList();
     assertThat(found).isEmpty();

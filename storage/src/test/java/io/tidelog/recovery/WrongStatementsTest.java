@@ -6,6 +6,7 @@ import io.tidelog.recovery.StatedDirectory.Stop;
 import io.tidelog.repair.Repair;
 import io.tidelog.testkit.Harm;
 import io.tidelog.testkit.MissingParts;
+import io.tidelog.testkit.Sample;
 import io.tidelog.testkit.SimDisk;
 import io.tidelog.testkit.WrongStatements;
 import io.tidelog.verify.Finding;
@@ -32,7 +33,6 @@ import org.junit.jupiter.params.provider.EnumSource;
 class WrongStatementsTest {
   private static final VerifyOptions OPTIONS =
       VerifyOptions.batches().withThreads(1).withTopics(StatedStore.TOPICS);
-  private static final boolean WHOLE = Boolean.getBoolean("sweep.whole");
 
   /** One harm in so many is tried after each stop, unless all are: that takes two minutes. */
   private static final int SHARE = 8;
@@ -56,7 +56,7 @@ class WrongStatementsTest {
     Set<String> usual = findings(directory.diskAfter(stop));
     Map<String, List<String>> faults = new ConcurrentSkipListMap<>();
     IntStream.range(0, harms.size())
-        .filter(number -> WHOLE || number % SHARE == stop.ordinal())
+        .filter(number -> Sample.isLongRun() || number % SHARE == stop.ordinal())
         .mapToObj(harms::get)
         .parallel()
         .forEach(

@@ -8,6 +8,7 @@ import io.tidelog.checkpoint.OffsetCheckpoint;
 import io.tidelog.record.RecordBatch;
 import io.tidelog.store.CommittedReader;
 import io.tidelog.store.Lab;
+import io.tidelog.testkit.Sample;
 import io.tidelog.testkit.SimClock;
 import io.tidelog.testkit.SimDisk;
 import java.io.IOException;
@@ -18,7 +19,6 @@ import java.util.List;
 import java.util.Map;
 import java.util.TreeMap;
 import java.util.function.LongPredicate;
-import java.util.stream.IntStream;
 import org.junit.jupiter.api.BeforeAll;
 import org.junit.jupiter.api.Test;
 
@@ -92,7 +92,8 @@ class RepairSweepTest {
   }
 
   private static void sideBySide(int cases, Case each) {
-    IntStream.range(0, cases)
+    Sample.oneIn(8)
+        .of(cases)
         .parallel()
         .forEach(
             position -> {

@@ -17,7 +17,6 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
 import java.util.stream.Stream;
-import org.junit.jupiter.api.Assumptions;
 import org.junit.jupiter.api.BeforeAll;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
@@ -91,6 +90,10 @@ class DamagedIndexTest {
       }
     }
     assertThat(logs).hasSize(3);
+  }
+
+  static Stream<Index> indexesOfTheActiveSegment() {
+    return indexes().filter(index -> index.log.equals(logs.get(logs.size() - 1)));
   }
 
   static Stream<Index> indexes() {
@@ -206,10 +209,9 @@ class DamagedIndexTest {
 
   /** What a stop writes goes behind what was written before, if that is there. */
   @ParameterizedTest
-  @MethodSource("indexes")
+  @MethodSource("indexesOfTheActiveSegment")
   void one_that_is_taken_away_while_the_log_is_open_keeps_no_stop_from_being_clean(Index index)
       throws IOException {
-    Assumptions.assumeTrue(index.log.equals(logs.get(logs.size() - 1)), "stops write this one");
     for (boolean isCut : new boolean[] {true, false}) {
       SimDisk disk = written.restart(2);
       List<String> events;

@@ -92,10 +92,19 @@ class ScrubTest {
   void it_is_off_unless_it_is_asked_for() throws IOException {
     new Damage(sim).invert(FIRST_LOG, 300);
     try (Lab lab = Lab.open(disk, DATA, SETTINGS).harmed()) {
-      scrub(lab, 0).start();
       readBytes.set(0);
-      lab.scheduler.advanceMs(10_000);
+      lab.scheduler.advanceMs(60_000);
+      assertThat(readBytes.get()).as("by default").isZero();
+
+      lab.store.scrub(0);
+      lab.scheduler.advanceMs(60_000);
+      assertThat(readBytes.get()).as("at 0 bytes a second").isZero();
       assertThat(lab.events).isEmpty();
+
+      lab.store.scrub(BYTES_PER_SECOND);
+      lab.scheduler.advanceMs(60_000);
+      assertThat(readBytes.get()).isPositive();
+      assertThat(lab.events).singleElement().asString().contains(FIRST_LOG.toString());
     }
   }
 }

@@ -18,6 +18,7 @@ import io.tidelog.store.Damage;
 import io.tidelog.store.Lab;
 import io.tidelog.store.Produced;
 import io.tidelog.store.Produced.Producer;
+import io.tidelog.testkit.Sample;
 import io.tidelog.testkit.SimClock;
 import io.tidelog.testkit.SimDisk;
 import io.tidelog.verify.TopicCatalog.Cleanup;
@@ -126,7 +127,7 @@ class EveryByteCountsTest {
     byte[] sound = damage.bytes(file);
     Object meaning = meaning(file);
     List<String> missed = new ArrayList<>();
-    for (int at = 0; at < sound.length; at++) {
+    for (int at : Sample.oneIn(3).of(sound.length).toArray()) {
       for (int bit : bitsOf(file, at)) {
         damage.write(file, at, (byte) (sound[at] ^ (1 << bit)));
         if (!meaning.equals(meaning(file)) && !isNamed(file)) {
@@ -149,7 +150,7 @@ class EveryByteCountsTest {
     byte[] sound = damage.bytes(file);
     Object meaning = meaning(file);
     List<Integer> missed = new ArrayList<>();
-    for (int length = 0; length < sound.length; length++) {
+    for (int length : Sample.oneIn(3).of(sound.length).toArray()) {
       damage.cut(file, length);
       if (!meaning.equals(meaning(file)) && !isSparserIndex(file, length) && !isNamed(file)) {
         missed.add(length);

@@ -5,7 +5,7 @@ import java.util.ArrayList;
 import java.util.Collections;
 import java.util.List;
 import java.util.function.Consumer;
-import java.util.stream.LongStream;
+import java.util.stream.IntStream;
 
 /**
  * Does something on a {@link SimDisk} again and again, each time with the power cut at the next of
@@ -20,6 +20,8 @@ import java.util.stream.LongStream;
  * The action is run once to the end to count its calls; a cut after the last one is part of the
  * sweep. The restarted disk must be left without open files. A failure names the cut and the seed;
  * {@link #only} repeats it.
+ *
+ * <p>An ordinary test run takes a {@link Sample} of the cuts; {@code ./dev test long} takes all.
  *
  * @param <T> what the action can acknowledge: facts that must hold after the cut
  */
@@ -52,9 +54,11 @@ public final class CrashSweep<T> {
   }
 
   private static final long NO_CUT = Long.MAX_VALUE;
+  private static final long STILL_RECOVERING = -1;
 
   private final Action<T> action;
   private Preparation preparation = disk -> {};
+  private Sample sample = Sample.oneIn(5);
   private int seeds = 5;
   private int firstCuts = 1;
   private boolean isSideBySide;
@@ -90,6 +94,12 @@ public final class CrashSweep<T> {
     return this;
   }
 
+  /** Takes these cuts instead of one in five. */
+  public CrashSweep<T> sample(Sample cuts) {
+    sample = cuts;
+    return this;
+  }
+
   /** Does the cuts on all processors; what is done and checked must share nothing between them. */
   public CrashSweep<T> sideBySide() {
     isSideBySide = true;
@@ -106,7 +116,7 @@ public final class CrashSweep<T> {
   /**
    * Runs the sweep.
    *
-   * @return how many cuts there were
+   * @return how many cuts the sweep has, sampled or not
    */
   public long afterEachCut(Check<T> check) throws Exception {
     if (onlyCut > 0) {
@@ -115,8 +125,8 @@ public final class CrashSweep<T> {
       return 1;
     }
     long cuts = run(NO_CUT).changes + 1;
-    LongStream all = LongStream.rangeClosed(1, cuts);
-    (isSideBySide ? all.parallel() : all).forEach(cut -> checkOutcomes(cut, check));
+    IntStream chosen = sample.of(Math.toIntExact(cuts));
+    (isSideBySide ? chosen.parallel() : chosen).forEach(cut -> checkOutcomes(cut + 1L, check));
     return cuts;
   }
 
@@ -136,7 +146,7 @@ public final class CrashSweep<T> {
    * Runs the sweep, and after each cut cuts the power again at each change of what is done next, as
    * a start that recovers; then checks. The start must be left without open files.
    *
-   * @return how many pairs of cuts there were
+   * @return how many pairs of cuts the sweep has, sampled or not
    */
   public long afterEachCutTwice(Preparation recovery, Check<T> check) throws Exception {
     long pairs = 0;
@@ -144,18 +154,23 @@ public final class CrashSweep<T> {
     for (long cut = 1L + firstCuts / 2; cut <= cuts; cut += firstCuts) {
       Run run = run(cut);
       for (long seed = 0; seed < seeds; seed++) {
-        long second = 0;
-        while (cutAgain(run, seed, ++second, recovery, check)) {
-          pairs++;
+        Sample seconds = sample.variant(cut * seeds + seed);
+        long changes = STILL_RECOVERING;
+        for (long second = 1; changes == STILL_RECOVERING; second++) {
+          if (seconds.includes(second - 1)) {
+            changes = cutAgain(run, seed, second, recovery, check);
+          }
         }
+        pairs += changes;
       }
     }
     return pairs;
   }
 
-  /** Whether the second cut came before the end of the recovery. */
-  private boolean cutAgain(Run run, long seed, long second, Preparation recovery, Check<T> check) {
+  /** Returns how many changes the recovery made, or STILL_RECOVERING if the cut came first. */
+  private long cutAgain(Run run, long seed, long second, Preparation recovery, Check<T> check) {
     SimDisk found = run.disk.crash(seed);
+    long before = found.changes();
     found.cutPowerAtChange(second);
     boolean isCut = false;
     try {
@@ -171,7 +186,7 @@ public final class CrashSweep<T> {
       SimDisk restarted = found.crash(seed + second);
       check.check(restarted, List.copyOf(run.acknowledged));
       restarted.close();
-      return isCut;
+      return isCut ? STILL_RECOVERING : found.changes() - before;
     } catch (Exception | Error e) {
       throw new AssertionError(
           "after a power cut at change %d, outcome %d, and another at change %d of the recovery"
@@ -184,12 +199,14 @@ public final class CrashSweep<T> {
    * Instead of cutting the power, lets each call in turn fail once, reads too, and then checks the
    * same disk. The action must leave no file open and may end with an {@link IOException}.
    *
-   * @return how many calls there were
+   * @return how many calls the action makes
    */
   public long afterEachFailure(Check<T> check) throws Exception {
-    long call = 0;
-    while (true) {
-      SimDisk disk = prepared(++call);
+    for (long call = 1; ; call++) {
+      if (!sample.includes(call - 1)) {
+        continue;
+      }
+      SimDisk disk = prepared(call);
       long before = disk.calls();
       disk.failAtCall(call);
       List<T> acknowledged = Collections.synchronizedList(new ArrayList<>());
@@ -198,7 +215,7 @@ public final class CrashSweep<T> {
       } catch (IOException e) {
         // the call that was told to fail
       }
-      boolean past = disk.calls() - before < call;
+      long calls = disk.calls() - before;
       disk.heal();
       try {
         disk.close();
@@ -207,8 +224,8 @@ public final class CrashSweep<T> {
       } catch (Exception | AssertionError e) {
         throw new AssertionError("after the failure of call " + call, e);
       }
-      if (past) {
-        return call - 1;
+      if (calls < call) {
+        return calls;
       }
     }
   }

@@ -59,17 +59,18 @@ public record KafkaNode(Path java, String classPath, Map<String, String> setting
 
   /** The command that formats its data directory. */
   public ProcessBuilder format(Path properties, String... options) {
+    List<String> command = new ArrayList<>(List.of("kafka.tools.StorageTool"));
+    command.addAll(formatArguments(properties, options));
+    return program(List.of(), command);
+  }
+
+  /** The arguments with which Kafka's storage tool formats a data directory. */
+  public static List<String> formatArguments(Path properties, String... options) {
     List<String> arguments =
         new ArrayList<>(
-            List.of(
-                "kafka.tools.StorageTool",
-                "format",
-                "--cluster-id",
-                CLUSTER_ID,
-                "--config",
-                properties.toString()));
+            List.of("format", "--cluster-id", CLUSTER_ID, "--config", properties.toString()));
     arguments.addAll(List.of(options));
-    return program(List.of(), arguments);
+    return arguments;
   }
 
   /** The command that runs it until SIGTERM. */

@@ -6,6 +6,7 @@ import java.util.SplittableRandom;
 import java.util.concurrent.TimeUnit;
 import java.util.function.Function;
 import java.util.random.RandomGenerator;
+import java.util.stream.IntStream;
 
 /**
  * A claim about every list of operations, tried on random ones. When one fails, operations are
@@ -19,9 +20,10 @@ import java.util.random.RandomGenerator;
  * Any sublist of a list must be a fair one: an operation that makes no sense at its place should do
  * nothing.
  *
- * <p>The lists are the same in every run. {@code -Dtidelog.seed=N} tries the one list that a
- * failure named; {@code -Dtidelog.seconds=N} tries other ones for so long, and {@code
- * -Dtidelog.runs=N} so many that are the same in every run.
+ * <p>The lists are the same in every run. An ordinary test run tries a {@link Sample} of them, and
+ * {@code ./dev test long} tries all. {@code -Dtidelog.seed=N} tries the one list that a failure
+ * named; {@code -Dtidelog.seconds=N} tries other ones for so long, and {@code -Dtidelog.runs=N} so
+ * many that are the same in every run.
  *
  * @param <T> an operation; its {@code toString} is what a failure shows
  */
@@ -85,9 +87,9 @@ public final class Property<T> {
       tryFor(seconds, claim);
       return;
     }
-    for (int run = 0; run < Integer.getInteger("tidelog.runs", runs); run++) {
-      tryOne(name.hashCode() + (long) run, claim);
-    }
+    Integer requested = Integer.getInteger("tidelog.runs");
+    IntStream chosen = requested == null ? Sample.oneIn(3).of(runs) : Sample.ALL.of(requested);
+    chosen.forEach(run -> tryOne(name.hashCode() + (long) run, claim));
   }
 
   private void tryFor(long seconds, Claim<T> claim) {

@@ -63,20 +63,25 @@ class CrashSweepTest {
 
   @Test
   void a_safe_protocol_passes_at_every_cut() throws Exception {
-    long cuts = sweep(Step.SYNC_FILE, Step.SYNC_DIRECTORY).afterEachCut(CrashSweepTest::check);
+    long cuts =
+        sweep(Step.SYNC_FILE, Step.SYNC_DIRECTORY)
+            .sample(Sample.ALL)
+            .afterEachCut(CrashSweepTest::check);
     assertThat(cuts).isEqualTo(3 * 5 + 1);
   }
 
   @Test
   void a_missing_sync_of_the_file_is_found() {
-    assertThatThrownBy(() -> sweep(Step.SYNC_DIRECTORY).afterEachCut(CrashSweepTest::check))
+    assertThatThrownBy(
+            () -> sweep(Step.SYNC_DIRECTORY).sample(Sample.ALL).afterEachCut(CrashSweepTest::check))
         .isInstanceOf(AssertionError.class)
         .hasMessageContaining("repeat with .only(");
   }
 
   @Test
   void a_missing_sync_of_the_directory_is_found() {
-    assertThatThrownBy(() -> sweep(Step.SYNC_FILE).afterEachCut(CrashSweepTest::check))
+    assertThatThrownBy(
+            () -> sweep(Step.SYNC_FILE).sample(Sample.ALL).afterEachCut(CrashSweepTest::check))
         .isInstanceOf(AssertionError.class)
         .hasMessageContaining("acknowledged: [1");
   }
@@ -85,7 +90,10 @@ class CrashSweepTest {
   void a_file_left_open_by_the_check_is_found() {
     CrashSweep<Integer> sweep = sweep(Step.SYNC_FILE, Step.SYNC_DIRECTORY);
     assertThatThrownBy(
-            () -> sweep.afterEachCut((disk, acknowledged) -> disk.create(DIRECTORY.resolve("x"))))
+            () ->
+                sweep
+                    .sample(Sample.ALL)
+                    .afterEachCut((disk, acknowledged) -> disk.create(DIRECTORY.resolve("x"))))
         .isInstanceOf(AssertionError.class)
         .cause()
         .hasMessageContaining("left open");
@@ -98,7 +106,7 @@ class CrashSweepTest {
             (disk, acknowledge) -> {
               throw new IllegalStateException("a bug");
             });
-    assertThatThrownBy(() -> broken.afterEachCut(CrashSweepTest::check))
+    assertThatThrownBy(() -> broken.sample(Sample.ALL).afterEachCut(CrashSweepTest::check))
         .isInstanceOf(IllegalStateException.class);
   }
 
@@ -112,6 +120,7 @@ class CrashSweepTest {
                   acknowledge.accept(1);
                 })
             .startingWith(disk -> disk.createDirectories(DIRECTORY))
+            .sample(Sample.ALL)
             .afterEachFailure(
                 (disk, acknowledged) ->
                     assertThat(disk.exists(DIRECTORY.resolve("x")))

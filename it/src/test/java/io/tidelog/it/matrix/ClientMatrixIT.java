@@ -38,6 +38,7 @@ class ClientMatrixIT {
   @ParameterizedTest(name = "{0}")
   @MethodSource("clients")
   void every_client_passes_all_of_its_rows(ClientProgram client) throws Exception {
+    MatrixClients.requireInstalled(client);
     long began = System.nanoTime();
     String nameAndVersion = client.run(broker, directory);
     for (String codec : Script.CODECS) {

@@ -1,10 +1,9 @@
 package io.tidelog.it.matrix;
 
 import io.tidelog.it.NodeClients;
+import io.tidelog.it.Prerequisite;
 import io.tidelog.it.matrix.ClientProgram.Records;
 import java.io.File;
-import java.io.IOException;
-import java.io.UncheckedIOException;
 import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.List;
@@ -71,6 +70,16 @@ final class MatrixClients {
         child("kafka-tools", KafkaToolRows.class, TOOLS));
   }
 
+  /** Skips the test if this machine does not have the client. */
+  static void requireInstalled(ClientProgram client) {
+    switch (client.title().split(" ", -1)[0]) {
+      case "kcat" -> Prerequisite.KCAT.require();
+      case "python" -> Prerequisite.PYTHON_CLIENTS.require();
+      case "node" -> Prerequisite.NODE.require();
+      default -> {}
+    }
+  }
+
   private static List<String> with(String... more) {
     return without(List.of(), more);
   }
@@ -121,11 +130,7 @@ final class MatrixClients {
   }
 
   private static ClientProgram node(String name, List<String> rows) {
-    try {
-      return ClientProgram.of(
-          "node " + name, NodeClients.command(name + "_rows.mjs"), Records.OF_SCRIPT, rows);
-    } catch (IOException e) {
-      throw new UncheckedIOException(e);
-    }
+    return ClientProgram.of(
+        "node " + name, NodeClients.command(name + "_rows.mjs"), Records.OF_SCRIPT, rows);
   }
 }

@@ -1,0 +1,40 @@
+package io.tidelog.it;
+
+import static org.junit.jupiter.api.Assumptions.assumeTrue;
+
+import java.io.File;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.util.stream.Stream;
+
+/**
+ * A program that some tests need and that only root can install. Without it these tests are
+ * skipped. {@code ./dev test} lists them at its end, and fails if {@code CI=true}.
+ */
+public enum Prerequisite {
+  KCAT("kcat", isOnPath("kcat")),
+  STRACE("strace", isOnPath("strace")),
+  PYTHON_CLIENTS(
+      "the Python clients",
+      Stream.of("confluent_kafka", "kafka", "lz4", "snappy", "zstandard")
+          .allMatch(module -> Files.exists(Path.of("/usr/lib/python3/dist-packages", module)))),
+  NODE("the Node clients", Files.exists(NodeClients.DIRECTORY.resolve("installed.json")));
+
+  private final String description;
+  private final boolean isInstalled;
+
+  Prerequisite(String description, boolean isInstalled) {
+    this.description = description;
+    this.isInstalled = isInstalled;
+  }
+
+  /** Skips the calling test if the program is missing. */
+  public void require() {
+    assumeTrue(isInstalled, "needs " + description);
+  }
+
+  private static boolean isOnPath(String program) {
+    return Stream.of(System.getenv().getOrDefault("PATH", "").split(File.pathSeparator))
+        .anyMatch(directory -> Files.isExecutable(Path.of(directory, program)));
+  }
+}
