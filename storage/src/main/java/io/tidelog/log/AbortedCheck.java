@@ -1,15 +1,13 @@
 package io.tidelog.log;
 
-import io.tidelog.producer.ProducerStates;
 import io.tidelog.segment.AbortedTransaction;
 import io.tidelog.segment.CorruptLogException;
 import io.tidelog.segment.Segment;
 import java.io.IOException;
-import java.io.UncheckedIOException;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.OptionalLong;
-import java.util.function.Function;
+import java.util.function.Consumer;
 
 /**
  * Compares the {@code .txnindex} of a segment that was found on disk with the markers in the log,
@@ -19,71 +17,40 @@ import java.util.function.Function;
  * that only if it was taken before the first of the segment's producers could be forgotten.
  */
 final class AbortedCheck {
-  private final LogWriter writer;
-  private final LogSurroundings around;
+  private final LogView view;
+  private final LogProducers producers;
+  private final LogSettings settings;
+  private final long nowMs;
 
-  AbortedCheck(LogWriter writer, LogSurroundings around) {
-    this.writer = writer;
-    this.around = around;
+  /** The caller holds the log's lock for as long as it uses this object. */
+  AbortedCheck(LogView view, LogProducers producers, LogSettings settings, long nowMs) {
+    this.view = view;
+    this.producers = producers;
+    this.settings = settings;
+    this.nowMs = nowMs;
   }
 
-  /** Makes sure of the index of a segment. */
-  void require(Segment segment) throws IOException {
-    if (!segment.aborted().isChecked()) {
-      alone(states -> checkAlone(segment, states));
+  /** Checks the index of a segment, and rebuilds it if it is wrong. */
+  void check(Segment segment, Consumer<String> repairs) throws IOException {
+    int index = List.of(view.segments()).indexOf(segment);
+    if (index < 0 || segment.aborted().isChecked()) {
+      return;
     }
-  }
-
-  /** Makes the index of a segment anew, of which somebody has taken away what was written. */
-  void makeAnew(Segment segment) throws IOException {
-    alone(
-        states -> {
-          segment.aborted().lose();
-          return checkAlone(segment, states);
-        });
-  }
-
-  /** Nothing is appended, cut or replaced meanwhile. */
-  private void alone(Function<ProducerStates, Void> work) throws IOException {
-    try {
-      writer.askProducers(work);
-    } catch (UncheckedIOException e) {
-      throw e.getCause();
-    }
-  }
-
-  private Void checkAlone(Segment segment, ProducerStates states) {
-    LogView now = writer.view();
-    int index = List.of(now.segments()).indexOf(segment);
-    if (index >= 0 && !segment.aborted().isChecked()) {
-      try {
-        check(now, index, states);
-      } catch (IOException e) {
-        throw new UncheckedIOException(e);
-      }
-    }
-    return null;
-  }
-
-  private void check(LogView now, int index, ProducerStates states) throws IOException {
-    Segment segment = now.segment(index);
     List<AbortedTransaction> found = found(segment);
-    boolean mayHold = !found.isEmpty() || mayHoldMarkers(now, index, states);
-    List<AbortedTransaction> told = mayHold ? replay(now, index) : List.of();
-    if (!visible(found, now).equals(visible(told, now))) {
-      segment.aborted().replace(told::forEach);
-      around
-          .host()
-          .repaired(
-              "%s: found %d aborted transactions that the markers in the log do not tell as they are, expected %d; they were found again in its log"
-                  .formatted(segment.aborted().path(), found.size(), told.size()));
+    List<AbortedTransaction> expected =
+        !found.isEmpty() || mayHoldMarkers(index) ? replay(index) : List.of();
+    if (!visible(found).equals(visible(expected))) {
+      segment.aborted().replace(expected::forEach);
+      repairs.accept(
+          "%s does not match the transaction markers in the segment (aborted transactions: %d in the index, %d in the segment); the index was rebuilt"
+              .formatted(segment.aborted().path(), found.size(), expected.size()));
     }
     segment.aborted().checked();
   }
 
   /** Nobody reads what lies below the start, and compaction leaves out what ended there. */
-  private static List<AbortedTransaction> visible(List<AbortedTransaction> all, LogView now) {
-    return all.stream().filter(aborted -> aborted.lastOffset() >= now.start()).toList();
+  private List<AbortedTransaction> visible(List<AbortedTransaction> all) {
+    return all.stream().filter(aborted -> aborted.lastOffset() >= view.start()).toList();
   }
 
   /** What the index says; nothing if somebody has taken away what was written to it. */
@@ -96,16 +63,16 @@ final class AbortedCheck {
     }
   }
 
-  /** Whether a transaction may have ended in the segment, as far as memory and snapshots know. */
-  private boolean mayHoldMarkers(LogView now, int index, ProducerStates states) throws IOException {
-    if (index + 1 == now.segmentCount()) {
-      return LogProducers.knowsEnded(states.all())
-          || mayHaveForgotten(now.segment(index), around.clock().millis());
+  /** Whether a transaction may have ended in the segment, as far as memory and snapshots kview. */
+  private boolean mayHoldMarkers(int index) throws IOException {
+    if (index + 1 == view.segmentCount()) {
+      return LogProducers.knowsEnded(producers.states().all())
+          || mayHaveForgotten(view.segment(index), nowMs);
     }
-    OptionalLong takenMs = writer.producers().snapshotTakenMs(now.endOf(index));
+    OptionalLong takenMs = producers.snapshotTakenMs(view.endOf(index));
     return takenMs.isEmpty()
-        || mayHaveForgotten(now.segment(index), takenMs.getAsLong())
-        || writer.producers().mayKnowEnded(now.endOf(index));
+        || mayHaveForgotten(view.segment(index), takenMs.getAsLong())
+        || producers.mayKnowEnded(view.endOf(index));
   }
 
   /**
@@ -113,17 +80,16 @@ final class AbortedCheck {
    * first batch's timestamp may be a client's, and so far ahead of its append as the rules allow.
    */
   private boolean mayHaveForgotten(Segment segment, long byMs) throws IOException {
-    LogSettings settings = writer.settings();
     return segment.firstTimestamp() - settings.timestampAfterMaxMs()
         <= settings.producerCutoffMs(byMs);
   }
 
-  private List<AbortedTransaction> replay(LogView now, int index) throws IOException {
-    Segment segment = now.segment(index);
-    long end = now.endOf(index);
-    List<Segment> earlier = List.of(now.segments()).subList(0, index);
-    List<AbortedTransaction> told = new ArrayList<>();
-    writer.producers().before(segment.baseOffset(), earlier).replay(segment, end, end, told::add);
-    return told;
+  private List<AbortedTransaction> replay(int index) throws IOException {
+    Segment segment = view.segment(index);
+    long end = view.endOf(index);
+    List<Segment> earlier = List.of(view.segments()).subList(0, index);
+    List<AbortedTransaction> aborted = new ArrayList<>();
+    producers.before(segment.baseOffset(), earlier).replay(segment, end, end, aborted::add);
+    return aborted;
   }
 }

@@ -14,15 +14,23 @@ import java.util.List;
  * for each segment in which nothing was aborted.
  */
 final class AbortedSearch {
-  private final AbortedCheck check;
+  private final IndexChecker check;
 
-  AbortedSearch(AbortedCheck check) {
+  /** Runs {@link AbortedCheck} on a segment while the log does not change. */
+  @FunctionalInterface
+  interface IndexChecker {
+    /**
+     * @param discard whether the index is known to be corrupt and must be rebuilt
+     */
+    void run(Segment segment, boolean discard) throws IOException;
+  }
+
+  AbortedSearch(IndexChecker check) {
     this.check = check;
   }
 
   /**
-   * Those with a marker at or after {@code from} and a first record before {@code upTo}, which is
-   * at most the view's last stable offset.
+   * Finds those with a marker at or after {@code from} and a first record before {@code upTo}.
    *
    * @param index the segment that holds {@code from}
    * @return null if a segment went out of service meanwhile
@@ -33,7 +41,9 @@ final class AbortedSearch {
     boolean isComplete = false;
     for (int i = index; i < view.segmentCount() && !isComplete; i++) {
       Segment segment = view.segment(i);
-      check.require(segment);
+      if (!segment.aborted().isChecked()) {
+        check.run(segment, false);
+      }
       if (!segment.aborted().isEmpty()) {
         found = found.isEmpty() ? new ArrayList<>() : found;
         isComplete = collect(segment, from, upTo, found);
@@ -52,7 +62,7 @@ final class AbortedSearch {
       return segment.aborted().collect(from, upTo, found);
     } catch (CorruptLogException takenAway) {
       found.subList(before, found.size()).clear();
-      check.makeAnew(segment);
+      check.run(segment, true);
       return segment.aborted().collect(from, upTo, found);
     }
   }

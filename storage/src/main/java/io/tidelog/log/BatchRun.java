@@ -6,21 +6,19 @@ import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
 
-/** Batches that are numbered to follow each other, and are to be written together. */
+/** Batches with consecutive offsets that share one write. */
 final class BatchRun {
   private final List<RecordBatch> batches = new ArrayList<>();
   private final Map<Long, RecordBatch> lastOfProducer = new HashMap<>();
   private long nextOffset;
   private int sizeBytes;
 
-  BatchRun(long baseOffset) {
-    this.nextOffset = baseOffset;
+  BatchRun(RecordBatch first) {
+    add(first);
   }
 
-  /** Numbers a batch as the next one. */
-  void add(RecordBatch batch, int leaderEpoch) {
-    batch.stampBaseOffset(nextOffset);
-    batch.stampLeaderEpoch(leaderEpoch);
+  /** Adds a batch whose base offset is {@link #nextOffset}. */
+  void add(RecordBatch batch) {
     batches.add(batch);
     nextOffset = batch.nextOffset();
     sizeBytes += batch.sizeBytes();
@@ -33,7 +31,7 @@ final class BatchRun {
     return batches;
   }
 
-  /** The last one here that the producer of a batch has sent; null if none, or it names nobody. */
+  /** The last batch in this run from the same producer; null if there is none. */
   RecordBatch lastOfProducerOf(RecordBatch batch) {
     return batch.hasProducerId() ? lastOfProducer.get(batch.producerId()) : null;
   }

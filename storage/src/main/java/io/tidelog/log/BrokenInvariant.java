@@ -1,8 +1,6 @@
 package io.tidelog.log;
 
-/**
- * A bug of ours: something that the code promises does not hold. The log that met it closes itself.
- */
+/** A bug in Tidelog: a change would violate an invariant of the log, and is not published. */
 public final class BrokenInvariant extends IllegalStateException {
   private static final long serialVersionUID = 1L;
 
@@ -10,9 +8,16 @@ public final class BrokenInvariant extends IllegalStateException {
     super(message);
   }
 
-  static void check(boolean holds, String promise, long found, long bound) {
+  static void check(boolean holds, String invariant, long found, long bound) {
     if (!holds) {
-      throw new BrokenInvariant(promise + ": " + found + " and " + bound);
+      throw new BrokenInvariant(
+          "Invariant violated: " + invariant + ": " + found + " and " + bound);
+    }
+  }
+
+  static void check(boolean holds, String invariant) {
+    if (!holds) {
+      throw new BrokenInvariant("Invariant violated: " + invariant);
     }
   }
 }

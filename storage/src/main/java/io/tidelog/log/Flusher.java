@@ -1,24 +1,24 @@
 package io.tidelog.log;
 
+import io.tidelog.disk.Disk;
 import io.tidelog.disk.DiskFullException;
 import io.tidelog.segment.Segment;
 import java.io.IOException;
+import java.time.InstantSource;
 import java.util.List;
-import java.util.concurrent.locks.ReentrantLock;
 import java.util.function.LongConsumer;
-import java.util.function.Supplier;
 
 /**
- * Makes a log durable while appends go on. One flush at a time, under its own lock, which comes
- * before the log's where both are taken.
+ * Makes a view of a log durable and tracks the recovery point. Guarded by the log's flush lock,
+ * except for {@link #recoveryPoint} and {@link #isDue}.
  */
 final class Flusher {
   private static final long NO_NAMES = -1;
 
-  private final LogSurroundings around;
+  private final Disk disk;
+  private final InstantSource clock;
   private final LeaderEpochs epochs;
   private final LogProducers producers;
-  private final ReentrantLock lock = new ReentrantLock();
 
   private volatile long recoveryPoint;
   private volatile long lastFlushMs;
@@ -32,13 +32,14 @@ final class Flusher {
   /** The base offset of the last segment whose name is durable. */
   private long namesSyncedTo = NO_NAMES;
 
-  Flusher(LogSurroundings around, LogContents contents) {
-    this.around = around;
+  Flusher(Disk disk, InstantSource clock, LogContents contents) {
+    this.disk = disk;
+    this.clock = clock;
     this.epochs = contents.epochs();
     this.producers = contents.producers();
     this.recoveryPoint = contents.recoveryPoint();
     this.indexesSyncedTo = baseBefore(contents.recoveryPoint(), contents.segments());
-    this.lastFlushMs = around.clock().millis();
+    this.lastFlushMs = clock.millis();
   }
 
   /** Where a segment begins at the recovery point, recovery has made the one before it anew. */
@@ -48,11 +49,6 @@ final class Flusher {
       base = segment.baseOffset() < offset ? segment.baseOffset() : base;
     }
     return base;
-  }
-
-  /** Held during a flush; whoever closes or cuts the log, or takes files away, takes it first. */
-  ReentrantLock lock() {
-    return lock;
   }
 
   /** Offset below which all is durable. */
@@ -66,7 +62,7 @@ final class Flusher {
     return unflushed >= settings.flushMessages()
         || (unflushed > 0
             && settings.flushMs() != Long.MAX_VALUE
-            && around.clock().millis() - lastFlushMs >= settings.flushMs());
+            && clock.millis() - lastFlushMs >= settings.flushMs());
   }
 
   /**
@@ -78,28 +74,22 @@ final class Flusher {
    * @throws SyncFailedException if it is not known what is durable
    * @throws IOException if something else stood in the way; a later flush may succeed
    */
-  long flush(Supplier<LogView> latest) throws IOException {
-    lock.lock();
-    try {
-      LogView view = latest.get();
-      missing = null;
-      unlessFull(() -> orFail(epochs::save));
-      unlessFull(() -> orFail(producers::syncSnapshots));
-      for (int i = view.floor(Math.min(recoveryPoint, indexesSyncedTo));
-          i < view.segmentCount();
-          i++) {
-        sync(view, i);
-      }
-      syncNames(view);
-      lastFlushMs = around.clock().millis();
-      if (missing == null) {
-        indexesSyncedTo = view.active().baseOffset();
-        recoveryPoint = Math.max(recoveryPoint, view.end());
-      }
-      return view.end();
-    } finally {
-      lock.unlock();
+  long flush(LogView view) throws IOException {
+    missing = null;
+    unlessFull(() -> orFail(epochs::save));
+    unlessFull(() -> orFail(producers::syncSnapshots));
+    for (int i = view.floor(Math.min(recoveryPoint, indexesSyncedTo));
+        i < view.segmentCount();
+        i++) {
+      sync(view, i);
     }
+    syncNames(view);
+    lastFlushMs = clock.millis();
+    if (missing == null) {
+      indexesSyncedTo = view.active().baseOffset();
+      recoveryPoint = Math.max(recoveryPoint, view.end());
+    }
+    return view.end();
   }
 
   /**
@@ -117,12 +107,12 @@ final class Flusher {
     }
     producers.takeSnapshot(view.end());
     view.active().cutExcess();
-    flushed.accept(flush(() -> view));
+    flushed.accept(flush(view));
     if (missing != null) {
       throw missing;
     }
     view.active().syncIndexes();
-    around.disk().syncDirectory(view.directory());
+    disk.syncDirectory(view.directory());
   }
 
   private boolean isAsFound(LogView view) throws IOException {
@@ -162,7 +152,7 @@ final class Flusher {
   private void syncNames(LogView view) throws IOException {
     long activeBase = view.active().baseOffset();
     if (activeBase > namesSyncedTo) {
-      orFail(() -> around.disk().syncDirectory(view.directory()));
+      orFail(() -> disk.syncDirectory(view.directory()));
       namesSyncedTo = activeBase;
     }
   }
@@ -198,8 +188,8 @@ final class Flusher {
     namesSyncedTo = view.active().baseOffset();
   }
 
-  /** The log is about to be cut. */
-  void cutTo(long end, long activeBase) {
+  /** The log is about to be truncated. */
+  void truncateTo(long end, long activeBase) {
     recoveryPoint = Math.min(recoveryPoint, end);
     indexesSyncedTo = Math.min(indexesSyncedTo, activeBase);
     namesSyncedTo = NO_NAMES;

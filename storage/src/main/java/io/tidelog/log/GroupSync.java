@@ -74,7 +74,7 @@ public final class GroupSync implements Commitment {
           Instant begun = clock.instant();
           log.syncAndCommit();
           expectOthers(Duration.between(begun, clock.instant()));
-          log.tellListeners();
+          log.notifyListeners();
         } catch (RuntimeException e) {
           failure = e;
         }

@@ -2,7 +2,6 @@ package io.tidelog.log;
 
 import io.tidelog.checkpoint.TopicPartition;
 import io.tidelog.producer.CorruptSnapshotException;
-import io.tidelog.producer.EndTransactionMarker;
 import io.tidelog.producer.OffsetRange;
 import io.tidelog.producer.ProducerSnapshots;
 import io.tidelog.producer.ProducerState;
@@ -13,15 +12,15 @@ import io.tidelog.producer.WrittenBatch;
 import io.tidelog.record.Origin;
 import io.tidelog.record.RecordBatch;
 import io.tidelog.segment.AbortedTransaction;
-import io.tidelog.segment.Extent;
 import io.tidelog.segment.LogPart;
 import io.tidelog.segment.Segment;
+import io.tidelog.segment.TxnIndex;
 import java.io.IOException;
+import java.util.ArrayList;
 import java.util.Collection;
 import java.util.List;
 import java.util.Optional;
 import java.util.OptionalLong;
-import java.util.Set;
 import java.util.function.Consumer;
 import java.util.stream.Collectors;
 
@@ -74,7 +73,7 @@ public final class LogProducers {
         .forEach(
             producer ->
                 repairs.accept(
-                    "%s: the transaction that producer %d began at offset %d is open, but its end may be among offsets that are missing; readers of committed records wait there until the producer begins another one, or somebody ends this one with kafka-transactions.sh"
+                    "%s: the transaction that producer %d began at offset %d is open, and its marker may be among the missing offsets. read_committed consumers stop there until the producer starts a new transaction or you abort this one with kafka-transactions.sh"
                         .formatted(
                             partition,
                             producer.producerId(),
@@ -85,7 +84,7 @@ public final class LogProducers {
     for (CorruptSnapshotException damage : removed) {
       repairs.accept(
           damage.getMessage()
-              + "; the snapshot was removed and its producers made again from the log");
+              + "; the snapshot was deleted and the producer state was rebuilt from the log");
     }
   }
 
@@ -107,8 +106,8 @@ public final class LogProducers {
       Segment segment = segments.get(i);
       long next = i + 1 < segments.size() ? segments.get(i + 1).baseOffset() : end;
       if (next > from) {
-        new ProducerReplay(this, segment, new Extent(segment.sizeBytes(), next))
-            .run(Math.max(from, segment.baseOffset()), LogPart.OPEN, aborted -> {});
+        long first = Math.max(from, segment.baseOffset());
+        transactions.replay(segment, first, next, LogPart.OPEN, false, snapshots, aborted -> {});
       }
     }
   }
@@ -136,8 +135,53 @@ public final class LogProducers {
   public void replay(
       Segment segment, long endOffset, long indexedTo, Consumer<AbortedTransaction> sink)
       throws IOException {
-    new ProducerReplay(this, segment, new Extent(segment.sizeBytes(), endOffset))
-        .index(indexedTo, sink);
+    transactions.replay(segment, segment.baseOffset(), endOffset, indexedTo, true, snapshots, sink);
+  }
+
+  /**
+   * The aborts of a segment whose {@code .log} is missing or was truncated: the entries of its
+   * index, or, if that is corrupt, every transaction that was open where the segment began.
+   *
+   * @param end the log end offset, used if no segment follows
+   * @param segments the remaining segments, by ascending base offset
+   */
+  public List<AbortedTransaction> abortsOfLostSegment(
+      TxnIndex index, long baseOffset, long end, List<Segment> segments) throws IOException {
+    Optional<List<AbortedTransaction>> entries = TransactionReplay.validEntries(index, baseOffset);
+    if (entries.isPresent()) {
+      return entries.get();
+    }
+    List<Segment> earlier = below(baseOffset, segments);
+    long next = earlier.size() < segments.size() ? segments.get(earlier.size()).baseOffset() : end;
+    List<AbortedTransaction> aborts = new ArrayList<>();
+    if (next > baseOffset) {
+      before(baseOffset, earlier).abortOpen(next, aborts::add);
+    }
+    return aborts;
+  }
+
+  /**
+   * Adds the abort that only a corrupt marker's bytes record to the segment's index. Call it before
+   * those bytes are removed.
+   *
+   * @param segments all segments of the log, by ascending base offset
+   * @param baseOffset of the segment that has the corrupt range
+   */
+  public void indexCorruptMarker(List<Segment> segments, long baseOffset, LogPart corrupt)
+      throws IOException {
+    List<Segment> earlier = below(baseOffset, segments);
+    Segment segment = segments.get(earlier.size());
+    // With a corrupt index every open transaction counts as aborted anyway.
+    if (TransactionReplay.validEntries(segment.aborted(), baseOffset).isPresent()) {
+      List<AbortedTransaction> aborts = new ArrayList<>();
+      before(baseOffset, earlier).replay(segment, LogPart.OPEN, LogPart.OPEN, aborts::add);
+      aborts.removeIf(aborted -> aborted.lastOffset() != corrupt.firstOffset());
+      segment.aborted().addAll(aborts);
+    }
+  }
+
+  private static List<Segment> below(long baseOffset, List<Segment> segments) {
+    return segments.stream().filter(segment -> segment.baseOffset() < baseOffset).toList();
   }
 
   /**
@@ -152,14 +196,9 @@ public final class LogProducers {
       return Optional.empty();
     }
     if (batch.isControl()) {
-      throw new IllegalArgumentException("the end of a transaction goes through appendMarker");
+      throw new IllegalArgumentException("Use appendMarker to append a transaction marker");
     }
     return states.check(batch, origin(source), guard);
-  }
-
-  /** The same for the marker that ends a transaction. */
-  void check(EndTransactionMarker marker) {
-    states.check(marker);
   }
 
   /** Whether a transaction is open. */
@@ -190,23 +229,7 @@ public final class LogProducers {
    * @param endOffset the offset after the last of these markers
    */
   public void abortOpen(long endOffset, Consumer<AbortedTransaction> sink) throws IOException {
-    Set<OptionalLong> goOn =
-        snapshots.at(endOffset).stream()
-            .flatMap(List::stream)
-            .map(ProducerState::transactionStart)
-            .collect(Collectors.toSet());
-    List<ProducerState> open =
-        states.inTransaction().stream()
-            .filter(producer -> !goOn.contains(producer.transactionStart()))
-            .toList();
-    long marker = endOffset - open.size();
-    for (ProducerState producer : open) {
-      states
-          .endWithoutMarker(producer.producerId(), marker)
-          .map(TransactionReplay::aborted)
-          .ifPresent(sink);
-      marker++;
-    }
+    transactions.abortOpen(endOffset, snapshots, sink);
   }
 
   /**
@@ -235,11 +258,6 @@ public final class LogProducers {
   /** The state. */
   ProducerStates states() {
     return states;
-  }
-
-  /** How it is made from batches. */
-  TransactionReplay transactions() {
-    return transactions;
   }
 
   /** Writes a snapshot of the state before an offset; durable after {@link #syncSnapshots}. */

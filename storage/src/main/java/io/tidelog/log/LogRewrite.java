@@ -1,17 +1,12 @@
 package io.tidelog.log;
 
-import io.tidelog.producer.ProducerState;
 import io.tidelog.segment.AbortedTransaction;
 import io.tidelog.segment.Segment;
 import io.tidelog.segment.SegmentDraft;
-import io.tidelog.segment.SegmentSwap;
 import java.io.IOException;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
-import java.util.concurrent.locks.ReentrantLock;
-import java.util.function.Function;
-import java.util.stream.Collectors;
 
 /**
  * Puts new closed segments in the place of old ones, from the oldest on, while the log is appended
@@ -21,18 +16,12 @@ import java.util.stream.Collectors;
  */
 public final class LogRewrite {
   private final PartitionLog log;
-  private final LogWriter writer;
   private final LogSurroundings around;
-  private final SegmentDisposal disposal;
-  private final AbortedSearch abortedSearch;
   private final List<Segment> left;
 
   private LogRewrite(PartitionLog log, LogSurroundings around, List<Segment> range) {
     this.log = log;
-    this.writer = log.writer();
     this.around = around;
-    this.disposal = new SegmentDisposal(around);
-    this.abortedSearch = new AbortedSearch(new AbortedCheck(writer, around));
     this.left = new ArrayList<>(range);
   }
 
@@ -48,7 +37,7 @@ public final class LogRewrite {
     if (log.recoveryPoint() < upTo) {
       log.flush();
     }
-    List<Segment> closed = log.segments();
+    List<Segment> closed = List.of(log.view().segments());
     return new LogRewrite(
         log,
         around,
@@ -68,7 +57,7 @@ public final class LogRewrite {
    * @throws LogClosedException the log is closed or has failed
    */
   public void requireOpen() {
-    writer.requireOpen();
+    log.openView();
   }
 
   /** What a new segment takes from the log. */
@@ -78,25 +67,12 @@ public final class LogRewrite {
 
   /** The aborted transactions that have records from one offset up to another. */
   public List<AbortedTransaction> aborted(long from, long upTo) throws IOException {
-    while (true) {
-      LogView view = writer.openView();
-      long first = Math.max(from, view.start());
-      List<AbortedTransaction> found = abortedSearch.between(view, view.floor(first), first, upTo);
-      if (found != null) {
-        return found;
-      }
-    }
+    return log.abortedBetween(from, upTo);
   }
 
   /** The last batches of the producers that the log remembers now, by producer id. */
   public Map<Long, LastBatch> lastBatches() {
-    return writer.askProducers(
-        states ->
-            states.all().stream()
-                .collect(
-                    Collectors.toMap(
-                        ProducerState::producerId,
-                        state -> new LastBatch(state.lastOffset(), state.epoch()))));
+    return log.lastBatches();
   }
 
   /**
@@ -108,20 +84,7 @@ public final class LogRewrite {
    * @throws IOException if nothing is replaced, or the log is closed
    */
   public void replaceFirst(int count, SegmentDraft draft) throws IOException {
-    List<Segment> old = List.copyOf(left.subList(0, count));
-    ReentrantLock lock = writer.flusher().lock();
-    lock.lock();
-    try {
-      requireUnchanged(writer.openView());
-      pin(old);
-      try {
-        swap(old, draft.swap());
-      } finally {
-        unpin(old);
-      }
-    } finally {
-      lock.unlock();
-    }
+    log.replaceSegments(left, count, draft.swap());
     left.subList(0, count).clear();
   }
 
@@ -130,95 +93,5 @@ public final class LogRewrite {
     if (!log.isClosed()) {
       draft.swap().undo();
     }
-  }
-
-  /** Where the range lies in a view. */
-  private int requireUnchanged(LogView view) throws LogChangedException {
-    int first = view.floor(left.get(0).baseOffset());
-    for (int i = 0; i < left.size(); i++) {
-      if (first + i >= view.segmentCount() - 1 || view.segment(first + i) != left.get(i)) {
-        throw new LogChangedException(
-            log.topicPartition() + " was cut or lost segments meanwhile: " + left.get(i));
-      }
-    }
-    return first;
-  }
-
-  /** Opens the files, whose names are about to be those of others. */
-  private static void pin(List<Segment> old) throws IOException {
-    for (int i = 0; i < old.size(); i++) {
-      boolean isPinned = false;
-      try {
-        isPinned = old.get(i).pin();
-      } finally {
-        if (!isPinned) {
-          unpin(old.subList(0, i));
-        }
-      }
-      if (!isPinned) {
-        throw new LogChangedException(old.get(i) + " is out of service");
-      }
-    }
-  }
-
-  private static void unpin(List<Segment> old) throws IOException {
-    for (Segment segment : old) {
-      segment.unpin();
-    }
-  }
-
-  private void swap(List<Segment> old, SegmentSwap swap) throws IOException {
-    commit(swap);
-    try {
-      swap.sync();
-      old.forEach(Segment::retire);
-      disposal.setAside(
-          old, SegmentDisposal.Order.OLDEST_FIRST, log.settings().fileDeleteDelayMs());
-      swap.finish();
-      Segment fresh = Segment.open(setting(), swap.baseOffset());
-      show(old, fresh);
-    } catch (IOException e) {
-      writer.fail(e);
-      log.tellListeners();
-      throw e;
-    }
-  }
-
-  private void commit(SegmentSwap swap) throws IOException {
-    try {
-      swap.commit();
-    } catch (IOException e) {
-      try {
-        swap.undo();
-      } catch (IOException alsoFailed) {
-        e.addSuppressed(alsoFailed);
-        writer.fail(e);
-        log.tellListeners();
-      }
-      throw e;
-    }
-  }
-
-  private void show(List<Segment> old, Segment fresh) throws IOException {
-    try {
-      writer.alone(
-          () -> {
-            LogView now = writer.view();
-            int first = requireUnchanged(now);
-            List<Segment> segments = new ArrayList<>(List.of(now.segments()));
-            segments.subList(first, first + old.size()).clear();
-            segments.add(first, fresh);
-            writer.publish(now.withSegments(segments.toArray(Segment[]::new)));
-            writer.producers().dropSnapshotsAt(mergedAway(old));
-          });
-    } catch (IOException | LogClosedException e) {
-      fresh.unpin();
-      throw e;
-    }
-  }
-
-  private static List<Long> mergedAway(List<Segment> old) {
-    Function<Segment, Long> base = Segment::baseOffset;
-    return old.stream().skip(1).map(base).toList();
   }
 }

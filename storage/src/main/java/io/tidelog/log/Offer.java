@@ -1,75 +1,127 @@
 package io.tidelog.log;
 
+import io.tidelog.producer.EndTransactionMarker;
+import io.tidelog.producer.TransactionGuard;
+import io.tidelog.producer.WrittenBatch;
 import io.tidelog.record.RecordBatch;
 import java.io.IOException;
 import java.nio.ByteBuffer;
+import java.util.Optional;
 
-/**
- * A client's batch for {@link PartitionLog#appendAll}, and afterwards what has become of it. For
- * one thread at a time.
- */
+/** A batch for {@link PartitionLog#appendAll}, and afterwards its outcome. Not thread-safe. */
 public final class Offer {
   private final ByteBuffer produced;
+  private final EndTransactionMarker marker;
   private final int leaderEpoch;
+  private final AppendSource source;
+  private final TransactionGuard guard;
   private RecordBatch batch;
   private Appended appended;
-  private Throwable refusal;
+  private Throwable rejection;
 
   /**
-   * @param produced one batch, from position to limit; it is numbered in place
+   * @param produced one batch of a client, from position to limit; offsets are assigned in place
    */
   public Offer(ByteBuffer produced, int leaderEpoch) {
-    this.produced = produced;
-    this.leaderEpoch = leaderEpoch;
+    this(produced, leaderEpoch, TransactionGuard.NONE);
   }
 
-  /** How many bytes are offered. */
+  /**
+   * An offer for the first batch of a transaction in this partition.
+   *
+   * @param guard from {@link PartitionLog#guardTransaction}
+   */
+  public Offer(ByteBuffer produced, int leaderEpoch, TransactionGuard guard) {
+    this(produced, leaderEpoch, AppendSource.CLIENT, guard);
+  }
+
+  Offer(ByteBuffer produced, int leaderEpoch, AppendSource source, TransactionGuard guard) {
+    this.produced = produced;
+    this.marker = null;
+    this.leaderEpoch = leaderEpoch;
+    this.source = source;
+    this.guard = guard;
+  }
+
+  Offer(EndTransactionMarker marker, int leaderEpoch) {
+    this.produced = null;
+    this.marker = marker;
+    this.leaderEpoch = leaderEpoch;
+    this.source = AppendSource.COORDINATOR;
+    this.guard = TransactionGuard.NONE;
+  }
+
+  /** The size of the offered batch. */
   public int sizeBytes() {
     return produced.remaining();
   }
 
   /**
-   * What {@link PartitionLog#append} would have returned, or thrown.
+   * Returns or throws what {@link PartitionLog#append} would have.
    *
-   * @throws IllegalStateException if no log has had it yet
+   * @throws IllegalStateException if it was not passed to a log yet
    */
   public Appended outcome() throws IOException {
-    if (refusal instanceof IOException failed) {
+    if (rejection instanceof IOException failed) {
       throw failed;
     }
-    if (refusal instanceof RuntimeException refused) {
-      throw refused;
+    if (rejection instanceof RuntimeException rejected) {
+      throw rejected;
     }
-    if (refusal instanceof Error error) {
+    if (rejection instanceof Error error) {
       throw error;
     }
     if (appended == null) {
-      throw new IllegalStateException("the batch was neither appended nor refused");
+      throw new IllegalStateException("The batch was neither appended nor rejected");
     }
     return appended;
   }
 
-  ByteBuffer produced() {
-    return produced;
+  /** Makes the offer pending, or rejects it. */
+  void validate(Validation validation, LogSettings settings, long nowMs) {
+    appended = null;
+    rejection = null;
+    try {
+      batch =
+          marker == null
+              ? validation.validate(produced, source, settings, nowMs)
+              : validation.batchOf(marker, settings, nowMs);
+    } catch (RuntimeException | LinkageError | OutOfMemoryError e) {
+      reject(e); // A codec that cannot load or decompress fails only this batch.
+    }
   }
 
-  int leaderEpoch() {
-    return leaderEpoch;
+  /**
+   * Checks epoch, sequence and transaction. Changes nothing.
+   *
+   * @return the batch's position in the log if it is a duplicate
+   */
+  Optional<WrittenBatch> checkAgainst(LogProducers producers) {
+    if (marker == null) {
+      return producers.check(batch, source, guard);
+    }
+    producers.states().check(marker);
+    return Optional.empty();
   }
 
-  /** What is to be written, once it was found {@link #valid}. */
+  void assignOffsets(long baseOffset) {
+    batch.stampBaseOffset(baseOffset);
+    batch.stampLeaderEpoch(leaderEpoch);
+  }
+
+  /** The validated batch. */
   RecordBatch batch() {
     return batch;
   }
 
-  void valid(RecordBatch validated) {
-    batch = validated;
+  boolean isFromClient() {
+    return source == AppendSource.CLIENT;
   }
 
-  /** Whether what is to be written lies elsewhere than what was offered. */
-  @SuppressWarnings("ReferenceEquality") // the place is meant, not the contents
-  boolean isPackedAnew() {
-    return batch.buffer() != produced;
+  /** Whether validation rebuilt the batch, for example to recompress it. */
+  @SuppressWarnings("ReferenceEquality") // compares buffers, not their contents
+  boolean isInValidatorBuffer() {
+    return isPending() && batch.buffer() != produced;
   }
 
   void accept(Appended where) {
@@ -77,14 +129,19 @@ public final class Offer {
   }
 
   /**
-   * @param cause an {@link IOException} or an unchecked one
+   * @param cause an {@link IOException} or an unchecked exception
    */
-  void refuse(Throwable cause) {
+  void reject(Throwable cause) {
     appended = null;
-    refusal = cause;
+    rejection = cause;
   }
 
-  /** Whether it is in the log, from now or from before. */
+  /** Whether it has no outcome yet. */
+  boolean isPending() {
+    return appended == null && rejection == null;
+  }
+
+  /** Whether it is in the log, possibly as a duplicate. */
   boolean isAccepted() {
     return appended != null;
   }

@@ -22,8 +22,7 @@ public final class OutOfService {
    */
   public PartitionLog because(IOException why, LogContents contents) throws IOException {
     PartitionLog log = new PartitionLog(identity, around, settings, contents);
-    log.writer().shut(new LogClosedException(why.getMessage(), why));
-    log.abandon();
+    log.abandon(new LogClosedException(why.getMessage(), why));
     return log;
   }
 }

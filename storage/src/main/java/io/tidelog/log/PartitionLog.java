@@ -1,42 +1,84 @@
 package io.tidelog.log;
 
+import io.tidelog.checkpoint.LeaderEpochCheckpoint;
 import io.tidelog.checkpoint.TopicId;
 import io.tidelog.checkpoint.TopicPartition;
+import io.tidelog.disk.DiskFullException;
 import io.tidelog.producer.ActiveProducer;
 import io.tidelog.producer.EndTransactionMarker;
 import io.tidelog.producer.FirstBatch;
+import io.tidelog.producer.OffsetRange;
+import io.tidelog.producer.ProducerSnapshots;
+import io.tidelog.producer.ProducerState;
 import io.tidelog.producer.ProducerStateException;
 import io.tidelog.producer.ProducerStates;
 import io.tidelog.producer.TransactionGuard;
+import io.tidelog.producer.WrittenBatch;
+import io.tidelog.record.RecordBatch;
+import io.tidelog.segment.AbortedTransaction;
 import io.tidelog.segment.Segment;
+import io.tidelog.segment.SegmentSwap;
 import java.io.IOException;
 import java.nio.ByteBuffer;
 import java.nio.file.Path;
+import java.util.ArrayList;
+import java.util.Arrays;
 import java.util.List;
+import java.util.Map;
 import java.util.Optional;
+import java.util.concurrent.locks.ReentrantLock;
+import java.util.function.Function;
+import java.util.stream.Collectors;
 
 /**
- * The log of one partition. One writer at a time, any number of readers without a lock; made by the
- * recovery package's opener. {@link LogAppender} has the way of an append.
+ * The log of one partition. This class alone holds the partition's locks and publishes its {@link
+ * LogView}. There is one writer at a time; readers take no lock and work on one view.
+ *
+ * <p>An append validates its batches outside the lock. Under the lock it checks producer state,
+ * rolls if necessary, assigns offsets, writes, and publishes the next view. Readers see nothing of
+ * a batch before that, and the bytes of a failed write are truncated.
+ *
+ * <p>Lock order: {@code flushLock}, then {@code lock}. A flush holds only the first and an append
+ * only the second, so appends continue during an fsync. Listeners are called after the change, with
+ * no lock held.
  */
 public final class PartitionLog {
   private static final long RETRY_MS = 1000;
+  private static final long NO_PENDING_START = -1;
 
   private final Identity identity;
   private final LogSurroundings around;
-  private final LogWriter writer;
-  private final LogAppender appender;
+  private final LogHost host;
+  private final LeaderEpochs epochs;
+  private final LogProducers producers;
+  private final Flusher flusher;
+  private final RollRule rollRule;
+  private final SegmentDisposal disposal;
+  private final AbortedSearch abortedSearch;
   private final LogReader reader;
-  private final LogStart start;
-  private final LogListeners listeners = new LogListeners();
+  private final ListenerSet<LogListener> listeners = new ListenerSet<>();
+
+  /** Held to flush, and to remove, replace or close segment files. Guards the flusher. */
+  private final ReentrantLock flushLock = new ReentrantLock();
+
+  /** Held to publish a view. Guards the producer state and the end of the active segment. */
+  private final ReentrantLock lock = new ReentrantLock();
+
+  private volatile LogSettings settings;
+  private volatile LogView view;
+  private volatile LogClosedException closed;
+
+  /** A new log start offset that is being checkpointed and is not published yet. */
+  private volatile long pendingStart = NO_PENDING_START;
+
   private boolean isReleased;
 
   /**
-   * Which log this is.
+   * Identifies a log.
    *
    * @param topicPartition its name
-   * @param topicId its topic's id
-   * @param directory its folder
+   * @param topicId the id of its topic
+   * @param directory its directory when it was opened
    */
   public record Identity(TopicPartition topicPartition, TopicId topicId, Path directory) {}
 
@@ -44,12 +86,21 @@ public final class PartitionLog {
       Identity identity, LogSurroundings around, LogSettings settings, LogContents contents) {
     this.identity = identity;
     this.around = around;
-    this.writer = new LogWriter(identity, around, settings, contents);
-    this.appender = new LogAppender(this, writer, around);
-    AbortedCheck check = new AbortedCheck(writer, around);
-    this.reader = new LogReader(identity.topicPartition.toString(), new AbortedSearch(check));
-    this.start = new LogStart(this, around.host(), writer);
+    this.host = around.host();
+    this.settings = settings;
+    this.epochs = contents.epochs();
+    this.producers = contents.producers();
+    this.flusher = new Flusher(around.disk(), around.clock(), contents);
+    this.rollRule = new RollRule(around.clock(), around.random());
+    this.disposal = new SegmentDisposal(around.disk(), host::later, host::noticed);
+    this.abortedSearch = new AbortedSearch(this::checkTxnIndex);
+    this.reader = new LogReader(identity.topicPartition.toString(), abortedSearch);
+    Segment[] segments = contents.segments().toArray(Segment[]::new);
+    this.view = viewOf(segments, contents.start(), contents.end(), contents.end());
+    rollRule.drawJitter(settings);
   }
+
+  // ---- State
 
   public TopicPartition topicPartition() {
     return identity.topicPartition;
@@ -59,73 +110,179 @@ public final class PartitionLog {
     return identity.topicId;
   }
 
-  /** The partition's folder now; it has another name once the log is deleted. */
+  /** The partition's current directory. */
   public Path directory() {
-    return view().directory();
+    return view.directory();
   }
 
-  /** The offsets now. */
+  /** The current offsets. */
   public LogView view() {
-    return writer.view();
+    return view;
   }
 
   public LogSettings settings() {
-    return writer.settings();
+    return settings;
   }
 
-  /** Takes effect at once: for the next append, roll, retention run and flush. */
+  /** Applies new settings to the next append, roll, retention run and flush. */
   public void apply(LogSettings next) {
-    writer.apply(next);
+    settings = next;
   }
 
-  /** Offset below which all is durable. */
+  /** The offset below which everything is durable. */
   public long recoveryPoint() {
-    return writer.flusher().recoveryPoint();
+    return flusher.recoveryPoint();
   }
 
-  /** The start offset that a checkpoint is to hold: the one now, or the one that comes next. */
+  /** The log start offset that a checkpoint must hold: the current one, or a pending newer one. */
   public long startToSave() {
-    return start.toSave();
+    long pending = pendingStart; // Read first: it is cleared only after the view is published.
+    return Math.max(pending, view.start());
   }
 
-  /** The segments now, by rising base offset. The last one is active. */
+  /** Read-only descriptions of the segments, by ascending base offset. The last one is active. */
+  public List<SegmentInfo> segmentInfos() {
+    return Arrays.stream(view.segments()).map(SegmentInfo::new).toList();
+  }
+
+  /**
+   * The live segments, by ascending base offset. Prefer {@link #segmentInfos}: changing one of
+   * these bypasses the log's lock and corrupts the log.
+   */
   public List<Segment> segments() {
-    return List.of(view().segments());
+    return List.of(view.segments());
   }
 
-  /** Bytes of all segments' logs. */
+  /** The total size of the segments' {@code .log} files. */
   public long sizeBytes() {
-    return segments().stream().mapToLong(Segment::sizeBytes).sum();
-  }
-
-  LogWriter writer() {
-    return writer;
+    return Arrays.stream(view.segments()).mapToLong(Segment::sizeBytes).sum();
   }
 
   public boolean isClosed() {
-    return writer.isClosed();
+    return closed != null;
   }
 
-  /** Tells the listener of every move from now on; adding it again has no effect. */
+  /** Notifies the listener of every later change of the offsets. Adding it again has no effect. */
   public void addListener(LogListener listener) {
     listeners.add(listener);
   }
 
-  /** No effect if it does not listen. A move that is under way may still be told. */
+  /** Removes the listener, if present. A change in progress may still notify it. */
   public void removeListener(LogListener listener) {
     listeners.remove(listener);
   }
 
+  /** Where a leader epoch ends in this log. */
+  public EpochEnd endOfEpoch(int leaderEpoch) {
+    return epochs.endOf(leaderEpoch, view.end());
+  }
+
+  /** The largest leader epoch in this log, or -1. */
+  public int latestEpoch() {
+    return epochs.latest();
+  }
+
+  /** The leader epoch of the record at this offset, or -1. */
+  public int epochAt(long offset) {
+    return epochs.at(offset);
+  }
+
   /**
-   * Validates one batch, numbers it in place (base offset and leader epoch in the given buffer),
-   * writes it and publishes it. With page-cache durability the high watermark has moved when this
-   * returns; with fsync it moves later (listen).
+   * The current view.
    *
-   * @throws io.tidelog.record.InvalidBatchException the batch breaks a rule; nothing was written
-   * @throws ProducerStateException sequence, epoch or transaction refused; nothing was written
    * @throws LogClosedException the log is closed or has failed
-   * @throws NoRoomException from a client, while what is free is kept; nothing was written
-   * @throws io.tidelog.disk.DiskFullException no room; nothing was published
+   */
+  LogView openView() {
+    requireOpen();
+    return view;
+  }
+
+  private void requireOpen() {
+    if (closed != null) {
+      throw closed;
+    }
+  }
+
+  /** Publishes a view whose offsets have not decreased. Only truncation may lower them. */
+  private void publish(LogView next) {
+    LogView before = view;
+    BrokenInvariant.check(
+        before.highWatermark() <= next.highWatermark(),
+        "old high watermark <= new high watermark",
+        before.highWatermark(),
+        next.highWatermark());
+    BrokenInvariant.check(
+        before.end() <= next.end(), "old end offset <= new end offset", before.end(), next.end());
+    publishTruncated(next);
+  }
+
+  private void publishTruncated(LogView next) {
+    BrokenInvariant.check(lock.isHeldByCurrentThread(), "a view is published under the log's lock");
+    BrokenInvariant.check(
+        view.start() <= next.start(),
+        "old start offset <= new start offset",
+        view.start(),
+        next.start());
+    view = next;
+  }
+
+  private LogView viewOf(Segment[] segments, long start, long highWatermark, long end) {
+    return new LogView(
+        segments,
+        new LogView.Offsets(start, lastStableOffset(start, highWatermark), highWatermark, end),
+        segments[segments.length - 1].sizeBytes());
+  }
+
+  private long lastStableOffset(long start, long highWatermark) {
+    return Math.max(start, producers.states().stableBelow(highWatermark));
+  }
+
+  /** Work on files that runs under a lock. */
+  @FunctionalInterface
+  private interface Change {
+    void run() throws IOException;
+  }
+
+  private static void holding(ReentrantLock held, Change change) throws IOException {
+    held.lock();
+    try {
+      change.run();
+    } finally {
+      held.unlock();
+    }
+  }
+
+  /** Runs a change while no other thread appends to, flushes or closes the log. */
+  private void exclusively(Change change) throws IOException {
+    flushLock.lock();
+    lock.lock();
+    try {
+      requireOpen();
+      change.run();
+    } finally {
+      lock.unlock();
+      flushLock.unlock();
+    }
+  }
+
+  void notifyListeners() {
+    for (LogListener listener : listeners.snapshot()) {
+      listener.moved(this);
+    }
+  }
+
+  // ---- Append
+
+  /**
+   * Validates one batch, writes its base offset and leader epoch into the given buffer, and appends
+   * it. With page-cache durability the high watermark has advanced when this returns; with fsync it
+   * advances later, and listeners are notified.
+   *
+   * @throws io.tidelog.record.InvalidBatchException the batch is invalid; nothing was written
+   * @throws ProducerStateException its sequence, epoch or transaction is wrong; nothing was written
+   * @throws LogClosedException the log is closed or has failed
+   * @throws NoRoomException a client's batch would use the disk reserve; nothing was written
+   * @throws DiskFullException the disk is full; nothing was published
    */
   public Appended append(ByteBuffer produced, int leaderEpoch, AppendSource source)
       throws IOException {
@@ -133,79 +290,272 @@ public final class PartitionLog {
   }
 
   /**
-   * As {@link #append(ByteBuffer, int, AppendSource)}, for a batch with which a producer begins a
-   * transaction here.
+   * Like {@link #append(ByteBuffer, int, AppendSource)}, for the first batch of a transaction in
+   * this partition.
    *
-   * @param guard from {@link #guardTransaction}, after the transaction coordinator has said that
-   *     this partition is part of the transaction
+   * @param guard from {@link #guardTransaction}, once the transaction coordinator has confirmed
+   *     that this partition is part of the transaction
    */
   public Appended append(
       ByteBuffer produced, int leaderEpoch, AppendSource source, TransactionGuard guard)
       throws IOException {
-    return appender.append(produced, leaderEpoch, source, guard);
+    Offer offer = new Offer(produced, leaderEpoch, source, guard);
+    appendOffers(offer);
+    return offer.outcome();
   }
 
   /**
-   * Appends clients' batches as {@link #append} does one after the other, with as few writes as can
-   * be: the kernel takes half as much for a byte of a long one. Each offer has its own outcome;
-   * those of a write that fails are refused together.
-   */
-  public void appendAll(List<Offer> offers) {
-    appender.appendAll(offers);
-  }
-
-  /**
-   * What a batch needs with which a producer begins a transaction here: to be taken before the
-   * transaction coordinator is asked whether this partition is part of the transaction.
+   * Appends the marker that ends a producer's transaction, even if none is open.
    *
-   * @return empty if the transaction is open here already in that epoch: the batch needs none
-   * @throws ProducerStateException the epoch is old
-   */
-  public Optional<TransactionGuard> guardTransaction(FirstBatch batch) {
-    return writer.askProducers(states -> states.guard(batch, around.clock().millis()));
-  }
-
-  /**
-   * Appends the marker that ends a producer's transaction, as {@link #append} does with batches. If
-   * none is open it is written all the same.
-   *
-   * @throws ProducerStateException a newer instance of the producer, or a newer coordinator, has
-   *     written here; nothing was written
+   * @throws ProducerStateException a newer producer or coordinator epoch has fenced the marker;
+   *     nothing was written
    */
   public Appended appendMarker(EndTransactionMarker marker, int leaderEpoch) throws IOException {
-    return appender.appendMarker(marker, leaderEpoch);
+    Offer offer = new Offer(marker, leaderEpoch);
+    appendOffers(offer);
+    return offer.outcome();
   }
 
   /**
-   * Whole batches beginning with the one that holds {@code offset}, as many as fit in {@code
-   * maxBytes}; the first whole batch is returned even if it is larger. Empty when {@code offset} is
-   * at the bound, or between it and the end: what is there may not be given out yet.
-   *
-   * @throws OffsetOutOfRangeException below the start or above the end
-   * @throws io.tidelog.segment.CorruptLogException the file has no batch where one should be
+   * Appends clients' batches with the same result as one {@link #append} each, but with as few
+   * writes as possible, since large writes cost the kernel less per byte. Each offer gets its own
+   * outcome; offers that share a failed write are rejected together.
    */
-  public LogSlice read(long offset, int maxBytes, ReadUpTo upTo) throws IOException {
-    return ask(now -> reader.read(now, new LogReader.Request(offset, maxBytes, upTo)));
+  public void appendAll(List<Offer> offers) {
+    appendOffers(offers.toArray(Offer[]::new));
   }
 
-  /** A question to one view; null if a segment of that went out of service meanwhile. */
-  @FunctionalInterface
-  private interface Question<T> {
-    T to(LogView view) throws IOException;
-  }
-
-  private <T> T ask(Question<T> question) throws IOException {
-    while (true) {
-      writer.requireOpen();
-      T answer = question.to(view());
-      if (answer != null) {
-        return answer;
+  /** The only append path. */
+  private void appendOffers(Offer... offers) {
+    try (Validation validation = around.validations().borrow()) {
+      long nowMs = around.clock().millis();
+      int from = 0;
+      for (int i = 0; i < offers.length; i++) {
+        offers[i].validate(validation, settings, nowMs);
+        // The next validation would overwrite a batch that is in the validator's buffer.
+        if (i == offers.length - 1 || offers[i].isInValidatorBuffer()) {
+          write(offers, from, i + 1);
+          from = i + 1;
+        }
       }
-      Thread.onSpinWait();
+    }
+    afterAppend(offers);
+  }
+
+  private void write(Offer[] offers, int from, int to) {
+    int next = from;
+    while (next < to && !offers[next].isPending()) {
+      next++;
+    }
+    if (next == to) {
+      return;
+    }
+    lock.lock();
+    try {
+      while (next < to) {
+        next = offers[next].isPending() ? writeRun(offers, next, to) : next + 1;
+      }
+    } finally {
+      lock.unlock();
     }
   }
 
-  /** As {@link #read}, but empty if the first batch does not fit in {@code maxBytes}. */
+  /**
+   * Appends one offer together with the following ones that can share its write.
+   *
+   * @return the index of the first offer that it did not handle
+   */
+  private int writeRun(Offer[] offers, int first, int limit) {
+    int end = first + 1;
+    try {
+      Offer head = offers[first];
+      if (!admit(head)) {
+        return end;
+      }
+      if (rollRule.isDue(view, head.batch(), settings)) {
+        roll();
+      }
+      head.assignOffsets(view.end());
+      BatchRun run = end < limit ? new BatchRun(head.batch()) : null;
+      for (; end < limit; end++) {
+        Offer next = offers[end];
+        if (next.isPending()) {
+          if (!canJoin(run, next)) {
+            break;
+          }
+          next.assignOffsets(run.nextOffset());
+          run.add(next.batch());
+        }
+      }
+      writeAndPublish(offers, first, end, run);
+    } catch (IOException | RuntimeException e) {
+      for (int i = first; i < end; i++) {
+        if (offers[i].isPending()) {
+          offers[i].reject(e);
+        }
+      }
+    }
+    return end;
+  }
+
+  /** Checks producer state and free space. Returns false for a duplicate, which it accepts. */
+  private boolean admit(Offer offer) throws IOException {
+    requireOpen();
+    Optional<WrittenBatch> duplicate = offer.checkAgainst(producers);
+    if (duplicate.isPresent()) {
+      offer.accept(Appended.again(duplicate.get(), view.start()));
+      return false;
+    }
+    if (offer.isFromClient()) {
+      host.takeRoom(view.directory(), offer.batch().sizeBytes());
+    }
+    return true;
+  }
+
+  /** Any doubt ends a run, so that shared writes produce the same files as single appends. */
+  private boolean canJoin(BatchRun run, Offer offer) throws IOException {
+    return rollRule.allowsAfter(run, view.active(), offer.batch(), settings)
+        && isNextInSequence(run, offer)
+        && host.takeKnownRoom(view.directory(), offer.batch().sizeBytes());
+  }
+
+  private boolean isNextInSequence(BatchRun run, Offer offer) {
+    RecordBatch earlier = run.lastOfProducerOf(offer.batch());
+    if (earlier != null) {
+      return producers.states().continues(earlier, offer.batch());
+    }
+    try {
+      return offer.checkAgainst(producers).isEmpty();
+    } catch (ProducerStateException reportedWhenItStartsTheNextRun) {
+      return false;
+    }
+  }
+
+  /**
+   * @param run null for a last or only offer, which needs no gathering write
+   */
+  private void writeAndPublish(Offer[] offers, int from, int to, BatchRun run) throws IOException {
+    Segment active = view.active();
+    try {
+      if (run != null) {
+        active.writeAhead(run.batches());
+      }
+      for (int i = from; i < to; i++) {
+        if (offers[i].isPending()) {
+          RecordBatch batch = offers[i].batch();
+          if (run != null) {
+            active.note(batch);
+          } else {
+            active.append(batch);
+          }
+          offers[i].accept(publishBatch(batch));
+        }
+      }
+    } catch (IOException | RuntimeException e) {
+      try {
+        active.cutExcess();
+      } catch (IOException alsoFailed) {
+        // Nothing may be appended after bytes that cannot be removed.
+        e.addSuppressed(alsoFailed);
+        fail(e instanceof IOException failed ? failed : alsoFailed);
+      }
+      throw e;
+    }
+  }
+
+  /** Applies the last batch of the active segment to epochs and producers, and publishes it. */
+  private Appended publishBatch(RecordBatch batch) throws IOException {
+    LogView before = view;
+    BrokenInvariant.check(
+        batch.baseOffset() == before.end(),
+        "base offset of an appended batch == end offset",
+        batch.baseOffset(),
+        before.end());
+    epochs.note(batch.leaderEpoch(), batch.baseOffset());
+    Optional<AbortedTransaction> aborted = producers.apply(batch);
+    if (aborted.isPresent()) {
+      try {
+        before.active().aborted().append(aborted.get());
+      } catch (IOException e) {
+        fail(e); // Without the entry, read_committed consumers would get the aborted records.
+        throw e;
+      }
+    }
+    long end = batch.nextOffset();
+    long highWatermark = commitment().highWatermarkAfter(before.highWatermark(), end);
+    long stable = lastStableOffset(before.start(), highWatermark);
+    publish(before.withEnd(end, before.active().sizeBytes(), highWatermark, stable));
+    return Appended.now(batch, before.start());
+  }
+
+  /** Commits, flushes and notifies, outside the lock. */
+  private void afterAppend(Offer[] offers) {
+    int written = 0;
+    for (Offer offer : offers) {
+      written += offer.isWritten() ? 1 : 0;
+    }
+    if (written == 0) {
+      return;
+    }
+    try {
+      commitment().written(this, written);
+      flushIfDue();
+      notifyListeners();
+    } catch (IOException | RuntimeException e) {
+      for (Offer offer : offers) {
+        if (offer.isAccepted()) {
+          offer.reject(e);
+        }
+      }
+    }
+  }
+
+  private Commitment commitment() {
+    return host.commitment(settings.durability());
+  }
+
+  /** Seals the active segment and starts a new one at the end offset. Requires the lock. */
+  private void roll() throws IOException {
+    LogView before = view;
+    Segment sealed = before.active();
+    sealed.seal();
+    producers.takeSnapshot(before.end());
+    Segment[] segments = Arrays.copyOf(before.segments(), before.segmentCount() + 1);
+    segments[before.segmentCount()] = Segment.create(segmentSetting(directory()), before.end());
+    publish(before.withSegments(segments));
+    rollRule.drawJitter(settings);
+    host.later(0, () -> flushAfterRoll(sealed));
+  }
+
+  /** Rolls unless the active segment is empty. */
+  void rollIfNotEmpty() throws IOException {
+    exclusively(
+        () -> {
+          if (view.active().sizeBytes() > 0) {
+            roll();
+          }
+        });
+  }
+
+  private Segment.Setting segmentSetting(Path directory) {
+    return around.segmentSetting(directory, settings);
+  }
+
+  // ---- Read
+
+  /**
+   * Reads whole batches, starting with the one that contains {@code offset}, up to {@code
+   * maxBytes}. The first batch is returned even if it is larger. The result is empty if {@code
+   * offset} is between the bound and the end offset.
+   *
+   * @throws OffsetOutOfRangeException below the start offset or above the end offset
+   * @throws io.tidelog.segment.CorruptLogException the segment is corrupt at this offset
+   */
+  public LogSlice read(long offset, int maxBytes, ReadUpTo upTo) throws IOException {
+    return query(now -> reader.read(now, new LogReader.Request(offset, maxBytes, upTo)));
+  }
+
+  /** Like {@link #read}, but empty if the first batch does not fit in {@code maxBytes}. */
   public LogSlice readWithin(long offset, int maxBytes, ReadUpTo upTo) throws IOException {
     LogSlice slice = read(offset, maxBytes, upTo);
     if (slice.sizeBytes() <= maxBytes) {
@@ -215,170 +565,638 @@ public final class PartitionLog {
     return LogSlice.EMPTY;
   }
 
-  /**
-   * The lowest offset, at or after the start and below the bound, whose timestamp is at or after
-   * the target.
-   */
+  /** The lowest readable offset below the bound whose timestamp is at or after the target. */
   public OffsetAtTime offsetAtTime(long timestampMs, ReadUpTo upTo) throws IOException {
-    return ask(now -> TimeSearch.in(now, around, search -> search.atOrAfter(timestampMs, upTo)));
+    return query(
+        now ->
+            TimeSearch.in(
+                now, around.validations(), search -> search.atOrAfter(timestampMs, upTo)));
   }
 
   /** The first record that has the largest timestamp. */
   public OffsetAtTime offsetOfMaxTimestamp() throws IOException {
-    return ask(now -> TimeSearch.in(now, around, TimeSearch::latest));
+    return query(now -> TimeSearch.in(now, around.validations(), TimeSearch::latest));
   }
 
-  /** Where a leader epoch ends here. */
-  public EpochEnd endOfEpoch(int leaderEpoch) {
-    return writer.epochs().endOf(leaderEpoch, view().end());
+  /** A query on one view; returns null if one of the view's segments was retired meanwhile. */
+  @FunctionalInterface
+  private interface Query<T> {
+    T on(LogView view) throws IOException;
   }
 
-  /** The largest leader epoch written here, or -1. */
-  public int latestEpoch() {
-    return writer.epochs().latest();
+  private <T> T query(Query<T> query) throws IOException {
+    while (true) {
+      T result = query.on(openView());
+      if (result != null) {
+        return result;
+      }
+      Thread.onSpinWait();
+    }
   }
 
-  /** Leader epoch of the record at this offset, or -1. */
-  public int epochAt(long offset) {
-    return writer.epochs().at(offset);
+  // ---- Producers and transactions
+
+  /**
+   * Returns the guard that the first batch of a transaction needs. Take it before asking the
+   * transaction coordinator whether this partition is part of the transaction.
+   *
+   * @return empty if the transaction is already open here in that epoch
+   * @throws ProducerStateException the producer epoch is stale
+   */
+  public Optional<TransactionGuard> guardTransaction(FirstBatch batch) {
+    return withProducers(states -> states.guard(batch, around.clock().millis()));
   }
 
-  /** What is remembered of each producer, all at one moment. */
+  /** A consistent snapshot of the state of all producers. */
   public List<ActiveProducer> activeProducers() {
-    return writer.askProducers(ProducerStates::active);
+    return withProducers(ProducerStates::active);
   }
 
-  /** What is remembered of one. */
+  /** The state of one producer. */
   public Optional<ActiveProducer> activeProducer(long producerId) {
-    return writer.askProducers(states -> states.active(producerId));
+    return withProducers(states -> states.active(producerId));
   }
 
-  /** Forgets producers that wrote nothing for longer than producer.id.expiration.ms. */
+  /** Removes producers that have been idle for longer than producer.id.expiration.ms. */
   public void expireProducers() {
-    writer.expireProducers();
+    withProducers(
+        states -> {
+          states.removeExpired(producerCutoffMs());
+          return null;
+        });
   }
 
   /**
-   * deleteRecords: makes it durable that the log starts here, then lets nobody read below. No
-   * effect if the start is past it already. Segments that lie below go with the next retention run.
+   * The outcome of the transaction that contains a producer's batch, as read_committed consumers
+   * see it. This holds even if the marker is lost; {@link TransactionReplay} has the rule.
    *
-   * @throws OffsetOutOfRangeException above the high watermark
+   * @param offset the base offset of a transactional batch of this producer
+   * @return empty while the transaction is open
+   */
+  public Optional<EndTransactionMarker.Outcome> transactionOutcome(long producerId, long offset)
+      throws IOException {
+    boolean isOpen =
+        offset >= view.stable()
+            && activeProducer(producerId)
+                .filter(producer -> producer.transactionStart().orElse(Long.MAX_VALUE) <= offset)
+                .isPresent();
+    if (isOpen) {
+      return Optional.empty();
+    }
+    boolean isAborted =
+        abortedBetween(offset, offset + 1).stream()
+            .anyMatch(aborted -> aborted.producerId() == producerId);
+    return Optional.of(
+        isAborted ? EndTransactionMarker.Outcome.ABORT : EndTransactionMarker.Outcome.COMMIT);
+  }
+
+  /** The aborted transactions that overlap a range of offsets. */
+  List<AbortedTransaction> abortedBetween(long from, long upTo) throws IOException {
+    return query(
+        now -> {
+          long first = Math.max(from, now.start());
+          return abortedSearch.between(now, now.floor(first), first, upTo);
+        });
+  }
+
+  /** The last batch of each known producer, by producer id. */
+  Map<Long, LastBatch> lastBatches() {
+    return withProducers(
+        states ->
+            states.all().stream()
+                .collect(
+                    Collectors.toMap(
+                        ProducerState::producerId,
+                        state -> new LastBatch(state.lastOffset(), state.epoch()))));
+  }
+
+  private <T> T withProducers(Function<ProducerStates, T> function) {
+    lock.lock();
+    try {
+      return function.apply(producers.states());
+    } finally {
+      lock.unlock();
+    }
+  }
+
+  private long producerCutoffMs() {
+    return settings.producerCutoffMs(around.clock().millis());
+  }
+
+  private void checkTxnIndex(Segment segment, boolean discard) throws IOException {
+    holding(
+        lock,
+        () -> {
+          if (discard) {
+            segment.aborted().lose();
+          }
+          new AbortedCheck(view, producers, settings, around.clock().millis())
+              .check(segment, host::repaired);
+        });
+  }
+
+  // ---- Log start offset
+
+  /**
+   * Implements DeleteRecords: checkpoints the new log start offset, then publishes it. Has no
+   * effect if the log already starts there or later. The next retention run deletes the segments
+   * below it.
+   *
+   * @throws OffsetOutOfRangeException negative, or above the high watermark
    */
   public void advanceStart(long offset) throws IOException {
-    if (start.advanceTo(offset)) {
-      tellListeners();
+    flushLock.lock();
+    try {
+      LogView now = openView();
+      if (offset > now.highWatermark() || offset < 0) {
+        throw outOfRange(offset, now.highWatermark());
+      }
+      if (offset <= now.start()) {
+        return;
+      }
+      saveStart(offset);
+      publishStart(offset);
+    } finally {
+      pendingStart = NO_PENDING_START;
+      flushLock.unlock();
     }
+    notifyListeners();
   }
 
   /**
-   * Drops the segments that lie wholly below an offset; the start offset moves up to what is left,
-   * durably, before any file goes. If that is the whole log, a new segment is begun first.
+   * Deletes the segments that are entirely below an offset. The new log start offset is durable
+   * before any file is removed. If the offset covers the whole log, the log rolls first.
    *
-   * @return how many segments went
+   * @return the number of deleted segments
    */
   public int dropSegmentsBelow(long offset) throws IOException {
-    int dropped = start.dropSegmentsBelow(offset);
-    if (dropped > 0) {
-      tellListeners();
+    int count = 0;
+    flushLock.lock();
+    try {
+      requireOpen();
+      rollIfAllBelow(offset);
+      LogView now = view;
+      while (count < now.segmentCount() - 1
+          && now.endOf(count) <= Math.min(offset, now.highWatermark())) {
+        count++;
+      }
+      if (count == 0) {
+        return 0;
+      }
+      dropOldest(now, count);
+    } finally {
+      pendingStart = NO_PENDING_START;
+      flushLock.unlock();
     }
-    return dropped;
+    notifyListeners();
+    return count;
   }
 
+  private void rollIfAllBelow(long offset) throws IOException {
+    lock.lock();
+    try {
+      LogView now = view;
+      if (offset >= now.end() && now.active().sizeBytes() > 0 && now.highWatermark() == now.end()) {
+        roll();
+      }
+    } catch (DiskFullException full) {
+      // The sealed segments can still be deleted, which frees space.
+    } finally {
+      lock.unlock();
+    }
+  }
+
+  private void dropOldest(LogView now, int count) throws IOException {
+    long firstKept = now.segment(count).baseOffset();
+    long start = Math.max(now.start(), firstKept);
+    SegmentDisposal.Order order = SegmentDisposal.Order.ANY;
+    try {
+      saveStart(start);
+    } catch (DiskFullException full) {
+      // A full disk must be able to free space. The first remaining file name then gives the start.
+      order = SegmentDisposal.Order.OLDEST_FIRST;
+    }
+    publishStart(start);
+    holding(
+        lock,
+        () -> {
+          producers.dropSnapshotsBelow(firstKept);
+          publish(
+              view.withSegments(Arrays.copyOfRange(view.segments(), count, view.segmentCount())));
+        });
+    disposal.setAside(
+        List.of(Arrays.copyOf(now.segments(), count)), order, settings.fileDeleteDelayMs());
+  }
+
+  /** Comes before publishing, so that a start offset that anyone has seen survives a crash. */
+  private void saveStart(long start) throws IOException {
+    pendingStart = start;
+    host.saveStart(this);
+    epochs.saveFrom(start);
+  }
+
+  private void publishStart(long start) {
+    lock.lock();
+    try {
+      publish(view.withStart(start));
+      epochs.advanceTo(start);
+    } finally {
+      lock.unlock();
+    }
+  }
+
+  private OffsetOutOfRangeException outOfRange(long offset, long bound) {
+    return new OffsetOutOfRangeException(topicPartition().toString(), offset, view.start(), bound);
+  }
+
+  // ---- Truncation
+
   /**
-   * Cuts the log so that it ends at the batch boundary at or before an offset; epochs, producer
-   * state and all offsets follow. Durable when it returns. If the disk fails meanwhile the log is
-   * closed. A transaction that compaction has passed may not be open again if its marker is cut.
+   * Durably truncates the log to the batch boundary at or before an offset, together with its
+   * leader epochs and producer state. A disk failure closes the log. Truncating the marker of a
+   * transaction that compaction has already processed may not reopen the transaction.
    *
    * @throws OffsetOutOfRangeException below the start offset
    */
   public void truncateTo(long offset) throws IOException {
     try {
-      writer.truncateTo(offset, this);
+      exclusively(() -> truncate(offset));
     } finally {
-      tellListeners();
+      notifyListeners();
     }
   }
 
-  /** Makes all appended so far durable and moves the recovery point. Appends go on meanwhile. */
-  public void flush() throws IOException {
+  private void truncate(long offset) throws IOException {
+    LogView before = view;
+    if (offset < before.start()) {
+      throw outOfRange(offset, before.end());
+    }
+    if (offset >= before.end()) {
+      return;
+    }
+    TruncationPlan plan = TruncationPlan.of(before, offset);
+    LogView after = plan.view();
+    flusher.truncateTo(after.end(), after.active().baseOffset());
+    host.saveRecoveryPoint(this);
+    host.cutting(this, after.end());
+    publishTruncated(after);
     try {
-      writer.flush();
-    } finally {
-      if (isClosed()) {
-        tellListeners();
+      publish(
+          viewOf(truncateFiles(before, after), after.start(), after.highWatermark(), after.end()));
+      if (plan.fileEnd() < after.end()) {
+        roll(); // Offsets below the log start offset must not be assigned again.
       }
-    }
-  }
-
-  /** Flushes if flush.messages or flush.ms ask for it. */
-  public void flushIfDue() throws IOException {
-    if (writer.flusher().isDue(view(), settings())) {
-      flush();
-    }
-  }
-
-  /** The group sync's part: what was written is made durable and committed; nobody is told yet. */
-  void syncAndCommit() {
-    try {
-      writer.commitTo(writer.flush());
-    } catch (LogClosedException goneMeanwhile) {
-      // There is nothing to commit.
     } catch (IOException e) {
-      if (!isClosed()) {
-        around.host().noticed(this + " waits for its disk: " + e.getMessage());
-        around.host().later(RETRY_MS, () -> writer.commitment().written(this, 1));
-      }
+      fail(e);
+      throw e;
     }
   }
 
   /**
-   * A clean stop: everything is durable, with complete indexes and a producer snapshot at the end
-   * offset. No effect if the log is out of service already.
+   * Each step is durable before the next, so a crash cannot leave truncated data behind new
+   * appends.
    *
-   * @throws IOException if that cannot be had, because the disk fails now or has failed before
+   * @return the remaining segments; the last one is reopened as the active segment
    */
-  public void close() throws IOException {
-    writer.flusher().lock().lock();
+  private Segment[] truncateFiles(LogView before, LogView after) throws IOException {
+    disposal.setAside(
+        List.of(Arrays.copyOfRange(before.segments(), after.segmentCount(), before.segmentCount())),
+        SegmentDisposal.Order.NEWEST_FIRST,
+        settings.fileDeleteDelayMs());
+    Segment old = after.active();
+    old.retire();
+    Segment reopened = Segment.openActive(segmentSetting(before.directory()), old.baseOffset());
     try {
-      writer.shut(new LogClosedException(identity.topicPartition + " is closed", null));
-      if (!isReleased) {
-        writer.finish();
-        release();
-      }
-    } finally {
-      writer.flusher().lock().unlock();
+      reopened.truncateTo(after.publishedBytes(after.segmentCount() - 1));
+      reopened.aborted().truncateTo(after.end());
+      reopened.syncLog();
+      epochs.truncateTo(after.end(), after.start());
+      epochs.save();
+      Segment[] remaining = after.segments().clone();
+      remaining[remaining.length - 1] = reopened;
+      producers.restore(
+          List.of(remaining),
+          new OffsetRange(after.start(), after.end()),
+          producerCutoffMs(),
+          host::repaired);
+      around.disk().syncDirectory(before.directory());
+      old.unpin();
+      return remaining;
+    } catch (IOException e) {
+      reopened.unpin();
+      throw e;
     }
-    tellListeners();
   }
 
-  /** Takes the log out of service as it is. */
-  public void abandon() throws IOException {
-    writer.flusher().lock().lock();
+  // ---- Compaction
+
+  /**
+   * Durably replaces the first {@code count} sealed segments of a range with one new segment.
+   *
+   * @throws LogChangedException a segment of the range is no longer in the log; nothing is replaced
+   * @throws IOException nothing is replaced, or the log is closed and recovery completes the swap
+   */
+  void replaceSegments(List<Segment> range, int count, SegmentSwap swap) throws IOException {
+    List<Segment> old = List.copyOf(range.subList(0, count));
+    List<Segment> pinned = new ArrayList<>();
+    flushLock.lock();
     try {
-      writer.shut(new LogClosedException(identity.topicPartition + " is out of service", null));
-      release();
+      indexOfRange(openView(), range);
+      // Open the old files before the new segment takes their names.
+      for (Segment segment : old) {
+        if (!segment.pin()) {
+          throw new LogChangedException("Segment " + segment + " is no longer in the log");
+        }
+        pinned.add(segment);
+      }
+      commitSwap(swap);
+      completeSwap(range, old, swap);
     } finally {
-      writer.flusher().lock().unlock();
+      try {
+        unpin(pinned);
+      } finally {
+        flushLock.unlock();
+      }
+      if (isClosed()) {
+        notifyListeners();
+      }
     }
-    tellListeners();
+  }
+
+  private int indexOfRange(LogView now, List<Segment> range) throws LogChangedException {
+    int first = now.floor(range.get(0).baseOffset());
+    for (int i = 0; i < range.size(); i++) {
+      if (first + i >= now.segmentCount() - 1 || now.segment(first + i) != range.get(i)) {
+        throw new LogChangedException(
+            "%s: segment %s was truncated or deleted during compaction"
+                .formatted(topicPartition(), range.get(i)));
+      }
+    }
+    return first;
+  }
+
+  private void commitSwap(SegmentSwap swap) throws IOException {
+    try {
+      swap.commit();
+    } catch (IOException e) {
+      try {
+        swap.undo();
+      } catch (IOException alsoFailed) {
+        e.addSuppressed(alsoFailed);
+        fail(e);
+      }
+      throw e;
+    }
+  }
+
+  private void completeSwap(List<Segment> range, List<Segment> old, SegmentSwap swap)
+      throws IOException {
+    try {
+      swap.sync();
+      old.forEach(Segment::retire);
+      disposal.setAside(old, SegmentDisposal.Order.OLDEST_FIRST, settings.fileDeleteDelayMs());
+      swap.finish();
+      Segment replacement = Segment.open(segmentSetting(directory()), swap.baseOffset());
+      try {
+        exclusively(
+            () -> {
+              int first = indexOfRange(view, range);
+              List<Segment> segments = new ArrayList<>(List.of(view.segments()));
+              segments.subList(first, first + old.size()).clear();
+              segments.add(first, replacement);
+              publish(view.withSegments(segments.toArray(Segment[]::new)));
+              producers.dropSnapshotsAt(old.stream().skip(1).map(Segment::baseOffset).toList());
+            });
+      } catch (IOException | LogClosedException e) {
+        replacement.unpin();
+        throw e;
+      }
+    } catch (IOException e) {
+      fail(e);
+      throw e;
+    }
+  }
+
+  private static void unpin(List<Segment> segments) throws IOException {
+    for (Segment segment : segments) {
+      segment.unpin();
+    }
+  }
+
+  // ---- Move to another directory
+
+  /** The copy that a log moves to. Both methods run while appends are blocked. */
+  interface Destination {
+    /** Completes the copy of a flushed view whose active segment is empty. It may fail safely. */
+    void prepare(LogView view) throws IOException;
+
+    /** Renames the directories and returns the log's new one. A failure closes the log. */
+    Path activate() throws IOException;
+  }
+
+  /** Completes the copy in a directory and continues the log there. */
+  void moveTo(Path copy, Destination destination) throws IOException {
+    try {
+      exclusively(
+          () -> {
+            advanceHighWatermark(sync());
+            rollIfNotEmpty();
+            epochs.save();
+            epochs.copyTo(new LeaderEpochCheckpoint(around.disk(), copy));
+            destination.prepare(view);
+            switchTo(destination);
+          });
+    } finally {
+      notifyListeners();
+    }
+  }
+
+  private void switchTo(Destination destination) throws IOException {
+    LogView before = view;
+    List<Segment> old = List.of(before.segments());
+    old.forEach(Segment::retire);
+    try {
+      Path directory = destination.activate();
+      Segment.Setting setting = segmentSetting(directory);
+      Segment[] segments = new Segment[old.size()];
+      for (int i = 0; i < segments.length - 1; i++) {
+        segments[i] = Segment.open(setting, old.get(i).baseOffset());
+      }
+      segments[segments.length - 1] = Segment.openActive(setting, before.active().baseOffset());
+      LogView after = before.withSegments(segments);
+      producers.moveTo(ProducerSnapshots.open(around.disk(), directory));
+      epochs.moveTo(new LeaderEpochCheckpoint(around.disk(), directory));
+      flusher.moved(after);
+      publish(after);
+    } catch (IOException e) {
+      fail(e);
+      throw e;
+    } catch (RuntimeException e) {
+      fail(new IOException(e));
+      throw e;
+    }
+    unpin(old);
+  }
+
+  // ---- Flush
+
+  /** Makes all appends so far durable and advances the recovery point. Does not block appends. */
+  public void flush() throws IOException {
+    try {
+      sync();
+    } finally {
+      if (isClosed()) {
+        notifyListeners();
+      }
+    }
+  }
+
+  /** Flushes if flush.messages or flush.ms require it. */
+  public void flushIfDue() throws IOException {
+    if (flusher.isDue(view, settings)) {
+      flush();
+    }
+  }
+
+  /** Flushes and returns the offset below which records are durable. A failed fsync is fatal. */
+  private long sync() throws IOException {
+    flushLock.lock();
+    try {
+      return flusher.flush(openView());
+    } catch (SyncFailedException e) {
+      fail(e);
+      throw e;
+    } finally {
+      flushLock.unlock();
+    }
+  }
+
+  /** Flushes and advances the high watermark for {@link GroupSync}, which then notifies. */
+  void syncAndCommit() {
+    try {
+      advanceHighWatermark(sync());
+    } catch (LogClosedException closedMeanwhile) {
+      // There is nothing to commit.
+    } catch (IOException e) {
+      if (!isClosed()) {
+        host.noticed(
+            "%s: flush failed and will be retried; acknowledgements are delayed: %s"
+                .formatted(topicPartition(), e.getMessage()));
+        host.later(RETRY_MS, () -> commitment().written(this, 1));
+      }
+    }
+  }
+
+  private void advanceHighWatermark(long offset) {
+    lock.lock();
+    try {
+      LogView before = view;
+      long next = Math.max(before.highWatermark(), Math.min(offset, before.end()));
+      publish(before.withHighWatermark(next, lastStableOffset(before.start(), next)));
+    } finally {
+      lock.unlock();
+    }
+  }
+
+  /** Makes a sealed segment durable, so that recovery need not read it after a crash. */
+  private void flushAfterRoll(Segment sealed) {
+    try {
+      sync();
+      host.flushed(directory(), sealed.sizeBytes());
+    } catch (LogClosedException closedMeanwhile) {
+      // There is nothing to flush.
+    } catch (IOException e) {
+      if (!isClosed()) {
+        host.noticed(topicPartition() + " could not be flushed: " + e.getMessage());
+      }
+    }
+  }
+
+  // ---- Close
+
+  /**
+   * Closes the log cleanly: everything is durable, with complete indexes and a producer snapshot at
+   * the end offset. Has no effect if the log was already closed or abandoned.
+   *
+   * @throws IOException if the disk fails now or has failed before
+   */
+  public void close() throws IOException {
+    holding(
+        flushLock,
+        () -> {
+          markClosed(new LogClosedException(topicPartition() + " is closed", null));
+          if (!isReleased) {
+            finalFlush();
+            release();
+          }
+        });
+    notifyListeners();
+  }
+
+  private void finalFlush() throws IOException {
+    if (closed.getCause() instanceof IOException cause) {
+      throw new IOException(closed.getMessage(), cause);
+    }
+    try {
+      flusher.finish(view, this::advanceHighWatermark);
+    } catch (SyncFailedException e) {
+      closed = new LogClosedException(closed.getMessage() + "; its final flush failed", e);
+      throw e;
+    }
+  }
+
+  /** Takes the log offline without flushing it. */
+  public void abandon() throws IOException {
+    abandon(new LogClosedException(topicPartition() + " is offline", null));
+  }
+
+  /** Like {@link #abandon()}; later calls throw the given exception. */
+  void abandon(LogClosedException reason) throws IOException {
+    holding(
+        flushLock,
+        () -> {
+          markClosed(reason);
+          release();
+        });
+    notifyListeners();
   }
 
   private void release() throws IOException {
     if (!isReleased) {
       isReleased = true;
-      for (Segment segment : view().segments()) {
+      for (Segment segment : view.segments()) {
         segment.retire();
         segment.unpin();
       }
     }
   }
 
-  void tellListeners() {
-    listeners.tell(this);
+  /** The state on disk is unknown, so nothing may be written until recovery has run. */
+  private void fail(IOException cause) {
+    LogClosedException reason =
+        new LogClosedException(
+            topicPartition() + " is closed after a disk failure: " + cause.getMessage(), cause);
+    if (markClosed(reason)) {
+      host.noticed(reason.getMessage());
+    }
+  }
+
+  /** Rejects all later operations. Keeps the first reason, and returns whether this is it. */
+  private boolean markClosed(LogClosedException reason) {
+    lock.lock();
+    try {
+      if (closed != null) {
+        return false;
+      }
+      closed = reason;
+      return true;
+    } finally {
+      lock.unlock();
+    }
   }
 
   @Override
   public String toString() {
-    return identity.topicPartition + " (" + view() + ")";
+    return topicPartition() + " (" + view + ")";
   }
 }

@@ -1,8 +1,6 @@
 package io.tidelog.log;
 
-import io.tidelog.checkpoint.LeaderEpochCheckpoint;
 import io.tidelog.disk.Disk;
-import io.tidelog.producer.ProducerSnapshots;
 import io.tidelog.segment.Segment;
 import io.tidelog.segment.SegmentFiles;
 import java.io.Closeable;
@@ -49,7 +47,6 @@ public final class Relocation implements Closeable {
           .collect(Collectors.toUnmodifiableSet());
 
   private final PartitionLog log;
-  private final LogWriter writer;
   private final LogSurroundings around;
   private final Disk disk;
   private final Path copy;
@@ -84,7 +81,6 @@ public final class Relocation implements Closeable {
 
   private Relocation(PartitionLog log, LogSurroundings around, Path copy) {
     this.log = log;
-    this.writer = log.writer();
     this.around = around;
     this.disk = around.disk();
     this.copy = copy;
@@ -128,7 +124,7 @@ public final class Relocation implements Closeable {
    * @throws IOException if it cannot be copied; the log goes on as it is
    */
   public boolean copyPiece() throws IOException {
-    writer.requireOpen();
+    log.openView();
     if (current == null && !beginNext()) {
       return isSmall(log.view().active());
     }
@@ -149,7 +145,7 @@ public final class Relocation implements Closeable {
       return true;
     }
     if (!isSmall(view.active())) {
-      writer.alone(this::closeActive);
+      log.rollIfNotEmpty();
     }
     return !isSmall(view.active());
   }
@@ -162,12 +158,6 @@ public final class Relocation implements Closeable {
     return Arrays.stream(view.segments(), 0, view.segmentCount() - 1)
         .filter(segment -> copied.getOrDefault(segment, -1) != segment.sizeBytes())
         .findFirst();
-  }
-
-  private void closeActive() throws IOException {
-    if (log.view().active().sizeBytes() > 0) {
-      writer.roll();
-    }
   }
 
   private void copyCurrent() throws IOException {
@@ -205,26 +195,27 @@ public final class Relocation implements Closeable {
    *     failed
    */
   public void finish(Renaming renaming) throws IOException {
-    try {
-      writer.alone(
-          () -> {
-            writer.commitTo(writer.flush());
-            closeActive();
-            copyRest();
+    log.moveTo(
+        copy,
+        new PartitionLog.Destination() {
+          @Override
+          public void prepare(LogView view) throws IOException {
+            copyRest(view);
             renaming.prepare();
-            change(renaming);
-          });
-    } finally {
-      log.tellListeners();
-    }
+          }
+
+          @Override
+          public Path activate() throws IOException {
+            return renaming.carryOut();
+          }
+        });
   }
 
-  private void copyRest() throws IOException {
-    LogView view = log.view();
+  private void copyRest(LogView view) throws IOException {
     closeCurrent();
     for (Optional<Segment> next = firstMissing(view); next.isPresent(); next = firstMissing(view)) {
       if (!next.get().pin()) {
-        throw new IOException(next.get() + " is gone, expected it to be part of the log");
+        throw new IOException("Segment " + next.get() + " was removed during the move");
       }
       current = SegmentCopy.begin(disk, next.get(), copy);
       while (current != null) {
@@ -238,8 +229,6 @@ public final class Relocation implements Closeable {
     if (disk.exists(snapshot)) {
       FileCopy.copy(disk, snapshot, copy.resolve(snapshot.getFileName()), buffer);
     }
-    writer.epochs().save();
-    writer.epochs().copyTo(new LeaderEpochCheckpoint(disk, copy));
     disk.syncDirectory(copy);
   }
 
@@ -257,40 +246,6 @@ public final class Relocation implements Closeable {
         }
       }
     }
-  }
-
-  private void change(Renaming renaming) throws IOException {
-    LogView before = log.view();
-    for (Segment segment : before.segments()) {
-      segment.retire();
-    }
-    try {
-      Path folder = renaming.carryOut();
-      LogView after = before.withSegments(reopened(before, folder));
-      writer.producers().moveTo(ProducerSnapshots.open(disk, folder));
-      writer.epochs().moveTo(new LeaderEpochCheckpoint(disk, folder));
-      writer.flusher().moved(after);
-      writer.publish(after);
-    } catch (IOException e) {
-      writer.fail(e);
-      throw e;
-    } catch (RuntimeException e) {
-      writer.fail(new IOException(e));
-      throw e;
-    }
-    for (Segment segment : before.segments()) {
-      segment.unpin();
-    }
-  }
-
-  private Segment[] reopened(LogView before, Path folder) throws IOException {
-    Segment.Setting setting = around.segmentSetting(folder, log.settings());
-    Segment[] segments = new Segment[before.segmentCount()];
-    for (int i = 0; i < segments.length - 1; i++) {
-      segments[i] = Segment.open(setting, before.segment(i).baseOffset());
-    }
-    segments[segments.length - 1] = Segment.openActive(setting, before.active().baseOffset());
-    return segments;
   }
 
   private void closeCurrent() throws IOException {

@@ -3,20 +3,24 @@ package io.tidelog.log;
 import io.tidelog.record.RecordBatch;
 import io.tidelog.segment.Segment;
 import java.io.IOException;
+import java.time.InstantSource;
+import java.util.random.RandomGenerator;
 
 /** When the active segment is closed and a new one begun. Guarded by the log's lock. */
 final class RollRule {
-  private final LogSurroundings around;
+  private final InstantSource clock;
+  private final RandomGenerator random;
   private long jitterMs;
 
-  RollRule(LogSurroundings around) {
-    this.around = around;
+  RollRule(InstantSource clock, RandomGenerator random) {
+    this.clock = clock;
+    this.random = random;
   }
 
   /** Chooses what is taken off segment.ms for the segment that has become active. */
   void drawJitter(LogSettings settings) {
     long most = Math.min(settings.segmentJitterMs(), settings.segmentMs());
-    jitterMs = most == 0 ? 0 : around.random().nextLong(most);
+    jitterMs = most == 0 ? 0 : random.nextLong(most);
   }
 
   /** Whether a batch must go to a new segment; it is not numbered yet. */
@@ -44,6 +48,6 @@ final class RollRule {
 
   private long ageMs(Segment active, RecordBatch batch) throws IOException {
     long first = active.firstTimestamp();
-    return first >= 0 ? batch.maxTimestamp() - first : around.clock().millis() - active.openedMs();
+    return first >= 0 ? batch.maxTimestamp() - first : clock.millis() - active.openedMs();
   }
 }

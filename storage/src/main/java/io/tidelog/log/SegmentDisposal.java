@@ -1,5 +1,6 @@
 package io.tidelog.log;
 
+import io.tidelog.disk.Disk;
 import io.tidelog.segment.Segment;
 import io.tidelog.segment.SegmentFiles;
 import java.io.IOException;
@@ -7,16 +8,25 @@ import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.Collections;
 import java.util.List;
+import java.util.function.BiConsumer;
+import java.util.function.Consumer;
 
 /**
  * Removes the files of segments that no view shows any more: first they get another name, after
  * file.delete.delay.ms they go.
  */
 final class SegmentDisposal {
-  private final LogSurroundings around;
+  private final Disk disk;
+  private final BiConsumer<Long, Runnable> scheduler;
+  private final Consumer<String> failures;
 
-  SegmentDisposal(LogSurroundings around) {
-    this.around = around;
+  /**
+   * @param scheduler runs a task after a delay in milliseconds
+   */
+  SegmentDisposal(Disk disk, BiConsumer<Long, Runnable> scheduler, Consumer<String> failures) {
+    this.disk = disk;
+    this.scheduler = scheduler;
+    this.failures = failures;
   }
 
   /** Which segment goes first. But for any order, each goes durably before the next. */
@@ -43,13 +53,13 @@ final class SegmentDisposal {
       for (Segment segment : inOrder) {
         rename(segment, aside);
         if (order != Order.ANY) {
-          around.disk().syncDirectory(aside.get(0).getParent());
+          disk.syncDirectory(aside.get(0).getParent());
         }
       }
     } finally {
       letGo(dropped);
     }
-    around.host().later(delayMs, () -> remove(aside));
+    scheduler.accept(delayMs, () -> remove(aside));
   }
 
   /** Renames the files of a segment, the log first. */
@@ -57,9 +67,9 @@ final class SegmentDisposal {
     segment.retire();
     for (String suffix : SegmentFiles.DATA_SUFFIXES) {
       Path file = segment.path(suffix);
-      if (around.disk().exists(file)) {
+      if (disk.exists(file)) {
         Path renamed = file.resolveSibling(file.getFileName() + SegmentFiles.DELETED);
-        around.disk().rename(file, renamed);
+        disk.rename(file, renamed);
         aside.add(renamed);
       }
     }
@@ -74,17 +84,13 @@ final class SegmentDisposal {
   private void remove(List<Path> files) {
     for (Path file : files) {
       try {
-        if (around.disk().exists(file)) {
-          around.disk().delete(file);
+        if (disk.exists(file)) {
+          disk.delete(file);
         }
       } catch (IOException e) {
-        around
-            .host()
-            .noticed(
-                file
-                    + " could not be removed: "
-                    + e.getMessage()
-                    + "; it is tried again at the next start");
+        failures.accept(
+            "%s could not be deleted and will be retried at the next startup: %s"
+                .formatted(file, e.getMessage()));
       }
     }
   }

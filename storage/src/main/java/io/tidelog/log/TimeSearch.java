@@ -30,8 +30,8 @@ final class TimeSearch {
   }
 
   /** The answer to a search with borrowed tools. */
-  static OffsetAtTime in(LogView view, LogSurroundings around, Wanted wanted) throws IOException {
-    try (Validation tools = around.validations().borrow();
+  static OffsetAtTime in(LogView view, Validations validations, Wanted wanted) throws IOException {
+    try (Validation tools = validations.borrow();
         WalkWindow window = WalkWindow.borrow()) {
       return wanted.by(new TimeSearch(view, tools.times(), window));
     }

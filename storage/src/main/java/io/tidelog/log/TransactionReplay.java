@@ -2,6 +2,7 @@ package io.tidelog.log;
 
 import io.tidelog.producer.EndedTransaction;
 import io.tidelog.producer.OffsetRange;
+import io.tidelog.producer.ProducerSnapshots;
 import io.tidelog.producer.ProducerState;
 import io.tidelog.producer.ProducerStates;
 import io.tidelog.record.Codecs;
@@ -13,20 +14,43 @@ import io.tidelog.record.RecordCursor;
 import io.tidelog.record.UnpackLimits;
 import io.tidelog.record.compress.KafkaCodecs;
 import io.tidelog.segment.AbortedTransaction;
+import io.tidelog.segment.CorruptLogException;
+import io.tidelog.segment.DamagedMarker;
+import io.tidelog.segment.DamagedStretch;
+import io.tidelog.segment.Extent;
+import io.tidelog.segment.LogPart;
+import io.tidelog.segment.Segment;
+import io.tidelog.segment.SoundWalk;
+import io.tidelog.segment.TxnIndex;
+import java.io.IOException;
 import java.util.ArrayList;
 import java.util.HashSet;
 import java.util.List;
 import java.util.NavigableMap;
 import java.util.Optional;
+import java.util.OptionalLong;
 import java.util.Set;
 import java.util.TreeMap;
 import java.util.function.Consumer;
 import java.util.stream.Collectors;
 
 /**
- * Takes in the batches of a log again, in order, and tells which transactions were aborted. Where
- * offsets are missing the log may lack markers, and batches with which transactions began. There,
- * and only there, a {@code .txnindex} knows better than the log. For one thread.
+ * Replays the batches of a log in order and determines which transactions were aborted. Not
+ * thread-safe.
+ *
+ * <p>This class decides the outcome of a transaction whose marker may be lost in missing or corrupt
+ * offsets. Recovery, reads, verify and repair all use it. The first case that applies wins:
+ *
+ * <ol>
+ *   <li>The {@code .txnindex} has an abort in the missing offsets: aborted ({@link #passTo}).
+ *   <li>The index may be incomplete there: aborted, unless a producer snapshot shows that the
+ *       transaction continued. Aborted records must never become visible ({@link #abortOpen}).
+ *   <li>The corrupt bytes still identify an abort marker of the producer: aborted ({@link
+ *       DamagedMarker}).
+ *   <li>Otherwise it stays open until the producer's next marker, or is committed when the producer
+ *       returns with a higher epoch ({@link
+ *       io.tidelog.producer.ActiveProducer#isCommittedByEpoch}).
+ * </ol>
  */
 public final class TransactionReplay {
   private static final int MOST_GAPS = 64;
@@ -104,10 +128,100 @@ public final class TransactionReplay {
     return true;
   }
 
-  /** Damage that comes next was a marker that aborts, unless the index knows what it was. */
-  void takeAbort(long producerId, long marker, long endOffset) {
-    if (marker >= next && indexed.subMap(next, endOffset).isEmpty()) {
-      tell(marker, states.endWithoutMarker(producerId, marker).map(TransactionReplay::aborted));
+  /**
+   * Replays a segment from the batch that contains an offset.
+   *
+   * @param indexedTo the index lists every abort whose marker is below this offset
+   * @param isRebuild whether the sink's entries become the new index. Only then does a corrupt
+   *     marker count, since ending its transaction without an entry would expose aborted records.
+   */
+  void replay(
+      Segment segment,
+      long from,
+      long endOffset,
+      long indexedTo,
+      boolean isRebuild,
+      ProducerSnapshots snapshots,
+      Consumer<AbortedTransaction> aborts)
+      throws IOException {
+    Optional<List<AbortedTransaction>> index =
+        validEntries(segment.aborted(), segment.baseOffset());
+    enter(index.orElse(List.of()), aborts);
+    long validTo = index.isPresent() ? LogPart.OPEN : 0;
+    long completeTo = Math.min(validTo, indexedTo);
+    List<DamagedStretch> corrupt = new ArrayList<>(0);
+    SoundWalk walk =
+        segment.batches().walkFrom(from, new Extent(segment.sizeBytes(), endOffset), corrupt::add);
+    boolean hasBatch;
+    do {
+      hasBatch = walk.next();
+      for (DamagedStretch range : corrupt) {
+        if (isRebuild && range.part().endOffset() <= completeTo) {
+          takeCorruptMarker(segment, range.part());
+        }
+        skipGap(range.part().endOffset(), completeTo, snapshots);
+      }
+      corrupt.clear();
+      if (hasBatch) {
+        boolean isMarker = walk.batch().isControl() && walk.batch().hasProducerId();
+        take(isMarker ? walk.soundBatch() : walk.batch());
+      }
+    } while (hasBatch);
+    skipGap(endOffset, validTo, snapshots);
+  }
+
+  /** The entries of an index; empty if it is corrupt. */
+  static Optional<List<AbortedTransaction>> validEntries(TxnIndex index, long baseOffset)
+      throws IOException {
+    try {
+      return Optional.of(index.sound(baseOffset));
+    } catch (CorruptLogException corrupt) {
+      return Optional.empty();
+    }
+  }
+
+  private void skipGap(long offset, long completeTo, ProducerSnapshots snapshots)
+      throws IOException {
+    if (offset != LogPart.OPEN && passTo(offset) && offset > completeTo) {
+      abortOpen(offset, snapshots, sink);
+    }
+  }
+
+  private void takeCorruptMarker(Segment segment, LogPart range) throws IOException {
+    List<Long> open = states.inTransaction().stream().map(ProducerState::producerId).toList();
+    Optional<Long> producerId = DamagedMarker.aborted(segment, range, open);
+    long marker = range.firstOffset();
+    if (producerId.isPresent()
+        && marker >= next
+        && indexed.subMap(next, range.endOffset()).isEmpty()) {
+      tell(
+          marker,
+          states.endWithoutMarker(producerId.get(), marker).map(TransactionReplay::aborted));
+    }
+  }
+
+  /**
+   * Aborts every open transaction, except those that the snapshot at {@code endOffset} still lists.
+   *
+   * @param endOffset the offset after the last lost marker
+   */
+  void abortOpen(long endOffset, ProducerSnapshots snapshots, Consumer<AbortedTransaction> aborts)
+      throws IOException {
+    Set<OptionalLong> continued =
+        snapshots.at(endOffset).stream()
+            .flatMap(List::stream)
+            .map(ProducerState::transactionStart)
+            .collect(Collectors.toSet());
+    List<ProducerState> open =
+        states.inTransaction().stream()
+            .filter(producer -> !continued.contains(producer.transactionStart()))
+            .toList();
+    long marker = endOffset - open.size();
+    for (ProducerState producer : open) {
+      states
+          .endWithoutMarker(producer.producerId(), marker++)
+          .map(TransactionReplay::aborted)
+          .ifPresent(aborts);
     }
   }
 
@@ -176,7 +290,7 @@ public final class TransactionReplay {
     }
   }
 
-  static AbortedTransaction aborted(EndedTransaction ended) {
+  private static AbortedTransaction aborted(EndedTransaction ended) {
     return new AbortedTransaction(
         ended.producerId(), ended.firstOffset(), ended.markerOffset(), ended.lastStableOffset());
   }

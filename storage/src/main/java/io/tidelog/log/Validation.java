@@ -6,18 +6,19 @@ import io.tidelog.record.Codecs;
 import io.tidelog.record.Origin;
 import io.tidelog.record.RecordBatch;
 import java.nio.ByteBuffer;
+import java.util.function.Consumer;
 
 /**
  * A borrowed validator, and a reader of times on the same codecs. The batch that it answers may lie
  * in its buffer, so it goes back only after the batch was written.
  */
 final class Validation implements AutoCloseable {
-  private final Validations home;
+  private final Consumer<Validation> home;
   private final Codecs codecs;
   private final BatchValidator validator;
   private final BatchTimes times;
 
-  Validation(Validations home, Codecs codecs, BatchValidator validator) {
+  Validation(Consumer<Validation> home, Codecs codecs, BatchValidator validator) {
     this.home = home;
     this.codecs = codecs;
     this.validator = validator;
@@ -51,6 +52,6 @@ final class Validation implements AutoCloseable {
 
   @Override
   public void close() {
-    home.giveBack(this);
+    home.accept(this);
   }
 }

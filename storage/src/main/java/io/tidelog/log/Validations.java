@@ -29,10 +29,10 @@ public final class Validations implements AutoCloseable {
       }
     }
     Codecs own = codecs.get();
-    return new Validation(this, own, new BatchValidator(own));
+    return new Validation(this::giveBack, own, new BatchValidator(own));
   }
 
-  void giveBack(Validation validation) {
+  private void giveBack(Validation validation) {
     synchronized (idle) {
       idle.addLast(validation);
     }

@@ -6,8 +6,8 @@
  *
  * <p>Uses: segment, producer, checkpoint, record, record.compress, disk.
  *
- * <p>Threads: appends, rolls, truncation and deletion of one log exclude each other by its lock.
- * Reads take no lock: they work on one {@link io.tidelog.log.LogView}. Syncs run outside of the
- * lock.
+ * <p>Threads: only {@code PartitionLog} takes a log's locks and publishes its view. Appends, rolls,
+ * truncation and deletion exclude each other. Reads take no lock and work on one {@link
+ * io.tidelog.log.LogView}. A flush does not block appends.
  */
 package io.tidelog.log;

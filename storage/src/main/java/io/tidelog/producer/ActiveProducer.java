@@ -22,7 +22,19 @@ public record ActiveProducer(
     OptionalLong transactionStart,
     boolean mayHaveEnded) {
 
-  static ActiveProducer of(ProducerState state, ProducerStates all) {
+  /**
+   * Whether a batch in this epoch commits the open transaction: its marker may be lost, nothing
+   * records an abort, and a producer gets a new epoch only after its transaction has ended.
+   */
+  public boolean isCommittedByEpoch(short newEpoch) {
+    return isCommittedByEpoch(mayHaveEnded, epoch, newEpoch);
+  }
+
+  static boolean isCommittedByEpoch(boolean mayHaveEnded, short epoch, short newEpoch) {
+    return mayHaveEnded && newEpoch > epoch;
+  }
+
+  static ActiveProducer of(ProducerState state, boolean mayHaveEnded) {
     return new ActiveProducer(
         state.producerId(),
         state.epoch(),
@@ -30,6 +42,6 @@ public record ActiveProducer(
         state.lastTimestampMs(),
         state.coordinatorEpoch(),
         state.transactionStart(),
-        all.mayHaveEnded(state));
+        mayHaveEnded);
   }
 }

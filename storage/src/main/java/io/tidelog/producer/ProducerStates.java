@@ -144,7 +144,8 @@ public final class ProducerStates {
           "the control batch at offset " + batch.baseOffset() + " is one for endTransaction");
     }
     ProducerState state = producers.computeIfAbsent(batch.producerId(), ProducerState::new);
-    if (mayHaveEnded(state) && batch.producerEpoch() > state.epoch()) {
+    if (ActiveProducer.isCommittedByEpoch(
+        mayHaveEnded(state), state.epoch(), batch.producerEpoch())) {
       endWithoutMarker(batch.producerId(), batch.baseOffset());
     }
     state.add(batch);
@@ -277,11 +278,13 @@ public final class ProducerStates {
   /** One producer as it is now. */
   public Optional<ActiveProducer> active(long producerId) {
     return Optional.ofNullable(producers.get(producerId))
-        .map(state -> ActiveProducer.of(state, this));
+        .map(state -> ActiveProducer.of(state, mayHaveEnded(state)));
   }
 
   /** All producers as they are now. */
   public List<ActiveProducer> active() {
-    return producers.values().stream().map(state -> ActiveProducer.of(state, this)).toList();
+    return producers.values().stream()
+        .map(state -> ActiveProducer.of(state, mayHaveEnded(state)))
+        .toList();
   }
 }

@@ -49,8 +49,8 @@ public record CleanerSettings(
     limits(keyBytes, threads, keyLoad, writeBytes).requireRoom();
   }
 
-  /** The share of one thread. */
-  Workspace.Limits limits() {
+  /** The buffer sizes of one cleaner thread. */
+  public Workspace.Limits limits() {
     return limits(keyBytes, threads, keyLoad, writeBytes);
   }
 

@@ -146,7 +146,7 @@ class FailedSyncTest {
     disk.heal();
     assertThatThrownBy(() -> append(log, 1))
         .isInstanceOf(LogClosedException.class)
-        .hasMessageContaining("orders-0 is closed since its disk failed");
+        .hasMessageContaining("orders-0 is closed after a disk failure");
   }
 
   private void closesUnclean(Lab lab, int records) throws IOException {

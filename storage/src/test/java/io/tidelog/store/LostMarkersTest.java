@@ -133,7 +133,9 @@ class LostMarkersTest {
         stable.keySet().removeIf(offset -> offset >= log.view().stable());
         assertThat(CommittedReader.all(log)).as(what).isEqualTo(stable);
         if (log.view().stable() < log.view().end()) {
-          assertThat(lab.events).as(what).anyMatch(event -> event.contains("its end may be among"));
+          assertThat(lab.events)
+              .as(what)
+              .anyMatch(event -> event.contains("its marker may be among"));
         }
         expected.putAll(TransactionalLife.afterRestart(start).live(lab, 3).committed());
         assertThat(CommittedReader.all(log)).as(what).isEqualTo(expected);

@@ -1,0 +1,50 @@
+package io.tidelog.log;
+
+import io.tidelog.segment.Segment;
+import io.tidelog.segment.TimedSegment;
+import java.io.IOException;
+import java.nio.file.Path;
+
+/** Read-only access to a segment of a live log. Size and timestamps follow later appends. */
+public final class SegmentInfo implements TimedSegment {
+  private final Segment segment;
+
+  SegmentInfo(Segment segment) {
+    this.segment = segment;
+  }
+
+  @Override
+  public long baseOffset() {
+    return segment.baseOffset();
+  }
+
+  @Override
+  public int sizeBytes() {
+    return segment.sizeBytes();
+  }
+
+  @Override
+  public long firstTimestamp() throws IOException {
+    return segment.firstTimestamp();
+  }
+
+  @Override
+  public long maxTimestamp() throws IOException {
+    return segment.maxTimestamp();
+  }
+
+  @Override
+  public long modifiedMs() throws IOException {
+    return segment.modifiedMs();
+  }
+
+  /** The segment's file with this suffix, such as {@code .log}. */
+  public Path path(String suffix) {
+    return segment.path(suffix);
+  }
+
+  @Override
+  public String toString() {
+    return segment.toString();
+  }
+}

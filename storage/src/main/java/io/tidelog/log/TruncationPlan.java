@@ -1,0 +1,39 @@
+package io.tidelog.log;
+
+import io.tidelog.segment.LogPart;
+import io.tidelog.segment.LostOffsetsException;
+import io.tidelog.segment.Segment;
+import java.io.IOException;
+
+/**
+ * Where a truncation ends a log.
+ *
+ * @param view the log after the truncation
+ * @param fileEnd where its last batch ends; below the log start offset if that is inside the first
+ *     truncated batch
+ */
+record TruncationPlan(LogView view, long fileEnd) {
+  /** Finds the batch boundary at or before an offset. Changes nothing. */
+  static TruncationPlan of(LogView before, long offset) throws IOException {
+    int last = before.floor(offset);
+    Segment active = before.segment(last);
+    int published = before.publishedBytes(last);
+    try {
+      int position = active.batches().positionOf(offset, before.extent(last));
+      long boundary =
+          position == published ? offset : Math.min(offset, active.batchAt(position).baseOffset());
+      if (active.batches().damage().isEmpty()) { // Also drop a gap that compaction left before it.
+        boundary = Math.min(boundary, active.batches().endByHeaders(position));
+      }
+      return at(before, last, position, boundary);
+    } catch (LostOffsetsException lost) {
+      LogPart part = lost.stretch().part();
+      return at(before, last, part.from(), part.firstOffset());
+    }
+  }
+
+  private static TruncationPlan at(LogView before, int last, int position, long boundary) {
+    return new TruncationPlan(
+        before.cutAt(last, position, Math.max(boundary, before.start())), boundary);
+  }
+}
