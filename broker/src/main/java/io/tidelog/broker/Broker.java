@@ -1,23 +1,16 @@
 package io.tidelog.broker;
 
+import io.tidelog.config.RemovedConfigs;
 import io.tidelog.config.ServerSettings;
-import io.tidelog.coordinator.group.GroupConfigs;
 import io.tidelog.coordinator.group.Groups;
 import io.tidelog.coordinator.txn.Transactions;
 import io.tidelog.disk.NioDisk;
-import io.tidelog.handler.ClusterApis;
-import io.tidelog.handler.DataApis;
-import io.tidelog.handler.FetchHandler;
-import io.tidelog.handler.FetchSessions;
-import io.tidelog.handler.GroupApis;
-import io.tidelog.handler.TopicApis;
-import io.tidelog.handler.TransactionApis;
+import io.tidelog.handler.BrokerApis;
 import io.tidelog.metadata.IdentityFiles;
 import io.tidelog.metadata.NodeIdentity;
 import io.tidelog.metadata.StartupValidator;
 import io.tidelog.net.NetEvents;
 import io.tidelog.net.Server;
-import io.tidelog.protocol.OfferedApis;
 import io.tidelog.replica.Topics;
 import io.tidelog.store.LogStore;
 import io.tidelog.store.StoreSettings;
@@ -53,8 +46,8 @@ public final class Broker implements AutoCloseable {
   private final List<InetSocketAddress> addresses;
 
   /**
-   * @param waits what requests may wait for: closed first, while the listeners still run, so that
-   *     clients get their answers
+   * @param waits the components that hold delayed requests. They are closed while the listeners
+   *     still run, so that clients get their responses.
    */
   private Broker(
       Topics topics, List<Closeable> waits, Parts parts, List<InetSocketAddress> addresses) {
@@ -65,9 +58,9 @@ public final class Broker implements AutoCloseable {
   }
 
   /**
-   * Starts a broker on the real disk and clock. When this returns, clients are served.
+   * Starts a broker on the real disk and clock. It is ready for clients when this returns.
    *
-   * @throws BrokerStartException if it cannot start, with one sentence that says why
+   * @throws BrokerStartException if it cannot start, with the reason and a stable code
    */
   public static Broker start(BrokerSettings settings) throws BrokerStartException {
     return start(
@@ -81,18 +74,20 @@ public final class Broker implements AutoCloseable {
   }
 
   /**
-   * Starts a broker with the disk, the clock, chance and background work passed in.
+   * Starts a broker with the given disk, clock, randomness and scheduler.
    *
-   * @param around its scheduler is closed with the broker, and also if the start fails
+   * @param around its scheduler is closed with the broker, and also if startup fails
    */
   public static Broker start(BrokerSettings settings, Surroundings around)
       throws BrokerStartException {
-    settings
-        .withoutEffect()
-        .forEach(name -> LOG.warn("The setting {} has no effect: it is not offered here", name));
+    for (String name : settings.withoutEffect()) {
+      LOG.warn(
+          "Setting {} has no effect: it is unknown or not supported. See docs/configuration.md.",
+          name);
+    }
     Parts parts = new Parts();
     parts.add(around.scheduler());
-    around.scheduler().execute(OfferedApis::load);
+    around.scheduler().execute(BrokerApis::preload);
     try {
       return open(settings, around, parts);
     } catch (IOException e) {
@@ -107,15 +102,15 @@ public final class Broker implements AutoCloseable {
   private static Broker open(BrokerSettings settings, Surroundings around, Parts parts)
       throws IOException {
     for (Listener listener : settings.listeners()) {
-      Server.requireFree(settings.net(listener)); // recovery changes files
+      Server.requireFree(settings.net(listener)); // Fail before recovery changes any file.
     }
-    ServerSettings server = new ServerSettings(settings.explicit());
-    StartupValidator admission =
+    ServerSettings server = settings.server();
+    StartupValidator validator =
         new StartupValidator(around.disk(), settings.dataDirectories(), server);
     StoreSettings storeSettings =
-        settings.store(admission.admit(settings.nodeId())).withTopicIds(admission.topicIds());
+        settings.store(validator.admit(settings.nodeId())).withTopicIds(validator.topicIds());
     LogStore store = parts.add(LogStore.open(settings.dataDirectories(), storeSettings, around));
-    store.scrub(settings.number("tidelog.scrub.bytes.per.second"));
+    store.scrub(server.number("tidelog.scrub.bytes.per.second"));
     NodeIdentity node =
         new IdentityFiles(around.disk(), store.directories(), around.random())
             .readOrCreate(settings.nodeId());
@@ -123,53 +118,48 @@ public final class Broker implements AutoCloseable {
     Transactions transactions =
         parts.add(Transactions.over(topics, settings.transactions(), around));
     Groups groups = parts.add(Groups.over(topics, settings.groups(), transactions, around));
-    ClusterFacts facts = new ClusterFacts(topics);
-    OfferedApis.Builder apis = OfferedApis.builder(facts);
-    FetchHandler fetch = fetchHandler(topics, settings, around);
-    DataApis.offer(apis, topics, transactions, fetch, around.scheduler()::execute);
-    TopicApis.offer(apis, topics, settings.advertised());
-    ClusterApis.offer(apis, topics, settings.advertised(), around.clock());
-    ClusterApis.offerFeatures(apis, topics, facts);
-    ClusterApis.offerUsers(apis, topics, around.scheduler()::execute);
-    TopicApis.offerConfigs(
-        apis,
-        topics,
-        new GroupConfigs(settings.groups()),
-        ServerNames.described(settings.chosen(node)));
-    TopicApis.offerLogDirs(apis, topics, around.disk(), around.scheduler()::execute);
-    GroupApis.offer(apis, groups, transactions, topics, settings.advertised());
-    TransactionApis.offer(apis, transactions, groups, topics);
-    if (settings.groups().offersConsumerProtocol()) {
-      GroupApis.offerConsumerProtocol(apis, groups, topics);
-    }
-    if (settings.groups().offersStreamsProtocol()) {
-      GroupApis.offerStreamsProtocol(apis, groups, topics);
-    }
-    List<InetSocketAddress> addresses = listen(settings, apis.build(), parts);
+    BrokerApis apis =
+        new BrokerApis(
+            topics,
+            transactions,
+            groups,
+            new ClusterFacts(topics),
+            around,
+            new BrokerApis.Config(
+                settings.advertised(),
+                settings.groups(),
+                settings.fetchSessionSlots(),
+                settings.fetchMaxBytes()));
+    RemovedConfigs.warnings(topics.image().configs()).forEach(LOG::warn);
+    List<InetSocketAddress> addresses = listen(settings, apis, parts);
     transactions.resume();
-    LOG.info("Node {} serves {} from {}", node.nodeId(), addresses, store.directories());
-    return new Broker(topics, List.of(fetch, transactions, groups), parts, addresses);
-  }
-
-  private static FetchHandler fetchHandler(
-      Topics topics, BrokerSettings settings, Surroundings around) {
-    FetchSessions sessions =
-        new FetchSessions(
-            settings.fetchSessionSlots(),
-            around.clock(),
-            new SplittableRandom(around.random().nextLong()));
-    return new FetchHandler(topics, settings.advertised(), sessions, settings.fetchMaxBytes());
+    LOG.info("Node {} started with data directories {}", node.nodeId(), store.directories());
+    return new Broker(topics, List.of(apis, transactions, groups), parts, addresses);
   }
 
   private static List<InetSocketAddress> listen(
-      BrokerSettings settings, OfferedApis apis, Parts parts) throws IOException {
+      BrokerSettings settings, BrokerApis apis, Parts parts) throws IOException {
     List<InetSocketAddress> addresses = new ArrayList<>();
     for (Listener listener : settings.listeners()) {
-      Server server = Server.start(settings.net(listener), apis, NetEvents.NONE, System::nanoTime);
+      Server server =
+          Server.start(settings.net(listener), apis.dispatcher(), NetEvents.NONE, System::nanoTime);
       parts.add(server::close);
       addresses.add(server.address());
+      InetSocketAddress advertised = settings.advertised().get(listener.name());
+      LOG.info(
+          "Listener {} is bound to {} and advertises {}",
+          listener.name(),
+          hostAndPort(server.address()),
+          advertised == null
+              ? "the address that each client connects to"
+              : hostAndPort(advertised));
     }
     return List.copyOf(addresses);
+  }
+
+  private static String hostAndPort(InetSocketAddress address) {
+    String host = address.getHostString();
+    return (host.indexOf(':') < 0 ? host : "[" + host + "]") + ":" + address.getPort();
   }
 
   private static void closeAfter(Exception failure, Parts parts) {
@@ -185,12 +175,12 @@ public final class Broker implements AutoCloseable {
     return address().getPort();
   }
 
-  /** Where the first listener listens. */
+  /** The bound address of the first listener. */
   public InetSocketAddress address() {
     return addresses.get(0);
   }
 
-  /** Where all listeners listen, in the order of the settings. */
+  /** The bound addresses of all listeners, in the order of the settings. */
   public List<InetSocketAddress> addresses() {
     return addresses;
   }
@@ -205,8 +195,8 @@ public final class Broker implements AutoCloseable {
   }
 
   /**
-   * A clean stop: answers what waits, closes the connections, and leaves a data directory that the
-   * next start need not check. No effect if it is stopped already.
+   * Shuts down cleanly: completes delayed requests, closes the connections and syncs the logs, so
+   * that the next startup needs no recovery. A second call has no effect.
    */
   @Override
   public void close() throws IOException {

@@ -1,13 +1,14 @@
 package io.tidelog.broker;
 
 import io.tidelog.checkpoint.TopicPartition;
+import io.tidelog.config.BrokerConfigDef;
 import io.tidelog.config.CleanerConfigs;
 import io.tidelog.config.ServerSettings;
+import io.tidelog.config.Setting;
+import io.tidelog.config.SettingsFile;
 import io.tidelog.coordinator.group.GroupSettings;
 import io.tidelog.coordinator.txn.TransactionSettings;
-import io.tidelog.handler.AdvertisedAddress;
 import io.tidelog.log.LogSettings;
-import io.tidelog.metadata.NodeIdentity;
 import io.tidelog.net.NetLimits;
 import io.tidelog.net.NetSettings;
 import io.tidelog.net.SocketTuning;
@@ -30,47 +31,73 @@ import java.util.concurrent.TimeUnit;
 import java.util.function.Function;
 
 /**
- * The settings of a broker, under the names that Kafka's {@code server.properties} has for them.
- * Immutable; checked as a whole when made. None need be set.
+ * The settings of a broker, under the names of Kafka's {@code server.properties}. Immutable, and
+ * validated as a whole when created. No setting is required; {@code docs/configuration.md} lists
+ * them all.
  *
- * <p>Defaults are Kafka's, but for those that {@code docs/compatibility.md} lists under its
- * deliberate differences; Tidelog's own settings are in {@code docs/operations.md}.
- *
- * <p>A listener that {@code controller.listener.names} lists is left out: there is no controller to
- * talk to. All others speak plaintext.
+ * <p>An empty value is a value, as in Kafka: {@code log.cleanup.policy=} keeps all records.
  */
 public final class BrokerSettings {
-  private static final String PLAINTEXT = "PLAINTEXT";
+  private static final String PROTOCOL_MAP = "listener.security.protocol.map";
+  private static final String ADVERTISED = "advertised.listeners";
   private static final long NEVER_MS = TimeUnit.DAYS.toMillis(36_500);
 
-  private final Map<String, String> values;
+  private final ServerSettings server;
   private final List<String> withoutEffect;
   private final List<Path> dataDirectories;
   private final List<Listener> listeners;
-  private final AdvertisedAddress advertised;
+  private final Map<String, InetSocketAddress> advertised;
   private final GroupSettings groups;
   private final TransactionSettings transactions;
   private final CleanerSettings cleaner;
 
   private BrokerSettings(Map<String, String> given) {
-    values = trimmed(given);
-    withoutEffect =
-        values.keySet().stream()
-            .filter(name -> !ServerNames.takesEffect(name))
-            .filter(name -> !SingleNodeValues.hold(name, values.get(name)))
-            .sorted()
-            .toList();
-    values.forEach(ServerNames::check);
+    Map<String, String> values = new TreeMap<>();
+    for (Map.Entry<String, String> entry : given.entrySet()) {
+      values.put(SettingsFile.withoutMark(entry.getKey()).trim(), entry.getValue().trim());
+    }
+    withoutEffect = validate(values);
+    server = new ServerSettings(values);
     dataDirectories = parseDirectories();
-    listeners = parseListeners();
-    advertised = parseAdvertised();
+    Map<String, String> protocols =
+        Listener.parseProtocols(PROTOCOL_MAP, server.text(PROTOCOL_MAP));
+    listeners = parseListeners(protocols);
+    advertised = parseAdvertised(protocols);
+    String interBroker =
+        values.getOrDefault("inter.broker.listener.name", "").toUpperCase(Locale.ROOT);
+    UnsupportedSettings.checkProtocol(
+        "inter.broker.listener.name",
+        interBroker,
+        interBroker,
+        protocols.getOrDefault(interBroker, interBroker));
+    UnsupportedSettings.checkSecurity(values, listeners);
+    UnsupportedSettings.checkReplication(server, nodeId());
     try {
       groups = GroupSettings.of(values);
       transactions = TransactionSettings.of(values);
       cleaner = CleanerConfigs.settings(values);
-    } catch (IllegalArgumentException outOfBounds) {
-      throw new InvalidSettingException(outOfBounds.getMessage());
+    } catch (IllegalArgumentException invalid) {
+      throw new InvalidSettingException(StartupError.INVALID_SETTING, invalid.getMessage());
     }
+  }
+
+  /** Validates each value against the table, and returns the names that have no effect. */
+  private static List<String> validate(Map<String, String> values) {
+    List<String> ignored = new ArrayList<>();
+    for (Map.Entry<String, String> entry : values.entrySet()) {
+      Setting setting = BrokerConfigDef.find(entry.getKey()).orElse(null);
+      try {
+        if (setting != null) {
+          setting.validate(entry.getValue());
+        }
+      } catch (IllegalArgumentException invalid) {
+        throw InvalidSettingException.of(entry.getKey(), entry.getValue(), invalid.getMessage());
+      }
+      if (!BrokerConfigDef.isHonored(entry.getKey(), entry.getValue())) {
+        ignored.add(entry.getKey());
+      }
+    }
+    return List.copyOf(ignored);
   }
 
   /** All defaults. */
@@ -81,42 +108,43 @@ public final class BrokerSettings {
   /**
    * Settings with these values.
    *
-   * @throws InvalidSettingException if a value is not allowed
+   * @throws InvalidSettingException if a value is invalid, or asks for security or replication that
+   *     is not supported
    */
   public static BrokerSettings of(Map<String, String> values) {
     return new BrokerSettings(values);
   }
 
-  /** As {@link #of(Map)}, from what a properties file holds. */
+  /** Like {@link #of(Map)}, from the contents of a properties file. */
   public static BrokerSettings of(Properties values) {
     Map<String, String> map = new HashMap<>();
     values.stringPropertyNames().forEach(name -> map.put(name, values.getProperty(name)));
     return new BrokerSettings(map);
   }
 
-  /** For a broker inside of another program: this data directory, any free port of localhost. */
+  /** Settings for an embedded broker: this data directory and any free loopback port. */
   public static BrokerSettings embedded(Path dataDirectory) {
     return of(Map.of("log.dir", dataDirectory.toString(), "listeners", "PLAINTEXT://127.0.0.1:0"));
   }
 
-  /** The same settings with one more. */
+  /** A copy with one setting added or replaced. */
   public BrokerSettings with(String name, String value) {
-    Map<String, String> more = new HashMap<>(values);
+    Map<String, String> more = new HashMap<>(explicit());
     more.put(name, value);
     return new BrokerSettings(more);
   }
 
   /**
-   * The names that were given but change nothing, unknown or not offered, sorted. What a broker of
-   * one node does in any case is not among them.
+   * The given names that are unknown or not supported, sorted. A setting that asks for what the
+   * broker does anyway is not listed.
    */
   public List<String> withoutEffect() {
     return withoutEffect;
   }
 
-  /** What was given, by name; no defaults. */
+  /** The given settings by name, without defaults. */
   public Map<String, String> explicit() {
-    return Map.copyOf(values);
+    return server.explicit();
   }
 
   /** log.dirs, or log.dir. */
@@ -126,31 +154,22 @@ public final class BrokerSettings {
 
   /** node.id, or broker.id; empty if the data directory decides. */
   public OptionalInt nodeId() {
-    String id = values.getOrDefault("node.id", values.get("broker.id"));
+    String id = explicit().getOrDefault("node.id", explicit().get("broker.id"));
     return id == null || Integer.parseInt(id) < 0
         ? OptionalInt.empty()
         : OptionalInt.of(Integer.parseInt(id));
   }
 
-  /** What is in use where nobody has set it and there is no fixed default, or not Kafka's. */
-  Map<String, String> chosen(NodeIdentity node) {
-    String id = Integer.toString(node.nodeId());
-    return Map.of(
-        "node.id",
-        id,
-        "broker.id",
-        id,
-        "num.network.threads",
-        Integer.toString(net(listeners.get(0)).loops()),
-        "transaction.state.log.min.isr",
-        Integer.toString(ServerSettings.TRANSACTIONS_MIN_ISR));
+  ServerSettings server() {
+    return server;
   }
 
   List<Listener> listeners() {
     return listeners;
   }
 
-  AdvertisedAddress advertised() {
+  /** The advertised address of each listener that has one, by listener name. */
+  Map<String, InetSocketAddress> advertised() {
     return advertised;
   }
 
@@ -162,37 +181,32 @@ public final class BrokerSettings {
     return transactions;
   }
 
-  /** How a listener is served. */
   NetSettings net(Listener listener) {
-    NetSettings standard = NetSettings.listeningOn(listener.toBind());
+    NetLimits standard = NetLimits.defaults();
+    long receiveMemoryBytes = server.number("queued.max.request.bytes");
+    long idleMs = server.number("connections.max.idle.ms");
     return new NetSettings(
-        standard.listen(),
+        listener.toBind(),
         listener.name(),
-        isSet("num.network.threads") ? (int) number("num.network.threads") : standard.loops(),
-        limits(standard.limits()),
+        server.integer("num.network.threads"),
+        new NetLimits(
+            server.integer("socket.request.max.bytes"),
+            receiveMemoryBytes < 0 ? standard.receiveMemoryBytes() : receiveMemoryBytes,
+            server.integer("max.connections"),
+            idleMs < 0 ? NEVER_MS : Math.min(idleMs, NEVER_MS),
+            standard.drainMs()),
         new SocketTuning(
-            (int) number("socket.listen.backlog.size"),
-            (int) number("socket.send.buffer.bytes"),
-            (int) number("socket.receive.buffer.bytes")));
-  }
-
-  private NetLimits limits(NetLimits standard) {
-    long receiveMemoryBytes = number("queued.max.request.bytes");
-    long idleMs = number("connections.max.idle.ms");
-    return new NetLimits(
-        (int) number("socket.request.max.bytes"),
-        receiveMemoryBytes < 0 ? standard.receiveMemoryBytes() : receiveMemoryBytes,
-        (int) number("max.connections"),
-        idleMs < 0 ? NEVER_MS : Math.min(idleMs, NEVER_MS),
-        standard.drainMs());
+            server.integer("socket.listen.backlog.size"),
+            server.integer("socket.send.buffer.bytes"),
+            server.integer("socket.receive.buffer.bytes")));
   }
 
   int fetchMaxBytes() {
-    return (int) number("fetch.max.bytes");
+    return server.integer("fetch.max.bytes");
   }
 
   int fetchSessionSlots() {
-    return (int) number("max.incremental.fetch.session.cache.slots");
+    return server.integer("max.incremental.fetch.session.cache.slots");
   }
 
   /**
@@ -201,93 +215,84 @@ public final class BrokerSettings {
   StoreSettings store(Function<TopicPartition, LogSettings> logSettings) {
     return new StoreSettings(
             logSettings,
-            number("log.flush.scheduler.interval.ms"),
-            number("log.retention.check.interval.ms"),
-            number("log.flush.offset.checkpoint.interval.ms"),
-            (int) number("num.recovery.threads.per.data.dir"))
-        .withReservedBytes(number("tidelog.reserved.disk.bytes"))
+            server.number("log.flush.scheduler.interval.ms"),
+            server.number("log.retention.check.interval.ms"),
+            server.number("log.flush.offset.checkpoint.interval.ms"),
+            server.integer("num.recovery.threads.per.data.dir"))
+        .withReservedBytes(server.number("tidelog.reserved.disk.bytes"))
         .withCleaner(cleaner);
   }
 
-  /** The number that was given under this name, else its default. */
-  long number(String name) {
-    return Long.parseLong(text(name));
-  }
-
-  boolean isSet(String name) {
-    return values.containsKey(name);
-  }
-
-  private String text(String name) {
-    return values.getOrDefault(name, ServerNames.defaultOf(name));
-  }
-
   private List<Path> parseDirectories() {
-    String name = isSet("log.dirs") ? "log.dirs" : "log.dir";
+    String name = explicit().containsKey("log.dirs") ? "log.dirs" : "log.dir";
+    String value = server.text(name);
     List<Path> directories = new ArrayList<>();
     try {
-      for (String directory : text(name).split(",", -1)) {
+      for (String directory : value.split(",", -1)) {
         if (!directory.isBlank()) {
           directories.add(Path.of(directory.trim()));
         }
       }
     } catch (InvalidPathException notAPath) {
-      throw InvalidSettingException.of(name, text(name), "a list of directories");
+      throw InvalidSettingException.of(name, value, "expected a list of directories");
     }
     if (directories.isEmpty() || new HashSet<>(directories).size() < directories.size()) {
-      throw InvalidSettingException.of(name, text(name), "a list of different directories");
+      throw InvalidSettingException.of(name, value, "expected one or more different directories");
     }
     return List.copyOf(directories);
   }
 
-  private List<Listener> parseListeners() {
-    Map<String, String> protocols =
-        Listener.parseProtocols(
-            "listener.security.protocol.map", text("listener.security.protocol.map"));
-    Set<String> controllers = new HashSet<>();
-    for (String name : text("controller.listener.names").split(",", -1)) {
-      controllers.add(name.trim().toUpperCase(Locale.ROOT));
-    }
-    List<Listener> all = new ArrayList<>(Listener.parse("listeners", text("listeners")));
-    all.removeIf(listener -> controllers.contains(listener.name()));
+  private List<Listener> parseListeners(Map<String, String> protocols) {
+    List<Listener> all = clientListeners("listeners", protocols);
     for (Listener listener : all) {
-      String protocol = protocols.getOrDefault(listener.name(), listener.name());
-      if (!protocol.equals(PLAINTEXT)) {
-        throw new InvalidSettingException(
-            "listeners is \"%s\", but %s is to speak %s and only PLAINTEXT is offered (listener.security.protocol.map says what a listener speaks)"
-                .formatted(text("listeners"), listener.name(), protocol));
+      if (!protocols.getOrDefault(listener.name(), listener.name()).equals("PLAINTEXT")) {
+        throw InvalidSettingException.of(
+            "listeners",
+            server.text("listeners"),
+            "listener %s has no known security protocol; add %s:PLAINTEXT to %s"
+                .formatted(listener.name(), listener.name(), PROTOCOL_MAP));
       }
     }
     if (all.isEmpty()) {
-      throw InvalidSettingException.of("listeners", text("listeners"), "at least one for clients");
+      throw InvalidSettingException.of(
+          "listeners",
+          server.text("listeners"),
+          "expected a listener that is not in controller.listener.names");
     }
     return List.copyOf(all);
   }
 
-  private AdvertisedAddress parseAdvertised() {
-    if (!isSet("advertised.listeners")) {
-      return AdvertisedAddress.AS_CONNECTED;
+  private Map<String, InetSocketAddress> parseAdvertised(Map<String, String> protocols) {
+    if (explicit().getOrDefault(ADVERTISED, "").isEmpty()) {
+      return Map.of();
     }
     Map<String, InetSocketAddress> byName = new HashMap<>();
-    for (Listener listener : Listener.parse("advertised.listeners", text("advertised.listeners"))) {
+    for (Listener listener : clientListeners(ADVERTISED, protocols)) {
       if (listener.address().getHostString().isEmpty()) {
         throw InvalidSettingException.of(
-            "advertised.listeners", text("advertised.listeners"), "a list with a host in each");
+            ADVERTISED, server.text(ADVERTISED), "expected a host in each listener");
       }
       byName.put(listener.name(), listener.address());
     }
-    return new AdvertisedAddress(byName);
+    return Map.copyOf(byName);
   }
 
-  /** Without blanks around the values, and without those that have nothing else. */
-  private static Map<String, String> trimmed(Map<String, String> given) {
-    Map<String, String> trimmed = new TreeMap<>();
-    given.forEach(
-        (name, value) -> {
-          if (!value.isBlank()) {
-            trimmed.put(name, value.trim());
-          }
-        });
-    return trimmed;
+  /**
+   * The listeners in a setting, without controller listeners: a single node does not open those.
+   */
+  private List<Listener> clientListeners(String name, Map<String, String> protocols) {
+    Set<String> controllers = new HashSet<>();
+    for (String controller : server.text("controller.listener.names").split(",", -1)) {
+      controllers.add(controller.trim().toUpperCase(Locale.ROOT));
+    }
+    List<Listener> clients = new ArrayList<>();
+    for (Listener listener : Listener.parse(name, server.text(name))) {
+      if (!controllers.contains(listener.name())) {
+        String protocol = protocols.getOrDefault(listener.name(), listener.name());
+        UnsupportedSettings.checkProtocol(name, server.text(name), listener.name(), protocol);
+        clients.add(listener);
+      }
+    }
+    return clients;
   }
 }

@@ -14,51 +14,77 @@ import java.nio.file.NoSuchFileException;
 import java.nio.file.NotDirectoryException;
 
 /**
- * A broker could not start. The message is one sentence that names the file, directory or address
- * and says what to do; nothing is left running or locked.
+ * A broker could not start. The message is one line that names the file, directory or address and
+ * says what to do. Nothing is left running or locked.
  */
 public final class BrokerStartException extends IOException {
   private static final long serialVersionUID = 1L;
 
-  private BrokerStartException(String message, Throwable cause) {
+  private final StartupError error;
+
+  private BrokerStartException(StartupError error, String message, Throwable cause) {
     super(message, cause);
+    this.error = error;
   }
 
   static BrokerStartException because(IOException cause) {
-    return new BrokerStartException(explain(cause), cause);
+    StartupError error = classify(cause);
+    return new BrokerStartException(error, explain(error, cause), cause);
   }
 
-  private static String explain(IOException cause) {
-    if (cause instanceof DiskLockedException
-        || cause instanceof DiskFullException
-        || cause instanceof RefusedDirectoryException
-        || cause instanceof NotAFileException
-        || cause instanceof ListenException) {
-      return cause.getMessage();
+  /** The kind of error. Unlike the message, it is stable between releases. */
+  public StartupError error() {
+    return error;
+  }
+
+  private static StartupError classify(IOException cause) {
+    if (cause instanceof ListenException) {
+      return StartupError.LISTEN_FAILED;
     }
+    if (cause instanceof DiskLockedException) {
+      return StartupError.DIRECTORY_LOCKED;
+    }
+    if (cause instanceof DiskFullException) {
+      return StartupError.DISK_FULL;
+    }
+    if (cause instanceof LostMetadataException) {
+      return StartupError.CORRUPT_METADATA_LOG;
+    }
+    if (cause instanceof AccessDeniedException) {
+      return StartupError.PERMISSION_DENIED;
+    }
+    if (cause instanceof NotAFileException
+        || cause instanceof NotDirectoryException
+        || cause instanceof FileAlreadyExistsException) {
+      return StartupError.WRONG_FILE_TYPE;
+    }
+    return cause instanceof NoSuchFileException ? StartupError.MISSING_FILE : StartupError.IO_ERROR;
+  }
+
+  /** Tidelog's own exceptions have complete messages; the JDK's give little more than a path. */
+  private static String explain(StartupError error, IOException cause) {
     if (cause instanceof LostMetadataException lost) {
-      return "%s. Run tidelog repair %s, which says what is lost, or restore %s"
+      return "%s. Run tidelog repair %s to see what is lost, or restore %s from a backup."
           .formatted(lost.getMessage(), lost.folder().getParent(), lost.folder());
     }
-    if (cause instanceof AccessDeniedException denied) {
-      return denied.getFile()
-          + " may not be read or written by this user; give access to it or choose another"
-          + " directory with log.dirs";
+    if (cause instanceof FileSystemException file && !(cause instanceof NotAFileException)) {
+      String problem =
+          switch (error) {
+            case PERMISSION_DENIED -> ": permission denied. Give this user read and write access";
+            case WRONG_FILE_TYPE -> " is a file, expected a directory. Move it away";
+            case MISSING_FILE -> " does not exist. Restore it";
+            case IO_ERROR ->
+                file.getReason() == null
+                    ? null
+                    : " cannot be used (" + file.getReason() + "). Make it readable and writable";
+            default -> null;
+          };
+      if (problem != null) {
+        return file.getFile() + problem + ", or choose another directory with log.dirs.";
+      }
     }
-    if (cause instanceof NotDirectoryException || cause instanceof FileAlreadyExistsException) {
-      return ((FileSystemException) cause).getFile()
-          + " is a file, expected a directory; choose another one with log.dirs";
-    }
-    if (cause instanceof NoSuchFileException missing) {
-      return missing.getFile()
-          + " is missing; bring it back, or choose another directory with log.dirs";
-    }
-    if (cause instanceof FileSystemException file && file.getReason() != null) {
-      return file.getFile()
-          + " cannot be used ("
-          + file.getReason()
-          + "); make it readable and writable, or choose another directory with log.dirs";
-    }
-    return "the data directory cannot be opened: " + cause.getMessage();
+    return error == StartupError.IO_ERROR && !(cause instanceof RefusedDirectoryException)
+        ? "Cannot open the data directory: " + cause.getMessage()
+        : cause.getMessage();
   }
 }

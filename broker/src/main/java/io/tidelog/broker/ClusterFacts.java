@@ -10,7 +10,7 @@ import org.apache.kafka.server.common.MetadataVersion;
 import org.apache.kafka.server.common.StreamsVersion;
 import org.apache.kafka.server.common.TransactionVersion;
 
-/** What ApiVersions answers say about this broker: who it is, and the features of its metadata. */
+/** The broker's identity and feature levels, for ApiVersions responses. */
 final class ClusterFacts implements BrokerFacts {
   private static final Map<String, FeatureRange> SUPPORTED =
       Map.of(

@@ -1,14 +1,30 @@
 package io.tidelog.broker;
 
-/** A setting has a value that it cannot have. The message is one sentence: name, value, allowed. */
+/**
+ * A setting has an invalid value, or asks for something that is not supported. The message is one
+ * line with the name, the value and what to do.
+ */
 public final class InvalidSettingException extends IllegalArgumentException {
   private static final long serialVersionUID = 1L;
 
-  InvalidSettingException(String message) {
+  private final StartupError error;
+
+  InvalidSettingException(StartupError error, String message) {
     super(message);
+    this.error = error;
   }
 
-  static InvalidSettingException of(String name, String value, String allowed) {
-    return new InvalidSettingException(name + " is \"" + value + "\", allowed is " + allowed);
+  /**
+   * @param problem what is wrong with the value, such as "expected true or false"
+   */
+  static InvalidSettingException of(String name, String value, String problem) {
+    return new InvalidSettingException(
+        StartupError.INVALID_SETTING,
+        "Invalid value \"" + value + "\" for " + name + ": " + problem);
+  }
+
+  /** The kind of error. Unlike the message, it is stable between releases. */
+  public StartupError error() {
+    return error;
   }
 }

@@ -21,10 +21,10 @@ record Listener(String name, InetSocketAddress address) {
   private static final Pattern FORM =
       Pattern.compile("([A-Za-z0-9_.-]+)://(\\[[0-9A-Fa-f:.%]+]|[^:/\\[\\]]*):([0-9]{1,5})");
 
-  private static final String ALLOWED =
-      "a list such as PLAINTEXT://127.0.0.1:9092, each listener with a name, host and port";
+  private static final String EXPECTED =
+      "expected a list of NAME://host:port, such as PLAINTEXT://127.0.0.1:9092";
 
-  private static final int MOST_PORT = 65_535;
+  private static final int MAX_PORT = 65_535;
 
   /** Reads {@code NAME://HOST:PORT, …}; each name may come once. */
   static List<Listener> parse(String setting, String value) {
@@ -32,12 +32,12 @@ record Listener(String name, InetSocketAddress address) {
     Set<String> names = new HashSet<>();
     for (String text : value.split(",", -1)) {
       Matcher form = FORM.matcher(text.trim());
-      if (!form.matches() || Integer.parseInt(form.group(3)) > MOST_PORT) {
-        throw InvalidSettingException.of(setting, value, ALLOWED);
+      if (!form.matches() || Integer.parseInt(form.group(3)) > MAX_PORT) {
+        throw InvalidSettingException.of(setting, value, EXPECTED);
       }
       String name = form.group(1).toUpperCase(Locale.ROOT);
       if (!names.add(name)) {
-        throw InvalidSettingException.of(setting, value, "each listener's name once");
+        throw InvalidSettingException.of(setting, value, "expected each listener name once");
       }
       listeners.add(
           new Listener(
@@ -48,15 +48,17 @@ record Listener(String name, InetSocketAddress address) {
     return listeners;
   }
 
-  /** Reads {@code NAME:PROTOCOL, …}, which protocol each listener speaks. */
+  /** Reads {@code NAME:PROTOCOL, …}, the security protocol of each listener. */
   static Map<String, String> parseProtocols(String setting, String value) {
     Map<String, String> protocols = new HashMap<>();
     for (String text : value.split(",", -1)) {
       String[] pair = text.trim().split(":", -1);
       if (pair.length == 2) {
-        protocols.put(pair[0].toUpperCase(Locale.ROOT), pair[1].toUpperCase(Locale.ROOT));
+        protocols.put(
+            pair[0].trim().toUpperCase(Locale.ROOT), pair[1].trim().toUpperCase(Locale.ROOT));
       } else if (!text.isBlank()) {
-        throw InvalidSettingException.of(setting, value, "a list such as INSIDE:PLAINTEXT");
+        throw InvalidSettingException.of(
+            setting, value, "expected a list of NAME:PROTOCOL, such as INTERNAL:PLAINTEXT");
       }
     }
     return protocols;

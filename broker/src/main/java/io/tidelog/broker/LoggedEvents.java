@@ -4,7 +4,7 @@ import io.tidelog.store.StoreEvents;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
-/** Turns what happens in a store into log lines. */
+/** Logs the events of a log store. */
 final class LoggedEvents implements StoreEvents {
   private static final Logger LOG = LoggerFactory.getLogger(LoggedEvents.class);
 

@@ -5,17 +5,17 @@ import java.io.IOException;
 import java.util.ArrayDeque;
 import java.util.Deque;
 
-/** What has been opened, to be closed the other way round. */
+/** The components that startup has opened. They are closed in reverse order. */
 final class Parts implements Closeable {
   private final Deque<Closeable> opened = new ArrayDeque<>();
 
-  /** Remembers a part and gives it back. */
+  /** Registers a component and returns it. */
   <T extends Closeable> T add(T part) {
     opened.push(part);
     return part;
   }
 
-  /** Closes every part, also after one has failed. */
+  /** Closes every component, even if one fails. */
   @Override
   public void close() throws IOException {
     IOException failure = null;

@@ -1,15 +1,14 @@
 /**
- * Job: puts a broker together from its settings, starts it, and stops it so that the next start
- * finds everything in order.
+ * Job: the public API for running a broker. It builds a broker from its settings, starts it and
+ * shuts it down.
  *
  * <p>Start reading at: {@link io.tidelog.broker.Broker}.
  *
- * <p>Uses: net, handler, coordinator, topic, protocol, verify, store, log, checkpoint, disk,
- * Kafka's metadata image and feature names, slf4j.
+ * <p>Uses: net, handler, coordinator.group, coordinator.txn, replica, metadata, config, protocol,
+ * verify, store, log, checkpoint, disk, Kafka's metadata image and feature names, slf4j.
  *
- * <p>Threads: start and close are called by one thread; what they answer may be asked on any. The
- * threads of a broker are its event loops, the background threads of its store, one each for
- * changes of topics, for groups and for transactions, and those of Kafka's coordinators; none is
- * left after close.
+ * <p>Threads: one thread calls start and close; any thread may call the getters. A broker runs its
+ * event loops, the background threads of its store, one thread each for metadata changes, groups
+ * and transactions, and the threads of Kafka's coordinator runtime. None is left after close.
  */
 package io.tidelog.broker;

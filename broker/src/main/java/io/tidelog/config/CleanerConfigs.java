@@ -2,50 +2,32 @@ package io.tidelog.config;
 
 import io.tidelog.store.CleanerSettings;
 import java.util.Map;
-import java.util.Set;
 
-/** The settings of compaction under Kafka's names. */
+/**
+ * Converts {@code log.cleaner.*} to the engine's settings. Internal: not part of the released API.
+ */
 public final class CleanerConfigs {
   static final String THREADS = "log.cleaner.threads";
-  static final String KEY_BYTES = "log.cleaner.dedupe.buffer.size";
-  private static final String ENABLE = "log.cleaner.enable";
-  private static final String KEY_LOAD = "log.cleaner.io.buffer.load.factor";
-  private static final String WRITE_BYTES = "log.cleaner.io.buffer.size";
-  private static final String RATE = "log.cleaner.io.max.bytes.per.second";
-  private static final String BACKOFF_MS = "log.cleaner.backoff.ms";
-
-  /** Those that may be altered while the broker runs. */
-  static final Set<String> ALTERABLE =
-      Set.of(THREADS, KEY_BYTES, KEY_LOAD, WRITE_BYTES, RATE, BACKOFF_MS);
-
-  private static final CleanerSettings DEFAULTS = CleanerSettings.DEFAULTS;
+  static final String DEDUPE_BUFFER_SIZE = "log.cleaner.dedupe.buffer.size";
 
   private CleanerConfigs() {}
 
   /**
-   * The settings that these values make; what is not among them has its default.
+   * The cleaner's settings for these broker settings.
    *
-   * @throws IllegalArgumentException if the engine does not allow a value
+   * @throws IllegalArgumentException if the engine rejects a value
    */
   public static CleanerSettings settings(Map<String, String> values) {
-    boolean isOnRequest = !Boolean.parseBoolean(values.getOrDefault(ENABLE, "true"));
+    ServerSettings settings = new ServerSettings(values);
     return new CleanerSettings(
-        isOnRequest ? CleanerSettings.Schedule.ON_REQUEST : CleanerSettings.Schedule.WHEN_DUE,
-        (int) number(values, THREADS, DEFAULTS.threads()),
-        number(values, KEY_BYTES, DEFAULTS.keyBytes()),
-        real(values, KEY_LOAD, DEFAULTS.keyLoad()),
-        (int) number(values, WRITE_BYTES, DEFAULTS.writeBytes()),
-        real(values, RATE, DEFAULTS.maxBytesPerSecond()),
-        number(values, BACKOFF_MS, DEFAULTS.backoffMs()));
-  }
-
-  private static long number(Map<String, String> values, String name, long byDefault) {
-    String text = values.get(name);
-    return text == null ? byDefault : Long.parseLong(text.trim());
-  }
-
-  private static double real(Map<String, String> values, String name, double byDefault) {
-    String text = values.get(name);
-    return text == null ? byDefault : Double.parseDouble(text.trim());
+        settings.flag("log.cleaner.enable")
+            ? CleanerSettings.Schedule.WHEN_DUE
+            : CleanerSettings.Schedule.ON_REQUEST,
+        settings.integer(THREADS),
+        settings.number(DEDUPE_BUFFER_SIZE),
+        Double.parseDouble(settings.text("log.cleaner.io.buffer.load.factor")),
+        settings.integer("log.cleaner.io.buffer.size"),
+        Double.parseDouble(settings.text("log.cleaner.io.max.bytes.per.second")),
+        settings.number("log.cleaner.backoff.ms"));
   }
 }

@@ -14,14 +14,14 @@ import org.apache.kafka.common.errors.InvalidConfigurationException;
 import org.apache.kafka.common.errors.InvalidRequestException;
 
 /**
- * What an administrator wants clients to report of themselves (KIP-714), as configs of a resource
- * of its own. It is kept and described; no reports are asked for, since nothing here receives them.
+ * The configs of client metrics subscriptions (KIP-714). They are stored and described, but the
+ * broker does not collect client metrics. Internal: not part of the released API.
  */
 public final class ClientMetrics {
   private static final String INTERVAL = "interval.ms";
   private static final String MATCH = "match";
-  private static final int LEAST_INTERVAL_MS = 100;
-  private static final int MOST_INTERVAL_MS = 3_600_000;
+  private static final int MIN_INTERVAL_MS = 100;
+  private static final int MAX_INTERVAL_MS = 3_600_000;
   private static final Set<String> MATCHABLE =
       Set.of(
           "client_instance_id",
@@ -50,7 +50,7 @@ public final class ClientMetrics {
               ConfigDef.Type.LIST,
               List.of(),
               Importance.MEDIUM,
-              "Which clients report: items like client_id=REGEX, all of which must fit");
+              "Which clients report: entries such as client_id=REGEX, all of which must match");
 
   private ClientMetrics() {}
 
@@ -59,13 +59,13 @@ public final class ClientMetrics {
     return DEFINITION.configKeys();
   }
 
-  /** A named wish for reports as a resource. */
+  /** A subscription as a config resource. */
   public static ConfigResource resource(String name) {
     return new ConfigResource(ConfigResource.Type.CLIENT_METRICS, name);
   }
 
   /**
-   * Checks the configs that a wish for reports would have.
+   * Validates the configs that a subscription would have.
    *
    * @throws InvalidRequestException if it has no name, a config is unknown or a value out of its
    *     bounds
@@ -89,10 +89,10 @@ public final class ClientMetrics {
   }
 
   private static void checkInterval(int intervalMs) {
-    if (intervalMs < LEAST_INTERVAL_MS || intervalMs > MOST_INTERVAL_MS) {
+    if (intervalMs < MIN_INTERVAL_MS || intervalMs > MAX_INTERVAL_MS) {
       throw new InvalidRequestException(
           "Invalid value %d for %s, interval must be between %d and %d (1 hour)"
-              .formatted(intervalMs, INTERVAL, LEAST_INTERVAL_MS, MOST_INTERVAL_MS));
+              .formatted(intervalMs, INTERVAL, MIN_INTERVAL_MS, MAX_INTERVAL_MS));
     }
   }
 

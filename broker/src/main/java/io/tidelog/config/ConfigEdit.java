@@ -2,14 +2,14 @@ package io.tidelog.config;
 
 import java.util.Map;
 
-/** A change of the configs that are set on one resource. */
+/** A change to the configs of one resource. Internal: not part of the released API. */
 @FunctionalInterface
 public interface ConfigEdit {
 
   /**
-   * The configs that are to be set, given those that are.
+   * Returns the configs that the resource should have, given those that it has.
    *
-   * @throws org.apache.kafka.common.errors.ApiException if it cannot be done
+   * @throws org.apache.kafka.common.errors.ApiException if the change is invalid
    */
   Map<String, String> apply(Map<String, String> current);
 }

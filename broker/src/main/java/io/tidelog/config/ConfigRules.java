@@ -1,58 +1,138 @@
 package io.tidelog.config;
 
+import io.tidelog.store.CleanerSettings;
+import java.util.List;
 import java.util.Map;
+import java.util.Objects;
+import java.util.TreeMap;
+import org.apache.kafka.common.config.ConfigException;
 import org.apache.kafka.common.config.ConfigResource;
 import org.apache.kafka.common.errors.InvalidConfigurationException;
 import org.apache.kafka.common.errors.InvalidRequestException;
 import org.apache.kafka.common.errors.UnknownTopicOrPartitionException;
 import org.apache.kafka.image.MetadataImage;
 
-/** Which configs a resource may have. */
+/** Validates a change to the configs of a resource. Internal: not part of the released API. */
 public final class ConfigRules {
+  /** As in Kafka, one change may at most double or halve these. */
+  private static final List<String> THREAD_COUNTS =
+      List.of(
+          "num.io.threads",
+          "num.network.threads",
+          "num.replica.fetchers",
+          "num.recovery.threads.per.data.dir",
+          "background.threads",
+          CleanerConfigs.THREADS);
+
+  private static final long MIN_DEDUPE_BYTES_PER_THREAD = 1 << 20;
+
   private final ConfigLookup lookup;
-  private final BrokerRules brokers;
 
   public ConfigRules(ConfigLookup lookup) {
     this.lookup = lookup;
-    this.brokers = new BrokerRules(lookup);
   }
 
   /**
-   * Checks all configs that a resource would have.
+   * Validates the configs that a resource would have. Stored values that the request leaves alone
+   * are accepted, because another version of Kafka may have written them.
    *
-   * @throws org.apache.kafka.common.errors.ApiException if it does not exist, has no configs, or
-   *     may not have these
+   * @throws org.apache.kafka.common.errors.ApiException if the resource does not exist, has no
+   *     configs, or cannot have these
    */
   public void check(MetadataImage image, ConfigResource resource, Map<String, String> wanted) {
     switch (resource.type()) {
-      case TOPIC -> checkTopic(image, resource.name(), wanted);
-      case BROKER -> brokers.check(image, resource, wanted);
+      case TOPIC -> checkTopic(image, resource, wanted);
+      case BROKER -> checkBroker(image, resource, wanted);
       case GROUP -> checkGroup(resource.name());
       case CLIENT_METRICS -> ClientMetrics.check(resource.name(), wanted);
       case BROKER_LOGGER ->
           throw new InvalidConfigurationException(
-              "Levels of loggers are set where the logging library is configured.");
+              "Altering log levels is not supported. Set them in the logging configuration.");
       default ->
           throw new InvalidRequestException(
-              "Configs of a resource of type " + resource.type() + " cannot be altered here.");
+              "Altering configs of resource type " + resource.type() + " is not supported.");
     }
   }
 
-  private void checkTopic(MetadataImage image, String topic, Map<String, String> wanted) {
-    if (topic.isEmpty()) {
+  private static Map<String, String> changed(
+      MetadataImage image, ConfigResource resource, Map<String, String> wanted) {
+    Map<String, String> changed = new TreeMap<>(wanted);
+    changed.entrySet().removeAll(image.configs().configMapForResource(resource).entrySet());
+    return changed;
+  }
+
+  private void checkTopic(MetadataImage image, ConfigResource topic, Map<String, String> wanted) {
+    if (topic.isDefault()) {
       throw new InvalidRequestException("Default topic resources are not allowed.");
     }
-    TopicNames.check(topic);
-    lookup.check(image.configs(), wanted);
-    if (image.topics().getTopic(topic) == null) {
-      throw new UnknownTopicOrPartitionException("The topic '" + topic + "' does not exist.");
+    TopicNames.check(topic.name());
+    lookup.check(lookup.altered(image.configs()), wanted, changed(image, topic, wanted));
+    if (image.topics().getTopic(topic.name()) == null) {
+      throw new UnknownTopicOrPartitionException(
+          "The topic '" + topic.name() + "' does not exist.");
     }
   }
 
-  /** What a group's configs may be is the coordinator's to say; the edit itself asks it. */
+  /** The edit itself validates the values, against the group coordinator's bounds. */
   private static void checkGroup(String group) {
     if (group.isEmpty()) {
       throw new InvalidRequestException("Default group resources are not allowed.");
+    }
+  }
+
+  private void checkBroker(MetadataImage image, ConfigResource broker, Map<String, String> wanted) {
+    if (!broker.equals(lookup.thisBroker()) && !broker.equals(ConfigLookup.ALL_BROKERS)) {
+      throw new InvalidRequestException(
+          "Unexpected broker id, expected %s or empty string, but received %s"
+              .formatted(lookup.thisBroker().name(), broker.name()));
+    }
+    try {
+      ServerConfigs.check(broker, changed(image, broker, wanted));
+      ConfigLookup.Altered altered = lookup.altered(image.configs(), broker, wanted);
+      Map<String, String> before = lookup.serverValues(lookup.altered(image.configs()));
+      Map<String, String> after = lookup.serverValues(altered);
+      for (String name : THREAD_COUNTS) {
+        if (differs(name, before, after)) {
+          checkThreadCount(name, before, after);
+        }
+      }
+      if (BrokerConfigDef.namesIn(Setting.Section.CLEANER).stream()
+          .anyMatch(name -> differs(name, before, after))) {
+        checkCleaner(CleanerConfigs.settings(after));
+      }
+      lookup.check(altered, Map.of(), Map.of());
+    } catch (ConfigException | IllegalArgumentException | InvalidConfigurationException e) {
+      throw new InvalidRequestException(e.getMessage(), e);
+    }
+  }
+
+  private static boolean differs(
+      String name, Map<String, String> before, Map<String, String> after) {
+    return !Objects.equals(before.get(name), after.get(name));
+  }
+
+  private static void checkThreadCount(
+      String name, Map<String, String> before, Map<String, String> after) {
+    String kafkaDefault = TopicConfigs.defaultOf(ServerConfigs.keys().get(name));
+    int current = Integer.parseInt(before.getOrDefault(name, kafkaDefault).trim());
+    int wanted = Integer.parseInt(after.getOrDefault(name, kafkaDefault).trim());
+    int min = Math.max(1, current / 2);
+    if (wanted < min || wanted > current * 2L) {
+      throw new ConfigException(
+          "Cannot change %s from %d to %d in one step; expected %d to %d."
+              .formatted(name, current, wanted, min, current * 2L));
+    }
+  }
+
+  private static void checkCleaner(CleanerSettings cleaner) {
+    if (cleaner.keyBytes() / cleaner.threads() <= MIN_DEDUPE_BYTES_PER_THREAD) {
+      throw new ConfigException(
+          "%s is %d for %d threads; each thread needs more than %d bytes."
+              .formatted(
+                  CleanerConfigs.DEDUPE_BUFFER_SIZE,
+                  cleaner.keyBytes(),
+                  cleaner.threads(),
+                  MIN_DEDUPE_BYTES_PER_THREAD));
     }
   }
 }

@@ -10,7 +10,8 @@ import org.apache.kafka.common.config.ConfigDef.ConfigKey;
 import org.apache.kafka.common.errors.InvalidConfigurationException;
 
 /**
- * An edit in steps, one for each config.
+ * The operations of IncrementalAlterConfigs on one resource. Internal: not part of the released
+ * API.
  *
  * @param steps what to do
  * @param keys the key of a config; null if there is no such config
@@ -22,9 +23,9 @@ public record ConfigSteps(List<Step> steps, Function<String, ConfigKey> keys)
   public enum Verb {
     SET,
     DELETE,
-    /** Adds items to a list, those that it lacks. */
+    /** Adds the items that a list does not have yet. */
     APPEND,
-    /** Takes items from a list. */
+    /** Removes items from a list. */
     SUBTRACT
   }
 

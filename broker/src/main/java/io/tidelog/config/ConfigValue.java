@@ -3,10 +3,17 @@ package io.tidelog.config;
 import org.apache.kafka.clients.admin.ConfigEntry.ConfigSource;
 
 /**
- * A value that a config has, or would have if the ones before it were not set.
+ * A value of a config from one source; DescribeConfigs calls it a synonym. Internal: not part of
+ * the released API.
  *
- * @param name the name under which it was set: the config's own or a server-level one
- * @param value as it was set, in the unit of that name; null if it has none
- * @param source where it was set
+ * @param name the name under which it was set: the config's own or a broker setting's
+ * @param value in the unit of that name; null if it has none
  */
-public record ConfigValue(String name, String value, ConfigSource source) {}
+public record ConfigValue(String name, String value, ConfigSource source) {
+
+  /** The value in the unit of the topic config that it applies to. */
+  String asTopicValue() {
+    Setting setting = BrokerConfigDef.find(name).orElse(null);
+    return setting == null ? value : setting.toTopicValue(value);
+  }
+}

@@ -16,13 +16,14 @@ import org.apache.kafka.server.config.DynamicBrokerConfig;
 import org.apache.kafka.server.config.DynamicConfig;
 
 /**
- * Every config that a broker can have, by Kafka's table and with our own, and which of them may be
- * altered while it runs. Loaded when somebody first alters or describes one, since Kafka's table is
- * slow to come up.
+ * Kafka's own definitions of broker configs, so that clients can describe and alter them as in
+ * Kafka. They are slow to load, so only the config APIs use this class, never startup.
+ *
+ * <p>Internal: not part of the released API.
  */
 public final class ServerConfigs {
-  /** In Kafka these open ports, load classes or read files; here nothing would follow. */
-  private static final Set<String> NOT_FOLLOWED =
+  /** Kafka would open ports, load classes or read files for these. Storing them would mislead. */
+  private static final Set<String> NOT_ALTERABLE =
       Set.of(
           "listeners",
           "listener.security.protocol.map",
@@ -31,15 +32,27 @@ public final class ServerConfigs {
           "config.providers",
           "cordoned.log.dirs");
 
-  private static final Map<String, ConfigKey> OF_TOPICS = TopicConfigs.alterableServerSettings();
+  /** The key of each topic config, by the name of the dynamic broker config that is its default. */
+  private static final Map<String, ConfigKey> TOPIC_DEFAULTS = topicDefaults();
+
   private static final Map<String, ConfigKey> ALL = all();
 
   private ServerConfigs() {}
 
+  private static Map<String, ConfigKey> topicDefaults() {
+    Map<String, ConfigKey> keys = new HashMap<>();
+    for (ConfigKey key : TopicConfigs.keys().values()) {
+      BrokerConfigDef.synonymsOf(key.name).stream()
+          .findFirst()
+          .ifPresent(name -> keys.put(name, key));
+    }
+    return keys;
+  }
+
   private static Map<String, ConfigKey> all() {
-    Map<String, ConfigKey> all = new HashMap<>(AbstractKafkaConfig.CONFIG_DEF.configKeys());
+    Map<String, ConfigKey> all = new HashMap<>(TOPIC_DEFAULTS);
+    all.putAll(AbstractKafkaConfig.CONFIG_DEF.configKeys());
     all.putAll(DynamicConfig.Broker.configKeys());
-    all.putAll(OF_TOPICS);
     return Map.copyOf(all);
   }
 
@@ -48,65 +61,70 @@ public final class ServerConfigs {
     return ALL;
   }
 
-  /** Whether a config of this name is known, and may be altered while the broker runs. */
-  public static boolean isAlterable(String name) {
-    boolean isKafkas =
-        DynamicBrokerConfig.ALL_DYNAMIC_CONFIGS.contains(name) && !NOT_FOLLOWED.contains(name);
-    return isKafkas || OF_TOPICS.containsKey(name);
+  /** The configs that Kafka describes even when they are not set. */
+  static List<String> publicNames() {
+    return AbstractKafkaConfig.CONFIG_DEF.configKeys().values().stream()
+        .filter(key -> !key.internalConfig)
+        .map(key -> key.name)
+        .toList();
   }
 
-  /** What a config holds; that of a listener what the config without the listener's name holds. */
-  public static Optional<ConfigDef.Type> typeOf(String name) {
-    ConfigKey key = ALL.get(name);
-    return key == null ? AbstractKafkaConfig.configType(name) : Optional.of(key.type);
+  /** Whether this is a known config that clients may alter. */
+  static boolean isAlterable(String name) {
+    return TOPIC_DEFAULTS.containsKey(name)
+        || (DynamicBrokerConfig.ALL_DYNAMIC_CONFIGS.contains(name)
+            && !NOT_ALTERABLE.contains(name));
+  }
+
+  /** The type of a config. A listener override has the type of the config that it overrides. */
+  static Optional<ConfigDef.Type> typeOf(String name) {
+    return BrokerConfigDef.find(name)
+        .map(Setting::type)
+        .or(() -> Optional.ofNullable(ALL.get(name)).map(key -> key.type))
+        .or(() -> AbstractKafkaConfig.configType(name));
   }
 
   /**
-   * The names under which a value of this config may be set, the one that goes first in front: with
-   * those in other units, and, of a listener's, the one without the listener's name.
+   * The names that DescribeConfigs lists as synonyms of a broker config, in order of precedence.
    */
-  public static List<String> synonymsOf(String name) {
+  static List<String> synonymsOf(String name) {
     return DynamicBrokerConfig.brokerConfigSynonyms(name, true);
   }
 
   /**
-   * Checks configs that are to be set while the broker runs.
+   * Validates configs that a client wants to set. As in Kafka, an unknown name may have any value.
    *
-   * @param broker which they are to be set for; all, if it has no name
-   * @throws ConfigException if one may not be set, or not to this value. A name that is not known
-   *     may have any.
+   * @param broker one broker, or the default resource for all brokers
+   * @throws ConfigException if a config is not dynamic or a value is invalid
    */
   static void check(ConfigResource broker, Map<String, String> configs) {
     Properties all = new Properties();
     all.putAll(configs);
     DynamicBrokerConfig.validateConfigs(all, all, !broker.isDefault());
-    TreeSet<String> notFollowed = new TreeSet<>(configs.keySet());
-    notFollowed.retainAll(NOT_FOLLOWED);
-    if (!notFollowed.isEmpty()) {
-      throw new ConfigException(
-          "This broker cannot follow a change of " + notFollowed + " while it runs");
+    TreeSet<String> notAlterable = new TreeSet<>(configs.keySet());
+    notAlterable.retainAll(NOT_ALTERABLE);
+    if (!notAlterable.isEmpty()) {
+      throw new ConfigException("Cannot update these configs dynamically: " + notAlterable);
     }
-    configs.forEach((name, value) -> checkValue(OF_TOPICS.get(name), name, value));
+    configs.forEach(
+        (name, value) -> {
+          ConfigKey key = TOPIC_DEFAULTS.get(name);
+          if (key != null) {
+            TopicConfigs.validate(
+                key, name, BrokerConfigDef.find(name).orElseThrow().toTopicValue(value));
+          }
+        });
     checkForm(configs, "log.retention.ms", "-\\d+|\\d*[1-9]\\d*", "-1 or at least 1");
-    checkForm(configs, "max.connections.per.ip.overrides", "([^,]+:\\d+,?)*", "host:number,…");
+    checkForm(
+        configs, "max.connections.per.ip.overrides", "([^,]+:\\d+,?)*", "a list of host:count");
   }
 
-  /** What Kafka checks besides the type. */
+  /** Kafka makes these checks outside of its ConfigDef. */
   private static void checkForm(
       Map<String, String> configs, String name, String pattern, String expected) {
     String value = configs.getOrDefault(name, "").trim();
     if (configs.containsKey(name) && !value.matches(pattern)) {
-      throw new ConfigException(name + " is \"" + value + "\", expected " + expected);
-    }
-  }
-
-  private static void checkValue(ConfigKey key, String name, String value) {
-    if (key != null) {
-      String inItsUnit = ServerSynonyms.inUnitOf(key.name, name, value);
-      Object parsed = ConfigDef.parseType(name, inItsUnit, key.type);
-      if (key.validator != null) {
-        key.validator.ensureValid(name, parsed);
-      }
+      throw new ConfigException(name, value, "expected " + expected);
     }
   }
 }

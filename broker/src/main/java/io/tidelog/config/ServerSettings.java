@@ -1,79 +1,88 @@
 package io.tidelog.config;
 
 import io.tidelog.log.LogSettings;
-import java.util.HashMap;
 import java.util.Map;
-import java.util.concurrent.TimeUnit;
 
 /**
- * The server's settings that topics depend on, under Kafka's names and with Kafka's defaults.
+ * Typed access to the settings given at startup, with the defaults of {@link BrokerConfigDef}.
+ * Internal: not part of the released API.
  *
- * @param explicit every setting that somebody set at start, by name
+ * @param explicit the settings that were given, by name
  */
 public record ServerSettings(Map<String, String> explicit) {
-  /**
-   * The default of transaction.state.log.min.isr. Kafka's is 2, which no topic on one node can
-   * have.
-   */
-  public static final int TRANSACTIONS_MIN_ISR = 1;
 
   public ServerSettings {
     explicit = Map.copyOf(explicit);
   }
 
-  /** num.partitions: partitions of a topic whose creator does not say. */
-  public int partitions() {
-    return number("num.partitions", 1);
+  /** The given value or the default of a setting in the table; null if it has neither. */
+  public String text(String name) {
+    String value = explicit.get(name);
+    return value == null ? BrokerConfigDef.defaultOf(name) : value.trim();
   }
 
-  /** auto.create.topics.enable: whether asking for a topic creates it. */
-  public boolean createsTopicsOnDemand() {
-    return Boolean.parseBoolean(explicit.getOrDefault("auto.create.topics.enable", "true").trim());
+  public boolean flag(String name) {
+    return Boolean.parseBoolean(text(name));
   }
 
-  /** delete.topic.enable: whether topics may be deleted at all. */
-  public boolean deletesTopics() {
-    return Boolean.parseBoolean(explicit.getOrDefault("delete.topic.enable", "true").trim());
-  }
-
-  /** offsets.topic.num.partitions: partitions of the topic that holds the groups. */
-  public int offsetsTopicPartitions() {
-    return number("offsets.topic.num.partitions", 50);
-  }
-
-  /** The configs that the topic that holds the groups is created with. */
-  public Map<String, String> offsetsTopicConfigs() {
-    Map<String, String> configs = new HashMap<>();
-    configs.put("cleanup.policy", "compact");
-    configs.put("compression.type", "producer");
-    configs.put(
-        "segment.bytes", Integer.toString(number("offsets.topic.segment.bytes", 100 << 20)));
-    return configs;
-  }
-
-  /** transaction.state.log.num.partitions: partitions of the topic that holds transactions. */
-  public int transactionsTopicPartitions() {
-    return number("transaction.state.log.num.partitions", 50);
-  }
-
-  /** The configs that the topic that holds transactions is created with. */
-  public Map<String, String> transactionsTopicConfigs() {
-    Map<String, String> configs = new HashMap<>();
-    configs.put("cleanup.policy", "compact");
-    configs.put("compression.type", "uncompressed");
-    configs.put("unclean.leader.election.enable", "false");
-    configs.put(
-        "min.insync.replicas",
-        Integer.toString(number("transaction.state.log.min.isr", TRANSACTIONS_MIN_ISR)));
-    configs.put(
-        "segment.bytes",
-        Integer.toString(number("transaction.state.log.segment.bytes", 100 << 20)));
-    return configs;
+  public int integer(String name) {
+    return Math.toIntExact(number(name));
   }
 
   /**
-   * How the metadata log is kept: metadata.log.segment.bytes, metadata.log.segment.ms. Its records
-   * mean nothing without those before them.
+   * A setting as a whole number.
+   *
+   * @throws IllegalArgumentException if it is not one
+   */
+  public long number(String name) {
+    try {
+      return Long.parseLong(text(name));
+    } catch (NumberFormatException e) {
+      throw new IllegalArgumentException(
+          name + " is \"" + text(name) + "\", expected a whole number", e);
+    }
+  }
+
+  public int partitions() {
+    return integer("num.partitions");
+  }
+
+  public boolean createsTopicsOnDemand() {
+    return flag("auto.create.topics.enable");
+  }
+
+  public boolean deletesTopics() {
+    return flag("delete.topic.enable");
+  }
+
+  public int offsetsTopicPartitions() {
+    return integer("offsets.topic.num.partitions");
+  }
+
+  /** The configs that {@code __consumer_offsets} is created with. */
+  public Map<String, String> offsetsTopicConfigs() {
+    return Map.of(
+        "cleanup.policy", "compact",
+        "compression.type", "producer",
+        "segment.bytes", text("offsets.topic.segment.bytes"));
+  }
+
+  public int transactionsTopicPartitions() {
+    return integer("transaction.state.log.num.partitions");
+  }
+
+  /** The configs that {@code __transaction_state} is created with. */
+  public Map<String, String> transactionsTopicConfigs() {
+    return Map.of(
+        "cleanup.policy", "compact",
+        "compression.type", "uncompressed",
+        "unclean.leader.election.enable", "false",
+        "min.insync.replicas", text("transaction.state.log.min.isr"),
+        "segment.bytes", text("transaction.state.log.segment.bytes"));
+  }
+
+  /**
+   * The metadata log has no retention and ends at corruption: each record needs those before it.
    */
   public LogSettings metadataLog() {
     return LogSettings.of(
@@ -83,35 +92,18 @@ public record ServerSettings(Map<String, String> explicit) {
                 "retention.bytes",
                 "-1",
                 "segment.bytes",
-                Integer.toString(number("metadata.log.segment.bytes", 1 << 30)),
+                text("metadata.log.segment.bytes"),
                 "segment.ms",
-                Long.toString(longNumber("metadata.log.segment.ms", TimeUnit.DAYS.toMillis(7)))))
+                text("metadata.log.segment.ms")))
         .endingAtDamage();
   }
 
-  /** metadata.log.max.record.bytes.between.snapshots: after this much a snapshot is due. */
   public long metadataSnapshotBytes() {
-    return longNumber("metadata.log.max.record.bytes.between.snapshots", 20 << 20);
+    return number("metadata.log.max.record.bytes.between.snapshots");
   }
 
-  /** metadata.log.max.snapshot.interval.ms: so long after the last one a snapshot is due; or 0. */
+  /** 0 if snapshots are not written by time. */
   public long metadataSnapshotIntervalMs() {
-    return longNumber("metadata.log.max.snapshot.interval.ms", TimeUnit.HOURS.toMillis(1));
-  }
-
-  private int number(String name, int otherwise) {
-    return Math.toIntExact(longNumber(name, otherwise));
-  }
-
-  private long longNumber(String name, long otherwise) {
-    String text = explicit.get(name);
-    if (text == null) {
-      return otherwise;
-    }
-    try {
-      return Long.parseLong(text.trim());
-    } catch (NumberFormatException e) {
-      throw new IllegalArgumentException(name + " is \"" + text + "\", expected a whole number", e);
-    }
+    return number("metadata.log.max.snapshot.interval.ms");
   }
 }

@@ -5,11 +5,11 @@ import org.apache.kafka.common.errors.InvalidTopicException;
 import org.apache.kafka.common.internals.Topic;
 
 /**
- * Which names a new topic may have: Kafka's rules. A name is 1 to 249 of the characters {@code a-z
- * A-Z 0-9 . _ -}, and neither "." nor "..", so that the folder of a partition is always a child of
- * the data directory. Names that differ only in "." and "_" collide, because metrics cannot tell
- * them apart; but two of them that are created by one request both come to be. The name of the
- * metadata log is taken: a topic of that name would put the log of all topics out of its place.
+ * Kafka's rules for topic names. They keep a partition's directory inside its data directory. Names
+ * that differ only in "." and "_" collide, because they would share metric names. The name of the
+ * metadata log is reserved.
+ *
+ * <p>Internal: not part of the released API.
  */
 public final class TopicNames {
   private TopicNames() {}

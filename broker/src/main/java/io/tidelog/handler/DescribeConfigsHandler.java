@@ -1,12 +1,22 @@
 package io.tidelog.handler;
 
+import io.tidelog.config.ConfigDescriber;
 import io.tidelog.config.ConfigLookup;
+import io.tidelog.config.ConfigValue;
+import io.tidelog.config.DescribedConfig;
+import io.tidelog.config.TopicConfigs;
+import io.tidelog.coordinator.group.GroupConfigs;
 import io.tidelog.protocol.Request;
 import io.tidelog.protocol.RequestHandler;
 import io.tidelog.protocol.Responder;
 import io.tidelog.replica.Topics;
+import java.util.ArrayList;
 import java.util.Collection;
 import java.util.List;
+import java.util.Map;
+import org.apache.kafka.clients.admin.ConfigEntry.ConfigSource;
+import org.apache.kafka.common.config.ConfigDef;
+import org.apache.kafka.common.config.ConfigDef.ConfigKey;
 import org.apache.kafka.common.config.ConfigResource;
 import org.apache.kafka.common.errors.ApiException;
 import org.apache.kafka.common.errors.InvalidRequestException;
@@ -20,38 +30,34 @@ import org.apache.kafka.common.requests.ApiError;
 import org.apache.kafka.common.requests.DescribeConfigsRequest;
 import org.apache.kafka.image.MetadataImage;
 
-/**
- * Describes the configs of topics, groups, client metrics, this broker, its loggers and all
- * brokers, each for itself.
- */
+/** Describes topics, groups, client metrics, brokers and loggers. Each resource fails alone. */
 public final class DescribeConfigsHandler implements RequestHandler {
   private final Topics topics;
-  private final ConfigRows rows;
-  private final BrokerRows brokers;
+  private final ConfigDescriber describer;
 
-  /**
-   * @param serverSettings the settings of this broker that take effect
-   */
-  public DescribeConfigsHandler(Topics topics, Collection<ServerSetting> serverSettings) {
+  public DescribeConfigsHandler(Topics topics) {
     this.topics = topics;
-    this.rows = new ConfigRows(topics);
-    this.brokers = new BrokerRows(topics, serverSettings);
+    this.describer = new ConfigDescriber(topics.configs());
+  }
+
+  DescribeConfigsHandler(Topics topics, Collection<ServerSetting> unused) {
+    this(topics);
   }
 
   @Override
-  public void handle(Request request, Responder answer) {
-    DescribeConfigsRequestData asked = request.body(DescribeConfigsRequest.class).data();
+  public void handle(Request request, Responder responder) {
+    DescribeConfigsRequestData query = request.body(DescribeConfigsRequest.class).data();
     MetadataImage image = topics.image();
-    answer.complete(
+    responder.complete(
         new DescribeConfigsResponseData()
             .setResults(
-                asked.resources().stream()
-                    .map(resource -> describe(image, asked, resource))
+                query.resources().stream()
+                    .map(resource -> describe(image, query, resource))
                     .toList()));
   }
 
   private DescribeConfigsResult describe(
-      MetadataImage image, DescribeConfigsRequestData asked, DescribeConfigsResource resource) {
+      MetadataImage image, DescribeConfigsRequestData query, DescribeConfigsResource resource) {
     DescribeConfigsResult result =
         new DescribeConfigsResult()
             .setResourceType(resource.resourceType())
@@ -59,9 +65,9 @@ public final class DescribeConfigsHandler implements RequestHandler {
     try {
       List<String> names = resource.configurationKeys();
       return result.setConfigs(
-          rowsOf(image, resource).stream()
-              .filter(row -> names == null || names.isEmpty() || names.contains(row.name()))
-              .map(row -> row.described(asked))
+          configsOf(image, resource).stream()
+              .filter(config -> names == null || names.isEmpty() || names.contains(config.name()))
+              .map(config -> config.toResult(query))
               .toList());
     } catch (ApiException e) {
       ApiError error = ApiError.fromThrowable(e);
@@ -69,7 +75,7 @@ public final class DescribeConfigsHandler implements RequestHandler {
     }
   }
 
-  private List<ConfigRow> rowsOf(MetadataImage image, DescribeConfigsResource resource) {
+  private List<DescribedConfig> configsOf(MetadataImage image, DescribeConfigsResource resource) {
     String name = resource.resourceName();
     return switch (ConfigResource.Type.forId(resource.resourceType())) {
       case TOPIC -> ofTopic(image, name);
@@ -85,43 +91,66 @@ public final class DescribeConfigsHandler implements RequestHandler {
     };
   }
 
-  private List<ConfigRow> ofTopic(MetadataImage image, String name) {
+  private List<DescribedConfig> ofTopic(MetadataImage image, String name) {
     Topic.validate(name);
     if (image.topics().getTopic(name) == null) {
       throw Errors.UNKNOWN_TOPIC_OR_PARTITION.exception();
     }
-    return rows.ofTopic(
+    return describer.topic(
         image.configs(), image.configs().configMapForResource(ConfigLookup.topic(name)));
   }
 
-  private List<ConfigRow> ofGroup(MetadataImage image, String name) {
+  private List<DescribedConfig> ofGroup(MetadataImage image, String name) {
     if (name.isEmpty()) {
       throw new InvalidRequestException("Group name must not be empty.");
     }
-    return rows.ofGroup(image.configs(), name);
+    Map<String, String> own = image.configs().configMapForResource(ConfigLookup.group(name));
+    return GroupConfigs.keys().stream().map(key -> groupConfig(image, own, key)).toList();
   }
 
-  private List<ConfigRow> ofClientMetrics(MetadataImage image, String name) {
+  private DescribedConfig groupConfig(MetadataImage image, Map<String, String> own, ConfigKey key) {
+    List<ConfigValue> synonyms = new ArrayList<>();
+    if (own.containsKey(key.name)) {
+      synonyms.add(new ConfigValue(key.name, own.get(key.name), ConfigSource.DYNAMIC_GROUP_CONFIG));
+    }
+    ConfigKey broker = GroupConfigs.serverKey(key);
+    synonyms.addAll(topics.configs().ofServer(image.configs(), List.of(broker.name)));
+    synonyms.add(
+        new ConfigValue(broker.name, TopicConfigs.defaultOf(broker), ConfigSource.DEFAULT_CONFIG));
+    String first = synonyms.get(0).value();
+    return DescribedConfig.of(
+        key, own.containsKey(key.name) ? first : GroupConfigs.ofServer(key, first), synonyms);
+  }
+
+  private List<DescribedConfig> ofClientMetrics(MetadataImage image, String name) {
     if (name.isEmpty()) {
       throw new InvalidRequestException("Client metrics subscription name must not be empty.");
     }
-    return rows.ofClientMetrics(image.configs(), name);
+    return describer.clientMetrics(image.configs(), name);
   }
 
-  private List<ConfigRow> ofBroker(MetadataImage image, String name) {
+  private List<DescribedConfig> ofBroker(MetadataImage image, String name) {
     if (name.isEmpty()) {
-      return brokers.ofAll(image.configs());
+      return describer.allBrokers(image.configs());
     }
     checkId(name, " or empty string");
-    return brokers.ofThis(image.configs());
+    return describer.thisBroker(image.configs());
   }
 
-  private List<ConfigRow> ofLoggers(String name) {
+  private List<DescribedConfig> ofLoggers(String name) {
     if (name.isEmpty()) {
       throw new InvalidRequestException("Broker id must not be empty");
     }
     checkId(name, "");
-    return ConfigRows.ofLoggers();
+    return LoggerLevels.now().entrySet().stream()
+        .map(logger -> loggerConfig(logger.getKey(), logger.getValue()))
+        .toList();
+  }
+
+  /** Kafka's tools only list loggers that have this source. */
+  private static DescribedConfig loggerConfig(String name, String level) {
+    ConfigValue value = new ConfigValue(name, level, ConfigSource.DYNAMIC_BROKER_LOGGER_CONFIG);
+    return new DescribedConfig(name, ConfigDef.Type.STRING, null, level, List.of(value), true);
   }
 
   private void checkId(String name, String otherwise) {

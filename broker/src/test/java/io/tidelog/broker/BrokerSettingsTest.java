@@ -3,8 +3,15 @@ package io.tidelog.broker;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
+import io.tidelog.config.BrokerConfigDef;
 import io.tidelog.log.LogSettings;
+import io.tidelog.net.NetLimits;
+import io.tidelog.net.NetSettings;
+import java.io.IOException;
+import java.io.StringReader;
 import java.net.InetSocketAddress;
+import java.nio.charset.Charset;
+import java.nio.charset.StandardCharsets;
 import java.nio.file.Path;
 import java.util.Map;
 import java.util.Properties;
@@ -64,16 +71,140 @@ class BrokerSettingsTest {
       delimiter = '|',
       value = {
         "process.roles | broker",
+        "process.roles | controller",
         "process.roles | broker,broker",
         "controller.quorum.voters | 1@a:9093,2@b:9093",
+        "controller.quorum.voters | 2@b:9093",
+        "controller.quorum.bootstrap.servers | a:9093,b:9093",
+        "controller.quorum.auto.join.enable | true",
         "offsets.topic.replication.factor | 3",
         "transaction.state.log.replication.factor | 3",
+        "transaction.state.log.min.isr | 2",
         "default.replication.factor | 2",
         "min.insync.replicas | 2",
-        "unclean.leader.election.enable | true",
       })
-  void what_one_node_cannot_do_is_listed(String name, String value) {
+  void a_setting_that_needs_a_second_node_is_rejected(String name, String value) {
+    assertRejected(
+        Map.of("node.id", "1", name, value),
+        StartupError.UNSUPPORTED_REPLICATION,
+        name + "=" + value);
+  }
+
+  @ParameterizedTest
+  @CsvSource(
+      delimiter = '|',
+      value = {
+        "authorizer.class.name | org.apache.kafka.metadata.authorizer.StandardAuthorizer",
+        "create.topic.policy.class.name | com.example.Policy",
+        "alter.config.policy.class.name | com.example.Policy",
+        "listeners | SASL_SSL://127.0.0.1:9093",
+        "listeners | PLAINTEXT://127.0.0.1:9092,SASL_PLAINTEXT://127.0.0.1:9093",
+        "advertised.listeners | SSL://localhost:9093",
+        "inter.broker.listener.name | SSL",
+        "security.inter.broker.protocol | SASL_SSL",
+        "ssl.client.auth | required",
+        "listener.name.plaintext.ssl.client.auth | required",
+        "max.connections.per.ip | 0",
+        "max.connections.per.ip.overrides | a:5,b:0,c:7",
+      })
+  void a_setting_that_asks_for_protection_is_rejected(String name, String value) {
+    assertRejected(Map.of(name, value), StartupError.UNSUPPORTED_SECURITY, name);
+  }
+
+  @Test
+  void a_listener_named_plaintext_is_rejected_if_it_is_mapped_to_tls() {
+    assertRejected(
+        Map.of("listener.security.protocol.map", "PLAINTEXT:SSL"),
+        StartupError.UNSUPPORTED_SECURITY,
+        "security protocol SSL");
+  }
+
+  private static void assertRejected(Map<String, String> values, StartupError error, String text) {
+    assertThatThrownBy(() -> BrokerSettings.of(values))
+        .isInstanceOfSatisfying(
+            InvalidSettingException.class, e -> assertThat(e.error()).isEqualTo(error))
+        .hasMessageContaining(text);
+  }
+
+  @ParameterizedTest
+  @CsvSource({
+    "unclean.leader.election.enable, true",
+    "log.preallocate, true",
+    "super.users, User:admin",
+    "ssl.keystore.location, /etc/keystore.jks",
+    "max.connections.per.ip.overrides, a:10",
+  })
+  void a_harmless_unsupported_setting_is_only_listed(String name, String value) {
     assertThat(BrokerSettings.of(Map.of(name, value)).withoutEffect()).containsExactly(name);
+  }
+
+  @Test
+  void an_empty_value_that_turns_a_feature_off_is_accepted() {
+    BrokerSettings settings =
+        BrokerSettings.of(
+            Map.of(
+                "authorizer.class.name",
+                "",
+                "controller.quorum.voters",
+                "",
+                "advertised.listeners",
+                " "));
+    assertThat(settings.withoutEffect()).isEmpty();
+    assertThat(settings.advertised()).isEmpty();
+  }
+
+  @Test
+  void the_settings_of_kafkas_stock_single_node_file_are_all_honored() throws IOException {
+    Properties stock = new Properties();
+    stock.load(
+        new StringReader(
+            """
+            process.roles=broker,controller
+            node.id=1
+            controller.quorum.bootstrap.servers=localhost:9093
+            listeners=PLAINTEXT://:9092,CONTROLLER://:9093
+            inter.broker.listener.name=PLAINTEXT
+            advertised.listeners=PLAINTEXT://localhost:9092,CONTROLLER://localhost:9093
+            controller.listener.names=CONTROLLER
+            listener.security.protocol.map=CONTROLLER:PLAINTEXT,PLAINTEXT:PLAINTEXT,SSL:SSL,SASL_PLAINTEXT:SASL_PLAINTEXT,SASL_SSL:SASL_SSL
+            num.network.threads=3
+            num.io.threads=8
+            socket.send.buffer.bytes=102400
+            socket.receive.buffer.bytes=102400
+            socket.request.max.bytes=104857600
+            log.dirs=/tmp/kraft-combined-logs
+            num.partitions=1
+            num.recovery.threads.per.data.dir=2
+            offsets.topic.replication.factor=1
+            share.coordinator.state.topic.replication.factor=1
+            share.coordinator.state.topic.min.isr=1
+            transaction.state.log.replication.factor=1
+            transaction.state.log.min.isr=1
+            log.retention.hours=168
+            log.segment.bytes=1073741824
+            log.retention.check.interval.ms=300000
+            """));
+    assertThat(BrokerSettings.of(stock).withoutEffect()).isEmpty();
+  }
+
+  @ParameterizedTest
+  @CsvSource({"UTF-8", "ISO-8859-1"})
+  void a_byte_order_mark_in_loaded_properties_does_not_hide_the_first_setting(Charset readAs)
+      throws IOException {
+    byte[] file = "\uFEFFlog.retention.hours=8760\n".getBytes(StandardCharsets.UTF_8);
+    Properties properties = new Properties();
+    properties.load(new StringReader(new String(file, readAs)));
+    assertThat(BrokerSettings.of(properties).explicit())
+        .isEqualTo(Map.of("log.retention.hours", "8760"));
+  }
+
+  @Test
+  void the_table_agrees_with_the_network_layer() {
+    BrokerSettings settings = BrokerSettings.defaults();
+    NetSettings net = settings.net(settings.listeners().get(0));
+    assertThat(net.loops()).isEqualTo(NetSettings.listeningOn(net.listen()).loops());
+    assertThat(BrokerConfigDef.find("queued.max.request.bytes").orElseThrow().range().min())
+        .isEqualTo(NetLimits.LEAST_RECEIVE_MEMORY_BYTES);
   }
 
   @Test
@@ -89,8 +220,7 @@ class BrokerSettingsTest {
     assertThat(settings.nodeId()).hasValue(7);
     assertThat(settings.listeners()).extracting(Listener::name).containsExactly("PLAINTEXT");
     assertThat(settings.dataDirectories()).containsExactly(Path.of("/a"), Path.of("/b"));
-    assertThat(settings.advertised().byListener().get("PLAINTEXT").getHostString())
-        .isEqualTo("broker.example");
+    assertThat(settings.advertised().get("PLAINTEXT").getHostString()).isEqualTo("broker.example");
   }
 
   @Test
@@ -119,7 +249,12 @@ class BrokerSettingsTest {
         "compression.type | zip | compression.type",
         "listeners | 127.0.0.1:9092 | PLAINTEXT://127.0.0.1:9092",
         "listeners | PLAINTEXT://127.0.0.1:99999 | PLAINTEXT://127.0.0.1:9092",
-        "listeners | SSL://127.0.0.1:9093 | only PLAINTEXT is offered",
+        "listeners | SSL://127.0.0.1:9093 | Only PLAINTEXT is supported",
+        "listeners | INSIDE://127.0.0.1:9093 | add INSIDE:PLAINTEXT",
+        "log.retention.ms | '' | whole number",
+        "log.dirs | '' | one or more",
+        "listeners | '' | NAME://host:port",
+        "delete.topic.enable | '' | true or false",
         "listeners | PLAINTEXT://a:1,PLAINTEXT://b:2 | name once",
         "advertised.listeners | PLAINTEXT://:9092 | host",
         "log.dirs | a,a | different directories",
@@ -127,7 +262,7 @@ class BrokerSettingsTest {
         "socket.request.max.bytes | 0 | whole number from 1",
         "fetch.max.bytes | 10 | whole number from 1024",
         "offsets.topic.num.partitions | 0 | offsets.topic.num.partitions",
-        "group.coordinator.rebalance.protocols | share | offered are",
+        "group.coordinator.rebalance.protocols | share | supported protocols are",
         "tidelog.durability | mostly | tidelog.durability",
         "tidelog.batch.validation | crc | tidelog.batch.validation",
       })
@@ -157,7 +292,7 @@ class BrokerSettingsTest {
     AbstractConfig server = new AbstractConfig(ServerConfigs.CONFIG_DEF, Map.of(), false);
     Object byDefault =
         log.values().containsKey(name) ? log.values().get(name) : server.values().get(name);
-    assertThat(ServerNames.defaultOf(name)).isEqualTo(String.valueOf(byDefault));
+    assertThat(BrokerConfigDef.defaultOf(name)).isEqualTo(String.valueOf(byDefault));
   }
 
   @Test

@@ -5,8 +5,8 @@ import io.tidelog.cli.terminal.ExitCode;
 import java.io.PrintStream;
 
 /**
- * Turns what a command throws into a line on standard error and an exit code. A stack trace is
- * shown for our own mistakes alone.
+ * Turns a command's exception into a line on standard error and an exit code. Only an internal
+ * error gets a stack trace.
  */
 final class Failures {
   private final PrintStream err;
@@ -16,16 +16,16 @@ final class Failures {
   }
 
   /**
-   * Says what happened, and answers the exit code.
+   * Prints the failure and returns the exit code.
    *
-   * @param command its whole name, such as "tidelog topics list"
+   * @param command its full name, such as "tidelog topics list"
    */
   int exitCode(String command, Throwable thrown) {
     if (thrown instanceof CommandException expected) {
       err.println(command + ": " + expected.getMessage());
       return expected.exitCode();
     }
-    err.println("tidelog " + command + ": this is a mistake in Tidelog itself");
+    err.println(command + ": internal error. Please report it with this stack trace:");
     thrown.printStackTrace(err);
     return ExitCode.FAILED;
   }

@@ -8,13 +8,19 @@ import java.util.concurrent.Callable;
 import picocli.CommandLine.Command;
 import picocli.CommandLine.Option;
 
-/** {@code tidelog serve}: what may stand on the command line. */
+/** {@code tidelog serve}: its options and help. */
 @Command(
     name = "serve",
     description = {
       "Run a broker until SIGTERM or SIGINT (Ctrl-C), which stop it cleanly. One line on standard"
           + " output says when clients are served.",
       ""
+    },
+    footer = {
+      "",
+      "Examples:",
+      "  tidelog serve --data /var/lib/tidelog --listen 127.0.0.1:9092",
+      "  tidelog serve --config server.properties --set log.retention.hours=24"
     })
 final class ServeCommand implements Callable<Integer> {
   private final Streams streams;
@@ -23,28 +29,28 @@ final class ServeCommand implements Callable<Integer> {
   @Option(
       names = "--data",
       paramLabel = "DIR",
-      description = "The data directory, as the setting log.dirs (default: data).")
+      description = "The data directory (default: data). Replaces log.dirs.")
   private String data;
 
   @Option(
       names = "--listen",
       paramLabel = "HOST:PORT",
       description = {
-        "Where to listen, as the setting listeners (default: 127.0.0.1:9092, for this machine"
-            + " only). Port 0 is any that is free."
+        "The address to listen on (default: 127.0.0.1:9092, this machine only). Port 0 picks a"
+            + " free port. Replaces listeners and advertised.listeners."
       })
   private String listen;
 
   @Option(
       names = "--config",
       paramLabel = "FILE",
-      description = "Settings in a file, under the names of Kafka's server.properties.")
+      description = "A settings file in the format of Kafka's server.properties.")
   private String config;
 
   @Option(
       names = "--set",
       paramLabel = "NAME=VALUE",
-      description = "One setting, which goes over all others. May be repeated.")
+      description = "One setting. Overrides the file and the other options. Repeatable.")
   private Map<String, String> set = new LinkedHashMap<>();
 
   ServeCommand(Streams streams, StopRequest stop) {

@@ -5,11 +5,11 @@ import java.util.Map;
 import java.util.Optional;
 
 /**
- * What {@code tidelog serve} was told.
+ * The options of {@code tidelog serve}.
  *
  * @param data the data directory, or null
  * @param listen host and port, or null
- * @param config file of settings, or null
+ * @param config the settings file, or null
  * @param set settings by name
  */
 record ServeOptions(String data, String listen, String config, Map<String, String> set) {
@@ -17,10 +17,10 @@ record ServeOptions(String data, String listen, String config, Map<String, Strin
 
   /**
    * Reads a command line that needs no parser: {@code serve}, then known options, each once, as
-   * {@code --name value}. The parser takes longer to load than a broker takes to start, see
-   * docs/decisions; it gets everything that is not as plain as this, above all what is wrong.
+   * {@code --name value}. Picocli takes longer to load than a broker takes to start, so it only
+   * gets the other command lines, including all invalid ones.
    *
-   * @return what the parser would find, or nothing
+   * @return what the parser would find, or empty
    */
   static Optional<ServeOptions> ofPlain(String... args) {
     if (args.length % 2 == 0 || !args[0].equals(SERVE)) {
@@ -30,7 +30,7 @@ record ServeOptions(String data, String listen, String config, Map<String, Strin
     Map<String, String> set = new LinkedHashMap<>();
     for (int i = 1; i < args.length; i += 2) {
       String value = args[i + 1];
-      if (!isPlain(value) || !isTaken(args[i], value, found, set)) {
+      if (!isPlain(value) || !accept(args[i], value, found, set)) {
         return Optional.empty();
       }
     }
@@ -43,7 +43,7 @@ record ServeOptions(String data, String listen, String config, Map<String, Strin
     return !value.isEmpty() && "-@".indexOf(value.charAt(0)) < 0 && value.indexOf('"') < 0;
   }
 
-  private static boolean isTaken(
+  private static boolean accept(
       String option, String value, Map<String, String> found, Map<String, String> set) {
     switch (option) {
       case "--data", "--listen", "--config":

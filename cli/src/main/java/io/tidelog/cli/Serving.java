@@ -4,25 +4,27 @@ import io.tidelog.broker.Broker;
 import io.tidelog.broker.BrokerSettings;
 import io.tidelog.broker.BrokerStartException;
 import io.tidelog.broker.InvalidSettingException;
+import io.tidelog.broker.StartupError;
 import io.tidelog.cli.terminal.CommandException;
 import io.tidelog.cli.terminal.ExitCode;
 import io.tidelog.cli.terminal.StopRequest;
 import io.tidelog.cli.terminal.Streams;
+import io.tidelog.config.SettingsFile;
 import java.io.IOException;
-import java.io.Reader;
 import java.net.InetSocketAddress;
-import java.nio.charset.StandardCharsets;
-import java.nio.file.Files;
+import java.nio.file.AccessDeniedException;
 import java.nio.file.NoSuchFileException;
 import java.nio.file.Path;
 import java.util.LinkedHashMap;
+import java.util.List;
 import java.util.Map;
-import java.util.Properties;
 import java.util.StringJoiner;
 import java.util.concurrent.CountDownLatch;
 
 /** Runs a broker in the foreground until it is asked to stop. */
 final class Serving {
+  private static final String LISTENERS = "listeners";
+
   private final Streams streams;
   private final StopRequest stop;
 
@@ -32,10 +34,10 @@ final class Serving {
   }
 
   /**
-   * Serves.
+   * Starts the broker, prints the ready line and waits for the stop signal.
    *
-   * @return the exit code of a clean stop
-   * @throws CommandException if the broker cannot start, or not stop cleanly
+   * @return the exit code of a clean shutdown
+   * @throws CommandException if startup or shutdown fails
    */
   int run(ServeOptions options) {
     CountDownLatch asked = new CountDownLatch(1);
@@ -46,9 +48,9 @@ final class Serving {
       streams.out().flush();
       asked.await();
     } catch (BrokerStartException e) {
-      throw CommandException.unreachable(e.getMessage());
+      throw CommandException.unreachable(withCode(e.error(), e.getMessage()));
     } catch (IOException e) {
-      throw CommandException.failed("the stop was not clean: " + e.getMessage());
+      throw CommandException.failed("Shutdown was not clean: " + e.getMessage());
     } catch (InterruptedException e) {
       Thread.currentThread().interrupt();
     }
@@ -71,34 +73,66 @@ final class Serving {
   private static BrokerSettings settings(ServeOptions options) {
     Map<String, String> values = new LinkedHashMap<>();
     if (options.config() != null) {
-      Properties file = read(Path.of(options.config()));
-      file.stringPropertyNames().forEach(name -> values.put(name, file.getProperty(name)));
+      values.putAll(read(Path.of(options.config())));
     }
     if (options.data() != null) {
       values.put("log.dirs", options.data());
     }
-    if (options.listen() != null) {
-      values.put("listeners", "PLAINTEXT://" + options.listen());
-    }
-    values.putAll(options.set());
     try {
+      if (options.listen() != null) {
+        if (values.containsKey(LISTENERS) && !options.set().containsKey(LISTENERS)) {
+          requireNoSecureListener(values, options.set());
+        }
+        values.put(LISTENERS, "PLAINTEXT://" + options.listen());
+        // The file's advertised address would send clients to whatever listens at the old one.
+        values.remove("advertised.listeners");
+      }
+      values.putAll(options.set());
       return BrokerSettings.of(values);
     } catch (InvalidSettingException e) {
-      throw CommandException.usage(e.getMessage());
+      throw CommandException.usage(withCode(e.error(), e.getMessage()));
     }
   }
 
-  private static Properties read(Path file) {
-    Properties properties = new Properties();
-    try (Reader reader = Files.newBufferedReader(file, StandardCharsets.UTF_8)) {
-      properties.load(reader);
-    } catch (NoSuchFileException e) {
-      throw CommandException.unreachable(file + " does not exist");
-    } catch (IllegalArgumentException e) {
-      throw CommandException.usage(file + " is no properties file: " + e.getMessage());
-    } catch (IOException e) {
-      throw CommandException.unreachable(file + " cannot be read: " + e.getMessage());
+  /** --listen changes the address. It must not turn a TLS or SASL listener into a plaintext one. */
+  private static void requireNoSecureListener(Map<String, String> file, Map<String, String> set) {
+    Map<String, String> listeners = new LinkedHashMap<>(file);
+    listeners.putAll(set);
+    listeners
+        .keySet()
+        .retainAll(
+            List.of(LISTENERS, "listener.security.protocol.map", "controller.listener.names"));
+    try {
+      BrokerSettings.of(listeners);
+    } catch (InvalidSettingException e) {
+      if (e.error() == StartupError.UNSUPPORTED_SECURITY) {
+        throw e;
+      }
     }
-    return properties;
+  }
+
+  private static Map<String, String> read(Path file) {
+    try {
+      return SettingsFile.read(file);
+    } catch (IllegalArgumentException e) {
+      throw CommandException.usage(
+          withCode(
+              StartupError.INVALID_SETTINGS_FILE,
+              file + " is not a valid properties file: " + e.getMessage()));
+    } catch (NoSuchFileException e) {
+      throw unreadable(file + " does not exist");
+    } catch (AccessDeniedException e) {
+      throw unreadable(file + " cannot be read: permission denied");
+    } catch (IOException e) {
+      throw unreadable(file + " cannot be read: " + e.getMessage());
+    }
+  }
+
+  private static CommandException unreadable(String message) {
+    return CommandException.unreachable(withCode(StartupError.UNREADABLE_SETTINGS_FILE, message));
+  }
+
+  private static String withCode(StartupError error, String message) {
+    return "[" + error.code() + "] " + message;
   }
 }

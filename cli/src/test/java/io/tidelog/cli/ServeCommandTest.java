@@ -16,6 +16,8 @@ import java.nio.file.Path;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.CsvSource;
 
 @Timeout(60)
 class ServeCommandTest {
@@ -73,7 +75,98 @@ class ServeCommandTest {
     }
   }
 
-  private static void assertRefused(CommandRun run, int exitCode, String... words) {
+  @Test
+  void listen_replaces_the_advertised_address_of_the_file() throws Exception {
+    try (RunningCommand other = serve(directory.resolve("other"))) {
+      String otherAddress = addressIn(other.nextLine());
+      Path config =
+          Files.writeString(
+              directory.resolve("server.properties"),
+              "advertised.listeners=PLAINTEXT://" + otherAddress);
+      try (RunningCommand serve = serveWith(config)) {
+        String address = addressIn(serve.nextLine());
+
+        assertThat(CommandRun.of("topics", "create", "t", "--bootstrap", address).exitCode())
+            .isEqualTo(ExitCode.OK);
+
+        assertThat(directory.resolve("data/t-0")).exists();
+        assertThat(directory.resolve("other/t-0")).doesNotExist();
+      }
+    }
+  }
+
+  @Test
+  void startup_logs_the_advertised_address_and_set_overrides_listen() throws Exception {
+    PrintStream before = System.err;
+    ByteArrayOutputStream log = new ByteArrayOutputStream();
+    System.setErr(new PrintStream(log, true, StandardCharsets.UTF_8));
+    try (RunningCommand serve =
+        RunningCommand.start(
+            "serve",
+            "--data",
+            directory.toString(),
+            "--listen",
+            "127.0.0.1:0",
+            "--set",
+            "advertised.listeners=PLAINTEXT://localhost:19092")) {
+      String address = addressIn(serve.nextLine());
+
+      assertThat(log.toString(StandardCharsets.UTF_8))
+          .contains(
+              "Listener PLAINTEXT is bound to " + address + " and advertises localhost:19092");
+    } finally {
+      System.setErr(before);
+    }
+  }
+
+  private RunningCommand serveWith(Path config) throws Exception {
+    return RunningCommand.start(argumentsWith(config));
+  }
+
+  private String[] argumentsWith(Path config) {
+    return new String[] {
+      "serve",
+      "--config",
+      config.toString(),
+      "--data",
+      directory.resolve("data").toString(),
+      "--listen",
+      "127.0.0.1:0"
+    };
+  }
+
+  @Test
+  void the_first_setting_of_a_utf16_file_takes_effect() throws Exception {
+    Path config =
+        Files.writeString(
+            directory.resolve("server.properties"),
+            "num.partitions=5\r\n",
+            StandardCharsets.UTF_16);
+    try (RunningCommand serve = serveWith(config)) {
+      CommandRun.of("topics", "create", "t", "--bootstrap", addressIn(serve.nextLine()));
+
+      assertThat(directory.resolve("data/t-4")).exists();
+    }
+  }
+
+  @ParameterizedTest
+  @CsvSource(
+      delimiter = '|',
+      value = {
+        "authorizer.class.name=org.apache.kafka.metadata.authorizer.StandardAuthorizer | unsupported-security",
+        "listeners=SASL_SSL://127.0.0.1:9093 | unsupported-security",
+        "controller.quorum.voters=1@a:9093,2@b:9093,3@c:9093 | unsupported-replication",
+        "log.dirs=C:\\users | invalid-settings-file",
+      })
+  void a_file_that_cannot_be_honored_stops_startup_with_a_code(String line, String code)
+      throws Exception {
+    Path config = Files.writeString(directory.resolve("server.properties"), line);
+
+    assertRejected(CommandRun.of(argumentsWith(config)), ExitCode.USAGE, "[" + code + "]");
+    assertThat(directory.resolve("data")).doesNotExist();
+  }
+
+  private static void assertRejected(CommandRun run, int exitCode, String... words) {
     assertThat(run.exitCode()).isEqualTo(exitCode);
     assertThat(run.out()).isEmpty();
     assertThat(run.err()).contains(words).doesNotContain("\tat ");
@@ -86,11 +179,11 @@ class ServeCommandTest {
     try (RunningCommand first = serve(data)) {
       first.nextLine();
 
-      assertRefused(
+      assertRejected(
           CommandRun.of("serve", "--data", data.toString(), "--listen", "127.0.0.1:0"),
           ExitCode.UNREACHABLE,
           data.resolve(".lock").toString(),
-          "locked");
+          "tidelog serve: [directory-locked] ");
     }
   }
 
@@ -99,10 +192,11 @@ class ServeCommandTest {
     try (ServerSocket taken = new ServerSocket(0, 1, InetAddress.getLoopbackAddress())) {
       String address = "127.0.0.1:" + taken.getLocalPort();
 
-      assertRefused(
+      assertRejected(
           CommandRun.of(
               "serve", "--data", directory.resolve("data").toString(), "--listen", address),
           ExitCode.UNREACHABLE,
+          "[listen-failed]",
           address);
     }
   }
@@ -111,9 +205,10 @@ class ServeCommandTest {
   void a_file_in_the_place_of_the_data_directory_is_named() throws Exception {
     Path file = Files.writeString(directory.resolve("file"), "x");
 
-    assertRefused(
+    assertRejected(
         CommandRun.of("serve", "--data", file.toString(), "--listen", "127.0.0.1:0"),
         ExitCode.UNREACHABLE,
+        "[wrong-file-type]",
         file.toString());
   }
 
@@ -129,7 +224,7 @@ class ServeCommandTest {
     }
     Files.move(data.resolve("__cluster_metadata-0"), directory.resolve("elsewhere"));
 
-    assertRefused(
+    assertRejected(
         CommandRun.of("serve", "--data", data.toString(), "--listen", "127.0.0.1:0"),
         ExitCode.UNREACHABLE,
         data.resolve("t-0").toString(),
@@ -141,16 +236,17 @@ class ServeCommandTest {
   void a_wrong_value_is_named_before_anything_is_done() {
     Path data = directory.resolve("data");
 
-    assertRefused(
+    assertRejected(
         CommandRun.of("serve", "--data", data.toString(), "--set", "num.partitions=many"),
         ExitCode.USAGE,
+        "[invalid-setting]",
         "num.partitions",
         "many");
     assertThat(data).doesNotExist();
   }
 
   @Test
-  void a_mistake_of_our_own_ends_the_command_too() {
+  void an_internal_error_ends_the_command_too() {
     ByteArrayOutputStream err = new ByteArrayOutputStream();
     PrintStream broken =
         new PrintStream(OutputStream.nullOutputStream()) {
@@ -174,16 +270,16 @@ class ServeCommandTest {
             "127.0.0.1:0");
     assertThat(exitCode).isEqualTo(ExitCode.FAILED);
     assertThat(err.toString(StandardCharsets.UTF_8))
-        .contains("tidelog serve: this is a mistake in Tidelog itself", "no line can be written");
+        .contains("tidelog serve: internal error", "no line can be written");
   }
 
   @Test
   void a_missing_settings_file_is_named() {
     Path missing = directory.resolve("missing.properties");
 
-    assertRefused(
+    assertRejected(
         CommandRun.of("serve", "--config", missing.toString()),
         ExitCode.UNREACHABLE,
-        missing + " does not exist");
+        "[unreadable-settings-file] " + missing + " does not exist");
   }
 }

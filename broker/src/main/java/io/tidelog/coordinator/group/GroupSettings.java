@@ -1,5 +1,7 @@
 package io.tidelog.coordinator.group;
 
+import io.tidelog.config.BrokerConfigDef;
+import io.tidelog.config.Setting;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Locale;
@@ -13,17 +15,12 @@ import org.apache.kafka.coordinator.group.GroupCoordinatorConfig;
 import org.apache.kafka.coordinator.group.modern.share.ShareGroupConfig;
 
 /**
- * The settings of group coordination ({@code group.*}, {@code offsets.*}, {@code
- * offset.metadata.max.bytes}) under Kafka's names and with its defaults.
- *
- * <p>One default differs: {@code group.coordinator.rebalance.protocols} is {@code
- * classic,consumer,streams}, since share groups are not offered.
+ * The group section of {@link BrokerConfigDef}, as Kafka's group coordinator takes it. Internal:
+ * not part of the released API.
  */
 public final class GroupSettings {
   private static final String PROTOCOLS = "group.coordinator.rebalance.protocols";
-  private static final List<String> PROTOCOLS_OFFERED = List.of("classic", "consumer", "streams");
-  private static final List<String> NOT_OFFERED =
-      List.of("group.share.", "group.streams.topology.description.", "errors.deadletterqueue.");
+  private static final List<String> SUPPORTED_PROTOCOLS = List.of("classic", "consumer", "streams");
 
   private final GroupCoordinatorConfig config;
   private final ShareGroupConfig shareConfig;
@@ -37,15 +34,14 @@ public final class GroupSettings {
   }
 
   /**
-   * Picks the settings of group coordination from all server-level settings that somebody set.
+   * Picks the group settings from the settings given at startup.
    *
-   * @throws IllegalArgumentException if a value is out of bounds, with its name, or if a protocol
-   *     is asked for that is not offered
+   * @throws IllegalArgumentException if a value is invalid or names an unsupported protocol
    */
   public static GroupSettings of(Map<String, String> serverSettings) {
     Map<String, String> ours = new HashMap<>(serverSettings);
     ours.keySet().retainAll(names());
-    ours.putIfAbsent(PROTOCOLS, String.join(",", PROTOCOLS_OFFERED));
+    ours.putIfAbsent(PROTOCOLS, BrokerConfigDef.defaultOf(PROTOCOLS));
     try {
       AbstractConfig values = new AbstractConfig(GroupCoordinatorConfig.CONFIG_DEF, ours, false);
       return new GroupSettings(
@@ -57,31 +53,23 @@ public final class GroupSettings {
     }
   }
 
-  /** The names of the settings that take effect here. */
-  public static Set<String> names() {
-    Set<String> names = new TreeSet<>(GroupCoordinatorConfig.CONFIG_DEF.names());
-    names.removeIf(name -> NOT_OFFERED.stream().anyMatch(name::startsWith));
-    names.remove(GroupCoordinatorConfig.OFFSETS_TOPIC_REPLICATION_FACTOR_CONFIG);
-    return names;
+  /** The names of the group settings that have an effect. */
+  static List<String> names() {
+    return BrokerConfigDef.namesIn(Setting.Section.GROUPS);
   }
 
   static ConfigKey key(String name) {
     return GroupCoordinatorConfig.CONFIG_DEF.configKeys().get(name);
   }
 
-  /** The settings that take effect here, with their types and defaults. */
-  public static List<ConfigKey> keys() {
-    Map<String, ConfigKey> keys = GroupCoordinatorConfig.CONFIG_DEF.configKeys();
-    return names().stream().map(keys::get).toList();
-  }
-
   private static Set<String> protocols(AbstractConfig values) {
     Set<String> wanted = new TreeSet<>();
     values.getList(PROTOCOLS).forEach(protocol -> wanted.add(protocol.toLowerCase(Locale.ROOT)));
     for (String protocol : wanted) {
-      if (!PROTOCOLS_OFFERED.contains(protocol)) {
+      if (!SUPPORTED_PROTOCOLS.contains(protocol)) {
         throw new IllegalArgumentException(
-            "%s names \"%s\", offered are %s".formatted(PROTOCOLS, protocol, PROTOCOLS_OFFERED));
+            "Group protocol \"%s\" in %s is not supported; the supported protocols are %s"
+                .formatted(protocol, PROTOCOLS, SUPPORTED_PROTOCOLS));
       }
     }
     return wanted;

@@ -1,41 +1,20 @@
 package io.tidelog.coordinator.txn;
 
+import io.tidelog.config.BrokerConfigDef;
+import io.tidelog.config.Setting;
 import java.util.HashMap;
-import java.util.List;
 import java.util.Map;
-import java.util.Set;
-import java.util.TreeMap;
 import org.apache.kafka.common.config.AbstractConfig;
-import org.apache.kafka.common.config.ConfigDef;
-import org.apache.kafka.common.config.ConfigDef.ConfigKey;
 import org.apache.kafka.common.config.ConfigException;
 import org.apache.kafka.coordinator.transaction.AddPartitionsToTxnConfig;
 import org.apache.kafka.coordinator.transaction.TransactionLogConfig;
 import org.apache.kafka.coordinator.transaction.TransactionStateManagerConfig;
 
 /**
- * The settings of transactions ({@code transaction.*}, {@code transactional.id.expiration.ms},
- * {@code add.partitions.to.txn.*}) under Kafka's names and with its defaults.
+ * The transaction section of {@link BrokerConfigDef}, validated by Kafka's config classes.
+ * Internal: not part of the released API.
  */
 public final class TransactionSettings {
-  private static final List<ConfigDef> KAFKAS =
-      List.of(
-          TransactionStateManagerConfig.CONFIG_DEF,
-          TransactionLogConfig.CONFIG_DEF,
-          AddPartitionsToTxnConfig.CONFIG_DEF);
-
-  /**
-   * Two-phase commit is not offered, there is one replica, and how often logs look for producers to
-   * forget is not a setting.
-   */
-  private static final List<String> NOT_OFFERED =
-      List.of(
-          TransactionStateManagerConfig.TRANSACTIONS_2PC_ENABLED_CONFIG,
-          TransactionLogConfig.TRANSACTIONS_TOPIC_REPLICATION_FACTOR_CONFIG,
-          TransactionLogConfig.PRODUCER_ID_EXPIRATION_CHECK_INTERVAL_MS_CONFIG);
-
-  private static final Map<String, ConfigKey> OFFERED = offered();
-
   private final TransactionStateManagerConfig states;
   private final TransactionLogConfig log;
   private final AddPartitionsToTxnConfig joining;
@@ -50,21 +29,14 @@ public final class TransactionSettings {
             new AbstractConfig(AddPartitionsToTxnConfig.CONFIG_DEF, set, false));
   }
 
-  private static Map<String, ConfigKey> offered() {
-    Map<String, ConfigKey> keys = new TreeMap<>();
-    KAFKAS.forEach(definition -> keys.putAll(definition.configKeys()));
-    keys.keySet().removeAll(NOT_OFFERED);
-    return keys;
-  }
-
   /**
-   * Picks the settings of transactions from all server-level settings that somebody set.
+   * Picks the transaction settings from the settings given at startup.
    *
-   * @throws IllegalArgumentException if a value is out of bounds, with its name
+   * @throws IllegalArgumentException if a value is invalid
    */
   public static TransactionSettings of(Map<String, String> serverSettings) {
     Map<String, String> ours = new HashMap<>(serverSettings);
-    ours.keySet().retainAll(OFFERED.keySet());
+    ours.keySet().retainAll(BrokerConfigDef.namesIn(Setting.Section.TRANSACTIONS));
     try {
       return new TransactionSettings(ours);
     } catch (ConfigException e) {
@@ -72,22 +44,12 @@ public final class TransactionSettings {
     }
   }
 
-  /** The names of the settings that take effect here. */
-  public static Set<String> names() {
-    return OFFERED.keySet();
-  }
-
-  /** The settings that take effect here, with their types and defaults. */
-  public static List<ConfigKey> keys() {
-    return List.copyOf(OFFERED.values());
-  }
-
-  /** How long a produce tries again before it tells that the transaction before is not over. */
+  /** How long a produce retries before it reports that the previous transaction has not ended. */
   public int joinPatienceMs() {
     return joining.addPartitionsToTxnRetryBackoffMaxMs();
   }
 
-  /** How long it waits between two tries. */
+  /** The time between those retries. */
   public int joinBackoffMs() {
     return joining.addPartitionsToTxnRetryBackoffMs();
   }

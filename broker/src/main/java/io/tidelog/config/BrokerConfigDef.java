@@ -1,0 +1,851 @@
+package io.tidelog.config;
+
+import static org.apache.kafka.common.config.ConfigDef.Type.BOOLEAN;
+import static org.apache.kafka.common.config.ConfigDef.Type.DOUBLE;
+import static org.apache.kafka.common.config.ConfigDef.Type.INT;
+import static org.apache.kafka.common.config.ConfigDef.Type.LIST;
+import static org.apache.kafka.common.config.ConfigDef.Type.LONG;
+import static org.apache.kafka.common.config.ConfigDef.Type.SHORT;
+import static org.apache.kafka.common.config.ConfigDef.Type.STRING;
+
+import io.tidelog.config.Setting.Effect;
+import io.tidelog.config.Setting.Range;
+import io.tidelog.config.Setting.Section;
+import io.tidelog.log.LogSettings;
+import io.tidelog.store.CleanerSettings;
+import java.util.ArrayList;
+import java.util.Collection;
+import java.util.Collections;
+import java.util.LinkedHashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.Optional;
+import org.apache.kafka.common.config.ConfigDef;
+
+/**
+ * The table of broker settings. Validation, defaults, DescribeConfigs and docs/configuration.md all
+ * read it. A Kafka setting that has no row here has no effect.
+ *
+ * <p>Every startup builds this table, so it uses neither lambdas nor Kafka's ConfigDefs, which are
+ * slow to load. A test compares it with Kafka's definitions.
+ *
+ * <p>Internal: not part of the released API.
+ */
+public final class BrokerConfigDef {
+  private static final int MAX_INT = Integer.MAX_VALUE;
+  private static final long MAX_LONG = Long.MAX_VALUE;
+  private static final long MINUTE_MS = 60_000;
+  private static final long HOUR_MS = 3_600_000;
+
+  private static final BrokerConfigDef TABLE = new BrokerConfigDef();
+
+  private final Map<String, Setting> byName = new LinkedHashMap<>();
+  private final Map<String, List<Setting>> byTopicConfig = new LinkedHashMap<>();
+  private Section section = Section.STORAGE;
+
+  private BrokerConfigDef() {
+    storage();
+    listeners();
+    topics();
+    topicDefaults();
+    cleaner();
+    metadata();
+    groups();
+    transactions();
+    singleNode();
+    withoutEffect();
+  }
+
+  /** All rows, in the order of the documentation. */
+  public static Collection<Setting> all() {
+    return Collections.unmodifiableCollection(TABLE.byName.values());
+  }
+
+  public static Optional<Setting> find(String name) {
+    return Optional.ofNullable(TABLE.byName.get(name));
+  }
+
+  /** The default of a setting in the table; null if it has none. */
+  public static String defaultOf(String name) {
+    return TABLE.byName.get(name).defaultValue();
+  }
+
+  /** The names of the settings in one section. */
+  public static List<String> namesIn(Section section) {
+    List<String> names = new ArrayList<>();
+    for (Setting setting : all()) {
+      if (setting.section() == section) {
+        names.add(setting.name());
+      }
+    }
+    return names;
+  }
+
+  /**
+   * The names of the broker settings that give a topic config its default, in order of precedence.
+   * All but the first may use another unit.
+   */
+  public static List<String> synonymsOf(String topicConfig) {
+    List<String> names = new ArrayList<>();
+    for (Setting setting : TABLE.byTopicConfig.getOrDefault(topicConfig, List.of())) {
+      names.add(setting.name());
+    }
+    return names;
+  }
+
+  /** Whether the broker behaves as this value asks. False for an unknown name. */
+  public static boolean isHonored(String name, String value) {
+    Setting setting = TABLE.byName.get(name);
+    if (setting == null) {
+      return value.isEmpty();
+    }
+    return setting.effect() != Effect.NONE || value.equalsIgnoreCase(setting.defaultValue());
+  }
+
+  private void storage() {
+    section = Section.STORAGE;
+    define(
+        "log.dirs", LIST, null, "The data directories, separated by commas. Overrides `log.dir`.");
+    define("log.dir", LIST, "data", "The data directory, if `log.dirs` is not set.");
+    number(
+        "node.id",
+        INT,
+        null,
+        0,
+        MAX_INT,
+        "The id of this node. If it is not set, the id in `meta.properties` is used, or 1 in a new directory.");
+    number("broker.id", INT, null, -1, MAX_INT, "The older name of `node.id`; -1 means not set.");
+    number(
+        "num.recovery.threads.per.data.dir",
+        INT,
+        "2",
+        1,
+        MAX_INT,
+        "Threads that open and recover the logs of each data directory at startup.");
+    number(
+        "log.retention.check.interval.ms",
+        LONG,
+        "300000",
+        1,
+        MAX_LONG,
+        "How often retention looks for segments to delete.");
+    number(
+        "log.flush.offset.checkpoint.interval.ms",
+        INT,
+        "60000",
+        1,
+        MAX_INT,
+        "How often the recovery points are written to their checkpoint file.");
+    number(
+        "tidelog.reserved.disk.bytes",
+        LONG,
+        "-1",
+        -1,
+        MAX_LONG,
+        "Free space that producers must leave on the file system of each data directory. -1 means 64 MiB, or 1% of the disk if that is less.");
+    number(
+        "tidelog.scrub.bytes.per.second",
+        LONG,
+        "0",
+        0,
+        1L << 40,
+        "The rate at which closed segments are read and checked in the background, each once after startup. 0 turns this off.");
+  }
+
+  private void listeners() {
+    section = Section.LISTENERS;
+    int loops = Math.max(1, Math.min(16, Runtime.getRuntime().availableProcessors() / 2));
+    define(
+        "listeners",
+        LIST,
+        "PLAINTEXT://127.0.0.1:9092",
+        "Where to listen, as `NAME://host:port`. An empty host means all interfaces; port 0 means any free port.");
+    define(
+        "advertised.listeners",
+        LIST,
+        null,
+        "The address that clients are told to use, per listener. If it is not set, each client gets the address that it connected to.");
+    define(
+        "listener.security.protocol.map",
+        STRING,
+        "PLAINTEXT:PLAINTEXT",
+        "The security protocol of each listener, as `NAME:PROTOCOL`. Client listeners must use PLAINTEXT.");
+    define(
+        "controller.listener.names",
+        LIST,
+        "",
+        "Listeners that are not opened, because a single node needs no controller listener.");
+    number(
+        "num.network.threads",
+        INT,
+        Integer.toString(loops),
+        1,
+        MAX_INT,
+        "Event loop threads. They also process the requests; there are no separate I/O threads.");
+    number(
+        "socket.send.buffer.bytes",
+        INT,
+        "-1",
+        -1,
+        MAX_INT,
+        "SO_SNDBUF of client connections. -1 uses the operating system's default.");
+    number(
+        "socket.receive.buffer.bytes",
+        INT,
+        "-1",
+        -1,
+        MAX_INT,
+        "SO_RCVBUF of client connections. -1 uses the operating system's default.");
+    number(
+        "socket.listen.backlog.size",
+        INT,
+        "50",
+        1,
+        MAX_INT,
+        "Connections that may wait to be accepted.");
+    number("socket.request.max.bytes", INT, "104857600", 1, MAX_INT, "The largest request.");
+    add(
+        "queued.max.request.bytes",
+        LONG,
+        "-1",
+        new Range(65_536, MAX_LONG, true),
+        Effect.STATIC,
+        "Memory for requests that are being received. -1 means a quarter of the heap, between 8 and 256 MiB.");
+    number("max.connections", INT, "2147483647", 0, MAX_INT, "The most open connections.");
+    number(
+        "connections.max.idle.ms",
+        LONG,
+        "600000",
+        -1,
+        MAX_LONG,
+        "An idle connection is closed after this time. -1 means never.");
+    number(
+        "fetch.max.bytes",
+        INT,
+        "57671680",
+        1024,
+        MAX_INT,
+        "The most record bytes in one fetch response.");
+    number(
+        "max.incremental.fetch.session.cache.slots",
+        INT,
+        "1000",
+        0,
+        MAX_INT,
+        "The most incremental fetch sessions.");
+  }
+
+  private void topics() {
+    section = Section.TOPICS;
+    number(
+        "num.partitions",
+        INT,
+        "1",
+        1,
+        MAX_INT,
+        "Partitions of a new topic, unless the request gives a number.");
+    define(
+        "auto.create.topics.enable",
+        BOOLEAN,
+        "true",
+        "Whether a Metadata request may create a topic.");
+    define("delete.topic.enable", BOOLEAN, "true", "Whether topics may be deleted.");
+  }
+
+  private void topicDefaults() {
+    section = Section.TOPIC_DEFAULTS;
+    topic(
+        "log.cleanup.policy",
+        "cleanup.policy",
+        LIST,
+        "`delete` applies retention and `compact` applies compaction. An empty list keeps all records.");
+    topic(
+        "log.retention.ms",
+        "retention.ms",
+        LONG,
+        null,
+        "A segment is deleted when its records are older than this. -1 means no limit.");
+    inUnit("log.retention.minutes", "retention.ms", MINUTE_MS, null);
+    inUnit("log.retention.hours", "retention.ms", HOUR_MS, "168");
+    topic(
+        "log.retention.bytes",
+        "retention.bytes",
+        LONG,
+        "Old segments are deleted when a partition is larger than this. -1 means no limit.");
+    topic(
+        "tidelog.retention.clock",
+        "tidelog.retention.clock",
+        STRING,
+        "What `retention.ms` counts from: `record` is the largest timestamp in a segment, as in Kafka; `append` is the last write to the segment, so a record dated in the future does not delay retention.");
+    topic("log.segment.bytes", "segment.bytes", INT, "The largest size of a segment.");
+    topic(
+        "log.roll.ms",
+        "segment.ms",
+        LONG,
+        null,
+        "A new segment starts when a record is this much newer than the first batch of the active segment.");
+    inUnit("log.roll.hours", "segment.ms", HOUR_MS, "168");
+    topic(
+        "log.roll.jitter.ms",
+        "segment.jitter.ms",
+        LONG,
+        null,
+        "A random time up to this is subtracted from `segment.ms` for each segment.");
+    inUnit("log.roll.jitter.hours", "segment.jitter.ms", HOUR_MS, "0");
+    topic(
+        "log.index.size.max.bytes",
+        "segment.index.bytes",
+        INT,
+        "The largest size of an index file.");
+    topic(
+        "log.index.interval.bytes",
+        "index.interval.bytes",
+        INT,
+        "Bytes of a segment per index entry.");
+    topic(
+        "log.segment.delete.delay.ms",
+        "file.delete.delay.ms",
+        LONG,
+        "How long the files of a deleted segment or a moved partition stay on disk.");
+    topic(
+        "tidelog.durability",
+        "tidelog.durability",
+        STRING,
+        "What an acknowledgement means, for acks=1 and acks=all: with `page-cache` the record survives a broker crash; with `fsync` it also survives a power failure, and the high watermark waits for the fsync too.");
+    topic(
+        "log.flush.interval.messages",
+        "flush.messages",
+        LONG,
+        "The log is synced to disk after this many records.");
+    topic(
+        "log.flush.interval.ms",
+        "flush.ms",
+        LONG,
+        null,
+        "The log is synced to disk after this time.");
+    add(
+        new Setting(
+            Section.STORAGE,
+            "log.flush.scheduler.interval.ms",
+            LONG,
+            "3000",
+            new Range(1, MAX_LONG, false),
+            Effect.STATIC,
+            "flush.ms",
+            1,
+            "How often logs are checked against `flush.ms`. If it is set, it is also the default of `flush.ms`, as in Kafka."));
+    topic(
+        "message.max.bytes",
+        "max.message.bytes",
+        INT,
+        "The largest record batch that a producer may send.");
+    topic(
+        "max.decompressed.message.bytes",
+        "max.decompressed.message.bytes",
+        INT,
+        "The largest size of a record after decompression. The limit is never more than an eighth of the heap or 64 MiB.");
+    topic(
+        "compression.type",
+        "compression.type",
+        STRING,
+        "The codec of stored batches. `producer` keeps the producer's codec.");
+    topic(
+        "log.message.timestamp.type",
+        "message.timestamp.type",
+        STRING,
+        "Whether records keep the producer's timestamp or get the time of the append.");
+    topic(
+        "log.message.timestamp.before.max.ms",
+        "message.timestamp.before.max.ms",
+        LONG,
+        "A record whose timestamp is further in the past than this is rejected.");
+    topic(
+        "log.message.timestamp.after.max.ms",
+        "message.timestamp.after.max.ms",
+        LONG,
+        "A record whose timestamp is further in the future than this is rejected.");
+    topic(
+        "tidelog.batch.validation",
+        "tidelog.batch.validation",
+        STRING,
+        "How much of a produced batch is checked: `full` reads every record, as in Kafka; `header` checks the header and the CRC, which saves decompression. A batch is still read in full on a compacted topic, or if `compression.type` or `message.timestamp.before.max.ms` applies to its records.");
+    topic(
+        "log.cleaner.min.cleanable.ratio",
+        "min.cleanable.dirty.ratio",
+        DOUBLE,
+        "A log is compacted when more than this fraction of its bytes has not been compacted yet.");
+    topic(
+        "log.cleaner.min.compaction.lag.ms",
+        "min.compaction.lag.ms",
+        LONG,
+        "A record is not compacted until it is this old.");
+    topic(
+        "log.cleaner.max.compaction.lag.ms",
+        "max.compaction.lag.ms",
+        LONG,
+        "A log with an uncompacted record of this age is compacted, whatever its dirty ratio.");
+    topic(
+        "log.cleaner.delete.retention.ms",
+        "delete.retention.ms",
+        LONG,
+        "How long tombstones and transaction markers stay after the first compaction that reaches them.");
+  }
+
+  private void cleaner() {
+    section = Section.CLEANER;
+    CleanerSettings engine = CleanerSettings.DEFAULTS;
+    define(
+        "log.cleaner.enable",
+        BOOLEAN,
+        "true",
+        "With `false`, logs are compacted only when a program that embeds the engine asks for it.");
+    cleaner(
+        "log.cleaner.threads",
+        INT,
+        engine.threads(),
+        1,
+        MAX_INT,
+        "Logs that are compacted at the same time, on the store's background threads.");
+    cleaner(
+        "log.cleaner.dedupe.buffer.size",
+        LONG,
+        engine.keyBytes(),
+        1,
+        MAX_LONG,
+        "The most off-heap memory for keys. Only as much as the keys need is allocated.");
+    cleaner(
+        "log.cleaner.io.buffer.load.factor",
+        DOUBLE,
+        engine.keyLoad(),
+        0,
+        1,
+        "The largest fraction of that memory that is filled.");
+    cleaner(
+        "log.cleaner.io.buffer.size",
+        INT,
+        engine.writeBytes(),
+        0,
+        MAX_INT,
+        "Half of this size is used to buffer writes.");
+    cleaner(
+        "log.cleaner.io.max.bytes.per.second",
+        DOUBLE,
+        engine.maxBytesPerSecond(),
+        1,
+        MAX_LONG,
+        "The limit for reads and writes together.");
+    cleaner(
+        "log.cleaner.backoff.ms",
+        LONG,
+        engine.backoffMs(),
+        0,
+        MAX_LONG,
+        "The time between checks for a log to compact.");
+  }
+
+  private void metadata() {
+    section = Section.METADATA;
+    number(
+        "metadata.log.segment.bytes",
+        INT,
+        "1073741824",
+        8 << 20,
+        MAX_INT,
+        "The largest size of a metadata log segment.");
+    number(
+        "metadata.log.segment.ms",
+        LONG,
+        "604800000",
+        1,
+        MAX_LONG,
+        "A new metadata log segment starts after this time.");
+    number(
+        "metadata.log.max.record.bytes.between.snapshots",
+        LONG,
+        "20971520",
+        1,
+        MAX_LONG,
+        "A snapshot is written after this many bytes of metadata records. It replaces the log before it.");
+    number(
+        "metadata.log.max.snapshot.interval.ms",
+        LONG,
+        "3600000",
+        0,
+        MAX_LONG,
+        "A snapshot is written after this time, if the metadata changed. 0 turns this off.");
+  }
+
+  /** Kafka's group coordinator reads and validates these. */
+  private void groups() {
+    section = Section.GROUPS;
+    define(
+        "group.coordinator.rebalance.protocols",
+        LIST,
+        "classic,consumer,streams",
+        "The enabled group protocols. `share` is not supported.");
+    define("group.coordinator.threads", INT, "4", "Threads that process group requests.");
+    define(
+        "group.coordinator.background.threads",
+        INT,
+        "2",
+        "Threads that compute assignments and resolve regular expressions.");
+    define(
+        "group.coordinator.append.linger.ms",
+        INT,
+        "-1",
+        "How long the coordinator collects records before it writes them. -1 adapts to the load.");
+    define(
+        "group.coordinator.cached.buffer.max.bytes",
+        INT,
+        "1048588",
+        "The largest write buffer that the coordinator keeps for reuse.");
+    define(
+        "offsets.topic.num.partitions",
+        INT,
+        "50",
+        "Partitions of `__consumer_offsets` when it is created.");
+    define(
+        "offsets.topic.segment.bytes",
+        INT,
+        "104857600",
+        "The segment size of `__consumer_offsets` when it is created.");
+    define(
+        "offsets.topic.compression.codec",
+        INT,
+        "0",
+        "The id of the codec for `__consumer_offsets`. 0 means no compression.");
+    define(
+        "offsets.load.buffer.size",
+        INT,
+        "5242880",
+        "The read size for loading `__consumer_offsets`.");
+    define(
+        "offsets.commit.timeout.ms",
+        INT,
+        "5000",
+        "The timeout for a write of the group coordinator.");
+    define(
+        "offsets.retention.minutes",
+        INT,
+        "10080",
+        "How long committed offsets stay once they are no longer in use.");
+    define(
+        "offsets.retention.check.interval.ms",
+        LONG,
+        "600000",
+        "How often expired offsets are removed.");
+    define(
+        "offset.metadata.max.bytes",
+        INT,
+        "4096",
+        "The largest metadata string of a committed offset.");
+    define(
+        "group.initial.rebalance.delay.ms",
+        INT,
+        "3000",
+        "How long a new classic group waits for more members.");
+    define(
+        "group.min.session.timeout.ms",
+        INT,
+        "6000",
+        "The shortest session timeout in a classic group.");
+    define(
+        "group.max.session.timeout.ms",
+        INT,
+        "1800000",
+        "The longest session timeout in a classic group.");
+    define("group.max.size", INT, "2147483647", "The most members of a classic group.");
+    groupProtocol("group.consumer.");
+    define(
+        "group.consumer.assignors",
+        LIST,
+        "uniform,range",
+        "The server-side assignors. The first is the default.");
+    define(
+        "group.consumer.migration.policy",
+        STRING,
+        "bidirectional",
+        "In which directions a live group may convert between the classic and consumer protocols.");
+    define(
+        "group.consumer.regex.refresh.interval.ms",
+        INT,
+        "600000",
+        "How often subscriptions by regular expression are resolved again.");
+    groupProtocol("group.streams.");
+    define(
+        "group.streams.assignors", LIST, "sticky", "The task assignors. The first is the default.");
+    define(
+        "group.streams.initial.rebalance.delay.ms",
+        INT,
+        "3000",
+        "How long a new streams group waits for more members.");
+    define("group.streams.num.standby.replicas", INT, "0", "Standby copies of each task.");
+    define(
+        "group.streams.max.standby.replicas",
+        INT,
+        "2",
+        "The upper bound for a group's own number of standby copies.");
+    define(
+        "group.streams.num.warmup.replicas",
+        INT,
+        "2",
+        "Warm-up tasks that may run at the same time.");
+    define(
+        "group.streams.max.warmup.replicas",
+        INT,
+        "20",
+        "The upper bound for a group's own number of warm-up tasks.");
+    define(
+        "group.streams.acceptable.recovery.lag",
+        LONG,
+        "10000",
+        "The lag up to which a warm-up task counts as caught up.");
+    define(
+        "group.streams.task.offset.interval.ms",
+        INT,
+        "60000",
+        "How often members report their task offsets.");
+    define(
+        "group.streams.min.task.offset.interval.ms",
+        INT,
+        "15000",
+        "The lower bound for a group's own reporting interval.");
+    define(
+        "group.streams.rack.aware.assignment.tags",
+        LIST,
+        "",
+        "The client tags for rack-aware task assignment.");
+  }
+
+  /** The settings that consumer groups and streams groups have in common. */
+  private void groupProtocol(String prefix) {
+    define(
+        prefix.concat("session.timeout.ms"),
+        INT,
+        "45000",
+        "A member is removed after this time without a heartbeat.");
+    define(
+        prefix.concat("min.session.timeout.ms"),
+        INT,
+        "45000",
+        "The lower bound for a group's own session timeout.");
+    define(
+        prefix.concat("max.session.timeout.ms"),
+        INT,
+        "60000",
+        "The upper bound for a group's own session timeout.");
+    define(
+        prefix.concat("heartbeat.interval.ms"), INT, "5000", "How often members send a heartbeat.");
+    define(
+        prefix.concat("min.heartbeat.interval.ms"),
+        INT,
+        "5000",
+        "The lower bound for a group's own heartbeat interval.");
+    define(
+        prefix.concat("max.heartbeat.interval.ms"),
+        INT,
+        "15000",
+        "The upper bound for a group's own heartbeat interval.");
+    define(
+        prefix.concat("assignment.interval.ms"),
+        INT,
+        "1000",
+        "The shortest time between two assignments of a group.");
+    define(
+        prefix.concat("min.assignment.interval.ms"),
+        INT,
+        "0",
+        "The lower bound for a group's own assignment interval.");
+    define(
+        prefix.concat("max.assignment.interval.ms"),
+        INT,
+        "15000",
+        "The upper bound for a group's own assignment interval.");
+    define(
+        prefix.concat("assignor.offload.enable"),
+        BOOLEAN,
+        "true",
+        "Whether assignments are computed on the background threads.");
+    define(prefix.concat("max.size"), INT, "2147483647", "The most members of a group.");
+  }
+
+  /** Kafka's transaction config classes validate these. */
+  private void transactions() {
+    section = Section.TRANSACTIONS;
+    define(
+        "transaction.max.timeout.ms",
+        INT,
+        "900000",
+        "The longest transaction timeout that a producer may request.");
+    define(
+        "transaction.abort.timed.out.transaction.cleanup.interval.ms",
+        INT,
+        "10000",
+        "How often timed-out transactions are aborted.");
+    define(
+        "transactional.id.expiration.ms",
+        INT,
+        "604800000",
+        "An unused transactional id is removed after this time.");
+    define(
+        "transaction.remove.expired.transaction.cleanup.interval.ms",
+        INT,
+        "3600000",
+        "How often expired transactional ids are removed.");
+    define(
+        "transaction.state.log.num.partitions",
+        INT,
+        "50",
+        "Partitions of `__transaction_state` when it is created.");
+    define(
+        "transaction.state.log.segment.bytes",
+        INT,
+        "104857600",
+        "The segment size of `__transaction_state` when it is created.");
+    define(
+        "transaction.state.log.load.buffer.size",
+        INT,
+        "5242880",
+        "The read size for loading `__transaction_state`.");
+    define(
+        "transaction.partition.verification.enable",
+        BOOLEAN,
+        "true",
+        "Whether a transactional write is rejected unless its partition was added to the transaction.");
+    define(
+        "add.partitions.to.txn.retry.backoff.ms",
+        INT,
+        "20",
+        "The time between attempts to add a partition while the previous transaction is still ending.");
+    define(
+        "add.partitions.to.txn.retry.backoff.max.ms",
+        INT,
+        "100",
+        "How long those attempts continue.");
+    topic(
+        "producer.id.expiration.ms",
+        "producer.id.expiration.ms",
+        INT,
+        "A partition forgets an idle producer id after this time. A topic cannot override it.");
+  }
+
+  /** Startup rejects a value that needs a second node. */
+  private void singleNode() {
+    section = Section.SINGLE_NODE;
+    define("process.roles", LIST, "broker,controller", "Must name both roles.");
+    define(
+        "controller.quorum.voters",
+        LIST,
+        "",
+        "At most one voter, which must be this node. Its address is not used.");
+    define("controller.quorum.bootstrap.servers", LIST, "", "At most one address. It is not used.");
+    define("controller.quorum.auto.join.enable", BOOLEAN, "false", "Must be `false`.");
+    define("inter.broker.listener.name", STRING, null, "Must not name a TLS or SASL listener.");
+    define("security.inter.broker.protocol", STRING, "PLAINTEXT", "Must be PLAINTEXT.");
+    number("default.replication.factor", INT, "1", 1, MAX_INT, "Must be 1.");
+    number("offsets.topic.replication.factor", SHORT, "1", 1, Short.MAX_VALUE, "Must be 1.");
+    number(
+        "transaction.state.log.replication.factor", SHORT, "1", 1, Short.MAX_VALUE, "Must be 1.");
+    number("transaction.state.log.min.isr", INT, "1", 1, MAX_INT, "Must be 1.");
+    add(
+        new Setting(
+            section,
+            "min.insync.replicas",
+            INT,
+            "1",
+            new Range(1, MAX_INT, false),
+            Effect.STATIC,
+            "min.insync.replicas",
+            1,
+            "Must be 1."));
+  }
+
+  /** Listed because a topic config inherits them, or because Kafka's own file sets them. */
+  private void withoutEffect() {
+    section = Section.WITHOUT_EFFECT;
+    String defaultLevel = "The broker compresses at the codec's default level.";
+    String noTiers = "Tiered storage is not supported.";
+    String noShareGroups = "Share groups are not supported.";
+    unused("compression.gzip.level", "compression.gzip.level", INT, "-1", defaultLevel);
+    unused("compression.lz4.level", "compression.lz4.level", INT, "9", defaultLevel);
+    unused("compression.zstd.level", "compression.zstd.level", INT, "3", defaultLevel);
+    unused("log.preallocate", "preallocate", BOOLEAN, "false", "Segments are not preallocated.");
+    unused(
+        "unclean.leader.election.enable",
+        "unclean.leader.election.enable",
+        BOOLEAN,
+        "false",
+        "The only replica is always in sync.");
+    unused("log.local.retention.ms", "local.retention.ms", LONG, "-2", noTiers);
+    unused("log.local.retention.bytes", "local.retention.bytes", LONG, "-2", noTiers);
+    unused("log.remote.copy.lag.ms", "remote.copy.lag.ms", LONG, "0", noTiers);
+    unused("log.remote.copy.lag.bytes", "remote.copy.lag.bytes", LONG, "-1", noTiers);
+    unused("share.coordinator.state.topic.replication.factor", null, SHORT, "1", noShareGroups);
+    unused("share.coordinator.state.topic.min.isr", null, SHORT, "1", noShareGroups);
+    unused(
+        "transaction.two.phase.commit.enable",
+        null,
+        BOOLEAN,
+        "false",
+        "Two-phase commit is not supported.");
+    unused("num.io.threads", null, INT, "8", "The network threads process requests.");
+    unused("metric.reporters", null, LIST, "", "No metrics reporter is loaded.");
+    unused("metadata.log.dir", null, STRING, null, "The metadata log is in one of `log.dirs`.");
+  }
+
+  private void define(String name, ConfigDef.Type type, String defaultValue, String doc) {
+    add(name, type, defaultValue, null, Effect.STATIC, doc);
+  }
+
+  private void number(
+      String name, ConfigDef.Type type, String defaultValue, long min, long max, String doc) {
+    add(name, type, defaultValue, new Range(min, max, false), Effect.STATIC, doc);
+  }
+
+  private void cleaner(
+      String name, ConfigDef.Type type, Number defaultValue, long min, long max, String doc) {
+    add(name, type, defaultValue.toString(), new Range(min, max, false), Effect.DYNAMIC, doc);
+  }
+
+  /** The storage engine owns the default and the valid values of a topic config. */
+  private void topic(String name, String topicConfig, ConfigDef.Type type, String doc) {
+    topic(name, topicConfig, type, LogSettings.NAMES.get(topicConfig), doc);
+  }
+
+  private void topic(
+      String name, String topicConfig, ConfigDef.Type type, String defaultValue, String doc) {
+    add(new Setting(section, name, type, defaultValue, null, Effect.DYNAMIC, topicConfig, 1, doc));
+  }
+
+  private void inUnit(String name, String topicConfig, long unitMs, String defaultValue) {
+    Range anyInt = new Range(Integer.MIN_VALUE, MAX_INT, false);
+    String doc =
+        "The same in a larger unit. It applies if the setting in a smaller unit is not set.";
+    add(
+        new Setting(
+            section, name, INT, defaultValue, anyInt, Effect.STATIC, topicConfig, unitMs, doc));
+  }
+
+  private void unused(
+      String name, String topicConfig, ConfigDef.Type type, String defaultValue, String doc) {
+    add(new Setting(section, name, type, defaultValue, null, Effect.NONE, topicConfig, 1, doc));
+  }
+
+  private void add(
+      String name,
+      ConfigDef.Type type,
+      String defaultValue,
+      Range range,
+      Effect effect,
+      String doc) {
+    add(new Setting(section, name, type, defaultValue, range, effect, null, 1, doc));
+  }
+
+  private void add(Setting setting) {
+    byName.put(setting.name(), setting);
+    if (setting.topicConfig() != null) {
+      byTopicConfig.putIfAbsent(setting.topicConfig(), new ArrayList<>());
+      byTopicConfig.get(setting.topicConfig()).add(setting);
+    }
+  }
+}
