@@ -2,6 +2,7 @@ package io.tidelog.controller;
 
 import io.tidelog.config.ConfigEdit;
 import io.tidelog.config.ConfigRules;
+import io.tidelog.metadata.MetadataRecords;
 import java.util.ArrayList;
 import java.util.LinkedHashMap;
 import java.util.List;
@@ -10,7 +11,6 @@ import java.util.Objects;
 import java.util.TreeSet;
 import org.apache.kafka.common.config.ConfigResource;
 import org.apache.kafka.common.errors.InvalidConfigurationException;
-import org.apache.kafka.common.metadata.ConfigRecord;
 import org.apache.kafka.image.MetadataImage;
 import org.apache.kafka.server.common.ApiMessageAndVersion;
 
@@ -25,7 +25,7 @@ public final class ConfigAlteration {
     this.rules = rules;
   }
 
-  Change.Decision<Map<ConfigResource, Outcome<Void>>> decide(
+  ControllerResult<Map<ConfigResource, Outcome<Void>>> decide(
       MetadataImage image, Map<ConfigResource, ConfigEdit> edits) {
     List<ApiMessageAndVersion> records = new ArrayList<>();
     Map<ConfigResource, Outcome<Void>> answers = new LinkedHashMap<>();
@@ -38,7 +38,7 @@ public final class ConfigAlteration {
                       records.addAll(edit(image, resource, edit));
                       return null;
                     })));
-    return new Change.Decision<>(records, answers);
+    return new ControllerResult<>(records, answers);
   }
 
   private List<ApiMessageAndVersion> edit(
@@ -52,7 +52,7 @@ public final class ConfigAlteration {
     List<ApiMessageAndVersion> records = new ArrayList<>();
     for (String name : names) {
       if (!Objects.equals(current.get(name), wanted.get(name))) {
-        records.add(record(resource, name, wanted.get(name)));
+        records.add(MetadataRecords.config(resource, name, wanted.get(name)));
       }
     }
     return records;
@@ -67,16 +67,5 @@ public final class ConfigAlteration {
               + value.length()
               + ".");
     }
-  }
-
-  /** The record that sets a config, or takes it away if the value is null. */
-  public static ApiMessageAndVersion record(ConfigResource resource, String config, String value) {
-    return new ApiMessageAndVersion(
-        new ConfigRecord()
-            .setResourceType(resource.type().id())
-            .setResourceName(resource.name())
-            .setName(config)
-            .setValue(value),
-        (short) 0);
   }
 }

@@ -15,6 +15,8 @@ import java.util.concurrent.ExecutorService;
 import java.util.concurrent.Executors;
 import java.util.concurrent.RejectedExecutionException;
 import java.util.concurrent.TimeUnit;
+import java.util.concurrent.atomic.AtomicLong;
+import java.util.function.Function;
 import org.apache.kafka.common.errors.ApiException;
 import org.apache.kafka.common.errors.KafkaStorageException;
 import org.apache.kafka.image.MetadataDelta;
@@ -25,52 +27,28 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Makes changes one after the other, on one thread: decide, prepare, append to the metadata log,
- * make it durable, take effect, answer. Changes that wait at the same time share one batch and one
- * fsync.
+ * Runs metadata changes in order on one thread: decide, prepare, append to the metadata log, fsync,
+ * publish, respond. Changes that are queued at the same time share one batch and one fsync.
  */
-public final class ControllerEventQueue implements Closeable {
+final class ControllerEventQueue implements Closeable {
   private static final Logger LOG = LoggerFactory.getLogger(ControllerEventQueue.class);
 
-  /** What changes mean to the topics that are served. */
-  public interface Effect {
-
-    /** Whether a change cannot be prepared before all earlier ones have taken effect. */
-    boolean mustWait(MetadataDelta delta, MetadataImage image);
-
-    /**
-     * Does what can fail about a change, before it is recorded. Nobody sees anything of it yet.
-     *
-     * @throws IOException if it cannot be had; then nothing is left of it
-     */
-    Prepared prepare(MetadataDelta delta, MetadataImage image) throws IOException;
-
-    /** Makes one recorded change take effect. */
-    void apply(MetadataDelta delta, MetadataImage image) throws IOException;
-  }
-
-  /** What is ready for a change that is to be recorded. */
-  @FunctionalInterface
-  public interface Prepared {
-    /** The change could not be recorded. */
-    void takeBack();
-  }
-
   private final MetadataLog log;
-  private final Effect effect;
+  private final ChangePublisher publisher;
   private final ExecutorService thread;
-  private final Queue<Pending<?>> waiting = new ConcurrentLinkedQueue<>();
+  private final Queue<Event<?>> queue = new ConcurrentLinkedQueue<>();
+  private final AtomicLong pendingPartitions = new AtomicLong();
 
-  /** The image with all planned changes, durable or not. Only for the thread. */
-  private MetadataImage latest;
+  /** Includes the prepared changes that are not durable yet. Only the queue's thread writes it. */
+  private volatile MetadataImage latest;
 
-  /** Why nothing can be changed any more; null while it can. Only for the thread. */
-  private Throwable broken;
+  /** Why the metadata log cannot be written any more, or null. Confined to the queue's thread. */
+  private Throwable logFailure;
 
-  public ControllerEventQueue(MetadataLog log, MetadataImage image, Effect effect) {
+  ControllerEventQueue(MetadataLog log, MetadataImage image, ChangePublisher publisher) {
     this.log = log;
     this.latest = image;
-    this.effect = effect;
+    this.publisher = publisher;
     this.thread =
         Executors.newSingleThreadExecutor(
             work -> {
@@ -80,138 +58,160 @@ public final class ControllerEventQueue implements Closeable {
             });
   }
 
-  /** Puts a change in line. The future completes on the line's thread. */
-  public <T> CompletableFuture<T> submit(Change<T> change) {
-    Pending<T> pending = new Pending<>(change);
-    enqueue(pending);
-    return pending.answer;
+  /** Queues a change that creates and deletes no partitions. */
+  <T> CompletableFuture<T> submit(Function<MetadataImage, ControllerResult<T>> change) {
+    return submit(0, change);
   }
 
-  private void enqueue(Pending<?> pending) {
-    waiting.add(pending);
+  /**
+   * Queues a change. The future completes on the queue's thread.
+   *
+   * @param partitions an estimate of the partitions that the change creates or deletes
+   * @param change has no side effects, because it may run twice; throws an ApiException to reject
+   *     the whole request
+   */
+  <T> CompletableFuture<T> submit(
+      long partitions, Function<MetadataImage, ControllerResult<T>> change) {
+    Event<T> event = new Event<>(partitions, change);
+    pendingPartitions.addAndGet(partitions);
+    queue.add(event);
     try {
-      thread.execute(this::work);
+      thread.execute(this::drain);
     } catch (RejectedExecutionException e) {
-      pending.fail(
-          new KafkaStorageException("The broker is stopping; nothing is changed any more."));
+      event.fail(new KafkaStorageException("The broker is shutting down."));
     }
+    return event.future;
   }
 
-  private void work() {
-    Deque<Pending<?>> taken = new ArrayDeque<>();
-    for (Pending<?> next = waiting.poll(); next != null; next = waiting.poll()) {
-      taken.add(next);
-    }
-    while (!taken.isEmpty()) {
-      makeTogether(taken);
-    }
-    takeSnapshot();
+  /** The sum of the estimates of all changes that have not completed. */
+  long pendingPartitions() {
+    return pendingPartitions.get();
   }
 
-  /** Takes the first change, and all after it that need not wait for its effect. */
-  private void makeTogether(Deque<Pending<?>> taken) {
-    List<Pending<?>> round = new ArrayList<>();
+  MetadataImage latestImage() {
+    return latest;
+  }
+
+  private void drain() {
+    Deque<Event<?>> events = new ArrayDeque<>();
+    for (Event<?> next = queue.poll(); next != null; next = queue.poll()) {
+      events.add(next);
+    }
+    while (!events.isEmpty()) {
+      runBatch(events);
+    }
+    snapshotIfDue();
+  }
+
+  /** Runs the first event and all following ones that do not depend on its publication. */
+  private void runBatch(Deque<Event<?>> events) {
+    List<Event<?>> batch = new ArrayList<>();
     try {
       MetadataImage before = latest;
-      while (!taken.isEmpty() && plan(taken.peek(), round)) {
-        round.add(taken.poll());
+      while (!events.isEmpty() && prepare(events.peek(), batch)) {
+        batch.add(events.poll());
       }
-      record(round, before);
+      commit(batch, before);
     } catch (Throwable e) {
-      broken = e;
-      LOG.error("The metadata log failed; topics cannot change until the broker is restarted", e);
-      round.forEach(change -> change.fail(stopped()));
+      logFailure = e;
+      LOG.error(
+          "The metadata log failed. Metadata changes are rejected until the broker restarts.", e);
+      batch.forEach(event -> event.fail(logFailed()));
     }
-    round.stream().filter(Pending::isUnanswered).forEach(this::finish);
+    batch.stream().filter(event -> !event.future.isDone()).forEach(this::publish);
   }
 
-  /** A log without a snapshot is only longer. */
-  private void takeSnapshot() {
+  /** Returns false if the event must wait until the batch is published. */
+  private boolean prepare(Event<?> event, List<Event<?>> batch) {
     try {
-      if (broken == null) {
-        log.snapshotIfDue(latest);
+      if (logFailure != null) {
+        throw logFailed();
       }
-    } catch (Throwable e) {
-      LOG.warn("No snapshot of the metadata could be taken: {}", e.getMessage());
-    }
-  }
-
-  /** Whether the change has been looked at; if not, those of the round must take effect first. */
-  private boolean plan(Pending<?> pending, List<Pending<?>> round) {
-    try {
-      if (broken != null) {
-        throw stopped();
-      }
-      List<ApiMessageAndVersion> records = pending.decide(latest);
+      List<ApiMessageAndVersion> records = event.decide(latest);
       if (!records.isEmpty()) {
         MetadataDelta delta = new MetadataDelta.Builder().setImage(latest).build();
         records.forEach(record -> delta.replay(record.message()));
-        MetadataImage planned = delta.apply(latest.provenance());
-        if (round.stream().anyMatch(Pending::isPlanned) && effect.mustWait(delta, planned)) {
+        MetadataImage next = delta.apply(latest.provenance());
+        if (batch.stream().anyMatch(Event::isPrepared)
+            && publisher.dependsOnEarlierChanges(delta, next)) {
           return false;
         }
-        pending.planned(records, delta, effect.prepare(delta, planned));
-        latest = planned;
+        event.rollback = publisher.prepare(delta, next);
+        event.delta = delta;
+        latest = next;
       }
     } catch (ApiException e) {
-      pending.fail(e);
+      event.fail(e);
     } catch (IOException | RuntimeException e) {
-      pending.fail(refusal(e));
+      event.fail(toClientError(e));
     }
     return true;
   }
 
   /**
-   * Appends the records of all changes as one batch, and makes it durable. So a power cut can tear
-   * no batch but the last: where a sound one follows damage, the damage came later.
+   * Appends all records as one batch and syncs it. A power failure can therefore tear only the last
+   * batch, which lets startup distinguish a torn write from corruption.
    */
-  private void record(List<Pending<?>> round, MetadataImage before) throws IOException {
-    List<Pending<?>> planned = round.stream().filter(Pending::isPlanned).toList();
-    if (planned.isEmpty()) {
+  private void commit(List<Event<?>> batch, MetadataImage before) throws IOException {
+    List<Event<?>> prepared = batch.stream().filter(Event::isPrepared).toList();
+    if (prepared.isEmpty()) {
       return;
     }
     try {
       MetadataProvenance last =
-          log.append(planned.stream().flatMap(change -> change.records.stream()).toList());
-      planned.forEach(change -> change.recorded(last));
-      latest = planned.get(planned.size() - 1).image;
+          log.append(prepared.stream().flatMap(event -> event.result.records().stream()).toList());
+      prepared.forEach(event -> event.image = event.delta.apply(last));
+      latest = prepared.get(prepared.size() - 1).image;
     } catch (IOException | RuntimeException e) {
       latest = before;
-      planned.forEach(change -> change.prepared.takeBack());
-      RuntimeException refusal = refusal(e);
-      round.forEach(change -> change.fail(refusal)); // all saw what is taken back
+      prepared.forEach(event -> event.rollback.run());
+      RuntimeException error = toClientError(e);
+      // Events without records fail too: they were decided on an image that is now rolled back.
+      batch.forEach(event -> event.fail(error));
       return;
     }
     log.flush();
   }
 
-  private static RuntimeException refusal(Exception cause) {
-    if (cause instanceof IOException || cause instanceof LogClosedException) {
-      LOG.error("A change of metadata is refused by the disk: {}", cause.getMessage());
-      return new KafkaStorageException("The disk refused the change: " + cause.getMessage(), cause);
+  private void publish(Event<?> event) {
+    try {
+      if (event.isPrepared()) {
+        publisher.publish(event.delta, event.image);
+      }
+      event.succeed();
+    } catch (Throwable e) {
+      LOG.error("A metadata change is in the metadata log but could not be applied", e);
+      event.fail(e);
     }
-    LOG.error("A change of metadata failed", cause);
+  }
+
+  /** A failed snapshot only leaves the log longer. */
+  private void snapshotIfDue() {
+    try {
+      if (logFailure == null) {
+        log.snapshotIfDue(latest);
+      }
+    } catch (Throwable e) {
+      LOG.warn("Could not write a metadata snapshot: {}", e.getMessage());
+    }
+  }
+
+  private static RuntimeException toClientError(Exception cause) {
+    if (cause instanceof IOException || cause instanceof LogClosedException) {
+      LOG.error("Could not write a metadata change to disk: {}", cause.getMessage());
+      return new KafkaStorageException(
+          "Could not write the change to disk: " + cause.getMessage(), cause);
+    }
+    LOG.error("A metadata change failed", cause);
     return (RuntimeException) cause;
   }
 
-  private void finish(Pending<?> pending) {
-    try {
-      if (pending.isPlanned()) {
-        effect.apply(pending.delta, pending.image);
-      }
-      pending.succeed();
-    } catch (Throwable e) {
-      LOG.error("A change of metadata is recorded but not in effect", e);
-      pending.fail(e);
-    }
-  }
-
-  private KafkaStorageException stopped() {
+  private KafkaStorageException logFailed() {
     return new KafkaStorageException(
-        "The metadata log cannot be written: " + broken.getMessage(), broken);
+        "The metadata log cannot be written: " + logFailure.getMessage(), logFailure);
   }
 
-  /** Finishes what is in line, then refuses more. */
+  /** Completes the queued changes and rejects new ones. */
   @Override
   public void close() {
     thread.shutdown();
@@ -222,49 +222,42 @@ public final class ControllerEventQueue implements Closeable {
     }
   }
 
-  private static final class Pending<T> {
-    private final Change<T> change;
-    private final CompletableFuture<T> answer = new CompletableFuture<>();
-    private T told;
-    private List<ApiMessageAndVersion> records = List.of();
+  private final class Event<T> {
+    private final Function<MetadataImage, ControllerResult<T>> change;
+    private final CompletableFuture<T> future = new CompletableFuture<>();
+    private final AtomicLong partitions;
+    private ControllerResult<T> result;
     private MetadataDelta delta;
-    private Prepared prepared;
+    private Runnable rollback;
     private MetadataImage image;
 
-    Pending(Change<T> change) {
+    Event(long partitions, Function<MetadataImage, ControllerResult<T>> change) {
+      this.partitions = new AtomicLong(partitions);
       this.change = change;
     }
 
     List<ApiMessageAndVersion> decide(MetadataImage current) {
-      Change.Decision<T> decision = change.decide(current);
-      told = decision.answer();
-      return decision.records();
+      result = change.apply(current);
+      return result.records();
     }
 
-    void planned(List<ApiMessageAndVersion> all, MetadataDelta sum, Prepared ready) {
-      records = all;
-      delta = sum;
-      prepared = ready;
-    }
-
-    void recorded(MetadataProvenance last) {
-      image = delta.apply(last);
-    }
-
-    boolean isPlanned() {
+    boolean isPrepared() {
       return delta != null;
     }
 
-    boolean isUnanswered() {
-      return !answer.isDone();
-    }
-
     void succeed() {
-      answer.complete(told);
+      release();
+      future.complete(result.response());
     }
 
     void fail(Throwable cause) {
-      answer.completeExceptionally(cause);
+      release();
+      future.completeExceptionally(cause);
+    }
+
+    /** Runs before completion, so that a caller's next request does not count its previous one. */
+    private void release() {
+      pendingPartitions.addAndGet(-partitions.getAndSet(0));
     }
   }
 }

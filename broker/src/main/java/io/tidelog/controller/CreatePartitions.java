@@ -24,7 +24,7 @@ public final class CreatePartitions {
   /**
    * @throws PolicyViolationException if the wishes are for too many partitions together
    */
-  Change.Decision<List<Outcome<Void>>> decide(MetadataImage image, List<MorePartitions> wishes) {
+  ControllerResult<List<Outcome<Void>>> decide(MetadataImage image, List<MorePartitions> wishes) {
     List<ApiMessageAndVersion> records = new ArrayList<>();
     List<Outcome<Void>> answers = new ArrayList<>();
     for (MorePartitions wish : wishes) {
@@ -38,7 +38,7 @@ public final class CreatePartitions {
     if (records.size() > TopicCreation.MOST_PARTITIONS_PER_REQUEST) {
       throw tooMany(records.size());
     }
-    return new Change.Decision<>(records, answers);
+    return new ControllerResult<>(records, answers);
   }
 
   private List<ApiMessageAndVersion> grow(MetadataImage image, MorePartitions wish) {

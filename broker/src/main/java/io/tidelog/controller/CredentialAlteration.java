@@ -1,5 +1,6 @@
 package io.tidelog.controller;
 
+import io.tidelog.metadata.MetadataRecords;
 import java.security.GeneralSecurityException;
 import java.util.LinkedHashMap;
 import java.util.Map;
@@ -18,7 +19,6 @@ import org.apache.kafka.common.protocol.ApiMessage;
 import org.apache.kafka.common.security.scram.ScramCredential;
 import org.apache.kafka.common.security.scram.internals.ScramFormatter;
 import org.apache.kafka.image.MetadataImage;
-import org.apache.kafka.server.common.ApiMessageAndVersion;
 
 /**
  * Decides on changes of the SCRAM credentials by which users prove to Kafka who they are; here
@@ -36,7 +36,7 @@ final class CredentialAlteration {
   }
 
   /** Decides for each user, who may be named once; tells the record for each, or the error. */
-  static Change.Decision<Map<String, Outcome<ApiMessage>>> decide(
+  static ControllerResult<Map<String, Outcome<ApiMessage>>> decide(
       MetadataImage image, AlterUserScramCredentialsRequestData asked) {
     CredentialAlteration alteration = new CredentialAlteration(image);
     asked
@@ -45,10 +45,10 @@ final class CredentialAlteration {
     asked
         .upsertions()
         .forEach(wish -> alteration.add(wish.name(), Outcome.from(() -> alteration.record(wish))));
-    return new Change.Decision<>(
+    return new ControllerResult<>(
         alteration.records.values().stream()
-            .filter(outcome -> !outcome.isRefused())
-            .map(outcome -> new ApiMessageAndVersion(outcome.value(), (short) 0))
+            .filter(outcome -> !outcome.isRejected())
+            .map(outcome -> MetadataRecords.version0(outcome.value()))
             .toList(),
         alteration.records);
   }
@@ -58,9 +58,9 @@ final class CredentialAlteration {
         user,
         outcome,
         (first, second) ->
-            first.isRefused()
+            first.isRejected()
                 ? first
-                : Outcome.refused(
+                : Outcome.rejected(
                     new DuplicateResourceException("The request names this user more than once")));
   }
 

@@ -1,5 +1,6 @@
 package io.tidelog.controller;
 
+import io.tidelog.metadata.MetadataRecords;
 import io.tidelog.metadata.Quorum;
 import java.util.ArrayList;
 import java.util.HashMap;
@@ -7,7 +8,6 @@ import java.util.List;
 import java.util.Map;
 import org.apache.kafka.clients.admin.FeatureUpdate.UpgradeType;
 import org.apache.kafka.common.errors.InvalidUpdateVersionException;
-import org.apache.kafka.common.metadata.FeatureLevelRecord;
 import org.apache.kafka.image.FeaturesImage;
 import org.apache.kafka.server.common.ApiMessageAndVersion;
 import org.apache.kafka.server.common.Feature;
@@ -49,7 +49,7 @@ public record FeatureUpdate(Map<String, Step> steps, Map<String, Range> supporte
    *
    * @param quorum its version is a feature too; it is settled when the log begins
    */
-  public Change.Decision<Void> decide(FeaturesImage current, Quorum quorum) {
+  public ControllerResult<Void> decide(FeaturesImage current, Quorum quorum) {
     Map<String, Short> before = new HashMap<>(current.finalizedVersions());
     before.put(MetadataVersion.FEATURE_NAME, current.metadataVersionOrThrow().featureLevel());
     before.put(KRaftVersion.FEATURE_NAME, quorum.kraftVersion());
@@ -67,10 +67,10 @@ public record FeatureUpdate(Map<String, Step> steps, Map<String, Range> supporte
             } else {
               checkDependencies(name, step.level, proposed);
             }
-            records.add(record(name, step.level));
+            records.add(MetadataRecords.featureLevel(name, step.level));
           }
         });
-    return new Change.Decision<>(records, null);
+    return ControllerResult.of(records);
   }
 
   /** What every wish must be, also for the level that is there. */
@@ -138,10 +138,5 @@ public record FeatureUpdate(Map<String, Step> steps, Map<String, Range> supporte
   private static InvalidUpdateVersionException invalid(String name, short level, String why) {
     return new InvalidUpdateVersionException(
         "Invalid update version %d for feature %s. %s".formatted(level, name, why));
-  }
-
-  private static ApiMessageAndVersion record(String name, short level) {
-    return new ApiMessageAndVersion(
-        new FeatureLevelRecord().setName(name).setFeatureLevel(level), (short) 0);
   }
 }

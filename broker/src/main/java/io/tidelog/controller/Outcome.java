@@ -16,8 +16,8 @@ public record Outcome<T>(T value, ApiException error) {
     return new Outcome<>(value, null);
   }
 
-  /** It was refused. */
-  public static <T> Outcome<T> refused(ApiException error) {
+  /** It was rejected. */
+  public static <T> Outcome<T> rejected(ApiException error) {
     return new Outcome<>(null, error);
   }
 
@@ -26,11 +26,19 @@ public record Outcome<T>(T value, ApiException error) {
     try {
       return of(action.get());
     } catch (ApiException e) {
-      return refused(e);
+      return rejected(e);
     }
   }
 
-  public boolean isRefused() {
+  public boolean isRejected() {
     return error != null;
+  }
+
+  public boolean isRefused() {
+    return isRejected();
+  }
+
+  public static <T> Outcome<T> refused(ApiException error) {
+    return rejected(error);
   }
 }

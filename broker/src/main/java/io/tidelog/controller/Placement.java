@@ -1,5 +1,6 @@
 package io.tidelog.controller;
 
+import io.tidelog.metadata.MetadataRecords;
 import io.tidelog.metadata.NodeIdentity;
 import java.util.Collection;
 import java.util.HashSet;
@@ -10,9 +11,6 @@ import org.apache.kafka.common.errors.InvalidReplicaAssignmentException;
 import org.apache.kafka.common.errors.InvalidReplicationFactorException;
 import org.apache.kafka.common.errors.InvalidRequestException;
 import org.apache.kafka.image.MetadataImage;
-import org.apache.kafka.image.writer.ImageWriterOptions;
-import org.apache.kafka.metadata.LeaderRecoveryState;
-import org.apache.kafka.metadata.PartitionRegistration;
 import org.apache.kafka.server.common.ApiMessageAndVersion;
 
 /** Where partitions go. There is one node, so only a wish for exactly that node can be met. */
@@ -106,21 +104,6 @@ public final class Placement {
 
   /** The record of a new partition, on this node alone. */
   public ApiMessageAndVersion record(MetadataImage image, Uuid topic, int partition) {
-    int[] nodes = {node.nodeId()};
-    return new PartitionRegistration.Builder()
-        .setReplicas(nodes)
-        .setIsr(nodes)
-        .setDirectories(new Uuid[] {node.directoryOfNewPartitions()})
-        .setLeader(node.nodeId())
-        .setLeaderRecoveryState(LeaderRecoveryState.RECOVERED)
-        .setLeaderEpoch(0)
-        .setPartitionEpoch(0)
-        .build()
-        .toRecord(
-            topic,
-            partition,
-            new ImageWriterOptions.Builder(image.features().metadataVersionOrThrow())
-                .setEligibleLeaderReplicasEnabled(image.features().isElrEnabled())
-                .build());
+    return MetadataRecords.partition(image, node, topic, partition, 0);
   }
 }

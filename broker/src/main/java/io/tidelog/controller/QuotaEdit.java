@@ -1,5 +1,6 @@
 package io.tidelog.controller;
 
+import io.tidelog.metadata.MetadataRecords;
 import java.net.InetAddress;
 import java.net.UnknownHostException;
 import java.util.Collections;
@@ -14,6 +15,7 @@ import org.apache.kafka.common.errors.InvalidRequestException;
 import org.apache.kafka.common.metadata.ClientQuotaRecord;
 import org.apache.kafka.common.quota.ClientQuotaEntity;
 import org.apache.kafka.image.ClientQuotaImage;
+import org.apache.kafka.image.ClientQuotasImage;
 import org.apache.kafka.server.common.ApiMessageAndVersion;
 import org.apache.kafka.server.config.QuotaConfig;
 
@@ -109,7 +111,8 @@ public record QuotaEdit(ClientQuotaEntity entity, Map<String, Double> values) {
   }
 
   /** The records that make of these quotas the wanted ones; none where nothing changes. */
-  List<ApiMessageAndVersion> records(ClientQuotaImage current) {
+  List<ApiMessageAndVersion> records(ClientQuotasImage quotas) {
+    ClientQuotaImage current = quotas.entities().getOrDefault(entity, ClientQuotaImage.EMPTY);
     return values.entrySet().stream()
         .filter(value -> !Objects.equals(current.quotas().get(value.getKey()), value.getValue()))
         .map(value -> record(value.getKey(), value.getValue()))
@@ -119,7 +122,7 @@ public record QuotaEdit(ClientQuotaEntity entity, Map<String, Double> values) {
   private ApiMessageAndVersion record(String name, Double value) {
     ClientQuotaRecord record =
         new ClientQuotaRecord().setEntity(ClientQuotaImage.entityToData(entity)).setKey(name);
-    return new ApiMessageAndVersion(
-        value == null ? record.setRemove(true) : record.setValue(value), (short) 0);
+    return MetadataRecords.version0(
+        value == null ? record.setRemove(true) : record.setValue(value));
   }
 }

@@ -3,6 +3,7 @@ package io.tidelog.controller;
 import io.tidelog.config.ConfigLookup;
 import io.tidelog.config.TopicNames;
 import io.tidelog.metadata.Ids;
+import io.tidelog.metadata.MetadataRecords;
 import java.util.ArrayList;
 import java.util.HashSet;
 import java.util.List;
@@ -14,7 +15,6 @@ import org.apache.kafka.common.Uuid;
 import org.apache.kafka.common.errors.InvalidConfigurationException;
 import org.apache.kafka.common.errors.PolicyViolationException;
 import org.apache.kafka.common.errors.TopicExistsException;
-import org.apache.kafka.common.metadata.TopicRecord;
 import org.apache.kafka.image.MetadataImage;
 import org.apache.kafka.server.common.ApiMessageAndVersion;
 
@@ -39,20 +39,20 @@ public final class TopicCreation {
   /**
    * @throws PolicyViolationException if the wishes are for too many partitions together
    */
-  Change.Decision<List<Outcome<CreatedTopic>>> decide(MetadataImage image, List<NewTopic> wishes) {
+  ControllerResult<List<Outcome<CreatedTopic>>> decide(MetadataImage image, List<NewTopic> wishes) {
     checkTotal(wishes);
     List<ApiMessageAndVersion> records = new ArrayList<>();
     List<Outcome<CreatedTopic>> answers = new ArrayList<>();
-    Set<String> taken = new HashSet<>(image.topics().topicsByName().keySet());
+    Set<String> taken = new HashSet<>();
     for (NewTopic wish : wishes) {
       Outcome<CreatedTopic> outcome = Outcome.from(() -> check(image, wish, taken));
-      if (!outcome.isRefused()) {
+      if (!outcome.isRejected()) {
         taken.add(wish.name());
         record(image, wish.name(), outcome.value(), records);
       }
       answers.add(outcome);
     }
-    return new Change.Decision<>(records, answers);
+    return new ControllerResult<>(records, answers);
   }
 
   private void checkTotal(List<NewTopic> wishes) {
@@ -72,7 +72,7 @@ public final class TopicCreation {
 
   private CreatedTopic check(MetadataImage image, NewTopic wish, Set<String> taken) {
     TopicNames.check(wish.name());
-    if (taken.contains(wish.name())) {
+    if (taken.contains(wish.name()) || image.topics().getTopic(wish.name()) != null) {
       throw new TopicExistsException("Topic '" + wish.name() + "' already exists.");
     }
     TopicNames.checkCollision(wish.name(), image.topics().topicsByName().keySet());
@@ -96,12 +96,9 @@ public final class TopicCreation {
   private void record(
       MetadataImage image, String name, CreatedTopic topic, List<ApiMessageAndVersion> records) {
     Uuid id = topic.id();
-    records.add(
-        new ApiMessageAndVersion(new TopicRecord().setName(name).setTopicId(id), (short) 0));
+    records.add(MetadataRecords.topic(name, id));
     new TreeMap<>(topic.configs())
-        .forEach(
-            (config, value) ->
-                records.add(ConfigAlteration.record(ConfigLookup.topic(name), config, value)));
+        .forEach((config, value) -> records.add(MetadataRecords.topicConfig(name, config, value)));
     for (int partition = 0; partition < topic.partitions(); partition++) {
       records.add(placement.record(image, id, partition));
     }

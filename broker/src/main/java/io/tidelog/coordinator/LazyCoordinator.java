@@ -1,8 +1,8 @@
 package io.tidelog.coordinator;
 
+import io.tidelog.replica.CombinedNode;
 import io.tidelog.replica.Partition;
 import io.tidelog.replica.Topic;
-import io.tidelog.replica.Topics;
 import java.io.Closeable;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionException;
@@ -49,19 +49,11 @@ public final class LazyCoordinator<C extends LazyCoordinator.Hosted> implements 
     void close();
   }
 
-  /**
-   * Which coordinator.
-   *
-   * @param name for log lines, "group coordinator"
-   * @param topic where it keeps its state
-   * @param thread the name of the thread that starts it and loads logs
-   * @param start puts it together; the executor has one thread
-   */
-  public record Kind<C>(
-      String name, String topic, String thread, BiFunction<Topic, Executor, C> start) {}
-
-  private final Topics topics;
-  private final Kind<C> kind;
+  private final CombinedNode node;
+  private final String name;
+  private final String topicName;
+  private final String threadName;
+  private final BiFunction<Topic, Executor, C> factory;
   private final ExecutorService executor;
 
   /** Held while a coordinator is started or stopped. */
@@ -73,13 +65,27 @@ public final class LazyCoordinator<C extends LazyCoordinator.Hosted> implements 
   /** Null, or failed, if the next call is to start a coordinator. */
   private CompletableFuture<C> started;
 
-  public LazyCoordinator(Topics topics, Kind<C> kind) {
-    this.topics = topics;
-    this.kind = kind;
+  /**
+   * @param name the name in log lines, such as "group coordinator"
+   * @param topicName the internal topic that holds the coordinator's state
+   * @param threadName the name of the thread that starts the coordinator and loads its logs
+   * @param factory creates the coordinator; the executor runs on that thread
+   */
+  public LazyCoordinator(
+      CombinedNode node,
+      String name,
+      String topicName,
+      String threadName,
+      BiFunction<Topic, Executor, C> factory) {
+    this.node = node;
+    this.name = name;
+    this.topicName = topicName;
+    this.threadName = threadName;
+    this.factory = factory;
     this.executor =
         Executors.newSingleThreadExecutor(
             work -> {
-              Thread thread = new Thread(work, kind.thread);
+              Thread thread = new Thread(work, threadName);
               thread.setDaemon(true);
               return thread;
             });
@@ -96,8 +102,8 @@ public final class LazyCoordinator<C extends LazyCoordinator.Hosted> implements 
     }
     if (started == null || started.isCompletedExceptionally()) {
       started =
-          topics
-              .findOrCreate(kind.topic)
+          node.autoCreator()
+              .findOrCreate(topicName)
               .thenApplyAsync(this::start, executor)
               .thenCompose(hosted -> hosted.settled().thenApply(done -> hosted))
               .exceptionally(this::notAvailable);
@@ -107,7 +113,7 @@ public final class LazyCoordinator<C extends LazyCoordinator.Hosted> implements 
 
   /** Whether there is anything that it could have to say. */
   public boolean hasTopic() {
-    return topics.find(kind.topic).isPresent();
+    return node.cache().find(topicName).isPresent();
   }
 
   /** The one that runs; null if none does. */
@@ -122,7 +128,7 @@ public final class LazyCoordinator<C extends LazyCoordinator.Hosted> implements 
       if (closed) {
         throw new CoordinatorNotAvailableException("the broker is stopping");
       }
-      C hosted = kind.start.apply(topic, executor);
+      C hosted = factory.apply(topic, executor);
       attach(hosted);
       topic.partitions().forEach(hosted::lead);
       return hosted;
@@ -136,7 +142,7 @@ public final class LazyCoordinator<C extends LazyCoordinator.Hosted> implements 
 
   private C notAvailable(Throwable failure) {
     Throwable cause = failure instanceof CompletionException ? failure.getCause() : failure;
-    String sentence = "The " + kind.name + " could not be started: " + cause.getMessage();
+    String sentence = "The " + name + " could not be started: " + cause.getMessage();
     if (cause instanceof ApiException) {
       LOG.error("{}. The next request tries again", sentence);
     } else {
@@ -147,7 +153,7 @@ public final class LazyCoordinator<C extends LazyCoordinator.Hosted> implements 
 
   /** Without its topic a coordinator is of no use: the next request starts another. */
   public synchronized void deleted(Topic topic) {
-    if (topic.name().equals(kind.topic)) {
+    if (topic.name().equals(topicName)) {
       started = null;
     }
   }
@@ -165,7 +171,7 @@ public final class LazyCoordinator<C extends LazyCoordinator.Hosted> implements 
     executor.shutdown();
     try {
       if (!executor.awaitTermination(STOP_PATIENCE_MS, TimeUnit.MILLISECONDS)) {
-        LOG.error("The thread {} did not end within {} ms", kind.thread, STOP_PATIENCE_MS);
+        LOG.error("The thread {} did not end within {} ms", threadName, STOP_PATIENCE_MS);
       }
     } catch (InterruptedException e) {
       Thread.currentThread().interrupt();
@@ -187,7 +193,7 @@ public final class LazyCoordinator<C extends LazyCoordinator.Hosted> implements 
     } catch (InterruptedException e) {
       Thread.currentThread().interrupt();
     } catch (ExecutionException | TimeoutException e) {
-      LOG.warn("The {} stops although it has not finished: {}", kind.name, e.toString());
+      LOG.warn("The {} stops although it has not finished: {}", name, e.toString());
     }
   }
 }

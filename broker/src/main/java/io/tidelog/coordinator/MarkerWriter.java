@@ -4,8 +4,9 @@ import io.tidelog.log.LogClosedException;
 import io.tidelog.log.PartitionLog;
 import io.tidelog.producer.EndTransactionMarker;
 import io.tidelog.producer.ProducerStateException;
+import io.tidelog.replica.HighWatermarkWaiter;
+import io.tidelog.replica.MetadataCache;
 import io.tidelog.replica.Partition;
-import io.tidelog.replica.Topics;
 import java.io.IOException;
 import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
@@ -20,14 +21,14 @@ import org.apache.kafka.common.internals.Topic;
  * are the group coordinator's to write. Any thread.
  */
 public final class MarkerWriter {
-  private final Topics topics;
+  private final MetadataCache topics;
   private final BiFunction<TopicPartition, EndTransactionMarker, CompletableFuture<Void>> offsets;
 
   /**
    * @param offsets writes a marker to a partition of {@code __consumer_offsets}
    */
   public MarkerWriter(
-      Topics topics,
+      MetadataCache topics,
       BiFunction<TopicPartition, EndTransactionMarker, CompletableFuture<Void>> offsets) {
     this.topics = topics;
     this.offsets = offsets;
@@ -63,7 +64,7 @@ public final class MarkerWriter {
   private static CompletableFuture<Void> append(Partition partition, EndTransactionMarker marker) {
     PartitionLog log = partition.log();
     try {
-      return BelowHighWatermark.of(
+      return HighWatermarkWaiter.await(
           log, log.appendMarker(marker, partition.leaderEpoch()).lastOffset());
     } catch (ProducerStateException refused) {
       return CompletableFuture.failedFuture(TransactionErrors.of(refused));

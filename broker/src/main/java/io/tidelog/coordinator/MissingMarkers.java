@@ -1,14 +1,9 @@
 package io.tidelog.coordinator;
 
-import io.tidelog.log.LogSlice;
 import io.tidelog.log.PartitionLog;
-import io.tidelog.log.ReadUpTo;
-import io.tidelog.segment.AbortedTransaction;
-import io.tidelog.segment.Segment;
+import io.tidelog.producer.EndTransactionMarker;
 import java.io.IOException;
-import java.util.ArrayList;
 import java.util.HashMap;
-import java.util.List;
 import java.util.Map;
 import org.apache.kafka.common.record.internal.RecordBatch;
 import org.apache.kafka.common.requests.TransactionResult;
@@ -60,44 +55,14 @@ final class MissingMarkers {
 
   /** A marker that still follows finds less to end. */
   private void settle(Open transaction) throws IOException {
-    if (isDecided(transaction)) {
-      playback.replayEndTransactionMarker(
-          transaction.producerId,
-          transaction.epoch,
-          isAborted(transaction) ? TransactionResult.ABORT : TransactionResult.COMMIT);
-    }
-  }
-
-  private boolean isDecided(Open transaction) {
-    return transaction.offset < log.view().stable()
-        || log.activeProducers().stream()
-            .filter(producer -> producer.producerId() == transaction.producerId)
-            .noneMatch(
-                producer ->
-                    producer.transactionStart().orElse(Long.MAX_VALUE) <= transaction.offset);
-  }
-
-  private boolean isAborted(Open transaction) throws IOException {
-    return abortedAround(transaction.offset).stream()
-        .filter(each -> each.producerId() == transaction.producerId)
-        .anyMatch(
-            each ->
-                each.firstOffset() <= transaction.offset
-                    && transaction.offset <= each.lastOffset());
-  }
-
-  /** As a reader of committed records is told; where none may read yet, as the indexes have it. */
-  private List<AbortedTransaction> abortedAround(long offset) throws IOException {
-    if (offset < log.view().stable()) {
-      LogSlice slice =
-          log.read(Math.max(offset, log.view().start()), 1, ReadUpTo.LAST_STABLE_OFFSET);
-      slice.release();
-      return slice.aborted();
-    }
-    List<AbortedTransaction> aborted = new ArrayList<>();
-    for (Segment segment : log.segments()) {
-      aborted.addAll(segment.aborted().sound(segment.baseOffset()));
-    }
-    return aborted;
+    log.transactionOutcome(transaction.producerId, transaction.offset)
+        .ifPresent(
+            outcome ->
+                playback.replayEndTransactionMarker(
+                    transaction.producerId,
+                    transaction.epoch,
+                    outcome == EndTransactionMarker.Outcome.ABORT
+                        ? TransactionResult.ABORT
+                        : TransactionResult.COMMIT));
   }
 }

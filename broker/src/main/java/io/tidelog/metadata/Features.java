@@ -1,7 +1,5 @@
 package io.tidelog.metadata;
 
-import io.tidelog.controller.Change;
-import java.util.ArrayList;
 import java.util.List;
 import org.apache.kafka.common.metadata.FeatureLevelRecord;
 import org.apache.kafka.image.MetadataImage;
@@ -14,81 +12,67 @@ import org.apache.kafka.server.common.StreamsVersion;
 import org.apache.kafka.server.common.TransactionVersion;
 
 /**
- * The features whose levels stand in the metadata log. A new log gets the ones below; in a log that
- * somebody else began, or formatted, what is there stays, and transactions keep the version that
- * they have there.
- *
- * <p>{@code eligible.leader.replicas.version} stays away on purpose, see {@link
- * #withoutEligibleReplicas}.
+ * The feature levels of a new metadata log, and the levels that are supported. A log that Kafka
+ * started or formatted keeps its levels.
  */
 public final class Features {
-  private static final short VERSION = 0;
-
   private Features() {}
 
   /**
-   * What a log begins with.
+   * The first records of a log; none if the image already has a metadata.version.
    *
-   * @param bootstrap what it should begin with by the wish of who formatted it; may be empty
+   * @param bootstrap the records that {@code kafka-storage format} wrote; may be empty
    */
-  public static Change.Decision<Void> begin(
+  public static List<ApiMessageAndVersion> initialRecords(
       MetadataImage image, List<ApiMessageAndVersion> bootstrap) {
-    List<ApiMessageAndVersion> records = new ArrayList<>();
-    if (image.features().metadataVersion().isEmpty()) {
-      records.addAll(bootstrap.isEmpty() ? ours() : bootstrap);
+    if (image.features().metadataVersion().isPresent()) {
+      return List.of();
     }
-    return new Change.Decision<>(records, null);
+    return bootstrap.isEmpty() ? defaults() : bootstrap;
   }
 
-  private static List<ApiMessageAndVersion> ours() {
+  /** Leaves out eligible.leader.replicas.version: see {@link #disableEligibleLeaderReplicas}. */
+  private static List<ApiMessageAndVersion> defaults() {
     return List.of(
-        record(MetadataVersion.FEATURE_NAME, MetadataVersion.LATEST_PRODUCTION.featureLevel()),
-        record(GroupVersion.FEATURE_NAME, GroupVersion.GV_1.featureLevel()),
-        record(StreamsVersion.FEATURE_NAME, StreamsVersion.SV_1.featureLevel()),
-        record(
+        MetadataRecords.featureLevel(
+            MetadataVersion.FEATURE_NAME, MetadataVersion.LATEST_PRODUCTION.featureLevel()),
+        MetadataRecords.featureLevel(GroupVersion.FEATURE_NAME, GroupVersion.GV_1.featureLevel()),
+        MetadataRecords.featureLevel(
+            StreamsVersion.FEATURE_NAME, StreamsVersion.SV_1.featureLevel()),
+        MetadataRecords.featureLevel(
             TransactionVersion.FEATURE_NAME, TransactionVersion.LATEST_PRODUCTION.featureLevel()));
   }
 
   /**
-   * With eligible replicas Kafka takes the first start of a broker that it does not know for one
-   * after an unclean stop, and gives no partition a leader.
+   * With eligible leader replicas, Kafka treats the first registration of a broker as an unclean
+   * shutdown and elects no leader for any partition.
    */
-  public static ApiMessageAndVersion withoutEligibleReplicas() {
-    return record(EligibleLeaderReplicasVersion.FEATURE_NAME, (short) 0);
-  }
-
-  private static ApiMessageAndVersion record(String name, short level) {
-    return new ApiMessageAndVersion(
-        new FeatureLevelRecord().setName(name).setFeatureLevel(level), VERSION);
+  public static ApiMessageAndVersion disableEligibleLeaderReplicas() {
+    return MetadataRecords.featureLevel(EligibleLeaderReplicasVersion.FEATURE_NAME, (short) 0);
   }
 
   /**
-   * @throws IllegalArgumentException if Kafka 4.4.0 does not know this feature at this level
+   * @throws IllegalArgumentException if Kafka 4.4.0 does not support this feature level
    */
   static void check(FeatureLevelRecord record) {
     short level = record.featureLevel();
     if (record.name().equals(MetadataVersion.FEATURE_NAME)) {
-      require(
-          record,
-          MetadataVersion.MINIMUM_VERSION.featureLevel() <= level
-              && level <= MetadataVersion.LATEST_PRODUCTION.featureLevel(),
-          "%d to %d"
-              .formatted(
-                  MetadataVersion.MINIMUM_VERSION.featureLevel(),
-                  MetadataVersion.LATEST_PRODUCTION.featureLevel()));
+      short min = MetadataVersion.MINIMUM_VERSION.featureLevel();
+      short max = MetadataVersion.LATEST_PRODUCTION.featureLevel();
+      require(record, min <= level && level <= max, min + " to " + max);
     } else if (level != 0) {
-      short highest =
+      short max =
           Feature.PRODUCTION_FEATURES.stream()
               .filter(feature -> feature.featureName().equals(record.name()))
               .map(Feature::latestProduction)
               .findFirst()
               .orElse((short) 0);
-      require(record, level <= highest, "at most " + highest);
+      require(record, level <= max, "at most " + max);
     }
   }
 
-  private static void require(FeatureLevelRecord record, boolean isKnown, String expected) {
-    if (!isKnown) {
+  private static void require(FeatureLevelRecord record, boolean isSupported, String expected) {
+    if (!isSupported) {
       throw new IllegalArgumentException(
           "%s is at level %d, expected %s"
               .formatted(record.name(), record.featureLevel(), expected));

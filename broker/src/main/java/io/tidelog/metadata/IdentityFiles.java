@@ -3,6 +3,7 @@ package io.tidelog.metadata;
 import io.tidelog.checkpoint.MetaProperties;
 import io.tidelog.checkpoint.TopicId;
 import io.tidelog.disk.Disk;
+import io.tidelog.metadata.RejectedDirectoryException.Reason;
 import java.io.IOException;
 import java.nio.file.Path;
 import java.util.LinkedHashMap;
@@ -61,13 +62,15 @@ public final class IdentityFiles {
       Disk disk, List<Path> directories, OptionalInt wantedNodeId) throws IOException {
     Map<Path, MetaProperties> found = new LinkedHashMap<>();
     for (Path directory : directories) {
+      rejectZooKeeperDirectory(disk, directory);
       MetaProperties.read(disk, directory).ifPresent(file -> found.put(directory, file));
     }
     agreed(found, "cluster.id", MetaProperties::clusterId);
     Optional<Integer> nodeId = agreed(found, "node.id", MetaProperties::nodeId);
     if (nodeId.isPresent() && wantedNodeId.isPresent() && wantedNodeId.getAsInt() != nodeId.get()) {
-      throw new IOException(
-          "%s says node.id=%d, the settings say node.id=%d. Set the node.id of the file, or use another directory."
+      throw new RejectedDirectoryException(
+          Reason.IDENTITY_MISMATCH,
+          "%s has node.id=%d, but the settings have node.id=%d. Use the node.id of the file, or another data directory."
               .formatted(
                   file(found.keySet().iterator().next()), nodeId.get(), wantedNodeId.getAsInt()));
     }
@@ -100,6 +103,23 @@ public final class IdentityFiles {
     return new NodeIdentity(clusterId, nodeId, directoryIds);
   }
 
+  private static void rejectZooKeeperDirectory(Disk disk, Path directory) throws IOException {
+    if (MetaProperties.readZooKeeperIdentity(disk, directory).isPresent()) {
+      throw new RejectedDirectoryException(
+          Reason.ZOOKEEPER_DIRECTORY,
+          "%s is the directory of a Kafka broker in ZooKeeper mode (%s has version=0). Its topics and configs are in ZooKeeper, and Tidelog supports only KRaft metadata. Migrate the cluster to KRaft with Kafka 3.9 and reduce it to one node with both roles, or copy the topics to Tidelog with MirrorMaker 2. tidelog verify and tidelog dump can read the directory as it is."
+              .formatted(directory, MetaProperties.FILE_NAME));
+    }
+  }
+
+  /** The rejection of a directory that holds partitions but no meta.properties. */
+  public static RejectedDirectoryException missing(Path directory) {
+    return new RejectedDirectoryException(
+        Reason.MISSING_META_PROPERTIES,
+        "%s is missing, so the cluster.id and node.id of the partitions in this directory are unknown. Restore the file from a backup."
+            .formatted(file(directory)));
+  }
+
   private MetaProperties complete(MetaProperties file, String clusterId, int nodeId) {
     Map<String, String> others = file == null ? Map.of() : file.others();
     Optional<TopicId> directoryId = Optional.of(Ids.topicId(Ids.next(random)));
@@ -118,8 +138,9 @@ public final class IdentityFiles {
     for (Map.Entry<Path, MetaProperties> file : found.entrySet()) {
       T here = value.apply(file.getValue());
       if (first != null && !first.equals(here)) {
-        throw new IOException(
-            "%s says %s=%s, %s says %s=%s. Directories of one broker must agree: give each broker its own."
+        throw new RejectedDirectoryException(
+            Reason.IDENTITY_MISMATCH,
+            "%s has %s=%s, but %s has %s=%s. The directories belong to different brokers. Remove one of them from log.dirs."
                 .formatted(
                     file(found.keySet().iterator().next()),
                     key,

@@ -1,16 +1,26 @@
 package io.tidelog.metadata;
 
+import io.tidelog.checkpoint.StateFile;
+import io.tidelog.checkpoint.TopicPartition;
 import io.tidelog.disk.Disk;
 import io.tidelog.disk.DiskFile;
+import io.tidelog.metadata.RejectedDirectoryException.Reason;
 import io.tidelog.record.RecordBatch;
 import io.tidelog.segment.BatchWalk;
 import io.tidelog.segment.CorruptLogException;
 import io.tidelog.segment.SegmentFiles;
 import io.tidelog.verify.LostMetadataException;
 import java.io.IOException;
+import java.nio.ByteBuffer;
+import java.nio.charset.StandardCharsets;
 import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.Set;
+import java.util.TreeSet;
+import java.util.regex.Matcher;
+import java.util.regex.Pattern;
+import org.apache.kafka.server.common.ApiMessageAndVersion;
 
 /**
  * The folder of the metadata log, {@code __cluster_metadata-0}, read without changing anything: its
@@ -20,6 +30,60 @@ import java.util.List;
  * @param path the folder
  */
 public record MetadataDirectory(Disk disk, Path path) {
+  /** The name of the file in which Kafka keeps the state of its Raft election. */
+  public static final String QUORUM_STATE = "quorum-state";
+
+  private static final int MAX_QUORUM_STATE_BYTES = 1 << 20;
+  private static final Pattern VOTER = Pattern.compile("\"voterId\"\\s*:\\s*(-?[0-9]{1,10})");
+  private static final String BOOTSTRAP_FILE = "bootstrap.checkpoint";
+
+  /** The directory of the metadata log inside a data directory; it need not exist. */
+  public static MetadataDirectory in(Disk disk, Path dataDirectory) {
+    return new MetadataDirectory(disk, dataDirectory.resolve(TopicPartition.METADATA.folderName()));
+  }
+
+  Path quorumStateFile() {
+    return path.resolve(QUORUM_STATE);
+  }
+
+  /** The voters of a static quorum; empty if Kafka never ran here or the log lists the voters. */
+  public Set<Integer> readQuorumStateVoters() throws IOException {
+    Set<Integer> voters = new TreeSet<>();
+    if (disk.exists(quorumStateFile())) {
+      ByteBuffer json = new StateFile(disk, quorumStateFile(), MAX_QUORUM_STATE_BYTES).read();
+      Matcher matcher = VOTER.matcher(StandardCharsets.UTF_8.decode(json));
+      while (matcher.find()) {
+        voters.add((int) Long.parseLong(matcher.group(1)));
+      }
+    }
+    return voters;
+  }
+
+  /**
+   * The first records for a new log, from the {@code bootstrap.checkpoint} that older releases of
+   * {@code kafka-storage format} write into the data directory. Empty if there is no such file.
+   */
+  List<ApiMessageAndVersion> readBootstrapFile() throws IOException {
+    Path file = path.resolveSibling(BOOTSTRAP_FILE);
+    if (!disk.exists(file)) {
+      return List.of();
+    }
+    MetadataReplay replay = new MetadataReplay();
+    try (DiskFile bootstrap = disk.openReadOnly(file)) {
+      BatchWalk walk = BatchWalk.scan(bootstrap, 0, size(file));
+      while (walk.next()) {
+        RecordBatch batch = walk.soundBatch();
+        understand(file, batch, () -> replay.addOf(SnapshotName.BOOTSTRAP, batch));
+      }
+    } catch (CorruptLogException e) {
+      throw new RejectedDirectoryException(
+          Reason.UNREADABLE_METADATA_LOG,
+          "%s is corrupt: %s. Format the directory again, or delete the file."
+              .formatted(file, e.getMessage()),
+          e);
+    }
+    return replay.bootstrap();
+  }
 
   /** All finished snapshots, the newest last. */
   public List<SnapshotName> snapshots() throws IOException {
@@ -45,7 +109,7 @@ public record MetadataDirectory(Disk disk, Path path) {
    * thing in its last segment that is not a sound batch, as a crash may leave it; the replay tells.
    *
    * @throws LostMetadataException if something is missing or damaged
-   * @throws RefusedDirectoryException if something is not understood
+   * @throws RejectedDirectoryException if something is not understood
    */
   public MetadataReplay read() throws IOException {
     MetadataReplay replay = new MetadataReplay();
@@ -157,15 +221,16 @@ public record MetadataDirectory(Disk disk, Path path) {
   /**
    * Adds a batch to a replay.
    *
-   * @throws RefusedDirectoryException if it is sound, but nothing that is known here
+   * @throws RejectedDirectoryException if it is sound, but nothing that is known here
    */
   public static void understand(Path file, RecordBatch batch, Runnable adding)
-      throws RefusedDirectoryException {
+      throws RejectedDirectoryException {
     try {
       adding.run();
     } catch (RuntimeException e) {
-      throw new RefusedDirectoryException(
-          "%s: the batch at offset %d is not metadata that this version understands: %s. Start the version that wrote it, or restore the folder."
+      throw new RejectedDirectoryException(
+          Reason.UNSUPPORTED_METADATA,
+          "%s: the batch at offset %d holds metadata that this version does not support: %s. Start the version that wrote it, or restore the directory from a backup."
               .formatted(file, batch.baseOffset(), innermost(e).getMessage()),
           e);
     }

@@ -46,19 +46,13 @@ public final class MetadataLoader {
    * @param folder that of the metadata log
    * @param partitions the folders of all other partitions
    * @throws LostMetadataException if something is missing or damaged
-   * @throws RefusedDirectoryException if something is not understood
+   * @throws RejectedDirectoryException if something is not understood
    */
   public static MetadataReplay read(Disk disk, Path folder, Collection<Path> partitions)
       throws IOException {
     MetadataDirectory files = new MetadataDirectory(disk, folder);
     if (!files.hasLog() && !partitions.isEmpty()) {
-      throw new LostMetadataException(
-          folder,
-          "%s and %d more partitions are here, but no log in %s"
-              .formatted(
-                  partitions.iterator().next(),
-                  partitions.size() - 1,
-                  TopicPartition.METADATA.folderName()));
+      throw new LostMetadataException(folder, partitionsWithoutLog(partitions));
     }
     MetadataReplay replay = files.read();
     Optional<String> loss = new MetadataLoader(disk, folder, replay).loss(partitions);
@@ -83,6 +77,14 @@ public final class MetadataLoader {
             folder, "%s is gone, which was on disk up to offset %d".formatted(folder, end));
       }
     }
+  }
+
+  static String partitionsWithoutLog(Collection<Path> partitions) {
+    return "Found %s and %d other partition(s), but no log in %s, which defines the topics"
+        .formatted(
+            partitions.iterator().next(),
+            partitions.size() - 1,
+            TopicPartition.METADATA.folderName());
   }
 
   private Optional<String> loss(Collection<Path> partitions) throws IOException {

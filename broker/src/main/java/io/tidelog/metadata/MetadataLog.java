@@ -7,51 +7,66 @@ import io.tidelog.log.AppendSource;
 import io.tidelog.log.Appended;
 import io.tidelog.log.LogClosedException;
 import io.tidelog.log.PartitionLog;
+import io.tidelog.metadata.RejectedDirectoryException.Reason;
 import io.tidelog.record.RecordBatch;
 import io.tidelog.store.LogStore;
 import io.tidelog.store.Surroundings;
 import java.io.IOException;
+import java.nio.file.Path;
+import java.time.InstantSource;
 import java.util.List;
 import java.util.Optional;
 import org.apache.kafka.common.metadata.AbortTransactionRecord;
 import org.apache.kafka.image.MetadataImage;
 import org.apache.kafka.image.MetadataProvenance;
 import org.apache.kafka.server.common.ApiMessageAndVersion;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
 
 /**
- * The log of all metadata changes: partition 0 of {@code __cluster_metadata}, in the data directory
- * like any other, with batches as KRaft writes them. What becomes durable together is one batch, so
- * that a crash leaves all or nothing of it. Retention never touches it: a snapshot now and then
- * stands for all that came before it.
+ * The log of all metadata changes: partition 0 of {@code __cluster_metadata}, in KRaft's format.
+ * Records that must become durable together form one batch, so a crash keeps all or none of them.
+ *
+ * <p>Retention never applies. Snapshots keep the log small: once one is durable, the segments below
+ * it and all older snapshots are deleted.
  *
  * <p>Used by one thread.
  */
 public final class MetadataLog {
+  private static final Logger LOG = LoggerFactory.getLogger(MetadataLog.class);
   private static final int FIRST_EPOCH = 1;
 
   private final PartitionLog log;
-  private final Surroundings around;
+  private final MetadataDirectory directory;
+  private final InstantSource clock;
+  private final ServerSettings settings;
   private final MetadataReplay replay;
   private final MetadataCodec codec = new MetadataCodec();
-  private final Snapshots snapshots;
   private final int epoch;
+  private long bytesSinceSnapshot;
+  private long lastSnapshotMs;
 
   private MetadataLog(
-      PartitionLog log, Surroundings around, MetadataReplay replay, ServerSettings settings) {
+      PartitionLog log,
+      MetadataDirectory directory,
+      InstantSource clock,
+      ServerSettings settings,
+      MetadataReplay replay) {
     this.log = log;
-    this.around = around;
+    this.directory = directory;
+    this.clock = clock;
+    this.settings = settings;
     this.replay = replay;
-    this.snapshots =
-        new Snapshots(
-            new MetadataDirectory(around.disk(), log.directory()), around, settings, replay);
     int snapshotEpoch = replay.snapshot().map(SnapshotName::epoch).orElse(0);
     this.epoch = Math.max(FIRST_EPOCH, Math.max(snapshotEpoch, log.latestEpoch()));
+    this.bytesSinceSnapshot = replay.bytesAfterSnapshot();
+    this.lastSnapshotMs = clock.millis();
   }
 
   /**
-   * The log in this store; created empty if the store has none.
+   * Opens and replays the store's metadata log. Creates an empty one if the store has none.
    *
-   * @throws IOException if what it holds cannot be read or understood
+   * @throws IOException if the log is unreadable or holds unsupported records
    */
   public static MetadataLog open(LogStore store, Surroundings around, ServerSettings settings)
       throws IOException {
@@ -62,57 +77,65 @@ public final class MetadataLog {
             : store.create(TopicPartition.METADATA, TopicId.METADATA, settings.metadataLog());
     requireOpen(log);
     log.apply(settings.metadataLog());
-    MetadataReplay replay = new MetadataDirectory(around.disk(), log.directory()).read();
+    MetadataDirectory directory = new MetadataDirectory(around.disk(), log.directory());
+    MetadataReplay replay = directory.read();
     if (replay.end() != log.view().end()) {
-      throw new IOException(
-          "%s ends at offset %d, but its sound batches end at offset %d%s. Restore the folder."
+      throw new RejectedDirectoryException(
+          Reason.UNREADABLE_METADATA_LOG,
+          "%s ends at offset %d, but its valid batches end at offset %d%s. Restore the directory from a backup."
               .formatted(
                   log.directory(),
                   log.view().end(),
                   replay.end(),
-                  replay.damage().map(found1 -> ": " + found1.getMessage()).orElse("")));
+                  replay.damage().map(damage -> ": " + damage.getMessage()).orElse("")));
     }
-    MetadataLog opened = new MetadataLog(log, around, replay, settings);
-    opened.snapshots.removeUnfinished();
+    for (Path file : directory.unfinishedSnapshots()) {
+      around.disk().delete(file);
+    }
+    MetadataLog opened = new MetadataLog(log, directory, around.clock(), settings, replay);
     if (replay.isInTransaction()) {
-      opened.append(List.of(abort()));
+      // Later records would otherwise belong to the open transaction and never take effect.
+      opened.append(
+          List.of(
+              MetadataRecords.version0(
+                  new AbortTransactionRecord()
+                      .setReason("The transaction was open at the last shutdown"))));
       opened.flush();
     }
     return opened;
   }
 
-  /**
-   * The store goes on without a log that it cannot open; there is nothing to serve without this.
-   */
+  /** The store starts without a log that it cannot open, but the broker needs this one. */
   private static void requireOpen(PartitionLog log) throws IOException {
     if (log.isClosed()) {
       try {
         log.flush();
-      } catch (LogClosedException why) {
-        throw new RefusedDirectoryException(why.getMessage(), why);
+      } catch (LogClosedException e) {
+        throw new RejectedDirectoryException(Reason.UNREADABLE_METADATA_LOG, e.getMessage(), e);
       }
     }
   }
 
-  /** Ends what somebody began and did not end, so that the records after it count. */
-  private static ApiMessageAndVersion abort() {
-    AbortTransactionRecord record =
-        new AbortTransactionRecord().setReason("It was not ended before the last stop");
-    return new ApiMessageAndVersion(record, (short) 0);
-  }
-
-  /** What the log added up to when it was opened. */
+  /** The state of the log when it was opened. */
   public MetadataReplay replay() {
     return replay;
   }
 
-  /** Appends these records as one batch. They are durable only after {@link #flush}. */
+  /** The records that start a new log; none if the image already has a metadata.version. */
+  public List<ApiMessageAndVersion> initialRecords(MetadataImage image) throws IOException {
+    boolean needsFile =
+        image.features().metadataVersion().isEmpty() && replay.bootstrap().isEmpty();
+    return Features.initialRecords(
+        image, needsFile ? directory.readBootstrapFile() : replay.bootstrap());
+  }
+
+  /** Appends the records as one batch. They are durable after {@link #flush}. */
   public MetadataProvenance append(List<ApiMessageAndVersion> records) throws IOException {
-    long now = around.clock().millis();
-    RecordBatch batch = codec.encode(records, now);
-    snapshots.appended(batch.sizeBytes());
+    long nowMs = clock.millis();
+    RecordBatch batch = codec.encode(records, nowMs);
+    bytesSinceSnapshot += batch.sizeBytes();
     Appended appended = log.append(batch.buffer(), epoch, AppendSource.COORDINATOR);
-    return new MetadataProvenance(appended.lastOffset(), epoch, now, true);
+    return new MetadataProvenance(appended.lastOffset(), epoch, nowMs, true);
   }
 
   public void flush() throws IOException {
@@ -120,12 +143,33 @@ public final class MetadataLog {
   }
 
   /**
-   * Writes a snapshot if one is due, and drops what it stands for.
+   * Writes a snapshot if enough bytes were appended, or enough time has passed, since the last one.
    *
-   * @param image what all records of the log add up to; they are durable and in effect
-   * @throws IOException if it cannot be written; the log is as it was
+   * @param image the result of all records in the log, which must be durable
+   * @throws IOException if the snapshot cannot be written; the log is then unchanged
    */
   public void snapshotIfDue(MetadataImage image) throws IOException {
-    snapshots.takeIfDue(log, image);
+    long nowMs = clock.millis();
+    if (!isSnapshotDue(nowMs)) {
+      return;
+    }
+    bytesSinceSnapshot = 0;
+    lastSnapshotMs = nowMs;
+    SnapshotName name = new SnapshotName(log.view().end(), log.latestEpoch());
+    SnapshotWriter.write(directory, clock, name, image, replay.quorum());
+    log.dropSegmentsBelow(name.endOffset());
+    for (SnapshotName other : directory.snapshots()) {
+      if (!other.equals(name)) {
+        directory.disk().delete(directory.path().resolve(other.fileName()));
+      }
+    }
+    LOG.info("Wrote metadata snapshot {} with end offset {}", name.fileName(), name.endOffset());
+  }
+
+  private boolean isSnapshotDue(long nowMs) {
+    long intervalMs = settings.metadataSnapshotIntervalMs();
+    return bytesSinceSnapshot > 0
+        && (bytesSinceSnapshot >= settings.metadataSnapshotBytes()
+            || (intervalMs > 0 && nowMs - lastSnapshotMs >= intervalMs));
   }
 }

@@ -23,9 +23,9 @@ import org.apache.kafka.common.record.internal.ControlRecordUtils;
  * @param kraftVersion 1 if the voters stand in the log, 0 if they stand in the settings of each
  *     node
  * @param voters the last record of voters, with their addresses; only with version 1
- * @param electors the nodes that the last change of leader or of voters names
+ * @param voterIds the nodes that the last change of leader or of voters names
  */
-public record Quorum(short kraftVersion, Optional<VotersRecord> voters, Set<Integer> electors) {
+public record Quorum(short kraftVersion, Optional<VotersRecord> voters, Set<Integer> voterIds) {
   static final Quorum UNKNOWN = new Quorum((short) 0, Optional.empty(), Set.of());
 
   private static final short VERSION = 0;
@@ -52,7 +52,7 @@ public record Quorum(short kraftVersion, Optional<VotersRecord> voters, Set<Inte
           new Quorum(
               ControlRecordUtils.deserializeKRaftVersionRecord(record.value()).kRaftVersion(),
               voters,
-              electors);
+              voterIds);
       case KRAFT_VOTERS -> {
         VotersRecord all = ControlRecordUtils.deserializeVotersRecord(record.value());
         yield new Quorum(

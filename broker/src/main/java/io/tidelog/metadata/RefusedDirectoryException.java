@@ -2,18 +2,11 @@ package io.tidelog.metadata;
 
 import java.io.IOException;
 
-/**
- * A data directory cannot be served here, and nothing in it was changed. The message is one
- * sentence that names what was found, and what to do.
- */
-public final class RefusedDirectoryException extends IOException {
+/** The former name of {@link RejectedDirectoryException}, until all callers have switched. */
+public abstract class RefusedDirectoryException extends IOException {
   private static final long serialVersionUID = 1L;
 
-  public RefusedDirectoryException(String message) {
-    super(message);
-  }
-
-  public RefusedDirectoryException(String message, Throwable cause) {
+  RefusedDirectoryException(String message, Throwable cause) {
     super(message, cause);
   }
 }

@@ -1,6 +1,5 @@
 package io.tidelog.metadata;
 
-import io.tidelog.checkpoint.MetaProperties;
 import io.tidelog.checkpoint.PartitionFolder;
 import io.tidelog.checkpoint.TopicId;
 import io.tidelog.checkpoint.TopicPartition;
@@ -10,39 +9,44 @@ import io.tidelog.disk.Disk;
 import io.tidelog.disk.DiskFile;
 import io.tidelog.disk.NotAFileException;
 import io.tidelog.log.LogSettings;
+import io.tidelog.metadata.RejectedDirectoryException.Reason;
 import io.tidelog.record.RecordBatch;
 import io.tidelog.segment.SegmentFiles;
 import io.tidelog.verify.OldBatch;
 import java.io.IOException;
 import java.nio.ByteBuffer;
 import java.nio.file.Path;
+import java.util.Collection;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 import java.util.OptionalInt;
 import java.util.TreeMap;
+import java.util.TreeSet;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.function.Function;
+import org.apache.kafka.common.DirectoryId;
+import org.apache.kafka.common.Uuid;
 import org.apache.kafka.image.ConfigurationsImage;
 import org.apache.kafka.image.MetadataImage;
 import org.apache.kafka.image.TopicImage;
+import org.apache.kafka.metadata.PartitionRegistration;
 
 /**
- * Decides whether data directories can be served, whoever left them: this program, or Kafka after a
- * clean stop or another end. Reads only; what is refused is as it was.
+ * Decides whether this node can serve the data directories that Tidelog or Kafka left. It only
+ * reads, so a rejected directory is unchanged.
  */
 public final class StartupValidator {
   private static final String LOCK = ".lock";
-  private static final byte OLDEST_FORMAT = RecordBatch.MAGIC;
+  private static final String TIERED_STORAGE = "remote.storage.enable";
 
   private final Disk disk;
   private final List<Path> directories;
   private final ServerSettings server;
-  private MetadataImage admitted = MetadataImage.EMPTY;
+  private MetadataImage validated = MetadataImage.EMPTY;
 
   /**
    * @param directories all data directories; they need not exist
-   * @param server the server's settings
    */
   public StartupValidator(Disk disk, List<Path> directories, ServerSettings server) {
     this.disk = disk;
@@ -51,38 +55,49 @@ public final class StartupValidator {
   }
 
   /**
-   * Looks at the directories.
+   * Validates the directories.
    *
-   * @param wantedNodeId node.id where the settings name one
+   * @param configuredNodeId node.id, if the settings have one
    * @return the settings to open each partition's log with
-   * @throws RefusedDirectoryException if they cannot be served
-   * @throws io.tidelog.verify.LostMetadataException if some of the metadata is gone
-   * @throws io.tidelog.disk.DiskLockedException if somebody serves one of them
-   * @throws IOException if a file cannot be read, or is malformed
+   * @throws RejectedDirectoryException if the directories cannot be served
+   * @throws io.tidelog.verify.LostMetadataException if metadata is missing or corrupt
+   * @throws io.tidelog.disk.DiskLockedException if another broker uses a directory
+   * @throws IOException if a file is unreadable or malformed
    */
-  public Function<TopicPartition, LogSettings> admit(OptionalInt wantedNodeId) throws IOException {
+  public Function<TopicPartition, LogSettings> admit(OptionalInt configuredNodeId)
+      throws IOException {
     requireNotInUse();
-    Optional<NodeIdentity> identity = IdentityFiles.read(disk, directories, wantedNodeId);
-    Map<TopicPartition, Path> folders = folders(identity);
-    Path metadata = folders.remove(TopicPartition.METADATA);
+    Optional<NodeIdentity> identity = IdentityFiles.read(disk, directories, configuredNodeId);
+    Map<TopicPartition, Path> partitions = partitionDirectories(identity);
+    Path metadata = partitions.remove(TopicPartition.METADATA);
     if (metadata == null) {
-      requireNoneWithoutMetadata(folders);
-      return settings(new ConfigLookup(server.explicit(), 0), ConfigurationsImage.EMPTY);
+      requireNoPartitions(partitions);
+      for (Path directory : directories) {
+        MetadataDirectory.in(disk, directory).readBootstrapFile();
+      }
+      return logSettings(new ConfigLookup(server.explicit(), 0), ConfigurationsImage.EMPTY);
     }
     NodeIdentity node = identity.orElseThrow();
     ConfigLookup configs = new ConfigLookup(server.explicit(), node.nodeId());
-    MetadataReplay replay = MetadataLoader.read(disk, metadata, folders.values());
-    MetadataImage image = admitMetadata(metadata, replay, new OneNode(node, configs));
-    for (Path folder : folders.values()) {
-      checkFormat(folder);
+    MetadataReplay replay = MetadataLoader.read(disk, metadata, partitions.values());
+    MetadataImage image = replay.image();
+    requireMetadataVersion(metadata, image);
+    requireSingleNode(node, new MetadataDirectory(disk, metadata), replay.quorum(), image);
+    for (TopicImage topic : image.topics().topicsById().values()) {
+      checkReplicas(node, topic);
+      checkConfigs(configs, image, topic.name());
     }
-    admitted = image;
-    return settings(configs, image.configs());
+    for (Path partition : partitions.values()) {
+      checkMessageFormat(partition);
+    }
+    validated = image;
+    UnenforcedMetadata.log(image);
+    return logSettings(configs, image.configs());
   }
 
-  /** After {@link #admit}: the topic that a partition belongs to by its name. */
+  /** After {@link #admit}: the topic id that the metadata has for each partition. */
   public Function<TopicPartition, TopicId> topicIds() {
-    MetadataImage image = admitted;
+    MetadataImage image = validated;
     return partition -> {
       if (partition.equals(TopicPartition.METADATA)) {
         return TopicId.METADATA;
@@ -94,7 +109,7 @@ public final class StartupValidator {
     };
   }
 
-  /** What somebody is changing cannot be judged. Whoever serves a directory has made its lock. */
+  /** A running broker changes its files, so they cannot be validated. */
   private void requireNotInUse() throws IOException {
     for (Path directory : directories) {
       Path lock = directory.resolve(LOCK);
@@ -104,16 +119,7 @@ public final class StartupValidator {
     }
   }
 
-  private MetadataImage admitMetadata(Path folder, MetadataReplay replay, OneNode rules)
-      throws IOException {
-    rules.checkQuorumState(disk, folder);
-    rules.check(folder, replay.quorum());
-    MetadataImage image = replay.image();
-    rules.check(folder, image);
-    return image;
-  }
-
-  private Function<TopicPartition, LogSettings> settings(
+  private Function<TopicPartition, LogSettings> logSettings(
       ConfigLookup lookup, ConfigurationsImage configs) {
     Map<String, LogSettings> byTopic = new ConcurrentHashMap<>();
     Function<String, LogSettings> ofTopic =
@@ -125,67 +131,140 @@ public final class StartupValidator {
             : byTopic.computeIfAbsent(partition.topic(), ofTopic);
   }
 
-  /** The folders of partitions in service. */
-  private Map<TopicPartition, Path> folders(Optional<NodeIdentity> identity) throws IOException {
-    Map<TopicPartition, Path> folders = new TreeMap<>();
+  private Map<TopicPartition, Path> partitionDirectories(Optional<NodeIdentity> identity)
+      throws IOException {
+    Map<TopicPartition, Path> partitions = new TreeMap<>();
     for (Path directory : directories) {
-      for (Map.Entry<TopicPartition, Path> folder :
+      for (Map.Entry<TopicPartition, Path> found :
           PartitionFolder.live(disk, directory).entrySet()) {
         if (identity.isEmpty() || !identity.get().directoryIds().containsKey(directory)) {
-          throw new RefusedDirectoryException(
-              "%s is missing, expected the ids of the cluster and the broker whose partitions are here; restore the file."
-                  .formatted(directory.resolve(MetaProperties.FILE_NAME)));
+          throw IdentityFiles.missing(directory);
         }
-        Path other = folders.put(folder.getKey(), folder.getValue());
+        Path other = partitions.put(found.getKey(), found.getValue());
         if (other != null) {
-          throw new RefusedDirectoryException(
-              "%s and %s are the same partition: two data directories hold this partition; move one of the folders away."
-                  .formatted(other, folder.getValue()));
+          throw new RejectedDirectoryException(
+              Reason.DUPLICATE_PARTITION,
+              "%s and %s are the same partition. Move one of them out of the data directories."
+                  .formatted(other, found.getValue()));
         }
       }
     }
-    return folders;
+    return partitions;
   }
 
-  private static void requireNoneWithoutMetadata(Map<TopicPartition, Path> folders)
-      throws RefusedDirectoryException {
-    if (!folders.isEmpty()) {
-      throw new RefusedDirectoryException(
-          "%s and %d more partitions are here, but no log in %s, which says which topics there are; restore that folder, or move it here if metadata.log.dir named another place."
-              .formatted(
-                  folders.values().iterator().next(),
-                  folders.size() - 1,
-                  TopicPartition.METADATA.folderName()));
+  private static void requireNoPartitions(Map<TopicPartition, Path> partitions)
+      throws RejectedDirectoryException {
+    if (!partitions.isEmpty()) {
+      throw new RejectedDirectoryException(
+          Reason.MISSING_METADATA_LOG,
+          "%s. Restore that directory. If Kafka's metadata.log.dir was elsewhere, move it from there into a data directory."
+              .formatted(MetadataLoader.partitionsWithoutLog(partitions.values())));
+    }
+  }
+
+  /** Appending today's metadata.version to such a log would lock out the Kafka that wrote it. */
+  private static void requireMetadataVersion(Path metadata, MetadataImage image)
+      throws RejectedDirectoryException {
+    boolean isUsed = !image.topics().isEmpty() || !image.cluster().isEmpty();
+    if (isUsed && image.features().metadataVersion().isEmpty()) {
+      throw new RejectedDirectoryException(
+          Reason.UNSUPPORTED_METADATA,
+          "%s has no metadata.version, so Kafka 3.2 or older wrote it. Use Kafka to upgrade it to metadata.version 3.3 or later."
+              .formatted(metadata));
+    }
+  }
+
+  private static void requireSingleNode(
+      NodeIdentity node, MetadataDirectory metadata, Quorum quorum, MetadataImage image)
+      throws IOException {
+    requireOnly(node, metadata.quorumStateFile(), "voters", metadata.readQuorumStateVoters());
+    requireOnly(node, metadata.path(), "voters", quorum.voterIds());
+    requireOnly(node, metadata.path(), "brokers", image.cluster().brokers().keySet());
+    requireOnly(node, metadata.path(), "controllers", image.cluster().controllers().keySet());
+  }
+
+  private static void requireOnly(
+      NodeIdentity node, Path source, String role, Collection<Integer> ids)
+      throws RejectedDirectoryException {
+    if (ids.stream().anyMatch(id -> id != node.nodeId())) {
+      throw new RejectedDirectoryException(
+          Reason.MULTI_NODE_CLUSTER,
+          "%s lists the %s %s, but %s has node.id=%d. A cluster of several nodes is not supported. Use Kafka to remove the other nodes, or restore the file if its node.id is wrong."
+              .formatted(source, role, new TreeSet<>(ids), node.file(), node.nodeId()));
+    }
+  }
+
+  private static void checkReplicas(NodeIdentity node, TopicImage topic)
+      throws RejectedDirectoryException {
+    for (Map.Entry<Integer, PartitionRegistration> partition : topic.partitions().entrySet()) {
+      for (int replica : partition.getValue().replicas) {
+        if (replica != node.nodeId()) {
+          throw new RejectedDirectoryException(
+              Reason.MULTI_NODE_CLUSTER,
+              "Partition %s-%d has a replica on node %d, but %s has node.id=%d. Use Kafka to reassign the partition to this node, or restore the file if its node.id is wrong."
+                  .formatted(
+                      topic.name(), partition.getKey(), replica, node.file(), node.nodeId()));
+        }
+      }
+      for (Uuid directory : partition.getValue().directories) {
+        if (!DirectoryId.reserved(directory) && !node.directoryIds().containsValue(directory)) {
+          throw new RejectedDirectoryException(
+              Reason.MISSING_LOG_DIR,
+              "Partition %s-%d is assigned to directory.id %s, which no data directory has. List all of the broker's directories in log.dirs, or restore %s if its directory.id is wrong."
+                  .formatted(topic.name(), partition.getKey(), directory, node.file()));
+        }
+      }
+    }
+  }
+
+  private static void checkConfigs(ConfigLookup configs, MetadataImage image, String topic)
+      throws RejectedDirectoryException {
+    Map<String, String> overrides = image.configs().configMapForResource(ConfigLookup.topic(topic));
+    if (Boolean.parseBoolean(overrides.getOrDefault(TIERED_STORAGE, "false").trim())) {
+      throw new RejectedDirectoryException(
+          Reason.UNSUPPORTED_TOPIC_CONFIG,
+          "Topic %s has %s=true. Tiered storage is not supported. Use Kafka to copy the records to a topic without it, then delete this topic."
+              .formatted(topic, TIERED_STORAGE));
+    }
+    try {
+      configs.logSettings(image.configs(), overrides);
+    } catch (IllegalArgumentException e) {
+      throw new RejectedDirectoryException(
+          Reason.UNSUPPORTED_TOPIC_CONFIG,
+          "Topic %s has an unsupported config: %s. Use Kafka to alter it."
+              .formatted(topic, e.getMessage()),
+          e);
     }
   }
 
   /**
-   * The oldest records come first, so one look tells whether a log began in an older format: if
-   * they match their CRC, and are not damage that looks so.
+   * Old formats come first in a log, so its first batch decides. The CRC distinguishes an old
+   * message from corruption that looks like one.
    */
-  private void checkFormat(Path folder) throws IOException {
-    for (String name : disk.list(folder)) {
-      Path file = folder.resolve(name);
+  private void checkMessageFormat(Path partition) throws IOException {
+    for (String name : disk.list(partition)) {
       if (SegmentFiles.baseOffset(name, SegmentFiles.LOG).isEmpty()) {
         continue;
       }
+      Path file = partition.resolve(name);
       try (DiskFile log = disk.openReadOnly(file)) {
-        ByteBuffer start = ByteBuffer.allocate(RecordBatch.HEADER_BYTES);
-        boolean isWhole = log.read(start, 0) == RecordBatch.HEADER_BYTES;
-        byte format = start.get(RecordBatch.MAGIC_AT);
-        if (isWhole && format >= 0 && format < OLDEST_FORMAT && beginsWithOldMessage(log)) {
-          throw new RefusedDirectoryException(
-              "%s begins with records in format version %d, which only Kafka reads; the oldest that is served here is %d."
-                  .formatted(file, format, OLDEST_FORMAT));
+        ByteBuffer header = ByteBuffer.allocate(RecordBatch.HEADER_BYTES);
+        boolean hasHeader = log.read(header, 0) == RecordBatch.HEADER_BYTES;
+        byte magic = header.get(RecordBatch.MAGIC_AT);
+        if (hasHeader && magic >= 0 && magic < RecordBatch.MAGIC && startsWithOldMessage(log)) {
+          throw new RejectedDirectoryException(
+              Reason.UNSUPPORTED_MESSAGE_FORMAT,
+              "%s starts with records in message format version %d. Only version %d is supported. Use Kafka to copy the records to a new topic, or to delete them."
+                  .formatted(file, magic, RecordBatch.MAGIC));
         }
-      } catch (NotAFileException toldWhenThePartitionIsOpened) {
+      } catch (NotAFileException reportedWhenThePartitionIsOpened) {
         return;
       }
       return;
     }
   }
 
-  private static boolean beginsWithOldMessage(DiskFile log) throws IOException {
+  private static boolean startsWithOldMessage(DiskFile log) throws IOException {
     return OldBatch.at(log, 0, (int) Math.min(log.sizeBytes(), Integer.MAX_VALUE)) != null;
   }
 }

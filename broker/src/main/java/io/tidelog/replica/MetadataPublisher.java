@@ -1,138 +1,126 @@
 package io.tidelog.replica;
 
 import io.tidelog.config.ConfigLookup;
-import io.tidelog.controller.ControllerEventQueue;
+import io.tidelog.controller.ChangePublisher;
+import io.tidelog.disk.Disk;
 import io.tidelog.log.LogSettings;
-import io.tidelog.metadata.MetadataReplay;
+import io.tidelog.store.LogStore;
 import io.tidelog.store.NewPartition;
 import java.io.IOException;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Set;
-import java.util.concurrent.CopyOnWriteArrayList;
-import java.util.stream.Stream;
+import org.apache.kafka.common.Uuid;
 import org.apache.kafka.common.config.ConfigResource;
 import org.apache.kafka.image.MetadataDelta;
 import org.apache.kafka.image.MetadataImage;
 import org.apache.kafka.image.TopicImage;
 
 /**
- * Makes the served topics what the image says, and shows the image. On a change, logs are there
- * before the metadata log has their topic, and go after the image no longer shows it: so what
- * cannot be had, as on a full disk, is refused before it is recorded.
+ * Applies metadata changes to the local logs and to the {@link MetadataCache}.
+ *
+ * <p>Logs are created before their topic is recorded, so a creation that fails, for example on a
+ * full disk, leaves no record. Logs are deleted after the cache has dropped their topic.
  */
-final class MetadataPublisher implements ControllerEventQueue.Effect {
-  private final ServedTopics served;
+final class MetadataPublisher implements ChangePublisher {
+  private final MetadataCache cache;
+  private final LocalLogs logs;
   private final ConfigLookup configs;
   private final LiveCleaner cleaner;
-  private final List<TopicsListener> listeners = new CopyOnWriteArrayList<>();
-  private volatile MetadataImage image;
 
-  MetadataPublisher(ServedTopics served, ConfigLookup configs, LiveCleaner cleaner) {
-    this.served = served;
-    this.configs = configs;
-    this.cleaner = cleaner;
-    this.image = MetadataImage.EMPTY;
+  MetadataPublisher(MetadataCache cache, LogStore store, Disk disk) {
+    this.cache = cache;
+    this.logs = new LocalLogs(store, disk);
+    this.configs = cache.configs();
+    this.cleaner = new LiveCleaner(store.compactor(), configs);
   }
 
-  ServedTopics served() {
-    return served;
-  }
-
-  ConfigLookup configs() {
-    return configs;
-  }
-
-  MetadataImage image() {
-    return image;
-  }
-
-  void addListener(TopicsListener listener) {
-    listeners.add(listener);
-  }
-
-  /** Serves all topics that the metadata log has at the start. */
-  void start(MetadataReplay replay) throws IOException {
-    MetadataImage first = replay.image();
-    served.finishDeletions(replay.deleted());
-    for (TopicImage topic : first.topics().topicsById().values()) {
+  /**
+   * Publishes the image that startup loaded.
+   *
+   * @param deleted the topics whose deletion is in the metadata log
+   */
+  void start(MetadataImage image, Set<Uuid> deleted) throws IOException {
+    logs.finishDeletions(deleted);
+    for (TopicImage topic : image.topics().topicsById().values()) {
       try {
-        served.serve(topic, settingsOf(first, topic.name()));
+        cache.put(logs.open(topic, logSettings(image, topic.name())));
       } catch (IllegalArgumentException e) {
         throw new IOException("Topic " + topic.name() + " cannot be served: " + e.getMessage(), e);
       }
     }
-    served.reportStrays();
-    cleaner.follow(first.configs());
-    image = first;
+    logs.reportStrays(image);
+    cleaner.follow(image.configs());
+    cache.setImage(image);
+  }
+
+  /** A topic cannot be created while the logs of a deleted topic still have its name. */
+  @Override
+  public boolean dependsOnEarlierChanges(MetadataDelta delta, MetadataImage next) {
+    return changedTopics(delta, next).stream()
+        .anyMatch(
+            topic ->
+                cache.find(topic.name()).filter(old -> !old.id().equals(topic.id())).isPresent());
   }
 
   @Override
-  public boolean mustWait(MetadataDelta delta, MetadataImage next) {
-    return changed(delta, next).anyMatch(served::isTaken);
-  }
-
-  @Override
-  public ControllerEventQueue.Prepared prepare(MetadataDelta delta, MetadataImage next)
-      throws IOException {
+  public Runnable prepare(MetadataDelta delta, MetadataImage next) throws IOException {
     List<NewPartition> missing = new ArrayList<>();
-    for (TopicImage topic : changed(delta, next).toList()) {
-      missing.addAll(served.missing(topic, settingsOf(next, topic.name())));
+    for (TopicImage topic : changedTopics(delta, next)) {
+      missing.addAll(logs.missing(topic, logSettings(next, topic.name())));
     }
-    served.create(missing);
-    return () -> served.takeBack(missing);
-  }
-
-  private static Stream<TopicImage> changed(MetadataDelta delta, MetadataImage next) {
-    return delta.topicsDelta() == null
-        ? Stream.empty()
-        : delta.topicsDelta().changedTopics().keySet().stream().map(next.topics()::getTopic);
+    logs.create(missing);
+    return () -> logs.rollBack(missing);
   }
 
   @Override
-  public void apply(MetadataDelta delta, MetadataImage next) throws IOException {
-    for (TopicImage topic : changed(delta, next).toList()) {
-      served.serve(topic, settingsOf(next, topic.name()));
+  public void publish(MetadataDelta delta, MetadataImage next) throws IOException {
+    for (TopicImage topic : changedTopics(delta, next)) {
+      cache.put(logs.open(topic, logSettings(next, topic.name())));
     }
-    configure(delta, next);
-    image = next;
-    List<Topic> deleted = removeDeleted(delta);
-    listeners.forEach(listener -> listener.changed(delta, next));
-    deleted.forEach(topic -> listeners.forEach(listener -> listener.deleted(topic)));
+    applyConfigs(delta, next);
+    cache.setImage(next);
+    List<Topic> deleted = cache.remove(deletedTopics(delta));
+    if (delta.topicsDelta() != null) {
+      logs.delete(deleted);
+    }
+    cache.notifyListeners(delta, deleted);
   }
 
-  private void configure(MetadataDelta delta, MetadataImage next) {
+  private void applyConfigs(MetadataDelta delta, MetadataImage next) {
     if (delta.configsDelta() == null) {
       return;
     }
     Set<ConfigResource> changed = delta.configsDelta().changes().keySet();
-    boolean isServerWide =
+    boolean isBrokerWide =
         changed.contains(configs.thisBroker()) || changed.contains(ConfigLookup.ALL_BROKERS);
-    if (isServerWide) {
+    if (isBrokerWide) {
       cleaner.follow(next.configs());
     }
-    for (Topic topic : served.all()) {
-      boolean isAffected = isServerWide || changed.contains(ConfigLookup.topic(topic.name()));
-      if (isAffected && !isDeleted(delta, topic)) {
-        served.configure(topic, settingsOf(next, topic.name()));
+    for (Topic topic : cache.all()) {
+      boolean isAffected = isBrokerWide || changed.contains(ConfigLookup.topic(topic.name()));
+      // A deleted topic keeps its configs, because file.delete.delay.ms still applies to it.
+      if (isAffected && !deletedTopics(delta).contains(topic.id())) {
+        LogSettings settings = logSettings(next, topic.name());
+        topic.partitions().forEach(partition -> partition.log().apply(settings));
       }
     }
   }
 
-  /** What a deleted topic has set itself counts to its end: file.delete.delay.ms above all. */
-  private static boolean isDeleted(MetadataDelta delta, Topic topic) {
-    return delta.topicsDelta() != null
-        && delta.topicsDelta().deletedTopicIds().contains(topic.id());
-  }
-
-  private List<Topic> removeDeleted(MetadataDelta delta) {
+  private static List<TopicImage> changedTopics(MetadataDelta delta, MetadataImage next) {
     return delta.topicsDelta() == null
         ? List.of()
-        : served.remove(delta.topicsDelta().deletedTopicIds());
+        : delta.topicsDelta().changedTopics().keySet().stream()
+            .map(next.topics()::getTopic)
+            .toList();
   }
 
-  private LogSettings settingsOf(MetadataImage at, String topic) {
+  private static Set<Uuid> deletedTopics(MetadataDelta delta) {
+    return delta.topicsDelta() == null ? Set.of() : delta.topicsDelta().deletedTopicIds();
+  }
+
+  private LogSettings logSettings(MetadataImage image, String topic) {
     return configs.logSettings(
-        at.configs(), at.configs().configMapForResource(ConfigLookup.topic(topic)));
+        image.configs(), image.configs().configMapForResource(ConfigLookup.topic(topic)));
   }
 }

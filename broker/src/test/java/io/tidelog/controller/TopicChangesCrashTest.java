@@ -53,17 +53,15 @@ class TopicChangesCrashTest {
   private static void alterTogether(SimDisk disk, Consumer<Integer> acknowledge) throws Exception {
     try (TestTopics topics = TestTopics.start(disk)) {
       CompletableFuture<Void> gate = new CompletableFuture<>();
-      topics.topics().addListener((delta, image) -> gate.join());
+      topics.cache().addListener((delta, image) -> gate.join());
       List<CompletableFuture<?>> changes = new ArrayList<>();
       for (int i = 1; i <= 20; i++) {
         Map<String, String> next = Map.of("retention.ms", "" + i);
         changes.add(
             topics
-                .topics()
-                .admin()
-                .alter(
-                    Map.of(ConfigLookup.topic("orders"), now -> next),
-                    TopicAdmin.Intent.CARRY_OUT));
+                .controller()
+                .alterConfigs(
+                    Map.of(ConfigLookup.topic("orders"), now -> next), Controller.Mode.APPLY));
       }
       gate.complete(null);
       for (int i = 1; i <= changes.size(); i++) {
@@ -91,11 +89,10 @@ class TopicChangesCrashTest {
       acknowledge.accept("created orders");
       TestTopics.await(
           topics
-              .topics()
-              .admin()
-              .grow(
+              .controller()
+              .createPartitions(
                   List.of(new MorePartitions("orders", 3, Optional.empty())),
-                  TopicAdmin.Intent.CARRY_OUT));
+                  Controller.Mode.APPLY));
       acknowledge.accept("grew orders");
       topics.create(NewTopic.named("other").withConfigs(Map.of("tidelog.durability", "fsync")));
       acknowledge.accept("created other");
@@ -109,7 +106,7 @@ class TopicChangesCrashTest {
 
   private static void check(SimDisk disk, List<String> acknowledged) throws Exception {
     try (TestTopics topics = TestTopics.start(disk)) {
-      Optional<Topic> orders = topics.topics().find("orders");
+      Optional<Topic> orders = topics.cache().find("orders");
       if (acknowledged.contains("created orders anew")) {
         assertThat(orders.orElseThrow().partitionCount()).isEqualTo(1);
       } else if (acknowledged.contains("deleted orders")) {
@@ -121,7 +118,7 @@ class TopicChangesCrashTest {
         }
       }
       if (acknowledged.contains("created other")) {
-        assertThat(topics.topics().find("other")).isPresent();
+        assertThat(topics.cache().find("other")).isPresent();
       }
       everyTopicIsServed(topics);
       thereIsLifeAfterIt(topics);
@@ -130,21 +127,21 @@ class TopicChangesCrashTest {
 
   private static void everyTopicIsServed(TestTopics topics) {
     topics
-        .topics()
+        .cache()
         .image()
         .topics()
         .topicsByName()
         .forEach(
             (name, image) ->
-                assertThat(topics.topics().find(name).orElseThrow().partitionCount())
+                assertThat(topics.cache().find(name).orElseThrow().partitionCount())
                     .isEqualTo(image.partitions().size()));
-    for (Topic topic : topics.topics().all()) {
+    for (Topic topic : topics.cache().all()) {
       topic.partitions().forEach(partition -> assertThat(partition.log().isClosed()).isFalse());
     }
   }
 
   private static void thereIsLifeAfterIt(TestTopics topics) {
-    for (Topic topic : topics.topics().all()) {
+    for (Topic topic : topics.cache().all()) {
       topics.delete(topic);
     }
     assertThat(topics.create(NewTopic.named("orders").withPartitions(4)).partitionCount())

@@ -61,14 +61,14 @@ class TopicChangesOnFullDiskTest {
       }
       assertThat(sight.isIn(topics)).isEqualTo(isTaken);
       if (disk.exists(TestTopics.DATA.resolve("new-0"))) {
-        assertThat(topics.topics().find("new")).isPresent();
+        assertThat(topics.cache().find("new")).isPresent();
       }
       RoomSweep.plenty(disk);
       assertThat(topics.create(NewTopic.named("later")).partitionCount()).isEqualTo(1);
     }
     try (TestTopics again = TestTopics.start(disk)) {
       assertThat(sight.isIn(again)).isEqualTo(isTaken);
-      assertThat(again.topics().find("later")).isPresent();
+      assertThat(again.cache().find("later")).isPresent();
       if (!isTaken) {
         change.make(again);
         assertThat(sight.isIn(again)).isTrue();
@@ -83,9 +83,9 @@ class TopicChangesOnFullDiskTest {
         sweep(
             topics -> topics.create(NewTopic.named("new").withPartitions(3)),
             topics -> {
-              Optional<Topic> found = topics.topics().find("new");
+              Optional<Topic> found = topics.cache().find("new");
               boolean isRecorded =
-                  topics.topics().image().topics().topicsByName().containsKey("new");
+                  topics.cache().image().topics().topicsByName().containsKey("new");
               assertThat(isRecorded).isEqualTo(found.isPresent());
               found.ifPresent(topic -> assertThat(topic.partitionCount()).isEqualTo(3));
               return found.isPresent();
@@ -97,10 +97,10 @@ class TopicChangesOnFullDiskTest {
   void a_topic_is_deleted_or_it_is_not() throws Exception {
     int refused =
         sweep(
-            topics -> topics.topics().find("there").ifPresent(topics::delete),
+            topics -> topics.cache().find("there").ifPresent(topics::delete),
             topics ->
-                topics.topics().find("there").isEmpty()
-                    && !topics.topics().image().topics().topicsByName().containsKey("there"));
+                topics.cache().find("there").isEmpty()
+                    && !topics.cache().image().topics().topicsByName().containsKey("there"));
     assertThat(refused).isGreaterThan(3);
   }
 
@@ -112,14 +112,13 @@ class TopicChangesOnFullDiskTest {
             topics ->
                 TestTopics.await(
                     topics
-                        .topics()
-                        .admin()
-                        .alter(
+                        .controller()
+                        .alterConfigs(
                             Map.of(there, now -> Map.of("retention.ms", "7")),
-                            TopicAdmin.Intent.CARRY_OUT)),
+                            Controller.Mode.APPLY)),
             topics ->
                 topics
-                        .topics()
+                        .cache()
                         .find("there")
                         .orElseThrow()
                         .partitions()
@@ -136,21 +135,21 @@ class TopicChangesOnFullDiskTest {
     SimDisk disk = new SimDisk(1);
     begin(disk);
     try (TestTopics topics = TestTopics.start(disk)) {
-      PartitionLog log = topics.topics().find("there").orElseThrow().partitions().get(0).log();
+      PartitionLog log = topics.cache().find("there").orElseThrow().partitions().get(0).log();
       for (int i = 0; i < 10; i++) {
         log.append(batch(), 0, AppendSource.CLIENT);
       }
       log.flush();
       topics.store().saveCheckpoints();
       disk.limitSpace(90);
-      topics.delete(topics.topics().find("there").orElseThrow());
+      topics.delete(topics.cache().find("there").orElseThrow());
       assertThatThrownBy(() -> topics.create(NewTopic.named("there")))
           .isInstanceOf(KafkaStorageException.class);
       RoomSweep.plenty(disk);
       topics.create(NewTopic.named("there"));
       SimDisk after = disk.crash(1);
       try (TestTopics again = TestTopics.start(after)) {
-        Topic anew = again.topics().find("there").orElseThrow();
+        Topic anew = again.cache().find("there").orElseThrow();
         assertThat(anew.partitions().get(0).log().view().end()).isZero();
       }
     } catch (PowerCut expected) {

@@ -28,18 +28,17 @@ class TopicsSurviveRestartTest {
       id = topic.id();
       TestTopics.await(
           first
-              .topics()
-              .admin()
-              .grow(
+              .controller()
+              .createPartitions(
                   List.of(new MorePartitions("orders", 5, Optional.empty())),
-                  TopicAdmin.Intent.CARRY_OUT));
+                  Controller.Mode.APPLY));
     }
     try (TestTopics second = TestTopics.start(disk)) {
-      Topic topic = second.topics().find("orders").orElseThrow();
+      Topic topic = second.cache().find("orders").orElseThrow();
       assertThat(topic.id()).isEqualTo(id);
       assertThat(topic.partitionCount()).isEqualTo(5);
       assertThat(topic.partition(4).orElseThrow().log().settings().retentionMs()).isEqualTo(1234);
-      assertThat(second.topics().find(id)).contains(topic);
+      assertThat(second.cache().find(id)).contains(topic);
     }
   }
 
@@ -50,12 +49,12 @@ class TopicsSurviveRestartTest {
       Topic topic = first.create(NewTopic.named("orders"));
       old = topic.id();
       first.delete(topic);
-      assertThat(first.topics().find("orders")).isEmpty();
-      assertThat(first.topics().find(old)).isEmpty();
+      assertThat(first.cache().find("orders")).isEmpty();
+      assertThat(first.cache().find(old)).isEmpty();
       assertThat(topic.partitions().get(0).log().isClosed()).isTrue();
     }
     try (TestTopics second = TestTopics.start(disk)) {
-      assertThat(second.topics().all()).isEmpty();
+      assertThat(second.cache().all()).isEmpty();
       assertThat(second.create(NewTopic.named("orders")).id()).isNotEqualTo(old);
     }
   }
@@ -64,10 +63,10 @@ class TopicsSurviveRestartTest {
   void the_identity_of_the_node_stays() throws Exception {
     NodeIdentity first;
     try (TestTopics topics = TestTopics.start(disk)) {
-      first = topics.topics().node();
+      first = topics.cache().node();
     }
     try (TestTopics topics = TestTopics.start(disk)) {
-      assertThat(topics.topics().node()).isEqualTo(first);
+      assertThat(topics.cache().node()).isEqualTo(first);
     }
   }
 
@@ -75,17 +74,17 @@ class TopicsSurviveRestartTest {
   void producer_ids_are_never_given_twice() throws Exception {
     long last;
     try (TestTopics first = TestTopics.start(disk)) {
-      assertThat(TestTopics.await(first.topics().nextProducerId())).isEqualTo(0);
+      assertThat(TestTopics.await(first.controller().nextProducerId())).isEqualTo(0);
       long id = 0;
       for (int i = 0; i < 2500; i++) {
-        long next = TestTopics.await(first.topics().nextProducerId());
+        long next = TestTopics.await(first.controller().nextProducerId());
         assertThat(next).isEqualTo(id + 1);
         id = next;
       }
       last = id;
     }
     try (TestTopics second = TestTopics.start(disk)) {
-      assertThat(TestTopics.await(second.topics().nextProducerId())).isGreaterThan(last);
+      assertThat(TestTopics.await(second.controller().nextProducerId())).isGreaterThan(last);
     }
   }
 
@@ -93,15 +92,15 @@ class TopicsSurviveRestartTest {
   void an_unclean_stop_raises_the_leader_epochs_and_a_clean_one_does_not() throws Exception {
     TestTopics first = TestTopics.start(disk);
     first.create(NewTopic.named("orders").withPartitions(2));
-    first.topics().close();
+    first.node().close();
     SimDisk crashed = disk.crash(1);
     try (TestTopics second = TestTopics.start(crashed)) {
-      assertThat(second.topics().find("orders").orElseThrow().partitions())
+      assertThat(second.cache().find("orders").orElseThrow().partitions())
           .extracting(Partition::leaderEpoch)
           .containsExactly(1, 1);
     }
     try (TestTopics third = TestTopics.start(crashed)) {
-      assertThat(third.topics().find("orders").orElseThrow().partitions())
+      assertThat(third.cache().find("orders").orElseThrow().partitions())
           .extracting(Partition::leaderEpoch)
           .containsExactly(1, 1);
       assertThat(third.create(NewTopic.named("new")).partitions().get(0).leaderEpoch()).isZero();

@@ -44,7 +44,7 @@ class StateReplayTest {
       assertThat(replay.run(() -> true)).isTrue();
       assertThat(replay.summary(10, 15, 35))
           .isEqualTo(new LoadSummary(15, 35, 5, 1_000, offsets.log.sizeBytes()));
-      assertThat(offsets.log.segments()).hasSizeGreaterThan(1);
+      assertThat(offsets.log.segmentInfos()).hasSizeGreaterThan(1);
     }
     assertThat(playback.offsets)
         .containsExactlyElementsOf(LongStream.range(0, 1_000).boxed().toList());
@@ -65,7 +65,7 @@ class StateReplayTest {
       secondBatch = (int) offsets.log.sizeBytes();
       offsets.append(OffsetsLog.commits(100, 100));
       offsets.append(OffsetsLog.commits(200, 100));
-      file = Path.of(offsets.log.segments().get(0).toString());
+      file = offsets.log.directory().resolve("00000000000000000000.log");
     }
     byte[] bytes = Files.readAllBytes(file);
     bytes[secondBatch + 1_000] ^= 1;

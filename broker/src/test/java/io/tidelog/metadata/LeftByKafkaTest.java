@@ -58,19 +58,18 @@ class LeftByKafkaTest {
             .setLeaderEpoch(5)
             .setPartitionEpoch(6));
     try (TestTopics topics = TestTopics.start(disk)) {
-      PartitionRegistration partition = topics.topics().image().topics().getPartition(ORDERS, 0);
+      PartitionRegistration partition = topics.cache().image().topics().getPartition(ORDERS, 0);
       assertThat(partition.leader).isEqualTo(1);
       assertThat(partition.isr).containsExactly(1);
       assertThat(partition.elr).isEmpty();
       assertThat(partition.lastKnownElr).isEmpty();
       assertThat(partition.leaderRecoveryState).isEqualTo(LeaderRecoveryState.RECOVERED);
       assertThat(partition.leaderEpoch).isEqualTo(6);
-      assertThat(
-              topics.topics().find(ORDERS).orElseThrow().partition(0).orElseThrow().leaderEpoch())
+      assertThat(topics.cache().find(ORDERS).orElseThrow().partition(0).orElseThrow().leaderEpoch())
           .isEqualTo(6);
     }
     try (TestTopics topics = TestTopics.start(disk)) {
-      assertThat(topics.topics().image().topics().getPartition(ORDERS, 0).leaderEpoch).isEqualTo(6);
+      assertThat(topics.cache().image().topics().getPartition(ORDERS, 0).leaderEpoch).isEqualTo(6);
     }
   }
 
@@ -104,13 +103,13 @@ class LeftByKafkaTest {
     AclsImage before;
     try (TestTopics topics =
         TestTopics.start(disk, Map.of("metadata.log.max.record.bytes.between.snapshots", "1"))) {
-      before = topics.topics().image().acls();
+      before = topics.cache().image().acls();
       topics.create(NewTopic.named("orders"));
-      assertThat(InertMetadata.in(topics.topics().image()))
-          .contains("The metadata hold 1 access rules: kept, but without effect here");
+      assertThat(StartupLog.of(() -> UnenforcedMetadata.log(topics.cache().image())))
+          .contains("WARN", "ACLs are not enforced", "1 ACL(s)");
     }
     try (TestTopics topics = TestTopics.start(disk)) {
-      assertThat(topics.topics().image().acls()).isEqualTo(before).isNotEqualTo(AclsImage.EMPTY);
+      assertThat(topics.cache().image().acls()).isEqualTo(before).isNotEqualTo(AclsImage.EMPTY);
     }
   }
 
@@ -119,14 +118,14 @@ class LeftByKafkaTest {
     format();
     FeaturesImage features;
     try (TestTopics topics = TestTopics.start(disk)) {
-      features = topics.topics().image().features();
+      features = topics.cache().image().features();
       topics.create(NewTopic.named("orders"));
     }
     assertThat(features.metadataVersionOrThrow().featureLevel()).isEqualTo((short) 30);
     assertThat(features.finalizedVersions()).containsOnlyKeys(ELIGIBLE_REPLICAS.name());
     try (TestTopics topics = TestTopics.start(disk)) {
-      assertThat(topics.topics().image().features()).isEqualTo(features);
-      assertThat(topics.topics().find("orders")).isPresent();
+      assertThat(topics.cache().image().features()).isEqualTo(features);
+      assertThat(topics.cache().find("orders")).isPresent();
     }
   }
 

@@ -44,7 +44,7 @@ class MetadataLogIsKafkasTest {
       topic =
           topics.create(
               NewTopic.named("orders").withPartitions(2).withConfigs(Map.of("segment.ms", "99")));
-      directory = topics.topics().node().directoryIds().get(TestTopics.DATA);
+      directory = topics.cache().node().directoryIds().get(TestTopics.DATA);
       topics.delete(topic);
     }
     List<ApiMessage> records = new ArrayList<>();

@@ -44,11 +44,11 @@ class MetadataReplayTest {
         List.of(new AbortTransactionRecord().setReason("z")),
         List.of(new BeginTransactionRecord().setName("z"), topic("unfinished", 3), partition(3)));
     try (TestTopics topics = TestTopics.start(disk)) {
-      assertThat(topics.topics().all()).extracting(Topic::name).containsExactly("kept");
+      assertThat(topics.cache().all()).extracting(Topic::name).containsExactly("kept");
       topics.create(NewTopic.named("later"));
     }
     try (TestTopics topics = TestTopics.start(disk)) {
-      assertThat(topics.topics().all())
+      assertThat(topics.cache().all())
           .extracting(Topic::name)
           .containsExactlyInAnyOrder("kept", "later");
     }
@@ -68,7 +68,7 @@ class MetadataReplayTest {
       append(log, fromALaterVersion);
     }
     try (TestTopics topics = TestTopics.start(disk)) {
-      assertThat(topics.topics().find("orders")).isPresent();
+      assertThat(topics.cache().find("orders")).isPresent();
       assertThat(topics.create(NewTopic.named("other")).partitionCount()).isEqualTo(1);
     }
   }
@@ -155,7 +155,7 @@ class MetadataReplayTest {
               .finish());
     }
     try (TestTopics topics = TestTopics.start(disk)) {
-      assertThat(topics.topics().all()).isEmpty();
+      assertThat(topics.cache().all()).isEmpty();
       Topic orders = topics.create(NewTopic.named("orders"));
       assertThat(orders.partition(0).orElseThrow().log().view().end()).isZero();
       assertThat(disk.list(TestTopics.DATA)).anyMatch(name -> name.endsWith("-stray"));

@@ -115,7 +115,7 @@ class SnapshotsAreKafkasTest {
     assertSame(replay, image);
     assertThat(replay.quorum().kraftVersion()).isEqualTo((short) 1);
     assertThat(replay.quorum().voters()).contains(voters());
-    assertThat(replay.quorum().electors()).containsExactly(1);
+    assertThat(replay.quorum().voterIds()).containsExactly(1);
   }
 
   @Test

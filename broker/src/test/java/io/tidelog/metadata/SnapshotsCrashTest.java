@@ -50,12 +50,12 @@ class SnapshotsCrashTest {
 
   private static void check(SimDisk disk, List<String> acknowledged) throws Exception {
     try (TestTopics topics = TestTopics.start(disk, EACH_CHANGE)) {
-      assertThat(topics.topics().all()).extracting(Topic::name).containsAll(acknowledged);
+      assertThat(topics.cache().all()).extracting(Topic::name).containsAll(acknowledged);
       topics.create(NewTopic.named("later"));
     }
     try (TestTopics topics = TestTopics.start(disk)) {
-      assertThat(topics.topics().all()).extracting(Topic::name).containsAll(acknowledged);
-      assertThat(topics.topics().find("later")).isPresent();
+      assertThat(topics.cache().all()).extracting(Topic::name).containsAll(acknowledged);
+      assertThat(topics.cache().find("later")).isPresent();
     }
   }
 }

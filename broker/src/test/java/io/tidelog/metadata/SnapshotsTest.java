@@ -38,22 +38,22 @@ class SnapshotsTest {
     try (TestTopics topics = TestTopics.start(disk, EACH_CHANGE)) {
       topics.create(NewTopic.named("orders").withPartitions(3));
       topics.delete(topics.create(NewTopic.named("gone")));
-      assertThat(topics.topics().nextProducerId().join()).isZero();
+      assertThat(topics.controller().nextProducerId().join()).isZero();
     }
     try (TestTopics topics = TestTopics.start(disk)) {
       topics.create(NewTopic.named("other").withConfigs(Map.of("retention.ms", "99")));
-      before = topics.topics().image();
+      before = topics.cache().image();
     }
     assertThat(files(".checkpoint")).hasSize(1);
     try (TestTopics topics = TestTopics.start(disk)) {
-      MetadataImage after = topics.topics().image();
+      MetadataImage after = topics.cache().image();
       assertThat(after.features()).isEqualTo(before.features());
       assertThat(after.topics()).isEqualTo(before.topics());
       assertThat(after.configs()).isEqualTo(before.configs());
       assertThat(after.producerIds()).isEqualTo(before.producerIds());
       assertThat(after.highestOffsetAndEpoch()).isEqualTo(before.highestOffsetAndEpoch());
-      assertThat(topics.topics().find("orders").orElseThrow().partitionCount()).isEqualTo(3);
-      assertThat(topics.topics().nextProducerId().join()).isEqualTo(1000);
+      assertThat(topics.cache().find("orders").orElseThrow().partitionCount()).isEqualTo(3);
+      assertThat(topics.controller().nextProducerId().join()).isEqualTo(1000);
     }
   }
 
@@ -66,7 +66,7 @@ class SnapshotsTest {
       assertThat(files(".checkpoint")).isEmpty();
       clock.advanceMs(1);
       topics.create(NewTopic.named("third"));
-      TestTopics.await(topics.topics().nextProducerId());
+      TestTopics.await(topics.controller().nextProducerId());
       assertThat(files(".checkpoint")).hasSize(1);
     }
   }

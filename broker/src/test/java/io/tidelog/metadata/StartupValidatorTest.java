@@ -3,11 +3,14 @@ package io.tidelog.metadata;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
+import io.tidelog.checkpoint.MetaProperties;
 import io.tidelog.checkpoint.TopicPartition;
+import io.tidelog.config.ServerSettings;
 import io.tidelog.controller.NewTopic;
 import io.tidelog.disk.DiskLockedException;
 import io.tidelog.log.AppendSource;
 import io.tidelog.log.PartitionLog;
+import io.tidelog.metadata.RejectedDirectoryException.Reason;
 import io.tidelog.record.RecordBatchWriter;
 import io.tidelog.record.compress.KafkaCodecs;
 import io.tidelog.testkit.fuzz.MemoryBound;
@@ -21,6 +24,7 @@ import java.util.zip.CRC32;
 import org.apache.kafka.common.Uuid;
 import org.apache.kafka.common.message.LeaderChangeMessage;
 import org.apache.kafka.common.message.VotersRecord;
+import org.apache.kafka.common.metadata.AccessControlEntryRecord;
 import org.apache.kafka.common.metadata.ConfigRecord;
 import org.apache.kafka.common.metadata.FeatureLevelRecord;
 import org.apache.kafka.common.metadata.PartitionRecord;
@@ -65,25 +69,25 @@ class StartupValidatorTest extends WithDirectory {
   @Test
   void another_nodes_broker_is_refused() throws IOException {
     append(new RegisterBrokerRecord().setBrokerId(2).setIncarnationId(new Uuid(1, 2)));
-    assertRefused("brokers [2]", "expected 1 alone", "several nodes");
+    assertRejected(Reason.MULTI_NODE_CLUSTER, "brokers [2]", "node.id=1", "several nodes");
   }
 
   @Test
   void another_nodes_controller_is_refused() throws IOException {
     append(new RegisterControllerRecord().setControllerId(3000));
-    assertRefused("controllers [3000]", "expected 1 alone");
+    assertRejected(Reason.MULTI_NODE_CLUSTER, "controllers [3000]", "node.id=1");
   }
 
   @Test
   void another_nodes_replica_is_refused() throws IOException {
     append(topic(), partition().setReplicas(List.of(1, 2)));
-    assertRefused("orders-0", "node 2", "reassign");
+    assertRejected(Reason.MULTI_NODE_CLUSTER, "orders-0", "node 2", "reassign");
   }
 
   @Test
   void a_data_directory_that_is_not_named_is_refused() throws IOException {
     append(topic(), partition().setDirectories(List.of(new Uuid(3, 3))));
-    assertRefused("orders-0", new Uuid(3, 3).toString(), "log.dirs");
+    assertRejected(Reason.MISSING_LOG_DIR, "orders-0", new Uuid(3, 3).toString(), "log.dirs");
   }
 
   @Test
@@ -145,19 +149,25 @@ class StartupValidatorTest extends WithDirectory {
   @Test
   void an_unknown_record_is_refused() throws IOException {
     appendValue(ByteBuffer.wrap(new byte[] {1, 99, 0, 0}));
-    assertRefused("__cluster_metadata-0", "not metadata that this version understands");
+    assertRejected(
+        Reason.UNSUPPORTED_METADATA,
+        "__cluster_metadata-0",
+        "metadata that this version does not support");
   }
 
   @Test
   void a_later_version_of_a_record_is_refused() throws IOException {
     appendValue(ByteBuffer.wrap(new byte[] {1, 2, 88, 0}));
-    assertRefused("__cluster_metadata-0", "not metadata that this version understands");
+    assertRejected(
+        Reason.UNSUPPORTED_METADATA,
+        "__cluster_metadata-0",
+        "metadata that this version does not support");
   }
 
   @Test
   void a_topic_in_remote_storage_is_refused() throws IOException {
     append(topic(), partition(), config("remote.storage.enable", "true"));
-    assertRefused("orders", "remote.storage.enable=true");
+    assertRejected(Reason.UNSUPPORTED_TOPIC_CONFIG, "orders", "remote.storage.enable=true");
   }
 
   @Test
@@ -172,22 +182,72 @@ class StartupValidatorTest extends WithDirectory {
       topics.create(NewTopic.named("orders"));
     }
     disk.rename(METADATA, Path.of("/elsewhere"));
-    assertRefused("orders-0", "no log in __cluster_metadata-0", "metadata.log.dir");
+    assertRejected(
+        Reason.MISSING_METADATA_LOG,
+        "orders-0",
+        "no log in __cluster_metadata-0",
+        "metadata.log.dir");
   }
 
   @Test
   void partitions_without_meta_properties_are_refused() throws IOException {
     TestTopics.start(disk).close();
     disk.delete(DATA.resolve("meta.properties"));
-    assertRefused("/data/meta.properties is missing", "restore the file");
+    assertRejected(
+        Reason.MISSING_META_PROPERTIES, "/data/meta.properties is missing", "Restore the file");
   }
 
   @Test
   void another_version_of_meta_properties_is_refused() throws IOException {
     TestTopics.start(disk).close();
     disk.delete(DATA.resolve("meta.properties"));
-    write(DATA.resolve("meta.properties"), "version=0\nbroker.id=1\n");
-    assertRefused("meta.properties", "\"0\"", "version 1");
+    write(DATA.resolve("meta.properties"), "version=2\nnode.id=1\n");
+    assertRefused("meta.properties", "\"2\"", "version 1");
+  }
+
+  @Test
+  void a_zookeeper_directory_is_rejected_with_the_way_to_migrate() throws IOException {
+    disk.createDirectories(DATA.resolve("orders-0"));
+    write(DATA.resolve("orders-0/00000000000000000000.log"), "");
+    write(
+        DATA.resolve("meta.properties"),
+        "version=0\nbroker.id=1\ncluster.id=MkU3OEVBNTcwNTJENDM2Qg\n");
+
+    assertRejected(Reason.ZOOKEEPER_DIRECTORY, "/data", "ZooKeeper mode", "Migrate", "KRaft");
+  }
+
+  @Test
+  void a_partition_in_two_directories_is_rejected() throws IOException {
+    TestTopics.start(disk).close();
+    Path second = Path.of("/second");
+    disk.createDirectories(second.resolve("__cluster_metadata-0"));
+    MetaProperties.read(disk, DATA).orElseThrow().write(disk, second);
+    StartupValidator validator =
+        new StartupValidator(disk, List.of(DATA, second), new ServerSettings(Map.of()));
+
+    assertThatThrownBy(() -> validator.admit(OptionalInt.empty()))
+        .isInstanceOfSatisfying(
+            RejectedDirectoryException.class,
+            e -> assertThat(e.reason()).isEqualTo(Reason.DUPLICATE_PARTITION));
+  }
+
+  @Test
+  void acls_without_an_authorizer_cause_a_warning() throws IOException {
+    TestTopics.start(disk).close();
+    assertThat(StartupLog.of(this::admit)).doesNotContain("ACL");
+    append(
+        new AccessControlEntryRecord()
+            .setId(new Uuid(11, 12))
+            .setResourceType((byte) 2)
+            .setResourceName("orders")
+            .setPatternType((byte) 3)
+            .setPrincipal("User:anna")
+            .setHost("*")
+            .setOperation((byte) 3)
+            .setPermissionType((byte) 3));
+
+    assertThat(StartupLog.of(this::admit))
+        .contains("WARN", "ACLs are not enforced", "1 ACL(s)", "Every client");
   }
 
   @Test
@@ -206,7 +266,7 @@ class StartupValidatorTest extends WithDirectory {
       topics.create(NewTopic.named("orders"));
     }
     overwrite(DATA.resolve("orders-0/00000000000000000000.log"), 0, oldMessage());
-    assertRefused("orders-0", "format version 1");
+    assertRejected(Reason.UNSUPPORTED_MESSAGE_FORMAT, "orders-0", "format version 1");
   }
 
   @Test

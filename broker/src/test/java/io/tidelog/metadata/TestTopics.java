@@ -1,12 +1,15 @@
 package io.tidelog.metadata;
 
 import io.tidelog.config.ServerSettings;
+import io.tidelog.controller.Controller;
 import io.tidelog.controller.CreatedTopic;
 import io.tidelog.controller.NewTopic;
 import io.tidelog.controller.Outcome;
-import io.tidelog.controller.TopicAdmin;
 import io.tidelog.disk.Disk;
 import io.tidelog.log.LogSettings;
+import io.tidelog.replica.AutoTopicCreator;
+import io.tidelog.replica.CombinedNode;
+import io.tidelog.replica.MetadataCache;
 import io.tidelog.replica.Topic;
 import io.tidelog.replica.Topics;
 import io.tidelog.store.LogStore;
@@ -90,6 +93,22 @@ public final class TestTopics implements AutoCloseable {
     return topics;
   }
 
+  public CombinedNode node() {
+    return topics;
+  }
+
+  public MetadataCache cache() {
+    return topics.cache();
+  }
+
+  public Controller controller() {
+    return topics.controller();
+  }
+
+  public AutoTopicCreator autoCreator() {
+    return topics.autoCreator();
+  }
+
   public LogStore store() {
     return store;
   }
@@ -97,17 +116,17 @@ public final class TestTopics implements AutoCloseable {
   /** Creates one topic and waits; what it was refused with is thrown. */
   public Topic create(NewTopic wish) {
     Outcome<CreatedTopic> outcome =
-        await(topics.admin().create(List.of(wish), TopicAdmin.Intent.CARRY_OUT)).get(0);
-    if (outcome.isRefused()) {
+        await(topics.controller().createTopics(List.of(wish), Controller.Mode.APPLY)).get(0);
+    if (outcome.isRejected()) {
       throw outcome.error();
     }
-    return topics.find(wish.name()).orElseThrow();
+    return topics.cache().find(wish.name()).orElseThrow();
   }
 
   /** Deletes one topic and waits. */
   public void delete(Topic topic) {
-    Outcome<Void> outcome = await(topics.admin().delete(List.of(topic.id()))).get(0);
-    if (outcome.isRefused()) {
+    Outcome<Void> outcome = await(topics.controller().deleteTopics(List.of(topic.id()))).get(0);
+    if (outcome.isRejected()) {
       throw outcome.error();
     }
   }

@@ -83,4 +83,12 @@ public abstract class WithDirectory {
       file.write(ByteBuffer.wrap(bytes), at);
     }
   }
+
+  void assertRejected(RejectedDirectoryException.Reason reason, String... parts)
+      throws IOException {
+    assertRefused(parts);
+    assertThatThrownBy(this::admit)
+        .isInstanceOfSatisfying(
+            RejectedDirectoryException.class, e -> assertThat(e.reason()).isEqualTo(reason));
+  }
 }

@@ -8,8 +8,8 @@ import io.tidelog.config.ConfigSteps;
 import io.tidelog.config.ConfigSteps.Step;
 import io.tidelog.config.ConfigSteps.Verb;
 import io.tidelog.config.ServerConfigs;
+import io.tidelog.controller.Controller;
 import io.tidelog.controller.Outcome;
-import io.tidelog.controller.TopicAdmin.Intent;
 import io.tidelog.metadata.TestTopics;
 import io.tidelog.testkit.SimClock;
 import io.tidelog.testkit.SimDisk;
@@ -48,9 +48,10 @@ class LiveCleanerTest {
     ConfigEdit edit =
         new ConfigSteps(List.of(new Step(verb, BACKOFF_MS, value)), ServerConfigs.keys()::get);
     Outcome<Void> outcome =
-        TestTopics.await(topics.topics().admin().alter(Map.of(broker, edit), Intent.CARRY_OUT))
+        TestTopics.await(
+                topics.controller().alterConfigs(Map.of(broker, edit), Controller.Mode.APPLY))
             .get(broker);
-    assertThat(outcome.isRefused()).isFalse();
+    assertThat(outcome.isRejected()).isFalse();
   }
 
   @Test

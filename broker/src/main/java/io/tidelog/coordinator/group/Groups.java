@@ -1,17 +1,18 @@
 package io.tidelog.coordinator.group;
 
-import io.tidelog.coordinator.CoordinatorSurroundings;
 import io.tidelog.coordinator.LazyCoordinator;
 import io.tidelog.coordinator.MarkerWriter;
 import io.tidelog.coordinator.PartitionVerificationMode;
 import io.tidelog.coordinator.ProducerClaim;
+import io.tidelog.coordinator.TransactionAdmission;
 import io.tidelog.coordinator.TransactionErrors;
 import io.tidelog.coordinator.txn.Transactions;
 import io.tidelog.producer.EndTransactionMarker;
 import io.tidelog.producer.EndTransactionMarker.Outcome;
 import io.tidelog.producer.TransactionProtocol;
+import io.tidelog.replica.CombinedNode;
+import io.tidelog.replica.MetadataCache;
 import io.tidelog.replica.Topic;
-import io.tidelog.replica.Topics;
 import io.tidelog.replica.TopicsListener;
 import io.tidelog.store.Surroundings;
 import java.io.Closeable;
@@ -71,29 +72,26 @@ public final class Groups implements TopicsListener, Closeable {
   private static final String OFFSETS_TOPIC =
       org.apache.kafka.common.internals.Topic.GROUP_METADATA_TOPIC_NAME;
 
-  private final Topics topics;
+  private final MetadataCache topics;
   private final LazyCoordinator<RunningGroups> host;
   private final UnendedOffsets unended;
 
-  private Groups(Topics topics, GroupNeeds needs, Surroundings around) {
-    this.topics = topics;
+  private Groups(
+      CombinedNode node,
+      GroupSettings settings,
+      TransactionAdmission admission,
+      Surroundings around) {
+    this.topics = node.cache();
     this.unended =
-        new UnendedOffsets(
-            topics, needs.admission(), new MarkerWriter(topics, this::completeTransaction));
+        new UnendedOffsets(topics, admission, new MarkerWriter(topics, this::completeTransaction));
     this.host =
         new LazyCoordinator<>(
-            topics,
-            new LazyCoordinator.Kind<>(
-                "group coordinator",
-                OFFSETS_TOPIC,
-                "tidelog-groups",
-                (offsets, executor) ->
-                    RunningGroups.start(
-                        offsets,
-                        topics,
-                        needs,
-                        new CoordinatorSurroundings(
-                            around.clock(), around.scheduler(), executor))));
+            node,
+            "group coordinator",
+            OFFSETS_TOPIC,
+            "tidelog-groups",
+            (offsets, executor) ->
+                RunningGroups.start(offsets, topics, settings, admission, around, executor));
   }
 
   /**
@@ -104,10 +102,13 @@ public final class Groups implements TopicsListener, Closeable {
    * @param surroundings the clock that sessions and expiry go by, and the scheduler that wakes them
    */
   public static Groups over(
-      Topics topics, GroupSettings settings, Transactions transactions, Surroundings surroundings) {
-    Groups groups = new Groups(topics, new GroupNeeds(settings, transactions), surroundings);
-    transactions.offsetsAreKeptBy(groups);
-    topics.addListener(groups);
+      CombinedNode node,
+      GroupSettings settings,
+      Transactions transactions,
+      Surroundings surroundings) {
+    Groups groups = new Groups(node, settings, transactions, surroundings);
+    transactions.setOffsetMarkerWriter(groups::completeTransaction);
+    node.cache().addListener(groups);
     return groups;
   }
 
@@ -220,7 +221,7 @@ public final class Groups implements TopicsListener, Closeable {
    * fails with one of Kafka's API exceptions, NotLeaderOrFollowerException if the partition is not
    * served now.
    */
-  public CompletableFuture<Void> completeTransaction(
+  private CompletableFuture<Void> completeTransaction(
       TopicPartition partition, EndTransactionMarker marker) {
     short version =
         marker.protocol() == TransactionProtocol.V2

@@ -3,19 +3,21 @@ package io.tidelog.coordinator.group;
 import com.yammer.metrics.core.MetricsRegistry;
 import io.tidelog.coordinator.ClockTime;
 import io.tidelog.coordinator.ClockTimer;
-import io.tidelog.coordinator.CoordinatorSurroundings;
 import io.tidelog.coordinator.LazyCoordinator;
 import io.tidelog.coordinator.LedPartitions;
 import io.tidelog.coordinator.StateLoader;
 import io.tidelog.coordinator.StateWriter;
+import io.tidelog.coordinator.TransactionAdmission;
+import io.tidelog.replica.MetadataCache;
 import io.tidelog.replica.Partition;
 import io.tidelog.replica.Topic;
-import io.tidelog.replica.Topics;
+import io.tidelog.store.Surroundings;
 import java.util.Map;
 import java.util.Optional;
 import java.util.OptionalInt;
 import java.util.Set;
 import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.Executor;
 import java.util.function.Supplier;
 import org.apache.kafka.common.TopicPartition;
 import org.apache.kafka.common.message.ListGroupsRequestData;
@@ -37,7 +39,7 @@ import org.apache.kafka.server.util.PartitionMetadataClient;
  * together, and taken apart again by {@link #close}.
  */
 final class RunningGroups implements LazyCoordinator.Hosted {
-  private final Topics topics;
+  private final MetadataCache topics;
   private final LedPartitions led = new LedPartitions();
   private final MissedDeletions missed = new MissedDeletions();
   private final Metrics metrics = new Metrics();
@@ -46,20 +48,24 @@ final class RunningGroups implements LazyCoordinator.Hosted {
   private final GroupCoordinator coordinator;
   private final MetadataFeed feed;
 
-  private RunningGroups(Topics topics, GroupNeeds needs, CoordinatorSurroundings outside) {
-    GroupSettings settings = needs.settings();
+  private RunningGroups(
+      MetadataCache topics,
+      GroupSettings settings,
+      TransactionAdmission admission,
+      Surroundings around,
+      Executor executor) {
+
     this.topics = topics;
     GroupCoordinatorConfig config = settings.config();
-    Time time = new ClockTime(outside.clock());
-    timer = new ClockTimer(time, outside.scheduler());
+    Time time = new ClockTime(around.clock());
+    timer = new ClockTimer(time, around.scheduler());
     coordinator =
         new GroupCoordinatorService.Builder(topics.node().nodeId(), config)
             .withTime(time)
             .withTimer(timer)
-            .withWriter(new StateWriter(led, needs.admission()))
+            .withWriter(new StateWriter(led, admission))
             .withLoader(
-                new StateLoader<>(
-                    led, outside.executor(), time, config.offsetsLoadBufferSize(), missed))
+                new StateLoader<>(led, executor, time, config.offsetsLoadBufferSize(), missed))
             .withCoordinatorRuntimeMetrics(
                 new CoordinatorRuntimeMetricsImpl(
                     metrics, GroupCoordinatorMetrics.METRICS_GROUP, false))
@@ -69,13 +75,18 @@ final class RunningGroups implements LazyCoordinator.Hosted {
             .withAuthorizerPlugin(Optional.empty())
             .withPartitionMetadataClient(new NoShareGroups())
             .build();
-    feed = new MetadataFeed(coordinator, outside.executor());
+    feed = new MetadataFeed(coordinator, executor);
   }
 
   /** Starts a coordinator that leads no partition yet and knows no topic. */
   static RunningGroups start(
-      Topic offsets, Topics topics, GroupNeeds needs, CoordinatorSurroundings outside) {
-    RunningGroups groups = new RunningGroups(topics, needs, outside);
+      Topic offsets,
+      MetadataCache topics,
+      GroupSettings settings,
+      TransactionAdmission admission,
+      Surroundings around,
+      Executor executor) {
+    RunningGroups groups = new RunningGroups(topics, settings, admission, around, executor);
     groups.coordinator.startup(offsets::partitionCount);
     return groups;
   }

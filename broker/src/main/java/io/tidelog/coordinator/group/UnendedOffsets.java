@@ -8,8 +8,8 @@ import io.tidelog.producer.ActiveProducer;
 import io.tidelog.producer.EndTransactionMarker;
 import io.tidelog.producer.EndTransactionMarker.Outcome;
 import io.tidelog.producer.TransactionProtocol;
+import io.tidelog.replica.MetadataCache;
 import io.tidelog.replica.Partition;
-import io.tidelog.replica.Topics;
 import java.util.Optional;
 import java.util.Set;
 import java.util.concurrent.CompletableFuture;
@@ -20,7 +20,7 @@ import org.apache.kafka.common.errors.CoordinatorNotAvailableException;
  * A log takes a transaction whose marker is lost, and of whose abort nothing tells, for committed
  * once its producer begins another one. The group coordinator hears of that only by a marker.
  */
-record UnendedOffsets(Topics topics, TransactionAdmission admission, MarkerWriter markers) {
+record UnendedOffsets(MetadataCache topics, TransactionAdmission admission, MarkerWriter markers) {
   /**
    * Writes that marker, if one is needed. Until a producer is admitted its own may be on the way.
    */
@@ -49,7 +49,7 @@ record UnendedOffsets(Topics topics, TransactionAdmission admission, MarkerWrite
         .flatMap(topic -> topic.partition(offsets.partition()))
         .map(Partition::log)
         .flatMap(log -> log.activeProducer(next.producerId()))
-        .filter(producer -> producer.mayHaveEnded() && producer.epoch() < next.producerEpoch());
+        .filter(producer -> producer.isCommittedByEpoch(next.producerEpoch()));
   }
 
   private static EndTransactionMarker commitOf(ActiveProducer producer) {

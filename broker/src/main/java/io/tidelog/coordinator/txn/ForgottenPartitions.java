@@ -1,9 +1,9 @@
 package io.tidelog.coordinator.txn;
 
 import io.tidelog.producer.ActiveProducer;
+import io.tidelog.replica.MetadataCache;
 import io.tidelog.replica.Partition;
 import io.tidelog.replica.Topic;
-import io.tidelog.replica.Topics;
 import java.util.ArrayList;
 import java.util.HashMap;
 import java.util.HashSet;
@@ -26,11 +26,11 @@ import org.slf4j.LoggerFactory;
 final class ForgottenPartitions {
   private static final Logger LOG = LoggerFactory.getLogger(ForgottenPartitions.class);
 
-  private final Topics topics;
+  private final MetadataCache topics;
 
   private record Producer(long id, short epoch) {}
 
-  ForgottenPartitions(Topics topics) {
+  ForgottenPartitions(MetadataCache topics) {
     this.topics = topics;
   }
 

@@ -2,18 +2,21 @@ package io.tidelog.coordinator.txn;
 
 import io.tidelog.coordinator.ClockTime;
 import io.tidelog.coordinator.ClockTimer;
-import io.tidelog.coordinator.CoordinatorSurroundings;
 import io.tidelog.coordinator.LazyCoordinator;
 import io.tidelog.coordinator.LedPartitions;
+import io.tidelog.coordinator.MarkerWriter;
 import io.tidelog.coordinator.StateLoader;
 import io.tidelog.coordinator.StateWriter;
 import io.tidelog.coordinator.TransactionErrors;
+import io.tidelog.replica.MetadataCache;
 import io.tidelog.replica.Partition;
 import io.tidelog.replica.Topic;
+import io.tidelog.store.Surroundings;
 import java.time.Duration;
 import java.util.List;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionException;
+import java.util.concurrent.Executor;
 import java.util.concurrent.Executors;
 import java.util.function.Function;
 import org.apache.kafka.common.TopicPartition;
@@ -23,6 +26,8 @@ import org.apache.kafka.common.metrics.Metrics;
 import org.apache.kafka.common.utils.Time;
 import org.apache.kafka.common.utils.Utils;
 import org.apache.kafka.common.utils.internals.LogContext;
+import org.apache.kafka.coordinator.common.runtime.CoordinatorMetrics;
+import org.apache.kafka.coordinator.common.runtime.CoordinatorMetricsShard;
 import org.apache.kafka.coordinator.common.runtime.CoordinatorResult;
 import org.apache.kafka.coordinator.common.runtime.CoordinatorRuntime;
 import org.apache.kafka.coordinator.common.runtime.CoordinatorRuntime.CoordinatorReadOperation;
@@ -30,7 +35,9 @@ import org.apache.kafka.coordinator.common.runtime.CoordinatorRuntimeMetricsImpl
 import org.apache.kafka.coordinator.common.runtime.MultiThreadedEventProcessor;
 import org.apache.kafka.coordinator.transaction.TransactionMetadata;
 import org.apache.kafka.coordinator.transaction.TransactionStateManagerConfig;
+import org.apache.kafka.server.common.TransactionVersion;
 import org.apache.kafka.server.util.timer.TimerTask;
+import org.apache.kafka.timeline.SnapshotRegistry;
 
 /**
  * One run of the transaction coordinator over one {@code __transaction_state} topic: its shards on
@@ -42,7 +49,8 @@ final class RunningTransactions implements LazyCoordinator.Hosted {
   private static final int MOST_BUFFER_BYTES = 1 << 20;
 
   private final Topic topic;
-  private final TransactionNeeds needs;
+  private final MetadataCache topics;
+  private final TransactionExpiry expiry;
   private final Time time;
   private final ClockTimer timer;
   private final LedPartitions led = new LedPartitions();
@@ -51,23 +59,27 @@ final class RunningTransactions implements LazyCoordinator.Hosted {
   private final TransactionCompleter completions;
 
   private RunningTransactions(
-      Topic topic, TransactionNeeds needs, CoordinatorSurroundings outside) {
+      Topic topic,
+      MetadataCache topics,
+      TransactionSettings settings,
+      SpareProducerIds ids,
+      MarkerWriter markers,
+      Surroundings around,
+      Executor executor) {
     this.topic = topic;
-    this.needs = needs;
-    time = new ClockTime(outside.clock());
-    timer = new ClockTimer(time, outside.scheduler());
-    runtime = runtime(outside);
+    this.topics = topics;
+    expiry = new TransactionExpiry(this::transactionVersion, ids::take, settings.idExpirationMs());
+    time = new ClockTime(around.clock());
+    timer = new ClockTimer(time, around.scheduler());
+    runtime = runtime(executor, settings.loadBufferBytes());
     completions =
         new TransactionCompleter(
-            needs.markers(),
-            timer,
-            id -> led.require(partitionOf(id)).leaderEpoch(),
-            this::complete);
+            markers, timer, id -> led.require(partitionOf(id)).leaderEpoch(), this::complete);
   }
 
   private CoordinatorRuntime<TransactionShard, TransactionRecord> runtime(
-      CoordinatorSurroundings outside) {
-    TransactionRecordFormat format = new TransactionRecordFormat(needs.inForce());
+      Executor executor, int loadBufferBytes) {
+    TransactionRecordFormat format = new TransactionRecordFormat(this::transactionVersion);
     CoordinatorRuntimeMetricsImpl runtimeMetrics =
         new CoordinatorRuntimeMetricsImpl(
             metrics, TransactionStateManagerConfig.METRICS_GROUP, false);
@@ -85,10 +97,8 @@ final class RunningTransactions implements LazyCoordinator.Hosted {
                 (producer, partitions, rule) ->
                     CompletableFuture.failedFuture(
                         new UnsupportedVersionException("transactions do not contain others"))))
-        .withLoader(
-            new StateLoader<>(
-                led, outside.executor(), time, needs.settings().loadBufferBytes(), format))
-        .withCoordinatorShardBuilderSupplier(() -> new TransactionShards(this::resume))
+        .withLoader(new StateLoader<>(led, executor, time, loadBufferBytes, format))
+        .withCoordinatorShardBuilderSupplier(() -> new TransactionShard.Builder(this::resume))
         .withCoordinatorRuntimeMetrics(runtimeMetrics)
         .withCoordinatorMetrics(new NoShardMetrics())
         .withSerializer(format)
@@ -99,10 +109,17 @@ final class RunningTransactions implements LazyCoordinator.Hosted {
 
   /** Starts a coordinator that leads no partition yet. */
   static RunningTransactions start(
-      Topic topic, TransactionNeeds needs, CoordinatorSurroundings outside) {
-    RunningTransactions transactions = new RunningTransactions(topic, needs, outside);
-    transactions.repeat(needs.settings().timeoutCheckMs(), transactions::abortTimedOut);
-    transactions.repeat(needs.settings().expiryCheckMs(), transactions::forgetExpired);
+      Topic topic,
+      MetadataCache topics,
+      TransactionSettings settings,
+      SpareProducerIds ids,
+      MarkerWriter markers,
+      Surroundings around,
+      Executor executor) {
+    RunningTransactions transactions =
+        new RunningTransactions(topic, topics, settings, ids, markers, around, executor);
+    transactions.repeat(settings.timeoutCheckMs(), transactions::abortTimedOut);
+    transactions.repeat(settings.expiryCheckMs(), transactions::forgetExpired);
     return transactions;
   }
 
@@ -134,6 +151,16 @@ final class RunningTransactions implements LazyCoordinator.Hosted {
 
   private TopicPartition partitionOf(String transactionalId) {
     return name(Utils.abs(transactionalId.hashCode()) % topic.partitionCount());
+  }
+
+  /** The finalized level of the feature {@code transaction.version}. */
+  TransactionVersion transactionVersion() {
+    return TransactionVersion.fromFeatureLevel(
+        topics
+            .image()
+            .features()
+            .finalizedVersions()
+            .getOrDefault(TransactionVersion.FEATURE_NAME, (short) 0));
   }
 
   /** The time by which decisions are made. */
@@ -202,7 +229,7 @@ final class RunningTransactions implements LazyCoordinator.Hosted {
 
   /** Goes on with what was decided before these transactions were loaded. */
   private void resume(TopicPartition loaded, TransactionShard shard) {
-    shard.recall(needs.forgotten(), led.require(loaded).log().view().end());
+    shard.recall(new ForgottenPartitions(topics), led.require(loaded).log().view().end());
     CompletableFuture<?> unused = runtime.scheduleWriteOperation("resume", loaded, this::decided);
   }
 
@@ -212,9 +239,9 @@ final class RunningTransactions implements LazyCoordinator.Hosted {
   }
 
   private void abortTimedOut() {
-    TransactionExpiry overdue = new TransactionExpiry(needs);
+
     runtime
-        .scheduleWriteAllOperation("abort", shard -> overdue.abort(shard, nowMs()))
+        .scheduleWriteAllOperation("abort", shard -> expiry.abort(shard, nowMs()))
         .forEach(
             aborted -> {
               CompletableFuture<?> unused = aborted.thenAccept(TransactionExpiry::tell);
@@ -223,8 +250,8 @@ final class RunningTransactions implements LazyCoordinator.Hosted {
   }
 
   private void forgetExpired() {
-    TransactionExpiry overdue = new TransactionExpiry(needs);
-    runtime.scheduleWriteAllOperation("forget", shard -> overdue.forget(shard, nowMs()));
+
+    runtime.scheduleWriteAllOperation("forget", shard -> expiry.forget(shard, nowMs()));
   }
 
   @Override
@@ -251,5 +278,26 @@ final class RunningTransactions implements LazyCoordinator.Hosted {
       return null;
     }
     throw new CompletionException(TransactionErrors.cause(failure));
+  }
+
+  /**
+   * The runtime of coordinators wants a place to count what a shard holds; nobody reads it here.
+   */
+  private static final class NoShardMetrics extends CoordinatorMetrics {
+
+    @Override
+    public CoordinatorMetricsShard newMetricsShard(
+        SnapshotRegistry snapshots, TopicPartition name) {
+      throw new UnsupportedOperationException("our shards count nothing");
+    }
+
+    @Override
+    public void activateMetricsShard(CoordinatorMetricsShard shard) {}
+
+    @Override
+    public void deactivateMetricsShard(CoordinatorMetricsShard shard) {}
+
+    @Override
+    public void onUpdateLastCommittedOffset(TopicPartition partition, long offset) {}
   }
 }

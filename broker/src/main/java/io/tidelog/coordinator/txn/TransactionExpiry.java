@@ -2,10 +2,13 @@ package io.tidelog.coordinator.txn;
 
 import java.util.ArrayList;
 import java.util.List;
+import java.util.function.LongSupplier;
+import java.util.function.Supplier;
 import org.apache.kafka.common.errors.ApiException;
 import org.apache.kafka.coordinator.common.runtime.CoordinatorResult;
 import org.apache.kafka.coordinator.transaction.TransactionMetadata;
 import org.apache.kafka.coordinator.transaction.TransactionState;
+import org.apache.kafka.server.common.TransactionVersion;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
@@ -16,16 +19,21 @@ import org.slf4j.LoggerFactory;
 final class TransactionExpiry {
   private static final Logger LOG = LoggerFactory.getLogger(TransactionExpiry.class);
 
-  private final TransactionNeeds needs;
+  private final Supplier<TransactionVersion> version;
+  private final LongSupplier newIds;
+  private final long idExpirationMs;
 
-  TransactionExpiry(TransactionNeeds needs) {
-    this.needs = needs;
+  TransactionExpiry(
+      Supplier<TransactionVersion> version, LongSupplier newIds, long idExpirationMs) {
+    this.version = version;
+    this.newIds = newIds;
+    this.idExpirationMs = idExpirationMs;
   }
 
   /** Aborts what has timed out; those are the result. */
   CoordinatorResult<List<TransactionMetadata>, TransactionRecord> abort(
       TransactionShard shard, long nowMs) {
-    Abort abort = new Abort(needs.inForce().get(), needs.ids()::take, nowMs);
+    Abort abort = new Abort(version.get(), newIds, nowMs);
     List<TransactionMetadata> aborted = new ArrayList<>();
     for (TransactionMetadata late : shard.select(state -> isTimedOut(state, nowMs))) {
       try {
@@ -56,7 +64,7 @@ final class TransactionExpiry {
 
   /** Forgets what has expired. */
   CoordinatorResult<Void, TransactionRecord> forget(TransactionShard shard, long nowMs) {
-    long cutoffMs = nowMs - needs.settings().idExpirationMs();
+    long cutoffMs = nowMs - idExpirationMs;
     List<TransactionRecord> tombstones =
         shard
             .select(

@@ -5,11 +5,19 @@ import java.util.HashSet;
 import java.util.List;
 import java.util.Optional;
 import java.util.Set;
+import java.util.function.BiConsumer;
 import java.util.function.Consumer;
 import java.util.function.Predicate;
+import org.apache.kafka.common.TopicPartition;
 import org.apache.kafka.common.protocol.Errors;
+import org.apache.kafka.common.utils.Time;
+import org.apache.kafka.common.utils.internals.LogContext;
+import org.apache.kafka.coordinator.common.runtime.CoordinatorExecutor;
 import org.apache.kafka.coordinator.common.runtime.CoordinatorMetadataImage;
+import org.apache.kafka.coordinator.common.runtime.CoordinatorMetrics;
 import org.apache.kafka.coordinator.common.runtime.CoordinatorShard;
+import org.apache.kafka.coordinator.common.runtime.CoordinatorShardBuilder;
+import org.apache.kafka.coordinator.common.runtime.CoordinatorTimer;
 import org.apache.kafka.coordinator.transaction.TransactionMetadata;
 import org.apache.kafka.coordinator.transaction.TransactionState;
 import org.apache.kafka.timeline.SnapshotRegistry;
@@ -129,6 +137,64 @@ final class TransactionShard implements CoordinatorShard<TransactionRecord> {
   static void requireNotEnding(TransactionMetadata state) {
     if (isEnding(state)) {
       throw Errors.CONCURRENT_TRANSACTIONS.exception();
+    }
+  }
+
+  /** Makes the shards; of what it is offered they need where to keep their snapshots. */
+  static final class Builder
+      implements CoordinatorShardBuilder<TransactionShard, TransactionRecord> {
+    private final BiConsumer<TopicPartition, TransactionShard> whenLoaded;
+    private SnapshotRegistry snapshots;
+    private TopicPartition partition;
+
+    /**
+     * @param whenLoaded told of each partition whose transactions are loaded
+     */
+    Builder(BiConsumer<TopicPartition, TransactionShard> whenLoaded) {
+      this.whenLoaded = whenLoaded;
+    }
+
+    @Override
+    public Builder withSnapshotRegistry(SnapshotRegistry registry) {
+      snapshots = registry;
+      return this;
+    }
+
+    @Override
+    public Builder withTopicPartition(TopicPartition name) {
+      partition = name;
+      return this;
+    }
+
+    @Override
+    public Builder withLogContext(LogContext context) {
+      return this;
+    }
+
+    @Override
+    public Builder withTime(Time time) {
+      return this;
+    }
+
+    @Override
+    public Builder withTimer(CoordinatorTimer<TransactionRecord> timer) {
+      return this;
+    }
+
+    @Override
+    public Builder withExecutor(CoordinatorExecutor<TransactionRecord> executor) {
+      return this;
+    }
+
+    @Override
+    public Builder withCoordinatorMetrics(CoordinatorMetrics metrics) {
+      return this;
+    }
+
+    @Override
+    public TransactionShard build() {
+      TopicPartition loaded = partition;
+      return new TransactionShard(snapshots, shard -> whenLoaded.accept(loaded, shard));
     }
   }
 }

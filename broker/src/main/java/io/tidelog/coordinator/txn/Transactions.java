@@ -1,16 +1,15 @@
 package io.tidelog.coordinator.txn;
 
-import io.tidelog.coordinator.CoordinatorSurroundings;
 import io.tidelog.coordinator.LazyCoordinator;
 import io.tidelog.coordinator.MarkerWriter;
 import io.tidelog.coordinator.PartitionVerificationMode;
 import io.tidelog.coordinator.ProducerClaim;
 import io.tidelog.coordinator.TransactionAdmission;
 import io.tidelog.coordinator.TransactionErrors;
-import io.tidelog.coordinator.group.Groups;
 import io.tidelog.producer.EndTransactionMarker;
+import io.tidelog.replica.CombinedNode;
+import io.tidelog.replica.MetadataCache;
 import io.tidelog.replica.Topic;
-import io.tidelog.replica.Topics;
 import io.tidelog.replica.TopicsListener;
 import io.tidelog.store.Surroundings;
 import java.io.Closeable;
@@ -21,6 +20,7 @@ import java.util.Map;
 import java.util.Set;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.atomic.AtomicReference;
+import java.util.function.BiFunction;
 import java.util.function.Function;
 import org.apache.kafka.common.TopicPartition;
 import org.apache.kafka.common.message.DescribeTransactionsResponseData;
@@ -49,36 +49,30 @@ public final class Transactions implements TransactionAdmission, TopicsListener,
   private static final String TRANSACTIONS_TOPIC =
       org.apache.kafka.common.internals.Topic.TRANSACTION_STATE_TOPIC_NAME;
 
-  private final Topics topics;
+  private final MetadataCache topics;
   private final TransactionSettings settings;
   private final SpareProducerIds ids;
   private final MarkerWriter markers;
-  private final AtomicReference<Groups> groups = new AtomicReference<>();
+  private final AtomicReference<
+          BiFunction<TopicPartition, EndTransactionMarker, CompletableFuture<Void>>>
+      offsetMarkers = new AtomicReference<>();
   private final LazyCoordinator<RunningTransactions> host;
 
-  private Transactions(Topics topics, TransactionSettings settings, Surroundings around) {
-    this.topics = topics;
+  private Transactions(CombinedNode node, TransactionSettings settings, Surroundings around) {
+    this.topics = node.cache();
     this.settings = settings;
-    this.ids = new SpareProducerIds(topics::nextProducerId);
+    this.ids = new SpareProducerIds(node.controller()::nextProducerId);
     this.markers =
         new MarkerWriter(
-            topics, (partition, marker) -> groups.get().completeTransaction(partition, marker));
-    TransactionNeeds needs =
-        new TransactionNeeds(
-            settings, this::inForce, ids, markers, new ForgottenPartitions(topics));
+            topics, (partition, marker) -> offsetMarkers.get().apply(partition, marker));
     this.host =
         new LazyCoordinator<>(
-            topics,
-            new LazyCoordinator.Kind<>(
-                "transaction coordinator",
-                TRANSACTIONS_TOPIC,
-                "tidelog-transactions",
-                (topic, executor) ->
-                    RunningTransactions.start(
-                        topic,
-                        needs,
-                        new CoordinatorSurroundings(
-                            around.clock(), around.scheduler(), executor))));
+            node,
+            "transaction coordinator",
+            TRANSACTIONS_TOPIC,
+            "tidelog-transactions",
+            (topic, executor) ->
+                RunningTransactions.start(topic, topics, settings, ids, markers, around, executor));
   }
 
   /**
@@ -87,9 +81,9 @@ public final class Transactions implements TransactionAdmission, TopicsListener,
    * @param surroundings the clock that timeouts and expiry go by, and the scheduler that wakes them
    */
   public static Transactions over(
-      Topics topics, TransactionSettings settings, Surroundings surroundings) {
-    Transactions transactions = new Transactions(topics, settings, surroundings);
-    topics.addListener(transactions);
+      CombinedNode node, TransactionSettings settings, Surroundings surroundings) {
+    Transactions transactions = new Transactions(node, settings, surroundings);
+    node.cache().addListener(transactions);
     return transactions;
   }
 
@@ -104,24 +98,15 @@ public final class Transactions implements TransactionAdmission, TopicsListener,
     }
   }
 
-  /** Tells who keeps committed offsets: before the first call. */
-  public void offsetsAreKeptBy(Groups keeper) {
-    groups.set(keeper);
+  /** Sets the writer of markers to {@code __consumer_offsets}. Call it before the first request. */
+  public void setOffsetMarkerWriter(
+      BiFunction<TopicPartition, EndTransactionMarker, CompletableFuture<Void>> writer) {
+    offsetMarkers.set(writer);
   }
 
   /** The settings that transactions go by. */
   public TransactionSettings settings() {
     return settings;
-  }
-
-  private TransactionVersion inForce() {
-    short level =
-        topics
-            .image()
-            .features()
-            .finalizedVersions()
-            .getOrDefault(TransactionVersion.FEATURE_NAME, (short) 0);
-    return TransactionVersion.fromFeatureLevel(level);
   }
 
   /** Done when transactions can be served. Starts what is needed for it. */
@@ -146,7 +131,8 @@ public final class Transactions implements TransactionAdmission, TopicsListener,
                     "start",
                     producer.transactionalId(),
                     shard ->
-                        new InitProducerId(producer, ids::take, inForce(), running.nowMs())
+                        new InitProducerId(
+                                producer, ids::take, running.transactionVersion(), running.nowMs())
                             .decide(shard.find(producer.transactionalId()))))
         .exceptionally(failure -> ProducerGrant.of(TransactionErrors.of(failure)));
   }

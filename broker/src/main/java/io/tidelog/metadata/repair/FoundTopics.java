@@ -7,13 +7,10 @@ import io.tidelog.checkpoint.OffsetCheckpoint;
 import io.tidelog.checkpoint.PartitionFolder;
 import io.tidelog.checkpoint.PartitionMetadata;
 import io.tidelog.checkpoint.TopicPartition;
-import io.tidelog.config.ConfigLookup;
 import io.tidelog.config.ServerSettings;
-import io.tidelog.controller.ConfigAlteration;
-import io.tidelog.controller.Placement;
-import io.tidelog.controller.TopicDeletion;
 import io.tidelog.disk.Disk;
 import io.tidelog.metadata.Ids;
+import io.tidelog.metadata.MetadataRecords;
 import io.tidelog.metadata.MetadataReplay;
 import io.tidelog.metadata.NodeIdentity;
 import java.io.IOException;
@@ -31,8 +28,6 @@ import java.util.TreeMap;
 import java.util.random.RandomGenerator;
 import org.apache.kafka.common.Uuid;
 import org.apache.kafka.common.internals.Topic;
-import org.apache.kafka.common.metadata.PartitionRecord;
-import org.apache.kafka.common.metadata.TopicRecord;
 import org.apache.kafka.image.MetadataImage;
 import org.apache.kafka.image.TopicImage;
 import org.apache.kafka.server.common.ApiMessageAndVersion;
@@ -97,7 +92,7 @@ final class FoundTopics {
         continue; // the next start goes on to delete it, or puts it aside
       }
       if (isAnother) {
-        records.add(TopicDeletion.record(known.id()));
+        records.add(MetadataRecords.removeTopic(known.id()));
       }
       if (known == null || isAnother) {
         create(topic, id.orElseGet(() -> Ids.next(random)), image);
@@ -124,13 +119,10 @@ final class FoundTopics {
 
   private void create(String name, Uuid id, MetadataImage image) throws IOException {
     created.add(name);
-    records.add(
-        new ApiMessageAndVersion(new TopicRecord().setName(name).setTopicId(id), (short) 0));
+    records.add(MetadataRecords.topic(name, id));
     addPartitions(id, 0, folders.get(name), image);
     configsOf(name)
-        .forEach(
-            (config, value) ->
-                records.add(ConfigAlteration.record(ConfigLookup.topic(name), config, value)));
+        .forEach((config, value) -> records.add(MetadataRecords.topicConfig(name, config, value)));
   }
 
   private Map<String, String> configsOf(String topic) {
@@ -144,13 +136,10 @@ final class FoundTopics {
   private void addPartitions(
       Uuid topic, int from, NavigableMap<Integer, Path> partitions, MetadataImage image)
       throws IOException {
-    Placement placement = new Placement(node, 1);
+
     for (int index = from; index <= partitions.lastKey(); index++) {
-      ApiMessageAndVersion record = placement.record(image, topic, index);
-      if (partitions.containsKey(index)) {
-        ((PartitionRecord) record.message()).setLeaderEpoch(epochOf(partitions.get(index)));
-      }
-      records.add(record);
+      int leaderEpoch = partitions.containsKey(index) ? epochOf(partitions.get(index)) : 0;
+      records.add(MetadataRecords.partition(image, node, topic, index, leaderEpoch));
     }
   }
 

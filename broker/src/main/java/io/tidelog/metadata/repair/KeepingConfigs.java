@@ -1,7 +1,7 @@
 package io.tidelog.metadata.repair;
 
 import io.tidelog.config.ConfigLookup;
-import io.tidelog.controller.ConfigAlteration;
+import io.tidelog.metadata.MetadataRecords;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
@@ -40,7 +40,7 @@ final class KeepingConfigs {
     }
     keeping.forEach(
         (config, value) -> {
-          records.add(ConfigAlteration.record(ConfigLookup.topic(topic), config, value));
+          records.add(MetadataRecords.topicConfig(topic, config, value));
           if (!own.getOrDefault(config, value).equals(value)) {
             replaced.add("%s %s=%s".formatted(topic, config, own.get(config)));
           }

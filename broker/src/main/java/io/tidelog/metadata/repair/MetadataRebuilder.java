@@ -1,18 +1,17 @@
 package io.tidelog.metadata.repair;
 
-import io.tidelog.checkpoint.MetaProperties;
 import io.tidelog.checkpoint.PartitionMetadata;
-import io.tidelog.controller.Leadership;
-import io.tidelog.controller.ProducerIds;
 import io.tidelog.disk.Disk;
 import io.tidelog.metadata.Features;
 import io.tidelog.metadata.IdentityFiles;
 import io.tidelog.metadata.MetadataDirectory;
 import io.tidelog.metadata.MetadataLoader;
+import io.tidelog.metadata.MetadataRecords;
 import io.tidelog.metadata.MetadataReplay;
 import io.tidelog.metadata.NodeIdentity;
 import io.tidelog.metadata.Quorum;
-import io.tidelog.metadata.RefusedDirectoryException;
+import io.tidelog.metadata.RejectedDirectoryException;
+import io.tidelog.metadata.RejectedDirectoryException.Reason;
 import io.tidelog.metadata.SnapshotName;
 import io.tidelog.metadata.SnapshotWriter;
 import io.tidelog.repair.MetadataRenewal;
@@ -39,7 +38,8 @@ import org.apache.kafka.server.common.ApiMessageAndVersion;
  * partitions lie in the data directories, and an empty log after it, as after any snapshot.
  */
 public final class MetadataRebuilder implements MetadataRenewal {
-  private static final Set<String> KEPT = Set.of(PartitionMetadata.FILE_NAME, "quorum-state");
+  private static final Set<String> KEPT =
+      Set.of(PartitionMetadata.FILE_NAME, MetadataDirectory.QUORUM_STATE);
 
   private static final List<String> EMPTY_LOG =
       List.of(SegmentFiles.LOG, SegmentFiles.OFFSET_INDEX, SegmentFiles.TIME_INDEX);
@@ -62,7 +62,7 @@ public final class MetadataRebuilder implements MetadataRenewal {
     NodeIdentity node = identity(disk);
     MetadataReplay left = MetadataSalvage.read(files, MetadataLoader.notedEnd(disk, folder));
     MetadataImage known =
-        with(left.image(), left, Features.begin(left.image(), List.of()).records());
+        with(left.image(), left, Features.initialRecords(left.image(), List.of()));
     requireAllDirectories(known, node);
     FoundTopics found = new FoundTopics(disk, node, random);
     found.compareWith(known, left);
@@ -85,20 +85,20 @@ public final class MetadataRebuilder implements MetadataRenewal {
 
   private NodeIdentity identity(Disk disk) throws IOException {
     return IdentityFiles.read(disk, directories, OptionalInt.empty())
-        .orElseThrow(
-            () ->
-                new RefusedDirectoryException(
-                    "%s is missing, expected the ids of the cluster and the broker; restore it first."
-                        .formatted(directories.get(0).resolve(MetaProperties.FILE_NAME))));
+        .orElseThrow(() -> IdentityFiles.missing(directories.get(0)));
   }
 
   /** What must be right whichever records are lost. */
   private List<ApiMessageAndVersion> afterLoss(MetadataImage known, int nodeId) {
     List<ApiMessageAndVersion> records = new ArrayList<>();
-    records.add(ProducerIds.pastAll(nodeId, known, random));
+    // The lost records may have reserved any number of producer ids, even by an earlier repair.
+    // A large random jump avoids all of them.
+    long nextProducerId =
+        known.producerIds().nextProducerId() + random.nextLong(1L << 32, 1L << 48);
+    records.add(MetadataRecords.producerIds(nodeId, nextProducerId));
     if (!known.cluster().brokers().containsKey(nodeId)) {
-      records.addAll(new Leadership(nodeId, true).take(known).records());
-      records.add(Features.withoutEligibleReplicas());
+      records.addAll(MetadataRecords.leaderElections(known, nodeId, true));
+      records.add(Features.disableEligibleLeaderReplicas());
     }
     return records;
   }
@@ -119,12 +119,13 @@ public final class MetadataRebuilder implements MetadataRenewal {
 
   /** Topics may lie in the others alone. */
   private void requireAllDirectories(MetadataImage image, NodeIdentity node)
-      throws RefusedDirectoryException {
+      throws RejectedDirectoryException {
     BrokerRegistration broker = image.cluster().brokers().get(node.nodeId());
     if (broker != null && !node.directoryIds().values().containsAll(broker.directories())) {
-      throw new RefusedDirectoryException(
-          "%s are %d data directories of the broker, expected all %d, since topics may lie in the others alone; name them all."
-              .formatted(directories, directories.size(), broker.directories().size()));
+      throw new RejectedDirectoryException(
+          Reason.MISSING_LOG_DIR,
+          "The broker has %d data directories, but these %d do not include all of them: %s. Pass all of them, because the others may hold topics."
+              .formatted(broker.directories().size(), directories.size(), directories));
     }
   }
 

@@ -33,7 +33,7 @@ final class MetadataSalvage {
    * Reads what there is.
    *
    * @param knownEnd up to where the log was on disk once, 0 if nobody knows
-   * @throws RefusedDirectoryException if something is sound, but not understood
+   * @throws RejectedDirectoryException if something is sound, but not understood
    */
   static MetadataReplay read(MetadataDirectory folder, long knownEnd) throws IOException {
     MetadataSalvage salvage = new MetadataSalvage(folder);

@@ -2,100 +2,123 @@ package io.tidelog.metadata.repair;
 
 import io.tidelog.checkpoint.MetaProperties;
 import io.tidelog.checkpoint.PartitionFolder;
+import io.tidelog.checkpoint.TopicId;
 import io.tidelog.checkpoint.TopicPartition;
+import io.tidelog.config.CleanerConfigs;
 import io.tidelog.config.ConfigLookup;
 import io.tidelog.config.ServerSettings;
 import io.tidelog.disk.Disk;
 import io.tidelog.log.LogSettings;
+import io.tidelog.metadata.Ids;
 import io.tidelog.metadata.MetadataDirectory;
 import io.tidelog.metadata.MetadataLoader;
 import io.tidelog.metadata.MetadataReplay;
+import io.tidelog.store.CleanerSettings;
 import io.tidelog.verify.TopicCatalog;
+import io.tidelog.verify.TopicCatalog.Cleanup;
+import io.tidelog.verify.TopicCatalog.TopicFacts;
 import java.io.IOException;
 import java.nio.file.Path;
+import java.util.Arrays;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 import java.util.Set;
 import java.util.TreeMap;
+import java.util.TreeSet;
 import org.apache.kafka.common.Uuid;
 import org.apache.kafka.image.ConfigurationsImage;
 import org.apache.kafka.image.MetadataImage;
+import org.apache.kafka.image.TopicImage;
+import org.apache.kafka.metadata.PartitionRegistration;
 
 /**
- * The configs that the metadata log of a directory holds, for tools that look at its files. Nothing
- * is changed, and a broker may be at work there.
+ * The topics and configs in a directory's metadata log, for the offline tools. It only reads, so a
+ * broker may be running on the directory.
  */
 public final class SavedConfigs {
   private final MetadataImage image;
   private final Set<Uuid> deleted;
+  private final Set<Integer> voters;
   private final int nodeId;
 
-  private SavedConfigs(MetadataImage image, Set<Uuid> deleted, int nodeId) {
+  private SavedConfigs(MetadataImage image, Set<Uuid> deleted, Set<Integer> voters, int nodeId) {
     this.image = image;
-    this.deleted = deleted;
+    this.deleted = Set.copyOf(deleted);
+    this.voters = Set.copyOf(voters);
     this.nodeId = nodeId;
   }
 
   /**
-   * Those of a data directory.
+   * Reads the metadata log of a data directory.
    *
-   * @return empty if it has no metadata log
-   * @throws IOException if that cannot be read or understood
+   * @return empty if the directory has none, or its topics are defined in ZooKeeper
+   * @throws IOException if the log is unreadable or holds unsupported records
    */
   public static Optional<SavedConfigs> read(Disk disk, Path dataDirectory) throws IOException {
-    MetadataDirectory folder =
-        new MetadataDirectory(disk, dataDirectory.resolve(TopicPartition.METADATA.folderName()));
-    if (!disk.isDirectory(folder.path())) {
+    MetadataDirectory metadata = MetadataDirectory.in(disk, dataDirectory);
+    if (!disk.isDirectory(metadata.path()) || isZooKeeperDirectory(disk, dataDirectory)) {
       return Optional.empty();
     }
-    return Optional.of(of(disk, dataDirectory, folder.read()));
-  }
-
-  private static SavedConfigs of(Disk disk, Path dataDirectory, MetadataReplay replay)
-      throws IOException {
-    int nodeId = MetaProperties.read(disk, dataDirectory).map(MetaProperties::nodeId).orElse(0);
-    return new SavedConfigs(replay.image(), replay.deleted(), nodeId);
+    return Optional.of(from(metadata, metadata.read()));
   }
 
   /**
-   * What the metadata log in one of these data directories says of topics.
+   * Reads the topics from the metadata log in one of these data directories.
    *
-   * @return empty if none has one
-   * @throws io.tidelog.verify.LostMetadataException if some of it is gone
-   * @throws IOException if it cannot be read or understood
+   * @return empty if none has a metadata log, or the topics are defined in ZooKeeper
+   * @throws io.tidelog.verify.LostMetadataException if metadata is missing or corrupt
+   * @throws IOException if the log is unreadable or holds unsupported records
    */
   public static Optional<TopicCatalog> topics(Disk disk, List<Path> directories)
       throws IOException {
-    Map<TopicPartition, Path> folders = new TreeMap<>();
+    Map<TopicPartition, Path> partitions = new TreeMap<>();
     for (Path directory : directories) {
-      folders.putAll(PartitionFolder.live(disk, directory));
+      if (isZooKeeperDirectory(disk, directory)) {
+        return Optional.empty();
+      }
+      partitions.putAll(PartitionFolder.live(disk, directory));
     }
-    Path metadata = folders.remove(TopicPartition.METADATA);
+    Path metadata = partitions.remove(TopicPartition.METADATA);
     if (metadata == null) {
       MetadataLoader.requireNoneNoted(disk, directories);
       return Optional.empty();
     }
-    MetadataReplay replay = MetadataLoader.read(disk, metadata, folders.values());
-    return Optional.of(of(disk, metadata.getParent(), replay).catalog());
+    MetadataReplay replay = MetadataLoader.read(disk, metadata, partitions.values());
+    return Optional.of(from(new MetadataDirectory(disk, metadata), replay).catalog());
   }
 
-  /** No configs at all. */
+  /** During a migration to KRaft such a directory has a metadata log, which may still be empty. */
+  private static boolean isZooKeeperDirectory(Disk disk, Path directory) throws IOException {
+    return MetaProperties.readZooKeeperIdentity(disk, directory).isPresent();
+  }
+
+  private static SavedConfigs from(MetadataDirectory metadata, MetadataReplay replay)
+      throws IOException {
+    Path dataDirectory = metadata.path().toAbsolutePath().getParent();
+    int nodeId =
+        MetaProperties.read(metadata.disk(), dataDirectory).map(MetaProperties::nodeId).orElse(0);
+    Set<Integer> voters = new TreeSet<>(replay.quorum().voterIds());
+    voters.addAll(metadata.readQuorumStateVoters());
+    return new SavedConfigs(replay.image(), replay.deleted(), voters, nodeId);
+  }
+
+  /** No topics and no configs. */
   public static SavedConfigs none() {
-    return new SavedConfigs(MetadataImage.EMPTY, Set.of(), 0);
+    return new SavedConfigs(MetadataImage.EMPTY, Set.of(), Set.of(), 0);
   }
 
-  /** What the same metadata log says of topics. */
+  /** The topics of the same metadata log, for {@code verify} and {@code repair}. */
   public TopicCatalog catalog() {
-    return new SavedTopics(image, deleted, this);
+    return new Catalog();
   }
 
   /**
-   * The engine's settings for a topic.
+   * The log settings of a topic.
    *
-   * @param serverSettings what is set for the server at its start, by server-level name
-   * @param whatIf values that go before all others, by topic-level name
-   * @throws IllegalArgumentException if the engine does not allow a value
+   * @param serverSettings the broker's static configs
+   * @param whatIf topic configs that override all others
+   * @throws IllegalArgumentException if a value is not supported
    */
   public LogSettings of(
       String topic, Map<String, String> serverSettings, Map<String, String> whatIf) {
@@ -103,9 +126,70 @@ public final class SavedConfigs {
       return new ServerSettings(serverSettings).metadataLog();
     }
     ConfigurationsImage configs = image.configs();
-    Map<String, String> own =
+    Map<String, String> overrides =
         new TreeMap<>(configs.configMapForResource(ConfigLookup.topic(topic)));
-    own.putAll(whatIf);
-    return new ConfigLookup(serverSettings, nodeId).logSettings(configs, own);
+    overrides.putAll(whatIf);
+    return new ConfigLookup(serverSettings, nodeId).logSettings(configs, overrides);
+  }
+
+  /**
+   * The log cleaner's settings, including the dynamic broker configs.
+   *
+   * @param serverSettings the broker's static configs
+   * @param whatIf broker configs that override all others
+   * @throws IllegalArgumentException if a value is not supported
+   */
+  public CleanerSettings cleaner(Map<String, String> serverSettings, Map<String, String> whatIf) {
+    ConfigLookup lookup = new ConfigLookup(serverSettings, nodeId);
+    Map<String, String> values =
+        new TreeMap<>(lookup.serverValues(lookup.altered(image.configs())));
+    values.putAll(whatIf);
+    return CleanerConfigs.settings(values);
+  }
+
+  private final class Catalog implements TopicCatalog {
+    @Override
+    public Optional<TopicFacts> find(String topic) {
+      return Optional.ofNullable(image.topics().getTopic(topic)).map(this::facts);
+    }
+
+    @Override
+    public boolean wasDeleted(TopicId id) {
+      return deleted.contains(Ids.uuid(id));
+    }
+
+    /** Includes the controllers: the directory of a controller-only node has no broker's id. */
+    @Override
+    public Set<Integer> brokers() {
+      Set<Integer> nodes = new TreeSet<>(image.cluster().brokers().keySet());
+      for (TopicImage topic : image.topics().topicsById().values()) {
+        for (PartitionRegistration partition : topic.partitions().values()) {
+          Arrays.stream(partition.replicas).forEach(nodes::add);
+        }
+      }
+      // Before the first broker has registered, the metadata cannot rule out any node id.
+      if (!nodes.isEmpty()) {
+        nodes.addAll(image.cluster().controllers().keySet());
+        nodes.addAll(voters);
+      }
+      return nodes;
+    }
+
+    /**
+     * Static broker configs are not in the log, so their defaults apply. A topic with an
+     * unsupported config is treated as compacted, so that no offset gap is reported as data loss.
+     */
+    private TopicFacts facts(TopicImage topic) {
+      TopicId id = Ids.topicId(topic.id());
+      int partitions = topic.partitions().size();
+      try {
+        LogSettings settings = SavedConfigs.this.of(topic.name(), Map.of(), Map.of());
+        Cleanup cleanup = settings.compacts() ? Cleanup.COMPACT : Cleanup.DELETE;
+        return new TopicFacts(id, partitions, cleanup, settings.indexIntervalBytes());
+      } catch (IllegalArgumentException unsupported) {
+        return new TopicFacts(
+            id, partitions, Cleanup.COMPACT, LogSettings.DEFAULTS.indexIntervalBytes());
+      }
+    }
   }
 }

@@ -3,17 +3,16 @@ package io.tidelog.coordinator.group;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.tidelog.config.ServerSettings;
+import io.tidelog.controller.Controller;
 import io.tidelog.controller.NewTopic;
-import io.tidelog.controller.TopicAdmin;
-import io.tidelog.coordinator.CoordinatorSurroundings;
 import io.tidelog.coordinator.MovedTime;
 import io.tidelog.coordinator.OffsetsLog;
 import io.tidelog.disk.NioDisk;
 import io.tidelog.log.AppendSource;
 import io.tidelog.metadata.IdentityFiles;
+import io.tidelog.replica.CombinedNode;
 import io.tidelog.replica.Partition;
 import io.tidelog.replica.Topic;
-import io.tidelog.replica.Topics;
 import io.tidelog.store.LogStore;
 import io.tidelog.store.StoreEvents;
 import io.tidelog.store.StoreSettings;
@@ -60,7 +59,7 @@ class RunningGroupsTest {
   private final MovedTime time = new MovedTime();
   private final ExecutorService executor = Executors.newSingleThreadExecutor();
   private LogStore store;
-  private Topics topics;
+  private CombinedNode topics;
   private Partition partition;
   private RunningGroups groups;
 
@@ -70,21 +69,26 @@ class RunningGroupsTest {
         new Surroundings(new NioDisk(), time, new SplittableRandom(1), time, StoreEvents.SILENT);
     store = LogStore.open(List.of(directory), StoreSettings.DEFAULTS, around);
     topics =
-        Topics.open(
+        CombinedNode.open(
             store,
             new IdentityFiles(around.disk(), List.of(directory), around.random())
                 .readOrCreate(OptionalInt.empty()),
             new ServerSettings(Map.of("offsets.topic.num.partitions", "1")),
             around);
-    topics.admin().create(List.of(NewTopic.named("topic")), TopicAdmin.Intent.CARRY_OUT).join();
-    Topic offsets = topics.findOrCreate("__consumer_offsets").join();
+    topics
+        .controller()
+        .createTopics(List.of(NewTopic.named("topic")), Controller.Mode.APPLY)
+        .join();
+    Topic offsets = topics.autoCreator().findOrCreate("__consumer_offsets").join();
     partition = offsets.partition(0).orElseThrow();
     groups =
         RunningGroups.start(
             offsets,
-            topics,
-            new GroupNeeds(GroupSettings.of(Map.of()), OffsetsLog.ADMITS_ALL),
-            new CoordinatorSurroundings(time, time, executor));
+            topics.cache(),
+            GroupSettings.of(Map.of()),
+            OffsetsLog.ADMITS_ALL,
+            around,
+            executor);
     groups.isCurrent();
     groups.lead(partition);
     done(groups.settled());
@@ -182,7 +186,7 @@ class RunningGroupsTest {
   }
 
   private void configure(String group, String intervalMs) {
-    MetadataDelta delta = new MetadataDelta.Builder().setImage(topics.image()).build();
+    MetadataDelta delta = new MetadataDelta.Builder().setImage(topics.cache().image()).build();
     delta.replay(
         new ConfigRecord()
             .setResourceType(ConfigResource.Type.GROUP.id())

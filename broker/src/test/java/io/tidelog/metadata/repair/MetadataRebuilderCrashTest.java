@@ -44,10 +44,10 @@ class MetadataRebuilderCrashTest extends WithDirectory {
     Map<Path, String> kept = contents(disk, MetadataRebuilderTest.QUARANTINE);
     assertThat(kept.values()).anyMatch(text -> text.contains(MetadataRebuilderTest.GARBAGE));
     try (TestTopics topics = TestTopics.start(disk)) {
-      assertThat(topics.topics().image().topics().topicsByName().keySet())
+      assertThat(topics.cache().image().topics().topicsByName().keySet())
           .containsExactlyInAnyOrder("before", "invoices", "after");
-      assertThat(topics.topics().find("invoices").orElseThrow().partitionCount()).isEqualTo(2);
-      Topic before = topics.topics().find("before").orElseThrow();
+      assertThat(topics.cache().find("invoices").orElseThrow().partitionCount()).isEqualTo(2);
+      Topic before = topics.cache().find("before").orElseThrow();
       assertThat(before.partitions().get(0).log().settings().retentionMs()).isEqualTo(-1);
       topics.create(NewTopic.named("later"));
     }

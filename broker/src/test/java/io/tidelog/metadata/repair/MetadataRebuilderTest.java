@@ -8,7 +8,7 @@ import io.tidelog.checkpoint.TopicId;
 import io.tidelog.controller.NewTopic;
 import io.tidelog.disk.DiskFile;
 import io.tidelog.log.LogSettings;
-import io.tidelog.metadata.RefusedDirectoryException;
+import io.tidelog.metadata.RejectedDirectoryException;
 import io.tidelog.metadata.TestTopics;
 import io.tidelog.metadata.WithDirectory;
 import io.tidelog.repair.Repair;
@@ -56,7 +56,7 @@ public class MetadataRebuilderTest extends WithDirectory {
   }
 
   static LogSettings settings(TestTopics topics, String topic) {
-    return topics.topics().find(topic).orElseThrow().partitions().get(0).log().settings();
+    return topics.cache().find(topic).orElseThrow().partitions().get(0).log().settings();
   }
 
   private static long retentionMs(Topic topic) {
@@ -79,7 +79,7 @@ public class MetadataRebuilderTest extends WithDirectory {
     repair(disk);
 
     try (TestTopics topics = TestTopics.start(disk)) {
-      Topic found = topics.topics().find("invoices").orElseThrow();
+      Topic found = topics.cache().find("invoices").orElseThrow();
       assertThat(found.id()).isEqualTo(lost.id());
       assertThat(found.partitionCount()).isEqualTo(3);
       assertThat(retentionMs(found)).isEqualTo(-1);
@@ -100,7 +100,7 @@ public class MetadataRebuilderTest extends WithDirectory {
     repair(disk);
 
     try (TestTopics topics = TestTopics.start(disk)) {
-      assertThat(topics.topics().image().topics().topicsByName().keySet())
+      assertThat(topics.cache().image().topics().topicsByName().keySet())
           .containsExactlyInAnyOrder("before", "invoices", "after");
       assertThat(settings(topics, "before").compaction().deleteRetentionMs()).isEqualTo(5);
       assertThat(settings(topics, "after").compaction().deleteRetentionMs()).isEqualTo(6);
@@ -120,7 +120,7 @@ public class MetadataRebuilderTest extends WithDirectory {
     repair(disk);
 
     try (TestTopics topics = TestTopics.start(disk)) {
-      assertThat(topics.topics().image().topics().topicsByName()).containsOnlyKeys("after");
+      assertThat(topics.cache().image().topics().topicsByName()).containsOnlyKeys("after");
     }
   }
 
@@ -138,14 +138,14 @@ public class MetadataRebuilderTest extends WithDirectory {
   void no_producer_id_is_given_twice() throws IOException {
     long given;
     try (TestTopics topics = TestTopics.start(disk)) {
-      given = TestTopics.await(topics.topics().nextProducerId());
+      given = TestTopics.await(topics.controller().nextProducerId());
     }
     overwrite(METADATA_LOG, (int) disk.sizeBytes(METADATA_LOG) - 3, new byte[] {99});
 
     repair(disk);
 
     try (TestTopics topics = TestTopics.start(disk)) {
-      assertThat(TestTopics.await(topics.topics().nextProducerId())).isGreaterThan(given);
+      assertThat(TestTopics.await(topics.controller().nextProducerId())).isGreaterThan(given);
     }
   }
 
@@ -158,7 +158,7 @@ public class MetadataRebuilderTest extends WithDirectory {
     disk.delete(DATA.resolve("meta.properties"));
 
     assertThatThrownBy(() -> repair(disk))
-        .isInstanceOf(RefusedDirectoryException.class)
+        .isInstanceOf(RejectedDirectoryException.class)
         .hasMessageContaining("/data/meta.properties is missing");
   }
 
@@ -172,7 +172,7 @@ public class MetadataRebuilderTest extends WithDirectory {
     repair(disk);
 
     try (TestTopics topics = TestTopics.start(disk)) {
-      assertThat(topics.topics().find("invoices")).isPresent();
+      assertThat(topics.cache().find("invoices")).isPresent();
     }
   }
 
@@ -181,7 +181,7 @@ public class MetadataRebuilderTest extends WithDirectory {
     long given;
     try (TestTopics topics = TestTopics.start(disk)) {
       topics.create(NewTopic.named("invoices"));
-      given = TestTopics.await(topics.topics().nextProducerId());
+      given = TestTopics.await(topics.controller().nextProducerId());
     }
     overwrite(DATA.resolve("invoices-0").resolve(METADATA_LOG.getFileName()), 0, new byte[] {0});
     disk.delete(DATA.resolve(".kafka_cleanshutdown"));
@@ -194,7 +194,7 @@ public class MetadataRebuilderTest extends WithDirectory {
     repair(disk);
 
     try (TestTopics topics = TestTopics.start(disk)) {
-      assertThat(TestTopics.await(topics.topics().nextProducerId())).isGreaterThan(given);
+      assertThat(TestTopics.await(topics.controller().nextProducerId())).isGreaterThan(given);
     }
   }
 
@@ -208,7 +208,7 @@ public class MetadataRebuilderTest extends WithDirectory {
     repair(disk);
 
     try (TestTopics topics = TestTopics.start(disk, Map.of("log.cleanup.policy", "compact"))) {
-      Topic found = topics.topics().find("invoices").orElseThrow();
+      Topic found = topics.cache().find("invoices").orElseThrow();
       assertThat(found.partitions().get(0).log().settings().compacts()).isFalse();
     }
   }

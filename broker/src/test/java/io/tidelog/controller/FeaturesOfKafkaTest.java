@@ -1,10 +1,10 @@
-package io.tidelog.metadata;
+package io.tidelog.controller;
 
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
-import io.tidelog.controller.FeatureUpdate;
 import io.tidelog.controller.FeatureUpdate.Step;
+import io.tidelog.metadata.Quorum;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;

@@ -1,12 +1,12 @@
-package io.tidelog.controller;
+package io.tidelog.replica;
 
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import io.tidelog.config.ConfigLookup;
+import io.tidelog.controller.Controller;
+import io.tidelog.controller.NewTopic;
 import io.tidelog.metadata.TestTopics;
-import io.tidelog.replica.Topic;
-import io.tidelog.replica.TopicsListener;
 import io.tidelog.testkit.DiskCall;
 import io.tidelog.testkit.SimDisk;
 import java.io.IOException;
@@ -16,12 +16,13 @@ import java.util.Map;
 import java.util.concurrent.CompletableFuture;
 import org.apache.kafka.common.errors.InvalidTopicException;
 import org.apache.kafka.common.errors.KafkaStorageException;
+import org.apache.kafka.common.errors.PolicyViolationException;
 import org.apache.kafka.common.errors.UnknownTopicOrPartitionException;
 import org.apache.kafka.image.MetadataDelta;
 import org.apache.kafka.image.MetadataImage;
 import org.junit.jupiter.api.Test;
 
-class TopicsTest {
+class CombinedNodeTest {
   private final SimDisk disk = new SimDisk(9);
 
   @Test
@@ -29,13 +30,13 @@ class TopicsTest {
     try (TestTopics topics = TestTopics.start(disk)) {
       List<CompletableFuture<Topic>> calls = new ArrayList<>();
       for (int i = 0; i < 50; i++) {
-        calls.add(topics.topics().findOrCreate("orders"));
+        calls.add(topics.autoCreator().findOrCreate("orders"));
       }
       Topic first = TestTopics.await(calls.get(0));
       for (CompletableFuture<Topic> call : calls) {
         assertThat(TestTopics.await(call)).isEqualTo(first);
       }
-      assertThat(topics.topics().all()).containsExactly(first);
+      assertThat(topics.cache().all()).containsExactly(first);
     }
   }
 
@@ -43,11 +44,11 @@ class TopicsTest {
   void changes_that_wait_together_share_an_fsync() throws Exception {
     try (TestTopics topics = TestTopics.start(disk)) {
       CompletableFuture<Void> gate = new CompletableFuture<>();
-      topics.topics().addListener((delta, image) -> gate.join());
-      CompletableFuture<Topic> first = topics.topics().findOrCreate("first");
+      topics.cache().addListener((delta, image) -> gate.join());
+      CompletableFuture<Topic> first = topics.autoCreator().findOrCreate("first");
       List<CompletableFuture<Topic>> waiting = new ArrayList<>();
       for (int i = 0; i < 20; i++) {
-        waiting.add(topics.topics().findOrCreate("topic-" + i));
+        waiting.add(topics.autoCreator().findOrCreate("topic-" + i));
       }
       long[] syncs = new long[1];
       disk.failWhen(
@@ -71,18 +72,19 @@ class TopicsTest {
   @Test
   void the_topic_of_the_groups_is_created_as_kafka_creates_it() throws Exception {
     try (TestTopics topics = TestTopics.start(disk, Map.of("auto.create.topics.enable", "false"))) {
-      Topic offsets = TestTopics.await(topics.topics().findOrCreate("__consumer_offsets"));
+      Topic offsets = TestTopics.await(topics.autoCreator().findOrCreate("__consumer_offsets"));
       assertThat(offsets.partitionCount()).isEqualTo(50);
       assertThat(offsets.isInternal()).isTrue();
       assertThat(offsets.partition(49).orElseThrow().log().settings().compacts()).isTrue();
       assertThat(offsets.partition(49).orElseThrow().log().settings().segmentBytes())
           .isEqualTo(104857600);
-      Topic transactions = TestTopics.await(topics.topics().findOrCreate("__transaction_state"));
+      Topic transactions =
+          TestTopics.await(topics.autoCreator().findOrCreate("__transaction_state"));
       assertThat(transactions.partitionCount()).isEqualTo(50);
       assertThat(transactions.isInternal()).isTrue();
       assertThat(
               topics
-                  .topics()
+                  .cache()
                   .image()
                   .configs()
                   .configMapForResource(ConfigLookup.topic("__transaction_state")))
@@ -94,12 +96,12 @@ class TopicsTest {
   @Test
   void what_may_not_be_created_on_demand_is_refused() throws Exception {
     try (TestTopics topics = TestTopics.start(disk, Map.of("auto.create.topics.enable", "false"))) {
-      assertThatThrownBy(() -> TestTopics.await(topics.topics().findOrCreate("orders")))
+      assertThatThrownBy(() -> TestTopics.await(topics.autoCreator().findOrCreate("orders")))
           .isInstanceOf(UnknownTopicOrPartitionException.class);
-      assertThatThrownBy(() -> TestTopics.await(topics.topics().findOrCreate("a/b")))
+      assertThatThrownBy(() -> TestTopics.await(topics.autoCreator().findOrCreate("a/b")))
           .isInstanceOf(InvalidTopicException.class);
       assertThatThrownBy(
-              () -> TestTopics.await(topics.topics().findOrCreate("__share_group_state")))
+              () -> TestTopics.await(topics.autoCreator().findOrCreate("__share_group_state")))
           .isInstanceOf(UnknownTopicOrPartitionException.class);
     }
   }
@@ -109,13 +111,13 @@ class TopicsTest {
     try (TestTopics topics = TestTopics.start(disk)) {
       List<String> heard = new ArrayList<>();
       topics
-          .topics()
+          .cache()
           .addListener(
               new TopicsListener() {
                 @Override
                 public void changed(MetadataDelta delta, MetadataImage image) {
-                  heard.add("changed, served: " + topics.topics().find("orders").isPresent());
-                  assertThat(topics.topics().image()).isSameAs(image);
+                  heard.add("changed, served: " + topics.cache().find("orders").isPresent());
+                  assertThat(topics.cache().image()).isSameAs(image);
                 }
 
                 @Override
@@ -137,14 +139,14 @@ class TopicsTest {
       disk.failWhen(call -> call.path().toString().contains("orders-1"));
       assertThatThrownBy(() -> topics.create(NewTopic.named("orders").withPartitions(3)))
           .isInstanceOf(KafkaStorageException.class);
-      assertThat(topics.topics().find("orders")).isEmpty();
-      assertThat(topics.topics().image().topics().getTopic("orders")).isNull();
+      assertThat(topics.cache().find("orders")).isEmpty();
+      assertThat(topics.cache().image().topics().getTopic("orders")).isNull();
       disk.heal();
       assertThat(topics.create(NewTopic.named("orders").withPartitions(3)).partitionCount())
           .isEqualTo(3);
     }
     try (TestTopics topics = TestTopics.start(disk)) {
-      assertThat(topics.topics().find("orders").orElseThrow().partitionCount()).isEqualTo(3);
+      assertThat(topics.cache().find("orders").orElseThrow().partitionCount()).isEqualTo(3);
     }
   }
 
@@ -160,10 +162,54 @@ class TopicsTest {
     disk.heal();
     assertThatThrownBy(() -> topics.create(NewTopic.named("other")))
         .isInstanceOf(KafkaStorageException.class);
-    assertThat(topics.topics().all()).isEmpty();
+    assertThat(topics.cache().all()).isEmpty();
     assertThatThrownBy(topics::close).isInstanceOf(IOException.class);
     try (TestTopics again = TestTopics.start(disk)) {
       assertThat(again.create(NewTopic.named("other")).partitionCount()).isEqualTo(1);
+    }
+  }
+
+  @Test
+  void the_controller_is_busy_only_while_many_partitions_are_pending() throws Exception {
+    try (TestTopics topics = TestTopics.start(disk)) {
+      CompletableFuture<Void> gate = new CompletableFuture<>();
+      topics.cache().addListener((delta, image) -> gate.join());
+      List<CompletableFuture<?>> changes = new ArrayList<>();
+      try {
+        changes.add(topics.controller().nextProducerId());
+        for (int poll = 0; poll < 10; poll++) {
+          changes.add(topics.autoCreator().findOrCreate("polled"));
+        }
+        assertThat(topics.autoCreator().isBusy()).isFalse();
+
+        changes.add(
+            topics
+                .controller()
+                .createTopics(
+                    List.of(NewTopic.named("large").withPartitions(20)), Controller.Mode.APPLY));
+        assertThat(topics.autoCreator().isBusy()).isTrue();
+      } finally {
+        gate.complete(null);
+      }
+      changes.forEach(TestTopics::await);
+      assertThat(topics.autoCreator().isBusy()).isFalse();
+
+      assertThatThrownBy(() -> topics.create(NewTopic.named("too-large").withPartitions(10_001)))
+          .isInstanceOf(PolicyViolationException.class);
+      assertThat(topics.autoCreator().isBusy()).isFalse();
+    }
+  }
+
+  @Test
+  void a_name_is_recently_deleted_until_it_is_created_again() throws Exception {
+    try (TestTopics topics = TestTopics.start(disk)) {
+      Topic first = TestTopics.await(topics.autoCreator().findOrCreate("orders"));
+      topics.delete(first);
+      assertThat(topics.cache().wasRecentlyDeleted("orders")).isTrue();
+
+      Topic second = TestTopics.await(topics.autoCreator().findOrCreate("orders"));
+      assertThat(second.id()).isNotEqualTo(first.id());
+      assertThat(topics.cache().wasRecentlyDeleted("orders")).isFalse();
     }
   }
 

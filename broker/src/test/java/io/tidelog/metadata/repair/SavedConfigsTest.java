@@ -12,6 +12,7 @@ import io.tidelog.disk.DiskFile;
 import io.tidelog.metadata.Ids;
 import io.tidelog.metadata.TestTopics;
 import io.tidelog.replica.Topic;
+import io.tidelog.store.CleanerSettings;
 import io.tidelog.testkit.SimDisk;
 import io.tidelog.verify.Finding;
 import io.tidelog.verify.FindingKind;
@@ -22,6 +23,7 @@ import io.tidelog.verify.Verifier;
 import io.tidelog.verify.VerifyOptions;
 import java.io.IOException;
 import java.nio.ByteBuffer;
+import java.nio.charset.StandardCharsets;
 import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.List;
@@ -29,7 +31,7 @@ import java.util.Map;
 import org.junit.jupiter.api.Test;
 
 /** A check that knows the metadata: of which topics there are, and of the metadata log itself. */
-class SavedTopicsTest {
+class SavedConfigsTest {
   private static final Path DATA = TestTopics.DATA;
   private static final Path METADATA = DATA.resolve("__cluster_metadata-0");
 
@@ -121,6 +123,47 @@ class SavedTopicsTest {
     folder("gone-0", id);
 
     assertThat(findings()).isEmpty();
+  }
+
+  @Test
+  void the_directory_of_a_controller_only_node_causes_no_warning() throws IOException {
+    try (TestTopics topics = TestTopics.start(disk)) {
+      topics.create(NewTopic.named("orders"));
+    }
+    MetaProperties broker = MetaProperties.read(disk, DATA).orElseThrow();
+    new MetaProperties(broker.clusterId(), 3000, broker.directoryId(), Map.of()).write(disk, DATA);
+    write(
+        METADATA.resolve("quorum-state"),
+        "{\"leaderId\":3000,\"currentVoters\":[{\"voterId\":3000}]}");
+
+    assertThat(catalog().brokers()).containsExactly(1, 3000);
+    assertThat(findings()).isEmpty();
+  }
+
+  @Test
+  void a_zookeeper_broker_in_migration_has_lost_no_metadata() throws IOException {
+    folder("orders-0", new TopicId(3, 4));
+    disk.createDirectories(METADATA);
+    write(DATA.resolve("meta.properties"), "version=0\nbroker.id=1\n");
+
+    assertThat(SavedConfigs.topics(disk, List.of(DATA))).isEmpty();
+    assertThat(SavedConfigs.read(disk, DATA)).isEmpty();
+  }
+
+  @Test
+  void cleaner_settings_follow_the_server_settings_and_the_overrides() {
+    Map<String, String> server = Map.of("log.cleaner.threads", "2", "log.cleaner.backoff.ms", "7");
+    CleanerSettings settings =
+        SavedConfigs.none().cleaner(server, Map.of("log.cleaner.threads", "3"));
+
+    assertThat(settings.threads()).isEqualTo(3);
+    assertThat(settings.backoffMs()).isEqualTo(7);
+  }
+
+  private void write(Path path, String text) throws IOException {
+    try (DiskFile file = disk.create(path)) {
+      file.write(StandardCharsets.UTF_8.encode(text), 0);
+    }
   }
 
   @Test

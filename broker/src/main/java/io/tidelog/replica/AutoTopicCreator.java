@@ -1,0 +1,110 @@
+package io.tidelog.replica;
+
+import static org.apache.kafka.common.internals.Topic.GROUP_METADATA_TOPIC_NAME;
+import static org.apache.kafka.common.internals.Topic.TRANSACTION_STATE_TOPIC_NAME;
+import static org.apache.kafka.common.internals.Topic.isInternal;
+
+import io.tidelog.config.ServerSettings;
+import io.tidelog.config.TopicNames;
+import io.tidelog.controller.Controller;
+import io.tidelog.controller.CreatedTopic;
+import io.tidelog.controller.NewTopic;
+import io.tidelog.controller.Outcome;
+import java.util.List;
+import java.util.Map;
+import java.util.Optional;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.ConcurrentHashMap;
+import org.apache.kafka.common.errors.ApiException;
+import org.apache.kafka.common.errors.TopicExistsException;
+import org.apache.kafka.common.errors.UnknownTopicOrPartitionException;
+
+/** Creates topics on first use, for Metadata requests and for the coordinators. Thread-safe. */
+public final class AutoTopicCreator {
+  private final MetadataCache cache;
+  private final Controller controller;
+
+  /** Clients poll while a creation is queued; they share it instead of queueing more. */
+  private final Map<String, CompletableFuture<Topic>> inFlight = new ConcurrentHashMap<>();
+
+  AutoTopicCreator(MetadataCache cache, Controller controller) {
+    this.cache = cache;
+    this.controller = controller;
+  }
+
+  /** Whether a creation would wait for other work, so that a response should not wait for it. */
+  public boolean isBusy() {
+    return controller.isBusy();
+  }
+
+  /**
+   * Returns the topic, and first creates it with the defaults if auto.create.topics.enable allows.
+   * {@code __consumer_offsets} and {@code __transaction_state} are created regardless of that
+   * setting, with the partitions and configs that Kafka gives them.
+   *
+   * <p>Fails with UnknownTopicOrPartitionException if the topic may not be created, and with
+   * InvalidTopicException if the name is invalid.
+   */
+  public CompletableFuture<Topic> findOrCreate(String name) {
+    Optional<Topic> found = cache.find(name);
+    if (found.isPresent()) {
+      return CompletableFuture.completedFuture(found.get());
+    }
+    try {
+      return create(request(name)).copy();
+    } catch (ApiException e) {
+      return CompletableFuture.failedFuture(e);
+    }
+  }
+
+  private CompletableFuture<Topic> create(NewTopic request) {
+    CompletableFuture<Topic> creation = new CompletableFuture<>();
+    CompletableFuture<Topic> earlier = inFlight.putIfAbsent(request.name(), creation);
+    if (earlier != null) {
+      return earlier;
+    }
+    CompletableFuture<?> unused =
+        controller
+            .createTopics(List.of(request), Controller.Mode.APPLY)
+            .thenApply(outcomes -> created(request.name(), outcomes.get(0)))
+            .whenComplete(
+                (topic, failure) -> {
+                  inFlight.remove(request.name());
+                  if (failure == null) {
+                    creation.complete(topic);
+                  } else {
+                    creation.completeExceptionally(failure);
+                  }
+                });
+    return creation;
+  }
+
+  private NewTopic request(String name) {
+    TopicNames.check(name);
+    ServerSettings settings = cache.settings();
+    if (name.equals(GROUP_METADATA_TOPIC_NAME)) {
+      return NewTopic.named(name)
+          .withPartitions(settings.offsetsTopicPartitions())
+          .withConfigs(settings.offsetsTopicConfigs());
+    }
+    if (name.equals(TRANSACTION_STATE_TOPIC_NAME)) {
+      return NewTopic.named(name)
+          .withPartitions(settings.transactionsTopicPartitions())
+          .withConfigs(settings.transactionsTopicConfigs());
+    }
+    if (isInternal(name) || !settings.createsTopicsOnDemand()) {
+      throw new UnknownTopicOrPartitionException("Topic '" + name + "' does not exist.");
+    }
+    return NewTopic.named(name);
+  }
+
+  private Topic created(String name, Outcome<CreatedTopic> outcome) {
+    if (outcome.isRejected() && !(outcome.error() instanceof TopicExistsException)) {
+      throw outcome.error();
+    }
+    return cache
+        .find(name)
+        .orElseThrow(
+            () -> new UnknownTopicOrPartitionException("Topic '" + name + "' was just deleted."));
+  }
+}

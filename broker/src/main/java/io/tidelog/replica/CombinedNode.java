@@ -1,0 +1,83 @@
+package io.tidelog.replica;
+
+import io.tidelog.config.ServerSettings;
+import io.tidelog.controller.Controller;
+import io.tidelog.metadata.MetadataLog;
+import io.tidelog.metadata.NodeIdentity;
+import io.tidelog.store.LogStore;
+import io.tidelog.store.Surroundings;
+import java.io.Closeable;
+import java.io.IOException;
+import java.util.SplittableRandom;
+import java.util.random.RandomGenerator;
+import org.apache.kafka.image.MetadataImage;
+
+/**
+ * Connects the controller to the local replicas in one process, like a Kafka node with {@code
+ * process.roles=broker,controller}.
+ */
+public class CombinedNode implements Closeable {
+  private final MetadataCache cache;
+  private final Controller controller;
+  private final AutoTopicCreator autoCreator;
+  private final LogDirAssignments logDirs;
+
+  CombinedNode(MetadataCache cache, Controller controller, LogDirAssignments logDirs) {
+    this.cache = cache;
+    this.controller = controller;
+    this.autoCreator = new AutoTopicCreator(cache, controller);
+    this.logDirs = logDirs;
+  }
+
+  /**
+   * Replays or creates the metadata log, opens the logs of its topics, and starts the controller.
+   *
+   * @param store an open store, which the caller closes after this node
+   * @throws IOException if the metadata log cannot be read or written, or a log cannot be created
+   */
+  public static CombinedNode open(
+      LogStore store, NodeIdentity node, ServerSettings settings, Surroundings around)
+      throws IOException {
+    MetadataCache cache = new MetadataCache(node, settings);
+    MetadataPublisher publisher = new MetadataPublisher(cache, store, around.disk());
+    MetadataLog log = MetadataLog.open(store, around, settings);
+    MetadataImage image = log.replay().image();
+    publisher.start(image, log.replay().deleted());
+    store.registeredAs(image.cluster().brokerEpoch(node.nodeId()));
+    // The store uses the shared generator on other threads.
+    RandomGenerator random = new SplittableRandom(around.random().nextLong());
+    Controller controller = new Controller(log, image, node, settings, random, publisher);
+    LogDirAssignments logDirs = new LogDirAssignments(store, controller, node);
+    boolean cleanShutdown = store.wasStoppedCleanly();
+    try {
+      // On a full disk the store defers this, and rejects appends until it has succeeded.
+      store.space().payOrOwe(() -> controller.activate(cleanShutdown, logDirs::directoryIdOf));
+    } catch (IOException e) {
+      controller.close();
+      throw e;
+    }
+    return new CombinedNode(cache, controller, logDirs);
+  }
+
+  public MetadataCache cache() {
+    return cache;
+  }
+
+  public Controller controller() {
+    return controller;
+  }
+
+  public AutoTopicCreator autoCreator() {
+    return autoCreator;
+  }
+
+  public LogDirAssignments logDirs() {
+    return logDirs;
+  }
+
+  /** Completes the queued metadata changes and rejects new ones. */
+  @Override
+  public void close() {
+    controller.close();
+  }
+}

@@ -1,0 +1,176 @@
+package io.tidelog.replica;
+
+import io.tidelog.checkpoint.TopicId;
+import io.tidelog.checkpoint.TopicPartition;
+import io.tidelog.disk.Disk;
+import io.tidelog.log.LogSettings;
+import io.tidelog.log.PartitionLog;
+import io.tidelog.metadata.Ids;
+import io.tidelog.segment.SegmentFiles;
+import io.tidelog.store.LogStore;
+import io.tidelog.store.NewPartition;
+import java.io.IOException;
+import java.nio.file.Path;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Optional;
+import java.util.Set;
+import java.util.stream.Collectors;
+import org.apache.kafka.common.Uuid;
+import org.apache.kafka.image.MetadataImage;
+import org.apache.kafka.image.TopicImage;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+
+/** Creates and deletes the partition logs that the metadata calls for. Used by one thread. */
+final class LocalLogs {
+  private static final Logger LOG = LoggerFactory.getLogger(LocalLogs.class);
+
+  /** The directory of a partition that was never written to has only files with these suffixes. */
+  private static final List<String> NEW_FILES =
+      List.of(
+          SegmentFiles.LOG,
+          SegmentFiles.OFFSET_INDEX,
+          SegmentFiles.TIME_INDEX,
+          "partition.metadata",
+          "leader-epoch-checkpoint",
+          ".tmp");
+
+  private final LogStore store;
+  private final Disk disk;
+
+  LocalLogs(LogStore store, Disk disk) {
+    this.store = store;
+    this.disk = disk;
+  }
+
+  /**
+   * The partitions of a topic that have no log yet. A log with the same name but another topic id
+   * is moved out of the way.
+   */
+  List<NewPartition> missing(TopicImage topic, LogSettings settings) throws IOException {
+    TopicId id = Ids.topicId(topic.id());
+    List<NewPartition> missing = new ArrayList<>();
+    for (int index = 0; index < topic.partitions().size(); index++) {
+      TopicPartition name = new TopicPartition(topic.name(), index);
+      Optional<PartitionLog> found = store.find(name);
+      if (found.isPresent() && found.get().topicId().equals(id)) {
+        continue;
+      }
+      if (found.isPresent()) {
+        moveOutOfTheWay(found.get(), id);
+      }
+      missing.add(new NewPartition(name, id, settings));
+    }
+    return missing;
+  }
+
+  private void moveOutOfTheWay(PartitionLog log, TopicId expected) throws IOException {
+    if (isUnused(log)) {
+      LOG.info("Recreating {}, which an interrupted topic creation left empty", log.directory());
+      store.delete(log.topicPartition());
+    } else {
+      Path stray = store.setAside(log);
+      LOG.warn(
+          "{} has topic id {}, but topic {} has id {}. The directory was renamed to {}.",
+          log.directory(),
+          log.topicId(),
+          log.topicPartition().topic(),
+          expected,
+          stray);
+    }
+  }
+
+  /** Creates all of these logs or none. */
+  void create(List<NewPartition> partitions) throws IOException {
+    if (!partitions.isEmpty()) {
+      store.createAll(partitions);
+    }
+  }
+
+  /** Deletes new logs whose creation could not be recorded. */
+  void rollBack(List<NewPartition> partitions) {
+    List<TopicPartition> created = partitions.stream().map(NewPartition::partition).toList();
+    try {
+      store.deleteAll(created);
+    } catch (IOException e) {
+      LOG.warn(
+          "Could not delete {} after a failed creation: {}. The deletion will be retried.",
+          created,
+          e.getMessage());
+    }
+  }
+
+  /**
+   * Returns a topic with its logs, after creating the missing ones and applying the settings.
+   *
+   * @throws IOException if a log cannot be created; then none is
+   */
+  Topic open(TopicImage topic, LogSettings settings) throws IOException {
+    create(missing(topic, settings));
+    List<Partition> partitions = new ArrayList<>();
+    for (int index = 0; index < topic.partitions().size(); index++) {
+      PartitionLog log = store.find(new TopicPartition(topic.name(), index)).orElseThrow();
+      log.apply(settings);
+      // Leader epochs in a log never decrease, even if the metadata has an older one.
+      int leaderEpoch = Math.max(topic.partitions().get(index).leaderEpoch, log.latestEpoch());
+      partitions.add(new Partition(index, leaderEpoch, log));
+    }
+    return new Topic(topic.name(), topic.id(), partitions);
+  }
+
+  /**
+   * Deletes the logs of deleted topics. After a disk error the store and the next startup retry.
+   */
+  void delete(List<Topic> topics) {
+    try {
+      store.deleteAll(
+          topics.stream()
+              .flatMap(topic -> topic.partitions().stream())
+              .map(partition -> partition.log().topicPartition())
+              .toList());
+    } catch (IOException e) {
+      LOG.error(
+          "Could not delete the files of deleted topic(s) {}: {}. The deletion will be retried.",
+          topics.stream().map(Topic::name).collect(Collectors.joining(", ")),
+          e.getMessage());
+    }
+  }
+
+  /** Deletes the logs of deleted topics that a crash left behind. */
+  void finishDeletions(Set<Uuid> deleted) throws IOException {
+    for (PartitionLog log : List.copyOf(store.partitions())) {
+      if (deleted.contains(Ids.uuid(log.topicId()))) {
+        LOG.info("Deleting {}: its topic was deleted before the last shutdown", log.directory());
+        store.delete(log.topicPartition());
+      }
+    }
+  }
+
+  /** Warns of logs that belong to no topic and keeps them, unless they were never used. */
+  void reportStrays(MetadataImage image) throws IOException {
+    for (PartitionLog log : List.copyOf(store.partitions())) {
+      if (image.topics().getTopic(Ids.uuid(log.topicId())) != null
+          || log.topicPartition().equals(TopicPartition.METADATA)) {
+        continue;
+      }
+      if (isUnused(log)) {
+        LOG.info("Deleting {}, which an interrupted topic creation left empty", log.directory());
+        store.delete(log.topicPartition());
+      } else {
+        LOG.warn(
+            "{} has topic id {}, which is not in the metadata log. The directory is kept but not served.",
+            log.directory(),
+            log.topicId());
+      }
+    }
+  }
+
+  /** Whether nothing was ever appended to a log and its directory holds no other files. */
+  private boolean isUnused(PartitionLog log) throws IOException {
+    return log.view().end() == 0
+        && log.latestEpoch() < 0
+        && disk.list(log.directory()).stream()
+            .allMatch(name -> NEW_FILES.stream().anyMatch(name::endsWith));
+  }
+}

@@ -1,0 +1,112 @@
+package io.tidelog.replica;
+
+import io.tidelog.config.ConfigLookup;
+import io.tidelog.config.ServerSettings;
+import io.tidelog.metadata.NodeIdentity;
+import java.util.Collection;
+import java.util.LinkedHashSet;
+import java.util.List;
+import java.util.Map;
+import java.util.Objects;
+import java.util.Optional;
+import java.util.Set;
+import java.util.concurrent.ConcurrentHashMap;
+import java.util.concurrent.CopyOnWriteArrayList;
+import org.apache.kafka.common.Uuid;
+import org.apache.kafka.image.MetadataDelta;
+import org.apache.kafka.image.MetadataImage;
+
+/**
+ * What request handlers and coordinators read: the metadata image, and the topics with their local
+ * logs. Any thread may read; the values are immutable, and topic and image lookups take no lock.
+ */
+public final class MetadataCache {
+  private static final int REMEMBERED_DELETIONS = 1_000;
+
+  private final NodeIdentity node;
+  private final ServerSettings settings;
+  private final ConfigLookup configs;
+  private final Map<String, Topic> byName = new ConcurrentHashMap<>();
+  private final Map<Uuid, Topic> byId = new ConcurrentHashMap<>();
+  private final List<TopicsListener> listeners = new CopyOnWriteArrayList<>();
+
+  /** Oldest first. Guarded by this. */
+  private final Set<String> deletedNames = new LinkedHashSet<>();
+
+  private volatile MetadataImage image = MetadataImage.EMPTY;
+
+  MetadataCache(NodeIdentity node, ServerSettings settings) {
+    this.node = node;
+    this.settings = settings;
+    this.configs = new ConfigLookup(settings.explicit(), node.nodeId());
+  }
+
+  public Optional<Topic> find(String name) {
+    return Optional.ofNullable(byName.get(name));
+  }
+
+  public Optional<Topic> find(Uuid id) {
+    return Optional.ofNullable(byId.get(id));
+  }
+
+  /** All topics, including the internal ones, in no particular order. */
+  public Collection<Topic> all() {
+    return List.copyOf(byName.values());
+  }
+
+  /** Whether this name is among the last 1,000 deleted since startup and was not created again. */
+  public synchronized boolean wasRecentlyDeleted(String name) {
+    return deletedNames.contains(name);
+  }
+
+  /** The published state of the metadata log: topics, configs and features. */
+  public MetadataImage image() {
+    return image;
+  }
+
+  public NodeIdentity node() {
+    return node;
+  }
+
+  public ServerSettings settings() {
+    return settings;
+  }
+
+  public ConfigLookup configs() {
+    return configs;
+  }
+
+  /** Notifies the listener of every later change. */
+  public void addListener(TopicsListener listener) {
+    listeners.add(listener);
+  }
+
+  synchronized void put(Topic topic) {
+    byId.put(topic.id(), topic);
+    byName.put(topic.name(), topic);
+    deletedNames.remove(topic.name());
+  }
+
+  /** Returns the topics that were in the cache. */
+  synchronized List<Topic> remove(Set<Uuid> ids) {
+    List<Topic> removed = ids.stream().map(byId::remove).filter(Objects::nonNull).toList();
+    for (Topic topic : removed) {
+      if (byName.remove(topic.name(), topic)) {
+        deletedNames.add(topic.name());
+      }
+      if (deletedNames.size() > REMEMBERED_DELETIONS) {
+        deletedNames.remove(deletedNames.iterator().next());
+      }
+    }
+    return removed;
+  }
+
+  void setImage(MetadataImage next) {
+    image = next;
+  }
+
+  void notifyListeners(MetadataDelta delta, List<Topic> deleted) {
+    listeners.forEach(listener -> listener.changed(delta, image));
+    deleted.forEach(topic -> listeners.forEach(listener -> listener.deleted(topic)));
+  }
+}
