@@ -6,8 +6,8 @@ import java.io.IOException;
 import java.nio.ByteBuffer;
 
 /**
- * Copies bytes of a file to the start of an empty one. Pieces of zeros are left out where the file
- * system can have holes: a damaged file may claim more of them than the disk has room for.
+ * Copies a range of a file to the start of an empty one. Blocks of zeros are left as holes,
+ * because a corrupt file can be larger than the free space.
  */
 final class ByteCopy {
   private static final int PIECE_BYTES = 1 << 16;
@@ -20,15 +20,19 @@ final class ByteCopy {
     this.copy = copy;
   }
 
-  /** Those from one position up to another, all of which must be there. */
+  /** Copies the bytes between two positions, all of which must exist. */
   void of(long from, long to) throws IOException {
+    if (source instanceof DryRunFile original && copy instanceof DryRunFile view) {
+      view.copyFrom(original, from, to);
+      return;
+    }
     ByteBuffer piece = ByteBuffer.allocate(PIECE_BYTES);
     ByteBuffer zeros = ByteBuffer.allocate(PIECE_BYTES);
     for (long at = from; at < to; at += piece.limit()) {
       piece.clear().limit((int) Math.min(PIECE_BYTES, to - at));
       if (source.read(piece, at) < piece.limit()) {
         throw new EOFException(
-            "%s ends before byte %d, up to which it was to be copied".formatted(source.path(), to));
+            "Cannot copy %s: the file ends before byte %d".formatted(source.path(), to));
       }
       boolean isLast = at + piece.limit() == to;
       if (isLast || !piece.flip().equals(zeros.clear().limit(piece.limit()))) {

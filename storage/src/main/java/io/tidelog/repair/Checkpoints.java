@@ -23,7 +23,9 @@ import java.util.Map;
 import java.util.Set;
 import java.util.TreeMap;
 
-/** The checkpoints of a data directory: what they say, and how they become right again. */
+/**
+ * Reads and rewrites the offset checkpoints of a data directory.
+ */
 final class Checkpoints {
   private static final Set<FindingKind> UNREADABLE =
       EnumSet.of(
@@ -53,7 +55,7 @@ final class Checkpoints {
     this.disk = disk;
     this.directory = directory;
     this.partitions = partitions;
-    this.saved = SavedOffsets.read(disk, directory, (kind, toldByAFinding) -> {});
+    this.saved = SavedOffsets.read(disk, directory, (kind, reportedByVerify) -> {});
   }
 
   /**
@@ -88,8 +90,8 @@ final class Checkpoints {
     }
   }
 
-  /** Whether they were written by a clean stop, after the last record. */
-  boolean areOfCleanStop() {
+  /** Whether a clean shutdown wrote them. */
+  boolean isCleanShutdown() {
     return new CleanShutdownMarker(disk, directory).exists();
   }
 
@@ -98,19 +100,19 @@ final class Checkpoints {
     return offsets.get(kind).getOrDefault(partition, 0L);
   }
 
-  /** Where a log begins, as a start would find it. */
+  /** The log start offset that startup would choose. */
   HeardStart heard(Target target) throws IOException {
     return StartWitness.hear(disk, target.folder(), saved.of(target.partition()));
   }
 
-  /** What a partition had whose folder is gone. */
+  /** The offsets that a partition had before its directory went missing. */
   OffsetRange missing(TopicPartition partition) {
     KnownState known = saved.of(partition);
     return new OffsetRange(Math.max(0, known.start()), known.reached());
   }
 
-  /** Whether it can be read where logs begin. */
-  boolean tellStarts() {
+  /** Whether the log start offset checkpoint is readable. */
+  boolean hasLogStartOffsets() {
     return saved.has(Kind.LOG_START);
   }
 
@@ -130,7 +132,7 @@ final class Checkpoints {
     new OffsetCheckpoint(disk, directory, kind).write(lines);
   }
 
-  /** What is to be done. */
+  /** A step for each checkpoint that is corrupt or has a wrong entry. */
   List<RepairStep> steps(List<Finding> findings) {
     List<RepairStep> steps = new ArrayList<>();
     for (Kind kind : Kind.values()) {
@@ -146,7 +148,7 @@ final class Checkpoints {
             RepairStep.of(
                 RepairStep.Kind.REWRITE_CHECKPOINT,
                 file(kind),
-                "write it again: " + what(kind),
+                "rewrite the checkpoint " + what(kind),
                 quarantine -> rewrite(kind, quarantine)));
       }
     }
@@ -156,10 +158,10 @@ final class Checkpoints {
   private static String what(Kind kind) {
     return switch (kind) {
       case RECOVERY_POINT ->
-          "after a clean stop each log's end; else nothing, so that all is read again";
-      case LOG_START -> "where each log begins, as a start finds it; deleted records may come back";
-      case HIGH_WATERMARK -> "the lines that can be right, and for the rest the log's end";
-      case CLEANER -> "the lines that can be right; the rest is compacted again";
+          "with the log end offsets after a clean shutdown, otherwise empty to force a full recovery";
+      case LOG_START -> "with the log start offsets that startup would choose; deleted records may reappear";
+      case HIGH_WATERMARK -> "and replace invalid entries with the log end offset";
+      case CLEANER -> "without its invalid entries; those partitions are compacted again";
     };
   }
 
@@ -182,7 +184,7 @@ final class Checkpoints {
     }
     long end = target.end();
     return switch (kind) {
-      case RECOVERY_POINT -> areOfCleanStop() ? (Long) end : null;
+      case RECOVERY_POINT -> isCleanShutdown() ? (Long) end : null;
       case HIGH_WATERMARK -> known == null || known > end ? (Long) end : known;
       case LOG_START -> heard(target).start();
       case CLEANER -> known != null && known <= end ? known : null;

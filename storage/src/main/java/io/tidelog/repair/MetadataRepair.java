@@ -13,9 +13,8 @@ import java.util.Optional;
 import java.util.Set;
 
 /**
- * The metadata log is repaired like any other as long as no record is left out. A topic, a config
- * or a deletion that is cut out would be forgotten, and all that follows be refused: then the log
- * begins anew with what is known.
+ * The metadata log is repaired like any other log unless that would drop a record. Its records
+ * depend on earlier ones, so in that case it is rebuilt from what can be read.
  */
 final class MetadataRepair {
   private static final Set<FindingKind> LOST =
@@ -25,7 +24,7 @@ final class MetadataRepair {
           FindingKind.TOPIC_UNKNOWN);
   private static final Set<Kind> LEAVING_OUT =
       EnumSet.of(Kind.BRACKET, Kind.REMOVE_LOG, Kind.GO_ON_AT, Kind.NOTE_LOSS);
-  private static final Set<Kind> MENDING = EnumSet.of(Kind.RENAME_LOG, Kind.MEND_HEADER);
+  private static final Set<Kind> LOSSLESS = EnumSet.of(Kind.RENAME_LOG, Kind.MEND_HEADER);
 
   private final Optional<MetadataRenewal> renewal;
 
@@ -50,10 +49,10 @@ final class MetadataRepair {
     if (!isSomethingLost) {
       return usual;
     }
-    List<RepairStep> mends = usual.stream().filter(step -> MENDING.contains(step.kind())).toList();
-    return mends.isEmpty() && renewal.isPresent()
+    List<RepairStep> lossless = usual.stream().filter(step -> LOSSLESS.contains(step.kind())).toList();
+    return lossless.isEmpty() && renewal.isPresent()
         ? List.of(renewal.get().plan(log.disk(), log.folder()))
-        : mends;
+        : lossless;
   }
 
   /** An empty folder in the place of one that is gone; the next plan begins the log in it. */
@@ -61,7 +60,7 @@ final class MetadataRepair {
     return new RepairStep(
         Kind.RENEW_METADATA,
         missing,
-        "make it again, to begin it anew with the topics whose folders are here; their configs are lost",
+        "recreate the metadata log directory, to rebuild it from the partition directories; topic configs are lost",
         List.of(checkpoints.missing(TopicPartition.METADATA)),
         quarantine -> {
           disk.createDirectories(missing);

@@ -9,6 +9,7 @@ import io.tidelog.verify.Finding;
 import io.tidelog.verify.FindingKind;
 import java.io.IOException;
 import java.nio.file.Path;
+import java.time.InstantSource;
 import java.util.ArrayList;
 import java.util.EnumSet;
 import java.util.List;
@@ -17,8 +18,12 @@ import java.util.OptionalLong;
 import java.util.Set;
 import java.util.TreeSet;
 
-/** What is to be done for one partition, by what was found in its folder. */
+/**
+ * Turns the findings in one partition directory into the steps of one round.
+ */
 final class PartitionRepair {
+  static final String DELETE_LEFTOVER = "delete the file, which an interrupted operation left";
+
   private static final Set<FindingKind> OF_LOG =
       EnumSet.of(
           FindingKind.BATCH_DAMAGED,
@@ -47,18 +52,20 @@ final class PartitionRepair {
 
   private final Target target;
   private final Checkpoints checkpoints;
-  private final CacheRepair caches;
+  private final DerivedFilesRepair derived;
   private final Set<FindingKind> kinds = EnumSet.noneOf(FindingKind.class);
   private final List<Finding> findings;
+  private final InstantSource clock;
   private final List<RepairStep> steps = new ArrayList<>();
 
   /**
-   * @param findings those of files in the folder
+   * @param findings the findings about the partition's files
    */
-  PartitionRepair(Target target, Checkpoints checkpoints, List<Finding> findings) {
+  PartitionRepair(Target target, Checkpoints checkpoints, List<Finding> findings, InstantSource clock) {
+    this.clock = clock;
     this.target = target;
     this.checkpoints = checkpoints;
-    this.caches = new CacheRepair(target);
+    this.derived = new DerivedFilesRepair(target);
     this.findings = findings;
     findings.forEach(finding -> kinds.add(finding.kind()));
   }
@@ -68,8 +75,7 @@ final class PartitionRepair {
   }
 
   /**
-   * The steps, in the order in which they are to be done. What is beside the logs is planned once
-   * these are sound: then the next plan has it.
+   * The steps in order. Derived files wait for a round in which the segments need no step.
    */
   List<RepairStep> steps() throws IOException {
     SwapRepair swap = new SwapRepair(target);
@@ -83,25 +89,25 @@ final class PartitionRepair {
       return steps;
     }
     if (has(OF_LOG)) {
-      new DurableDamage(target, checkpoints, findings).plan().ifPresent(steps::add);
+      new RecoveryPointRepair(target, checkpoints, findings).plan().ifPresent(steps::add);
       logs();
     }
     if (steps.isEmpty() && (has(OF_GAP) || has(OF_LOG))) {
       List<Finding> gaps = findings.stream().filter(gap -> OF_GAP.contains(gap.kind())).toList();
-      new LastOffset(target, checkpoints, gaps).step().ifPresent(steps::add);
+      new LastBatchRepair(target, checkpoints, gaps).step().ifPresent(steps::add);
     }
     if (steps.isEmpty() && kinds.contains(FindingKind.EPOCH_FALLS)) {
-      steps.addAll(EpochMend.of(target));
+      steps.addAll(BatchEpochRepair.of(target));
     }
-    if (steps.isEmpty() && checkpoints.tellStarts()) {
-      new StartRepair(target, checkpoints).step().ifPresent(steps::add);
+    if (steps.isEmpty() && checkpoints.hasLogStartOffsets()) {
+      new LogStartRepair(target, checkpoints).step().ifPresent(steps::add);
     }
     if (steps.isEmpty()) {
       endMissing();
       if (has(OF_LOSS)) {
-        new LossNote(target).step().ifPresent(steps::add);
+        new LostOffsetsRepair(target, clock).step().ifPresent(steps::add);
       }
-      caches();
+      derivedFiles();
     }
     return steps;
   }
@@ -109,34 +115,34 @@ final class PartitionRepair {
   private void leftovers() {
     for (Finding finding : findings) {
       if (finding.kind() == FindingKind.LEFTOVER && !target.disk().isDirectory(finding.file())) {
-        remove(finding.file(), "remove it: an interrupted step left it");
+        remove(finding.file(), DELETE_LEFTOVER);
       } else if (finding.kind() == FindingKind.LOG_MISSING) {
         orphans(finding);
       }
     }
   }
 
-  /** The names of what is left over may tell more than the checkpoints. */
+  /** The names of the remaining files may show a higher end offset than the checkpoints. */
   private void allLogsMissing() throws IOException {
     if (target.logs().isEmpty()) {
       OffsetRange noted = checkpoints.missing(target.partition());
       long reached = SegmentFiles.reached(target.disk().list(target.folder()));
       if (reached > noted.end()) {
-        steps.add(caches.goOnBehind(new OffsetRange(noted.start(), reached)));
+        steps.add(derived.continueAfter(new OffsetRange(noted.start(), reached)));
       }
     }
   }
 
-  /** Logs that belong elsewhere go before others are judged by them. */
+  /** Stray segments go first, because they make their neighbours look wrong. */
   private void strays() {
     for (Finding finding : findings) {
       if (finding.kind() == FindingKind.LOG_STRAY) {
         long base = SegmentFiles.baseOffset(name(finding), SegmentFiles.LOG).orElseThrow();
         List<String> suffixes = SegmentFiles.DATA_SUFFIXES;
-        for (int i = suffixes.size() - 1; i >= 0; i--) { // an index without its log tells of a loss
+        for (int i = suffixes.size() - 1; i >= 0; i--) { // .log last: a lone index means loss
           Path file = target.path(base, suffixes.get(i));
           if (target.disk().exists(file)) {
-            remove(file, "remove it: the log before it has all of its offsets");
+            remove(file, "delete the file: the previous segment holds all of its offsets");
           }
         }
       }
@@ -158,7 +164,7 @@ final class PartitionRepair {
     };
   }
 
-  /** The indexes of a log that is gone. */
+  /** The indexes of a segment whose {@code .log} is missing. */
   private void orphans(Finding missing) {
     String log = missing.file().getFileName().toString();
     OptionalLong base = SegmentFiles.baseOffset(log, SegmentFiles.LOG);
@@ -169,11 +175,11 @@ final class PartitionRepair {
             new RepairStep(
                 RepairStep.Kind.REMOVE_LEFTOVER,
                 file,
-                "remove it: its log is gone",
+                "delete the index: its .log file is missing",
                 missing.offsets().stream().toList(),
                 quarantine -> {
                   if (suffix.equals(SegmentFiles.TXN_INDEX)) {
-                    caches.keepAborted(base.orElseThrow());
+                    derived.keepAborted(base.orElseThrow());
                   }
                   removal(file).run(quarantine);
                 }));
@@ -183,19 +189,19 @@ final class PartitionRepair {
 
   private void logs() throws IOException {
     NavigableSet<Long> bases = new TreeSet<>(target.logs());
-    Copies copies = new Copies(target, bases);
+    DuplicateBatches copies = new DuplicateBatches(target, bases);
     for (long base : bases) {
       Long next = copies.nextThatCounts(base);
       long end = next == null ? LogPart.OPEN : next;
-      LogSurvey contents = LogSurvey.read(target.disk(), target.folder(), base, end);
-      LogName name = new LogName(target, bases, base);
+      SegmentScan contents = SegmentScan.read(target.disk(), target.folder(), base, end);
+      SegmentNameRepair name = new SegmentNameRepair(target, bases, base);
       if (name.isWrong(contents)) {
         name.rename().ifPresent(steps::add);
         continue;
       }
       Long follower = bases.higher(base);
       steps.addAll(
-          new LogRepair(
+          new SegmentRepair(
                   target,
                   contents,
                   copies,
@@ -205,31 +211,42 @@ final class PartitionRepair {
     }
   }
 
-  /** The log ends before an offset up to which it was on disk once. */
+  /** The log ends before its recovery point. */
   private void endMissing() {
     for (Finding finding : findings) {
       if (finding.kind() == FindingKind.END_MISSING) {
-        steps.add(caches.goOnBehind(finding.offsets().orElseThrow()));
+        steps.add(derived.continueAfter(finding.offsets().orElseThrow()));
       }
     }
   }
 
-  private void caches() throws IOException {
+  private void derivedFiles() throws IOException {
     for (Finding finding : findings) {
       if (OF_SNAPSHOT.contains(finding.kind()) && isSnapshot(finding.file())) {
-        steps.add(caches.removeSnapshot(finding.file(), finding.kind().meaning()));
+        steps.add(derived.removeSnapshot(finding.file()));
       }
     }
     basesOf(EnumSet.of(FindingKind.TXN_INDEX_WRONG))
-        .forEach(base -> steps.add(caches.aborted(base)));
-    // after these: who makes an index durable opens the aborted transactions too
-    basesOf(OF_INDEX).forEach(base -> steps.add(caches.indexes(base)));
+        .forEach(base -> steps.add(derived.aborted(base)));
+    // After .txnindex, because syncing the indexes opens that file too.
+    for (long base : basesOf(OF_INDEX)) {
+      if (!hasOldFormat(base)) {
+        steps.add(derived.indexes(base));
+      }
+    }
     if (has(OF_EPOCHS)) {
-      steps.add(caches.epochs(checkpoints.heard(target).start()));
+      steps.add(derived.epochs(checkpoints.heard(target).start()));
     }
     if (has(OF_SNAPSHOT)) {
-      steps.add(caches.snapshotAtEnd());
+      steps.add(derived.snapshotAtEnd());
     }
+  }
+
+  /** Only Kafka can index messages of format 0 and 1. */
+  private boolean hasOldFormat(long base) {
+    Path log = target.path(base, SegmentFiles.LOG);
+    return findings.stream()
+        .anyMatch(finding -> finding.kind() == FindingKind.OLD_FORMAT && finding.file().equals(log));
   }
 
   private boolean isSnapshot(Path file) {

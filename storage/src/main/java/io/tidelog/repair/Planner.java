@@ -4,6 +4,7 @@ import io.tidelog.checkpoint.PartitionFolder;
 import io.tidelog.checkpoint.TopicPartition;
 import io.tidelog.disk.Disk;
 import io.tidelog.log.LogSettings;
+import io.tidelog.segment.SegmentFiles;
 import io.tidelog.verify.Finding;
 import io.tidelog.verify.FindingKind;
 import io.tidelog.verify.Severity;
@@ -12,7 +13,9 @@ import io.tidelog.verify.Verifier;
 import io.tidelog.verify.VerifyOptions;
 import java.io.IOException;
 import java.nio.file.Path;
+import java.time.InstantSource;
 import java.util.ArrayList;
+import java.util.HashSet;
 import java.util.Collection;
 import java.util.EnumSet;
 import java.util.List;
@@ -22,7 +25,9 @@ import java.util.Set;
 import java.util.TreeMap;
 import java.util.TreeSet;
 
-/** Checks a directory and makes steps of what is found. */
+/**
+ * Verifies a directory and turns the findings into the steps of one round.
+ */
 final class Planner {
   private static final Set<FindingKind> OF_TOPIC_ID =
       EnumSet.of(
@@ -34,16 +39,27 @@ final class Planner {
   private final Path directory;
   private final VerifyOptions options;
   private final MetadataRepair metadata;
+  private final InstantSource clock;
+  private final Set<Path> assumedIndexes = new HashSet<>();
   private Optional<TopicCatalog> topics = Optional.empty();
 
-  Planner(Disk disk, Path directory, VerifyOptions options, Optional<MetadataRenewal> renewal) {
+  Planner(Disk disk, Path directory, VerifyOptions options, Optional<MetadataRenewal> renewal, InstantSource clock) {
+    this.clock = clock;
     this.disk = disk;
     this.directory = directory;
     this.options = options;
     this.metadata = new MetadataRepair(renewal);
   }
 
-  Repair.Plan plan() throws IOException {
+  /** Ignores findings about a segment's indexes from now on, as if they had been rebuilt. */
+  void assumeIndexed(Path log) {
+    long base = SegmentFiles.baseOffset(log.getFileName().toString(), SegmentFiles.LOG).orElseThrow();
+    assumedIndexes.add(SegmentFiles.path(log.getParent(), base, SegmentFiles.OFFSET_INDEX));
+    assumedIndexes.add(SegmentFiles.path(log.getParent(), base, SegmentFiles.TIME_INDEX));
+  }
+
+  /** The steps that can run now; if there are none, the findings that remain. */
+  Repair.Plan nextRound() throws IOException {
     List<Finding> unknown = UnreadableFiles.checkpointsIn(disk, directory);
     if (!unknown.isEmpty()) {
       return new Repair.Plan(List.of(), unknown);
@@ -56,6 +72,7 @@ final class Planner {
     } catch (IOException unreadable) {
       return new Repair.Plan(List.of(), filesBehind(unreadable, targets.values()));
     }
+    findings.removeIf(finding -> assumedIndexes.contains(finding.file()));
     List<Finding> beyond = new ArrayList<>();
     Set<TopicPartition> readable = new TreeSet<>(targets.keySet());
     for (Target target : targets.values()) {
@@ -63,7 +80,7 @@ final class Planner {
       if (!unreadable.isEmpty()) {
         beyond.addAll(unreadable);
         readable.remove(target.partition());
-        findings.removeIf(finding -> isOf(target, finding)); // they follow from it, or may
+        findings.removeIf(finding -> isOf(target, finding)); // the unreadable file may cause them
       }
     }
     List<RepairStep> steps = new ArrayList<>();
@@ -72,7 +89,7 @@ final class Planner {
     for (TopicPartition partition : readable) {
       Target target = targets.get(partition);
       List<Finding> own = findings.stream().filter(finding -> isOf(target, finding)).toList();
-      List<RepairStep> usual = new PartitionRepair(target, checkpoints, own).steps();
+      List<RepairStep> usual = new PartitionRepair(target, checkpoints, own, clock).steps();
       steps.addAll(
           partition.equals(TopicPartition.METADATA)
               ? metadata.steps(target, usual, findings)
@@ -82,8 +99,8 @@ final class Planner {
       }
     }
     steps.addAll(missingFolders(findings, checkpoints));
-    boolean areLogsSound = steps.isEmpty();
-    if (areLogsSound) {
+    boolean areLogsValid = steps.isEmpty();
+    if (areLogsValid) {
       steps.addAll(checkpoints.steps(findings));
     }
     for (Finding finding : findings) {
@@ -121,18 +138,18 @@ final class Planner {
             .flatMap(catalog -> catalog.find(target.partition().topic()))
             .filter(topic -> topic.cleanup() == TopicCatalog.Cleanup.COMPACT)
             .isPresent();
-    return isCompacted ? steps : new CutAtStart(target, checkpoints).toldIn(steps);
+    return isCompacted ? steps : new StartupTruncation(target, checkpoints).addTo(steps);
   }
 
   private Optional<TopicCatalog> topics() {
     try {
       return options.topics().read(disk, List.of(directory));
-    } catch (IOException toldByTheCheck) {
+    } catch (IOException reportedByVerify) {
       return Optional.empty();
     }
   }
 
-  /** Which files stop a check. */
+  /** The files that made verification fail. */
   private static List<Finding> filesBehind(IOException unreadable, Collection<Target> targets)
       throws IOException {
     List<Finding> files = new ArrayList<>();
@@ -145,19 +162,19 @@ final class Planner {
     return files;
   }
 
-  /** A folder in the place of one that is gone, with nothing but the offset where it goes on. */
+  /** Recreates a missing partition directory with an empty segment at its last known offset. */
   private RepairStep folder(Path missing, Checkpoints checkpoints) {
     TopicPartition partition =
         PartitionFolder.parse(missing.getFileName().toString()).orElseThrow().partition();
     Target target = new Target(disk, partition, missing, intervalOf(partition));
-    return new CacheRepair(target).goOnBehind(checkpoints.missing(partition));
+    return new DerivedFilesRepair(target).continueAfter(checkpoints.missing(partition));
   }
 
   private RepairStep leftover(Path file) {
     return RepairStep.of(
         RepairStep.Kind.REMOVE_LEFTOVER,
         file,
-        "remove it: an interrupted step left it",
+        PartitionRepair.DELETE_LEFTOVER,
         quarantine -> {
           if (disk.exists(file)) { // a step before this one may have removed it
             quarantine.keep(file);

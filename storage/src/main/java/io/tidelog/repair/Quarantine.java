@@ -6,11 +6,14 @@ import java.io.IOException;
 import java.nio.file.Path;
 
 /**
- * The folder that keeps what a repair takes away: one folder for each run, numbered from 1, and in
- * it the names of the directory. A file of which a part is taken has the bytes in its name: {@code
- * <file>.<from>-<to>}. What lies there is durable before the original is changed.
+ * Keeps copies of what a repair removes or replaces. Each run gets a directory, numbered from 1,
+ * that mirrors the data directory. A copy of a byte range is named {@code <file>.<from>-<to>}. A
+ * copy is durable before the original changes.
  */
 public final class Quarantine {
+  /** Keeps nothing: for a dry run. */
+  static final Quarantine NONE = new Quarantine(null, null, null);
+
   private final Disk disk;
   private final Path directory;
   private final Path run;
@@ -22,10 +25,10 @@ public final class Quarantine {
   }
 
   /**
-   * The folder of the next run. Nothing is made before something is to be kept.
+   * The quarantine of the next run. Its directory is created with the first copy.
    *
    * @param directory what is repaired
-   * @param folder where the runs' folders lie; outside of every data directory
+   * @param folder the parent of all runs; outside every data directory
    */
   static Quarantine next(Disk disk, Path directory, Path folder) throws IOException {
     int number = 1;
@@ -37,14 +40,14 @@ public final class Quarantine {
 
   /** Keeps a copy of a file; no effect if there is no such file. */
   public void keep(Path file) throws IOException {
-    if (disk.exists(file) && disk.sizeBytes(file) > 0) {
+    if (run != null && disk.exists(file) && disk.sizeBytes(file) > 0) {
       copy(file, 0, disk.sizeBytes(file), place(file, ""));
     }
   }
 
   /** Keeps a copy of bytes of a file. */
   void keep(Path file, long from, long to) throws IOException {
-    if (from < to) {
+    if (run != null && from < to) {
       copy(file, from, to, place(file, "." + from + "-" + to));
     }
   }
@@ -65,7 +68,7 @@ public final class Quarantine {
 
   private void copy(Path file, long from, long to, Path target) throws IOException {
     if (disk.exists(target)) {
-      return; // kept already: the first copy is the one of before the repair
+      return; // the first copy has the state before the repair
     }
     try (DiskFile source = disk.openReadOnly(file);
         DiskFile copy = disk.create(target)) {

@@ -3,56 +3,76 @@ package io.tidelog.repair;
 import io.tidelog.disk.Disk;
 import io.tidelog.disk.DiskLock;
 import io.tidelog.disk.DiskLockedException;
-import io.tidelog.disk.ReadOnlyDisk;
+import io.tidelog.producer.OffsetRange;
 import io.tidelog.segment.SegmentFiles;
 import io.tidelog.verify.Finding;
 import io.tidelog.verify.VerifyOptions;
 import java.io.IOException;
 import java.nio.file.Path;
+import java.time.InstantSource;
+import java.util.ArrayList;
+import java.util.IdentityHashMap;
 import java.util.List;
+import java.util.Map;
 import java.util.Optional;
 import java.util.function.Consumer;
 
 /**
- * Repairs a data directory that nobody uses: what a check finds becomes steps, and these are done
- * until a check finds nothing that a step can help. First come the logs, then what is made from
- * them.
+ * Repairs a data directory that no broker uses. Each round verifies the directory, turns the
+ * findings into steps and runs them, until no finding has a step. Segments are repaired first, then
+ * the files derived from them.
+ *
+ * <p>{@link #plan} runs the same rounds as {@link #apply} on an in-memory view of the directory.
  */
 public final class Repair {
-  private static final int MOST_ROUNDS = 8;
+  private static final int MAX_ROUNDS = 16;
   private static final String LOCK = ".lock";
+
+  /** A plan that holds this much stops building indexes in memory and assumes they are right. */
+  private static final long MAX_DRY_RUN_BYTES = 32 << 20;
 
   private final Disk disk;
   private final Path directory;
   private final VerifyOptions options;
   private final Optional<MetadataRenewal> renewal;
+  private final InstantSource clock;
 
   private Repair(
-      Disk disk, Path directory, VerifyOptions options, Optional<MetadataRenewal> renewal) {
+      Disk disk,
+      Path directory,
+      VerifyOptions options,
+      Optional<MetadataRenewal> renewal,
+      InstantSource clock) {
     this.disk = disk;
     this.directory = directory;
     this.options = options;
     this.renewal = renewal;
+    this.clock = clock;
   }
 
   /**
    * @param directory a data directory
-   * @param options how it is checked
+   * @param options how to verify it
    */
   public Repair(Disk disk, Path directory, VerifyOptions options) {
-    this(disk, directory, options, Optional.empty());
+    this(disk, directory, options, Optional.empty(), InstantSource.system());
   }
 
-  /** The same, where damaged metadata can be begun anew. */
+  /** Returns a repair that can also rebuild a damaged metadata log. */
   public Repair with(MetadataRenewal other) {
-    return new Repair(disk, directory, options, Optional.of(other));
+    return new Repair(disk, directory, options, Optional.of(other), clock);
+  }
+
+  /** Returns a repair that dates lost offsets by this clock. */
+  public Repair withClock(InstantSource other) {
+    return new Repair(disk, directory, options, renewal, other);
   }
 
   /**
-   * What would be done.
+   * What a repair would do.
    *
-   * @param steps in the order in which they are done; more may follow from them
-   * @param beyond what is wrong and no step helps
+   * @param steps all steps, in the order in which they run
+   * @param beyond the warnings and damage that remain afterwards, because no step fixes them
    */
   public record Plan(List<RepairStep> steps, List<Finding> beyond) {
     public Plan {
@@ -64,56 +84,106 @@ public final class Repair {
     public boolean isSound() {
       return steps.isEmpty() && beyond.isEmpty();
     }
+
+    /** The offsets that the steps give up, by partition directory, as sorted disjoint ranges. */
+    public Map<Path, List<OffsetRange>> lostOffsets() {
+      LossLedger ledger = new LossLedger();
+      steps.forEach(ledger::add);
+      return ledger.byPartition();
+    }
   }
 
   /**
-   * Looks, and changes nothing.
+   * Lists every step that {@link #apply} would run, and changes nothing.
    *
-   * @throws DiskLockedException if somebody uses the directory, so that a plan would be outdated
-   * @throws PartitionFolderException if it is the folder of a single partition
+   * @throws DiskLockedException if the directory is in use, so that a plan would be outdated
+   * @throws PartitionFolderException if it is the directory of a single partition
    */
   public Plan plan() throws IOException {
-    requireDataDirectory();
-    requireUnused();
-    return planner(new ReadOnlyDisk(disk)).plan();
+    return planAll(List.of(this)).get(0);
   }
 
   /**
-   * Does what a plan says, and what follows from it, and looks again. Nobody can use the directory
-   * from before the first look until after the last one: what a step does holds for the bytes that
-   * were looked at.
+   * Plans the repairs of one broker's directories in order. Each plan sees what the earlier ones
+   * would change, such as a rebuilt metadata log.
+   */
+  public static List<Plan> planAll(List<Repair> repairs) throws IOException {
+    Map<Disk, DryRunDisk> views = new IdentityHashMap<>();
+    List<Plan> plans = new ArrayList<>();
+    for (Repair repair : repairs) {
+      plans.add(repair.dryRun(views.computeIfAbsent(repair.disk, DryRunDisk::new), MAX_DRY_RUN_BYTES));
+    }
+    return plans;
+  }
+
+  Plan dryRun(DryRunDisk view, long maxBytes) throws IOException {
+    requireDataDirectory();
+    requireUnused();
+    Planner planner = planner(view);
+    List<RepairStep> steps = new ArrayList<>();
+    Plan left =
+        runRounds(
+            planner,
+            step -> {
+              steps.add(step);
+              if (step.kind() == RepairStep.Kind.REBUILD_INDEXES
+                  && view.writtenBytes() >= maxBytes) {
+                planner.assumeIndexed(step.file());
+              } else {
+                step.work().run(Quarantine.NONE);
+              }
+            });
+    return new Plan(steps, left.beyond);
+  }
+
+  /**
+   * Runs the steps that {@link #plan} lists. The directory is locked from the first read to the
+   * last, because a step is only valid for the bytes that were read.
    *
-   * @param quarantine the folder that gets a folder with the copies of this run
-   * @param listener told of each step before it is done
-   * @return what is left: sound, or beyond help
-   * @throws DiskLockedException if somebody uses the directory
-   * @throws PartitionFolderException if it is the folder of a single partition
+   * @param quarantine gets a numbered subdirectory with copies of what this run removes or replaces
+   * @param listener called before each step runs
+   * @return what is left to do; nothing if the directory is now valid
+   * @throws DiskLockedException if the directory is in use
+   * @throws PartitionFolderException if it is the directory of a single partition
    */
   public Plan apply(Path quarantine, Consumer<RepairStep> listener) throws IOException {
     requireDataDirectory();
     Path lockFile = directory.resolve(LOCK);
     DiskLock lock = disk.lock(lockFile);
     try (lock) {
-      Disk ours = new LockHolderDisk(disk, lockFile);
-      Planner planner = planner(ours);
-      Quarantine kept = Quarantine.next(ours, directory, quarantine);
-      Plan plan = planner.plan();
-      for (int round = 0; round < MOST_ROUNDS && !plan.steps.isEmpty(); round++) {
-        for (RepairStep step : plan.steps) {
-          listener.accept(step);
-          step.work().run(kept);
-        }
-        plan = planner.plan();
-      }
-      return plan;
+      Disk locked = new LockHolderDisk(disk, lockFile);
+      Quarantine copies = Quarantine.next(locked, directory, quarantine);
+      return runRounds(
+          planner(locked),
+          step -> {
+            listener.accept(step);
+            step.work().run(copies);
+          });
     }
   }
 
-  private Planner planner(Disk as) {
-    return new Planner(as, directory, options, renewal);
+  @FunctionalInterface
+  private interface StepRunner {
+    void run(RepairStep step) throws IOException;
   }
 
-  /** What a partition is to be is told by its data directory, and the lock is there too. */
+  private static Plan runRounds(Planner planner, StepRunner runner) throws IOException {
+    LossLedger ledger = new LossLedger();
+    Plan next = planner.nextRound();
+    for (int round = 0; round < MAX_ROUNDS && !next.steps.isEmpty(); round++) {
+      for (RepairStep step : next.steps) {
+        runner.run(ledger.add(step));
+      }
+      next = planner.nextRound();
+    }
+    return next;
+  }
+
+  private Planner planner(Disk view) {
+    return new Planner(view, directory, options, renewal, clock);
+  }
+
+  /** A partition cannot be repaired alone: its checkpoints and the lock are one level up. */
   private void requireDataDirectory() throws IOException {
     for (String name : disk.list(directory)) {
       if (SegmentFiles.baseOffset(name, SegmentFiles.LOG).isPresent()) {
@@ -129,8 +199,8 @@ public final class Repair {
         disk.lock(lockFile).close();
       } catch (DiskLockedException used) {
         throw used;
-      } catch (IOException notOurs) {
-        // Who may only read can look all the same.
+      } catch (IOException readOnly) {
+        // A user who cannot write the lock file can still get a plan.
       }
     }
   }

@@ -6,40 +6,39 @@ import java.nio.file.Path;
 import java.util.List;
 
 /**
- * One thing that repair does. It can be done again after it was interrupted, or what is left to do
- * is found by the next plan.
+ * One change that a repair makes. After an interruption, the next repair repeats or completes it.
  *
- * @param kind what it is
- * @param file what it changes
- * @param does what it does, as a sentence without subject and full stop
- * @param lost the offsets whose records nobody can read afterwards, nor could without it
- * @param work the doing
+ * @param kind the type of change
+ * @param file the file or partition directory that it changes
+ * @param does a description in the imperative, without a full stop
+ * @param lost the offsets whose records it gives up; no earlier step of the run lists them
+ * @param work makes the change
  */
 public record RepairStep(Kind kind, Path file, String does, List<OffsetRange> lost, Work work) {
 
-  /** What a step is. In the order in which the steps of a partition are done. */
+  /** The types of step, in the order in which they run for a partition. */
   public enum Kind {
-    /** What an interrupted step left goes. */
+    /** Deletes a file that an interrupted operation left. */
     REMOVE_LEFTOVER,
-    /** Compacted segments take the place of others, or go, as a start would do it. */
+    /** Completes or rolls back an interrupted compaction, as startup does. */
     SETTLE_SWAP,
-    /** A log gets the name that its batches say. */
+    /** Renames a segment after the base offset of its first batch. */
     RENAME_LOG,
-    /** Fields of a batch's header that lie outside of its CRC become right again. */
+    /** Corrects batch header fields that the CRC does not cover. */
     MEND_HEADER,
-    /** A log ends with its last sound batch. */
+    /** Truncates a segment after its last valid batch. */
     CUT_TAIL,
-    /** A damaged stretch is taken out of a log; what follows becomes a segment of its own. */
+    /** Removes a corrupt range; the batches after it become a new segment. */
     BRACKET,
-    /** A log without any sound batch goes. */
+    /** Deletes a segment that has no valid batch. */
     REMOVE_LOG,
-    /** The metadata log begins anew with what is left of it. */
+    /** Rebuilds the metadata log from its readable records. */
     RENEW_METADATA,
-    /** The log goes on at an offset that was given out already. */
+    /** Creates an empty segment, so that lost offsets are not reused. */
     GO_ON_AT,
-    /** What tells where a log begins says the same again. */
+    /** Writes the same log start offset to both checkpoints that hold it. */
     SETTLE_START,
-    /** Offsets that are missing between logs are noted as gone. */
+    /** Records the gaps between segments as lost. */
     NOTE_LOSS,
     REBUILD_INDEXES,
     REBUILD_EPOCHS,
@@ -50,19 +49,23 @@ public record RepairStep(Kind kind, Path file, String does, List<OffsetRange> lo
     REWRITE_CHECKPOINT
   }
 
-  /** What is done to the disk. */
+  /** The change to the files. */
   @FunctionalInterface
   public interface Work {
     /**
-     * Does it.
+     * Makes the change.
      *
-     * @param quarantine where copies go of what is cut or replaced
+     * @param quarantine gets copies of what is removed or replaced
      */
     void run(Quarantine quarantine) throws IOException;
   }
 
   public RepairStep {
     lost = List.copyOf(lost);
+  }
+
+  RepairStep withLost(List<OffsetRange> others) {
+    return new RepairStep(kind, file, does, others, work);
   }
 
   static RepairStep of(Kind kind, Path file, String does, Work work) {

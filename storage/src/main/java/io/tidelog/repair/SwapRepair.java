@@ -8,8 +8,8 @@ import java.nio.file.Path;
 import java.util.List;
 
 /**
- * Segments of a compaction that were about to take the place of others. They do so as at a start,
- * before anything else is looked at: what they replace may seem wrong and is going anyway.
+ * Finishes an interrupted compaction as startup does. It runs first, because the segments that are
+ * about to be replaced may look wrong.
  */
 final class SwapRepair {
   private static final List<String> ENDINGS =
@@ -37,7 +37,7 @@ final class SwapRepair {
     return RepairStep.of(
         Kind.SETTLE_SWAP,
         target.folder(),
-        "finish or undo, as a start does, the swap of compacted segments that was interrupted",
+        "complete or roll back the interrupted compaction (.swap files), as startup does",
         quarantine -> {
           for (Path file : files) {
             quarantine.keep(file);

@@ -88,9 +88,17 @@ record Target(Disk disk, TopicPartition partition, Path folder, int indexInterva
 
   /** The offset after the last batch of a log that is sound, its base offset if it has none. */
   long endOf(long baseOffset) throws IOException {
-    long[] end = {baseOffset};
-    eachBatch(baseOffset, (position, header) -> end[0] = header.nextOffset());
-    return end[0];
+    long[] end = {baseOffset, 0};
+    eachBatch(
+        baseOffset,
+        (position, header) -> {
+          end[0] = header.nextOffset();
+          end[1] = (long) position + header.sizeBytes();
+        });
+    // The remaining bytes may be messages of format 0 or 1.
+    return end[1] == disk.sizeBytes(path(baseOffset, SegmentFiles.LOG))
+        ? end[0]
+        : Math.max(end[0], SegmentScan.read(disk, folder, baseOffset, LogPart.OPEN).nextOffset());
   }
 
   /** Where the log ends: after its last sound batch, or where an empty last segment begins. */
@@ -98,7 +106,7 @@ record Target(Disk disk, TopicPartition partition, Path folder, int indexInterva
     NavigableSet<Long> bases = logs();
     return bases.isEmpty()
         ? 0
-        : LogSurvey.read(disk, folder, bases.last(), LogPart.OPEN).nextOffset();
+        : SegmentScan.read(disk, folder, bases.last(), LogPart.OPEN).nextOffset();
   }
 
   /** Whether a file in a partition's folder has the name of one that a broker reads. */

@@ -44,7 +44,7 @@ final class TopicIdRepair {
                 RepairStep.of(
                     Kind.RESTORE_TOPIC_ID,
                     file,
-                    "write it again with the topic's id, " + id,
+                    "rewrite the file with topic id " + id,
                     quarantine -> {
                       quarantine.keep(file);
                       new PartitionMetadata(target.disk(), target.folder()).write(id);

@@ -76,6 +76,6 @@ final class UnreadableFiles {
         0,
         Optional.empty(),
         found,
-        "a file to read; what lies beside it is left as it is");
+        "a readable file; the files beside it are left unchanged");
   }
 }

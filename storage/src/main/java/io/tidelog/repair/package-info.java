@@ -1,13 +1,12 @@
 /**
- * Job: makes a damaged directory one that verifies, from what is sound in its logs. Says first what
- * it would do and which offsets are lost; keeps a copy of all that it cuts or replaces; and leaves
- * at every moment a directory that the next run completes.
+ * Job: repairs a damaged data directory from its valid batches. It lists every step and every lost
+ * offset first, keeps a copy of all that it removes or replaces, and can be interrupted and run again.
  *
  * <p>Start reading at: {@link io.tidelog.repair.Repair}, then {@link
- * io.tidelog.repair.PartitionRepair} and {@link io.tidelog.repair.LogRepair}.
+ * io.tidelog.repair.PartitionRepair} and {@link io.tidelog.repair.SegmentRepair}.
  *
  * <p>Uses: verify, recovery, log, segment, producer, checkpoint, record, disk.
  *
- * <p>Threads: one, for a directory whose lock it holds while it changes something.
+ * <p>Threads: one, which holds the directory's lock while it changes files.
  */
 package io.tidelog.repair;

@@ -156,7 +156,7 @@ class RepairOfHarmTest {
       Repair repair = new Repair(disk, FOLDER, OPTIONS);
       assertThatThrownBy(repair::plan)
           .isInstanceOf(PartitionFolderException.class)
-          .hasMessageStartingWith(FOLDER + " is the folder of one partition; name the data");
+          .hasMessageStartingWith(FOLDER + " is a partition directory. Pass its parent");
       assertThatThrownBy(() -> repair.apply(SmallDirectory.QUARANTINE, step -> {}))
           .isInstanceOf(PartitionFolderException.class);
     }

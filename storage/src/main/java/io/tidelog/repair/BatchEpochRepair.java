@@ -15,10 +15,10 @@ import java.util.Map;
 import java.util.TreeMap;
 
 /**
- * The leader epoch of a batch lies outside of its CRC. Epochs do not fall: the fewest batches that
- * must be wrong for the others to be in order get the epoch of the batch before them.
+ * Corrects the leader epochs of batches, which the CRC does not cover. Epochs never decrease, so the
+ * smallest set of batches that breaks the order gets the epoch of the preceding batch.
  */
-final class EpochMend {
+final class BatchEpochRepair {
   private final Target target;
   private final List<Stamp> stamps = new ArrayList<>();
 
@@ -29,18 +29,18 @@ final class EpochMend {
     }
   }
 
-  private EpochMend(Target target) {
+  private BatchEpochRepair(Target target) {
     this.target = target;
   }
 
   /** What makes the epochs of a partition's batches rise. */
   static List<RepairStep> of(Target target) throws IOException {
-    EpochMend mend = new EpochMend(target);
+    BatchEpochRepair repair = new BatchEpochRepair(target);
     for (long base : target.logs()) {
       Path log = target.path(base, SegmentFiles.LOG);
-      target.eachBatch(base, (position, header) -> mend.add(log, position, header));
+      target.eachBatch(base, (position, header) -> repair.add(log, position, header));
     }
-    return mend.steps();
+    return repair.steps();
   }
 
   private void add(Path log, int position, RecordBatch header) {
@@ -77,13 +77,13 @@ final class EpochMend {
   private RepairStep step(Stamp stamp, int epoch) {
     String batches =
         stamp.batches == 1
-            ? "the header of the batch at byte %d, whose records are".formatted(stamp.from)
-            : "the headers of %d batches from byte %d on, whose records are"
+            ? "the batch at byte %d".formatted(stamp.from)
+            : "%d batches from byte %d on"
                 .formatted(stamp.batches, stamp.from);
     return RepairStep.of(
         Kind.MEND_HEADER,
         stamp.log,
-        "mend %s whole: partitionLeaderEpoch %d becomes %d".formatted(batches, stamp.epoch, epoch),
+        "correct the header of %s: partitionLeaderEpoch %d becomes %d".formatted(batches, stamp.epoch, epoch),
         quarantine -> write(stamp, epoch, quarantine));
   }
 

@@ -2,7 +2,7 @@ package io.tidelog.repair;
 
 import io.tidelog.disk.DiskFile;
 import io.tidelog.producer.OffsetRange;
-import io.tidelog.repair.LogSurvey.Run;
+import io.tidelog.repair.SegmentScan.Run;
 import io.tidelog.repair.RepairStep.Kind;
 import io.tidelog.segment.DamagedMarker;
 import io.tidelog.segment.DamagedStretch;
@@ -16,19 +16,18 @@ import java.util.List;
 import java.util.Optional;
 
 /**
- * Takes damage out of one log. Sound batches stay byte for byte and keep their offsets.
+ * Removes the corrupt ranges of one segment. Valid batches keep their bytes and offsets.
  *
- * <p>Bracketing: each run of sound batches after the first becomes a log of its own, named by its
- * first offset; the last one first, so that at every moment the logs in place hold all that is
- * sound, some of it perhaps twice. Then the first log is cut to its first run, or goes if damage
- * stands at its start.
+ * <p>Each run of valid batches after the first becomes a new segment, the last run first. So a
+ * crash at any point leaves every valid batch in at least one segment. Then the original is
+ * truncated to its first run, or deleted if it begins with a corrupt range.
  */
-final class LogRepair {
+final class SegmentRepair {
   private static final String UNFINISHED = ".cleaned";
 
   private final Target target;
-  private final LogSurvey log;
-  private final Copies copies;
+  private final SegmentScan log;
+  private final DuplicateBatches copies;
   private final boolean isLast;
   private final long knownEnd;
   private final List<RepairStep> steps = new ArrayList<>();
@@ -39,7 +38,7 @@ final class LogRepair {
    * @param nextBase the base offset of the next log, {@link LogPart#OPEN} if there is none
    * @param recoveryPoint up to where the partition was on disk once, 0 if unknown
    */
-  LogRepair(Target target, LogSurvey log, Copies copies, long nextBase, long recoveryPoint) {
+  SegmentRepair(Target target, SegmentScan log, DuplicateBatches copies, long nextBase, long recoveryPoint) {
     this.copies = copies;
     this.target = target;
     this.log = log;
@@ -47,57 +46,60 @@ final class LogRepair {
     this.knownEnd = isLast ? Math.max(recoveryPoint, log.nextOffset()) : nextBase;
   }
 
-  /** What is to be done; nothing if all of it is sound. */
+  /** The steps; none if the segment is valid or cannot be repaired safely. */
   List<RepairStep> steps() throws IOException {
     if (log.damage().isEmpty()) {
       return List.of();
     }
-    List<DamagedStretch> left = mend();
+    List<DamagedStretch> left = fixHeaders();
     if (!steps.isEmpty()) {
-      return steps; // the next plan sees what is left then
+      return steps; // the next round handles the remaining ranges
     }
     for (DamagedStretch stretch : left) {
       if (copies.areContradictedIn(log.baseOffset(), stretch.part())) {
-        return steps; // other records for the same offsets: nobody knows which are right
+        return steps; // two different batches claim the same offsets
       }
+    }
+    if (log.hasOldMessagesInDamage(target.disk())) {
+      return steps;
     }
     if (log.runs().isEmpty()) {
       removeOrEmpty();
     } else if (log.runs().size() == 1 && log.runs().get(0).from() == 0) {
-      cutTail(left.get(0));
+      truncateTail(left.get(0));
     } else {
-      bracket();
+      split();
     }
     return steps;
   }
 
-  private List<DamagedStretch> mend() throws IOException {
+  private List<DamagedStretch> fixHeaders() throws IOException {
     List<DamagedStretch> left = new ArrayList<>();
     OffsetWitness witness = OffsetWitness.of(target.disk(), target.folder(), log.baseOffset());
     try (DiskFile file = target.disk().openReadOnly(log.file())) {
       for (DamagedStretch stretch : log.damage()) {
-        Optional<HeaderMend> mend = HeaderMend.of(file, stretch, witness);
-        mend.ifPresentOrElse(this::add, () -> left.add(stretch));
+        Optional<HeaderFix> fix = HeaderFix.of(file, stretch, witness);
+        fix.ifPresentOrElse(this::add, () -> left.add(stretch));
       }
     }
     return left;
   }
 
-  private void add(HeaderMend mend) {
+  private void add(HeaderFix fix) {
     steps.add(
         RepairStep.of(
             Kind.MEND_HEADER,
             log.file(),
-            "mend the header of the batch at byte %d, whose records are whole: %s"
-                .formatted(mend.position(), mend.sentence()),
-            quarantine -> write(mend, quarantine)));
+            "correct the header of the batch at byte %d: %s"
+                .formatted(fix.position(), fix.sentence()),
+            quarantine -> write(fix, quarantine)));
   }
 
-  private void write(HeaderMend mend, Quarantine quarantine) throws IOException {
-    int end = mend.position() + mend.after().limit();
-    quarantine.keep(log.file(), mend.position(), end);
+  private void write(HeaderFix fix, Quarantine quarantine) throws IOException {
+    int end = fix.position() + fix.after().limit();
+    quarantine.keep(log.file(), fix.position(), end);
     try (DiskFile file = target.disk().open(log.file())) {
-      file.write(mend.after().duplicate(), mend.position());
+      file.write(fix.after().duplicate(), fix.position());
       file.sync();
     }
   }
@@ -119,7 +121,7 @@ final class LogRepair {
           new RepairStep(
               Kind.CUT_TAIL,
               log.file(),
-              "empty it: none of its %d bytes are a sound batch".formatted(log.sizeBytes()),
+              "truncate the segment from %d to 0 bytes: it has no valid batch".formatted(log.sizeBytes()),
               lost(),
               quarantine -> cut(0, quarantine)));
       return;
@@ -128,7 +130,7 @@ final class LogRepair {
         new RepairStep(
             Kind.REMOVE_LOG,
             log.file(),
-            "remove it: none of its %d bytes are a sound batch".formatted(log.sizeBytes()),
+            "delete the segment (%d bytes): it has no valid batch".formatted(log.sizeBytes()),
             lost(),
             this::remove));
   }
@@ -149,13 +151,13 @@ final class LogRepair {
   private void keepDamagedMarkers() throws IOException {
     for (DamagedStretch stretch : log.damage()) {
       if (DamagedMarker.fits(stretch.part()) && stretch.part().firstOffset() < knownEnd) {
-        new CacheRepair(target).keepDamagedMarker(log.baseOffset(), stretch.part());
+        new DerivedFilesRepair(target).keepDamagedMarker(log.baseOffset(), stretch.part());
       }
     }
   }
 
   private void keepAborted() throws IOException {
-    new CacheRepair(target).keepAborted(log.baseOffset());
+    new DerivedFilesRepair(target).keepAborted(log.baseOffset());
   }
 
   private void removeIndexes(long baseOffset) throws IOException {
@@ -163,13 +165,13 @@ final class LogRepair {
     target.remove(target.path(baseOffset, SegmentFiles.TIME_INDEX));
   }
 
-  private void cutTail(DamagedStretch tail) {
+  private void truncateTail(DamagedStretch tail) {
     int to = tail.part().from();
     steps.add(
         new RepairStep(
             Kind.CUT_TAIL,
             log.file(),
-            "cut it from %d to %d bytes, where its last sound batch ends (%s)"
+            "truncate the segment from %d to %d bytes, after its last valid batch (%s)"
                 .formatted(log.sizeBytes(), to, tail.finding()),
             lost(),
             quarantine -> cut(to, quarantine)));
@@ -194,27 +196,27 @@ final class LogRepair {
     return log.runs().subList(staysFirst ? 1 : 0, log.runs().size());
   }
 
-  private void bracket() {
-    StringBuilder does = new StringBuilder("take out");
+  private void split() {
+    StringBuilder does = new StringBuilder("remove corrupt");
     for (DamagedStretch stretch : log.damage()) {
       does.append(stretch.equals(log.damage().get(0)) ? " " : " and ")
           .append(
               "bytes %d to %d (%s)"
                   .formatted(stretch.part().from(), stretch.part().to(), stretch.finding()));
     }
-    does.append("; what follows goes on in");
+    does.append("; move the later batches to");
     for (Run run : moved()) {
       does.append(" ").append(logOf(run).getFileName());
     }
     steps.add(
-        new RepairStep(Kind.BRACKET, log.file(), does.toString(), lost(), this::takeOutDamage));
+        new RepairStep(Kind.BRACKET, log.file(), does.toString(), lost(), this::removeCorruptRanges));
   }
 
   private Path logOf(Run run) {
     return target.path(run.baseOffset(), SegmentFiles.LOG);
   }
 
-  private void takeOutDamage(Quarantine quarantine) throws IOException {
+  private void removeCorruptRanges(Quarantine quarantine) throws IOException {
     keepDamagedMarkers();
     for (DamagedStretch stretch : log.damage()) {
       quarantine.keep(log.file(), stretch.part().from(), stretch.part().to());
@@ -237,7 +239,7 @@ final class LogRepair {
     }
   }
 
-  /** Gives a run a log of its own: first under a name that every start removes, then its own. */
+  /** Copies a run to a new segment, through a temporary name that startup deletes. */
   private void copyOut(Run run) throws IOException {
     Path unfinished = logOf(run).resolveSibling(logOf(run).getFileName() + UNFINISHED);
     target.remove(unfinished);

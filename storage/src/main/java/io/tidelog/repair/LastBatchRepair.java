@@ -13,35 +13,34 @@ import java.util.List;
 import java.util.Optional;
 
 /**
- * The base offset of the very last batch lies outside of its CRC, and no batch follows that would
- * show it to be too large. Where offsets are missing before it that no compaction can have taken,
- * it is: bytes do not go from the middle of a file. Where compaction may have been, a clean stop
- * has noted where the log ended: if the batch fits exactly between the one before it and there,
- * that is its place.
+ * Corrects a base offset that is too high in the last batch of a log, which no later batch can
+ * contradict. A gap before it proves the error if the log is not compacted. In a compacted log the
+ * batch must fit exactly between its predecessor and the end offset saved by a clean shutdown.
  */
-final class LastOffset {
+final class LastBatchRepair {
   private final Target target;
   private final List<Finding> gaps;
   private final Checkpoints checkpoints;
   private long expected;
   private int position;
+  private int previousEnd;
   private long baseOffset;
   private long nextOffset;
 
   /**
    * @param gaps where the check has found offsets missing
    */
-  LastOffset(Target target, Checkpoints checkpoints, List<Finding> gaps) {
+  LastBatchRepair(Target target, Checkpoints checkpoints, List<Finding> gaps) {
     this.target = target;
     this.checkpoints = checkpoints;
     this.gaps = gaps;
   }
 
-  /** The step that mends it; empty if it is right, or nobody knows. */
+  /** The step; empty if the base offset is right or cannot be determined. */
   Optional<RepairStep> step() throws IOException {
     for (long base : target.logs().descendingSet()) {
       if (target.disk().sizeBytes(target.path(base, SegmentFiles.LOG)) > 0) {
-        return mend(base);
+        return correct(base);
       }
     }
     return Optional.empty();
@@ -58,15 +57,15 @@ final class LastOffset {
                         && gap.position() == position);
     return isSurelyMissing
         ? end >= Math.max(noted, checkpoints.offset(Kind.HIGH_WATERMARK, target.partition()))
-        : checkpoints.areOfCleanStop() && end == noted;
+        : checkpoints.isCleanShutdown() && end == noted;
   }
 
-  private Optional<RepairStep> mend(long base) throws IOException {
+  private Optional<RepairStep> correct(long base) throws IOException {
     nextOffset = base;
     target.eachBatch(base, this::visit);
     Path log = target.path(base, SegmentFiles.LOG);
     long end = expected + nextOffset - baseOffset;
-    Long empty = target.logs().higher(base); // a start has gone on behind the batch
+    Long empty = target.logs().higher(base); // startup has rolled after the batch
     if (baseOffset <= expected || !(empty == null ? isPossible(log, end) : end == empty)) {
       return Optional.empty();
     }
@@ -76,7 +75,7 @@ final class LastOffset {
         RepairStep.of(
             RepairStep.Kind.MEND_HEADER,
             log,
-            "mend the header of the batch at byte %d, whose records are whole: baseOffset %d becomes %d, right behind the one before it"
+            "correct the header of the batch at byte %d: baseOffset %d becomes %d"
                 .formatted(position, baseOffset, right),
             quarantine -> {
               quarantine.keep(log, at, at + (long) Long.BYTES);
@@ -88,7 +87,9 @@ final class LastOffset {
   }
 
   private void visit(int at, RecordBatch header) {
-    expected = nextOffset;
+    // Bytes in between are messages of format 0 or 1, which hold the missing offsets.
+    expected = at == previousEnd ? nextOffset : header.baseOffset();
+    previousEnd = at + header.sizeBytes();
     position = at;
     baseOffset = header.baseOffset();
     nextOffset = header.nextOffset();

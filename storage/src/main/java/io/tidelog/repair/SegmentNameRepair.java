@@ -15,10 +15,10 @@ import java.util.Optional;
 import java.util.TreeSet;
 
 /**
- * Whether a log has the name of another place: its first batches are sound and follow one another,
- * but cannot lie where the name says. Then the name is wrong and not the batches.
+ * Detects a misnamed segment: its first batches are valid and consecutive, but cannot begin at the
+ * offset in its name.
  */
-final class LogName {
+final class SegmentNameRepair {
   private final Target target;
   private final NavigableSet<Long> bases;
   private final long base;
@@ -27,7 +27,7 @@ final class LogName {
    * @param bases of the partition's logs
    * @param base that in the log's name
    */
-  LogName(Target target, NavigableSet<Long> bases, long base) {
+  SegmentNameRepair(Target target, NavigableSet<Long> bases, long base) {
     this.target = target;
     this.bases = bases;
     this.base = base;
@@ -43,7 +43,7 @@ final class LogName {
   private record Found(long first, long end, boolean isWhole) {}
 
   /** Whether the batches at its start belong elsewhere. */
-  boolean isWrong(LogSurvey contents) throws IOException {
+  boolean isWrong(SegmentScan contents) throws IOException {
     Long before = bases.lower(base);
     boolean cannotBeginHere =
         !contents.damage().isEmpty() && contents.damage().get(0).part().from() == 0
@@ -68,7 +68,7 @@ final class LogName {
         RepairStep.of(
             Kind.RENAME_LOG,
             target.path(base, SegmentFiles.LOG),
-            "name it %s: its batches begin at offset %d"
+            "rename the segment to %s: its first batch has offset %d"
                 .formatted(right.getFileName(), found.first),
             quarantine -> {
               for (String suffix : SegmentFiles.DATA_SUFFIXES) {

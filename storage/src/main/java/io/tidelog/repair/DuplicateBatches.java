@@ -5,51 +5,52 @@ import io.tidelog.record.RecordBatch;
 import io.tidelog.segment.LogPart;
 import io.tidelog.segment.SegmentFiles;
 import io.tidelog.segment.SoundWalk;
+import io.tidelog.verify.OldBatch;
 import java.io.IOException;
 import java.util.NavigableSet;
 
 /**
- * Batches that stand in two logs of a partition. A bracket that was interrupted leaves copies: then
- * the later log counts. Other batches for the same offsets contradict each other.
+ * Finds batches that two segments of a partition both hold. An interrupted split leaves identical
+ * copies, and the later segment wins. Different batches with the same offsets are a conflict.
  *
- * <p>Logs are read again for each question, so that memory does not grow with them.
+ * <p>Each query reads the segments again, so memory does not grow with their size.
  */
-final class Copies {
+final class DuplicateBatches {
   private final Target target;
   private final NavigableSet<Long> bases;
 
   /**
    * @param bases of the partition's logs
    */
-  Copies(Target target, NavigableSet<Long> bases) {
+  DuplicateBatches(Target target, NavigableSet<Long> bases) {
     this.target = target;
     this.bases = bases;
   }
 
-  /** The base offset of the next log that has something sound; null if there is none. */
+  /** The base offset of the next segment with a valid batch; null if there is none. */
   Long nextThatCounts(long base) throws IOException {
     Long next = bases.higher(base);
-    while (next != null && !hasSound(next)) {
+    while (next != null && !hasValidBatch(next)) {
       next = bases.higher(next);
     }
     return next;
   }
 
-  private boolean hasSound(long base) throws IOException {
+  private boolean hasValidBatch(long base) throws IOException {
     try (DiskFile log = open(base)) {
-      return soundIn(log, whole(log, base)).next();
+      LogPart all = whole(log, base);
+      return OldBatch.at(log, 0, all.to()) != null || validIn(log, all).next();
     }
   }
 
   /**
-   * Whether bytes of a log hold a sound batch that no later log has a copy of, though it has the
-   * offsets of one.
+   * Whether a range holds a valid batch of which no later segment has an identical copy.
    */
   boolean areContradictedIn(long base, LogPart bytes) throws IOException {
     try (DiskFile log = open(base);
         Later later = new Later()) {
       SoundWalk walk =
-          soundIn(log, new LogPart(bytes.from(), bytes.to(), bytes.firstOffset(), LogPart.OPEN));
+          validIn(log, new LogPart(bytes.from(), bytes.to(), bytes.firstOffset(), LogPart.OPEN));
       while (walk.next()) {
         Long holder = bases.floor(walk.batch().baseOffset());
         if (holder == null || holder <= base || !later.hasCopyOf(walk.batch(), holder)) {
@@ -68,7 +69,7 @@ final class Copies {
     return new LogPart(0, Math.toIntExact(log.sizeBytes()), base, LogPart.OPEN);
   }
 
-  private static SoundWalk soundIn(DiskFile log, LogPart part) throws IOException {
+  private static SoundWalk validIn(DiskFile log, LogPart part) throws IOException {
     return SoundWalk.over(log, new SoundWalk.Reading(part, SoundWalk.Trust.NONE, stretch -> {}));
   }
 
@@ -84,7 +85,7 @@ final class Copies {
         close();
         log = open(holder);
         base = holder;
-        walk = soundIn(log, whole(log, holder));
+        walk = validIn(log, whole(log, holder));
         isAtBatch = walk.next();
       }
       while (isAtBatch && walk.batch().baseOffset() < batch.baseOffset()) {

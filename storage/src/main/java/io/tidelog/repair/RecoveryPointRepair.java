@@ -11,15 +11,15 @@ import java.util.Optional;
 import java.util.stream.Stream;
 
 /**
- * Moves the recovery point past damage that no crash has done, before that is taken out: the next
- * start would take the gap for the work of the crash, and end the log there.
+ * Moves the recovery point past corruption that the crash did not cause, before it is removed.
+ * Otherwise startup would take the gap for a torn write and truncate the log there.
  */
-final class DurableDamage {
+final class RecoveryPointRepair {
   private final Target target;
   private final Checkpoints checkpoints;
   private final List<Finding> findings;
 
-  DurableDamage(Target target, Checkpoints checkpoints, List<Finding> findings) {
+  RecoveryPointRepair(Target target, Checkpoints checkpoints, List<Finding> findings) {
     this.target = target;
     this.checkpoints = checkpoints;
     this.findings = findings;
@@ -38,7 +38,7 @@ final class DurableDamage {
             .filter(each -> each <= torn)
             .max()
             .orElse(0);
-    if (checkpoints.areOfCleanStop()
+    if (checkpoints.isCleanShutdown()
         || end <= checkpoints.offset(Kind.RECOVERY_POINT, target.partition())) {
       return Optional.empty();
     }
@@ -47,7 +47,7 @@ final class DurableDamage {
         RepairStep.of(
             RepairStep.Kind.REWRITE_CHECKPOINT,
             target.folder(),
-            "make its logs durable and move its recovery point to %d, past damage that the crash has not done"
+            "sync the segments and move the recovery point to %d, so that startup keeps the records after the corrupt range"
                 .formatted(end),
             quarantine -> moveTo(end, quarantine)));
   }
@@ -66,7 +66,7 @@ final class DurableDamage {
           }
         });
     target.disk().syncDirectory(target.folder());
-    // A recovery point past the last sound batch is believed only with this second witness.
+    // Startup believes a recovery point past the last valid batch only if this agrees.
     if (checkpoints.offset(Kind.HIGH_WATERMARK, target.partition()) < end) {
       checkpoints.save(Kind.HIGH_WATERMARK, target.partition(), end, quarantine);
     }

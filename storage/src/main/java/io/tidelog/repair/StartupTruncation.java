@@ -11,34 +11,32 @@ import java.util.List;
 import java.util.Set;
 
 /**
- * After a crash, a start ends a log that is not compacted at a gap past its recovery point, if a
- * transaction is open there: its abort may be lost. The step that leaves such a gap says so, and
- * names all offsets after it as lost.
+ * After an unclean shutdown, startup truncates a log at a gap past its recovery point if a
+ * transaction is open there, because its abort marker may be lost. The step that leaves such a gap
+ * lists all later offsets as lost too.
  */
-final class CutAtStart {
+final class StartupTruncation {
   private static final String WHY =
-      "; a transaction is open at offset %d, past the recovery point, and may have been aborted"
-          + " there: the next start ends the log there, keeps what follows in .cut files and uses"
-          + " its offsets again";
+      "; the next startup truncates the log at offset %d, because a transaction is open there and" + " its abort marker may be lost; later records go to .cut files and their offsets are" + " reused";
 
   private final Target target;
   private final Checkpoints checkpoints;
 
-  CutAtStart(Target target, Checkpoints checkpoints) {
+  StartupTruncation(Target target, Checkpoints checkpoints) {
     this.target = target;
     this.checkpoints = checkpoints;
   }
 
   /** The same steps, with all that is lost. */
-  List<RepairStep> toldIn(List<RepairStep> steps) throws IOException {
+  List<RepairStep> addTo(List<RepairStep> steps) throws IOException {
     List<RepairStep> told = new ArrayList<>();
     for (RepairStep step : steps) {
-      told.add(checkpoints.areOfCleanStop() ? step : toldIn(step));
+      told.add(checkpoints.isCleanShutdown() ? step : addTo(step));
     }
     return told;
   }
 
-  private RepairStep toldIn(RepairStep step) throws IOException {
+  private RepairStep addTo(RepairStep step) throws IOException {
     long durableTo = checkpoints.offset(Kind.RECOVERY_POINT, target.partition());
     List<OffsetRange> lost = new ArrayList<>();
     for (OffsetRange gap : step.lost()) {

@@ -13,12 +13,14 @@ import java.util.List;
 import java.util.NavigableSet;
 import java.util.Optional;
 
-/** Has all that tells where a log begins say what a start finds. */
-final class StartRepair {
+/**
+ * Writes the log start offset that recovery would choose to both checkpoints that hold it.
+ */
+final class LogStartRepair {
   private final Target target;
   private final Checkpoints checkpoints;
 
-  StartRepair(Target target, Checkpoints checkpoints) {
+  LogStartRepair(Target target, Checkpoints checkpoints) {
     this.target = target;
     this.checkpoints = checkpoints;
   }
@@ -29,18 +31,14 @@ final class StartRepair {
     if (heard.ruling() == Ruling.AGREED && !heard.lacksLogs()) {
       return Optional.empty();
     }
-    Work epochs = new CacheRepair(target).epochs(heard.start()).work();
+    Work epochs = new DerivedFilesRepair(target).epochs(heard.start()).work();
     return Optional.of(
         new RepairStep(
             RepairStep.Kind.SETTLE_START,
             target.folder(),
-            "have %s and %s say that it begins at offset %d%s"
-                .formatted(
-                    Kind.LOG_START.fileName(),
-                    LeaderEpochCheckpoint.FILE_NAME,
-                    heard.start(),
+            "write log start offset %d to %s and %s%s".formatted(heard.start(), Kind.LOG_START.fileName(), LeaderEpochCheckpoint.FILE_NAME,
                     heard.mayShowDeleted()
-                        ? "; if records from there on were deleted, delete them again (kafka-delete-records.sh)"
+                        ? "; deleted records may reappear, so delete them again (kafka-delete-records.sh)"
                         : ""),
             heard.lacksLogs()
                 ? List.of(new OffsetRange(heard.missingFrom(), heard.firstLog()))
@@ -53,7 +51,7 @@ final class StartRepair {
             }));
   }
 
-  /** Logs that one number alone calls deleted: the next start removes them. */
+  /** Copies segments that startup will delete although only one checkpoint says so. */
   private void keepDoubtful(HeardStart heard, Quarantine quarantine) throws IOException {
     NavigableSet<Long> logs = target.logs();
     for (long base : logs.headSet(heard.start(), false)) {

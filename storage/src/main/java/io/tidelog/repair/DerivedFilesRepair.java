@@ -19,11 +19,13 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.NavigableSet;
 
-/** Makes what a partition has beside its logs again from these, which are sound by now. */
-final class CacheRepair {
+/**
+ * Rebuilds a partition's indexes, snapshots and leader epochs from its repaired segments.
+ */
+final class DerivedFilesRepair {
   private final Target target;
 
-  CacheRepair(Target target) {
+  DerivedFilesRepair(Target target) {
     this.target = target;
   }
 
@@ -32,7 +34,7 @@ final class CacheRepair {
     return RepairStep.of(
         Kind.REBUILD_INDEXES,
         target.path(baseOffset, SegmentFiles.LOG),
-        "make its .index and .timeindex again from it",
+        "rebuild the segment's .index and .timeindex",
         quarantine -> {
           for (String suffix : new String[] {SegmentFiles.OFFSET_INDEX, SegmentFiles.TIME_INDEX}) {
             quarantine.keep(target.path(baseOffset, suffix));
@@ -58,7 +60,7 @@ final class CacheRepair {
     return RepairStep.of(
         Kind.REBUILD_ABORTED,
         index,
-        "find its aborted transactions again in the log",
+        "rebuild the index from the abort markers in the log",
         quarantine -> {
           quarantine.keep(index);
           target.withSegments(
@@ -78,8 +80,8 @@ final class CacheRepair {
   }
 
   /**
-   * A log is gone, or was cut or divided: other segments keep what its index says of markers that
-   * are no longer in it.
+   * After a segment was deleted, truncated or split, moves the {@code .txnindex} entries of markers
+   * that it no longer holds to other segments.
    */
   void keepAborted(long baseOffset) throws IOException {
     TxnIndex index = TxnIndex.at(target.disk(), target.path(baseOffset, SegmentFiles.TXN_INDEX));
@@ -87,7 +89,7 @@ final class CacheRepair {
         segments -> new LostMarkers(producers(), segments).keep(index, baseOffset, baseOffset));
   }
 
-  /** Before damage is taken out of a log: the index gets the abort that only its bytes tell. */
+  /** Before a corrupt marker is removed, saves the abort that only its bytes still show. */
   void keepDamagedMarker(long baseOffset, LogPart damage) throws IOException {
     target.withSegments(
         segments -> {
@@ -99,11 +101,11 @@ final class CacheRepair {
           } catch (CorruptLogException allThatWasOpenCountsAsAborted) {
             return;
           }
-          List<AbortedTransaction> told = new ArrayList<>();
+          List<AbortedTransaction> replayed = new ArrayList<>();
           LogProducers then = producers().before(baseOffset, earlier);
-          then.replay(segment, LogPart.OPEN, LogPart.OPEN, told::add);
-          told.removeIf(aborted -> aborted.lastOffset() != damage.firstOffset());
-          segment.aborted().addAll(told);
+          then.replay(segment, LogPart.OPEN, LogPart.OPEN, replayed::add);
+          replayed.removeIf(aborted -> aborted.lastOffset() != damage.firstOffset());
+          segment.aborted().addAll(replayed);
         });
   }
 
@@ -112,12 +114,12 @@ final class CacheRepair {
         target.partition(), ProducerSnapshots.open(target.disk(), target.folder()));
   }
 
-  /** A snapshot that is wrong goes. */
-  RepairStep removeSnapshot(Path snapshot, String why) {
+  /** Deletes a corrupt or wrong producer snapshot. */
+  RepairStep removeSnapshot(Path snapshot) {
     return RepairStep.of(
         Kind.REMOVE_SNAPSHOT,
         snapshot,
-        "remove it: " + why,
+        "delete the producer snapshot: it is corrupt or disagrees with the log",
         quarantine -> {
           quarantine.keep(snapshot);
           target.remove(snapshot);
@@ -129,7 +131,7 @@ final class CacheRepair {
     return RepairStep.of(
         Kind.WRITE_SNAPSHOT,
         target.folder(),
-        "write a snapshot of the producers at the log's end, found in the log",
+        "write a producer snapshot at the log end offset",
         quarantine ->
             target.withSegments(
                 segments -> {
@@ -149,7 +151,7 @@ final class CacheRepair {
     return RepairStep.of(
         Kind.REBUILD_EPOCHS,
         file,
-        "find the leader epochs again in the batches",
+        "rebuild the leader epochs from the batch headers",
         quarantine -> {
           quarantine.keep(file);
           LeaderEpochs epochs =
@@ -165,16 +167,13 @@ final class CacheRepair {
   }
 
   /**
-   * The log goes on at the end of offsets that are lost, so that these are not given to other
-   * records.
+   * Continues the log after lost offsets, so that new records do not reuse them.
    */
-  RepairStep goOnBehind(OffsetRange lost) {
+  RepairStep continueAfter(OffsetRange lost) {
     return new RepairStep(
         Kind.GO_ON_AT,
         target.path(lost.end(), SegmentFiles.LOG),
-        "begin it, so that the log goes on at offset %d: records up to there were on disk once and"
-                .formatted(lost.end())
-            + " are gone",
+        "create an empty segment at offset %d, so that lost offsets are not reused".formatted(lost.end()),
         lost.start() < lost.end() ? List.of(lost) : List.of(),
         quarantine -> {
           target.disk().createDirectories(target.folder());

@@ -11,20 +11,19 @@ import java.util.Optional;
 import java.util.zip.CRC32C;
 
 /**
- * Base offset, length and magic of a batch lie outside of its CRC. Where that matches everything
- * after it, up to where the next sound batch begins, the batch is whole, and what these fields must
- * be can be told: the records are not lost.
+ * A correction of base offset, length or magic, which a batch's CRC does not cover. If the CRC
+ * matches all bytes up to the next valid batch, the records are intact and these fields can be derived.
  *
  * @param position where the batch starts
  * @param before the first bytes of the header as they are
- * @param after as they must be
+ * @param after the same bytes, corrected
  */
-record HeaderMend(int position, ByteBuffer before, ByteBuffer after) {
+record HeaderFix(int position, ByteBuffer before, ByteBuffer after) {
   private static final int OUTSIDE_CRC_BYTES = RecordBatch.CRC_AT;
   private static final int MOST_BYTES = 64 << 20;
 
-  /** What would make a damaged stretch one sound batch, if anything does. */
-  static Optional<HeaderMend> of(DiskFile log, DamagedStretch stretch, OffsetWitness witness)
+  /** The correction that turns a corrupt range into one valid batch, if there is one. */
+  static Optional<HeaderFix> of(DiskFile log, DamagedStretch stretch, OffsetWitness witness)
       throws IOException {
     LogPart part = stretch.part();
     int sizeBytes = part.to() - part.from();
@@ -47,12 +46,12 @@ record HeaderMend(int position, ByteBuffer before, ByteBuffer after) {
         .map(
             baseOffset -> {
               ByteBuffer header = start(bytes).duplicate();
-              ByteBuffer mended = ByteBuffer.allocate(OUTSIDE_CRC_BYTES).put(header).flip();
-              mended.putLong(RecordBatch.BASE_OFFSET_AT, baseOffset);
-              mended.putInt(
+              ByteBuffer fixed = ByteBuffer.allocate(OUTSIDE_CRC_BYTES).put(header).flip();
+              fixed.putLong(RecordBatch.BASE_OFFSET_AT, baseOffset);
+              fixed.putInt(
                   RecordBatch.BATCH_LENGTH_AT, sizeBytes - RecordBatch.LOG_OVERHEAD_BYTES);
-              mended.put(RecordBatch.MAGIC_AT, RecordBatch.MAGIC);
-              return new HeaderMend(part.from(), start(bytes), mended);
+              fixed.put(RecordBatch.MAGIC_AT, RecordBatch.MAGIC);
+              return new HeaderFix(part.from(), start(bytes), fixed);
             });
   }
 

@@ -1,0 +1,98 @@
+package io.tidelog.repair;
+
+import io.tidelog.checkpoint.LossTimes;
+import io.tidelog.checkpoint.LostOffsets;
+import io.tidelog.checkpoint.LostRange;
+import io.tidelog.checkpoint.MalformedFileException;
+import io.tidelog.producer.OffsetRange;
+import io.tidelog.repair.RepairStep.Kind;
+import java.io.IOException;
+import java.nio.file.Path;
+import java.time.InstantSource;
+import java.util.ArrayList;
+import java.util.Comparator;
+import java.util.List;
+import java.util.NavigableSet;
+import java.util.Optional;
+import java.util.stream.Collectors;
+
+/**
+ * Records the gaps between a partition's segments as lost, so that a later check can distinguish
+ * them from a new loss.
+ */
+final class LostOffsetsRepair {
+  private final Target target;
+  private final InstantSource clock;
+  private final Path file;
+
+  LostOffsetsRepair(Target target, InstantSource clock) {
+    this.target = target;
+    this.clock = clock;
+    this.file = target.folder().resolve(LostOffsets.FILE_NAME);
+  }
+
+  /** The step that records new gaps; empty if there are none. */
+  Optional<RepairStep> step() throws IOException {
+    List<LostRange> known = known();
+    List<LostRange> fresh = gaps();
+    fresh.removeIf(gap -> known.stream().anyMatch(old -> covers(old, gap)));
+    if (fresh.isEmpty()) {
+      return Optional.empty();
+    }
+    List<OffsetRange> earlier = known.stream().map(LostOffsetsRepair::range).toList();
+    List<OffsetRange> lost = new ArrayList<>();
+    fresh.forEach(gap -> lost.addAll(LossLedger.subtract(range(gap), earlier)));
+    String ranges =
+        fresh.stream()
+            .map(gap -> gap.start() + " to " + (gap.end() - 1))
+            .collect(Collectors.joining(", "));
+    return Optional.of(
+        new RepairStep(
+            Kind.NOTE_LOSS,
+            file,
+            "record offsets %s as lost".formatted(ranges),
+            lost,
+            quarantine -> write(known, fresh, quarantine)));
+  }
+
+  private static OffsetRange range(LostRange lost) {
+    return new OffsetRange(lost.start(), lost.end());
+  }
+
+  private static boolean covers(LostRange outer, LostRange inner) {
+    return outer.start() <= inner.start() && outer.end() >= inner.end();
+  }
+
+  private void write(List<LostRange> known, List<LostRange> fresh, Quarantine quarantine)
+      throws IOException {
+    quarantine.keep(file);
+    List<LostRange> all = new ArrayList<>(known);
+    all.removeIf(old -> fresh.stream().anyMatch(gap -> covers(gap, old)));
+    all.addAll(fresh);
+    all.sort(Comparator.comparingLong(LostRange::start));
+    // Times first: once the ranges are recorded, no later run repeats this step.
+    new LossTimes(target.disk(), target.folder()).add(fresh, clock.instant());
+    new LostOffsets(target.disk(), target.folder()).write(all);
+  }
+
+  private List<LostRange> known() throws IOException {
+    try {
+      return new LostOffsets(target.disk(), target.folder()).read();
+    } catch (MalformedFileException corrupt) {
+      return List.of();
+    }
+  }
+
+  private List<LostRange> gaps() throws IOException {
+    List<LostRange> gaps = new ArrayList<>();
+    NavigableSet<Long> bases = target.logs();
+    for (long base : bases) {
+      long end = target.endOf(base);
+      Long next = bases.higher(base);
+      if (next != null && end < next) {
+        gaps.add(new LostRange(end, next));
+      }
+    }
+    return gaps;
+  }
+}
