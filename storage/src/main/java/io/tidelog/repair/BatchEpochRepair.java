@@ -2,6 +2,7 @@ package io.tidelog.repair;
 
 import io.tidelog.disk.DiskFile;
 import io.tidelog.record.RecordBatch;
+import io.tidelog.recovery.PartitionDirectory;
 import io.tidelog.repair.RepairStep.Kind;
 import io.tidelog.segment.BatchWalk;
 import io.tidelog.segment.SegmentFiles;
@@ -15,8 +16,8 @@ import java.util.Map;
 import java.util.TreeMap;
 
 /**
- * Corrects the leader epochs of batches, which the CRC does not cover. Epochs never decrease, so the
- * smallest set of batches that breaks the order gets the epoch of the preceding batch.
+ * Corrects the leader epochs of batches, which the CRC does not cover. Epochs never decrease, so
+ * the smallest set of batches that breaks the order gets the epoch of the preceding batch.
  */
 final class BatchEpochRepair {
   private final Target target;
@@ -36,9 +37,10 @@ final class BatchEpochRepair {
   /** What makes the epochs of a partition's batches rise. */
   static List<RepairStep> of(Target target) throws IOException {
     BatchEpochRepair repair = new BatchEpochRepair(target);
-    for (long base : target.logs()) {
+    PartitionDirectory files = target.files();
+    for (long base : files.logs()) {
       Path log = target.path(base, SegmentFiles.LOG);
-      target.eachBatch(base, (position, header) -> repair.add(log, position, header));
+      files.forEachHeader(base, (position, header) -> repair.add(log, position, header));
     }
     return repair.steps();
   }
@@ -78,12 +80,12 @@ final class BatchEpochRepair {
     String batches =
         stamp.batches == 1
             ? "the batch at byte %d".formatted(stamp.from)
-            : "%d batches from byte %d on"
-                .formatted(stamp.batches, stamp.from);
+            : "%d batches from byte %d on".formatted(stamp.batches, stamp.from);
     return RepairStep.of(
         Kind.MEND_HEADER,
         stamp.log,
-        "correct the header of %s: partitionLeaderEpoch %d becomes %d".formatted(batches, stamp.epoch, epoch),
+        "correct the header of %s: partitionLeaderEpoch %d becomes %d"
+            .formatted(batches, stamp.epoch, epoch),
         quarantine -> write(stamp, epoch, quarantine));
   }
 

@@ -6,8 +6,8 @@ import java.io.IOException;
 import java.nio.ByteBuffer;
 
 /**
- * Copies a range of a file to the start of an empty one. Blocks of zeros are left as holes,
- * because a corrupt file can be larger than the free space.
+ * Copies a range of a file to the start of an empty one. Blocks of zeros are left as holes, because
+ * a corrupt file can be larger than the free space.
  */
 final class ByteCopy {
   private static final int PIECE_BYTES = 1 << 16;

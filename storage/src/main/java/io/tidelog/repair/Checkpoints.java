@@ -9,8 +9,8 @@ import io.tidelog.disk.Disk;
 import io.tidelog.producer.OffsetRange;
 import io.tidelog.recovery.HeardStart;
 import io.tidelog.recovery.KnownState;
+import io.tidelog.recovery.LogStartOffsetResolver;
 import io.tidelog.recovery.SavedOffsets;
-import io.tidelog.recovery.StartWitness;
 import io.tidelog.verify.Finding;
 import io.tidelog.verify.FindingKind;
 import java.io.IOException;
@@ -23,9 +23,7 @@ import java.util.Map;
 import java.util.Set;
 import java.util.TreeMap;
 
-/**
- * Reads and rewrites the offset checkpoints of a data directory.
- */
+/** Reads and rewrites the offset checkpoints of a data directory. */
 final class Checkpoints {
   private static final Set<FindingKind> UNREADABLE =
       EnumSet.of(
@@ -101,8 +99,8 @@ final class Checkpoints {
   }
 
   /** The log start offset that startup would choose. */
-  HeardStart heard(Target target) throws IOException {
-    return StartWitness.hear(disk, target.folder(), saved.of(target.partition()));
+  HeardStart logStart(Target target) throws IOException {
+    return LogStartOffsetResolver.resolve(target.files(), saved.of(target.partition()));
   }
 
   /** The offsets that a partition had before its directory went missing. */
@@ -159,7 +157,8 @@ final class Checkpoints {
     return switch (kind) {
       case RECOVERY_POINT ->
           "with the log end offsets after a clean shutdown, otherwise empty to force a full recovery";
-      case LOG_START -> "with the log start offsets that startup would choose; deleted records may reappear";
+      case LOG_START ->
+          "with the log start offsets that startup would choose; deleted records may reappear";
       case HIGH_WATERMARK -> "and replace invalid entries with the log end offset";
       case CLEANER -> "without its invalid entries; those partitions are compacted again";
     };
@@ -186,7 +185,7 @@ final class Checkpoints {
     return switch (kind) {
       case RECOVERY_POINT -> isCleanShutdown() ? (Long) end : null;
       case HIGH_WATERMARK -> known == null || known > end ? (Long) end : known;
-      case LOG_START -> heard(target).start();
+      case LOG_START -> logStart(target).start();
       case CLEANER -> known != null && known <= end ? known : null;
     };
   }

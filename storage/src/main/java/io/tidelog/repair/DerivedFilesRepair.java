@@ -6,22 +6,18 @@ import io.tidelog.log.LogProducers;
 import io.tidelog.producer.OffsetRange;
 import io.tidelog.producer.ProducerSnapshots;
 import io.tidelog.recovery.LostMarkers;
+import io.tidelog.recovery.PartitionDirectory;
 import io.tidelog.repair.RepairStep.Kind;
-import io.tidelog.segment.AbortedTransaction;
-import io.tidelog.segment.CorruptLogException;
 import io.tidelog.segment.LogPart;
 import io.tidelog.segment.Segment;
 import io.tidelog.segment.SegmentFiles;
 import io.tidelog.segment.TxnIndex;
 import java.io.IOException;
 import java.nio.file.Path;
-import java.util.ArrayList;
 import java.util.List;
 import java.util.NavigableSet;
 
-/**
- * Rebuilds a partition's indexes, snapshots and leader epochs from its repaired segments.
- */
+/** Rebuilds a partition's indexes, snapshots and leader epochs from its repaired segments. */
 final class DerivedFilesRepair {
   private final Target target;
 
@@ -91,22 +87,7 @@ final class DerivedFilesRepair {
 
   /** Before a corrupt marker is removed, saves the abort that only its bytes still show. */
   void keepDamagedMarker(long baseOffset, LogPart damage) throws IOException {
-    target.withSegments(
-        segments -> {
-          List<Segment> earlier =
-              segments.stream().filter(each -> each.baseOffset() < baseOffset).toList();
-          Segment segment = segments.get(earlier.size());
-          try {
-            segment.aborted().sound(baseOffset);
-          } catch (CorruptLogException allThatWasOpenCountsAsAborted) {
-            return;
-          }
-          List<AbortedTransaction> replayed = new ArrayList<>();
-          LogProducers then = producers().before(baseOffset, earlier);
-          then.replay(segment, LogPart.OPEN, LogPart.OPEN, replayed::add);
-          replayed.removeIf(aborted -> aborted.lastOffset() != damage.firstOffset());
-          segment.aborted().addAll(replayed);
-        });
+    target.withSegments(segments -> producers().indexCorruptMarker(segments, baseOffset, damage));
   }
 
   private LogProducers producers() throws IOException {
@@ -156,9 +137,10 @@ final class DerivedFilesRepair {
           quarantine.keep(file);
           LeaderEpochs epochs =
               LeaderEpochs.lost(new LeaderEpochCheckpoint(target.disk(), target.folder()));
-          NavigableSet<Long> bases = target.logs();
+          PartitionDirectory files = target.files();
+          NavigableSet<Long> bases = files.logs();
           for (long base : bases) {
-            target.eachBatch(
+            files.forEachHeader(
                 base, (position, header) -> epochs.note(header.leaderEpoch(), header.baseOffset()));
           }
           epochs.advanceTo(Math.max(savedStart, bases.isEmpty() ? 0 : bases.first()));
@@ -166,14 +148,13 @@ final class DerivedFilesRepair {
         });
   }
 
-  /**
-   * Continues the log after lost offsets, so that new records do not reuse them.
-   */
+  /** Continues the log after lost offsets, so that new records do not reuse them. */
   RepairStep continueAfter(OffsetRange lost) {
     return new RepairStep(
         Kind.GO_ON_AT,
         target.path(lost.end(), SegmentFiles.LOG),
-        "create an empty segment at offset %d, so that lost offsets are not reused".formatted(lost.end()),
+        "create an empty segment at offset %d, so that lost offsets are not reused"
+            .formatted(lost.end()),
         lost.start() < lost.end() ? List.of(lost) : List.of(),
         quarantine -> {
           target.disk().createDirectories(target.folder());

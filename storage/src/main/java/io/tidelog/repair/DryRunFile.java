@@ -129,6 +129,9 @@ final class DryRunFile implements DiskFile {
 
   @Override
   public int read(ByteBuffer target, long position) throws IOException {
+    if (position < 0) {
+      throw new IllegalArgumentException("Negative position " + position + " in " + path);
+    }
     int first = target.position();
     for (Extent extent : contents.between(position, position + target.remaining())) {
       int length = (int) (extent.end - extent.start);

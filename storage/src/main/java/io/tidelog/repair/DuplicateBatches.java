@@ -2,10 +2,10 @@ package io.tidelog.repair;
 
 import io.tidelog.disk.DiskFile;
 import io.tidelog.record.RecordBatch;
+import io.tidelog.segment.LegacyBatch;
 import io.tidelog.segment.LogPart;
 import io.tidelog.segment.SegmentFiles;
 import io.tidelog.segment.SoundWalk;
-import io.tidelog.verify.OldBatch;
 import java.io.IOException;
 import java.util.NavigableSet;
 
@@ -39,13 +39,11 @@ final class DuplicateBatches {
   private boolean hasValidBatch(long base) throws IOException {
     try (DiskFile log = open(base)) {
       LogPart all = whole(log, base);
-      return OldBatch.at(log, 0, all.to()) != null || validIn(log, all).next();
+      return LegacyBatch.at(log, 0, all.to()) != null || validIn(log, all).next();
     }
   }
 
-  /**
-   * Whether a range holds a valid batch of which no later segment has an identical copy.
-   */
+  /** Whether a range holds a valid batch of which no later segment has an identical copy. */
   boolean areContradictedIn(long base, LogPart bytes) throws IOException {
     try (DiskFile log = open(base);
         Later later = new Later()) {

@@ -2,17 +2,20 @@ package io.tidelog.repair;
 
 import io.tidelog.disk.DiskFile;
 import io.tidelog.record.RecordBatch;
+import io.tidelog.segment.BaseOffsetRule;
 import io.tidelog.segment.DamagedStretch;
 import io.tidelog.segment.LogPart;
 import io.tidelog.segment.OffsetWitness;
 import java.io.IOException;
 import java.nio.ByteBuffer;
 import java.util.Optional;
+import java.util.OptionalLong;
 import java.util.zip.CRC32C;
 
 /**
  * A correction of base offset, length or magic, which a batch's CRC does not cover. If the CRC
- * matches all bytes up to the next valid batch, the records are intact and these fields can be derived.
+ * matches all bytes up to the next valid batch, the records are intact and these fields can be
+ * derived.
  *
  * @param position where the batch starts
  * @param before the first bytes of the header as they are
@@ -39,40 +42,24 @@ record HeaderFix(int position, ByteBuffer before, ByteBuffer after) {
     if (crc.getValue() != batch.crc() || batch.lastOffsetDelta() < 0) {
       return Optional.empty();
     }
-    long named = witness.lastOffset(log, part.from(), batch);
-    return (named == batch.lastOffset()
-            ? baseOffset(part, batch)
-            : Optional.of(named - batch.lastOffsetDelta()))
-        .map(
-            baseOffset -> {
-              ByteBuffer header = start(bytes).duplicate();
-              ByteBuffer fixed = ByteBuffer.allocate(OUTSIDE_CRC_BYTES).put(header).flip();
-              fixed.putLong(RecordBatch.BASE_OFFSET_AT, baseOffset);
-              fixed.putInt(
-                  RecordBatch.BATCH_LENGTH_AT, sizeBytes - RecordBatch.LOG_OVERHEAD_BYTES);
-              fixed.put(RecordBatch.MAGIC_AT, RecordBatch.MAGIC);
-              return new HeaderFix(part.from(), start(bytes), fixed);
-            });
-  }
-
-  private static ByteBuffer start(ByteBuffer bytes) {
-    return bytes.slice(0, OUTSIDE_CRC_BYTES);
-  }
-
-  /** Its own offset if that is possible, or the only one that is; offsets never change. */
-  private static Optional<Long> baseOffset(LogPart part, RecordBatch batch) {
-    long offsets = batch.lastOffsetDelta() + 1L;
-    boolean isOwnPossible =
-        batch.baseOffset() >= part.firstOffset()
-            && (part.endOffset() == LogPart.OPEN
-                ? batch.baseOffset() == part.firstOffset()
-                : batch.baseOffset() <= part.endOffset() - offsets);
-    if (isOwnPossible) {
-      return Optional.of(batch.baseOffset());
+    ByteBuffer before = header(bytes);
+    // The witness finds the next batch by this length, so correct it first.
+    bytes.putInt(RecordBatch.BATCH_LENGTH_AT, sizeBytes - RecordBatch.LOG_OVERHEAD_BYTES);
+    bytes.put(RecordBatch.MAGIC_AT, RecordBatch.MAGIC);
+    OptionalLong baseOffset =
+        BaseOffsetRule.restore(batch, witness.lastOffset(log, part.from(), batch), part);
+    if (baseOffset.isEmpty()) {
+      return Optional.empty();
     }
-    boolean isOnlyOne =
-        part.endOffset() == LogPart.OPEN || part.endOffset() - part.firstOffset() == offsets;
-    return isOnlyOne ? Optional.of(part.firstOffset()) : Optional.empty();
+    bytes.putLong(RecordBatch.BASE_OFFSET_AT, baseOffset.getAsLong());
+    ByteBuffer after = header(bytes);
+    return after.equals(before)
+        ? Optional.empty()
+        : Optional.of(new HeaderFix(part.from(), before, after));
+  }
+
+  private static ByteBuffer header(ByteBuffer batch) {
+    return ByteBuffer.allocate(OUTSIDE_CRC_BYTES).put(batch.slice(0, OUTSIDE_CRC_BYTES)).flip();
   }
 
   /** Which fields change, from what to what. */

@@ -3,6 +3,9 @@ package io.tidelog.repair;
 import io.tidelog.checkpoint.OffsetCheckpoint.Kind;
 import io.tidelog.disk.DiskFile;
 import io.tidelog.record.RecordBatch;
+import io.tidelog.recovery.PartitionDirectory;
+import io.tidelog.segment.BaseOffsetRule;
+import io.tidelog.segment.LogPart;
 import io.tidelog.segment.SegmentFiles;
 import io.tidelog.verify.Finding;
 import io.tidelog.verify.FindingKind;
@@ -38,35 +41,44 @@ final class LastBatchRepair {
 
   /** The step; empty if the base offset is right or cannot be determined. */
   Optional<RepairStep> step() throws IOException {
-    for (long base : target.logs().descendingSet()) {
+    PartitionDirectory files = target.files();
+    for (long base : files.logs().descendingSet()) {
       if (target.disk().sizeBytes(target.path(base, SegmentFiles.LOG)) > 0) {
-        return correct(base);
+        return correct(files, base);
       }
     }
     return Optional.empty();
   }
 
-  private boolean isPossible(Path log, long end) {
-    long noted = checkpoints.offset(Kind.RECOVERY_POINT, target.partition());
-    boolean isSurelyMissing =
-        gaps.stream()
-            .anyMatch(
-                gap ->
-                    gap.kind() != FindingKind.OFFSET_GAP
-                        && gap.file().equals(log)
-                        && gap.position() == position);
-    return isSurelyMissing
-        ? end >= Math.max(noted, checkpoints.offset(Kind.HIGH_WATERMARK, target.partition()))
-        : checkpoints.isCleanShutdown() && end == noted;
+  private boolean mayBeCompacted(Path log) {
+    return gaps.stream()
+        .noneMatch(
+            gap ->
+                gap.kind() != FindingKind.OFFSET_GAP
+                    && gap.file().equals(log)
+                    && gap.position() == position);
   }
 
-  private Optional<RepairStep> correct(long base) throws IOException {
+  /** The log end offset, if a following empty segment or the checkpoints record it. */
+  private long knownEnd(PartitionDirectory files, long base) {
+    long recoveryPoint = checkpoints.offset(Kind.RECOVERY_POINT, target.partition());
+    long reached =
+        Math.max(recoveryPoint, checkpoints.offset(Kind.HIGH_WATERMARK, target.partition()));
+    if (checkpoints.isCleanShutdown() && recoveryPoint > 0) {
+      return files.nextBase(base).orElse(recoveryPoint);
+    }
+    // After a crash the checkpoints are only a lower bound, which the moved batch must reach.
+    boolean wouldEndTooEarly = expected + nextOffset - baseOffset < reached;
+    return files.nextBase(base).orElse(wouldEndTooEarly ? reached : LogPart.OPEN);
+  }
+
+  private Optional<RepairStep> correct(PartitionDirectory files, long base) throws IOException {
     nextOffset = base;
-    target.eachBatch(base, this::visit);
+    files.forEachHeader(base, this::visit);
     Path log = target.path(base, SegmentFiles.LOG);
-    long end = expected + nextOffset - baseOffset;
-    Long empty = target.logs().higher(base); // startup has rolled after the batch
-    if (baseOffset <= expected || !(empty == null ? isPossible(log, end) : end == empty)) {
+    long start = checkpoints.offset(Kind.LOG_START, target.partition());
+    if (!BaseOffsetRule.isLastBatchMisplaced(
+        baseOffset, nextOffset, expected, start, knownEnd(files, base), mayBeCompacted(log))) {
       return Optional.empty();
     }
     int at = position + RecordBatch.BASE_OFFSET_AT;

@@ -13,9 +13,7 @@ import java.util.List;
 import java.util.NavigableSet;
 import java.util.Optional;
 
-/**
- * Writes the log start offset that recovery would choose to both checkpoints that hold it.
- */
+/** Writes the log start offset that recovery would choose to both checkpoints that hold it. */
 final class LogStartRepair {
   private final Target target;
   private final Checkpoints checkpoints;
@@ -27,7 +25,7 @@ final class LogStartRepair {
 
   /** The step that does it; empty if nothing is to be done. */
   Optional<RepairStep> step() throws IOException {
-    HeardStart heard = checkpoints.heard(target);
+    HeardStart heard = checkpoints.logStart(target);
     if (heard.ruling() == Ruling.AGREED && !heard.lacksLogs()) {
       return Optional.empty();
     }
@@ -36,7 +34,11 @@ final class LogStartRepair {
         new RepairStep(
             RepairStep.Kind.SETTLE_START,
             target.folder(),
-            "write log start offset %d to %s and %s%s".formatted(heard.start(), Kind.LOG_START.fileName(), LeaderEpochCheckpoint.FILE_NAME,
+            "write log start offset %d to %s and %s%s"
+                .formatted(
+                    heard.start(),
+                    Kind.LOG_START.fileName(),
+                    LeaderEpochCheckpoint.FILE_NAME,
                     heard.mayShowDeleted()
                         ? "; deleted records may reappear, so delete them again (kafka-delete-records.sh)"
                         : ""),
@@ -53,7 +55,7 @@ final class LogStartRepair {
 
   /** Copies segments that startup will delete although only one checkpoint says so. */
   private void keepDoubtful(HeardStart heard, Quarantine quarantine) throws IOException {
-    NavigableSet<Long> logs = target.logs();
+    NavigableSet<Long> logs = target.files().logs();
     for (long base : logs.headSet(heard.start(), false)) {
       Long next = logs.higher(base);
       if (next != null && next <= heard.start() && next > heard.deletedBelow()) {

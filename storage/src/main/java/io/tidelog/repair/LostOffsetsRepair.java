@@ -5,6 +5,7 @@ import io.tidelog.checkpoint.LostOffsets;
 import io.tidelog.checkpoint.LostRange;
 import io.tidelog.checkpoint.MalformedFileException;
 import io.tidelog.producer.OffsetRange;
+import io.tidelog.recovery.PartitionDirectory;
 import io.tidelog.repair.RepairStep.Kind;
 import java.io.IOException;
 import java.nio.file.Path;
@@ -85,9 +86,10 @@ final class LostOffsetsRepair {
 
   private List<LostRange> gaps() throws IOException {
     List<LostRange> gaps = new ArrayList<>();
-    NavigableSet<Long> bases = target.logs();
+    PartitionDirectory files = target.files();
+    NavigableSet<Long> bases = files.logs();
     for (long base : bases) {
-      long end = target.endOf(base);
+      long end = files.endOffset(base);
       Long next = bases.higher(base);
       if (next != null && end < next) {
         gaps.add(new LostRange(end, next));

@@ -49,7 +49,8 @@ final class MetadataRepair {
     if (!isSomethingLost) {
       return usual;
     }
-    List<RepairStep> lossless = usual.stream().filter(step -> LOSSLESS.contains(step.kind())).toList();
+    List<RepairStep> lossless =
+        usual.stream().filter(step -> LOSSLESS.contains(step.kind())).toList();
     return lossless.isEmpty() && renewal.isPresent()
         ? List.of(renewal.get().plan(log.disk(), log.folder()))
         : lossless;

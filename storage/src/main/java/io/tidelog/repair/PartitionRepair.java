@@ -2,6 +2,8 @@ package io.tidelog.repair;
 
 import io.tidelog.checkpoint.OffsetCheckpoint.Kind;
 import io.tidelog.producer.OffsetRange;
+import io.tidelog.recovery.PartitionDirectory;
+import io.tidelog.recovery.SegmentScan;
 import io.tidelog.repair.RepairStep.Work;
 import io.tidelog.segment.LogPart;
 import io.tidelog.segment.SegmentFiles;
@@ -18,9 +20,7 @@ import java.util.OptionalLong;
 import java.util.Set;
 import java.util.TreeSet;
 
-/**
- * Turns the findings in one partition directory into the steps of one round.
- */
+/** Turns the findings in one partition directory into the steps of one round. */
 final class PartitionRepair {
   static final String DELETE_LEFTOVER = "delete the file, which an interrupted operation left";
 
@@ -61,7 +61,8 @@ final class PartitionRepair {
   /**
    * @param findings the findings about the partition's files
    */
-  PartitionRepair(Target target, Checkpoints checkpoints, List<Finding> findings, InstantSource clock) {
+  PartitionRepair(
+      Target target, Checkpoints checkpoints, List<Finding> findings, InstantSource clock) {
     this.clock = clock;
     this.target = target;
     this.checkpoints = checkpoints;
@@ -74,9 +75,7 @@ final class PartitionRepair {
     return kinds.stream().anyMatch(some::contains);
   }
 
-  /**
-   * The steps in order. Derived files wait for a round in which the segments need no step.
-   */
+  /** The steps in order. Derived files wait for a round in which the segments need no step. */
   List<RepairStep> steps() throws IOException {
     SwapRepair swap = new SwapRepair(target);
     if (swap.isNeeded()) {
@@ -124,7 +123,7 @@ final class PartitionRepair {
 
   /** The names of the remaining files may show a higher end offset than the checkpoints. */
   private void allLogsMissing() throws IOException {
-    if (target.logs().isEmpty()) {
+    if (target.files().logs().isEmpty()) {
       OffsetRange noted = checkpoints.missing(target.partition());
       long reached = SegmentFiles.reached(target.disk().list(target.folder()));
       if (reached > noted.end()) {
@@ -188,13 +187,14 @@ final class PartitionRepair {
   }
 
   private void logs() throws IOException {
-    NavigableSet<Long> bases = new TreeSet<>(target.logs());
+    PartitionDirectory files = target.files();
+    NavigableSet<Long> bases = files.logs();
     DuplicateBatches copies = new DuplicateBatches(target, bases);
     for (long base : bases) {
       Long next = copies.nextThatCounts(base);
       long end = next == null ? LogPart.OPEN : next;
-      SegmentScan contents = SegmentScan.read(target.disk(), target.folder(), base, end);
-      SegmentNameRepair name = new SegmentNameRepair(target, bases, base);
+      SegmentScan contents = files.scan(base, end);
+      SegmentNameRepair name = new SegmentNameRepair(target, files, base);
       if (name.isWrong(contents)) {
         name.rename().ifPresent(steps::add);
         continue;
@@ -235,7 +235,7 @@ final class PartitionRepair {
       }
     }
     if (has(OF_EPOCHS)) {
-      steps.add(derived.epochs(checkpoints.heard(target).start()));
+      steps.add(derived.epochs(checkpoints.logStart(target).start()));
     }
     if (has(OF_SNAPSHOT)) {
       steps.add(derived.snapshotAtEnd());
@@ -246,7 +246,8 @@ final class PartitionRepair {
   private boolean hasOldFormat(long base) {
     Path log = target.path(base, SegmentFiles.LOG);
     return findings.stream()
-        .anyMatch(finding -> finding.kind() == FindingKind.OLD_FORMAT && finding.file().equals(log));
+        .anyMatch(
+            finding -> finding.kind() == FindingKind.OLD_FORMAT && finding.file().equals(log));
   }
 
   private boolean isSnapshot(Path file) {

@@ -15,9 +15,9 @@ import java.io.IOException;
 import java.nio.file.Path;
 import java.time.InstantSource;
 import java.util.ArrayList;
-import java.util.HashSet;
 import java.util.Collection;
 import java.util.EnumSet;
+import java.util.HashSet;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
@@ -25,9 +25,7 @@ import java.util.Set;
 import java.util.TreeMap;
 import java.util.TreeSet;
 
-/**
- * Verifies a directory and turns the findings into the steps of one round.
- */
+/** Verifies a directory and turns the findings into the steps of one round. */
 final class Planner {
   private static final Set<FindingKind> OF_TOPIC_ID =
       EnumSet.of(
@@ -43,7 +41,12 @@ final class Planner {
   private final Set<Path> assumedIndexes = new HashSet<>();
   private Optional<TopicCatalog> topics = Optional.empty();
 
-  Planner(Disk disk, Path directory, VerifyOptions options, Optional<MetadataRenewal> renewal, InstantSource clock) {
+  Planner(
+      Disk disk,
+      Path directory,
+      VerifyOptions options,
+      Optional<MetadataRenewal> renewal,
+      InstantSource clock) {
     this.clock = clock;
     this.disk = disk;
     this.directory = directory;
@@ -53,7 +56,8 @@ final class Planner {
 
   /** Ignores findings about a segment's indexes from now on, as if they had been rebuilt. */
   void assumeIndexed(Path log) {
-    long base = SegmentFiles.baseOffset(log.getFileName().toString(), SegmentFiles.LOG).orElseThrow();
+    long base =
+        SegmentFiles.baseOffset(log.getFileName().toString(), SegmentFiles.LOG).orElseThrow();
     assumedIndexes.add(SegmentFiles.path(log.getParent(), base, SegmentFiles.OFFSET_INDEX));
     assumedIndexes.add(SegmentFiles.path(log.getParent(), base, SegmentFiles.TIME_INDEX));
   }

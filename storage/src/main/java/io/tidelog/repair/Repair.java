@@ -108,10 +108,11 @@ public final class Repair {
    * would change, such as a rebuilt metadata log.
    */
   public static List<Plan> planAll(List<Repair> repairs) throws IOException {
-    Map<Disk, DryRunDisk> views = new IdentityHashMap<>();
+    IdentityHashMap<Disk, DryRunDisk> views = new IdentityHashMap<>();
     List<Plan> plans = new ArrayList<>();
     for (Repair repair : repairs) {
-      plans.add(repair.dryRun(views.computeIfAbsent(repair.disk, DryRunDisk::new), MAX_DRY_RUN_BYTES));
+      plans.add(
+          repair.dryRun(views.computeIfAbsent(repair.disk, DryRunDisk::new), MAX_DRY_RUN_BYTES));
     }
     return plans;
   }

@@ -1,6 +1,8 @@
 package io.tidelog.repair;
 
 import io.tidelog.disk.DiskFile;
+import io.tidelog.recovery.PartitionDirectory;
+import io.tidelog.recovery.SegmentScan;
 import io.tidelog.repair.RepairStep.Kind;
 import io.tidelog.segment.DamagedStretch;
 import io.tidelog.segment.LogPart;
@@ -20,16 +22,18 @@ import java.util.TreeSet;
  */
 final class SegmentNameRepair {
   private final Target target;
+  private final PartitionDirectory files;
   private final NavigableSet<Long> bases;
   private final long base;
 
   /**
-   * @param bases of the partition's logs
-   * @param base that in the log's name
+   * @param files the partition's files
+   * @param base the offset in the segment's name
    */
-  SegmentNameRepair(Target target, NavigableSet<Long> bases, long base) {
+  SegmentNameRepair(Target target, PartitionDirectory files, long base) {
     this.target = target;
-    this.bases = bases;
+    this.files = files;
+    this.bases = files.logs();
     this.base = base;
   }
 
@@ -38,7 +42,7 @@ final class SegmentNameRepair {
    *
    * @param first the offset of the first one
    * @param end the offset after the last one
-   * @param isWhole whether nothing but sound batches lies in it
+   * @param isWhole whether it holds only valid batches
    */
   private record Found(long first, long end, boolean isWhole) {}
 
@@ -47,7 +51,7 @@ final class SegmentNameRepair {
     Long before = bases.lower(base);
     boolean cannotBeginHere =
         !contents.damage().isEmpty() && contents.damage().get(0).part().from() == 0
-            || before != null && target.endOf(before) > base;
+            || before != null && files.endOffset(before) > base;
     return cannotBeginHere && found().isPresent();
   }
 
@@ -58,7 +62,7 @@ final class SegmentNameRepair {
     Long after = without(bases).higher(found.first);
     boolean fits =
         found.isWhole
-            && (before == null || (before < found.first && target.endOf(before) == found.first))
+            && (before == null || (before < found.first && files.endOffset(before) == found.first))
             && (after == null || found.end <= after);
     if (!fits) {
       return Optional.empty();
@@ -89,7 +93,7 @@ final class SegmentNameRepair {
     return others;
   }
 
-  /** The base offset of one batch alone lies outside of its CRC, so one proves nothing. */
+  /** The CRC does not cover the base offset, so it takes two batches. */
   private Optional<Found> found() throws IOException {
     List<DamagedStretch> damage = new ArrayList<>();
     try (DiskFile log = target.disk().openReadOnly(target.path(base, SegmentFiles.LOG))) {

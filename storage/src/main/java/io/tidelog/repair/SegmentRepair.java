@@ -2,10 +2,12 @@ package io.tidelog.repair;
 
 import io.tidelog.disk.DiskFile;
 import io.tidelog.producer.OffsetRange;
-import io.tidelog.repair.SegmentScan.Run;
+import io.tidelog.recovery.SegmentScan;
+import io.tidelog.recovery.SegmentScan.Run;
 import io.tidelog.repair.RepairStep.Kind;
 import io.tidelog.segment.DamagedMarker;
 import io.tidelog.segment.DamagedStretch;
+import io.tidelog.segment.LegacyBatch;
 import io.tidelog.segment.LogPart;
 import io.tidelog.segment.OffsetWitness;
 import io.tidelog.segment.SegmentFiles;
@@ -38,7 +40,8 @@ final class SegmentRepair {
    * @param nextBase the base offset of the next log, {@link LogPart#OPEN} if there is none
    * @param recoveryPoint up to where the partition was on disk once, 0 if unknown
    */
-  SegmentRepair(Target target, SegmentScan log, DuplicateBatches copies, long nextBase, long recoveryPoint) {
+  SegmentRepair(
+      Target target, SegmentScan log, DuplicateBatches copies, long nextBase, long recoveryPoint) {
     this.copies = copies;
     this.target = target;
     this.log = log;
@@ -60,7 +63,7 @@ final class SegmentRepair {
         return steps; // two different batches claim the same offsets
       }
     }
-    if (log.hasOldMessagesInDamage(target.disk())) {
+    if (wouldHarmLegacyMessages()) {
       return steps;
     }
     if (log.runs().isEmpty()) {
@@ -71,6 +74,28 @@ final class SegmentRepair {
       split();
     }
     return steps;
+  }
+
+  /**
+   * A compressed message of format 0 or 1 does not state its first offset, so such messages are not
+   * moved to a new segment. Those with a valid CRC but an unexpected offset are not removed.
+   */
+  private boolean wouldHarmLegacyMessages() throws IOException {
+    if (log.runs().stream().anyMatch(run -> run.isLegacy() && run.from() > 0)) {
+      return true;
+    }
+    long base = log.baseOffset();
+    try (DiskFile file = target.disk().openReadOnly(log.file())) {
+      for (DamagedStretch stretch : log.damage()) {
+        LogPart any =
+            new LogPart(stretch.part().from(), stretch.part().to(), base, base + Integer.MAX_VALUE);
+        if (LegacyBatch.at(file, any.from(), any.to()) != null
+            || LegacyBatch.next(file, any) < any.to()) {
+          return true;
+        }
+      }
+    }
+    return false;
   }
 
   private List<DamagedStretch> fixHeaders() throws IOException {
@@ -121,7 +146,8 @@ final class SegmentRepair {
           new RepairStep(
               Kind.CUT_TAIL,
               log.file(),
-              "truncate the segment from %d to 0 bytes: it has no valid batch".formatted(log.sizeBytes()),
+              "truncate the segment from %d to 0 bytes: it has no valid batch"
+                  .formatted(log.sizeBytes()),
               lost(),
               quarantine -> cut(0, quarantine)));
       return;
@@ -209,7 +235,8 @@ final class SegmentRepair {
       does.append(" ").append(logOf(run).getFileName());
     }
     steps.add(
-        new RepairStep(Kind.BRACKET, log.file(), does.toString(), lost(), this::removeCorruptRanges));
+        new RepairStep(
+            Kind.BRACKET, log.file(), does.toString(), lost(), this::removeCorruptRanges));
   }
 
   private Path logOf(Run run) {

@@ -1,6 +1,7 @@
 /**
  * Job: repairs a damaged data directory from its valid batches. It lists every step and every lost
- * offset first, keeps a copy of all that it removes or replaces, and can be interrupted and run again.
+ * offset first, keeps a copy of all that it removes or replaces, and can be interrupted and run
+ * again.
  *
  * <p>Start reading at: {@link io.tidelog.repair.Repair}, then {@link
  * io.tidelog.repair.PartitionRepair} and {@link io.tidelog.repair.SegmentRepair}.

@@ -17,12 +17,12 @@ import java.util.Optional;
 import java.util.Set;
 import java.util.TreeMap;
 
-/** Checks what lies in a data directory beside the partitions, and finds these. */
+/** Checks a data directory's own files and lists its partitions. */
 final class DirectoryCheck {
   private static final Set<String> NAMES =
       Set.of(MetaProperties.FILE_NAME, CleanShutdownMarker.FILE_NAME, ".lock");
 
-  /** What Kafka's tool prepared for its first start, and what only Kafka can decode. */
+  /** Written by kafka-storage.sh for the first startup. */
   private static final String BOOTSTRAP = "bootstrap.checkpoint";
 
   private static final String SHARE_GROUPS = "__share_group_state";
@@ -34,6 +34,7 @@ final class DirectoryCheck {
   private final DirectoryState state;
   private final FindingList findings;
   private final Map<TopicPartition, Path> folders = new TreeMap<>();
+  private final Set<TopicPartition> futures = new HashSet<>();
 
   DirectoryCheck(Disk disk, Path directory, DirectoryState state, FindingList findings) {
     this.disk = disk;
@@ -45,7 +46,11 @@ final class DirectoryCheck {
   /** The folders of partitions in service. */
   Map<TopicPartition, Path> run() throws IOException {
     if (state.stop() == Stop.RUNNING) {
-      tell(FindingKind.IN_USE, directory.resolve(".lock"), "a lock that somebody holds", "none");
+      report(
+          FindingKind.IN_USE,
+          directory.resolve(".lock"),
+          "a lock held by another process",
+          "no lock");
     }
     for (String name : disk.list(directory)) {
       look(name);
@@ -65,17 +70,17 @@ final class DirectoryCheck {
     if (folder.isPresent()) {
       lookAt(folder.get(), path);
     } else if (name.equals(BOOTSTRAP)) {
-      tell(FindingKind.NOT_CHECKED, path, "metadata for Kafka's first start", "any");
+      report(FindingKind.NOT_CHECKED, path, "KRaft bootstrap metadata", "any contents");
     } else if (name.endsWith(TEMPORARY_SUFFIX)) {
-      tell(FindingKind.LEFTOVER, path, "a file of an unfinished step", "none after it");
+      report(FindingKind.LEFTOVER, path, "a temporary file", "no such file");
     } else if (!NAMES.contains(name)
         && Arrays.stream(Kind.values()).noneMatch(kind -> kind.fileName().equals(name))) {
-      tellUnknown(name, path);
+      reportUnknown(name, path);
     }
   }
 
   /** A partition may lie behind a link that leads nowhere now. */
-  private void tellUnknown(String name, Path path) {
+  private void reportUnknown(String name, Path path) {
     try {
       if (!disk.isDirectory(path) && PartitionFolder.parse(name).isPresent()) {
         disk.sizeBytes(path);
@@ -84,28 +89,41 @@ final class DirectoryCheck {
       findings.add(Unreadable.finding(path, unreadable));
       return;
     }
-    tell(FindingKind.NAME_UNKNOWN, path, "a name of nothing that a broker writes", "none");
+    report(
+        FindingKind.NAME_UNKNOWN,
+        path,
+        "an unknown name",
+        "a partition, a checkpoint or meta.properties");
   }
 
   private void lookAt(PartitionFolder folder, Path path) {
     if (folder.state() == PartitionFolder.State.LIVE) {
       folders.put(folder.partition(), path);
       if (folder.partition().topic().equals(SHARE_GROUPS)) {
-        tell(FindingKind.NOT_CHECKED, path, "records in a format of Kafka's alone", "any");
+        report(FindingKind.NOT_CHECKED, path, "share group records", "any contents");
       }
     } else {
-      tell(FindingKind.FOLDER_ASIDE, path, "a folder that was put aside", "none for long");
+      if (folder.state() == PartitionFolder.State.FUTURE) {
+        futures.add(folder.partition());
+      }
+      report(FindingKind.FOLDER_ASIDE, path, "a renamed partition directory", "no such directory");
     }
   }
 
   private void checkIdentity() {
     try {
-      if (MetaProperties.read(disk, directory).isEmpty() && isBrokers()) {
-        tell(
+      if (MetaProperties.readZooKeeperIdentity(disk, directory).isPresent()) {
+        report(
+            FindingKind.ZOOKEEPER_DIRECTORY,
+            directory.resolve(MetaProperties.FILE_NAME),
+            "version=0 (ZooKeeper)",
+            "version=1 (KRaft)");
+      } else if (MetaProperties.read(disk, directory).isEmpty() && isBrokers()) {
+        report(
             FindingKind.IDENTITY_MISSING,
             directory.resolve(MetaProperties.FILE_NAME),
             "no such file",
-            "the cluster's and the broker's ids");
+            "cluster.id and node.id");
       }
     } catch (MalformedFileException damage) {
       findings.add(Malformed.finding(FindingKind.IDENTITY_UNREADABLE, damage));
@@ -124,11 +142,8 @@ final class DirectoryCheck {
     Path file = directory.resolve(CleanShutdownMarker.FILE_NAME);
     try {
       if (marker.exists() && marker.brokerEpoch().isEmpty()) {
-        tell(
-            FindingKind.MARKER_ODD,
-            file,
-            "no broker epoch that can be read",
-            "{\"version\":0,\"brokerEpoch\":N}");
+        report(
+            FindingKind.MARKER_ODD, file, "no broker epoch", "{\"version\":0,\"brokerEpoch\":N}");
       }
     } catch (IOException unreadable) {
       findings.add(Unreadable.finding(file, unreadable));
@@ -140,7 +155,7 @@ final class DirectoryCheck {
     Map<TopicPartition, Long> offsets;
     try {
       offsets = checkpoint.read();
-      if (state.stop() == Stop.CLEAN && isWrittenAtStop(kind)) {
+      if (isWrittenAtShutdown(kind)) {
         checkpoint.requireWritten();
         requireWhole(kind);
       }
@@ -156,7 +171,7 @@ final class DirectoryCheck {
     }
   }
 
-  /** One that was cut after its version reads as if there were no offsets. */
+  /** A file that was truncated after its version would read as one without entries. */
   private void requireWhole(Kind kind) throws IOException {
     Path file = directory.resolve(kind.fileName());
     if (disk.exists(file) && disk.sizeBytes(file) < LEAST_BYTES) {
@@ -166,12 +181,28 @@ final class DirectoryCheck {
               file,
               0,
               disk.sizeBytes(file) + " bytes",
-              "version, count and a line for each partition"));
+              "a version, a count and an entry per partition"));
     }
   }
 
-  private static boolean isWrittenAtStop(Kind kind) {
-    return kind != Kind.CLEANER;
+  /** In a directory without topics, Kafka leaves its checkpoints empty or outdated. */
+  private boolean isWrittenAtShutdown(Kind kind) {
+    return state.stop() == Stop.CLEAN
+        && kind != Kind.CLEANER
+        && (hasTopics() || kind != Kind.HIGH_WATERMARK && !isEmptyFile(kind));
+  }
+
+  private boolean hasTopics() {
+    return folders.keySet().stream()
+        .anyMatch(partition -> !partition.equals(TopicPartition.METADATA));
+  }
+
+  private boolean isEmptyFile(Kind kind) {
+    try {
+      return disk.sizeBytes(directory.resolve(kind.fileName())) == 0;
+    } catch (IOException missing) {
+      return false;
+    }
   }
 
   private static FindingKind unreadable(Kind kind) {
@@ -186,13 +217,14 @@ final class DirectoryCheck {
     Path file = directory.resolve(kind.fileName());
     Set<TopicPartition> strays = new HashSet<>(offsets.keySet());
     strays.removeAll(folders.keySet());
-    boolean isTelling = state.stop() == Stop.CLEAN && isWrittenAtStop(kind);
+    strays.removeAll(futures); // Kafka checkpoints a replica while it moves here
+    boolean isCurrent = isWrittenAtShutdown(kind);
     for (TopicPartition stray : strays) {
-      tell(
-          isTelling ? FindingKind.CHECKPOINT_MISNAMED : FindingKind.CHECKPOINT_STRAY,
+      report(
+          isCurrent ? FindingKind.CHECKPOINT_MISNAMED : FindingKind.CHECKPOINT_STRAY,
           file,
-          "a line for " + stray,
-          "a folder of that name");
+          "an entry for " + stray,
+          "a directory of that name");
     }
     if (state.stop() == Stop.CLEAN && kind == Kind.RECOVERY_POINT && disk.exists(file)) {
       folders.keySet().stream()
@@ -200,11 +232,15 @@ final class DirectoryCheck {
           .filter(partition -> !partition.equals(TopicPartition.METADATA))
           .forEach(
               partition ->
-                  tell(FindingKind.CHECKPOINT_LACKS, file, "no line for " + partition, "one"));
+                  report(
+                      FindingKind.CHECKPOINT_LACKS,
+                      file,
+                      "no entry for " + partition,
+                      "an entry per partition"));
     }
   }
 
-  private void tell(FindingKind kind, Path path, String found, String expected) {
+  private void report(FindingKind kind, Path path, String found, String expected) {
     findings.add(Finding.of(kind, path, 0, found, expected));
   }
 }

@@ -56,7 +56,7 @@ final class EpochsCheck {
     }
     for (EpochEntry entry : entries) {
       if (entry.startOffset() > end) {
-        tell(entry.startOffset(), epochText(entry), "none past the log's end, " + end);
+        tell(entry.startOffset(), epochText(entry), "no epoch past the log end offset " + end);
       }
     }
   }
@@ -73,7 +73,7 @@ final class EpochsCheck {
       tell(
           from,
           last == null ? "no epoch for offset " + from : epochText(last),
-          "epoch %d, which the batch at byte %d of %s has"
+          "epoch %d, as in the batch at byte %d of %s"
               .formatted(
                   start.epoch(),
                   start.position(),
@@ -101,7 +101,7 @@ final class EpochsCheck {
       tell(
           start.offset(),
           epochText(entry),
-          "epoch %d to begin at offset %d, as its batches have it"
+          "epoch %d to begin at offset %d, its first batch"
               .formatted(start.epoch(), start.offset()));
     }
   }

@@ -38,8 +38,8 @@ final class ExchangedLog {
                     FindingKind.LOG_EXCHANGED,
                     log.path(),
                     0,
-                    "batches from offset %d on".formatted(begins),
-                    "batches from %d on, as its name says".formatted(baseOffset)));
+                    "batches starting at offset %d".formatted(begins),
+                    "offset %d, as in the file name".formatted(baseOffset)));
   }
 
   private static Optional<RecordBatch> header(DiskFile log, int at, int logBytes)

@@ -2,304 +2,318 @@ package io.tidelog.verify;
 
 import java.util.Locale;
 
-/** All that a check can find. Each has a row in {@code docs/errors.md}. */
+/**
+ * Everything that verification can report. Each {@link #code} is stable and has a row in {@code
+ * docs/errors.md}.
+ */
 public enum FindingKind {
-  // Logs
+  // Segments
   BATCH_DAMAGED(
       Severity.DAMAGE,
-      "bytes of a log are not sound batches; the records in them cannot be read",
-      "restore the file, or let tidelog repair bracket the damage"),
+      "a segment has a corrupt range, and the records in it cannot be read",
+      "restore the file from a backup, or run tidelog repair to remove the corrupt range"),
   UNSYNCED_DAMAGE(
       Severity.WARNING,
-      "a crash took batches that were not on disk yet, and sound ones follow them",
-      "the next start ends the log there and keeps a copy of the rest; to serve the rest, tidelog repair first"),
+      "a crash lost batches that were not synced yet, and valid batches follow them",
+      "the next startup truncates the log there and keeps a copy of the rest; to keep serving the rest, run tidelog repair first"),
   UNSOUND_TAIL(
       Severity.WARNING,
-      "the log ends with bytes that are not a sound batch, and nobody knows how it was stopped",
-      "nothing if it was a crash: the next start cuts them"),
+      "the log ends with invalid bytes, and it is unknown whether the shutdown was clean",
+      "none after a crash: the next startup truncates them"),
   TORN_TAIL(
       Severity.NOTE,
-      "a crash cut the append that was under way",
-      "nothing: the next start cuts it"),
+      "a crash interrupted the last append",
+      "none: the next startup truncates the partial batch"),
   OLD_FORMAT(
       Severity.NOTE,
-      "batches in format version 0 or 1, from before Kafka 0.11: only their CRC is checked",
-      "to serve them here, copy the topic into a new one with Kafka"),
+      "the segment has messages of format 0 or 1 (before Kafka 0.11); only their CRC is checked",
+      "to serve them with Tidelog, first copy the topic to a new one with Kafka"),
   LOG_TOO_LARGE(
       Severity.DAMAGE,
-      "a log has more bytes than positions can count",
-      "restore the file; no broker writes one so large"),
+      "a segment is larger than 2 GiB, which no broker writes",
+      "restore the file from a backup"),
   BASE_OFFSET_WRONG(
       Severity.DAMAGE,
-      "a batch names an offset that does not fit between the batches beside it",
-      "tidelog repair, or restore the file"),
+      "a batch's base offset does not fit between the neighbouring batches",
+      "run tidelog repair, or restore the file from a backup"),
   OFFSETS_OVERLAP(
       Severity.DAMAGE,
-      "offsets stand in the log twice, or run backwards",
-      "see which copy is right with tidelog dump; move the other away"),
+      "the log has the same offsets twice, or its offsets decrease",
+      "compare both copies with tidelog dump, and move the wrong segment out of the directory"),
   OFFSETS_MISSING(
       Severity.DAMAGE,
-      "offsets are missing that no compaction took: their records are gone",
-      "restore the files if you have them"),
+      "offsets are missing that compaction did not remove, so their records are lost",
+      "restore the segments from a backup, or run tidelog repair to accept the loss"),
   OFFSETS_GIVEN_UP(
       Severity.NOTE,
-      "offsets are missing, and a repair has noted that their records are gone",
-      "nothing"),
+      "an earlier tidelog repair recorded these offsets as lost",
+      "none; consumers skip these offsets"),
   OFFSET_GAP(
       Severity.NOTE,
-      "offsets are missing, as compaction leaves it; whether this log was compacted is not known",
-      "check the whole data directory to know"),
+      "offsets are missing, which is normal if the topic is compacted; its cleanup policy is unknown",
+      "verify the whole data directory to find out"),
   LOG_STRAY(
       Severity.DAMAGE,
-      "a log lies inside of the one before it, which has all of its offsets; it hides these",
-      "tidelog repair, or move it away"),
+      "a segment's offsets lie inside the previous segment, whose records it hides",
+      "run tidelog repair, or move the segment out of the directory"),
   LOG_EXCHANGED(
       Severity.DAMAGE,
-      "a log holds the batches of another segment: its file has the wrong name",
-      "stop, give the file the name of the offset that its first batch has, start"),
+      "a segment file has the wrong name: it holds the batches of another segment",
+      "stop the broker and rename the file after the base offset of its first batch"),
   LOG_MISSING(
-      Severity.DAMAGE, "the indexes of a segment are here, its log is not", "restore the file"),
+      Severity.DAMAGE,
+      "a segment's indexes exist, but its .log file is missing",
+      "restore the file from a backup, or run tidelog repair to accept the loss"),
   EPOCH_FALLS(
       Severity.DAMAGE,
-      "a batch has a leader epoch that does not fit between the batches beside it",
-      "tidelog repair, or restore the file"),
+      "a batch's leader epoch does not fit between the neighbouring batches",
+      "run tidelog repair, or restore the file from a backup"),
   HEADER_RULE(
       Severity.WARNING,
-      "the header of a batch, whose CRC is right, breaks a rule of the format",
-      "see the batch with tidelog dump; whoever wrote it did not keep the format"),
+      "a batch has a valid CRC, but its header violates the record format",
+      "inspect the batch with tidelog dump; its producer violated the record format"),
   HEADER_ODD(
-      Severity.NOTE, "a header has a value that Kafka takes but no client should send", "nothing"),
+      Severity.NOTE,
+      "a batch header has a value that Kafka accepts but clients should not send",
+      "none"),
   RECORDS_MALFORMED(
       Severity.DAMAGE,
-      "the records of a batch, whose CRC is right, cannot be read",
-      "see the batch with tidelog dump; whoever wrote it did not keep the format"),
+      "a batch has a valid CRC, but its records cannot be decoded",
+      "inspect the batch with tidelog dump; its producer violated the record format"),
   RECORD_RULE(
       Severity.WARNING,
-      "a record's offset or timestamp does not fit its batch",
-      "see the batch with tidelog dump; whoever wrote it did not keep the format"),
+      "a record's offset or timestamp disagrees with its batch header",
+      "inspect the batch with tidelog dump; its producer violated the record format"),
   METADATA_SNAPSHOT_DAMAGED(
       Severity.DAMAGE,
-      "a snapshot of the metadata is not whole",
-      "restore the file, or run tidelog repair; do not start a broker on the directory without it"),
+      "a KRaft metadata snapshot is corrupt or incomplete",
+      "restore the file from a backup, or run tidelog repair; do not delete it and start a broker"),
   METADATA_LOST(
       Severity.DAMAGE,
-      "metadata are damaged or gone that say which topics there are and how they are configured;"
-          + " Tidelog does not start, Kafka might put partitions aside",
-      "restore the folder, or let tidelog repair begin it anew with what is left"),
+      "the KRaft metadata log is corrupt or missing; Tidelog will not start, and Kafka may treat partitions as stray",
+      "restore the directory from a backup, or run tidelog repair to rebuild it"),
   TOPICS_UNKNOWN(
       Severity.NOTE,
-      "the metadata cannot be read now: partitions are not compared with the topics",
-      "nothing if a broker is at work; else see what is found in the metadata log"),
+      "the KRaft metadata could not be read, so partitions were not checked against it",
+      "none if a broker is running; otherwise see the findings for __cluster_metadata-0"),
   RECORD_CONTENTS(
       Severity.WARNING,
-      "a record of an internal topic is not in that topic's format",
-      "start the version that wrote it, or restore the file"),
+      "a record of an internal topic does not match that topic's schema",
+      "use the broker version that wrote it, or restore the file from a backup"),
   NULL_KEY(
       Severity.NOTE,
-      "records without a key in a compacted topic; compaction removes them",
-      "nothing"),
+      "a compacted topic has records without a key, which compaction removes",
+      "none"),
 
   UNREADABLE(
       Severity.DAMAGE,
-      "a file cannot be read; what it holds is not checked",
-      "run this as the user that owns it, or look after the disk"),
+      "a file cannot be read, so it was not checked",
+      "run the command as the file's owner, or check the disk"),
 
   // Indexes
   INDEX_MISSING(
       Severity.WARNING,
       "an index file is missing",
-      "nothing: Tidelog makes it again when it is needed, or run tidelog repair"),
+      "run tidelog repair, or let Tidelog rebuild the index on first use"),
   INDEX_EMPTY(
       Severity.WARNING,
-      "an index has no entry where it must have some",
-      "nothing for Tidelog; before Kafka is started run tidelog repair"),
+      "an index is empty although its segment is large enough to need entries",
+      "none for Tidelog; run tidelog repair before you start Kafka on this directory"),
   INDEX_WRONG(
       Severity.DAMAGE,
-      "an entry of an offset index does not agree with the log; Kafka may lose records over it",
-      "nothing for Tidelog; before Kafka is started run tidelog repair"),
+      "an offset index entry disagrees with the segment, which can make Kafka lose records",
+      "none for Tidelog; run tidelog repair before you start Kafka on this directory"),
   INDEX_VARIANT(
       Severity.NOTE,
-      "an entry names a later batch, or a record inside of one, as Kafka before 4.0 wrote it",
-      "nothing"),
+      "an index entry points to a later batch or into a batch, as Kafka before 4.0 wrote it",
+      "none"),
   INDEX_SPARSE(
       Severity.NOTE,
-      "an index has fewer entries than its setting asks for, as after restarts: reads scan more",
-      "nothing"),
+      "an index has fewer entries than index.interval.bytes implies, which is normal after restarts",
+      "none"),
   INDEX_STALE(
-      Severity.NOTE,
-      "a crash left an index behind its log",
-      "nothing: the next start makes it again"),
+      Severity.NOTE, "an index is out of date after a crash", "none: the next startup rebuilds it"),
   TIME_INDEX_WRONG(
       Severity.DAMAGE,
-      "an entry of a time index does not agree with the log; searches by time miss records",
-      "nothing for Tidelog; before Kafka is started run tidelog repair"),
+      "a time index entry disagrees with the segment, so lookups by timestamp can miss records",
+      "none for Tidelog; run tidelog repair before you start Kafka on this directory"),
   TIME_INDEX_INCOMPLETE(
       Severity.WARNING,
-      "a time index lacks the largest timestamp that it must have; Kafka's retention goes by it",
-      "nothing for Tidelog; before Kafka is started run tidelog repair"),
+      "a time index lacks the segment's largest timestamp, which Kafka uses for retention",
+      "none for Tidelog; run tidelog repair before you start Kafka on this directory"),
   TXN_INDEX_WRONG(
       Severity.DAMAGE,
-      "aborted transactions are not listed as the log has them: readers may see aborted records",
-      "nothing for a Tidelog that checks it; else run tidelog repair"),
+      "a .txnindex disagrees with the abort markers, so read_committed consumers may see aborted records",
+      "run tidelog repair; Tidelog also rebuilds the index when a read detects the error"),
 
-  // What a partition remembers
+  // Producer snapshots, leader epochs, topic ids
   SNAPSHOT_DAMAGED(
       Severity.WARNING,
-      "a producer snapshot is damaged",
-      "nothing: the next start removes it and reads the log again"),
+      "a producer snapshot is corrupt",
+      "none: the next startup deletes it and replays the log"),
   SNAPSHOT_TORN(
       Severity.NOTE,
-      "a crash left a producer snapshot unfinished",
-      "nothing: the next start removes it and reads the log again"),
+      "a crash left an incomplete producer snapshot",
+      "none: the next startup deletes it and replays the log"),
   SNAPSHOT_WRONG(
       Severity.WARNING,
-      "a producer snapshot disagrees with the log: a batch sent twice may be stored twice",
+      "a producer snapshot disagrees with the log, so a retried batch may be stored twice",
       "run tidelog repair"),
   SNAPSHOT_MISSING(
       Severity.WARNING,
-      "after a clean stop there is no snapshot of the producers at all",
-      "run tidelog repair; Kafka would store a batch twice that is sent again"),
+      "there is no producer snapshot after a clean shutdown, so Kafka may store a retried batch twice",
+      "run tidelog repair"),
   SNAPSHOT_AHEAD(
       Severity.NOTE,
-      "a producer snapshot stands beyond the log's end",
-      "nothing: the next start removes it"),
+      "a producer snapshot is past the log end offset",
+      "none: the next startup deletes it"),
   EPOCHS_UNREADABLE(
       Severity.WARNING,
-      "leader-epoch-checkpoint cannot be read",
-      "nothing for Tidelog, which finds the epochs again; for Kafka run tidelog repair"),
+      "leader-epoch-checkpoint is corrupt",
+      "none for Tidelog; run tidelog repair before you start Kafka on this directory"),
   EPOCHS_WRONG(
       Severity.WARNING, "leader-epoch-checkpoint disagrees with the batches", "run tidelog repair"),
   EPOCHS_STALE(
       Severity.NOTE,
-      "a crash left leader-epoch-checkpoint behind the log",
-      "nothing: the next start finds the epochs in the batches"),
+      "leader-epoch-checkpoint is out of date after a crash",
+      "none: the next startup rebuilds it from the batches"),
   TOPIC_ID_UNREADABLE(
       Severity.DAMAGE,
-      "partition.metadata cannot be read: nobody can tell which topic the folder belongs to",
-      "restore the file; the topic's other partitions have the same one"),
+      "partition.metadata is corrupt, so the partition's topic id is unknown",
+      "run tidelog repair, or copy the file from another partition of the topic"),
   TOPIC_ID_MISSING(
       Severity.WARNING,
-      "a partition's folder has no partition.metadata",
-      "restore the file; the topic's other partitions have the same one"),
+      "a partition directory has no partition.metadata",
+      "run tidelog repair, or copy the file from another partition of the topic"),
   TOPIC_ID_WRONG(
       Severity.DAMAGE,
-      "partition.metadata names another topic than the metadata or the topic's other partitions do;"
-          + " Kafka would put the folder aside",
-      "restore the file; the topic's other partitions have the same one"),
+      "the topic id in partition.metadata differs from the KRaft metadata or the topic's other partitions; Kafka would treat the partition as stray",
+      "if the records belong to this topic, copy the file from another of its partitions"),
   TOPIC_UNKNOWN(
       Severity.WARNING,
-      "the metadata know no such partition; Kafka would put the folder aside",
-      "nothing if the topic was deleted; else tidelog repair gives it back"),
+      "the KRaft metadata has no such partition; Kafka would treat it as stray",
+      "none if the topic was deleted; otherwise run tidelog repair to add it again"),
 
   // Data directories
   IN_USE(
       Severity.NOTE,
-      "a broker uses the directory: what it writes meanwhile is not judged",
-      "nothing"),
+      "a broker is using the directory, so files that it is writing are not checked",
+      "none"),
   MARKER_ODD(
       Severity.NOTE,
-      ".kafka_cleanshutdown has contents that cannot be read; that it exists is what counts",
-      "nothing"),
+      ".kafka_cleanshutdown has no broker epoch, as in older Kafka versions; it still marks a clean shutdown",
+      "none"),
   IDENTITY_UNREADABLE(
       Severity.DAMAGE,
-      "meta.properties cannot be read: nobody can tell whose directory this is",
-      "restore the file"),
+      "meta.properties is corrupt, so the cluster id and node id are unknown",
+      "restore the file from a backup"),
   IDENTITY_MISSING(
       Severity.DAMAGE,
-      "there are partitions but no meta.properties, which says whose they are",
-      "restore the file"),
+      "the directory has partitions but no meta.properties",
+      "restore the file from a backup"),
   IDENTITY_WRONG(
       Severity.DAMAGE,
-      "meta.properties disagrees with the metadata, or with that of a directory named with it",
-      "restore the file, or check the directories of each broker by themselves"),
+      "meta.properties disagrees with the KRaft metadata or with another directory on the command line",
+      "restore the file from a backup, or verify each broker's directories separately"),
   RECOVERY_POINTS_UNREADABLE(
       Severity.WARNING,
-      "recovery-point-offset-checkpoint cannot be read",
-      "nothing: all is read again at the next start"),
+      "recovery-point-offset-checkpoint is corrupt",
+      "none: the next startup recovers all segments"),
   STARTS_UNREADABLE(
       Severity.DAMAGE,
-      "log-start-offset-checkpoint cannot be read: deleted records may come back",
-      "restore the file"),
+      "log-start-offset-checkpoint is corrupt, so deleted records may reappear",
+      "restore the file from a backup, or run tidelog repair"),
   CHECKPOINT_UNREADABLE(
-      Severity.WARNING, "a checkpoint cannot be read", "move it away: its offsets are found again"),
+      Severity.WARNING,
+      "a checkpoint file is corrupt",
+      "run tidelog repair, or delete the file: the broker recreates it"),
   FOLDER_MISSING(
       Severity.DAMAGE,
-      "a partition's folder is gone, and its topic is not",
-      "stop, put the folder in its place again, start; without it the partition goes on at the"
-          + " offset where it was, without its records"),
+      "a partition directory is missing, but its topic exists",
+      "stop the broker and restore the directory; otherwise the partition continues at its last offset without its records"),
   CHECKPOINT_STRAY(
       Severity.NOTE,
-      "a checkpoint has a line for a partition that is not here",
-      "nothing if the partition was deleted or moved"),
+      "a checkpoint lists a partition that is not in this directory",
+      "none if the partition was deleted or moved"),
   CHECKPOINT_MISNAMED(
       Severity.WARNING,
-      "after a clean stop a checkpoint names a partition that is not here",
-      "see whether the name is damaged, or the partition's folder gone"),
-  CHECKPOINT_LACKS(Severity.NOTE, "a checkpoint has no line for a partition", "nothing"),
+      "after a clean shutdown, a checkpoint lists a partition that is not in this directory",
+      "check whether the entry is corrupt or the partition directory is missing"),
+  CHECKPOINT_LACKS(Severity.NOTE, "a checkpoint has no entry for a partition", "none"),
   END_MISSING(
       Severity.DAMAGE,
-      "the log ends before its recovery point: records that were on disk are gone",
-      "stop, restore the partition's files, start"),
+      "the log ends before its recovery point, so synced records are lost",
+      "stop the broker and restore the partition from a backup, or run tidelog repair to accept the loss"),
   RECOVERY_POINT_BEHIND(
       Severity.NOTE,
-      "a recovery point lies before the end at which a clean stop left the log",
-      "nothing: more is read again at the next unclean start"),
+      "the recovery point is below the log end offset after a clean shutdown",
+      "none: recovery after a crash only reads more"),
   RECOVERY_POINT_WRONG(
       Severity.WARNING,
-      "a recovery point lies past the log's end, and nothing else says that the log came so far",
-      "nothing: the next start goes by the log"),
+      "the recovery point is past the log end offset, and no other file confirms it",
+      "none: the next startup uses the log end offset"),
   START_CONTRADICTED(
       Severity.DAMAGE,
-      "the log start offset is not where leader-epoch-checkpoint begins: one of them is damaged",
-      "restore that one; until then the partition is not served. `tidelog repair --apply` settles on"
-          + " the lower offset, so that no record is hidden, and deleted ones may come back"),
+      "log-start-offset-checkpoint and leader-epoch-checkpoint disagree on the log start offset, so the partition is not served",
+      "restore the corrupt file, or run tidelog repair to choose the lower offset; deleted records may then reappear"),
   START_STALE(
       Severity.NOTE,
-      "a crash came while a log's start was moved, or one of the numbers that say it is damaged",
-      "nothing: the next start tells which it takes"),
+      "the checkpoints disagree on the log start offset after a crash",
+      "none: the next startup logs the offset that it chooses"),
   START_PAST_END(
       Severity.DAMAGE,
-      "the log start offset lies past the log's end: Kafka would remove all records",
-      "nothing here: the next start does not go by it"),
+      "the log start offset is past the log end offset, so Kafka would delete all records",
+      "none for Tidelog; run tidelog repair before you start Kafka on this directory"),
   OFFSET_PAST_END(
       Severity.WARNING,
-      "a checkpoint has an offset past the log's end",
-      "nothing: the next start corrects it"),
+      "a checkpoint has an offset past the log end offset",
+      "none: the next startup corrects it"),
   OFFSET_PAST_END_AFTER_CRASH(
       Severity.NOTE,
-      "a checkpoint has an offset past the log's end, after a crash",
-      "nothing: the next start corrects it"),
+      "after a crash, a checkpoint has an offset past the log end offset",
+      "none: the next startup corrects it"),
   HIGH_WATERMARK_BEHIND(
       Severity.NOTE,
-      "a saved high watermark lies before the end at which a clean stop left the log",
-      "nothing: it moves on once the partition is led"),
+      "the saved high watermark is below the log end offset after a clean shutdown",
+      "none: it advances once the partition has a leader"),
   PARTITION_TWICE(
-      Severity.DAMAGE, "two directories hold the same partition", "move one of the folders away"),
+      Severity.DAMAGE,
+      "two data directories hold the same partition",
+      "move one copy out of its data directory"),
 
   // Leftovers
   SWAP_DAMAGED(
       Severity.WARNING,
-      "a compacted log that was about to take the place of others is not whole; Kafka would take it"
-          + " and remove the others",
-      "nothing for Tidelog, which keeps the others; before Kafka is started run tidelog repair"),
+      "an interrupted compaction left a corrupt .swap segment, with which Kafka would replace the original segments",
+      "none for Tidelog; run tidelog repair before you start Kafka on this directory"),
   LEFTOVER(
       Severity.NOTE,
-      "what an interrupted or delayed step left",
-      "nothing: it is finished or removed at the next start"),
+      "an interrupted or delayed operation left this file",
+      "none: the next startup completes the operation or deletes the file"),
   FOLDER_ASIDE(
       Severity.NOTE,
-      "a folder that was put aside: deleted, moving, or of a topic that nobody knew",
-      "nothing; a -stray folder may be removed once you know what it is"),
+      "a partition directory is marked -delete, -future or -stray",
+      "none; inspect a -stray directory before you delete it"),
   CUT_COPY(
       Severity.NOTE,
-      "a copy of what a recovery cut or a repair set aside",
-      "remove it when nobody needs it any more"),
+      "a copy of bytes that recovery truncated",
+      "delete it when you no longer need it"),
   NOT_CHECKED(
       Severity.NOTE,
-      "what is in it is not looked into",
-      "nothing; Kafka's DumpLogSegments shows what is in it"),
+      "the contents were not checked",
+      "none; Kafka's kafka-dump-log.sh can show them"),
   NAME_UNKNOWN(
-      Severity.NOTE, "a file or folder that is none of a broker's", "nothing; no broker reads it");
+      Severity.NOTE, "Tidelog does not know this file or directory", "none: Tidelog ignores it"),
+
+  // Added later; at the end, so that ordinals stay
+  ZOOKEEPER_DIRECTORY(
+      Severity.NOTE,
+      "a broker in ZooKeeper mode wrote this directory; Tidelog can verify and repair it, but not serve it",
+      "to serve it, first migrate the cluster to KRaft with Kafka 3.9"),
+  TOPIC_ID_ABSENT(
+      Severity.NOTE,
+      "a partition has no partition.metadata, which is normal for a broker in ZooKeeper mode",
+      "verify the whole data directory to find out which mode wrote it");
 
   private final Severity severity;
   private final String meaning;
@@ -325,7 +339,7 @@ public enum FindingKind {
     return advice;
   }
 
-  /** Its name for people and programs, such as {@code torn-tail}. */
+  /** Its stable code, such as {@code torn-tail}. */
   public String code() {
     return name().toLowerCase(Locale.ROOT).replace('_', '-');
   }

@@ -56,7 +56,7 @@ final class FindingList {
             damage.file(),
             damage.position(),
             split < 0 ? text : text.substring(0, split),
-            split < 0 ? "a sound entry" : text.substring(split + ", expected ".length())));
+            split < 0 ? "a valid entry" : text.substring(split + ", expected ".length())));
   }
 
   /** Those of another list, in which some may only have been counted. */
@@ -83,7 +83,7 @@ final class FindingList {
                     group.kind,
                     group.file,
                     counted.position,
-                    counted.omitted + " more like the " + counted.told + " before",
+                    counted.omitted + " more findings like the previous " + counted.told,
                     "none"));
           }
         });

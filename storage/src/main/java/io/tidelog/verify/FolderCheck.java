@@ -4,6 +4,7 @@ import io.tidelog.checkpoint.LeaderEpochCheckpoint;
 import io.tidelog.checkpoint.LossTimes;
 import io.tidelog.checkpoint.LostOffsets;
 import io.tidelog.checkpoint.MalformedFileException;
+import io.tidelog.checkpoint.MetaProperties;
 import io.tidelog.checkpoint.PartitionMetadata;
 import io.tidelog.checkpoint.TopicId;
 import io.tidelog.segment.SegmentFiles;
@@ -18,10 +19,14 @@ import java.util.OptionalLong;
 import java.util.Set;
 import java.util.regex.Pattern;
 
-/** Checks what else lies in a partition's folder: whose it is, and files that are left over. */
+/** Checks a partition's topic id, and the files in its directory that belong to no segment. */
 final class FolderCheck {
   private static final Set<String> NAMES =
-      Set.of(LeaderEpochCheckpoint.FILE_NAME, PartitionMetadata.FILE_NAME, LostOffsets.FILE_NAME, LossTimes.FILE_NAME);
+      Set.of(
+          LeaderEpochCheckpoint.FILE_NAME,
+          PartitionMetadata.FILE_NAME,
+          LostOffsets.FILE_NAME,
+          LossTimes.FILE_NAME);
   private static final List<String> CACHES =
       List.of(SegmentFiles.OFFSET_INDEX, SegmentFiles.TIME_INDEX, SegmentFiles.TXN_INDEX);
   private static final Pattern LEFTOVER =
@@ -50,11 +55,15 @@ final class FolderCheck {
     for (String name : context.files().sizes().keySet()) {
       Path path = context.files().folder().resolve(name);
       if (LEFTOVER.matcher(name).matches()) {
-        tell(FindingKind.LEFTOVER, path, "a file of an unfinished step", "none after it");
+        report(FindingKind.LEFTOVER, path, "a temporary file", "no such file");
       } else if (CUT.matcher(name).matches()) {
-        tell(FindingKind.CUT_COPY, path, "a copy", "nothing");
+        report(FindingKind.CUT_COPY, path, "a .cut file", "no such file");
       } else if (!isKnown(name)) {
-        tell(FindingKind.NAME_UNKNOWN, path, "a name of no file of a partition", "none");
+        report(
+            FindingKind.NAME_UNKNOWN,
+            path,
+            "an unknown name",
+            "a segment, index, snapshot or checkpoint");
       } else {
         checkLogOf(name, path, end);
       }
@@ -69,7 +78,7 @@ final class FolderCheck {
         || (context.isMetadata() && METADATA_NAME.matcher(name).matches());
   }
 
-  /** An index that was made with its log tells that the log is gone. */
+  /** An index without its {@code .log} shows that a segment is missing. */
   private void checkLogOf(String name, Path path, long end) {
     NavigableSet<Long> logs = context.files().logs();
     for (String suffix : CACHES) {
@@ -83,15 +92,15 @@ final class FolderCheck {
               || context.state().mayBeTornAt(context.partition(), base.getAsLong());
       boolean isBelowStart = next != null && logs.lower(base.getAsLong()) == null;
       if (isOfCrash || isBelowStart) {
-        tell(FindingKind.LEFTOVER, path, "an index without its log", "none");
+        report(FindingKind.LEFTOVER, path, "an index without its .log", "no such file");
       } else {
         findings.add(
             Finding.of(
                     FindingKind.LOG_MISSING,
                     context.files().path(base.getAsLong(), SegmentFiles.LOG),
                     0,
-                    "no such file, though %s is here".formatted(name),
-                    "the segment's log")
+                    "no such file, although %s exists".formatted(name),
+                    "the segment's .log")
                 .about(base.getAsLong(), next == null ? end : next));
       }
     }
@@ -110,7 +119,7 @@ final class FolderCheck {
       return;
     }
     if (id.isEmpty()) {
-      tell(FindingKind.TOPIC_ID_MISSING, file, "no such file", "the topic's id");
+      reportMissingId(file);
     }
     if (context.isMetadata()) {
       isOf(TopicId.METADATA, id, file);
@@ -121,22 +130,46 @@ final class FolderCheck {
       return;
     }
     if (id.filter(topics.get()::wasDeleted).isPresent()) {
-      tell(FindingKind.LEFTOVER, context.files().folder(), "a deleted topic's folder", "none");
+      report(
+          FindingKind.LEFTOVER,
+          context.files().folder(),
+          "a partition of a deleted topic",
+          "no such directory");
     } else if (context.facts().map(topic -> isOf(topic.id(), id, file)).orElse(true)) {
       compare(context.facts());
     }
   }
 
-  /** Tells of a folder that belongs to another topic. */
+  /**
+   * Kafka writes the file from version 2.8 on, and with ZooKeeper only if the protocol is as new.
+   */
+  private void reportMissingId(Path file) {
+    if (context.state().stop() == Stop.UNKNOWN) {
+      report(FindingKind.TOPIC_ID_ABSENT, file, "no such file", "a topic id");
+    } else if (!isZooKeeper()) {
+      report(FindingKind.TOPIC_ID_MISSING, file, "no such file", "a topic id");
+    }
+  }
+
+  private boolean isZooKeeper() {
+    Path directory = context.files().folder().toAbsolutePath().normalize().getParent();
+    try {
+      return MetaProperties.readZooKeeperIdentity(context.disk(), directory).isPresent();
+    } catch (IOException reportedByDirectoryCheck) {
+      return false;
+    }
+  }
+
+  /** Reports a directory that belongs to another topic. */
   private boolean isOf(TopicId expected, Optional<TopicId> found, Path file) {
     if (found.isEmpty() || found.get().equals(expected)) {
       return true;
     }
-    tell(
+    report(
         FindingKind.TOPIC_ID_WRONG,
         file,
         "topic id " + found.get(),
-        expected + ", as the metadata have it");
+        expected + " from the KRaft metadata");
     return false;
   }
 
@@ -147,19 +180,22 @@ final class FolderCheck {
       return;
     }
     if (context.files().areNew()) {
-      tell(FindingKind.LEFTOVER, folder, "an interrupted creation", "none");
+      report(FindingKind.LEFTOVER, folder, "a partly created partition", "no such directory");
       return;
     }
-    tell(
+    report(
         FindingKind.TOPIC_UNKNOWN,
         folder,
-        "a folder of partition " + partition,
+        "partition " + partition,
         facts
-            .map(topic -> "one below %d, as the metadata have it".formatted(topic.partitions()))
-            .orElse("a topic that the metadata know"));
+            .map(
+                topic ->
+                    "a partition below %d, the topic's partition count"
+                        .formatted(topic.partitions()))
+            .orElse("a topic in the KRaft metadata"));
   }
 
-  private void tell(FindingKind kind, Path path, String found, String expected) {
+  private void report(FindingKind kind, Path path, String found, String expected) {
     findings.add(Finding.of(kind, path, 0, found, expected));
   }
 }

@@ -29,7 +29,7 @@ final class Malformed {
         file,
         0,
         split < from ? text : text.substring(from, split),
-        split < 0 ? "a sound snapshot" : text.substring(split + EXPECTED.length()));
+        split < 0 ? "a valid snapshot" : text.substring(split + EXPECTED.length()));
   }
 
   private static String found(MalformedFileException damage) {

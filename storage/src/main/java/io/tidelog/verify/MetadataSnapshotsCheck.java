@@ -92,7 +92,7 @@ final class MetadataSnapshotsCheck {
   /** The offset at which the snapshot goes on. */
   private long tellDamage(Path path, BatchScan scan, BatchScan.Step step, long next) {
     if (step == BatchScan.Step.OLD_BATCH) {
-      tell(path, scan.position(), "a batch of an old format version", "version 2");
+      tell(path, scan.position(), "message format 0 or 1", "format 2");
       return next;
     }
     Stretch damage = scan.damage();

@@ -10,7 +10,7 @@ public final class NotALogDirectoryException extends IOException {
   NotALogDirectoryException(Path directory) {
     super(
         directory
-            + " is neither a data directory nor the folder of a partition, such as orders-0;"
-            + " name one of these");
+            + " is neither a data directory nor a partition directory. Pass a directory from log.dirs,"
+            + " or a partition in it such as orders-0.");
   }
 }

@@ -44,7 +44,7 @@ final class OffsetIndexCheck {
   /** The next batch of the log. */
   void add(BatchFacts batch) throws IOException {
     while (entries.hasEntry() && entries.logPosition() < batch.position()) {
-      wrong("position " + entries.logPosition(), "one at which a batch starts");
+      wrong("position " + entries.logPosition(), "the start of a batch");
       entries.advance();
     }
     if (entries.hasEntry() && entries.logPosition() == batch.position()) {
@@ -64,7 +64,7 @@ final class OffsetIndexCheck {
   }
 
   private void compare(BatchFacts batch) {
-    refuseLater();
+    rejectLater();
     lastIndexed = batch.position();
     lastEntryFor = lastIndexed;
     if (entries.offset() > batch.lastOffset()) {
@@ -72,7 +72,7 @@ final class OffsetIndexCheck {
     } else if (entries.offset() != batch.lastOffset() && !isFirst(batch)) {
       wrong(
           "offset %d at position %d".formatted(entries.offset(), batch.position()),
-          "%d, the last one of that batch".formatted(batch.lastOffset()));
+          "%d, the last offset of that batch".formatted(batch.lastOffset()));
     }
   }
 
@@ -86,7 +86,7 @@ final class OffsetIndexCheck {
       return;
     }
     if (batch.lastOffset() > later.offset) {
-      refuseLater();
+      rejectLater();
       return;
     }
     findings.add(
@@ -95,11 +95,11 @@ final class OffsetIndexCheck {
             entries.path(),
             later.at,
             "offset " + later.offset,
-            "%d, the last one of the batch at its position".formatted(later.expected)));
+            "%d, the last offset of the batch at that position".formatted(later.expected)));
     later = null;
   }
 
-  private void refuseLater() {
+  private void rejectLater() {
     if (later != null) {
       findings.add(
           Finding.of(
@@ -107,7 +107,7 @@ final class OffsetIndexCheck {
               entries.path(),
               later.at,
               "entry %d: offset %d".formatted(later.at / entries.entryBytes(), later.offset),
-              "%d, the last one of the batch at its position".formatted(later.expected)));
+              "%d, the last offset of the batch at that position".formatted(later.expected)));
       later = null;
     }
   }
@@ -116,7 +116,7 @@ final class OffsetIndexCheck {
   void passOver(Stretch damage) throws IOException {
     later = null;
     while (entries.hasEntry() && entries.logPosition() < damage.position()) {
-      wrong("position " + entries.logPosition(), "one at which a batch starts");
+      wrong("position " + entries.logPosition(), "the start of a batch");
       entries.advance();
     }
     while (entries.hasEntry() && entries.logPosition() < damage.end()) {
@@ -132,11 +132,12 @@ final class OffsetIndexCheck {
    * @return one more than the last of these that an entry names
    */
   OptionalLong end(int logBytes, OffsetLimits missing) throws IOException {
-    refuseLater();
+    rejectLater();
     OptionalLong named = OptionalLong.empty();
     if (entries.hasEntry()) {
       wrong(
-          "position " + entries.logPosition(), "one within the log's %d bytes".formatted(logBytes));
+          "position " + entries.logPosition(),
+          "a position within the segment's %d bytes".formatted(logBytes));
     }
     while (entries.hasEntry() && missing.contains(entries.offset())) {
       named = OptionalLong.of(entries.offset() + 1);
@@ -163,7 +164,7 @@ final class OffsetIndexCheck {
                     entries.count() == 0
                         ? "no entry"
                         : "no entry for the batch at position " + position,
-                    "one in about %d bytes of log".formatted(intervalBytes))));
+                    "an entry about every %d bytes".formatted(intervalBytes))));
   }
 
   private void wrong(String found, String expected) {

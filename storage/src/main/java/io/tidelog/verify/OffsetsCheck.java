@@ -47,7 +47,7 @@ final class OffsetsCheck {
                       FindingKind.HIGH_WATERMARK_BEHIND,
                       Kind.HIGH_WATERMARK,
                       highWatermark,
-                      end + ", the log's end");
+                      end + ", the log end offset");
                 }
               });
     }
@@ -69,7 +69,7 @@ final class OffsetsCheck {
           FindingKind.RECOVERY_POINT_WRONG,
           Kind.RECOVERY_POINT,
           point.getAsLong(),
-          end + ", the log's end, which the high watermark has not passed either");
+          end + ", the log end offset; the high watermark is not higher either");
     } else if (point.getAsLong() > end && !isTorn) {
       Path last =
           context.files().logs().isEmpty()
@@ -81,7 +81,7 @@ final class OffsetsCheck {
                   last,
                   0,
                   "a log that ends at offset " + end,
-                  "%d or more, as %s has it"
+                  "at least %d, the offset in %s"
                       .formatted(point.getAsLong(), Kind.RECOVERY_POINT.fileName()))
               .about(end, point.getAsLong()));
     } else if (isClean && point.getAsLong() < end) {
@@ -89,14 +89,14 @@ final class OffsetsCheck {
           FindingKind.RECOVERY_POINT_BEHIND,
           Kind.RECOVERY_POINT,
           point.getAsLong(),
-          end + ", the log's end");
+          end + ", the log end offset");
     }
   }
 
   private void checkUpTo(long end, Kind kind, boolean isTorn) {
     OptionalLong offset = offset(kind);
     if (offset.isPresent() && offset.getAsLong() > end && !isTorn) {
-      tell(pastEnd(), kind, offset.getAsLong(), "at most %d, the log's end".formatted(end));
+      tell(pastEnd(), kind, offset.getAsLong(), "at most %d, the log end offset".formatted(end));
     }
   }
 

@@ -114,7 +114,7 @@ final class ProducersCheck {
               context.files().path(ahead, SegmentFiles.SNAPSHOT),
               0,
               "a snapshot at offset " + ahead,
-              "none past the log's end, " + end));
+              "no snapshot past the log end offset " + end));
     }
     snapshots.tailSet(end, false).clear();
   }
@@ -128,7 +128,7 @@ final class ProducersCheck {
               context.files().folder(),
               0,
               "no producer snapshot",
-              "one at the log's end"));
+              "a snapshot at the log end offset"));
     }
   }
 

@@ -42,7 +42,7 @@ final class RecordsCheck implements AutoCloseable {
         checkRecord(batch, position);
       }
     } catch (InvalidBatchException malformed) {
-      tell(FindingKind.RECORDS_MALFORMED, batch, position, malformed.getMessage(), "whole records");
+      tell(FindingKind.RECORDS_MALFORMED, batch, position, malformed.getMessage(), "valid records");
       return;
     }
     checkTimes(batch, position);
@@ -103,7 +103,7 @@ final class RecordsCheck implements AutoCloseable {
           batch,
           position,
           "largest timestamp %d in the header".formatted(batch.maxTimestamp()),
-          "%d, that of its records".formatted(latest));
+          "%d, the largest timestamp of its records".formatted(latest));
     }
   }
 

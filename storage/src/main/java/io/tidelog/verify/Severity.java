@@ -1,11 +1,11 @@
 package io.tidelog.verify;
 
-/** How bad a finding is; the worse the later. */
+/** How serious a finding is, in ascending order. */
 public enum Severity {
-  /** As it may be: what a crash leaves, what an interrupted step left, what cannot be judged. */
+  /** An expected state that needs no action, such as a torn write after a crash. */
   NOTE,
-  /** Not as it should be; no record is lost, and what is wrong can be made again. */
+  /** A file is wrong, but it can be rebuilt and no record is lost. */
   WARNING,
-  /** Records are damaged or missing, or readers are misled. */
+  /** Records are corrupt or missing, or consumers can get wrong results. */
   DAMAGE
 }

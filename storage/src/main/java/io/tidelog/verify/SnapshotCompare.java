@@ -70,7 +70,7 @@ final class SnapshotCompare {
   }
 
   private static String text(ProducerState state) {
-    return "producer %d with epoch %d, sequence %d at offset %d (batch of %d), time %d, coordinator epoch %d, transaction from %d"
+    return "producer %d with epoch %d, sequence %d at offset %d (batch of %d), time %d, coordinator epoch %d, transaction start offset %d"
         .formatted(
             state.producerId(),
             state.epoch(),
@@ -85,6 +85,10 @@ final class SnapshotCompare {
   private void tell(long offset, String found, String expected) {
     findings.add(
         Finding.of(
-            FindingKind.SNAPSHOT_WRONG, path(offset), 0, found, expected + ", as the log has it"));
+            FindingKind.SNAPSHOT_WRONG,
+            path(offset),
+            0,
+            found,
+            expected + ", according to the log"));
   }
 }

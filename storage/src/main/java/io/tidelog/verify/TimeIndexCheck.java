@@ -24,7 +24,7 @@ final class TimeIndexCheck {
   /** The next batch of the log. */
   void add(BatchFacts batch) throws IOException {
     while (entries.hasEntry() && entries.offset() < batch.baseOffset()) {
-      wrong("offset " + entries.offset(), "the last one of a batch");
+      wrong("offset " + entries.offset(), "the last offset of a batch");
       takeEntry();
     }
     while (entries.hasEntry() && entries.offset() <= batch.lastOffset()) {
@@ -44,11 +44,11 @@ final class TimeIndexCheck {
     if (entries.timestamp() != batch.maxTimestamp()) {
       wrong(
           "timestamp %d for offset %d".formatted(entries.timestamp(), entries.offset()),
-          "%d, the largest of that batch".formatted(batch.maxTimestamp()));
+          "%d, the largest timestamp of that batch".formatted(batch.maxTimestamp()));
     } else if (latest >= entries.timestamp()) {
       wrong(
           "timestamp %d for offset %d".formatted(entries.timestamp(), entries.offset()),
-          "more than %d, which offset %d before it has".formatted(latest, latestAt));
+          "more than %d, the timestamp of the earlier offset %d".formatted(latest, latestAt));
     } else if (entries.offset() != batch.lastOffset()) {
       findings.add(
           Finding.of(
@@ -56,7 +56,7 @@ final class TimeIndexCheck {
               entries.path(),
               entries.position(),
               "offset " + entries.offset(),
-              "%d, the last one of its batch".formatted(batch.lastOffset())));
+              "%d, the last offset of its batch".formatted(batch.lastOffset())));
     }
   }
 
@@ -75,7 +75,7 @@ final class TimeIndexCheck {
     long end = damage.isTail() ? Long.MAX_VALUE : damage.nextOffset();
     while (entries.hasEntry() && entries.offset() < end) {
       if (entries.offset() < damage.offset()) {
-        wrong("offset " + entries.offset(), "the last one of a batch");
+        wrong("offset " + entries.offset(), "the last offset of a batch");
       }
       latest = Math.max(latest, entries.timestamp());
       takeEntry();
@@ -85,7 +85,7 @@ final class TimeIndexCheck {
   /** The log ends before an offset. Entries past it are one finding, however many. */
   void end(long nextOffset) {
     if (entries.hasEntry()) {
-      wrong("offset " + entries.offset(), "one before the log's end, " + nextOffset);
+      wrong("offset " + entries.offset(), "an offset below the segment's end offset " + nextOffset);
       entries.end();
     }
   }
@@ -118,8 +118,8 @@ final class TimeIndexCheck {
               FindingKind.TIME_INDEX_INCOMPLETE,
               entries.path(),
               entries.position(),
-              latestEntry <= 0 ? "no timestamp" : "timestamp %d last".formatted(latestEntry),
-              "%d, which offset %d has".formatted(timestamp, offset)));
+              latestEntry <= 0 ? "no timestamp" : "last timestamp %d".formatted(latestEntry),
+              "%d, the timestamp of offset %d".formatted(timestamp, offset)));
     }
   }
 

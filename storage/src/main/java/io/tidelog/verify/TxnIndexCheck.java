@@ -69,7 +69,7 @@ final class TxnIndexCheck {
     long least =
         entries.isEmpty() ? segment.baseOffset() : entries.get(entries.size() - 1).lastOffset() + 1;
     if (found.lastOffset() < least) {
-      tell(walk.position(), text(found), "a marker from %d on".formatted(least));
+      tell(walk.position(), text(found), "a marker at offset %d or later".formatted(least));
       isRead = false;
     } else {
       entries.add(found);
@@ -88,7 +88,10 @@ final class TxnIndexCheck {
     for (AbortedTransaction found : entries) {
       AbortedTransaction right = expected.remove(found.lastOffset());
       if (!found.equals(right) && isVisible(found)) {
-        tell(at, text(found), right == null ? "no entry: the log has no such abort" : text(right));
+        tell(
+            at,
+            text(found),
+            right == null ? "no entry, because the log has no such abort marker" : text(right));
       }
       at += ENTRY_BYTES;
     }
@@ -105,7 +108,7 @@ final class TxnIndexCheck {
   }
 
   private static String text(AbortedTransaction transaction) {
-    return "producer %d from %d to %d, stable below %d"
+    return "producer %d, offsets %d to %d, last stable offset %d"
         .formatted(
             transaction.producerId(),
             transaction.firstOffset(),

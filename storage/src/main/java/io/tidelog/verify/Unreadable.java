@@ -19,12 +19,12 @@ final class Unreadable {
 
   /** A finding about the byte from which on it cannot be read. */
   static Finding finding(Path file, long position, IOException why) {
-    return Finding.of(FindingKind.UNREADABLE, file, position, reason(why), "a file to read");
+    return Finding.of(FindingKind.UNREADABLE, file, position, reason(why), "a readable file");
   }
 
   private static String reason(IOException why) {
     if (why instanceof AccessDeniedException) {
-      return "a file that this user may not read";
+      return "a file without read permission";
     }
     return why instanceof NotAFileException other ? other.found() : why.toString();
   }

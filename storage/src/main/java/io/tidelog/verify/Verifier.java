@@ -4,6 +4,7 @@ import io.tidelog.checkpoint.PartitionFolder;
 import io.tidelog.checkpoint.TopicPartition;
 import io.tidelog.disk.Disk;
 import io.tidelog.disk.ReadOnlyDisk;
+import io.tidelog.recovery.PartitionDirectory;
 import io.tidelog.segment.SegmentFiles;
 import java.io.IOException;
 import java.nio.file.Path;
@@ -16,12 +17,12 @@ import java.util.Set;
 import java.util.concurrent.Callable;
 
 /**
- * Checks data directories, or the folders of single partitions, of Tidelog or Kafka, whether
- * stopped or in use. Reads only.
+ * Checks data directories or single partition directories of Tidelog or Kafka, also while a broker
+ * runs. It only reads.
  *
- * <p>What a finding means depends on how the directory was left: after a crash a torn end is as it
- * may be, after a clean stop it is damage. For a partition's folder the data directory around it is
- * asked, if there is one.
+ * <p>The severity of a finding depends on the last shutdown: a torn tail is expected after a crash
+ * and is damage after a clean shutdown. For a single partition the parent directory decides, if it
+ * is a data directory.
  */
 public final class Verifier {
   private final Disk disk;
@@ -72,17 +73,17 @@ public final class Verifier {
       topics = options.topics().read(disk, around);
     } catch (LostMetadataException lost) {
       boolean isChanging = DirectoryState.isInUse(disk, lost.folder().getParent());
-      tellOfMetadata(
+      reportMetadata(
           isChanging ? FindingKind.TOPICS_UNKNOWN : FindingKind.METADATA_LOST,
           lost.folder(),
           lost.getMessage());
     } catch (IOException unreadable) {
-      tellOfMetadata(FindingKind.TOPICS_UNKNOWN, around.get(0), unreadable.getMessage());
+      reportMetadata(FindingKind.TOPICS_UNKNOWN, around.get(0), unreadable.getMessage());
     }
   }
 
-  private void tellOfMetadata(FindingKind kind, Path file, String found) {
-    findings.add(Finding.of(kind, file, 0, found, "metadata that tell all topics"));
+  private void reportMetadata(FindingKind kind, Path file, String found) {
+    findings.add(Finding.of(kind, file, 0, found, "readable KRaft metadata"));
   }
 
   private void look(Path directory) throws IOException {
@@ -90,7 +91,9 @@ public final class Verifier {
     if (partition.isPresent()) {
       DirectoryState around = DirectoryState.around(disk, directory, topics);
       if (around.stop() == Stop.RUNNING) {
-        findings.add(Finding.of(FindingKind.IN_USE, directory, 0, "a broker that uses it", "none"));
+        findings.add(
+            Finding.of(
+                FindingKind.IN_USE, directory, 0, "a lock held by another process", "no lock"));
       }
       add(partition.get(), directory, around);
       return;
@@ -112,7 +115,7 @@ public final class Verifier {
       return;
     }
     try {
-      PartitionFiles files = PartitionFiles.list(disk, folder);
+      PartitionDirectory files = PartitionDirectory.snapshot(disk, folder);
       partitions.add(new PartitionContext(disk, partition, files, state, options));
     } catch (IOException unreadable) {
       findings.add(Unreadable.finding(folder, unreadable));

@@ -36,7 +36,7 @@ public record VerifyOptions(
 
   public VerifyOptions {
     if (threads < 1) {
-      throw new IllegalArgumentException("threads are " + threads + ", expected 1 or more");
+      throw new IllegalArgumentException("threads must be at least 1, but is " + threads);
     }
   }
 

@@ -1,9 +1,9 @@
 /**
- * Job: checks partitions and whole data directories against themselves and says what is wrong:
- * every batch, every index entry, every side file. Reads only.
+ * Job: checks every batch, index entry and checkpoint of a partition or data directory, and reports
+ * what is wrong. It only reads.
  *
  * <p>Start reading at: {@link io.tidelog.verify.Verifier}, then {@link
- * io.tidelog.verify.FindingKind}, the list of all that can be found.
+ * io.tidelog.verify.FindingKind}, the list of all findings.
  *
  * <p>Uses: recovery, log, segment, producer, checkpoint, record, record.compress, disk.
  *

@@ -138,9 +138,7 @@ class OldFormatRepairTest {
 
     apply();
 
-    assertThat(steps)
-        .flatExtracting(RepairStep::lost)
-        .containsExactly(new OffsetRange(50, 60));
+    assertThat(steps).flatExtracting(RepairStep::lost).containsExactly(new OffsetRange(50, 60));
   }
 
   @Test

@@ -75,8 +75,19 @@ final class SmallDirectory {
     return contents.array();
   }
 
+  static void write(Disk disk, Path file, byte[] bytes) throws IOException {
+    try (DiskFile created = disk.create(file)) {
+      created.write(ByteBuffer.wrap(bytes), 0);
+    }
+  }
+
   /** Makes one, stopped cleanly. */
   static SmallDirectory make() throws IOException {
+    return make(0);
+  }
+
+  /** The same, with this many more batches of two records in further segments. */
+  static SmallDirectory make(int moreBatches) throws IOException {
     SimClock clock = new SimClock();
     try (SimDisk disk = new SimDisk(1, clock)) {
       disk.createDirectories(DATA);
@@ -84,6 +95,13 @@ final class SmallDirectory {
       Map<Long, String> committed;
       try (Lab lab = Lab.open(disk, DATA, clock, SETTINGS)) {
         write(lab, clock.millis());
+        for (int i = 0; i < moreBatches; i++) {
+          lab.orders()
+              .append(
+                  Lab.batch(Compression.NONE, clock.millis() + 9 + i, "a" + i, "b" + i),
+                  6,
+                  AppendSource.CLIENT);
+        }
         entries = Lab.entries(lab.orders(), 4096);
         committed = CommittedReader.all(lab.orders());
       }
@@ -155,9 +173,7 @@ final class SmallDirectory {
     for (Map.Entry<Path, byte[]> file : all.entrySet()) {
       disk.createDirectories(file.getKey().getParent());
       if (file.getValue() != null) {
-        try (DiskFile created = disk.create(file.getKey())) {
-          created.write(ByteBuffer.wrap(file.getValue()), 0);
-        }
+        write(disk, file.getKey(), file.getValue());
       }
     }
   }

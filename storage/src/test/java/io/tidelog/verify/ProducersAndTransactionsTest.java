@@ -102,7 +102,7 @@ class ProducersAndTransactionsTest {
     assertThat(findings())
         .singleElement()
         .satisfies(finding -> assertThat(finding.kind()).isEqualTo(FindingKind.TXN_INDEX_WRONG))
-        .satisfies(finding -> assertThat(finding.expected()).startsWith("producer 7 from "));
+        .satisfies(finding -> assertThat(finding.expected()).startsWith("producer 7, offsets "));
   }
 
   @Test

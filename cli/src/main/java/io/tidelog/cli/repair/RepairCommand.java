@@ -3,8 +3,6 @@ package io.tidelog.cli.repair;
 import io.tidelog.cli.terminal.CommandException;
 import io.tidelog.cli.terminal.ExitCode;
 import io.tidelog.cli.terminal.JsonRows;
-import io.tidelog.cli.terminal.Row;
-import io.tidelog.cli.terminal.Rows;
 import io.tidelog.cli.terminal.Streams;
 import io.tidelog.cli.terminal.TextRows;
 import io.tidelog.cli.verify.Cluster;
@@ -13,35 +11,39 @@ import io.tidelog.disk.Disk;
 import io.tidelog.disk.DiskLockedException;
 import io.tidelog.metadata.repair.MetadataRebuilder;
 import io.tidelog.metadata.repair.SavedConfigs;
-import io.tidelog.producer.OffsetRange;
 import io.tidelog.repair.PartitionFolderException;
 import io.tidelog.repair.Repair;
 import io.tidelog.repair.RepairStep;
-import io.tidelog.verify.Finding;
 import io.tidelog.verify.NotALogDirectoryException;
 import io.tidelog.verify.VerifyOptions;
 import java.io.IOException;
 import java.nio.file.Path;
+import java.util.ArrayList;
 import java.util.List;
-import java.util.Locale;
 import java.util.SplittableRandom;
 import java.util.concurrent.Callable;
-import java.util.stream.Collectors;
 import picocli.CommandLine.Command;
 import picocli.CommandLine.Option;
 import picocli.CommandLine.Parameters;
 
-/** {@code tidelog repair}: shows what it would do; with {@code --apply} it does that. */
+/** {@code tidelog repair}: prints a plan, and runs it with {@code --apply}. */
 @Command(
     name = "repair",
     description = {
-      "Make a damaged data directory of Tidelog or Kafka one that verifies, from what is sound in"
-          + " its logs. No broker may use it.",
+      "Repair a damaged data directory while no broker uses it.",
       "",
-      "Without --apply nothing is changed: the plan is shown, with the offsets that are lost.",
-      "What is cut or replaced is kept in a folder beside the directory.",
-      "Whether records are as the format says is looked at with --deep alone.",
+      "It works on directories of Tidelog and Kafka. Without --apply it changes nothing: it prints"
+          + " every step that --apply would run and every offset that would be lost. --apply copies"
+          + " what it removes or replaces to a quarantine directory first.",
+      "",
+      "The exit code is 0 if the directory is valid at the end, and 1 if it is not.",
       ""
+    },
+    footer = {
+      "",
+      "Examples:",
+      "  tidelog repair data           Print the plan.",
+      "  tidelog repair --apply data   Run it."
     })
 public final class RepairCommand implements Callable<Integer> {
   private final Disk disk;
@@ -50,24 +52,22 @@ public final class RepairCommand implements Callable<Integer> {
   @Parameters(
       arity = "1..*",
       paramLabel = "DATA",
-      description = "The data directories of one broker, each of which is repaired.")
+      description = "All data directories of one broker.")
   private List<Path> directories;
 
-  @Option(names = "--apply", description = "Do what the plan says.")
+  @Option(names = "--apply", description = "Run the plan.")
   private boolean apply;
 
   @Option(
       names = "--quarantine",
-      paramLabel = "FOLDER",
-      description = "Where the copies go (default: DATA.quarantine, with a number for each run).")
+      paramLabel = "DIR",
+      description = "Directory for the copies (default: DATA.quarantine).")
   private Path quarantine;
 
-  @Option(
-      names = "--deep",
-      description = "Look into every record too: tells of those that break the format.")
+  @Option(names = "--deep", description = "Also decompress every record and report malformed ones.")
   private boolean deep;
 
-  @Option(names = "--json", description = "One JSON object per line.")
+  @Option(names = "--json", description = "Print one JSON object per line.")
   private boolean json;
 
   public RepairCommand(Disk disk, Streams streams) {
@@ -80,21 +80,28 @@ public final class RepairCommand implements Callable<Integer> {
     directories.forEach(directory -> NamedDirectory.require(disk, directory));
     directories =
         directories.stream().map(path -> path.toAbsolutePath().normalize()).distinct().toList();
-    Rows rows = json ? new JsonRows(streams.out()) : new TextRows(streams.out());
+    RepairOutput output = output();
     try {
-      int exitCode = ExitCode.OK;
-      for (Path directory : directories) {
-        exitCode = Math.max(exitCode, apply ? apply(directory, rows) : plan(directory, rows));
-      }
-      return exitCode;
+      return (apply ? apply(output) : plan(output)) ? ExitCode.OK : ExitCode.FAILED;
     } catch (DiskLockedException used) {
       throw CommandException.unreachable(
-          used.getMessage() + "; tidelog verify also looks at a broker at work");
+          used.getMessage() + "; stop the broker first, or use tidelog verify while it runs");
     } catch (NotALogDirectoryException | PartitionFolderException wrong) {
       throw CommandException.usage(wrong.getMessage());
     } catch (IOException e) {
-      throw CommandException.unreachable("the repair could not go on: " + e.getMessage());
+      throw CommandException.unreachable(
+          (apply ? "The repair stopped and can be run again: " : "Cannot plan the repair: ")
+              + e.getMessage());
     }
+  }
+
+  private RepairOutput output() {
+    if (json) {
+      return new RepairRows(new JsonRows(streams.out()));
+    }
+    return streams.isOutTerminal()
+        ? new RepairTables(streams.out())
+        : new RepairRows(new TextRows(streams.out()));
   }
 
   private Repair repair(Path directory) {
@@ -105,71 +112,51 @@ public final class RepairCommand implements Callable<Integer> {
         .with(new MetadataRebuilder(directories, new SplittableRandom()));
   }
 
-  private int plan(Path directory, Rows rows) throws IOException {
-    Repair.Plan plan = repair(directory).plan();
-    plan.steps().forEach(step -> rows.row(row("would", step)));
-    plan.beyond().forEach(finding -> rows.row(row(finding)));
-    if (plan.isSound()) {
-      rows.row(Row.of("sound").with("directory", directory.toString()));
-      return ExitCode.OK;
+  /** Returns whether all directories are valid. */
+  private boolean plan(RepairOutput output) throws IOException {
+    List<Repair.Plan> plans = Repair.planAll(directories.stream().map(this::repair).toList());
+    for (int i = 0; i < plans.size(); i++) {
+      output.planned(directories.get(i), plans.get(i), quarantine(directories.get(i)));
     }
-    if (!plan.steps().isEmpty()) {
-      rows.row(
-          Row.of("unchanged")
-              .with("directory", directory.toString())
-              .with(
-                  "next",
-                  "add --apply; what is cut or replaced is kept in " + quarantine(directory)));
-    }
-    return ExitCode.FAILED;
+    return plans.stream().allMatch(Repair.Plan::isSound);
   }
 
-  private int apply(Path directory, Rows rows) throws IOException {
-    Path folder = quarantine(directory);
-    if (folder.startsWith(directory)) {
-      throw CommandException.usage(
-          folder + " lies in the data directory, where Kafka refuses unknown folders");
+  /** Returns whether all directories are valid afterwards. */
+  private boolean apply(RepairOutput output) throws IOException {
+    for (Path directory : directories) {
+      Path copies = quarantine(directory);
+      if (directories.stream().anyMatch(copies::startsWith)) {
+        throw CommandException.usage(
+            "--quarantine %s is inside a data directory, where Kafka rejects unknown directories"
+                .formatted(copies));
+      }
     }
-    Repair.Plan left = repair(directory).apply(folder, step -> rows.row(row("does", step)));
-    left.beyond().forEach(finding -> rows.row(row(finding)));
-    left.steps().forEach(step -> rows.row(row("left", step)));
-    rows.row(
-        Row.of(left.isSound() ? "sound" : "unsound")
-            .with("directory", directory.toString())
-            .with("quarantine", folder.toString()));
-    return left.isSound() ? ExitCode.OK : ExitCode.FAILED;
+    boolean areValid = true;
+    for (Path directory : directories) {
+      List<RepairStep> done = new ArrayList<>();
+      Repair.Plan left;
+      try {
+        left =
+            repair(directory)
+                .apply(
+                    quarantine(directory),
+                    step -> {
+                      done.add(step);
+                      output.running(step);
+                    });
+      } catch (IOException e) {
+        output.interrupted(directory, done);
+        throw e;
+      }
+      output.applied(directory, new Repair.Plan(done, List.of()), left, quarantine(directory));
+      areValid &= left.isSound();
+    }
+    return areValid;
   }
 
   private Path quarantine(Path directory) {
     return quarantine == null
         ? directory.resolveSibling(directory.getFileName() + ".quarantine")
         : quarantine.toAbsolutePath().normalize();
-  }
-
-  private static Row row(String kind, RepairStep step) {
-    Row row =
-        Row.of(kind)
-            .with("step", step.kind().name().toLowerCase(Locale.ROOT).replace('_', '-'))
-            .with("file", step.file().toString());
-    if (!step.lost().isEmpty()) {
-      row.with(
-          "lostOffsets",
-          step.lost().stream().map(RepairCommand::text).collect(Collectors.joining(", ")));
-    }
-    return row.with("what", step.does());
-  }
-
-  private static String text(OffsetRange lost) {
-    return lost.end() - lost.start() == 1
-        ? Long.toString(lost.start())
-        : lost.start() + " to " + (lost.end() - 1);
-  }
-
-  private static Row row(Finding finding) {
-    return Row.of("cannot")
-        .with("file", finding.file().toString())
-        .with("found", finding.found())
-        .with("expected", finding.expected())
-        .with("toDo", finding.kind().advice());
   }
 }

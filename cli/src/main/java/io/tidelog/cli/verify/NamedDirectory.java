@@ -5,12 +5,12 @@ import io.tidelog.disk.Disk;
 import java.io.IOException;
 import java.nio.file.Path;
 
-/** A directory that somebody has named on a command line. */
+/** Validates a directory argument. */
 public final class NamedDirectory {
   private NamedDirectory() {}
 
   /**
-   * That it is there.
+   * Requires an existing directory.
    *
    * @throws CommandException if it is not, or is a file
    */
@@ -25,7 +25,7 @@ public final class NamedDirectory {
         throw CommandException.unreachable(noFileEither.getMessage());
       }
       throw CommandException.usage(
-          directory + " is a file; name the directory that it is in, or see tidelog dump");
+          directory + " is a file. Pass its directory, or use tidelog dump for a single file.");
     }
   }
 }

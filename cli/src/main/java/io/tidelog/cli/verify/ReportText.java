@@ -12,7 +12,7 @@ import java.util.EnumSet;
 import java.util.Locale;
 import java.util.Set;
 
-/** What a check found, for people or for programs. */
+/** Prints a report as text or as JSON rows. */
 final class ReportText {
   /** For this locale alone Java formats numbers without opening each jar to look for locales. */
   private static final Locale PLAIN = Locale.US;
@@ -25,7 +25,7 @@ final class ReportText {
     this.report = report;
   }
 
-  /** For people: what is alike is told together; what a kind means, and what to do, once. */
+  /** As text: similar findings are grouped, and each kind is explained once. */
   void to(PrintStream out) {
     Set<FindingKind> explained = EnumSet.noneOf(FindingKind.class);
     for (Together alike : Together.of(report.findings())) {
@@ -35,18 +35,18 @@ final class ReportText {
       if (explained.add(finding.kind())) {
         out.printf(
             Locale.ROOT,
-            "  %s.%n  To do: %s.%n",
+            "  %s.%n  Action: %s.%n",
             capitalized(finding.kind().meaning()),
             finding.kind().advice());
       }
     }
     out.printf(
         PLAIN,
-        "%,d partitions, %,d segments, %,d batches, %,d bytes of logs: %s%n",
-        report.partitions(),
-        report.segments(),
-        report.batches(),
-        report.logBytes(),
+        "Checked %s, %s, %s, %s: %s%n",
+        counted(report.partitions(), "partition", "partitions"),
+        counted(report.segments(), "segment", "segments"),
+        counted(report.batches(), "batch", "batches"),
+        counted(report.logBytes(), "byte", "bytes"),
         verdict());
   }
 
@@ -54,14 +54,14 @@ final class ReportText {
     Finding first = alike.first();
     return String.format(
         PLAIN,
-        "%s %s %s: %,d of these%s; the first: %s",
+        "%s %s %s: %,d findings%s; first: %s",
         first.severity(),
         first.kind().code(),
         alike.place(),
         alike.findings().size(),
         alike.files().size() < alike.findings().size()
             ? ""
-            : String.format(PLAIN, ", %,d bytes", alike.bytes(disk)),
+            : String.format(PLAIN, " in files of %,d bytes", alike.bytes(disk)),
         alike.place().relativize(first.file()));
   }
 
@@ -80,6 +80,9 @@ final class ReportText {
                     .append(range.start())
                     .append(" to ")
                     .append(range.end() - 1));
+    if (finding.kind() == FindingKind.OFFSETS_GIVEN_UP) {
+      line.append(" (").append(counted(lostRecords(finding), "record", "records")).append(')');
+    }
     return line.toString();
   }
 
@@ -88,21 +91,42 @@ final class ReportText {
   }
 
   private String verdict() {
-    return report.findings().isEmpty()
-        ? "sound"
-        : "%s%d damaged, %d warnings, %d notes"
-            .formatted(
-                report.isSound() ? "sound; " : "",
-                count(Severity.DAMAGE),
-                count(Severity.WARNING),
-                count(Severity.NOTE));
+    if (report.findings().isEmpty()) {
+      return "valid";
+    }
+    long givenUp = recordsGivenUp();
+    return (report.isSound() ? "valid; " : "")
+        + count(Severity.DAMAGE)
+        + " damaged, "
+        + counted(count(Severity.WARNING), "warning", "warnings")
+        + ", "
+        + counted(count(Severity.NOTE), "note", "notes")
+        + (givenUp == 0
+            ? ""
+            : "; earlier repairs gave up " + counted(givenUp, "record", "records"));
+  }
+
+  private static String counted(long count, String one, String many) {
+    return String.format(PLAIN, "%,d %s", count, count == 1 ? one : many);
+  }
+
+  private long recordsGivenUp() {
+    long records = 0;
+    for (Finding finding : report.findings()) {
+      records += finding.kind() == FindingKind.OFFSETS_GIVEN_UP ? lostRecords(finding) : 0;
+    }
+    return records;
+  }
+
+  private static long lostRecords(Finding finding) {
+    return finding.offsets().map(range -> range.end() - range.start()).orElse(0L);
   }
 
   private long count(Severity severity) {
     return report.findings().stream().filter(found -> found.severity() == severity).count();
   }
 
-  /** For programs: a row for each finding, however many are alike, and one for the whole. */
+  /** As rows: one per finding, and a summary. */
   void to(Rows rows) {
     for (Finding finding : report.findings()) {
       Row row =
@@ -130,6 +154,7 @@ final class ReportText {
             .with("logBytes", report.logBytes())
             .with("damage", count(Severity.DAMAGE))
             .with("warnings", count(Severity.WARNING))
-            .with("notes", count(Severity.NOTE)));
+            .with("notes", count(Severity.NOTE))
+            .with("recordsGivenUp", recordsGivenUp()));
   }
 }

@@ -21,11 +21,11 @@ import java.util.Set;
 import java.util.function.Function;
 
 /**
- * Findings that people are told of in one breath: notes of one kind in one folder, or, where too
- * many folders have them, in one data directory. What is worse than a note is told one by one,
- * unless there is too much of it and no offsets tell one from another.
+ * Findings that are printed as one entry. Notes of one kind are grouped by directory, or by data
+ * directory if many partitions have them. Warnings and damage are grouped only if there are many
+ * and they have no offsets. Lost offsets are never grouped.
  *
- * @param place the folder that they lie in
+ * @param place the directory that holds their files
  * @param findings at least one
  */
 record Together(Path place, List<Finding> findings) {
@@ -43,7 +43,7 @@ record Together(Path place, List<Finding> findings) {
       Path folder = folder(finding);
       Path place = widespread.contains(kind) && isOfPartition(folder) ? parent(folder) : folder;
       boolean isOneOfMany =
-          finding.severity() == Severity.NOTE
+          (finding.severity() == Severity.NOTE && kind != FindingKind.OFFSETS_GIVEN_UP)
               || (finding.offsets().isEmpty() && frequent.contains(kind));
       groups
           .computeIfAbsent(

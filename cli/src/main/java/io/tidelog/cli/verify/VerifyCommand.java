@@ -23,19 +23,23 @@ import picocli.CommandLine.Command;
 import picocli.CommandLine.Option;
 import picocli.CommandLine.Parameters;
 
-/** {@code tidelog verify}: checks data directories, or the folders of partitions. */
+/** {@code tidelog verify}: checks data directories, or single partitions. */
 @Command(
     name = "verify",
     description = {
-      "Check data directories of Tidelog or Kafka, or the folders of single partitions. Nothing is"
-          + " changed; a broker may be at work meanwhile.",
+      "Check data directories or single partitions for corruption.",
       "",
-      "Every batch is compared with its CRC and its neighbours, every index entry with the log,"
-          + " and",
-      "the small files with both. What is found is a NOTE (as it may be), a WARNING (not as it",
-      "should be, but no record is lost) or DAMAGE. Warnings and damage make the exit code 1.",
+      "It reads directories of Tidelog and Kafka, changes nothing, and works while a broker runs. It"
+          + " checks each batch's CRC and offsets, the indexes and the checkpoints.",
+      "",
+      "Each finding has a code (see docs/errors.md) and a severity:",
+      "  NOTE     an expected state that needs no action",
+      "  WARNING  a file is wrong, but no record is lost",
+      "  DAMAGE   records are corrupt or missing, or consumers can get wrong results",
+      "The exit code is 1 for a warning or damage, and 3 if a file cannot be read.",
       ""
-    })
+    },
+    footer = {"", "Examples:", "  tidelog verify data", "  tidelog verify --deep data/orders-0"})
 public final class VerifyCommand implements Callable<Integer> {
   private final Disk disk;
   private final Streams streams;
@@ -43,19 +47,19 @@ public final class VerifyCommand implements Callable<Integer> {
   @Parameters(
       arity = "1..*",
       paramLabel = "DIR",
-      description = "Data directories of one broker, or folders such as DATA/orders-0.")
+      description = "Data directories of one broker, or partition directories.")
   private List<Path> directories;
 
-  @Option(names = "--deep", description = "Unpack and check every record too.")
+  @Option(names = "--deep", description = "Also decompress and check every record.")
   private boolean deep;
 
-  @Option(names = "--json", description = "One JSON object per line.")
+  @Option(names = "--json", description = "Print one JSON object per line.")
   private boolean json;
 
   @Option(
       names = "--threads",
       paramLabel = "N",
-      description = "Threads that share the work; as many as processors if not set.")
+      description = "Number of threads (default: one per processor).")
   private Integer threads;
 
   public VerifyCommand(Disk disk, Streams streams) {
@@ -113,7 +117,7 @@ public final class VerifyCommand implements Callable<Integer> {
     Set<Path> named = new HashSet<>();
     for (Path directory : directories) {
       if (!named.add(directory.toAbsolutePath().normalize())) {
-        throw CommandException.usage(directory + " is named twice");
+        throw CommandException.usage(directory + " is given twice");
       }
     }
   }
@@ -124,7 +128,7 @@ public final class VerifyCommand implements Callable<Integer> {
       return options;
     }
     if (threads < 1) {
-      throw CommandException.usage("--threads is " + threads + ", expected 1 or more");
+      throw CommandException.usage("--threads must be at least 1, but is " + threads);
     }
     return options.withThreads(threads);
   }
@@ -135,7 +139,7 @@ public final class VerifyCommand implements Callable<Integer> {
     } catch (NotALogDirectoryException e) {
       throw CommandException.usage(e.getMessage());
     } catch (IOException e) {
-      throw CommandException.unreachable("cannot be read: " + e.getMessage());
+      throw CommandException.unreachable("Cannot read the directory: " + e.getMessage());
     }
   }
 }

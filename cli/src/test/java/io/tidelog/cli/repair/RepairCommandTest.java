@@ -89,18 +89,24 @@ class RepairCommandTest {
     CommandRun run = CommandRun.of("repair", data.toString());
 
     assertThat(run.exitCode()).isEqualTo(ExitCode.FAILED);
-    assertThat(run.lines()).hasSize(2);
+    assertThat(run.lines())
+        .extracting(line -> line.replaceFirst(" (file|directory)=.*", ""))
+        .containsExactly(
+            "would step=bracket",
+            "would step=note-loss",
+            "would step=rebuild-indexes",
+            "unchanged");
     assertThat(run.lines().get(0))
         .startsWith(
             "would step=bracket file="
                 + log
-                + " lostOffsets=1 what=take out bytes 71 to 142 (batch CRC is 0x")
-        .endsWith("; what follows goes on in 00000000000000000002.log");
-    assertThat(run.lines().get(1))
+                + " lostOffsets=1 what=remove corrupt bytes 71 to 142 (batch CRC is 0x")
+        .endsWith("; move the later batches to 00000000000000000002.log");
+    assertThat(run.lines().get(3))
         .isEqualTo(
             "unchanged directory="
                 + data
-                + " next=add --apply; what is cut or replaced is kept in "
+                + " lostRecords=1 next=add --apply; removed or replaced data is copied to "
                 + temporary.resolve("data.quarantine"));
     assertThat(Files.readAllBytes(log)).isEqualTo(before);
     assertThat(temporary.resolve("data.quarantine")).doesNotExist();
@@ -151,7 +157,7 @@ class RepairCommandTest {
         .isEqualTo(
             "{\"kind\":\"would\",\"step\":\"mend-header\",\"file\":\""
                 + log
-                + "\",\"what\":\"mend the header of the batch at byte 71, whose records are whole:"
+                + "\",\"what\":\"correct the header of the batch at byte 71:"
                 + " magic 3 becomes 2\"}");
     assertThat(CommandRun.of("repair", "--apply", data.toString()).exitCode())
         .isEqualTo(ExitCode.OK);

@@ -64,7 +64,7 @@ class VerifyCommandTest {
     assertThat(run.exitCode()).isEqualTo(ExitCode.OK);
     assertThat(run.err()).isEmpty();
     assertThat(run.lines())
-        .containsExactly("1 partitions, 1 segments, 2 batches, 146 bytes of logs: sound");
+        .containsExactly("Checked 1 partition, 1 segment, 2 batches, 146 bytes: valid");
   }
 
   @Test
@@ -81,9 +81,9 @@ class VerifyCommandTest {
         .matches("  found batch CRC 0x[0-9a-f]{8}, expected 0x[0-9a-f]{8}, which its bytes give");
     assertThat(run.lines().subList(2, 5))
         .containsExactly(
-            "  Bytes of a log are not sound batches; the records in them cannot be read.",
-            "  To do: restore the file, or let tidelog repair bracket the damage.",
-            "1 partitions, 1 segments, 1 batches, 146 bytes of logs: 1 damaged, 0 warnings, 0"
+            "  A segment has a corrupt range, and the records in it cannot be read.",
+            "  Action: restore the file from a backup, or run tidelog repair to remove the corrupt range.",
+            "Checked 1 partition, 1 segment, 1 batch, 146 bytes: 1 damaged, 0 warnings, 0"
                 + " notes");
   }
 
@@ -97,12 +97,12 @@ class VerifyCommandTest {
     assertThat(run.lines())
         .containsExactly(
             ("{\"kind\":\"finding\",\"severity\":\"warning\",\"code\":\"unsound-tail\",\"file\":\"%s\",\"position\":73,\"found\":\"format"
-                    + " version (magic) 3\",\"expected\":\"2\",\"meaning\":\"the log ends with bytes"
-                    + " that are not a sound batch, and nobody knows how it was"
-                    + " stopped\",\"advice\":\"nothing if it was a crash: the next start cuts them\"}")
+                    + " version (magic) 3\",\"expected\":\"2\",\"meaning\":\"the log ends with invalid"
+                    + " bytes, and it is unknown whether the shutdown was"
+                    + " clean\",\"advice\":\"none after a crash: the next startup truncates them\"}")
                 .formatted(log),
             "{\"kind\":\"summary\",\"sound\":\"no\",\"partitions\":1,\"segments\":1,\"batches\":1,"
-                + "\"logBytes\":146,\"damage\":0,\"warnings\":1,\"notes\":0}");
+                + "\"logBytes\":146,\"damage\":0,\"warnings\":1,\"notes\":0,\"recordsGivenUp\":0}");
   }
 
   @Test
@@ -120,10 +120,10 @@ class VerifyCommandTest {
         .startsWith(
             "NOTE leftover "
                 + folder
-                + ": 1,000 of these, 4,000 bytes; the first: 00000000000000000000.log.deleted")
+                + ": 1,000 findings in files of 4,000 bytes; first: 00000000000000000000.log.deleted")
         .last()
         .asString()
-        .endsWith("sound; 0 damaged, 0 warnings, 1000 notes");
+        .endsWith("valid; 0 damaged, 0 warnings, 1,000 notes");
     assertThat(CommandRun.of("verify", "--json", folder.toString()).lines()).hasSize(1_001);
   }
 
@@ -144,7 +144,7 @@ class VerifyCommandTest {
     CommandRun run = CommandRun.of("verify", other.toString());
 
     assertThat(run.exitCode()).isEqualTo(ExitCode.USAGE);
-    assertThat(run.err()).contains("neither a data directory nor the folder of a partition");
+    assertThat(run.err()).contains("neither a data directory nor a partition directory");
   }
 
   @Test
@@ -197,6 +197,6 @@ class VerifyCommandTest {
     CommandRun run = CommandRun.of("verify", folder.toString(), folder + "/../orders-0");
 
     assertThat(run.exitCode()).isEqualTo(ExitCode.USAGE);
-    assertThat(run.err()).contains("is named twice");
+    assertThat(run.err()).contains("is given twice");
   }
 }
