@@ -13,7 +13,9 @@ public record Figure(String name, String unit, Against against, Goal goal) {
   public enum Against {
     KAFKA,
     /** A bare loop around the same system calls. */
-    FLOOR
+    FLOOR,
+    /** Another checkout of Tidelog. */
+    BASELINE
   }
 
   /**
@@ -84,5 +86,10 @@ public record Figure(String name, String unit, Against against, Goal goal) {
   /** The same, beside the floor's. */
   public Figure besideFloor() {
     return new Figure(name, unit, Against.FLOOR, goal);
+  }
+
+  /** The same, compared with another checkout of Tidelog. */
+  public Figure besideBaseline() {
+    return new Figure(name, unit, Against.BASELINE, goal);
   }
 }

@@ -30,18 +30,29 @@ final class Checks {
   }
 
   private final TimedCommand read;
-  private final Map<Depth, TimedCommand> ours = new EnumMap<>(Depth.class);
-  private final Map<Depth, TimedCommand> theirs = new EnumMap<>(Depth.class);
+  private final Map<Depth, TimedCommand> ours;
+  private final Map<Depth, TimedCommand> theirs;
   private final Map<TimedCommand, List<Seconds>> taken = new HashMap<>();
 
-  private Checks(Path tidelog, Path java, Path log) {
-    String folder = log.getParent().toString();
-    read = new TimedCommand("cat", List.of("cat", log.toString()));
-    ours.put(
-        Depth.SHALLOW, new TimedCommand("verify", List.of(tidelog.toString(), "verify", folder)));
-    ours.put(
+  private Checks(Path tidelog, Map<Depth, TimedCommand> theirs, Path log) {
+    this.read = new TimedCommand("cat", List.of("cat", log.toString()));
+    this.ours = verify(tidelog, log);
+    this.theirs = theirs;
+  }
+
+  /** {@code tidelog verify} of the segment's partition, through this launcher. */
+  static Map<Depth, TimedCommand> verify(Path tidelog, Path log) {
+    String partition = log.getParent().toString();
+    return Map.of(
+        Depth.SHALLOW,
+        new TimedCommand("verify", List.of(tidelog.toString(), "verify", partition)),
         Depth.DEEP,
-        new TimedCommand("verify --deep", List.of(tidelog.toString(), "verify", "--deep", folder)));
+        new TimedCommand("verify --deep", List.of(tidelog.toString(), "verify", "--deep", partition)));
+  }
+
+  /** Kafka's DumpLogSegments on the segment. */
+  static Map<Depth, TimedCommand> dumpLogSegments(Path java, Path log) {
+    Map<Depth, TimedCommand> theirs = new EnumMap<>(Depth.class);
     List<String> kafka = new ArrayList<>();
     kafka.add(java.toString());
     kafka.addAll(KAFKA_JVM);
@@ -55,11 +66,12 @@ final class Checks {
     theirs.put(Depth.SHALLOW, new TimedCommand("DumpLogSegments", List.copyOf(kafka)));
     kafka.add("--deep-iteration");
     theirs.put(Depth.DEEP, new TimedCommand("DumpLogSegments, deep", List.copyOf(kafka)));
+    return theirs;
   }
 
   /** Runs all of them. */
-  static Checks run(Path tidelog, Path java, Path log) throws IOException, InterruptedException {
-    Checks checks = new Checks(tidelog, java, log);
+  static Checks run(Path tidelog, Map<Depth, TimedCommand> theirs, Path log) throws IOException, InterruptedException {
+    Checks checks = new Checks(tidelog, theirs, log);
     List<TimedCommand> order = new ArrayList<>();
     order.add(checks.read);
     for (Depth depth : Depth.values()) {

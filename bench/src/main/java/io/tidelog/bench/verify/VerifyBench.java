@@ -71,10 +71,22 @@ public final class VerifyBench {
     report.write(Path.of(args[2]), "verify");
   }
 
+  /** The times of {@code verify} beside those of another checkout's launcher. */
+  public static List<Comparison> beside(Path tidelog, Path other) throws IOException, InterruptedException {
+    Shape shape = shapes().get(0);
+    try (Scratch scratch = new Scratch()) {
+      Path log = LargeSegment.write(scratch.folder("data"), shape.batches);
+      Checks checks = Checks.run(tidelog, Checks.verify(other, log), log);
+      return List.of(
+          checks.wall(shape.name, shape.shallow, Checks.Depth.SHALLOW),
+          checks.wall(shape.name, shape.deep, Checks.Depth.DEEP));
+    }
+  }
+
   private List<Comparison> measure(Shape shape) throws IOException, InterruptedException {
     try (Scratch scratch = new Scratch()) {
       Path log = LargeSegment.write(scratch.folder("data"), shape.batches);
-      Checks checks = Checks.run(tidelog, java, log);
+      Checks checks = Checks.run(tidelog, Checks.dumpLogSegments(java, log), log);
       return List.of(
           checks.wall(shape.name, shape.shallow, Checks.Depth.SHALLOW),
           checks.cpu(shape.name, Figure.of("shallow, CPU", "s"), Checks.Depth.SHALLOW),
