@@ -24,7 +24,8 @@ import java.util.Set;
 public final class Baseline {
   private static final double MAX_RATIO = 1.10;
   private static final List<String> LOADS = List.of("produce-1k", "produce-16k", "fetch-16k");
-  private static final Set<String> FIGURES = Set.of("broker CPU", "first record", "shallow", "deep");
+  private static final Set<String> FIGURES =
+      Set.of("broker CPU", "first record", "shallow", "deep");
 
   /** More and shorter pairs than beside Kafka, because the difference to detect is small. */
   private static final Plan PLAN =

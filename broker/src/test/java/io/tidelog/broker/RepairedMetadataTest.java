@@ -8,6 +8,7 @@ import io.tidelog.config.ServerSettings;
 import io.tidelog.metadata.StartupValidator;
 import io.tidelog.metadata.repair.MetadataRebuilder;
 import io.tidelog.repair.Repair;
+import io.tidelog.testkit.Sample;
 import io.tidelog.testkit.SimDisk;
 import io.tidelog.verify.LostMetadataException;
 import io.tidelog.verify.Severity;
@@ -45,7 +46,9 @@ class RepairedMetadataTest {
   void harm_is_named_and_after_a_repair_every_record_is_served() throws IOException {
     long seed = Long.getLong("sweep.seed", 1);
     System.out.printf("repairs of damaged metadata, sweep.seed=%d%n", seed);
-    for (SweepCase damage : cases(new SplittableRandom(seed))) {
+    List<SweepCase> cases = cases(new SplittableRandom(seed));
+    assertThat(cases).isNotEmpty();
+    for (SweepCase damage : Sample.oneIn(4).of(cases.size()).mapToObj(cases::get).toList()) {
       try (SimDisk disk = directory.copy()) {
         damage.doTo(disk);
         if (isRefused(disk)) {

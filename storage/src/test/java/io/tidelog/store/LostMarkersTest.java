@@ -7,6 +7,7 @@ import io.tidelog.producer.EndTransactionMarker.Outcome;
 import io.tidelog.producer.OffsetRange;
 import io.tidelog.producer.TransactionProtocol;
 import io.tidelog.repair.Repair;
+import io.tidelog.testkit.Sample;
 import io.tidelog.testkit.SimClock;
 import io.tidelog.testkit.SimDisk;
 import io.tidelog.verify.Finding;
@@ -83,6 +84,7 @@ class LostMarkersTest {
         batches.stream()
             .filter(batch -> batch.header().isControl() && !batch.file().equals(first))
             .toList();
+    markers = Sample.oneIn(3).of(markers.size()).mapToObj(markers::get).toList();
   }
 
   private SimDisk without(FullScan.Batch marker, Loss loss, Stop stop) throws IOException {

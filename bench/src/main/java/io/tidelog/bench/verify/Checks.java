@@ -47,7 +47,8 @@ final class Checks {
         Depth.SHALLOW,
         new TimedCommand("verify", List.of(tidelog.toString(), "verify", partition)),
         Depth.DEEP,
-        new TimedCommand("verify --deep", List.of(tidelog.toString(), "verify", "--deep", partition)));
+        new TimedCommand(
+            "verify --deep", List.of(tidelog.toString(), "verify", "--deep", partition)));
   }
 
   /** Kafka's DumpLogSegments on the segment. */
@@ -70,7 +71,8 @@ final class Checks {
   }
 
   /** Runs all of them. */
-  static Checks run(Path tidelog, Map<Depth, TimedCommand> theirs, Path log) throws IOException, InterruptedException {
+  static Checks run(Path tidelog, Map<Depth, TimedCommand> theirs, Path log)
+      throws IOException, InterruptedException {
     Checks checks = new Checks(tidelog, theirs, log);
     List<TimedCommand> order = new ArrayList<>();
     order.add(checks.read);

@@ -72,7 +72,8 @@ public final class VerifyBench {
   }
 
   /** The times of {@code verify} beside those of another checkout's launcher. */
-  public static List<Comparison> beside(Path tidelog, Path other) throws IOException, InterruptedException {
+  public static List<Comparison> beside(Path tidelog, Path other)
+      throws IOException, InterruptedException {
     Shape shape = shapes().get(0);
     try (Scratch scratch = new Scratch()) {
       Path log = LargeSegment.write(scratch.folder("data"), shape.batches);
