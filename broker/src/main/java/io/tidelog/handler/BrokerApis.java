@@ -1,26 +1,33 @@
 package io.tidelog.handler;
 
-import io.tidelog.coordinator.group.GroupConfigs;
 import io.tidelog.coordinator.group.GroupSettings;
 import io.tidelog.coordinator.group.Groups;
 import io.tidelog.coordinator.txn.Transactions;
+import io.tidelog.handler.admin.AdminApis;
+import io.tidelog.handler.common.AdvertisedAddress;
+import io.tidelog.handler.config.ConfigApis;
+import io.tidelog.handler.fetch.FetchApis;
+import io.tidelog.handler.group.GroupApis;
+import io.tidelog.handler.produce.ProduceApis;
+import io.tidelog.handler.txn.TransactionApis;
 import io.tidelog.protocol.BrokerFacts;
-import io.tidelog.protocol.OfferedApis;
-import io.tidelog.replica.Topics;
+import io.tidelog.protocol.Dispatcher;
+import io.tidelog.replica.CombinedNode;
+import io.tidelog.replica.MetadataCache;
 import io.tidelog.store.Surroundings;
 import java.io.Closeable;
 import java.net.InetSocketAddress;
 import java.util.List;
 import java.util.Map;
-import java.util.SplittableRandom;
 import java.util.concurrent.Executor;
+import org.apache.kafka.common.protocol.ApiKeys;
 
 /**
  * Creates the handlers of all APIs that a broker serves. Internal: not part of the released API.
  */
 public final class BrokerApis implements Closeable {
-  private final FetchHandler fetch;
-  private final OfferedApis dispatcher;
+  private final FetchApis fetch;
+  private final RequestDispatcher dispatcher;
 
   /**
    * The broker settings that handlers use.
@@ -37,37 +44,28 @@ public final class BrokerApis implements Closeable {
       int fetchMaxBytes) {}
 
   public BrokerApis(
-      Topics topics,
+      CombinedNode node,
       Transactions transactions,
       Groups groups,
       BrokerFacts facts,
       Surroundings around,
       Config config) {
+    MetadataCache cache = node.cache();
     AdvertisedAddress address = new AdvertisedAddress(config.advertised());
     Executor background = around.scheduler()::execute;
-    FetchSessions sessions =
-        new FetchSessions(
-            config.fetchSessionSlots(),
-            around.clock(),
-            new SplittableRandom(around.random().nextLong()));
-    fetch = new FetchHandler(topics, address, sessions, config.fetchMaxBytes());
-    OfferedApis.Builder apis = OfferedApis.builder(facts);
-    DataApis.offer(apis, topics, transactions, fetch, background);
-    TopicApis.offer(apis, topics, address);
-    ClusterApis.offer(apis, topics, address, around.clock());
-    ClusterApis.offerFeatures(apis, topics, facts);
-    ClusterApis.offerUsers(apis, topics, background);
-    TopicApis.offerConfigs(apis, topics, new GroupConfigs(config.groups()), List.of());
-    TopicApis.offerLogDirs(apis, topics, around.disk(), background);
-    GroupApis.offer(apis, groups, transactions, topics, address);
-    TransactionApis.offer(apis, transactions, groups, topics);
-    if (config.groups().offersConsumerProtocol()) {
-      GroupApis.offerConsumerProtocol(apis, groups, topics);
-    }
-    if (config.groups().offersStreamsProtocol()) {
-      GroupApis.offerStreamsProtocol(apis, groups, topics);
-    }
-    dispatcher = apis.build();
+    fetch =
+        new FetchApis(cache, address, config.fetchSessionSlots(), config.fetchMaxBytes(), around);
+    dispatcher =
+        new RequestDispatcher(
+            facts,
+            List.of(
+                ProduceApis.handlers(cache, transactions),
+                fetch.handlers(),
+                GroupApis.handlers(node, groups, transactions, config.groups(), address),
+                TransactionApis.handlers(node, transactions, groups),
+                ConfigApis.handlers(node, config.groups(), background),
+                AdminApis.handlers(
+                    node, facts, address, around.disk(), around.clock(), background)));
   }
 
   /**
@@ -75,11 +73,11 @@ public final class BrokerApis implements Closeable {
    * while the main thread waits for the disk.
    */
   public static void preload() {
-    OfferedApis.load();
+    ApiKeys.API_VERSIONS.latestVersion();
   }
 
   /** The dispatcher that all listeners share. */
-  public OfferedApis dispatcher() {
+  public Dispatcher dispatcher() {
     return dispatcher;
   }
 

@@ -1,16 +1,14 @@
 /**
- * Job: one class per API: finds what the request names, acts on the log, builds the answer. All of
- * Kafka's rules about which error stands for what are here.
+ * Job: routes every request to the handler of its API, and creates the handlers. Each subpackage
+ * holds one API family. This package is internal and may change.
  *
- * <p>Start reading at: {@link io.tidelog.handler.OffsetForLeaderEpochHandler}, the smallest one,
- * which has the shape of them all.
+ * <p>Start reading at: {@link io.tidelog.handler.RequestDispatcher}, then {@link
+ * io.tidelog.handler.BrokerApis}.
  *
- * <p>Uses: protocol, topic, coordinator, store, log, producer, segment, checkpoint, record, disk,
- * Kafka's message and request classes, slf4j.
+ * <p>Uses: coordinator.group, coordinator.txn, handler.admin, handler.common, handler.config,
+ * handler.fetch, handler.group, handler.produce, handler.txn, protocol, replica, store, Kafka's
+ * message and request classes.
  *
- * <p>Threads: handlers are called on the event loops, hold no state of a request themselves, and
- * may serve many loops at once. What outlives the call ({@link io.tidelog.handler.LogWatch} and its
- * users, {@link io.tidelog.handler.FetchWait}) stays on the request's loop; fetch sessions outlive
- * connections and have locks. Work that waits for a disk goes to an executor that is passed in.
+ * <p>Threads: all event loops call the one dispatcher, which is immutable.
  */
 package io.tidelog.handler;

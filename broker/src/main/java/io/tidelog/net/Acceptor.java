@@ -49,7 +49,7 @@ final class Acceptor implements Loop.Selectable {
       } catch (ClosedChannelException e) {
         return;
       } catch (IOException e) {
-        LOG.error("Cannot accept connections: {}. Trying again in {} ms", e.getMessage(), RETRY_MS);
+        LOG.error("Cannot accept connections: {}. Retrying in {} ms", e.getMessage(), RETRY_MS);
         pause();
         group.first().schedule(this::resume, RETRY_MS);
         return;
@@ -60,7 +60,7 @@ final class Acceptor implements Loop.Selectable {
       welcome(client);
     }
     LOG.warn(
-        "{} connections are open (max.connections): more wait until one closes",
+        "Reached max.connections ({}). New connections wait until one closes.",
         group.openConnections());
     isFull = true;
     pause();
@@ -69,7 +69,7 @@ final class Acceptor implements Loop.Selectable {
 
   @Override
   public void failed(Throwable cause) {
-    LOG.error("Accepting connections failed; the next one is tried", cause);
+    LOG.error("Failed to accept a connection; the listener continues", cause);
   }
 
   /** A connection has closed; called on its loop. */
@@ -78,7 +78,7 @@ final class Acceptor implements Loop.Selectable {
       try {
         group.first().execute(this::resume);
       } catch (RejectedExecutionException e) {
-        LOG.debug("Accepting has ended");
+        LOG.debug("The listener has stopped accepting connections");
       }
     }
   }
@@ -125,11 +125,11 @@ final class Acceptor implements Loop.Selectable {
   }
 
   private void turnAway(SocketChannel client, Exception cause) {
-    LOG.debug("Lost a new connection", cause);
+    LOG.debug("Failed to set up a new connection", cause);
     try {
       client.close();
     } catch (IOException e) {
-      LOG.debug("Closing a new connection failed", e);
+      LOG.debug("Failed to close a new connection", e);
     }
     group.connectionClosed();
   }

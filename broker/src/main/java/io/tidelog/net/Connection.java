@@ -14,14 +14,11 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * One client's connection: reads frames, starts requests, sends answers. It belongs to one loop,
- * whose thread alone calls it. What it does when, is in the package's documentation.
+ * One client's connection: reads frames, dispatches requests and sends responses. Only the thread
+ * of its loop uses it. The package documentation has the rules for order and backpressure.
  */
 final class Connection implements Loop.Selectable {
-  /**
-   * Requests of one connection that may be under way: started, and their answers not yet handed to
-   * the socket.
-   */
+  /** The limit for requests that have started but whose responses are not yet written. */
   static final int MAX_UNSENT = 128;
 
   private static final Logger LOG = LoggerFactory.getLogger(Connection.class);
@@ -45,7 +42,7 @@ final class Connection implements Loop.Selectable {
   private final SelectionKey key;
   private final Peer peer;
   private final FrameReader reader;
-  private final AnswerQueue answers;
+  private final ResponseQueue responses;
   private final FramePace pace;
   private long lastMoveNanos;
   private int futileWrites;
@@ -67,7 +64,7 @@ final class Connection implements Loop.Selectable {
     this.key = key;
     this.peer = peer;
     this.reader = new FrameReader(service.pool(), service.limits().maxFrameBytes());
-    this.answers = new AnswerQueue(loop, service.events(), new Outbox(loop.scratch()));
+    this.responses = new ResponseQueue(loop, service.events(), new Outbox(loop.scratch()));
     this.lastMoveNanos = loop.nanoTime();
     this.pace = new FramePace(lastMoveNanos);
   }
@@ -80,7 +77,7 @@ final class Connection implements Loop.Selectable {
     takeTurn(isReadable);
   }
 
-  /** There are answers to send, or the last turn ended early. */
+  /** There are responses to send, or the last turn ended early. */
   void takeQueuedTurn() {
     isQueued = false;
     takeTurn(false);
@@ -90,12 +87,12 @@ final class Connection implements Loop.Selectable {
   @Override
   public void failed(Throwable cause) {
     close();
-    LOG.error("Closed the connection from {} after an error of the broker", peer, cause);
+    LOG.error("Closed the connection from {} after an internal error", peer, cause);
   }
 
-  /** An answer has been given. */
-  void answered(Exchange exchange) {
-    answers.answered(exchange);
+  /** A handler has responded. */
+  void completed(InFlightRequest inFlight) {
+    responses.completed(inFlight);
     if (!inTurn) {
       queueTurn();
     }
@@ -128,7 +125,7 @@ final class Connection implements Loop.Selectable {
    * Whether nothing has moved for so long, and it is not this side that keeps the other waiting.
    */
   boolean isIdle(long nowNanos, long idleNanos) {
-    return answers.isPeersTurn() && !isStarved && nowNanos - lastMoveNanos > idleNanos;
+    return responses.isPeersTurn() && !isStarved && nowNanos - lastMoveNanos > idleNanos;
   }
 
   /**
@@ -141,14 +138,14 @@ final class Connection implements Loop.Selectable {
 
   /** Closes a connection from which no more is expected. */
   void closeSilent(String reason) {
-    tellClosed(reason);
+    logClosed(reason);
     close();
   }
 
-  private void tellClosed(String reason) {
+  private void logClosed(String reason) {
     if (isInsideFrame()) {
       LOG.warn(
-          "Closed the connection from {}: {} inside a frame, after {}",
+          "Closed the connection from {}: {} in the middle of a request, after {}",
           peer,
           reason,
           reader.progress());
@@ -169,7 +166,7 @@ final class Connection implements Loop.Selectable {
       LOG.debug("Closing the connection from {} failed", peer, e);
     }
     reader.close();
-    answers.discard();
+    responses.discard();
     loop.forget(this);
   }
 
@@ -221,16 +218,16 @@ final class Connection implements Loop.Selectable {
     return reader.filledItsRoom();
   }
 
-  /** The client sends no more. It may still listen, to hear what was stored. */
+  /** The client has half-closed. It may still read the responses to its produce requests. */
   private void ended() {
-    tellClosed("its client ended it");
+    logClosed("the client disconnected");
     isClosing = true;
-    if (!answers.awaitsOnlyAppends()) {
+    if (!responses.awaitsOnlyAppends()) {
       close();
     }
   }
 
-  /** Starts requests and sends answers until neither can go on. */
+  /** Dispatches requests and sends responses until neither can continue. */
   private void work() throws IOException {
     do {
       while (canStart()) {
@@ -241,7 +238,7 @@ final class Connection implements Loop.Selectable {
   }
 
   private boolean canStart() {
-    return reader.hasNext() && !isClosing && answers.admits(reader.nextApiKey());
+    return reader.hasNext() && !isClosing && responses.admits(reader.nextApiKey());
   }
 
   private void startNext() {
@@ -270,12 +267,12 @@ final class Connection implements Loop.Selectable {
   }
 
   private void start(Request request) {
-    Exchange exchange = new Exchange(request, this, loop.nanoTime());
-    answers.add(exchange);
+    InFlightRequest inFlight = new InFlightRequest(request, this, loop.nanoTime());
+    responses.add(inFlight);
     try {
-      service.apis().handler(request.apiKey()).handle(request, exchange);
+      service.dispatcher().dispatch(request, inFlight);
     } catch (Throwable thrown) {
-      exchange.handlerThrew(thrown);
+      inFlight.handlerThrew(thrown);
     }
   }
 
@@ -283,14 +280,14 @@ final class Connection implements Loop.Selectable {
     if (!isOpen) {
       return;
     }
-    if (answers.send(channel) > 0) {
+    if (responses.send(channel) > 0) {
       lastMoveNanos = loop.nanoTime();
       futileWrites = 0;
     } else if (futileWrites > MAX_FUTILE_WRITES) {
-      throw new IOException("a file slice in its answer yields no more bytes");
+      throw new IOException("a segment file is shorter than the slice that the response refers to");
     }
-    isClosing |= answers.endsHere();
-    if (isClosing && answers.isEmpty()) {
+    isClosing |= responses.endsHere();
+    if (isClosing && responses.isEmpty()) {
       close();
     }
   }
@@ -298,13 +295,13 @@ final class Connection implements Loop.Selectable {
   /** Says what the loop should wake this connection for. */
   private void declareInterest() {
     boolean wantsBytes = !isClosing && !isStarved && !reader.hasNext();
-    boolean wantsRoom = answers.progress() == Progress.BLOCKED;
+    boolean wantsRoom = responses.progress() == Progress.BLOCKED;
     int interest =
         (wantsBytes ? SelectionKey.OP_READ : 0) | (wantsRoom ? SelectionKey.OP_WRITE : 0);
     if (key.interestOps() != interest) {
       key.interestOps(interest);
     }
-    if (answers.progress() == Progress.TURN_OVER) {
+    if (responses.progress() == Progress.TURN_OVER) {
       queueTurn();
     }
   }
@@ -319,7 +316,7 @@ final class Connection implements Loop.Selectable {
   private void lost(IOException cause) {
     String reason = String.valueOf(cause.getMessage());
     if (PEER_GONE.stream().anyMatch(reason::startsWith)) {
-      closeSilent("its client is gone (" + reason + ")");
+      closeSilent("the connection was lost (" + reason + ")");
     } else {
       LOG.warn("Closed the connection from {}: {}", peer, reason);
       close();

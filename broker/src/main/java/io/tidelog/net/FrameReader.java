@@ -228,13 +228,13 @@ final class FrameReader {
     String guess = ForeignProtocol.guess(length);
     if (guess != null) {
       return new BadFrameException(
-          "this is " + guess + ", but the port speaks the Kafka protocol in plain text");
+          "received " + guess + ", but this listener expects the Kafka protocol (PLAINTEXT)");
     }
     return new BadFrameException(
-        "a frame of "
+        "the request size is "
             + length
-            + " bytes is announced, but from 1 to "
+            + " bytes, but it must be 1 to "
             + maxFrameBytes
-            + " are allowed (socket.request.max.bytes)");
+            + " (socket.request.max.bytes)");
   }
 }

@@ -3,7 +3,10 @@ package io.tidelog.net;
 import java.io.IOException;
 import java.net.InetSocketAddress;
 
-/** A listener could not be opened; the message names the address and what to do. */
+/**
+ * A listener could not be opened; the message names the address and what to do. Internal: not part
+ * of the released API.
+ */
 public final class ListenException extends IOException {
 
   private ListenException(String message, IOException cause) {
@@ -14,7 +17,7 @@ public final class ListenException extends IOException {
     return new ListenException(
         "Cannot listen on "
             + show(address)
-            + ": no address is known for that host name. Use an address of this machine.",
+            + ": the host name cannot be resolved. Use an address of this machine.",
         null);
   }
 
@@ -25,10 +28,10 @@ public final class ListenException extends IOException {
 
   private static String explain(String reason) {
     if (reason.contains("already in use")) {
-      return "another program uses that port. Stop it, or choose another port (0 takes any free one).";
+      return "another program uses that port. Stop it, or choose another port (0 picks a free one).";
     }
     if (reason.contains("assign requested address")) {
-      return "this machine has no such address. Use one of its own, or 0.0.0.0 for all of them.";
+      return "this machine has no such address. Use a local address, or 0.0.0.0 for all interfaces.";
     }
     if (reason.contains("ermission denied")) {
       return "ports below 1024 need privileges. Choose a higher port.";

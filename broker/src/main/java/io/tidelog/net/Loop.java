@@ -23,7 +23,7 @@ import org.slf4j.LoggerFactory;
 /**
  * One event loop: a thread with a selector that owns some of the connections. Each round it serves
  * the sockets that are ready, then what other threads have queued, then what is due, then
- * connections with answers to send.
+ * connections with responses to send.
  */
 final class Loop implements EventLoop, Runnable {
   private static final Logger LOG = LoggerFactory.getLogger(Loop.class);
@@ -81,7 +81,7 @@ final class Loop implements EventLoop, Runnable {
     return selector;
   }
 
-  /** Where the connection whose turn it is writes its answers. */
+  /** Where the connection whose turn it is writes its responses. */
   ByteBuffer scratch() {
     return scratch;
   }
@@ -173,12 +173,12 @@ final class Loop implements EventLoop, Runnable {
     long now = nanoTime();
     for (Connection connection : List.copyOf(connections)) {
       if (connection.isStalled(now)) {
-        connection.closeSilent("too little came of it while the receive memory is spent,");
+        connection.closeSilent("the receive memory is exhausted and the client stalled");
       }
     }
   }
 
-  /** Stops reading; ends when all answers under way have been sent, or when the time is over. */
+  /** Stops reading; ends when all responses under way have been sent, or when the time is over. */
   void drain() {
     isDraining = true;
     List.copyOf(connections).forEach(Connection::drain);
@@ -250,7 +250,7 @@ final class Loop implements EventLoop, Runnable {
 
   private void report(Throwable error) {
     try {
-      LOG.error("{} goes on after an error of the broker", thread.getName(), error);
+      LOG.error("{} continues after an internal error", thread.getName(), error);
     } catch (Throwable unreportable) {
       // There is no memory even to say so. The loop must go on all the same.
     }

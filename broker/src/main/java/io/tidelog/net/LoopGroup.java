@@ -91,7 +91,7 @@ final class LoopGroup {
     for (Loop loop : loops) {
       try {
         if (!loop.join(service.limits().drainMs() + END_MS)) {
-          LOG.error("{} does not end: a request handler does not return", loop);
+          LOG.error("{} did not stop because a request handler has not returned", loop);
         }
       } catch (InterruptedException e) {
         isInterrupted = true;
@@ -107,7 +107,7 @@ final class LoopGroup {
       try {
         loop.execute(() -> action.accept(loop));
       } catch (RejectedExecutionException e) {
-        LOG.debug("{} has ended already", loop);
+        LOG.debug("{} has already stopped", loop);
       }
     }
   }

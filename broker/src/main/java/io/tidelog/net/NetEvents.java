@@ -2,10 +2,7 @@ package io.tidelog.net;
 
 import org.apache.kafka.common.protocol.ApiKeys;
 
-/**
- * What happens on a listener, told on its event loops as it happens; for metrics. Implementations
- * must be quick.
- */
+/** Events of a listener, for metrics. They are called on its event loops and must be quick. */
 public interface NetEvents {
   /** Listens to nothing. */
   NetEvents NONE = new NetEvents() {};
@@ -18,10 +15,10 @@ public interface NetEvents {
 
   default void sent(long bytes) {}
 
-  /** A request was answered, so long after it was read. */
-  default void answered(ApiKeys api, short version, long elapsedNanos) {}
+  /** A response was written, this long after its request was read. */
+  default void completed(ApiKeys api, short version, long elapsedNanos) {}
 
-  /** A peer sent what is no request that we offer; its connection is being closed. */
+  /** A client sent a malformed or unsupported request; its connection is being closed. */
   default void badInput() {}
 
   /** Reading a connection pauses because the receive memory is spent. */

@@ -1,7 +1,7 @@
 package io.tidelog.net;
 
 /**
- * What connections may use.
+ * What connections may use. Internal: not part of the released API.
  *
  * @param maxFrameBytes longest frame that is received ({@code socket.request.max.bytes})
  * @param receiveMemoryBytes memory in receive buffers of all connections together; when it is
@@ -11,7 +11,7 @@ package io.tidelog.net;
  *     accepted
  * @param idleMs a connection is closed after so long without a byte either way and without a
  *     request under way ({@code connections.max.idle.ms})
- * @param drainMs how long a closing server waits for the answers under way
+ * @param drainMs how long a closing server waits for the responses under way
  */
 public record NetLimits(
     int maxFrameBytes, long receiveMemoryBytes, int maxConnections, long idleMs, long drainMs) {
@@ -24,20 +24,20 @@ public record NetLimits(
       throw new IllegalArgumentException(
           "Receive memory of "
               + receiveMemoryBytes
-              + " bytes is less than "
+              + " bytes is below the minimum of "
               + LEAST_RECEIVE_MEMORY_BYTES);
     }
     if (maxFrameBytes < 1 || maxConnections < 1 || idleMs < 1 || drainMs < 0) {
       throw new IllegalArgumentException(
-          "Limits must be above zero: frame "
+          "Network limits must be positive: request size "
               + maxFrameBytes
               + " bytes, connections "
               + maxConnections
               + ", idle "
               + idleMs
-              + " ms; drain "
+              + " ms. The drain time ("
               + drainMs
-              + " ms may be zero");
+              + " ms) may also be zero.");
     }
   }
 

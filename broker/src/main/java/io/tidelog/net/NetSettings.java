@@ -3,7 +3,7 @@ package io.tidelog.net;
 import java.net.InetSocketAddress;
 
 /**
- * Settings of one listener.
+ * Settings of one listener. Internal: not part of the released API.
  *
  * @param listen where to listen; port 0 takes a free one
  * @param listenerName the listener's name, such as PLAINTEXT
@@ -20,7 +20,8 @@ public record NetSettings(
 
   public NetSettings {
     if (loops < 1) {
-      throw new IllegalArgumentException("A listener needs an event loop, but loops is " + loops);
+      throw new IllegalArgumentException(
+          "A listener needs at least one network thread, but has " + loops);
     }
   }
 

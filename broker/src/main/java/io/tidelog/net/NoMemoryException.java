@@ -10,7 +10,7 @@ final class NoMemoryException extends IOException {
 
   NoMemoryException(int sizeBytes) {
     super(
-        "there is no direct memory for a receive buffer of "
+        "the JVM ran out of direct memory for a receive buffer of "
             + sizeBytes
             + " bytes; raise -XX:MaxDirectMemorySize or lower socket.request.max.bytes");
   }

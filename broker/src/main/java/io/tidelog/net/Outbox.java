@@ -1,9 +1,9 @@
 package io.tidelog.net;
 
 import io.tidelog.net.PartQueue.Progress;
-import io.tidelog.protocol.AnswerEncoder;
-import io.tidelog.protocol.AnswerSink;
 import io.tidelog.protocol.Request;
+import io.tidelog.protocol.ResponseEncoder;
+import io.tidelog.protocol.ResponseSink;
 import io.tidelog.protocol.SliceRecords;
 import java.io.IOException;
 import java.nio.ByteBuffer;
@@ -13,13 +13,13 @@ import java.util.List;
 import org.apache.kafka.common.protocol.ApiMessage;
 
 /**
- * What one connection has to send. Answers are written one after the other into a buffer that all
+ * What one connection has to send. Responses are written one after the other into a buffer that all
  * connections of a loop share, so that those which are ready together leave in one system call and
- * a sent answer leaves nothing to collect. A short slice is copied there too: sent by itself it
+ * a sent response leaves nothing to collect. A short slice is copied there too: sent by itself it
  * costs three system calls more, and its reader wakes twice. Only fields that a full socket does
  * not take are copied to memory of their own; a slice goes on from its file.
  */
-final class Outbox implements AnswerSink {
+final class Outbox implements ResponseSink {
   /**
    * Up to this size, a slice is copied into the loop's buffer. A longer one costs less from its
    * file.
@@ -35,7 +35,7 @@ final class Outbox implements AnswerSink {
   private ByteBuffer target;
   private int cutFrom;
 
-  /** Where in the target the fields of the answer that is being written will end. */
+  /** Where in the target the fields of the response that is being written will end. */
   private int reservedEnd;
 
   /**
@@ -50,22 +50,22 @@ final class Outbox implements AnswerSink {
     return parts.isEmpty();
   }
 
-  /** Starts a batch of answers; everything before must have been sent. */
+  /** Starts a batch of responses; everything before must have been sent. */
   void begin() {
     retarget(scratch.clear());
   }
 
   /**
-   * Whether the batch should end here: the loop's buffer is nearly full, or a long answer has taken
-   * one of its own.
+   * Whether the batch should end here: the loop's buffer is nearly full, or a long response has
+   * taken one of its own.
    */
   boolean isBatchFull() {
     return !isOnScratch() || scratch.remaining() < scratch.capacity() / 4;
   }
 
   /**
-   * Adds an answer to the batch. If it cannot be written, nothing is added and its slices stay with
-   * the caller.
+   * Adds a response to the batch. If it cannot be written, nothing is added and its slices stay
+   * with the caller.
    */
   void add(Request request, ApiMessage body) {
     int partsBefore = parts.size();
@@ -74,7 +74,7 @@ final class Outbox implements AnswerSink {
     int positionBefore = target.position();
     int cutFromBefore = cutFrom;
     try {
-      AnswerEncoder.encode(request, body, this);
+      ResponseEncoder.encode(request, body, this);
     } catch (RuntimeException e) {
       parts.cutTo(partsBefore);
       copies.subList(copiesBefore, copies.size()).clear();
@@ -158,7 +158,7 @@ final class Outbox implements AnswerSink {
     return parts.takeSentBytes();
   }
 
-  /** The loop's buffer is direct; what a long answer gets of its own is not. */
+  /** The loop's buffer is direct; what a long response gets of its own is not. */
   private boolean isOnScratch() {
     return target.isDirect();
   }

@@ -1,6 +1,6 @@
 package io.tidelog.net;
 
-import io.tidelog.protocol.OfferedApis;
+import io.tidelog.protocol.Dispatcher;
 import java.io.IOException;
 import java.net.InetSocketAddress;
 import java.net.StandardSocketOptions;
@@ -11,8 +11,8 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * A plaintext listener that serves the APIs offered. From {@link #start} until {@link #close} it
- * runs one thread for each event loop and no other.
+ * A plaintext listener. From {@link #start} until {@link #close} it runs one thread per event loop.
+ * Internal: not part of the released API.
  */
 public final class Server implements AutoCloseable {
   private static final Logger LOG = LoggerFactory.getLogger(Server.class);
@@ -34,12 +34,13 @@ public final class Server implements AutoCloseable {
    * @throws ListenException if the address cannot be listened on
    */
   public static Server start(
-      NetSettings settings, OfferedApis apis, NetEvents events, LongSupplier nanoClock)
+      NetSettings settings, Dispatcher dispatcher, NetEvents events, LongSupplier nanoClock)
       throws IOException {
     ServerSocketChannel channel = bind(settings);
     try {
       LoopGroup group =
-          LoopGroup.open(Service.of(apis, settings.limits(), events), settings.loops(), nanoClock);
+          LoopGroup.open(
+              Service.of(dispatcher, settings.limits(), events), settings.loops(), nanoClock);
       Acceptor acceptor = new Acceptor(settings, channel, group);
       acceptor.open();
       group.start(acceptor::connectionClosed);
@@ -66,7 +67,7 @@ public final class Server implements AutoCloseable {
   }
 
   /**
-   * Stops listening and reading, sends the answers that are given within the drain time, and ends
+   * Stops listening and reading, sends the responses that complete within the drain time, and ends
    * its threads. Waits for that, unless it is called on one of them.
    */
   @Override
@@ -74,7 +75,7 @@ public final class Server implements AutoCloseable {
     try {
       channel.close();
     } catch (IOException e) {
-      LOG.warn("Closing the listener on {} failed", address, e);
+      LOG.warn("Failed to close the listener on {}", address, e);
     }
     group.close();
   }

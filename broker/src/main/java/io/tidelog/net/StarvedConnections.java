@@ -56,7 +56,7 @@ final class StarvedConnections {
             }
           });
     } catch (RejectedExecutionException e) {
-      LOG.debug("{} has ended and needs no memory", loop);
+      LOG.debug("{} has stopped and needs no memory", loop);
     }
   }
 

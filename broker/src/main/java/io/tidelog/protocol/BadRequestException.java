@@ -1,8 +1,8 @@
 package io.tidelog.protocol;
 
 /**
- * A frame that is no request we can serve; the message says what it was. There is no way to answer
- * it in a form that the sender would understand, so the connection is closed.
+ * A frame that is not a supported request; the message says why. The sender would not understand
+ * any response, so the connection is closed.
  */
 public final class BadRequestException extends Exception {
 

@@ -3,8 +3,8 @@ package io.tidelog.protocol;
 import java.util.Map;
 
 /**
- * What an ApiVersions answer says about the broker besides its APIs. Asked anew for every answer,
- * on an event loop: it must not wait.
+ * What an ApiVersions response says about the broker besides its APIs. Called on an event loop for
+ * every response, so it must not block.
  */
 public interface BrokerFacts {
 

@@ -2,7 +2,7 @@ package io.tidelog.protocol;
 
 import java.util.concurrent.Executor;
 
-/** The one thread that reads, serves and answers a set of connections, as their handlers see it. */
+/** The thread that reads, dispatches and responds for a set of connections, as handlers see it. */
 public interface EventLoop extends Executor {
 
   /**

@@ -7,7 +7,7 @@ import org.apache.kafka.common.security.auth.SecurityProtocol;
 
 /**
  * Who is at the other end of a connection, and how it came in. Fixed while the connection lives,
- * but for its software.
+ * but for its software. Internal: not part of the released API.
  */
 public final class Peer {
   private final String connectionId;
@@ -55,13 +55,13 @@ public final class Peer {
     return KafkaPrincipal.ANONYMOUS;
   }
 
-  /** Name and version of the client's software, once an ApiVersions request has told them. */
+  /** Name and version of the client's software, once an ApiVersions request has reported them. */
   public ClientInformation software() {
     return software;
   }
 
-  void introduce(ClientInformation told) {
-    software = told;
+  public void setSoftware(ClientInformation software) {
+    this.software = software;
   }
 
   /** The client's address and port, as log lines show it. */

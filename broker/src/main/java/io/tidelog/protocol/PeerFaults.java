@@ -7,72 +7,72 @@ import java.util.function.LongSupplier;
 import java.util.function.Supplier;
 
 /**
- * Lines in the log about what clients did wrong. A client that repeats a fault thousands of times
- * makes one line each ten seconds, with the number of those that were kept back. Clients are told
- * apart by address; no more than a thousand are remembered. From any thread.
+ * Logs client errors at a limited rate: one line per client address and kind every ten seconds,
+ * with the number of suppressed lines. Remembers at most a thousand entries. Thread-safe. Internal:
+ * not part of the released API.
  */
 public final class PeerFaults {
-  private static final long SILENCE_NANOS = 10_000_000_000L;
-  private static final int MOST_REMEMBERED = 1_000;
+  private static final long INTERVAL_NANOS = 10_000_000_000L;
+  private static final int MAX_ENTRIES = 1_000;
 
-  private final Consumer<String> log;
+  private final Consumer<String> sink;
   private final LongSupplier nanoTime;
-  private final Map<Fault, Told> told = new LinkedHashMap<>(16, 0.75f, true);
+  private final Map<Fault, LastLine> logged = new LinkedHashMap<>(16, 0.75f, true);
 
   /**
-   * @param log where the lines go
-   * @param nanoTime the clock, in nanoseconds from an arbitrary origin
+   * @param sink receives the lines
+   * @param nanoTime a monotonic clock
    */
-  public PeerFaults(Consumer<String> log, LongSupplier nanoTime) {
-    this.log = log;
+  public PeerFaults(Consumer<String> sink, LongSupplier nanoTime) {
+    this.sink = sink;
     this.nanoTime = nanoTime;
   }
 
   private record Fault(String address, String kind) {}
 
-  private static final class Told {
+  private static final class LastLine {
     private long atNanos;
-    private long keptBack;
+    private long suppressed;
 
-    Told(long atNanos) {
+    LastLine(long atNanos) {
       this.atNanos = atNanos;
     }
   }
 
   /**
-   * Says what a client did, unless it was just said of that client.
+   * Logs a client error, unless the same client caused the same kind recently.
    *
-   * @param kind what it did, in general: lines of different kinds do not keep each other back
-   * @param what what it did, in full; asked only if it is logged
+   * @param kind lines of different kinds do not suppress each other
+   * @param line called only if the line is logged
    */
-  public void tell(Peer peer, String kind, Supplier<String> what) {
-    long keptBack = due(new Fault(peer.remote().getHostString(), kind));
-    if (keptBack == 0) {
-      log.accept(what.get());
-    } else if (keptBack > 0) {
-      log.accept(
-          what.get() + " (and " + keptBack + " more of the same kind from there since the last)");
+  public void log(Peer peer, String kind, Supplier<String> line) {
+    long suppressed = takeSuppressedCount(new Fault(peer.remote().getHostString(), kind));
+    if (suppressed == 0) {
+      sink.accept(line.get());
+    } else if (suppressed > 0) {
+      sink.accept(
+          line.get() + " (" + suppressed + " similar messages from this client were suppressed)");
     }
   }
 
-  /** How many lines of this fault were kept back since the last one; -1 if this one is too. */
-  private synchronized long due(Fault fault) {
+  /** The number of lines suppressed since the last one; -1 if this one is suppressed too. */
+  private synchronized long takeSuppressedCount(Fault fault) {
     long now = nanoTime.getAsLong();
-    Told before = told.get(fault);
+    LastLine before = logged.get(fault);
     if (before == null) {
-      told.put(fault, new Told(now));
-      if (told.size() > MOST_REMEMBERED) {
-        told.remove(told.keySet().iterator().next());
+      logged.put(fault, new LastLine(now));
+      if (logged.size() > MAX_ENTRIES) {
+        logged.remove(logged.keySet().iterator().next());
       }
       return 0;
     }
-    if (now - before.atNanos < SILENCE_NANOS) {
-      before.keptBack++;
+    if (now - before.atNanos < INTERVAL_NANOS) {
+      before.suppressed++;
       return -1;
     }
-    long keptBack = before.keptBack;
+    long suppressed = before.suppressed;
     before.atNanos = now;
-    before.keptBack = 0;
-    return keptBack;
+    before.suppressed = 0;
+    return suppressed;
   }
 }

@@ -13,9 +13,9 @@ import org.apache.kafka.server.authorizer.AuthorizableRequestContext;
  * One decoded request and where it came from.
  *
  * <p>The byte fields of some requests (record batches above all) are views of the receive buffer.
- * The buffer stays as it is until the answer is given or {@link #releaseBuffer} is called,
+ * The buffer stays as it is until the handler responds or {@link #releaseBuffer} is called,
  * whichever is first; afterwards these fields must not be touched, since the bytes belong to
- * somebody else's request by then.
+ * somebody else's request by then. Internal: not part of the released API.
  */
 public final class Request implements AuthorizableRequestContext {
   private final RequestHeader header;
@@ -47,8 +47,8 @@ public final class Request implements AuthorizableRequestContext {
   }
 
   /**
-   * The version at which the body was read and the answer is written: 0 for an ApiVersions request
-   * too new for us.
+   * The version at which the body was read and the response is written: 0 for an ApiVersions
+   * request too new for us.
    */
   public short version() {
     return body.version();
@@ -78,7 +78,8 @@ public final class Request implements AuthorizableRequestContext {
   }
 
   /**
-   * Lets go of the receive buffer before the answer is given. From any thread, any number of times.
+   * Lets go of the receive buffer before the handler responds. From any thread, any number of
+   * times.
    */
   public void releaseBuffer() {
     FrameBuffer held = buffer.getAndSet(null);

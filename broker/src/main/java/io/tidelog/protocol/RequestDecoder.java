@@ -14,20 +14,22 @@ import org.apache.kafka.common.requests.RequestHeader;
  *
  * <pre>
  *  at  size  field           meaning
- *   0     2  api key         which API; must be offered
- *   2     2  api version     must be offered, but for ApiVersions, whose answer tells the client what to use
- *   4     4  correlation id  comes back in the answer
+ *   0     2  api key         which API; must be supported
+ *   2     2  api version     must be supported, except for ApiVersions, whose response lists the versions
+ *   4     4  correlation id  returned in the response
  *   8     .  client id       length (2 bytes, -1 for null) and UTF-8; tagged fields follow in header version 2
  *   .     .  body            as the API and version say; bytes after it are ignored, as Kafka does
  * </pre>
+ *
+ * Internal: not part of the released API.
  */
 public final class RequestDecoder {
   private static final int SMALLEST_HEADER_BYTES = 8;
 
-  private final OfferedApis offered;
+  private final SupportedApis supported;
 
-  public RequestDecoder(OfferedApis offered) {
-    this.offered = offered;
+  public RequestDecoder(SupportedApis supported) {
+    this.supported = supported;
   }
 
   /**
@@ -36,7 +38,7 @@ public final class RequestDecoder {
    */
   public Request decode(ByteBuffer frame, Peer peer, EventLoop loop, FrameBuffer buffer)
       throws BadRequestException {
-    ApiKeys api = offeredApi(frame);
+    ApiKeys api = supportedApi(frame);
     int sizeBytes = frame.remaining();
     RequestHeader header = header(frame);
     Request.Contents contents = new Request.Contents(header, body(header, frame), sizeBytes);
@@ -47,10 +49,10 @@ public final class RequestDecoder {
     return new Request(contents, peer, loop, null);
   }
 
-  private ApiKeys offeredApi(ByteBuffer frame) throws BadRequestException {
+  private ApiKeys supportedApi(ByteBuffer frame) throws BadRequestException {
     if (frame.remaining() < SMALLEST_HEADER_BYTES) {
       throw new BadRequestException(
-          "a frame of " + frame.remaining() + " bytes, too short for a request header");
+          "the request has " + frame.remaining() + " bytes, which is too short for a header");
     }
     short key = frame.getShort(frame.position());
     short version = frame.getShort(frame.position() + Short.BYTES);
@@ -58,9 +60,8 @@ public final class RequestDecoder {
       throw new BadRequestException("unknown API key " + key + " (version " + version + ")");
     }
     ApiKeys api = ApiKeys.forId(key);
-    if (api != ApiKeys.API_VERSIONS && !offered.offers(api, version)) {
-      throw new BadRequestException(
-          "a request for " + api.name + " v" + version + ", " + offered.describe(api));
+    if (api != ApiKeys.API_VERSIONS && !supported.supports(api, version)) {
+      throw new BadRequestException(supported.describeUnsupported(api, version));
     }
     return api;
   }
@@ -69,21 +70,21 @@ public final class RequestDecoder {
     try {
       return RequestHeader.parse(frame);
     } catch (InvalidRequestException e) {
-      throw new BadRequestException("a request header that cannot be read: " + innermost(e));
+      throw new BadRequestException("the request header is malformed: " + innermost(e));
     }
   }
 
   private AbstractRequest body(RequestHeader header, ByteBuffer frame) throws BadRequestException {
     ApiKeys api = header.apiKey();
     short version = header.apiVersion();
-    if (!offered.offers(api, version)) {
+    if (!supported.supports(api, version)) {
       return new ApiVersionsRequest(new ApiVersionsRequestData(), (short) 0, version);
     }
     try {
       return AbstractRequest.parseRequest(api, version, new ByteBufferAccessor(frame)).request;
     } catch (RuntimeException e) {
       throw new BadRequestException(
-          "a " + api.name + " v" + version + " request that cannot be read: " + innermost(e));
+          "the " + api.name + " v" + version + " request is malformed: " + innermost(e));
     }
   }
 
@@ -93,6 +94,6 @@ public final class RequestDecoder {
       cause = cause.getCause();
     }
     String message = cause.getMessage();
-    return message == null ? "it ends too early" : OneLine.of(message);
+    return message == null ? "it is truncated" : OneLine.of(message);
   }
 }

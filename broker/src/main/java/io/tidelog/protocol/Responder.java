@@ -1,46 +1,65 @@
 package io.tidelog.protocol;
 
+import java.util.concurrent.CompletableFuture;
+import java.util.function.Function;
 import org.apache.kafka.common.protocol.ApiMessage;
+import org.apache.kafka.common.protocol.Errors;
 import org.apache.kafka.common.requests.AbstractResponse;
 
 /**
- * Where a handler puts the answer to one request. One of {@link #complete}, {@link #fail}, {@link
- * #none} and {@link #closeConnection} is called once, from any thread; a second call is reported as
- * a bug and has no effect. Answers of a connection leave in the order of its requests, whatever the
- * order of these calls.
+ * Takes the response to one request. A handler calls one of {@link #complete}, {@link #fail},
+ * {@link #none} and {@link #closeConnection} once, from any thread. A second call is logged as a
+ * bug and ignored. A connection sends responses in request order, whatever the order of the calls.
  *
- * <p>Giving the answer lets go of the request's buffer (see {@link Request#releaseBuffer}) and
- * passes the slices in the answer on: each is released when it has been sent or can no longer be.
+ * <p>Responding releases the request's buffer (see {@link Request#releaseBuffer}) and transfers
+ * ownership of the file slices in the response. Each slice is released once it is sent or dropped.
  */
 public interface Responder {
-
-  /** Answers with this body, written at the request's version. It must not change afterwards. */
+  /** Sends this body at the request's version. The caller must not change it afterwards. */
   void complete(ApiMessage body);
 
-  /** Answers with this response. */
+  /** Sends this response. */
   default void complete(AbstractResponse response) {
     complete(response.data());
   }
 
+  /** Sends the result of the future when it completes, or fails with its exception. */
+  default void completeWhenDone(CompletableFuture<? extends ApiMessage> result) {
+    completeWhenDone(result, body -> body);
+  }
+
+  /** Like {@link #completeWhenDone(CompletableFuture)}, but converts the result to a body first. */
+  default <T> void completeWhenDone(
+      CompletableFuture<T> result, Function<T, ? extends ApiMessage> toBody) {
+    CompletableFuture<?> unused =
+        result
+            .thenApply(toBody)
+            .whenComplete(
+                (body, failure) -> {
+                  if (failure == null) {
+                    complete(body);
+                  } else {
+                    fail(Errors.maybeUnwrapException(failure));
+                  }
+                });
+  }
+
   /**
-   * Answers with the API's own error form. What is not one of Kafka's API exceptions is a bug of
-   * ours: it is logged with its stack trace and becomes UNKNOWN_SERVER_ERROR.
+   * Sends the API's error response. Anything but one of Kafka's API exceptions is a bug: it is
+   * logged with its stack trace and becomes UNKNOWN_SERVER_ERROR.
    */
   void fail(Throwable cause);
 
-  /** No answer is due: a produce with acks=0 that went well. */
+  /** Sends nothing. A successful produce with acks=0 has no response. */
   void none();
 
-  /**
-   * Closes the connection after the answers before this one: how a produce with acks=0 reports an
-   * error.
-   */
+  /** Closes the connection after the earlier responses. A failed produce with acks=0 does this. */
   void closeConnection();
 
   /**
-   * Runs the action on the event loop if the connection goes away before the answer is given, so
-   * that a long wait can be taken off its lists. The answer may still be given; it is dropped. To
-   * be called on the event loop, at most once.
+   * Runs the action on the event loop if the connection closes before the handler responds, so that
+   * a delayed operation can cancel itself. A later response is dropped. Call this on the event
+   * loop, at most once.
    */
   void whenAbandoned(Runnable action);
 }

@@ -11,8 +11,8 @@ import org.slf4j.LoggerFactory;
 
 /**
  * A file slice as the records of a Kafka response: {@code
- * partitionData.setRecords(SliceRecords.of(slice))}. Whoever takes the answer releases it; until
- * then its maker does.
+ * partitionData.setRecords(SliceRecords.of(slice))}. Whoever takes the response releases it; until
+ * then its maker does. Internal: not part of the released API.
  */
 public final class SliceRecords implements BaseRecords {
   private static final Logger LOG = LoggerFactory.getLogger(SliceRecords.class);
@@ -85,7 +85,7 @@ public final class SliceRecords implements BaseRecords {
       try {
         slice.release();
       } catch (RuntimeException e) {
-        LOG.error("A file slice could not be released; its file may stay open", e);
+        LOG.error("Failed to release a file slice; its segment file may stay open", e);
       }
     }
   }

@@ -44,7 +44,7 @@ class ClusterApisAtEveryVersionTest extends AtEveryVersion {
 
   @BeforeEach
   void askTheNode() {
-    nodeId = server.topics().topics().node().nodeId();
+    nodeId = server.topics().cache().node().nodeId();
   }
 
   @TestFactory

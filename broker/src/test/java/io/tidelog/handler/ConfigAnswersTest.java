@@ -3,6 +3,7 @@ package io.tidelog.handler;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.tidelog.controller.NewTopic;
+import io.tidelog.handler.config.LoggerLevels;
 import io.tidelog.log.LogSettings;
 import io.tidelog.replica.Topic;
 import io.tidelog.testkit.SimDisk;

@@ -155,7 +155,7 @@ class FirstNeedOfGroupsTest {
       byte type, short version, String named) {
     for (Coordinator answer : find(new CoordinatorKey(type, version)).coordinators()) {
       assertThat(Errors.forCode(answer.errorCode())).isEqualTo(Errors.INVALID_REQUEST);
-      assertThat(answer.errorMessage()).isEqualTo(named + " are not offered by this broker.");
+      assertThat(answer.errorMessage()).isEqualTo(named + " are not supported by this broker.");
       assertThat(answer.nodeId()).isEqualTo(-1);
     }
     assertThat(server.topics.find(OFFSETS_TOPIC)).isEmpty();

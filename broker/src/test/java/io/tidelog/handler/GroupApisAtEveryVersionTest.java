@@ -3,6 +3,7 @@ package io.tidelog.handler;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.tuple;
 
+import io.tidelog.handler.common.AllOperations;
 import io.tidelog.replica.Topic;
 import java.io.IOException;
 import java.nio.file.Path;
@@ -63,8 +64,8 @@ class GroupApisAtEveryVersionTest {
   @Test
   void all_stable_versions_of_kafkas_messages_are_offered() {
     for (ApiKeys api : GroupServer.groupApis()) {
-      assertThat(server.apis().offers(api, api.oldestVersion())).as(api.name).isTrue();
-      assertThat(server.apis().offers(api, api.latestVersion(false))).as(api.name).isTrue();
+      assertThat(server.apis().supports(api, api.oldestVersion())).as(api.name).isTrue();
+      assertThat(server.apis().supports(api, api.latestVersion(false))).as(api.name).isTrue();
       assertThat(api.latestVersion(false)).as(api.name).isLessThanOrEqualTo((short) NEWEST_OF_ANY);
     }
   }

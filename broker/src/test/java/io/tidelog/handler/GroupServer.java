@@ -1,8 +1,8 @@
 package io.tidelog.handler;
 
 import io.tidelog.config.ServerSettings;
+import io.tidelog.controller.Controller;
 import io.tidelog.controller.NewTopic;
-import io.tidelog.controller.TopicAdmin;
 import io.tidelog.coordinator.MovedTime;
 import io.tidelog.coordinator.group.GroupSettings;
 import io.tidelog.coordinator.group.Groups;
@@ -10,19 +10,24 @@ import io.tidelog.coordinator.txn.TransactionSettings;
 import io.tidelog.coordinator.txn.Transactions;
 import io.tidelog.disk.Disk;
 import io.tidelog.disk.NioDisk;
+import io.tidelog.handler.common.AdvertisedAddress;
+import io.tidelog.handler.group.GroupApis;
+import io.tidelog.handler.txn.TransactionApis;
 import io.tidelog.metadata.IdentityFiles;
-import io.tidelog.protocol.AnswerEncoder;
-import io.tidelog.protocol.AnswerSink;
 import io.tidelog.protocol.BadRequestException;
-import io.tidelog.protocol.BrokerFacts;
-import io.tidelog.protocol.OfferedApis;
+import io.tidelog.protocol.Dispatcher;
+import io.tidelog.protocol.Frames;
 import io.tidelog.protocol.Peer;
 import io.tidelog.protocol.Request;
 import io.tidelog.protocol.RequestDecoder;
 import io.tidelog.protocol.Responder;
+import io.tidelog.protocol.ResponseEncoder;
+import io.tidelog.protocol.ResponseSink;
 import io.tidelog.protocol.SliceRecords;
+import io.tidelog.protocol.SupportedApis;
+import io.tidelog.replica.CombinedNode;
+import io.tidelog.replica.MetadataCache;
 import io.tidelog.replica.Topic;
-import io.tidelog.replica.Topics;
 import io.tidelog.store.LogStore;
 import io.tidelog.store.StoreEvents;
 import io.tidelog.store.StoreSettings;
@@ -68,14 +73,15 @@ final class GroupServer implements AutoCloseable {
   private static final long POLL_MS = 2;
 
   final MovedTime time;
-  final Topics topics;
+  final CombinedNode node;
+  final MetadataCache topics;
   final Transactions transactions;
   final Groups groups;
   private final Disk disk;
   private final Path directory;
   private final Map<String, String> settings;
   private final LogStore store;
-  private final OfferedApis apis;
+  private final Dispatcher dispatcher;
   private final RequestDecoder decoder;
   private int correlationId;
   private BooleanSupplier isGone = () -> false;
@@ -89,22 +95,28 @@ final class GroupServer implements AutoCloseable {
     Surroundings around =
         new Surroundings(disk, time, new SplittableRandom(7), time, StoreEvents.SILENT);
     store = LogStore.open(List.of(directory), IDLE_STORE, around);
-    topics =
-        Topics.open(
+    node =
+        CombinedNode.open(
             store,
             new IdentityFiles(around.disk(), List.of(directory), around.random())
                 .readOrCreate(OptionalInt.empty()),
             new ServerSettings(settings),
             around);
-    transactions = Transactions.over(topics, TransactionSettings.of(settings), around);
-    groups = Groups.over(topics, GroupSettings.of(settings), transactions, around);
-    OfferedApis.Builder offered = OfferedApis.builder(new NoFacts());
-    GroupApis.offer(offered, groups, transactions, topics, AdvertisedAddress.AS_CONNECTED);
-    TransactionApis.offer(offered, transactions, groups, topics);
-    GroupApis.offerConsumerProtocol(offered, groups, topics);
-    GroupApis.offerStreamsProtocol(offered, groups, topics);
-    apis = offered.build();
-    decoder = new RequestDecoder(apis);
+    topics = node.cache();
+    transactions = Transactions.over(node, TransactionSettings.of(settings), around);
+    groups = Groups.over(node, GroupSettings.of(settings), transactions, around);
+    dispatcher =
+        new RequestDispatcher(
+            new Frames.NoFacts(),
+            List.of(
+                GroupApis.handlers(
+                    node,
+                    groups,
+                    transactions,
+                    GroupSettings.of(settings),
+                    AdvertisedAddress.AS_CONNECTED),
+                TransactionApis.handlers(node, transactions, groups)));
+    decoder = new RequestDecoder(dispatcher.supportedApis());
   }
 
   /** Starts on a directory, new or left by another; groups need not wait before they form. */
@@ -138,18 +150,18 @@ final class GroupServer implements AutoCloseable {
     return new GroupServer(disk, directory, settings, new MovedTime(time.millis()));
   }
 
-  OfferedApis apis() {
-    return apis;
+  SupportedApis apis() {
+    return dispatcher.supportedApis();
   }
 
   Topic createTopic(String name, int partitions) {
     NewTopic wish = NewTopic.named(name).withPartitions(partitions);
-    join(topics.admin().create(List.of(wish), TopicAdmin.Intent.CARRY_OUT));
+    join(node.controller().createTopics(List.of(wish), Controller.Mode.APPLY));
     return topics.find(name).orElseThrow();
   }
 
   void deleteTopic(String name) {
-    join(topics.admin().delete(List.of(topics.find(name).orElseThrow().id())));
+    join(node.controller().deleteTopics(List.of(topics.find(name).orElseThrow().id())));
   }
 
   /** Asks and waits for the answer. */
@@ -212,8 +224,7 @@ final class GroupServer implements AutoCloseable {
       Request decoded =
           decoder.decode(
               ByteBuffer.wrap(frame), peer(), null, () -> Arrays.fill(frame, (byte) 0xee));
-      apis.handler(request.apiKey())
-          .handle(decoded, new OneAnswer(decoded, header, type, answered));
+      dispatcher.dispatch(decoded, new OneAnswer(decoded, header, type, answered));
     } catch (BadRequestException e) {
       answered.completeExceptionally(e);
     }
@@ -235,7 +246,7 @@ final class GroupServer implements AutoCloseable {
   public void close() throws IOException {
     transactions.close();
     groups.close();
-    topics.close();
+    node.close();
     store.close();
   }
 
@@ -251,7 +262,7 @@ final class GroupServer implements AutoCloseable {
     public void complete(ApiMessage body) {
       try {
         Frame frame = new Frame();
-        AnswerEncoder.encode(request, body, frame);
+        ResponseEncoder.encode(request, body, frame);
         ByteBuffer read = ByteBuffer.wrap(frame.bytes());
         if (read.getInt() != read.remaining()) {
           throw new IllegalStateException("the frame's length is wrong");
@@ -288,7 +299,7 @@ final class GroupServer implements AutoCloseable {
   }
 
   /** Gathers an answer's parts. */
-  private static final class Frame implements AnswerSink {
+  private static final class Frame implements ResponseSink {
     private final ByteArrayOutputStream out = new ByteArrayOutputStream();
     private ByteBuffer own;
     private int taken;
@@ -318,28 +329,6 @@ final class GroupServer implements AutoCloseable {
     byte[] bytes() {
       takeOwn();
       return out.toByteArray();
-    }
-  }
-
-  private static final class NoFacts implements BrokerFacts {
-    @Override
-    public String clusterId() {
-      return "none";
-    }
-
-    @Override
-    public int nodeId() {
-      return 1;
-    }
-
-    @Override
-    public Map<String, FeatureRange> supportedFeatures() {
-      return Map.of();
-    }
-
-    @Override
-    public FinalizedFeatures finalizedFeatures() {
-      return new FinalizedFeatures(Map.of(), 0);
     }
   }
 

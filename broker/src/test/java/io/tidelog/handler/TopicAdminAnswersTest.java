@@ -71,7 +71,7 @@ class TopicAdminAnswersTest {
     for (String word : words) {
       assertThat(result.errorMessage()).contains(word);
     }
-    assertThat(server.topics().topics().find(wish.name())).isEmpty();
+    assertThat(server.topics().cache().find(wish.name())).isEmpty();
     assertThat(server.topics().store().find(partition(wish.name()))).isEmpty();
   }
 
@@ -101,7 +101,7 @@ class TopicAdminAnswersTest {
   void too_many_partitions_in_one_request_are_refused_before_anything_is_made() throws Exception {
     CreatableTopicResult result = create(topic("a", Integer.MAX_VALUE, 1));
     assertThat(Errors.forCode(result.errorCode())).isEqualTo(Errors.POLICY_VIOLATION);
-    assertThat(server.topics().topics().all()).isEmpty();
+    assertThat(server.topics().cache().all()).isEmpty();
   }
 
   @Test
@@ -173,8 +173,8 @@ class TopicAdminAnswersTest {
     assertThat(error(answer, "there")).isEqualTo(Errors.TOPIC_ALREADY_EXISTS);
     assertThat(error(answer, "twice")).isEqualTo(Errors.INVALID_REQUEST);
     assertThat(error(answer, "__cluster_metadata")).isEqualTo(Errors.INVALID_REQUEST);
-    assertThat(server.topics().topics().find("good").orElseThrow().partitionCount()).isEqualTo(2);
-    assertThat(server.topics().topics().find("twice")).isEmpty();
+    assertThat(server.topics().cache().find("good").orElseThrow().partitionCount()).isEqualTo(2);
+    assertThat(server.topics().cache().find("twice")).isEmpty();
   }
 
   private static Errors error(CreateTopicsResponseData answer, String topic) {
@@ -186,7 +186,7 @@ class TopicAdminAnswersTest {
     CreateTopicsRequestData asked = new CreateTopicsRequestData().setValidateOnly(true);
     asked.topics().add(topic("orders", 3, 1));
     assertThat(create(asked).topics().find("orders").numPartitions()).isEqualTo(3);
-    assertThat(server.topics().topics().all()).isEmpty();
+    assertThat(server.topics().cache().all()).isEmpty();
     assertThat(create(topic("orders", 3, 1)).errorCode()).isEqualTo(Errors.NONE.code());
   }
 
@@ -200,7 +200,7 @@ class TopicAdminAnswersTest {
     assertThat(grow("orders", 3, List.of(List.of(2)))).isEqualTo(Errors.INVALID_REPLICA_ASSIGNMENT);
     assertThat(grow("orders", 1_000_000, null)).isEqualTo(Errors.POLICY_VIOLATION);
     assertThat(grow("orders", 4, List.of(List.of(1), List.of(1)))).isEqualTo(Errors.NONE);
-    assertThat(server.topics().topics().find("orders").orElseThrow().partitionCount()).isEqualTo(4);
+    assertThat(server.topics().cache().find("orders").orElseThrow().partitionCount()).isEqualTo(4);
   }
 
   private Errors grow(String topic, int count, List<List<Integer>> assignments) throws Exception {
@@ -228,7 +228,7 @@ class TopicAdminAnswersTest {
 
   @Test
   void the_partitions_of_the_groups_topic_stay_as_they_are() throws Exception {
-    TestTopics.await(server.topics().topics().findOrCreate("__consumer_offsets"));
+    TestTopics.await(server.topics().node().autoCreator().findOrCreate("__consumer_offsets"));
     assertThat(grow("__consumer_offsets", 60, null)).isEqualTo(Errors.INVALID_REQUEST);
   }
 
@@ -253,7 +253,7 @@ class TopicAdminAnswersTest {
             Errors.INVALID_REQUEST,
             Errors.INVALID_REQUEST,
             Errors.NONE);
-    assertThat(server.topics().topics().find("orders")).isEmpty();
+    assertThat(server.topics().cache().find("orders")).isEmpty();
   }
 
   private DeleteTopicsResponseData delete(DeleteTopicState... states) throws Exception {

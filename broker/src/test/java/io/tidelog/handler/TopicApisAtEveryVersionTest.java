@@ -2,6 +2,7 @@ package io.tidelog.handler;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import io.tidelog.handler.common.AllOperations;
 import io.tidelog.replica.Topic;
 import java.util.List;
 import java.util.stream.Stream;
@@ -124,7 +125,7 @@ class TopicApisAtEveryVersionTest extends AtEveryVersion {
           }
           if (version >= 7) {
             assertThat(made.topicId())
-                .isEqualTo(server.topics().topics().find("new-" + version).orElseThrow().id());
+                .isEqualTo(server.topics().cache().find("new-" + version).orElseThrow().id());
           }
         });
   }
@@ -156,8 +157,8 @@ class TopicApisAtEveryVersionTest extends AtEveryVersion {
             assertThat(answer.responses().find("none").errorCode())
                 .isEqualTo(Errors.UNKNOWN_TOPIC_OR_PARTITION.code());
           }
-          assertThat(server.topics().topics().find(byName.id())).isEmpty();
-          assertThat(server.topics().topics().find(byId.id())).isEmpty();
+          assertThat(server.topics().cache().find(byName.id())).isEmpty();
+          assertThat(server.topics().cache().find(byId.id())).isEmpty();
         });
   }
 
@@ -166,7 +167,7 @@ class TopicApisAtEveryVersionTest extends AtEveryVersion {
     return each(
         ApiKeys.CREATE_PARTITIONS,
         version -> {
-          int before = server.topics().topics().find("orders").orElseThrow().partitionCount();
+          int before = server.topics().cache().find("orders").orElseThrow().partitionCount();
           CreatePartitionsRequestData asked = new CreatePartitionsRequestData();
           asked
               .topics()
@@ -182,7 +183,7 @@ class TopicApisAtEveryVersionTest extends AtEveryVersion {
                       CreatePartitionsResponse.class)
                   .data();
           assertThat(answer.results().get(0).errorCode()).isEqualTo(Errors.NONE.code());
-          assertThat(server.topics().topics().find("orders").orElseThrow().partitionCount())
+          assertThat(server.topics().cache().find("orders").orElseThrow().partitionCount())
               .isEqualTo(before + 1);
         });
   }

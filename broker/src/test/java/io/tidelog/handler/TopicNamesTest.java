@@ -54,7 +54,7 @@ class TopicNamesTest {
     assertThat(Errors.forCode(create(name, 1).errorCode()))
         .isEqualTo(Errors.INVALID_TOPIC_EXCEPTION);
     assertThat(Errors.forCode(ask(name).errorCode())).isEqualTo(Errors.INVALID_TOPIC_EXCEPTION);
-    assertThat(server.topics().topics().all()).isEmpty();
+    assertThat(server.topics().cache().all()).isEmpty();
     assertThat(disk.list(TestTopics.DATA)).isEqualTo(before);
     assertThat(disk.list(Path.of("/"))).isEqualTo(outside);
   }
@@ -77,7 +77,7 @@ class TopicNamesTest {
       throws Exception {
     assertThat(create(LONGEST, 1001).errorCode()).isEqualTo(Errors.NONE.code());
     assertThat(ask(LONGEST).partitions()).hasSize(1001);
-    server.topics().delete(server.topics().topics().find(LONGEST).orElseThrow());
+    server.topics().delete(server.topics().cache().find(LONGEST).orElseThrow());
     assertThat(disk.list(TestTopics.DATA)).noneMatch(name -> name.equals(LONGEST + "-1000"));
     assertThat(disk.list(TestTopics.DATA)).allMatch(name -> name.length() <= 255);
   }

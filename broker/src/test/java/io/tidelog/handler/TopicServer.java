@@ -1,16 +1,18 @@
 package io.tidelog.handler;
 
 import io.tidelog.controller.NewTopic;
-import io.tidelog.coordinator.group.GroupConfigs;
 import io.tidelog.coordinator.group.GroupSettings;
 import io.tidelog.disk.Disk;
+import io.tidelog.handler.admin.AdminApis;
+import io.tidelog.handler.common.AdvertisedAddress;
+import io.tidelog.handler.config.ConfigApis;
 import io.tidelog.metadata.TestTopics;
 import io.tidelog.net.NetEvents;
 import io.tidelog.net.NetSettings;
 import io.tidelog.net.RawClient;
 import io.tidelog.net.Server;
-import io.tidelog.protocol.BrokerFacts;
-import io.tidelog.protocol.OfferedApis;
+import io.tidelog.protocol.Dispatcher;
+import io.tidelog.protocol.Frames;
 import io.tidelog.replica.Topic;
 import io.tidelog.testkit.SimClock;
 import io.tidelog.testkit.SimDisk;
@@ -19,7 +21,6 @@ import java.net.InetAddress;
 import java.net.InetSocketAddress;
 import java.util.List;
 import java.util.Map;
-import org.apache.kafka.common.config.ConfigDef;
 import org.apache.kafka.common.protocol.ApiKeys;
 import org.apache.kafka.common.protocol.ApiMessage;
 import org.apache.kafka.common.protocol.MessageUtil;
@@ -28,11 +29,6 @@ import org.apache.kafka.common.requests.AbstractResponse;
 
 /** The APIs about topics on a free loopback port, over a simulated disk, and a client of them. */
 final class TopicServer implements AutoCloseable {
-  static final List<ServerSetting> SETTINGS =
-      List.of(
-          new ServerSetting("num.partitions", ConfigDef.Type.INT, "1"),
-          new ServerSetting("log.retention.hours", ConfigDef.Type.INT, "168"));
-
   private final TestTopics topics;
   private final Server server;
   private final RawClient client;
@@ -50,19 +46,24 @@ final class TopicServer implements AutoCloseable {
 
   static TopicServer start(Disk disk, Map<String, String> settings) throws IOException {
     TestTopics topics = TestTopics.start(disk, settings);
-    OfferedApis.Builder apis = OfferedApis.builder(new NoFacts());
-    TopicApis.offer(apis, topics.topics(), AdvertisedAddress.AS_CONNECTED);
-    TopicApis.offerConfigs(
-        apis, topics.topics(), new GroupConfigs(GroupSettings.of(settings)), SETTINGS);
-    ClusterApis.offer(apis, topics.topics(), AdvertisedAddress.AS_CONNECTED, new SimClock());
-    ClusterApis.offerUsers(apis, topics.topics(), Runnable::run);
-    TopicApis.offerLogDirs(apis, topics.topics(), disk, Runnable::run);
+    Dispatcher dispatcher =
+        new RequestDispatcher(
+            new Frames.NoFacts(),
+            List.of(
+                ConfigApis.handlers(topics.node(), GroupSettings.of(settings), Runnable::run),
+                AdminApis.handlers(
+                    topics.node(),
+                    new Frames.NoFacts(),
+                    AdvertisedAddress.AS_CONNECTED,
+                    disk,
+                    new SimClock(),
+                    Runnable::run)));
     InetSocketAddress loopback = new InetSocketAddress(InetAddress.getLoopbackAddress(), 0);
     return new TopicServer(
         topics,
         Server.start(
             NetSettings.listeningOn(loopback).withLoops(1),
-            apis.build(),
+            dispatcher,
             NetEvents.NONE,
             System::nanoTime));
   }
@@ -99,27 +100,5 @@ final class TopicServer implements AutoCloseable {
     client.close();
     server.close();
     topics.close();
-  }
-
-  private static final class NoFacts implements BrokerFacts {
-    @Override
-    public String clusterId() {
-      return "cluster";
-    }
-
-    @Override
-    public int nodeId() {
-      return 1;
-    }
-
-    @Override
-    public Map<String, FeatureRange> supportedFeatures() {
-      return Map.of();
-    }
-
-    @Override
-    public FinalizedFeatures finalizedFeatures() {
-      return new FinalizedFeatures(Map.of(), 0);
-    }
   }
 }

@@ -218,14 +218,14 @@ class TransactionCoordinationTest {
   private Topic createDurable(String name) {
     server.join(
         server
-            .topics
-            .admin()
-            .create(
+            .node
+            .controller()
+            .createTopics(
                 List.of(
                     io.tidelog.controller.NewTopic.named(name)
                         .withPartitions(1)
                         .withConfigs(Map.of("tidelog.durability", "fsync"))),
-                io.tidelog.controller.TopicAdmin.Intent.CARRY_OUT));
+                io.tidelog.controller.Controller.Mode.APPLY));
     return server.topics.find(name).orElseThrow();
   }
 

@@ -2,8 +2,8 @@ package io.tidelog.handler;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import io.tidelog.controller.Controller;
 import io.tidelog.controller.NewTopic;
-import io.tidelog.controller.TopicAdmin;
 import io.tidelog.coordinator.MovedTime;
 import io.tidelog.handler.TransactionModel.Outcome;
 import io.tidelog.log.AppendSource;
@@ -117,11 +117,11 @@ class TransactionsModelPropertyTest {
     private void create(String name, int partitions) {
       server.join(
           server
-              .topics
-              .admin()
-              .create(
+              .node
+              .controller()
+              .createTopics(
                   List.of(NewTopic.named(name).withPartitions(partitions).withConfigs(DURABLE)),
-                  TopicAdmin.Intent.CARRY_OUT));
+                  Controller.Mode.APPLY));
     }
 
     private void startProducers() {

@@ -60,11 +60,11 @@ class BadInputTest {
 
   @Test
   void a_length_that_no_frame_has_is_named() throws Exception {
-    assertClosed(length(-1), "a frame of -1 bytes is announced");
-    assertClosed(length(Integer.MIN_VALUE), "a frame of -2147483648 bytes is announced");
-    assertClosed(length(0), "a frame of 0 bytes is announced");
-    assertClosed(length(Integer.MAX_VALUE), "a frame of 2147483647 bytes is announced");
-    assertClosed(length(104857601), "from 1 to 104857600 are allowed (socket.request.max.bytes)");
+    assertClosed(length(-1), "the request size is -1 bytes");
+    assertClosed(length(Integer.MIN_VALUE), "the request size is -2147483648 bytes");
+    assertClosed(length(0), "the request size is 0 bytes");
+    assertClosed(length(Integer.MAX_VALUE), "the request size is 2147483647 bytes");
+    assertClosed(length(104857601), "must be 1 to 104857600 (socket.request.max.bytes)");
   }
 
   @Test
@@ -78,7 +78,7 @@ class BadInputTest {
       server.advanceMs(2 * IDLE_MS);
       server.goRound(3);
       assertThat(client.isClosedByBroker()).isTrue();
-      assertOneLine(client, "inside a frame, after 14 of 104857604 bytes");
+      assertOneLine(client, "in the middle of a request, after 14 of 104857604 bytes");
     }
     server.awaitReceiveMemory(0);
   }
@@ -90,7 +90,7 @@ class BadInputTest {
     client.sendBytes(new byte[50]);
     client.close();
     server.goRound(3);
-    assertOneLine(client, "inside a frame, after 54 of 104 bytes");
+    assertOneLine(client, "in the middle of a request, after 54 of 104 bytes");
     server.awaitReceiveMemory(0);
   }
 
@@ -101,7 +101,7 @@ class BadInputTest {
     server.goRound(1);
     client.vanish();
     server.goRound(3);
-    assertOneLine(client, "inside a frame, after 4 of 104 bytes");
+    assertOneLine(client, "in the middle of a request, after 4 of 104 bytes");
   }
 
   @Test
@@ -115,32 +115,35 @@ class BadInputTest {
   @Test
   void a_frame_that_is_no_request_is_named() throws Exception {
     assertFrameRefused(
-        ByteBuffer.allocate(3), "a frame of 3 bytes, too short for a request header");
+        ByteBuffer.allocate(3), "the request has 3 bytes, which is too short for a header");
     assertFrameRefused(header(999, 0), "unknown API key 999 (version 0)");
     assertFrameRefused(header(-1, 0), "unknown API key -1");
-    assertFrameRefused(header(4, 0), "a request for LeaderAndIsr v0, not offered");
-    assertFrameRefused(header(ApiKeys.FETCH.id, 12), "a request for Fetch v12, not offered");
-    assertFrameRefused(header(METADATA, 14), "a request for Metadata v14, offered v0 to v13");
-    assertFrameRefused(header(METADATA, -1), "a request for Metadata v-1, offered v0 to v13");
+    assertFrameRefused(header(4, 0), "LeaderAndIsr v0 is not supported");
+    assertFrameRefused(header(ApiKeys.FETCH.id, 12), "Fetch v12 is not supported");
     assertFrameRefused(
-        header(METADATA, 1), "a Metadata v1 request that cannot be read: it ends too early");
+        header(METADATA, 14),
+        "Metadata v14 is not supported; the supported versions are v0 to v13");
+    assertFrameRefused(
+        header(METADATA, -1),
+        "Metadata v-1 is not supported; the supported versions are v0 to v13");
+    assertFrameRefused(
+        header(METADATA, 1), "the Metadata v1 request is malformed: it is truncated");
     ByteBuffer longName =
         ByteBuffer.allocate(12).putShort((short) METADATA).putShort((short) 1).putInt(7);
-    assertFrameRefused(
-        longName.putShort((short) 5000).rewind(), "a request header that cannot be read");
+    assertFrameRefused(longName.putShort((short) 5000).rewind(), "the request header is malformed");
   }
 
   @Test
   void an_array_longer_than_its_frame_is_refused_before_it_is_allocated() throws Exception {
     ByteBuffer classic =
         ByteBuffer.allocate(14).put(header(METADATA, 1)).putInt(Integer.MAX_VALUE).flip();
-    assertFrameRefused(classic, "a Metadata v1 request that cannot be read");
+    assertFrameRefused(classic, "the Metadata v1 request is malformed");
     ByteBuffer compact =
         ByteBuffer.allocate(16)
             .put(header(METADATA, 9))
             .put(new byte[] {0, (byte) 0xff, (byte) 0xff, (byte) 0xff, (byte) 0xff, 7})
             .flip();
-    assertFrameRefused(compact, "a Metadata v9 request that cannot be read");
+    assertFrameRefused(compact, "the Metadata v9 request is malformed");
   }
 
   @Test

@@ -85,7 +85,7 @@ class BrokerErrorTest {
           answer.fail(new CoordinatorNotAvailableException("late"));
         },
         Errors.NONE);
-    assertThat(log.linesWith("was answered twice")).hasSize(1);
+    assertThat(log.linesWith("responded twice")).hasSize(1);
   }
 
   @Test
@@ -96,7 +96,7 @@ class BrokerErrorTest {
           throw new IllegalStateException("too late");
         },
         Errors.NONE);
-    assertThat(log.linesWith("failed after it had answered")).hasSize(1);
+    assertThat(log.linesWith("failed after it had responded")).hasSize(1);
   }
 
   @Test
@@ -133,7 +133,7 @@ class BrokerErrorTest {
       ran.get();
       asked.answer().complete(new FindCoordinatorResponseData());
       client.receive();
-      assertThat(log.linesWith("goes on after an error of the broker")).hasSize(1);
+      assertThat(log.linesWith("continues after an internal error")).hasSize(1);
     }
   }
 

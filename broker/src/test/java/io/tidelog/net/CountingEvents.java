@@ -10,7 +10,7 @@ import org.apache.kafka.common.protocol.ApiKeys;
 final class CountingEvents implements NetEvents {
   final AtomicInteger opened = new AtomicInteger();
   final AtomicInteger closed = new AtomicInteger();
-  final AtomicInteger answered = new AtomicInteger();
+  final AtomicInteger completed = new AtomicInteger();
   final AtomicInteger bad = new AtomicInteger();
   final AtomicInteger sends = new AtomicInteger();
   final AtomicLong receivedBytes = new AtomicLong();
@@ -39,8 +39,8 @@ final class CountingEvents implements NetEvents {
   }
 
   @Override
-  public void answered(ApiKeys api, short version, long elapsedNanos) {
-    answered.incrementAndGet();
+  public void completed(ApiKeys api, short version, long elapsedNanos) {
+    completed.incrementAndGet();
   }
 
   @Override

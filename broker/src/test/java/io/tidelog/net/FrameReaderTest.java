@@ -178,11 +178,11 @@ class FrameReaderTest {
 
   @Test
   void what_is_no_frame_is_named() throws Exception {
-    assertRefused(0, "a frame of 0 bytes is announced, but from 1 to " + MAX_FRAME_BYTES);
-    assertRefused(-1, "a frame of -1 bytes");
+    assertRefused(0, "the request size is 0 bytes, but it must be 1 to " + MAX_FRAME_BYTES);
+    assertRefused(-1, "the request size is -1 bytes");
     assertRefused(MAX_FRAME_BYTES + 1, "socket.request.max.bytes");
-    assertRefused(0x47455420, "this is an HTTP request (\"GET\")");
-    assertRefused(0x16030100, "this is a TLS handshake");
+    assertRefused(0x47455420, "received an HTTP request (\"GET\")");
+    assertRefused(0x16030100, "received a TLS handshake");
   }
 
   private void assertRefused(int length, String message) throws Exception {

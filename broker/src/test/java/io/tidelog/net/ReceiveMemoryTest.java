@@ -94,7 +94,7 @@ class ReceiveMemoryTest {
       waiting.send(TestServer.ask("waiting"));
       server.advanceMs(11_000);
       assertThat(TestServer.echoed(waiting.receive())).isEqualTo("waiting");
-      assertThat(log.linesWith("too little came of it while the receive memory is spent"))
+      assertThat(log.linesWith("the receive memory is exhausted and the client stalled"))
           .isNotEmpty();
     } finally {
       for (RawClient holder : holders) {
@@ -123,7 +123,7 @@ class ReceiveMemoryTest {
     try (TestServer server = start(MUCH_MEMORY_BYTES);
         CapturedLog log = CapturedLog.start()) {
       holdAllMemory(server, holders);
-      String dropped = "too little came of it while the receive memory is spent";
+      String dropped = "the receive memory is exhausted and the client stalled";
       for (int i = 0; i < 20 && log.linesWith(dropped).isEmpty(); i++) {
         server.advanceMs(4_000);
         for (RawClient holder : holders) {

@@ -3,8 +3,9 @@ package io.tidelog.net;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
+import io.tidelog.handler.RequestDispatcher;
 import io.tidelog.net.HeldRequests.Held;
-import io.tidelog.protocol.OfferedApis;
+import io.tidelog.protocol.Dispatcher;
 import io.tidelog.protocol.RequestHandler;
 import io.tidelog.protocol.Responder;
 import java.io.IOException;
@@ -179,7 +180,7 @@ class ServerLifeTest {
             () -> listenOn(InetSocketAddress.createUnresolved("no.such.host.invalid", 9092)))
         .isInstanceOf(ListenException.class)
         .hasMessageContaining("no.such.host.invalid:9092")
-        .hasMessageContaining("no address is known");
+        .hasMessageContaining("the host name cannot be resolved");
   }
 
   @Test
@@ -278,7 +279,7 @@ class ServerLifeTest {
   }
 
   private static void listenOn(InetSocketAddress address) throws IOException {
-    OfferedApis apis = OfferedApis.builder(TestServer.FACTS).build();
+    Dispatcher apis = new RequestDispatcher(TestServer.FACTS, List.of());
     Server.start(NetSettings.listeningOn(address), apis, NetEvents.NONE, System::nanoTime).close();
   }
 

@@ -205,7 +205,7 @@ class SliceSendingTest {
       client.send(TestSlice.fetch());
       fetches.take().answer().complete(TestSlice.answer(broken));
       assertThat(broken.awaitRelease()).isTrue();
-      assertThat(log.linesWith("yields no more bytes")).hasSize(1);
+      assertThat(log.linesWith("is shorter than the slice")).hasSize(1);
     }
   }
 

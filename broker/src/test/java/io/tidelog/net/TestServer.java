@@ -2,9 +2,10 @@ package io.tidelog.net;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import io.tidelog.handler.RequestDispatcher;
 import io.tidelog.protocol.BrokerFacts;
+import io.tidelog.protocol.Dispatcher;
 import io.tidelog.protocol.EventLoop;
-import io.tidelog.protocol.OfferedApis;
 import io.tidelog.protocol.Request;
 import io.tidelog.protocol.RequestHandler;
 import io.tidelog.protocol.Responder;
@@ -77,13 +78,13 @@ final class TestServer implements Closeable {
   static TestServer start(Map<ApiKeys, RequestHandler> handlers, UnaryOperator<NetSettings> change)
       throws IOException {
     TestServer test = new TestServer();
-    OfferedApis.Builder apis =
-        OfferedApis.builder(FACTS).offer(ApiKeys.DESCRIBE_CLUSTER, test::noteLoop);
-    handlers.forEach(apis::offer);
+    Dispatcher dispatcher =
+        new RequestDispatcher(
+            FACTS, List.of(Map.of(ApiKeys.DESCRIBE_CLUSTER, test::noteLoop), handlers));
     NetSettings settings = change.apply(NetSettings.listeningOn(LOOPBACK).withLoops(1));
     test.server =
         Server.start(
-            settings, apis.build(), test.events, () -> System.nanoTime() + test.aheadNanos.get());
+            settings, dispatcher, test.events, () -> System.nanoTime() + test.aheadNanos.get());
     return test;
   }
 

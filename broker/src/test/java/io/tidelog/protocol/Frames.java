@@ -20,7 +20,7 @@ import org.apache.kafka.common.resource.ResourceType;
 
 /** Frames and what surrounds them, for tests without a socket. */
 public final class Frames {
-  static final RequestHandler UNUSED = (request, answer) -> {};
+  public static final RequestHandler UNUSED = (request, answer) -> {};
   public static final Peer PEER =
       new Peer(
           "id",
@@ -31,11 +31,11 @@ public final class Frames {
   private Frames() {}
 
   /** Every API and version that Kafka's messages know, but for ApiVersions as always. */
-  public static OfferedApis everything() {
-    OfferedApis.Builder apis = OfferedApis.builder(new NoFacts());
+  public static SupportedApis everything() {
+    SupportedApis.Builder apis = SupportedApis.builder();
     for (ApiKeys api : ApiKeys.values()) {
       if (api != ApiKeys.API_VERSIONS && api.hasValidVersion()) {
-        apis.offer(api, api.oldestVersion(), api.latestVersion(), UNUSED);
+        apis.add(api, api.oldestVersion(), api.latestVersion());
       }
     }
     return apis.build();
@@ -68,7 +68,7 @@ public final class Frames {
     return MessageUtil.toByteBufferAccessor(header.data(), header.headerVersion()).buffer();
   }
 
-  static Request decode(OfferedApis apis, ByteBuffer frame) throws BadRequestException {
+  public static Request decode(SupportedApis apis, ByteBuffer frame) throws BadRequestException {
     return new RequestDecoder(apis).decode(frame, PEER, null, () -> {});
   }
 
@@ -96,7 +96,7 @@ public final class Frames {
   }
 
   /** Facts of a broker without features. */
-  static class NoFacts implements BrokerFacts {
+  public static class NoFacts implements BrokerFacts {
     @Override
     public String clusterId() {
       return "cluster";

@@ -31,7 +31,7 @@ class PeerFaultsTest {
             "bad 0",
             "large",
             "other",
-            "again (and 999 more of the same kind from there since the last)",
+            "again (999 similar messages from this client were suppressed)",
             "last");
   }
 
@@ -47,7 +47,7 @@ class PeerFaultsTest {
 
   private void tell(String address, String kind, String what) {
     InetSocketAddress local = new InetSocketAddress("127.0.0.1", 9092);
-    faults.tell(
+    faults.log(
         new Peer("1", local, new InetSocketAddress(address, 5_000), "PLAINTEXT"), kind, () -> what);
   }
 }

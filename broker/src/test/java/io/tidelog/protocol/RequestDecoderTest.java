@@ -17,7 +17,7 @@ import org.apache.kafka.common.requests.RequestUtils;
 import org.junit.jupiter.api.Test;
 
 class RequestDecoderTest {
-  private final OfferedApis everything = Frames.everything();
+  private final SupportedApis everything = Frames.everything();
 
   @Test
   void every_api_at_every_version_is_read_as_it_was_written() throws Exception {

@@ -29,7 +29,7 @@ import org.junit.jupiter.api.Test;
 class RequestFuzzTest implements FuzzTarget {
   private static final MemoryBound MEMORY = MemoryBound.of(256 << 10, 2_048);
 
-  private final OfferedApis everything = Frames.everything();
+  private final SupportedApis everything = Frames.everything();
 
   @Test
   void every_known_input_is_a_request_or_refused() throws Exception {

@@ -1,0 +1,56 @@
+package io.tidelog.handler;
+
+import io.tidelog.protocol.BrokerFacts;
+import io.tidelog.protocol.Dispatcher;
+import io.tidelog.protocol.Request;
+import io.tidelog.protocol.RequestHandler;
+import io.tidelog.protocol.Responder;
+import io.tidelog.protocol.SupportedApis;
+import java.util.EnumMap;
+import java.util.List;
+import java.util.Map;
+import org.apache.kafka.common.protocol.ApiKeys;
+
+/**
+ * Routes each request to the handler of its API. Every request of every listener passes through
+ * {@link #dispatch}, so rules that apply to all APIs belong there. Internal: not part of the
+ * released API.
+ */
+public final class RequestDispatcher implements Dispatcher {
+  private final Map<ApiKeys, RequestHandler> handlers = new EnumMap<>(ApiKeys.class);
+  private final SupportedApis supportedApis;
+
+  /**
+   * Supports ApiVersions and every stable version of the APIs that have a handler.
+   *
+   * @param families the handlers of each API family
+   * @throws IllegalArgumentException if an API has two handlers
+   */
+  public RequestDispatcher(BrokerFacts facts, List<Map<ApiKeys, RequestHandler>> families) {
+    SupportedApis.Builder supported = SupportedApis.builder();
+    for (Map<ApiKeys, RequestHandler> family : families) {
+      for (ApiKeys api : family.keySet()) {
+        supported.add(api);
+      }
+      handlers.putAll(family);
+    }
+    supportedApis = supported.build();
+    handlers.put(ApiKeys.API_VERSIONS, new ApiVersionsHandler(supportedApis, facts));
+  }
+
+  @Override
+  public SupportedApis supportedApis() {
+    return supportedApis;
+  }
+
+  @Override
+  public void dispatch(Request request, Responder responder) {
+    ApiKeys api = request.apiKey();
+    // Only Produce keeps views of the receive buffer; the other supported APIs copy their byte
+    // fields. A JoinGroup may wait for minutes, and must not hold receive memory that long.
+    if (api != ApiKeys.PRODUCE) {
+      request.releaseBuffer();
+    }
+    handlers.get(api).handle(request, responder);
+  }
+}

@@ -1,0 +1,65 @@
+package io.tidelog.handler.admin;
+
+import io.tidelog.controller.Controller;
+import io.tidelog.disk.Disk;
+import io.tidelog.handler.common.AdvertisedAddress;
+import io.tidelog.metadata.NodeIdentity;
+import io.tidelog.protocol.BrokerFacts;
+import io.tidelog.protocol.RequestHandler;
+import io.tidelog.replica.CombinedNode;
+import io.tidelog.replica.MetadataCache;
+import java.time.InstantSource;
+import java.util.EnumMap;
+import java.util.Map;
+import java.util.concurrent.Executor;
+import org.apache.kafka.common.protocol.ApiKeys;
+
+/** The entry point of this package. Internal: not part of the released API. */
+public final class AdminApis {
+  private AdminApis() {}
+
+  /**
+   * @param facts supplies the supported feature levels
+   * @param background runs work that waits for a disk
+   */
+  public static Map<ApiKeys, RequestHandler> handlers(
+      CombinedNode node,
+      BrokerFacts facts,
+      AdvertisedAddress address,
+      Disk disk,
+      InstantSource clock,
+      Executor background) {
+    MetadataCache cache = node.cache();
+    Controller controller = node.controller();
+    NodeIdentity identity = cache.node();
+    RaftVoterHandlers voters = new RaftVoterHandlers(identity.clusterId());
+    Map<ApiKeys, RequestHandler> handlers = new EnumMap<>(ApiKeys.class);
+
+    handlers.put(ApiKeys.METADATA, new MetadataHandler(cache, node.autoCreator(), address));
+    handlers.put(ApiKeys.DESCRIBE_TOPIC_PARTITIONS, new DescribeTopicPartitionsHandler(cache));
+    handlers.put(ApiKeys.CREATE_TOPICS, new CreateTopicsHandler(cache, controller));
+    handlers.put(ApiKeys.DELETE_TOPICS, new DeleteTopicsHandler(cache, controller));
+    handlers.put(ApiKeys.CREATE_PARTITIONS, new CreatePartitionsHandler(controller));
+    handlers.put(ApiKeys.DELETE_RECORDS, new DeleteRecordsHandler(cache, background));
+
+    handlers.put(
+        ApiKeys.DESCRIBE_LOG_DIRS,
+        new DescribeLogDirsHandler(cache, node.logDirs(), disk, background));
+    handlers.put(
+        ApiKeys.ALTER_REPLICA_LOG_DIRS,
+        new AlterReplicaLogDirsHandler(cache, node.logDirs(), background));
+
+    handlers.put(ApiKeys.DESCRIBE_CLUSTER, new DescribeClusterHandler(identity, address));
+    handlers.put(ApiKeys.DESCRIBE_QUORUM, new DescribeQuorumHandler(cache, address, clock));
+    handlers.put(ApiKeys.UPDATE_FEATURES, new UpdateFeaturesHandler(controller, facts));
+    handlers.put(ApiKeys.ELECT_LEADERS, new ElectLeadersHandler(cache));
+    handlers.put(
+        ApiKeys.ALTER_PARTITION_REASSIGNMENTS, new AlterPartitionReassignmentsHandler(cache));
+    handlers.put(ApiKeys.LIST_PARTITION_REASSIGNMENTS, new ListPartitionReassignmentsHandler());
+    handlers.put(ApiKeys.UNREGISTER_BROKER, new UnregisterBrokerHandler(identity.nodeId()));
+    handlers.put(ApiKeys.UNREGISTER_CONTROLLER, new UnregisterControllerHandler(identity.nodeId()));
+    handlers.put(ApiKeys.ADD_RAFT_VOTER, voters.adding());
+    handlers.put(ApiKeys.REMOVE_RAFT_VOTER, voters.removing());
+    return handlers;
+  }
+}

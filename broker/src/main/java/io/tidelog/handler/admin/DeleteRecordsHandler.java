@@ -1,0 +1,96 @@
+package io.tidelog.handler.admin;
+
+import io.tidelog.handler.common.Background;
+import io.tidelog.handler.common.LogErrors;
+import io.tidelog.handler.common.PartitionLookup;
+import io.tidelog.log.PartitionLog;
+import io.tidelog.protocol.Request;
+import io.tidelog.protocol.RequestHandler;
+import io.tidelog.protocol.Responder;
+import io.tidelog.replica.MetadataCache;
+import java.io.IOException;
+import java.util.concurrent.Executor;
+import org.apache.kafka.common.message.DeleteRecordsRequestData;
+import org.apache.kafka.common.message.DeleteRecordsRequestData.DeleteRecordsPartition;
+import org.apache.kafka.common.message.DeleteRecordsRequestData.DeleteRecordsTopic;
+import org.apache.kafka.common.message.DeleteRecordsResponseData;
+import org.apache.kafka.common.message.DeleteRecordsResponseData.DeleteRecordsPartitionResult;
+import org.apache.kafka.common.message.DeleteRecordsResponseData.DeleteRecordsTopicResult;
+import org.apache.kafka.common.protocol.Errors;
+import org.apache.kafka.common.requests.DeleteRecordsRequest;
+
+/**
+ * DeleteRecords: advances log start offsets. The response waits until the new offsets are on disk,
+ * so they survive a crash.
+ */
+final class DeleteRecordsHandler implements RequestHandler {
+  private static final long NO_LOW_WATERMARK = -1;
+
+  private final MetadataCache cache;
+  private final LogErrors errors;
+  private final Executor diskWork;
+
+  /**
+   * @param diskWork runs what waits for a disk
+   */
+  DeleteRecordsHandler(MetadataCache cache, Executor diskWork) {
+    this.cache = cache;
+    this.errors = new LogErrors(cache);
+    this.diskWork = diskWork;
+  }
+
+  @Override
+  public void handle(Request request, Responder responder) {
+    DeleteRecordsRequestData requested = request.body(DeleteRecordsRequest.class).data();
+    Background.run(diskWork, responder, () -> responder.complete(respond(requested)));
+  }
+
+  private DeleteRecordsResponseData respond(DeleteRecordsRequestData requested) {
+    DeleteRecordsResponseData response = new DeleteRecordsResponseData();
+    for (DeleteRecordsTopic topic : requested.topics()) {
+      DeleteRecordsTopicResult results = new DeleteRecordsTopicResult().setName(topic.name());
+      response.topics().add(results);
+      for (DeleteRecordsPartition partition : topic.partitions()) {
+        results.partitions().add(delete(topic.name(), partition));
+      }
+    }
+    return response;
+  }
+
+  private DeleteRecordsPartitionResult delete(String topic, DeleteRecordsPartition partition) {
+    DeleteRecordsPartitionResult result =
+        new DeleteRecordsPartitionResult()
+            .setPartitionIndex(partition.partitionIndex())
+            .setLowWatermark(NO_LOW_WATERMARK);
+    PartitionLookup found = PartitionLookup.byName(cache, topic, partition.partitionIndex());
+    if (!found.isUsable()) {
+      return result.setErrorCode(found.error().code());
+    }
+    try {
+      Errors rejection = rejection(found);
+      if (rejection != Errors.NONE) {
+        return result.setErrorCode(rejection.code());
+      }
+      advance(found.log(), partition.offset());
+      return result.setLowWatermark(found.log().view().start());
+    } catch (IOException | RuntimeException thrown) {
+      return result.setErrorCode(errors.of(thrown, found).code());
+    }
+  }
+
+  private static Errors rejection(PartitionLookup found) {
+    if (found.topic().isInternal()) {
+      return Errors.INVALID_TOPIC_EXCEPTION;
+    }
+    boolean compactsOnly = found.log().settings().compacts() && !found.log().settings().deletes();
+    return compactsOnly ? Errors.POLICY_VIOLATION : Errors.NONE;
+  }
+
+  private static void advance(PartitionLog log, long offset) throws IOException {
+    if (offset < DeleteRecordsRequest.HIGH_WATERMARK) {
+      throw Errors.OFFSET_OUT_OF_RANGE.exception();
+    }
+    log.advanceStart(
+        offset == DeleteRecordsRequest.HIGH_WATERMARK ? log.view().highWatermark() : offset);
+  }
+}

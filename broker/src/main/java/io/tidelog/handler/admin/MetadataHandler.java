@@ -1,0 +1,192 @@
+package io.tidelog.handler.admin;
+
+import io.tidelog.handler.common.AdvertisedAddress;
+import io.tidelog.handler.common.AllOperations;
+import io.tidelog.metadata.NodeIdentity;
+import io.tidelog.protocol.Request;
+import io.tidelog.protocol.RequestHandler;
+import io.tidelog.protocol.Responder;
+import io.tidelog.replica.AutoTopicCreator;
+import io.tidelog.replica.MetadataCache;
+import io.tidelog.replica.Partition;
+import io.tidelog.replica.Topic;
+import java.net.InetSocketAddress;
+import java.util.ArrayList;
+import java.util.LinkedHashSet;
+import java.util.List;
+import java.util.Optional;
+import java.util.Set;
+import java.util.concurrent.CompletableFuture;
+import org.apache.kafka.common.Uuid;
+import org.apache.kafka.common.errors.InvalidRequestException;
+import org.apache.kafka.common.message.MetadataRequestData.MetadataRequestTopic;
+import org.apache.kafka.common.message.MetadataResponseData;
+import org.apache.kafka.common.message.MetadataResponseData.MetadataResponseBroker;
+import org.apache.kafka.common.message.MetadataResponseData.MetadataResponsePartition;
+import org.apache.kafka.common.message.MetadataResponseData.MetadataResponseTopic;
+import org.apache.kafka.common.protocol.Errors;
+import org.apache.kafka.common.requests.MetadataRequest;
+
+/**
+ * Metadata: describes this broker and the requested topics.
+ *
+ * <p>A missing topic is created if the client and the settings allow it. The response normally
+ * waits for the creation, which saves the client a retry. If the controller is busy or the topic
+ * was just deleted, the response has UNKNOWN_TOPIC_OR_PARTITION and the creation continues in the
+ * background, as it always does in Kafka.
+ */
+final class MetadataHandler implements RequestHandler {
+  private static final short FIRST_VERSION_WITH_OPERATIONS = 8;
+  private static final short LAST_VERSION_WITH_CLUSTER_OPERATIONS = 10;
+  private static final short FIRST_VERSION_WITH_LOOKUP_BY_ID = 12;
+
+  private final MetadataCache cache;
+  private final AutoTopicCreator autoCreator;
+  private final AdvertisedAddress address;
+
+  MetadataHandler(MetadataCache cache, AutoTopicCreator autoCreator, AdvertisedAddress address) {
+    this.cache = cache;
+    this.autoCreator = autoCreator;
+    this.address = address;
+  }
+
+  @Override
+  public void handle(Request request, Responder responder) {
+    MetadataRequest metadata = request.body(MetadataRequest.class);
+    List<CompletableFuture<MetadataResponseTopic>> topics = findTopics(metadata);
+    responder.completeWhenDone(
+        CompletableFuture.allOf(topics.toArray(CompletableFuture[]::new)),
+        done -> response(metadata, address.of(request.peer()), topics));
+  }
+
+  private List<CompletableFuture<MetadataResponseTopic>> findTopics(MetadataRequest metadata) {
+    if (metadata.isAllTopics()) {
+      return cache.all().stream().map(topic -> done(describe(topic))).toList();
+    }
+    checkTopics(metadata);
+    Set<Uuid> ids = new LinkedHashSet<>(metadata.topicIds());
+    ids.remove(Uuid.ZERO_UUID);
+    if (!ids.isEmpty()) {
+      return ids.stream().map(id -> done(byId(id))).toList();
+    }
+    // Read once: the creations of this request must not count as a busy controller.
+    boolean isBusy = autoCreator.isBusy();
+    List<CompletableFuture<MetadataResponseTopic>> topics = new ArrayList<>();
+    for (String name : new LinkedHashSet<>(metadata.topics())) {
+      topics.add(byName(name, metadata.allowAutoTopicCreation(), isBusy));
+    }
+    return topics;
+  }
+
+  private static void checkTopics(MetadataRequest metadata) {
+    if (metadata.version() >= FIRST_VERSION_WITH_LOOKUP_BY_ID) {
+      return;
+    }
+    for (MetadataRequestTopic topic : metadata.data().topics()) {
+      if (topic.name() == null) {
+        throw new InvalidRequestException(
+            "Topic name can not be null for version " + metadata.version());
+      }
+      if (!topic.topicId().equals(Uuid.ZERO_UUID)) {
+        throw new InvalidRequestException(
+            "Topic IDs are not supported in requests for version " + metadata.version());
+      }
+    }
+  }
+
+  private MetadataResponseTopic byId(Uuid id) {
+    return cache
+        .find(id)
+        .map(this::describe)
+        .orElseGet(() -> missing(null, Errors.UNKNOWN_TOPIC_ID).setTopicId(id));
+  }
+
+  private CompletableFuture<MetadataResponseTopic> byName(
+      String name, boolean mayCreate, boolean isBusy) {
+    if (name == null) {
+      return done(missing("", Errors.INVALID_TOPIC_EXCEPTION));
+    }
+    Optional<Topic> existing = cache.find(name);
+    if (existing.isPresent()) {
+      return done(describe(existing.get()));
+    }
+    if (!mayCreate) {
+      return done(missing(name, errorForMissing(name)));
+    }
+    boolean mayWait = !isBusy && !cache.wasRecentlyDeleted(name);
+    CompletableFuture<Topic> creation = autoCreator.findOrCreate(name);
+    if (!mayWait && !creation.isCompletedExceptionally()) {
+      return done(missing(name, Errors.UNKNOWN_TOPIC_OR_PARTITION));
+    }
+    return creation.handle(
+        (topic, failure) ->
+            failure == null
+                ? describe(topic)
+                : missing(name, Errors.forException(Errors.maybeUnwrapException(failure))));
+  }
+
+  /** The error for a topic that does not exist: its name is either invalid or unknown. */
+  static Errors errorForMissing(String name) {
+    return org.apache.kafka.common.internals.Topic.isValid(name)
+        ? Errors.UNKNOWN_TOPIC_OR_PARTITION
+        : Errors.INVALID_TOPIC_EXCEPTION;
+  }
+
+  private MetadataResponseData response(
+      MetadataRequest metadata,
+      InetSocketAddress advertised,
+      List<CompletableFuture<MetadataResponseTopic>> topics) {
+    NodeIdentity node = cache.node();
+    MetadataResponseData response =
+        new MetadataResponseData().setClusterId(node.clusterId()).setControllerId(node.nodeId());
+    response
+        .brokers()
+        .add(
+            new MetadataResponseBroker()
+                .setNodeId(node.nodeId())
+                .setHost(advertised.getHostString())
+                .setPort(advertised.getPort()));
+    topics.forEach(topic -> response.topics().add(topic.join()));
+    if (metadata.version() >= FIRST_VERSION_WITH_OPERATIONS) {
+      if (metadata.data().includeTopicAuthorizedOperations()) {
+        response
+            .topics()
+            .forEach(topic -> topic.setTopicAuthorizedOperations(AllOperations.ON_TOPIC));
+      }
+      if (metadata.data().includeClusterAuthorizedOperations()
+          && metadata.version() <= LAST_VERSION_WITH_CLUSTER_OPERATIONS) {
+        response.setClusterAuthorizedOperations(AllOperations.ON_CLUSTER);
+      }
+    }
+    return response;
+  }
+
+  /** This node is the leader and the only replica of every partition. */
+  private MetadataResponseTopic describe(Topic topic) {
+    int nodeId = cache.node().nodeId();
+    List<Integer> replicas = List.of(nodeId);
+    List<MetadataResponsePartition> partitions = new ArrayList<>(topic.partitionCount());
+    for (Partition partition : topic.partitions()) {
+      partitions.add(
+          new MetadataResponsePartition()
+              .setPartitionIndex(partition.index())
+              .setLeaderId(nodeId)
+              .setLeaderEpoch(partition.leaderEpoch())
+              .setReplicaNodes(replicas)
+              .setIsrNodes(replicas));
+    }
+    return new MetadataResponseTopic()
+        .setName(topic.name())
+        .setTopicId(topic.id())
+        .setIsInternal(topic.isInternal())
+        .setPartitions(partitions);
+  }
+
+  private static MetadataResponseTopic missing(String name, Errors error) {
+    return new MetadataResponseTopic().setName(name).setErrorCode(error.code());
+  }
+
+  private static CompletableFuture<MetadataResponseTopic> done(MetadataResponseTopic topic) {
+    return CompletableFuture.completedFuture(topic);
+  }
+}

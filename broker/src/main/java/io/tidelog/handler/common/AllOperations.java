@@ -1,0 +1,49 @@
+package io.tidelog.handler.common;
+
+import java.util.List;
+import org.apache.kafka.common.acl.AclOperation;
+
+/**
+ * The authorized operations without an authorizer: all of them, as the protocol's bit sets.
+ * Internal: not part of the released API.
+ */
+public final class AllOperations {
+
+  public static final int ON_TOPIC =
+      bits(
+          List.of(
+              AclOperation.READ,
+              AclOperation.WRITE,
+              AclOperation.CREATE,
+              AclOperation.DELETE,
+              AclOperation.ALTER,
+              AclOperation.DESCRIBE,
+              AclOperation.DESCRIBE_CONFIGS,
+              AclOperation.ALTER_CONFIGS));
+
+  public static final int ON_CLUSTER =
+      bits(
+          List.of(
+              AclOperation.CREATE,
+              AclOperation.ALTER,
+              AclOperation.DESCRIBE,
+              AclOperation.CLUSTER_ACTION,
+              AclOperation.DESCRIBE_CONFIGS,
+              AclOperation.ALTER_CONFIGS,
+              AclOperation.IDEMPOTENT_WRITE));
+
+  public static final int ON_GROUP =
+      bits(
+          List.of(
+              AclOperation.READ,
+              AclOperation.DELETE,
+              AclOperation.DESCRIBE,
+              AclOperation.DESCRIBE_CONFIGS,
+              AclOperation.ALTER_CONFIGS));
+
+  private AllOperations() {}
+
+  private static int bits(List<AclOperation> operations) {
+    return operations.stream().mapToInt(operation -> 1 << operation.code()).sum();
+  }
+}

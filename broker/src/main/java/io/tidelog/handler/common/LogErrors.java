@@ -1,0 +1,100 @@
+package io.tidelog.handler.common;
+
+import io.tidelog.checkpoint.TopicPartition;
+import io.tidelog.coordinator.TransactionErrors;
+import io.tidelog.disk.DiskFullException;
+import io.tidelog.log.LogClosedException;
+import io.tidelog.log.NoRoomException;
+import io.tidelog.log.OffsetOutOfRangeException;
+import io.tidelog.producer.ProducerStateException;
+import io.tidelog.record.InvalidBatchException;
+import io.tidelog.replica.MetadataCache;
+import io.tidelog.segment.CorruptLogException;
+import io.tidelog.segment.LostOffsetsException;
+import java.io.IOException;
+import java.util.Map;
+import java.util.concurrent.ConcurrentHashMap;
+import org.apache.kafka.common.errors.ApiException;
+import org.apache.kafka.common.protocol.Errors;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+
+/**
+ * Maps exceptions from a partition's log to Kafka's error codes. Internal: not part of the released
+ * API.
+ */
+public final class LogErrors {
+  private static final Logger LOG = LoggerFactory.getLogger(LogErrors.class);
+  private static final long LOG_INTERVAL_NANOS = 10_000_000_000L;
+
+  /** The rate-limit key for failures that affect all partitions. */
+  private static final TopicPartition ANY_PARTITION = new TopicPartition("any", 0);
+
+  private final MetadataCache cache;
+  private final Map<TopicPartition, Long> lastLoggedNanos = new ConcurrentHashMap<>();
+
+  public LogErrors(MetadataCache cache) {
+    this.cache = cache;
+  }
+
+  /**
+   * The error code for an exception. Client errors are not logged, disk errors are logged at a
+   * limited rate, and bugs are logged with their stack trace.
+   */
+  public Errors of(Exception thrown, PartitionLookup found) {
+    if (thrown instanceof ApiException) {
+      return Errors.forException(thrown);
+    }
+    if (thrown instanceof InvalidBatchException) {
+      return Errors.CORRUPT_MESSAGE;
+    }
+    if (thrown instanceof ProducerStateException rejected) {
+      return TransactionErrors.of(rejected.reason());
+    }
+    if (thrown instanceof OffsetOutOfRangeException) {
+      return Errors.OFFSET_OUT_OF_RANGE;
+    }
+    if (thrown instanceof LogClosedException || found.log().isClosed()) {
+      return ofClosedLog(found);
+    }
+    if (thrown instanceof LostOffsetsException) {
+      return Errors.CORRUPT_MESSAGE; // The store has logged the corrupt range.
+    }
+    if (thrown instanceof NoRoomException) {
+      return Errors.KAFKA_STORAGE_ERROR; // The store has logged the lack of free space.
+    }
+    TopicPartition partition = found.log().topicPartition();
+    if (thrown instanceof CorruptLogException) {
+      if (shouldLog(partition)) {
+        LOG.error("A request for {} found corrupt data: {}", partition, thrown.getMessage());
+      }
+      return Errors.CORRUPT_MESSAGE;
+    }
+    if (thrown instanceof IOException) {
+      if (shouldLog(thrown instanceof DiskFullException ? ANY_PARTITION : partition)) {
+        LOG.error("A request for {} failed with a disk error: {}", partition, thrown.getMessage());
+      }
+      return Errors.KAFKA_STORAGE_ERROR;
+    }
+    LOG.error("A request for {} failed with an internal error", partition, thrown);
+    return Errors.UNKNOWN_SERVER_ERROR;
+  }
+
+  /** The error code for a closed log: either its topic was deleted or its disk failed. */
+  public Errors ofClosedLog(PartitionLookup found) {
+    return cache.find(found.topic().id()).isEmpty()
+        ? found.unknownTopicError()
+        : Errors.KAFKA_STORAGE_ERROR;
+  }
+
+  /** Clients retry, so one line per partition and interval is enough. */
+  private boolean shouldLog(TopicPartition key) {
+    long now = System.nanoTime();
+    Long last = lastLoggedNanos.get(key);
+    if (last != null && now - last < LOG_INTERVAL_NANOS) {
+      return false;
+    }
+    lastLoggedNanos.put(key, now);
+    return true;
+  }
+}

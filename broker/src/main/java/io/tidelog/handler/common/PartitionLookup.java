@@ -1,0 +1,77 @@
+package io.tidelog.handler.common;
+
+import io.tidelog.log.EpochEnd;
+import io.tidelog.log.PartitionLog;
+import io.tidelog.record.RecordBatch;
+import io.tidelog.replica.MetadataCache;
+import io.tidelog.replica.Partition;
+import io.tidelog.replica.Topic;
+import org.apache.kafka.common.Uuid;
+import org.apache.kafka.common.protocol.Errors;
+
+/**
+ * The result of looking up the partition that a request names: the partition, or an error.
+ * Internal: not part of the released API.
+ *
+ * @param error NONE if the client may use the partition
+ * @param unknownTopicError the error for a missing topic, which depends on whether the request uses
+ *     topic names or ids
+ * @param topic null if the topic was not found
+ * @param partition null if the partition was not found
+ */
+public record PartitionLookup(
+    Errors error, Errors unknownTopicError, Topic topic, Partition partition) {
+
+  public static PartitionLookup byName(MetadataCache cache, String topic, int partition) {
+    return of(cache.find(topic).orElse(null), partition, Errors.UNKNOWN_TOPIC_OR_PARTITION);
+  }
+
+  public static PartitionLookup byId(MetadataCache cache, Uuid topicId, int partition) {
+    return of(cache.find(topicId).orElse(null), partition, Errors.UNKNOWN_TOPIC_ID);
+  }
+
+  private static PartitionLookup of(Topic topic, int index, Errors unknownTopicError) {
+    if (topic == null) {
+      return new PartitionLookup(unknownTopicError, unknownTopicError, null, null);
+    }
+    Partition partition = topic.partition(index).orElse(null);
+    Errors error = partition == null ? Errors.UNKNOWN_TOPIC_OR_PARTITION : Errors.NONE;
+    return new PartitionLookup(error, unknownTopicError, topic, partition);
+  }
+
+  public boolean isUsable() {
+    return error == Errors.NONE;
+  }
+
+  public PartitionLog log() {
+    return partition.log();
+  }
+
+  /**
+   * Returns this, or an error if the client's leader epoch is not the current one.
+   *
+   * @param clientEpoch -1 if the client sent none
+   */
+  public PartitionLookup checkEpoch(int clientEpoch) {
+    if (!isUsable()
+        || clientEpoch == RecordBatch.NO_LEADER_EPOCH
+        || clientEpoch == partition.leaderEpoch()) {
+      return this;
+    }
+    return withError(
+        clientEpoch < partition.leaderEpoch()
+            ? Errors.FENCED_LEADER_EPOCH
+            : Errors.UNKNOWN_LEADER_EPOCH);
+  }
+
+  /** The end offset of an epoch. The current epoch ends at the log end, even if it is empty. */
+  public EpochEnd endOfEpoch(int epoch) {
+    return epoch == partition.leaderEpoch()
+        ? new EpochEnd(epoch, log().view().end())
+        : log().endOfEpoch(epoch);
+  }
+
+  public PartitionLookup withError(Errors newError) {
+    return new PartitionLookup(newError, unknownTopicError, topic, partition);
+  }
+}

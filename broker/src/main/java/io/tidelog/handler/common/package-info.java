@@ -1,0 +1,13 @@
+/**
+ * Job: what several API families share: partition lookup, the mapping from exceptions to error
+ * codes, and the advertised address. This package is internal and may change.
+ *
+ * <p>Start reading at: {@link io.tidelog.handler.common.PartitionLookup}, then {@link
+ * io.tidelog.handler.common.LogErrors}.
+ *
+ * <p>Uses: checkpoint, controller, coordinator, disk, log, producer, protocol, record, replica,
+ * segment, Kafka's error classes, slf4j.
+ *
+ * <p>Threads: every class may be used from any thread.
+ */
+package io.tidelog.handler.common;

@@ -1,0 +1,163 @@
+package io.tidelog.handler.config;
+
+import io.tidelog.config.ConfigDescriber;
+import io.tidelog.config.ConfigLookup;
+import io.tidelog.config.ConfigValue;
+import io.tidelog.config.DescribedConfig;
+import io.tidelog.config.TopicConfigs;
+import io.tidelog.coordinator.group.GroupConfigs;
+import io.tidelog.protocol.Request;
+import io.tidelog.protocol.RequestHandler;
+import io.tidelog.protocol.Responder;
+import io.tidelog.replica.MetadataCache;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Map;
+import org.apache.kafka.clients.admin.ConfigEntry.ConfigSource;
+import org.apache.kafka.common.config.ConfigDef;
+import org.apache.kafka.common.config.ConfigDef.ConfigKey;
+import org.apache.kafka.common.config.ConfigResource;
+import org.apache.kafka.common.errors.ApiException;
+import org.apache.kafka.common.errors.InvalidRequestException;
+import org.apache.kafka.common.internals.Topic;
+import org.apache.kafka.common.message.DescribeConfigsRequestData;
+import org.apache.kafka.common.message.DescribeConfigsRequestData.DescribeConfigsResource;
+import org.apache.kafka.common.message.DescribeConfigsResponseData;
+import org.apache.kafka.common.message.DescribeConfigsResponseData.DescribeConfigsResult;
+import org.apache.kafka.common.protocol.Errors;
+import org.apache.kafka.common.requests.ApiError;
+import org.apache.kafka.common.requests.DescribeConfigsRequest;
+import org.apache.kafka.image.MetadataImage;
+
+/** Describes topics, groups, client metrics, brokers and loggers. Each resource fails alone. */
+final class DescribeConfigsHandler implements RequestHandler {
+  private final MetadataCache cache;
+  private final ConfigDescriber describer;
+
+  DescribeConfigsHandler(MetadataCache cache) {
+    this.cache = cache;
+    this.describer = new ConfigDescriber(cache.configs());
+  }
+
+  @Override
+  public void handle(Request request, Responder responder) {
+    DescribeConfigsRequestData query = request.body(DescribeConfigsRequest.class).data();
+    MetadataImage image = cache.image();
+    responder.complete(
+        new DescribeConfigsResponseData()
+            .setResults(
+                query.resources().stream()
+                    .map(resource -> describe(image, query, resource))
+                    .toList()));
+  }
+
+  private DescribeConfigsResult describe(
+      MetadataImage image, DescribeConfigsRequestData query, DescribeConfigsResource resource) {
+    DescribeConfigsResult result =
+        new DescribeConfigsResult()
+            .setResourceType(resource.resourceType())
+            .setResourceName(resource.resourceName());
+    try {
+      List<String> names = resource.configurationKeys();
+      return result.setConfigs(
+          configsOf(image, resource).stream()
+              .filter(config -> names == null || names.isEmpty() || names.contains(config.name()))
+              .map(config -> config.toResult(query))
+              .toList());
+    } catch (ApiException e) {
+      ApiError error = ApiError.fromThrowable(e);
+      return result.setErrorCode(error.error().code()).setErrorMessage(error.message());
+    }
+  }
+
+  private List<DescribedConfig> configsOf(MetadataImage image, DescribeConfigsResource resource) {
+    String name = resource.resourceName();
+    return switch (ConfigResource.Type.forId(resource.resourceType())) {
+      case TOPIC -> ofTopic(image, name);
+      case BROKER -> ofBroker(image, name);
+      case GROUP -> ofGroup(image, name);
+      case CLIENT_METRICS -> ofClientMetrics(image, name);
+      case BROKER_LOGGER -> ofLoggers(name);
+      default ->
+          throw new InvalidRequestException(
+              "Unsupported resource type: "
+                  + ConfigResource.Type.forId(resource.resourceType())
+                  + ".");
+    };
+  }
+
+  private List<DescribedConfig> ofTopic(MetadataImage image, String name) {
+    Topic.validate(name);
+    if (image.topics().getTopic(name) == null) {
+      throw Errors.UNKNOWN_TOPIC_OR_PARTITION.exception();
+    }
+    return describer.topic(
+        image.configs(), image.configs().configMapForResource(ConfigLookup.topic(name)));
+  }
+
+  private List<DescribedConfig> ofGroup(MetadataImage image, String name) {
+    if (name.isEmpty()) {
+      throw new InvalidRequestException("Group name must not be empty.");
+    }
+    Map<String, String> own = image.configs().configMapForResource(ConfigLookup.group(name));
+    return GroupConfigs.keys().stream().map(key -> groupConfig(image, own, key)).toList();
+  }
+
+  private DescribedConfig groupConfig(MetadataImage image, Map<String, String> own, ConfigKey key) {
+    List<ConfigValue> synonyms = new ArrayList<>();
+    if (own.containsKey(key.name)) {
+      synonyms.add(new ConfigValue(key.name, own.get(key.name), ConfigSource.DYNAMIC_GROUP_CONFIG));
+    }
+    ConfigKey broker = GroupConfigs.serverKey(key);
+    synonyms.addAll(cache.configs().ofServer(image.configs(), List.of(broker.name)));
+    synonyms.add(
+        new ConfigValue(broker.name, TopicConfigs.defaultOf(broker), ConfigSource.DEFAULT_CONFIG));
+    String first = synonyms.get(0).value();
+    return DescribedConfig.of(
+        key, own.containsKey(key.name) ? first : GroupConfigs.ofServer(key, first), synonyms);
+  }
+
+  private List<DescribedConfig> ofClientMetrics(MetadataImage image, String name) {
+    if (name.isEmpty()) {
+      throw new InvalidRequestException("Client metrics subscription name must not be empty.");
+    }
+    return describer.clientMetrics(image.configs(), name);
+  }
+
+  private List<DescribedConfig> ofBroker(MetadataImage image, String name) {
+    if (name.isEmpty()) {
+      return describer.allBrokers(image.configs());
+    }
+    checkId(name, " or empty string");
+    return describer.thisBroker(image.configs());
+  }
+
+  private List<DescribedConfig> ofLoggers(String name) {
+    if (name.isEmpty()) {
+      throw new InvalidRequestException("Broker id must not be empty");
+    }
+    checkId(name, "");
+    return LoggerLevels.now().entrySet().stream()
+        .map(logger -> loggerConfig(logger.getKey(), logger.getValue()))
+        .toList();
+  }
+
+  /** Kafka's tools only list loggers that have this source. */
+  private static DescribedConfig loggerConfig(String name, String level) {
+    ConfigValue value = new ConfigValue(name, level, ConfigSource.DYNAMIC_BROKER_LOGGER_CONFIG);
+    return new DescribedConfig(name, ConfigDef.Type.STRING, null, level, List.of(value), true);
+  }
+
+  private void checkId(String name, String otherwise) {
+    String expected = cache.configs().thisBroker().name();
+    if (!name.equals(expected)) {
+      throw new InvalidRequestException(
+          "Unexpected broker id, expected "
+              + expected
+              + otherwise
+              + ", but received "
+              + name
+              + ".");
+    }
+  }
+}

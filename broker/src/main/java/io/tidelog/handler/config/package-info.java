@@ -1,0 +1,13 @@
+/**
+ * Job: the APIs that describe and alter configs, client quotas and SCRAM credentials. This package
+ * is internal and may change.
+ *
+ * <p>Start reading at: {@link io.tidelog.handler.config.ConfigApis}.
+ *
+ * <p>Uses: config, controller, coordinator.group, handler.common, protocol, replica, Kafka's
+ * message and request classes, slf4j.
+ *
+ * <p>Threads: handlers are stateless and run on the event loops. The controller's thread completes
+ * the response to a change. Quota entities are validated on a background thread.
+ */
+package io.tidelog.handler.config;

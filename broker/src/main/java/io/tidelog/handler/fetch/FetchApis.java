@@ -1,0 +1,46 @@
+package io.tidelog.handler.fetch;
+
+import io.tidelog.handler.common.AdvertisedAddress;
+import io.tidelog.protocol.RequestHandler;
+import io.tidelog.replica.MetadataCache;
+import io.tidelog.store.Surroundings;
+import java.io.Closeable;
+import java.util.Map;
+import java.util.SplittableRandom;
+import org.apache.kafka.common.protocol.ApiKeys;
+
+/** The entry point of this package. Internal: not part of the released API. */
+public final class FetchApis implements Closeable {
+  private final DelayedFetch.Purgatory purgatory = new DelayedFetch.Purgatory();
+  private final Map<ApiKeys, RequestHandler> handlers;
+
+  /**
+   * @param sessionSlots max.incremental.fetch.session.cache.slots
+   * @param maxBytes fetch.max.bytes
+   */
+  public FetchApis(
+      MetadataCache cache,
+      AdvertisedAddress address,
+      int sessionSlots,
+      int maxBytes,
+      Surroundings around) {
+    FetchSessions sessions =
+        new FetchSessions(
+            sessionSlots, around.clock(), new SplittableRandom(around.random().nextLong()));
+    handlers =
+        Map.of(
+            ApiKeys.FETCH, new FetchHandler(cache, address, sessions, purgatory, maxBytes),
+            ApiKeys.LIST_OFFSETS, new ListOffsetsHandler(cache, around.scheduler()::execute),
+            ApiKeys.OFFSET_FOR_LEADER_EPOCH, new OffsetForLeaderEpochHandler(cache));
+  }
+
+  public Map<ApiKeys, RequestHandler> handlers() {
+    return handlers;
+  }
+
+  /** Completes the fetches that wait for records. Later fetches do not wait. */
+  @Override
+  public void close() {
+    purgatory.close();
+  }
+}

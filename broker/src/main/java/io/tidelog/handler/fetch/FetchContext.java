@@ -1,0 +1,73 @@
+package io.tidelog.handler.fetch;
+
+import io.tidelog.handler.common.LogErrors;
+import org.apache.kafka.common.message.FetchResponseData;
+
+/** How a fetch relates to a session: which partitions it reads, and what its response does. */
+sealed interface FetchContext {
+  FetchedPartitions partitions();
+
+  /** Turns the last pass into the response, and updates the session. */
+  FetchResponseData complete(FetchPass pass);
+
+  /** Whether the response omits the partitions that have not changed. */
+  default boolean isIncremental() {
+    return false;
+  }
+
+  default FetchPass newPass(FetchParams params, LogErrors errors) {
+    return new FetchPass(params, partitions(), isIncremental(), errors);
+  }
+
+  /** The connection closed before the response. An existing session keeps its partitions. */
+  default void abandon() {
+    if (!isIncremental()) {
+      partitions().release();
+    }
+  }
+
+  /** A fetch without a session. */
+  record Sessionless(FetchedPartitions partitions) implements FetchContext {
+    @Override
+    public FetchResponseData complete(FetchPass pass) {
+      partitions.release();
+      return pass.commit().setSessionId(FetchSessions.NONE);
+    }
+  }
+
+  /** A full fetch. Its response opens a session if a slot is available. */
+  record Full(FetchSessions sessions, FetchSession.Naming naming, FetchedPartitions partitions)
+      implements FetchContext {
+    @Override
+    public FetchResponseData complete(FetchPass pass) {
+      FetchResponseData response = pass.commit();
+      int id = sessions.open(naming, partitions);
+      if (id == FetchSessions.NONE) {
+        partitions.release();
+      }
+      return response.setSessionId(id);
+    }
+  }
+
+  /**
+   * A fetch in an existing session.
+   *
+   * @param epoch the session epoch of the request
+   */
+  record Incremental(FetchSession session, int epoch) implements FetchContext {
+    @Override
+    public FetchedPartitions partitions() {
+      return session.partitions();
+    }
+
+    @Override
+    public boolean isIncremental() {
+      return true;
+    }
+
+    @Override
+    public FetchResponseData complete(FetchPass pass) {
+      return session.complete(epoch, pass);
+    }
+  }
+}

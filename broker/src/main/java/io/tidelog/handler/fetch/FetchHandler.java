@@ -1,0 +1,104 @@
+package io.tidelog.handler.fetch;
+
+import io.tidelog.handler.common.AdvertisedAddress;
+import io.tidelog.handler.common.LogErrors;
+import io.tidelog.protocol.Request;
+import io.tidelog.protocol.RequestHandler;
+import io.tidelog.protocol.Responder;
+import io.tidelog.replica.MetadataCache;
+import org.apache.kafka.common.message.FetchResponseData;
+import org.apache.kafka.common.protocol.Errors;
+import org.apache.kafka.common.requests.FetchMetadata;
+import org.apache.kafka.common.requests.FetchRequest;
+
+/**
+ * Fetch: resolves the request's session, reads once, and delays the response if it found too few
+ * bytes. The response refers to slices of the segment files instead of copying them.
+ */
+final class FetchHandler implements RequestHandler {
+  private final MetadataCache cache;
+  private final AdvertisedAddress address;
+  private final FetchSessions sessions;
+  private final DelayedFetch.Purgatory purgatory;
+  private final int maxBytes;
+  private final LogErrors errors;
+
+  /**
+   * @param maxBytes fetch.max.bytes; only the first batch of a response may exceed it
+   */
+  FetchHandler(
+      MetadataCache cache,
+      AdvertisedAddress address,
+      FetchSessions sessions,
+      DelayedFetch.Purgatory purgatory,
+      int maxBytes) {
+    this.cache = cache;
+    this.address = address;
+    this.sessions = sessions;
+    this.purgatory = purgatory;
+    this.maxBytes = maxBytes;
+    this.errors = new LogErrors(cache);
+  }
+
+  @Override
+  public void handle(Request request, Responder responder) {
+    FetchRequest fetch = request.body(FetchRequest.class);
+    Isolation.check(fetch.data().isolationLevel());
+    FetchSessions.check(fetch.metadata().sessionId());
+    if (fetch.metadata().isFull()) {
+      serve(request, responder, fullContext(fetch));
+      return;
+    }
+    FetchSession session = sessions.find(fetch.metadata().sessionId());
+    Errors error =
+        session == null
+            ? Errors.FETCH_SESSION_ID_NOT_FOUND
+            : session.advance(fetch.version(), fetch.data());
+    if (error == Errors.NONE) {
+      serve(request, responder, incrementalContext(fetch, session));
+    } else {
+      responder.complete(new FetchResponseData().setErrorCode(error.code()));
+    }
+  }
+
+  /** A full fetch lists all of its partitions, and closes the client's previous session. */
+  private FetchContext fullContext(FetchRequest fetch) {
+    FetchMetadata metadata = fetch.metadata();
+    if (metadata.sessionId() != FetchSessions.NONE) {
+      sessions.close(metadata.sessionId());
+    }
+    FetchedPartitions partitions = FetchedPartitions.of(fetch.data());
+    return metadata.epoch() == FetchMetadata.FINAL_EPOCH
+        ? new FetchContext.Sessionless(partitions)
+        : new FetchContext.Full(sessions, FetchSession.Naming.at(fetch.version()), partitions);
+  }
+
+  /** An incremental fetch that removes the last partition closes its session. */
+  private FetchContext incrementalContext(FetchRequest fetch, FetchSession session) {
+    int count = session.partitions().count();
+    if (count == 0) {
+      sessions.close(session.id());
+      return new FetchContext.Sessionless(FetchedPartitions.of(fetch.data()));
+    }
+    sessions.used(session, count);
+    return new FetchContext.Incremental(session, fetch.metadata().epoch());
+  }
+
+  private void serve(Request request, Responder responder, FetchContext context) {
+    FetchParams params =
+        new FetchParams(
+            request.body(FetchRequest.class),
+            maxBytes,
+            cache.node().nodeId(),
+            address,
+            request.peer());
+    context.partitions().lookUp(cache, params.bound());
+    FetchPass pass = context.newPass(params, errors).read();
+    if (pass.isSatisfied() || params.maxWaitMs() <= 0 || context.partitions().count() == 0) {
+      responder.complete(context.complete(pass));
+    } else {
+      pass.discard();
+      new DelayedFetch(context, params, errors, purgatory, request.loop(), responder).start();
+    }
+  }
+}

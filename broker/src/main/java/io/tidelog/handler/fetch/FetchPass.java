@@ -1,0 +1,264 @@
+package io.tidelog.handler.fetch;
+
+import io.tidelog.handler.common.LogErrors;
+import io.tidelog.handler.common.PartitionLookup;
+import io.tidelog.log.EpochEnd;
+import io.tidelog.log.LogSlice;
+import io.tidelog.log.LogView;
+import io.tidelog.log.PartitionLog;
+import io.tidelog.log.ReadUpTo;
+import io.tidelog.protocol.ResponseEncoder;
+import io.tidelog.protocol.SliceRecords;
+import io.tidelog.record.RecordBatch;
+import java.io.IOException;
+import java.net.InetSocketAddress;
+import java.util.ArrayList;
+import java.util.LinkedHashMap;
+import java.util.List;
+import java.util.Map;
+import org.apache.kafka.common.message.FetchRequestData.FetchPartition;
+import org.apache.kafka.common.message.FetchResponseData;
+import org.apache.kafka.common.message.FetchResponseData.EpochEndOffset;
+import org.apache.kafka.common.message.FetchResponseData.FetchableTopicResponse;
+import org.apache.kafka.common.message.FetchResponseData.NodeEndpoint;
+import org.apache.kafka.common.message.FetchResponseData.PartitionData;
+import org.apache.kafka.common.protocol.Errors;
+import org.apache.kafka.common.record.internal.MemoryRecords;
+import org.apache.kafka.common.requests.FetchResponse;
+
+/**
+ * One read of a fetch's partitions, in order, and the response that it builds. The first partition
+ * with data returns one whole batch of any size; after that, only whole batches that fit the limit
+ * are added. An incremental fetch skips unchanged partitions without touching their logs.
+ *
+ * <p>The response pins file slices, so every pass must end in {@link #commit} or {@link #discard}.
+ */
+final class FetchPass {
+  private static final short LAST_VERSION_WITHOUT_STORAGE_ERROR = 5;
+  private static final short FIRST_VERSION_WITH_LEADER_HINT = 16;
+
+  private final FetchParams params;
+  private final FetchedPartitions partitions;
+  private final boolean isIncremental;
+  private final LogErrors errors;
+  private final FetchResponseData response = new FetchResponseData();
+  private final Map<FetchedPartition, PartitionData> included = new LinkedHashMap<>();
+  private FetchedPartition.Key lastKey;
+  private List<PartitionData> lastTopic;
+  private int bytes;
+  private boolean mustRespond;
+
+  FetchPass(
+      FetchParams params, FetchedPartitions partitions, boolean isIncremental, LogErrors errors) {
+    this.params = params;
+    this.partitions = partitions;
+    this.isIncremental = isIncremental;
+    this.errors = errors;
+  }
+
+  FetchPass read() {
+    partitions.visit(this::visit);
+    return this;
+  }
+
+  /** Like {@link #read}, but watches each log first, so that no later append is missed. */
+  FetchPass readAndWatch() {
+    partitions.visitAndWatch(this::visit);
+    return this;
+  }
+
+  /** Whether the response has enough bytes, an error, or a diverging epoch. */
+  boolean isSatisfied() {
+    return mustRespond || bytes >= params.minBytes();
+  }
+
+  /** Returns the response, and records that the client has seen its offsets. */
+  FetchResponseData commit() {
+    partitions.markSent(included);
+    return response;
+  }
+
+  /** Releases the file slices of a response that will not be sent. */
+  void discard() {
+    ResponseEncoder.discard(response);
+  }
+
+  private void visit(FetchedPartition partition) {
+    if (isIncremental && partition.isUnchanged()) {
+      return;
+    }
+    partition.markUnchanged();
+    Errors error = check(partition);
+    if (error == Errors.NONE) {
+      try {
+        readPartition(partition, partition.found().log());
+        return;
+      } catch (IOException | RuntimeException thrown) {
+        error = errors.of(thrown, partition.found());
+      }
+    }
+    addError(partition, error);
+  }
+
+  private Errors check(FetchedPartition partition) {
+    int clientEpoch =
+        Math.max(partition.requested().currentLeaderEpoch(), RecordBatch.NO_LEADER_EPOCH);
+    PartitionLookup found = partition.found().checkEpoch(clientEpoch);
+    if (!found.isUsable()) {
+      return found.error();
+    }
+    if (params.isFromFollower()) {
+      // Every partition has one replica, so there are no followers.
+      return clientEpoch < 0 ? Errors.NOT_LEADER_OR_FOLLOWER : Errors.UNKNOWN_LEADER_EPOCH;
+    }
+    return found.log().isClosed() ? errors.ofClosedLog(found) : Errors.NONE;
+  }
+
+  private void readPartition(FetchedPartition partition, PartitionLog log) throws IOException {
+    LogView view = log.view();
+    FetchPartition requested = partition.requested();
+    long offset = requested.fetchOffset();
+    EpochEndOffset diverging = requested.lastFetchedEpoch() < 0 ? null : divergence(partition);
+    // As in Kafka, a diverging epoch takes precedence over an offset beyond the log end.
+    if (offset < view.start() || (diverging == null && offset > view.end())) {
+      addError(partition, Errors.OFFSET_OUT_OF_RANGE);
+      return;
+    }
+    boolean isBehind = diverging == null && offset < view.bound(params.bound());
+    if (isBehind && Math.min(requested.partitionMaxBytes(), params.maxBytes()) < 0) {
+      addError(partition, Errors.UNKNOWN_SERVER_ERROR); // Kafka's error for a negative limit.
+      return;
+    }
+    boolean mustInclude = !isIncremental || diverging != null || !partition.wasSent(view);
+    if (!isBehind && !mustInclude) {
+      return;
+    }
+    partition.markChanged();
+    PartitionData data =
+        new PartitionData()
+            .setPartitionIndex(requested.partition())
+            .setHighWatermark(view.highWatermark())
+            .setLastStableOffset(view.stable())
+            .setLogStartOffset(view.start())
+            .setAbortedTransactions(
+                params.bound() == ReadUpTo.LAST_STABLE_OFFSET ? List.of() : null)
+            .setRecords(MemoryRecords.EMPTY);
+    if (isBehind) {
+      // The slice is empty if the last offsets of the log are lost. The fetch then waits for the
+      // next append: an invented empty batch would make some clients loop.
+      addRecords(data, slice(requested, log));
+    }
+    if (diverging != null) {
+      mustRespond = true;
+      data.setDivergingEpoch(diverging);
+    }
+    if (mustInclude || data.records().sizeInBytes() > 0) {
+      add(partition, data);
+    }
+  }
+
+  /** The point where the reader's log diverges from this one; null if it does not. */
+  private static EpochEndOffset divergence(FetchedPartition partition) {
+    FetchPartition requested = partition.requested();
+    EpochEnd end = partition.found().endOfEpoch(requested.lastFetchedEpoch());
+    if (end.equals(EpochEnd.UNKNOWN)) {
+      throw Errors.OFFSET_OUT_OF_RANGE.exception();
+    }
+    boolean matches =
+        end.epoch() == requested.lastFetchedEpoch() && end.endOffset() >= requested.fetchOffset();
+    return matches
+        ? null
+        : new EpochEndOffset().setEpoch(end.epoch()).setEndOffset(end.endOffset());
+  }
+
+  private LogSlice slice(FetchPartition requested, PartitionLog log) throws IOException {
+    long offset = requested.fetchOffset();
+    int limit = Math.min(requested.partitionMaxBytes(), params.maxBytes() - bytes);
+    if (bytes == 0) {
+      return log.read(offset, limit, params.bound());
+    }
+    return limit <= 0 ? LogSlice.EMPTY : log.readWithin(offset, limit, params.bound());
+  }
+
+  private void addRecords(PartitionData data, LogSlice slice) {
+    bytes += slice.sizeBytes();
+    if (slice.sizeBytes() > 0) {
+      data.setRecords(SliceRecords.of(slice));
+    }
+    if (!slice.aborted().isEmpty()) {
+      data.setAbortedTransactions(
+          slice.aborted().stream()
+              .map(
+                  aborted ->
+                      new FetchResponseData.AbortedTransaction()
+                          .setProducerId(aborted.producerId())
+                          .setFirstOffset(aborted.firstOffset()))
+              .toList());
+    }
+  }
+
+  private void addError(FetchedPartition partition, Errors error) {
+    mustRespond = true;
+    partition.markChanged();
+    PartitionData data =
+        FetchResponse.partitionResponse(
+            partition.requested().partition(), forVersion(error, partition.found()));
+    if (partition.found().partition() != null) {
+      data.setAbortedTransactions(null); // Kafka sends null for a partition that exists.
+    }
+    boolean isLeaderError =
+        error == Errors.NOT_LEADER_OR_FOLLOWER || error == Errors.FENCED_LEADER_EPOCH;
+    if (isLeaderError && params.version() >= FIRST_VERSION_WITH_LEADER_HINT) {
+      addLeaderHint(partition, data);
+    }
+    add(partition, data);
+  }
+
+  private Errors forVersion(Errors error, PartitionLookup found) {
+    if (error == Errors.KAFKA_STORAGE_ERROR
+        && params.version() <= LAST_VERSION_WITHOUT_STORAGE_ERROR) {
+      return Errors.NOT_LEADER_OR_FOLLOWER;
+    }
+    if (error == Errors.UNKNOWN_TOPIC_OR_PARTITION
+        && found.topic() == null
+        && params.version() >= FetchParams.FIRST_VERSION_WITH_TOPIC_IDS) {
+      return Errors.UNKNOWN_TOPIC_ID; // The request has the zero topic id.
+    }
+    return error;
+  }
+
+  /** Saves the client a Metadata request (KIP-951). */
+  private void addLeaderHint(FetchedPartition partition, PartitionData data) {
+    data.currentLeader()
+        .setLeaderId(params.nodeId())
+        .setLeaderEpoch(partition.found().partition().leaderEpoch());
+    if (response.nodeEndpoints().isEmpty() && !params.isFromFollower()) {
+      InetSocketAddress address = params.leaderAddress();
+      response
+          .nodeEndpoints()
+          .add(
+              new NodeEndpoint()
+                  .setNodeId(params.nodeId())
+                  .setHost(address.getHostString())
+                  .setPort(address.getPort()));
+    }
+  }
+
+  /** Consecutive partitions of one topic share a topic entry. */
+  private void add(FetchedPartition partition, PartitionData data) {
+    FetchedPartition.Key key = partition.key();
+    if (lastKey == null || !lastKey.isSameTopic(key)) {
+      lastTopic = new ArrayList<>();
+      response
+          .responses()
+          .add(
+              new FetchableTopicResponse()
+                  .setTopic(key.topic())
+                  .setTopicId(key.topicId())
+                  .setPartitions(lastTopic));
+    }
+    lastKey = key;
+    lastTopic.add(data);
+    included.put(partition, data);
+  }
+}

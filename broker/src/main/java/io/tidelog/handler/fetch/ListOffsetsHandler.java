@@ -1,0 +1,172 @@
+package io.tidelog.handler.fetch;
+
+import io.tidelog.handler.common.Background;
+import io.tidelog.handler.common.LogErrors;
+import io.tidelog.handler.common.PartitionLookup;
+import io.tidelog.log.LogView;
+import io.tidelog.log.OffsetAtTime;
+import io.tidelog.log.ReadUpTo;
+import io.tidelog.protocol.Request;
+import io.tidelog.protocol.RequestHandler;
+import io.tidelog.protocol.Responder;
+import io.tidelog.replica.MetadataCache;
+import java.io.IOException;
+import java.util.HashSet;
+import java.util.Set;
+import java.util.concurrent.Executor;
+import org.apache.kafka.common.TopicPartition;
+import org.apache.kafka.common.message.ListOffsetsRequestData;
+import org.apache.kafka.common.message.ListOffsetsRequestData.ListOffsetsPartition;
+import org.apache.kafka.common.message.ListOffsetsRequestData.ListOffsetsTopic;
+import org.apache.kafka.common.message.ListOffsetsResponseData;
+import org.apache.kafka.common.message.ListOffsetsResponseData.ListOffsetsPartitionResponse;
+import org.apache.kafka.common.message.ListOffsetsResponseData.ListOffsetsTopicResponse;
+import org.apache.kafka.common.protocol.Errors;
+import org.apache.kafka.common.requests.ListOffsetsRequest;
+
+/**
+ * ListOffsets: returns the log start offset, the log end offset, or the first offset at or after a
+ * timestamp. Timestamp lookups may read the disk, so they leave the event loop.
+ */
+final class ListOffsetsHandler implements RequestHandler {
+  private static final short FIRST_VERSION_WITH_LEADER_EPOCH = 4;
+
+  private final MetadataCache cache;
+  private final LogErrors errors;
+  private final Executor diskWork;
+
+  /**
+   * @param diskWork runs searches that may read a disk
+   */
+  ListOffsetsHandler(MetadataCache cache, Executor diskWork) {
+    this.cache = cache;
+    this.errors = new LogErrors(cache);
+    this.diskWork = diskWork;
+  }
+
+  @Override
+  public void handle(Request request, Responder responder) {
+    ListOffsetsRequest requested = request.body(ListOffsetsRequest.class);
+    Isolation.check(requested.data().isolationLevel());
+    if (searches(requested.data())) {
+      Background.run(diskWork, responder, () -> responder.complete(respond(requested)));
+    } else {
+      responder.complete(respond(requested));
+    }
+  }
+
+  private static boolean searches(ListOffsetsRequestData requested) {
+    for (ListOffsetsTopic topic : requested.topics()) {
+      for (ListOffsetsPartition partition : topic.partitions()) {
+        if (partition.timestamp() >= 0
+            || partition.timestamp() == ListOffsetsRequest.MAX_TIMESTAMP) {
+          return true;
+        }
+      }
+    }
+    return false;
+  }
+
+  private ListOffsetsResponseData respond(ListOffsetsRequest requested) {
+    ListOffsetsResponseData response = new ListOffsetsResponseData();
+    Set<TopicPartition> reported = new HashSet<>();
+    for (ListOffsetsTopic topic : requested.data().topics()) {
+      ListOffsetsTopicResponse results = new ListOffsetsTopicResponse().setName(topic.name());
+      response.topics().add(results);
+      for (ListOffsetsPartition partition : topic.partitions()) {
+        TopicPartition name = new TopicPartition(topic.name(), partition.partitionIndex());
+        if (!requested.duplicatePartitions().contains(name)) {
+          results.partitions().add(respond(requested, topic.name(), partition));
+        } else if (reported.add(name)) {
+          results.partitions().add(unknown(partition).setErrorCode(Errors.INVALID_REQUEST.code()));
+        }
+      }
+    }
+    return response;
+  }
+
+  private ListOffsetsPartitionResponse respond(
+      ListOffsetsRequest requested, String topic, ListOffsetsPartition partition) {
+    int index = partition.partitionIndex();
+    ListOffsetsPartitionResponse response = unknown(partition);
+    if (requested.version() < firstVersionWith(partition.timestamp())) {
+      return response.setErrorCode(Errors.UNSUPPORTED_VERSION.code());
+    }
+    PartitionLookup found =
+        PartitionLookup.byName(cache, topic, index).checkEpoch(partition.currentLeaderEpoch());
+    if (!found.isUsable()) {
+      return response.setErrorCode(found.error().code());
+    }
+    try {
+      OffsetAtTime result = find(found, partition.timestamp(), bound(requested));
+      response.setTimestamp(result.timestampMs()).setOffset(result.offset());
+      if (requested.version() >= FIRST_VERSION_WITH_LEADER_EPOCH) {
+        response.setLeaderEpoch(result.leaderEpoch());
+      }
+      return response;
+    } catch (IOException | RuntimeException thrown) {
+      return response.setErrorCode(errors.of(thrown, found).code());
+    }
+  }
+
+  private static ListOffsetsPartitionResponse unknown(ListOffsetsPartition partition) {
+    return new ListOffsetsPartitionResponse()
+        .setPartitionIndex(partition.partitionIndex())
+        .setTimestamp(-1)
+        .setOffset(-1);
+  }
+
+  /** Consumers see only acknowledged records. Replicas see all. */
+  private static ReadUpTo bound(ListOffsetsRequest requested) {
+    return requested.replicaId() == ListOffsetsRequest.CONSUMER_REPLICA_ID
+        ? Isolation.bound(requested.data().isolationLevel())
+        : ReadUpTo.LOG_END;
+  }
+
+  /** The first version that supports this timestamp. Negative timestamps are special queries. */
+  private static int firstVersionWith(long timestamp) {
+    if (timestamp >= 0) {
+      return 0;
+    }
+    if (timestamp < ListOffsetsRequest.EARLIEST_PENDING_UPLOAD_TIMESTAMP) {
+      return Integer.MAX_VALUE;
+    }
+    return switch ((int) timestamp) {
+      case (int) ListOffsetsRequest.MAX_TIMESTAMP -> 7;
+      case (int) ListOffsetsRequest.EARLIEST_LOCAL_TIMESTAMP -> 8;
+      case (int) ListOffsetsRequest.LATEST_TIERED_TIMESTAMP -> 9;
+      case (int) ListOffsetsRequest.EARLIEST_PENDING_UPLOAD_TIMESTAMP -> 11;
+      default -> 1;
+    };
+  }
+
+  private static OffsetAtTime find(PartitionLookup found, long timestamp, ReadUpTo bound)
+      throws IOException {
+    LogView view = found.log().view();
+    if (timestamp >= 0) {
+      return found.log().offsetAtTime(timestamp, bound);
+    }
+    return switch ((int) timestamp) {
+      case (int) ListOffsetsRequest.LATEST_TIMESTAMP ->
+          new OffsetAtTime(view.bound(bound), -1, found.partition().leaderEpoch());
+      case (int) ListOffsetsRequest.EARLIEST_TIMESTAMP,
+          (int) ListOffsetsRequest.EARLIEST_LOCAL_TIMESTAMP ->
+          new OffsetAtTime(view.start(), -1, epochOfStart(found, view));
+      case (int) ListOffsetsRequest.MAX_TIMESTAMP ->
+          below(view.bound(bound), found.log().offsetOfMaxTimestamp());
+      // There is no tiered storage.
+      default -> OffsetAtTime.NONE;
+    };
+  }
+
+  /** An empty log starts with the current leader epoch. */
+  private static int epochOfStart(PartitionLookup found, LogView view) {
+    return view.start() == view.end()
+        ? found.partition().leaderEpoch()
+        : found.log().epochAt(view.start());
+  }
+
+  private static OffsetAtTime below(long bound, OffsetAtTime found) {
+    return found.offset() < bound ? found : OffsetAtTime.NONE;
+  }
+}

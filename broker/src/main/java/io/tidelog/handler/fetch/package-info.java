@@ -1,0 +1,19 @@
+/**
+ * Job: the APIs that read a log: Fetch, ListOffsets and OffsetForLeaderEpoch. This package is
+ * internal and may change.
+ *
+ * <p>A fetch flows one way: {@code FetchHandler}, {@code DelayedFetch}, {@code FetchContext},
+ * {@code FetchSessions}, {@code FetchSession}, {@code FetchPass}, {@code FetchedPartitions}, {@code
+ * FetchedPartition}. Each class uses only later ones. An append wakes a delayed fetch through
+ * {@code FetchedPartitions.Waiter}.
+ *
+ * <p>Start reading at: {@link io.tidelog.handler.fetch.FetchHandler}, then {@link
+ * io.tidelog.handler.fetch.FetchPass}.
+ *
+ * <p>Uses: handler.common, log, protocol, record, replica, store, Kafka's message and request
+ * classes.
+ *
+ * <p>Threads: a fetch stays on its event loop. A session outlives connections and may move between
+ * loops, so sessions and their partitions have locks. Timestamp lookups run on a background thread.
+ */
+package io.tidelog.handler.fetch;

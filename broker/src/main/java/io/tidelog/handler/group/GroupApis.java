@@ -1,0 +1,62 @@
+package io.tidelog.handler.group;
+
+import io.tidelog.coordinator.group.GroupSettings;
+import io.tidelog.coordinator.group.Groups;
+import io.tidelog.coordinator.txn.Transactions;
+import io.tidelog.handler.common.AdvertisedAddress;
+import io.tidelog.protocol.RequestHandler;
+import io.tidelog.replica.CombinedNode;
+import io.tidelog.replica.MetadataCache;
+import java.util.EnumMap;
+import java.util.Map;
+import org.apache.kafka.common.protocol.ApiKeys;
+import org.apache.kafka.server.common.GroupVersion;
+import org.apache.kafka.server.common.StreamsVersion;
+
+/** The entry point of this package. Internal: not part of the released API. */
+public final class GroupApis {
+  private GroupApis() {}
+
+  /**
+   * @param settings decides whether the consumer (KIP-848) and Streams (KIP-1071) protocols are
+   *     supported
+   */
+  public static Map<ApiKeys, RequestHandler> handlers(
+      CombinedNode node,
+      Groups groups,
+      Transactions transactions,
+      GroupSettings settings,
+      AdvertisedAddress address) {
+    MetadataCache cache = node.cache();
+    GroupMembershipHandlers members = new GroupMembershipHandlers(groups);
+    GroupAdminHandlers admin = new GroupAdminHandlers(groups);
+    Map<ApiKeys, RequestHandler> handlers = new EnumMap<>(ApiKeys.class);
+    handlers.put(
+        ApiKeys.FIND_COORDINATOR,
+        new FindCoordinatorHandler(groups, transactions, cache.node().nodeId(), address));
+    handlers.put(ApiKeys.JOIN_GROUP, members::join);
+    handlers.put(ApiKeys.SYNC_GROUP, members::sync);
+    handlers.put(ApiKeys.HEARTBEAT, members::heartbeat);
+    handlers.put(ApiKeys.LEAVE_GROUP, members::leave);
+    handlers.put(ApiKeys.OFFSET_COMMIT, new OffsetCommitHandler(groups, cache));
+    handlers.put(ApiKeys.OFFSET_FETCH, new OffsetFetchHandler(groups, cache));
+    handlers.put(ApiKeys.OFFSET_DELETE, new OffsetDeleteHandler(groups, cache));
+    handlers.put(ApiKeys.DESCRIBE_GROUPS, admin::describeClassic);
+    handlers.put(ApiKeys.LIST_GROUPS, admin::list);
+    handlers.put(ApiKeys.DELETE_GROUPS, admin::delete);
+    if (settings.offersConsumerProtocol()) {
+      FeatureGate gate = new FeatureGate(cache, GroupVersion.FEATURE_NAME);
+      handlers.put(ApiKeys.CONSUMER_GROUP_HEARTBEAT, gate.before(members::consumerHeartbeat));
+      handlers.put(ApiKeys.CONSUMER_GROUP_DESCRIBE, gate.before(admin::describeConsumer));
+    }
+    if (settings.offersStreamsProtocol()) {
+      FeatureGate gate = new FeatureGate(cache, StreamsVersion.FEATURE_NAME);
+      StreamsGroupHandlers streams = new StreamsGroupHandlers(groups, node.controller());
+      handlers.put(ApiKeys.STREAMS_GROUP_HEARTBEAT, gate.before(streams.heartbeat()));
+      handlers.put(ApiKeys.STREAMS_GROUP_DESCRIBE, gate.before(streams.description()));
+      handlers.put(
+          ApiKeys.STREAMS_GROUP_TOPOLOGY_DESCRIPTION_UPDATE, gate.before(streams.topologyUpdate()));
+    }
+    return handlers;
+  }
+}

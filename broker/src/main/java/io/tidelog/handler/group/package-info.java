@@ -1,0 +1,14 @@
+/**
+ * Job: the APIs of consumer groups and Streams groups, committed offsets, and FindCoordinator. The
+ * handlers resolve topics and pass each request to the group coordinator. This package is internal
+ * and may change.
+ *
+ * <p>Start reading at: {@link io.tidelog.handler.group.GroupApis}.
+ *
+ * <p>Uses: controller, coordinator.group, coordinator.txn, handler.common, protocol, replica,
+ * Kafka's message and request classes.
+ *
+ * <p>Threads: handlers are stateless and run on the event loops. The coordinator's threads complete
+ * the responses.
+ */
+package io.tidelog.handler.group;

@@ -1,0 +1,236 @@
+package io.tidelog.handler.produce;
+
+import io.tidelog.coordinator.PartitionVerificationMode;
+import io.tidelog.handler.common.LogErrors;
+import io.tidelog.handler.common.PartitionLookup;
+import io.tidelog.log.Appended;
+import io.tidelog.log.LogSettings;
+import io.tidelog.log.Offer;
+import io.tidelog.log.PartitionLog;
+import io.tidelog.producer.FirstBatch;
+import io.tidelog.producer.ProducerStateException;
+import io.tidelog.producer.TransactionGuard;
+import io.tidelog.record.Compression;
+import io.tidelog.record.InvalidBatchException;
+import io.tidelog.record.RecordBatch;
+import io.tidelog.replica.HighWatermarkWaiter;
+import java.io.IOException;
+import java.util.List;
+import java.util.concurrent.CompletableFuture;
+import org.apache.kafka.common.TopicPartition;
+import org.apache.kafka.common.errors.ApiException;
+import org.apache.kafka.common.errors.InvalidRequiredAcksException;
+import org.apache.kafka.common.errors.InvalidTopicException;
+import org.apache.kafka.common.errors.UnsupportedCompressionTypeException;
+import org.apache.kafka.common.message.ProduceRequestData.PartitionProduceData;
+import org.apache.kafka.common.message.ProduceResponseData.BatchIndexAndErrorMessage;
+import org.apache.kafka.common.message.ProduceResponseData.PartitionProduceResponse;
+import org.apache.kafka.common.protocol.Errors;
+
+/**
+ * One batch of a Produce request, and its part of the response.
+ *
+ * <p>{@link #prepare} turns the batch into an offer, the caller passes the offer to the log, and
+ * {@link #collectResult} copies the result into the response. A batch that starts a transaction in
+ * its partition gets its offer from {@link #verified} instead.
+ */
+final class PartitionAppend {
+  private static final short FIRST_VERSION_WITH_ZSTD = 7;
+  private static final long NOT_APPENDED = -1;
+
+  private final PartitionLookup found;
+  private final SentBatch batch;
+  private final LogErrors errors;
+  private final PartitionProduceResponse response;
+
+  /** Not null while the batch waits for the transaction coordinator. */
+  private TransactionGuard guard;
+
+  /** Not null from the moment that the batch may be appended until its result is collected. */
+  private Offer offer;
+
+  private long lastOffset = NOT_APPENDED;
+
+  PartitionAppend(PartitionLookup found, PartitionProduceData data, LogErrors errors) {
+    this.found = found;
+    this.batch = SentBatch.of(data);
+    this.errors = errors;
+    this.response =
+        new PartitionProduceResponse()
+            .setIndex(data.index())
+            .setBaseOffset(-1)
+            .setLogAppendTimeMs(-1)
+            .setLogStartOffset(-1);
+  }
+
+  /**
+   * Rejects the batch, makes it an offer, or takes a guard for its verification. A retry of the
+   * verification calls this again for a new guard.
+   */
+  void prepare(short acks, short version) {
+    guard = null;
+    if (!found.isUsable()) {
+      response.setErrorCode(found.error().code());
+      return;
+    }
+    try {
+      checkRequest(acks, version);
+      if (batch.isTransactional()) {
+        RecordBatch header = batch.header();
+        FirstBatch first =
+            new FirstBatch(
+                header.producerId(),
+                header.producerEpoch(),
+                header.baseSequence(),
+                PartitionVerificationMode.ofProduce(version).protocol());
+        guard = log().guardTransaction(first).orElse(null);
+      }
+      if (guard == null) {
+        createOffer(TransactionGuard.NONE);
+      }
+    } catch (RuntimeException rejected) {
+      reject(rejected);
+    }
+  }
+
+  /** Checks the rules that depend on the request. The log validates the batch itself. */
+  private void checkRequest(short acks, short version) {
+    if (version < FIRST_VERSION_WITH_ZSTD && batch.isCompressedWith(Compression.ZSTD)) {
+      throw new UnsupportedCompressionTypeException(
+          "zstd requires Produce v%d or later, but the request is v%d."
+              .formatted(FIRST_VERSION_WITH_ZSTD, version));
+    }
+    if (acks < -1 || acks > 1) {
+      throw new InvalidRequiredAcksException("acks must be -1, 0 or 1, but is " + acks + ".");
+    }
+    if (found.topic().isInternal()) {
+      throw new InvalidTopicException(
+          "Clients cannot produce to the internal topic " + found.topic().name() + ".");
+    }
+  }
+
+  private void createOffer(TransactionGuard verifiedGuard) {
+    offer = new Offer(batch.bytes(), found.partition().leaderEpoch(), verifiedGuard);
+  }
+
+  boolean needsVerification() {
+    return guard != null;
+  }
+
+  /** The coordinator confirmed that the partition is part of the transaction. */
+  void verified() {
+    createOffer(guard);
+    guard = null;
+  }
+
+  /** The batch to append; null if it was rejected or needs verification. */
+  Offer offer() {
+    return offer;
+  }
+
+  /** Appends the offer, if there is one, as a list of one. */
+  void appendAlone() {
+    if (offer != null) {
+      log().appendAll(List.of(offer));
+    }
+  }
+
+  /** Copies the result of the offer, if there is one, into the response. */
+  void collectResult() {
+    if (offer == null) {
+      return;
+    }
+    try {
+      Appended appended = offer.outcome();
+      lastOffset = appended.lastOffset();
+      response
+          .setBaseOffset(appended.baseOffset())
+          .setLogAppendTimeMs(appended.logAppendTimeMs())
+          .setLogStartOffset(appended.logStartOffset());
+    } catch (IOException | RuntimeException rejected) {
+      reject(rejected);
+    }
+    offer = null;
+  }
+
+  /** Whether the batch is in the log but the high watermark has not passed it yet. */
+  boolean awaitsHighWatermark() {
+    return lastOffset != NOT_APPENDED && log().view().highWatermark() <= lastOffset;
+  }
+
+  /** Completes when the high watermark passes the batch, and fails if the log closes first. */
+  CompletableFuture<Void> whenAcknowledged() {
+    return HighWatermarkWaiter.await(log(), lastOffset);
+  }
+
+  /** The response cannot wait any longer. */
+  void failIfUnacknowledged() {
+    if (awaitsHighWatermark()) {
+      Errors error = log().isClosed() ? errors.ofClosedLog(found) : Errors.REQUEST_TIMED_OUT;
+      response.setErrorCode(error.code());
+    }
+  }
+
+  /** Puts the error for this exception into the response. */
+  void reject(Exception cause) {
+    guard = null;
+    if (cause instanceof InvalidBatchException invalid) {
+      response
+          .setErrorCode(errorFor(invalid).code())
+          .setErrorMessage(invalid.getMessage())
+          .setRecordErrors(recordErrors(invalid))
+          .setLogStartOffset(log().view().start());
+      return;
+    }
+    response.setErrorCode(errors.of(cause, found).code());
+    if (cause instanceof ApiException || cause instanceof ProducerStateException) {
+      response.setErrorMessage(cause.getMessage());
+    }
+  }
+
+  /** The error decides whether the producer gives up, retries, or splits the batch. */
+  private Errors errorFor(InvalidBatchException invalid) {
+    return switch (invalid.reason()) {
+      case CORRUPT -> Errors.CORRUPT_MESSAGE;
+      case INVALID_RECORD -> Errors.INVALID_RECORD;
+      case UNSUPPORTED_MAGIC ->
+          batch.isOldFormat() ? Errors.INVALID_RECORD : Errors.CORRUPT_MESSAGE;
+      case UNSUPPORTED_COMPRESSION -> Errors.UNSUPPORTED_COMPRESSION_TYPE;
+      case INVALID_TIMESTAMP -> Errors.INVALID_TIMESTAMP;
+      case TOO_LARGE ->
+          exceedsOnlySegmentSize() ? Errors.RECORD_LIST_TOO_LARGE : Errors.MESSAGE_TOO_LARGE;
+    };
+  }
+
+  private boolean exceedsOnlySegmentSize() {
+    int sizeBytes = batch.bytes().remaining();
+    LogSettings settings = log().settings();
+    return sizeBytes > settings.segmentBytes() && sizeBytes <= settings.maxMessageBytes();
+  }
+
+  private static List<BatchIndexAndErrorMessage> recordErrors(InvalidBatchException invalid) {
+    return invalid.recordErrors().stream()
+        .map(
+            record ->
+                new BatchIndexAndErrorMessage()
+                    .setBatchIndex(record.batchIndex())
+                    .setBatchIndexErrorMessage(record.message()))
+        .toList();
+  }
+
+  PartitionLog log() {
+    return found.log();
+  }
+
+  SentBatch batch() {
+    return batch;
+  }
+
+  TopicPartition name() {
+    return new TopicPartition(found.topic().name(), response.index());
+  }
+
+  PartitionProduceResponse response() {
+    return response;
+  }
+}

@@ -1,0 +1,17 @@
+package io.tidelog.handler.produce;
+
+import io.tidelog.coordinator.txn.Transactions;
+import io.tidelog.protocol.RequestHandler;
+import io.tidelog.replica.MetadataCache;
+import java.util.Map;
+import org.apache.kafka.common.protocol.ApiKeys;
+
+/** The entry point of this package. Internal: not part of the released API. */
+public final class ProduceApis {
+  private ProduceApis() {}
+
+  public static Map<ApiKeys, RequestHandler> handlers(
+      MetadataCache cache, Transactions transactions) {
+    return Map.of(ApiKeys.PRODUCE, new ProduceHandler(cache, transactions));
+  }
+}

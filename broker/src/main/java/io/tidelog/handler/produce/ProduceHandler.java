@@ -1,0 +1,37 @@
+package io.tidelog.handler.produce;
+
+import io.tidelog.coordinator.txn.Transactions;
+import io.tidelog.handler.common.LogErrors;
+import io.tidelog.protocol.EventLoop;
+import io.tidelog.protocol.PeerFaults;
+import io.tidelog.protocol.Request;
+import io.tidelog.protocol.RequestHandler;
+import io.tidelog.protocol.Responder;
+import io.tidelog.replica.MetadataCache;
+import java.util.Map;
+import java.util.concurrent.ConcurrentHashMap;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+
+/** Produce: starts a {@link ProduceOperation} with the append queue of the request's loop. */
+final class ProduceHandler implements RequestHandler {
+  private static final Logger LOG = LoggerFactory.getLogger(ProduceHandler.class);
+
+  private final MetadataCache cache;
+  private final Transactions transactions;
+  private final LogErrors errors;
+  private final PeerFaults faults = new PeerFaults(LOG::info, System::nanoTime);
+  private final Map<EventLoop, AppendQueue> queues = new ConcurrentHashMap<>();
+
+  ProduceHandler(MetadataCache cache, Transactions transactions) {
+    this.cache = cache;
+    this.transactions = transactions;
+    this.errors = new LogErrors(cache);
+  }
+
+  @Override
+  public void handle(Request request, Responder responder) {
+    AppendQueue queue = queues.computeIfAbsent(request.loop(), AppendQueue::new);
+    new ProduceOperation(request, responder, transactions, faults).start(cache, errors, queue);
+  }
+}

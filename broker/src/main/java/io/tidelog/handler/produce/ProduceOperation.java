@@ -1,0 +1,215 @@
+package io.tidelog.handler.produce;
+
+import io.tidelog.coordinator.txn.Transactions;
+import io.tidelog.handler.common.LogErrors;
+import io.tidelog.handler.common.PartitionLookup;
+import io.tidelog.protocol.PeerFaults;
+import io.tidelog.protocol.Request;
+import io.tidelog.protocol.Responder;
+import io.tidelog.record.RecordBatch;
+import io.tidelog.replica.MetadataCache;
+import java.util.ArrayList;
+import java.util.List;
+import org.apache.kafka.common.errors.ApiException;
+import org.apache.kafka.common.errors.InvalidPidMappingException;
+import org.apache.kafka.common.errors.TransactionalIdAuthorizationException;
+import org.apache.kafka.common.message.ProduceRequestData;
+import org.apache.kafka.common.message.ProduceRequestData.PartitionProduceData;
+import org.apache.kafka.common.message.ProduceRequestData.TopicProduceData;
+import org.apache.kafka.common.message.ProduceResponseData;
+import org.apache.kafka.common.message.ProduceResponseData.PartitionProduceResponse;
+import org.apache.kafka.common.message.ProduceResponseData.TopicProduceResponse;
+import org.apache.kafka.common.protocol.Errors;
+import org.apache.kafka.common.requests.ProduceRequest;
+
+/**
+ * One Produce request, from partition lookup to response. Its batches are appended in the current
+ * round of the event loop, except those that wait for {@link TransactionVerification}.
+ *
+ * <p>acks=0 gets no response, and a failure closes the connection. acks=1 and acks=all are the same
+ * on one node: the response waits until the high watermark has passed each batch. That is immediate
+ * unless the topic requires an fsync.
+ */
+final class ProduceOperation implements AppendQueue.Entry {
+  private static final short FIRST_VERSION_WITH_TOPIC_IDS = 13;
+
+  private final Request request;
+  private final ProduceRequestData data;
+  private final short acks;
+  private final Responder responder;
+  private final Transactions transactions;
+  private final PeerFaults faults;
+  private final ProduceResponseData response = new ProduceResponseData();
+  private final List<PartitionAppend> appends = new ArrayList<>();
+
+  ProduceOperation(
+      Request request, Responder responder, Transactions transactions, PeerFaults faults) {
+    this.request = request;
+    this.data = request.body(ProduceRequest.class).data();
+    this.acks = data.acks();
+    this.responder = responder;
+    this.transactions = transactions;
+    this.faults = faults;
+  }
+
+  void start(MetadataCache cache, LogErrors errors, AppendQueue queue) {
+    lookUpPartitions(cache, errors);
+    try {
+      checkTransactionalBatches();
+    } catch (ApiException rejected) {
+      reject(rejected);
+      return;
+    }
+    if (acks == 0 || data.transactionalId() != null) {
+      // These cannot wait in the queue: no request may start after a failed acks=0 request, or
+      // overtake a batch that awaits verification. The flush comes first because a transaction
+      // guard must reflect every earlier append.
+      queue.flush();
+      for (PartitionAppend append : appends) {
+        append.prepare(acks, request.version());
+        append.appendAlone();
+      }
+      afterAppend();
+    } else {
+      for (PartitionAppend append : appends) {
+        append.prepare(acks, request.version());
+      }
+      request.keepPlace();
+      queue.add(this);
+    }
+  }
+
+  @Override
+  public List<PartitionAppend> appends() {
+    return appends;
+  }
+
+  @Override
+  public int sizeBytes() {
+    return request.sizeBytes();
+  }
+
+  @Override
+  public void afterAppend() {
+    boolean needsVerification = false;
+    for (PartitionAppend append : appends) {
+      append.collectResult();
+      needsVerification |= append.needsVerification();
+    }
+    if (needsVerification) {
+      new TransactionVerification(request, transactions, appends, this::respond, this::fail)
+          .start();
+    } else {
+      respond();
+    }
+  }
+
+  @Override
+  public void fail(Throwable cause) {
+    responder.fail(cause);
+  }
+
+  private void lookUpPartitions(MetadataCache cache, LogErrors errors) {
+    for (TopicProduceData topic : data.topicData()) {
+      TopicProduceResponse topicResponse =
+          new TopicProduceResponse()
+              .setName(topic.name())
+              .setTopicId(topic.topicId())
+              .setPartitionResponses(new ArrayList<>(topic.partitionData().size()));
+      response.responses().add(topicResponse);
+      for (PartitionProduceData partition : topic.partitionData()) {
+        PartitionLookup found =
+            request.version() < FIRST_VERSION_WITH_TOPIC_IDS
+                ? PartitionLookup.byName(cache, topic.name(), partition.index())
+                : PartitionLookup.byId(cache, topic.topicId(), partition.index());
+        PartitionAppend append = new PartitionAppend(found, partition, errors);
+        appends.add(append);
+        topicResponse.partitionResponses().add(append.response());
+      }
+    }
+  }
+
+  /** Transactional batches need a transactional id, and must all come from one producer. */
+  private void checkTransactionalBatches() {
+    RecordBatch previous = null;
+    for (PartitionAppend append : appends) {
+      if (!append.batch().isTransactional()) {
+        continue;
+      }
+      if (data.transactionalId() == null) {
+        throw new TransactionalIdAuthorizationException(
+            "The request has a transactional batch but no transactional id.");
+      }
+      RecordBatch header = append.batch().header();
+      if (previous != null
+          && (previous.producerId() != header.producerId()
+              || previous.producerEpoch() != header.producerEpoch())) {
+        throw new InvalidPidMappingException(
+            "Transactional records contained more than one producer ID");
+      }
+      previous = header;
+    }
+  }
+
+  /** Rejects the whole request before anything is appended. */
+  private void reject(ApiException cause) {
+    faults.log(
+        request.peer(),
+        Errors.forException(cause).name(),
+        () -> "Rejected " + request + ": " + cause.getMessage());
+    if (acks == 0) {
+      responder.closeConnection();
+    } else {
+      responder.fail(cause);
+    }
+  }
+
+  private void respond() {
+    if (acks == 0) {
+      finishWithoutResponse();
+      return;
+    }
+    List<PartitionAppend> unacknowledged = new ArrayList<>(0);
+    for (PartitionAppend append : appends) {
+      PartitionProduceResponse result = append.response();
+      if (result.errorMessage() != null) {
+        faults.log(
+            request.peer(),
+            Errors.forCode(result.errorCode()).name(),
+            () -> "Rejected " + request + " for " + append.name() + ": " + result.errorMessage());
+      }
+      if (append.awaitsHighWatermark()) {
+        unacknowledged.add(append);
+      }
+    }
+    if (unacknowledged.isEmpty()) {
+      responder.complete(response);
+    } else {
+      request.releaseBuffer();
+      new DelayedProduce(unacknowledged, response, responder)
+          .start(request.loop(), data.timeoutMs());
+    }
+  }
+
+  private void finishWithoutResponse() {
+    for (TopicProduceResponse topic : response.responses()) {
+      for (PartitionProduceResponse partition : topic.partitionResponses()) {
+        if (partition.errorCode() != Errors.NONE.code()) {
+          faults.log(request.peer(), "acks=0", () -> describeClose(topic, partition));
+          responder.closeConnection();
+          return;
+        }
+      }
+    }
+    responder.none();
+  }
+
+  private String describeClose(TopicProduceResponse topic, PartitionProduceResponse partition) {
+    return "Closing the connection because %s has acks=0 and failed with %s for %s-%s"
+        .formatted(
+            request,
+            Errors.forCode(partition.errorCode()),
+            topic.name().isEmpty() ? topic.topicId() : topic.name(),
+            partition.index());
+  }
+}

@@ -1,0 +1,68 @@
+package io.tidelog.handler.txn;
+
+import io.tidelog.controller.Controller;
+import io.tidelog.coordinator.ProducerClaim;
+import io.tidelog.coordinator.txn.ProducerGrant;
+import io.tidelog.coordinator.txn.StartingProducer;
+import io.tidelog.coordinator.txn.Transactions;
+import io.tidelog.protocol.Request;
+import io.tidelog.protocol.RequestHandler;
+import io.tidelog.protocol.Responder;
+import io.tidelog.record.RecordBatch;
+import java.util.Optional;
+import org.apache.kafka.common.errors.InvalidRequestException;
+import org.apache.kafka.common.message.InitProducerIdRequestData;
+import org.apache.kafka.common.message.InitProducerIdResponseData;
+import org.apache.kafka.common.requests.InitProducerIdRequest;
+
+/**
+ * InitProducerId: an idempotent producer always gets a new id with epoch 0, as in Kafka. A
+ * transactional producer gets its id and epoch from the coordinator.
+ */
+final class InitProducerIdHandler implements RequestHandler {
+  private static final short FIRST_EPOCH = 0;
+
+  private final Controller controller;
+  private final Transactions transactions;
+
+  InitProducerIdHandler(Controller controller, Transactions transactions) {
+    this.controller = controller;
+    this.transactions = transactions;
+  }
+
+  @Override
+  public void handle(Request request, Responder responder) {
+    InitProducerIdRequestData requested = request.body(InitProducerIdRequest.class).data();
+    if ((requested.producerId() == RecordBatch.NO_PRODUCER_ID)
+        != (requested.producerEpoch() == RecordBatch.NO_PRODUCER_EPOCH)) {
+      responder.fail(
+          new InvalidRequestException(
+              "The request must have both a producer id and a producer epoch, or neither."));
+    } else if (requested.transactionalId() == null) {
+      responder.completeWhenDone(
+          controller.nextProducerId(),
+          id -> new InitProducerIdResponseData().setProducerId(id).setProducerEpoch(FIRST_EPOCH));
+    } else {
+      responder.completeWhenDone(
+          transactions.start(
+              new StartingProducer(
+                  requested.transactionalId(), requested.transactionTimeoutMs(), known(requested))),
+          grant -> body(request, grant));
+    }
+  }
+
+  private static Optional<ProducerClaim> known(InitProducerIdRequestData requested) {
+    return requested.producerId() == RecordBatch.NO_PRODUCER_ID
+        ? Optional.empty()
+        : Optional.of(
+            new ProducerClaim(
+                requested.transactionalId(), requested.producerId(), requested.producerEpoch()));
+  }
+
+  private static InitProducerIdResponseData body(Request request, ProducerGrant grant) {
+    return new InitProducerIdResponseData()
+        .setErrorCode(FencedErrors.forVersion(request.body(), grant.error()).code())
+        .setProducerId(grant.producerId())
+        .setProducerEpoch(grant.producerEpoch());
+  }
+}

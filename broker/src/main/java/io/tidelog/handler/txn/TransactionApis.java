@@ -1,0 +1,29 @@
+package io.tidelog.handler.txn;
+
+import io.tidelog.coordinator.group.Groups;
+import io.tidelog.coordinator.txn.Transactions;
+import io.tidelog.protocol.RequestHandler;
+import io.tidelog.replica.CombinedNode;
+import io.tidelog.replica.MetadataCache;
+import java.util.Map;
+import org.apache.kafka.common.protocol.ApiKeys;
+
+/** The entry point of this package. Internal: not part of the released API. */
+public final class TransactionApis {
+  private TransactionApis() {}
+
+  public static Map<ApiKeys, RequestHandler> handlers(
+      CombinedNode node, Transactions transactions, Groups groups) {
+    MetadataCache cache = node.cache();
+    return Map.of(
+        ApiKeys.INIT_PRODUCER_ID, new InitProducerIdHandler(node.controller(), transactions),
+        ApiKeys.ADD_PARTITIONS_TO_TXN, new AddPartitionsToTxnHandler(transactions, cache),
+        ApiKeys.ADD_OFFSETS_TO_TXN, new AddOffsetsToTxnHandler(transactions, groups),
+        ApiKeys.TXN_OFFSET_COMMIT, new TxnOffsetCommitHandler(groups, cache),
+        ApiKeys.END_TXN, new EndTxnHandler(transactions),
+        ApiKeys.WRITE_TXN_MARKERS, new WriteTxnMarkersHandler(transactions),
+        ApiKeys.DESCRIBE_PRODUCERS, new DescribeProducersHandler(cache),
+        ApiKeys.DESCRIBE_TRANSACTIONS, new DescribeTransactionsHandler(transactions),
+        ApiKeys.LIST_TRANSACTIONS, new ListTransactionsHandler(transactions));
+  }
+}

@@ -1,0 +1,194 @@
+package io.tidelog.net;
+
+import io.tidelog.protocol.Request;
+import io.tidelog.protocol.Responder;
+import io.tidelog.protocol.ResponseEncoder;
+import java.util.concurrent.RejectedExecutionException;
+import java.util.concurrent.atomic.AtomicBoolean;
+import org.apache.kafka.common.errors.ApiException;
+import org.apache.kafka.common.protocol.ApiKeys;
+import org.apache.kafka.common.protocol.ApiMessage;
+import org.apache.kafka.common.protocol.Errors;
+import org.apache.kafka.common.requests.AbstractResponse;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+
+/**
+ * A request from dispatch until its response is written. Any thread may call the methods that
+ * respond; they publish the response by queueing this object on the loop. Everything else belongs
+ * to the loop.
+ */
+final class InFlightRequest implements Responder, Runnable {
+  private static final Logger LOG = LoggerFactory.getLogger(InFlightRequest.class);
+
+  /** What the connection does when this request is first in line. */
+  enum Outcome {
+    SEND,
+    SEND_NOTHING,
+    CLOSE
+  }
+
+  private final Request request;
+  private final Connection connection;
+  private final long startedNanos;
+  private final AtomicBoolean hasResponded = new AtomicBoolean();
+  private Outcome outcome;
+  private ApiMessage body;
+  private boolean completed;
+  private boolean abandoned;
+  private Runnable abandonAction;
+
+  InFlightRequest(Request request, Connection connection, long startedNanos) {
+    this.request = request;
+    this.connection = connection;
+    this.startedNanos = startedNanos;
+  }
+
+  Request request() {
+    return request;
+  }
+
+  boolean isProduce() {
+    return request.apiKey() == ApiKeys.PRODUCE;
+  }
+
+  /** Whether the batches of this produce request can no longer be overtaken by later ones. */
+  boolean hasAppendOrder() {
+    return completed || !request.holdsBuffer() || request.keepsPlace();
+  }
+
+  long startedNanos() {
+    return startedNanos;
+  }
+
+  /** Whether the loop has the response. */
+  boolean isCompleted() {
+    return completed;
+  }
+
+  Outcome outcome() {
+    return outcome;
+  }
+
+  ApiMessage body() {
+    return body;
+  }
+
+  @Override
+  public void complete(ApiMessage response) {
+    if (!respond(Outcome.SEND, response)) {
+      ResponseEncoder.discard(response);
+    }
+  }
+
+  @Override
+  public void fail(Throwable cause) {
+    Throwable error = Errors.maybeUnwrapException(cause);
+    if (!(error instanceof ApiException)) {
+      LOG.error("{} failed with an internal error; returning UNKNOWN_SERVER_ERROR", request, error);
+      error = Errors.UNKNOWN_SERVER_ERROR.exception();
+    }
+    ApiMessage response = errorResponse(error);
+    respond(response == null ? Outcome.CLOSE : Outcome.SEND, response);
+  }
+
+  @Override
+  public void none() {
+    respond(Outcome.SEND_NOTHING, null);
+  }
+
+  @Override
+  public void closeConnection() {
+    respond(Outcome.CLOSE, null);
+  }
+
+  @Override
+  public void whenAbandoned(Runnable action) {
+    abandonAction = action;
+    if (abandoned) {
+      abandon();
+    }
+  }
+
+  /** The handler threw this. */
+  void handlerThrew(Throwable thrown) {
+    if (hasResponded.get()) {
+      LOG.error("The handler of {} failed after it had responded", request, thrown);
+    } else {
+      fail(thrown);
+    }
+  }
+
+  /** Hands the response to the connection, on the loop. */
+  @Override
+  public void run() {
+    completed = true;
+    if (abandoned) {
+      ResponseEncoder.discard(body);
+    } else {
+      connection.completed(this);
+    }
+  }
+
+  /** Replaces a response that could not be encoded with the API's error response. */
+  void replaceUnwritable(RuntimeException cause) {
+    LOG.error(
+        "The response to {} cannot be written; returning UNKNOWN_SERVER_ERROR", request, cause);
+    ResponseEncoder.discard(body);
+    body = errorResponse(Errors.UNKNOWN_SERVER_ERROR.exception());
+    outcome = body == null ? Outcome.CLOSE : Outcome.SEND;
+  }
+
+  /** The connection closed: drops the response, or notifies the handler that still works on it. */
+  void abandon() {
+    abandoned = true;
+    if (completed) {
+      ResponseEncoder.discard(body);
+    } else if (abandonAction != null) {
+      runAbandonAction();
+      request.releaseBuffer();
+    }
+  }
+
+  private void runAbandonAction() {
+    try {
+      abandonAction.run();
+    } catch (RuntimeException e) {
+      LOG.error("Failed to cancel {} after its connection closed", request, e);
+    }
+  }
+
+  private boolean respond(Outcome what, ApiMessage response) {
+    if (!hasResponded.compareAndSet(false, true)) {
+      LOG.error(
+          "The handler of {} responded twice; the second response is dropped",
+          request,
+          new IllegalStateException());
+      return false;
+    }
+    request.releaseBuffer();
+    outcome = what;
+    body = response;
+    if (request.loop().isCurrent()) {
+      run();
+      return true;
+    }
+    try {
+      request.loop().execute(this);
+      return true;
+    } catch (RejectedExecutionException e) {
+      return false;
+    }
+  }
+
+  /** Null if the request has no error response (acks=0), or if building one fails. */
+  private ApiMessage errorResponse(Throwable error) {
+    try {
+      AbstractResponse response = request.body().getErrorResponse(error);
+      return response == null ? null : response.data();
+    } catch (RuntimeException e) {
+      LOG.error("Failed to build an error response for {}", request, e);
+      return null;
+    }
+  }
+}

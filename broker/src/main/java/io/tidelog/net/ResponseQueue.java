@@ -1,0 +1,148 @@
+package io.tidelog.net;
+
+import io.tidelog.net.InFlightRequest.Outcome;
+import io.tidelog.net.PartQueue.Progress;
+import io.tidelog.protocol.EventLoop;
+import java.io.IOException;
+import java.nio.channels.SocketChannel;
+import java.util.ArrayDeque;
+import java.util.Deque;
+import org.apache.kafka.common.protocol.ApiKeys;
+
+/**
+ * The in-flight requests of one connection, in order, and the response bytes that the socket has
+ * not accepted yet. A response is encoded only after all earlier ones were sent.
+ */
+final class ResponseQueue {
+  private final EventLoop loop;
+  private final NetEvents events;
+  private final Outbox outbox;
+  private final Deque<InFlightRequest> requests = new ArrayDeque<>();
+  private int incomplete;
+  private int incompleteProduces;
+  private Progress progress = Progress.DONE;
+  private boolean endsHere;
+
+  ResponseQueue(EventLoop loop, NetEvents events, Outbox outbox) {
+    this.loop = loop;
+    this.events = events;
+    this.outbox = outbox;
+  }
+
+  /** Whether a request of this API may be started now; see the package's documentation. */
+  boolean admits(short apiKey) {
+    if (endsHere || !outbox.isEmpty() || requests.size() >= Connection.MAX_UNSENT) {
+      return false;
+    }
+    boolean onlyProducesWait = incomplete == incompleteProduces;
+    return incomplete == 0
+        || (onlyProducesWait
+            && apiKey == ApiKeys.PRODUCE.id
+            && requests.getLast().hasAppendOrder());
+  }
+
+  void add(InFlightRequest inFlight) {
+    requests.add(inFlight);
+    incomplete++;
+    incompleteProduces += inFlight.isProduce() ? 1 : 0;
+  }
+
+  /** A handler has responded. */
+  void completed(InFlightRequest inFlight) {
+    incomplete--;
+    incompleteProduces -= inFlight.isProduce() ? 1 : 0;
+    endsHere |= inFlight.outcome() == Outcome.CLOSE;
+  }
+
+  /** Whether responses are outstanding, and wait only for appends. */
+  boolean awaitsOnlyAppends() {
+    return !requests.isEmpty() && outbox.isEmpty() && incomplete == incompleteProduces;
+  }
+
+  /** Whether a response closes the connection, so that no later request may start. */
+  boolean endsHere() {
+    return endsHere;
+  }
+
+  /** Whether the connection waits for the client, to send a request or to read a response. */
+  boolean isPeersTurn() {
+    return requests.isEmpty() || !outbox.isEmpty();
+  }
+
+  /** Whether no request is in flight and nothing is left to send. */
+  boolean isEmpty() {
+    return requests.isEmpty() && outbox.isEmpty();
+  }
+
+  /** How the last attempt to send ended. */
+  Progress progress() {
+    return progress;
+  }
+
+  /**
+   * Sends completed responses until none is left or the socket is full.
+   *
+   * @return the number of bytes sent
+   */
+  long send(SocketChannel channel) throws IOException {
+    push(channel);
+    while (outbox.isEmpty() && isNextCompleted()) {
+      outbox.begin();
+      while (isNextCompleted() && !outbox.isBatchFull()) {
+        write(requests.remove());
+      }
+      outbox.end();
+      push(channel);
+    }
+    long sent = outbox.takeSentBytes();
+    if (sent > 0) {
+      events.sent(sent);
+    }
+    return sent;
+  }
+
+  /** The connection is gone: drops everything. */
+  void discard() {
+    outbox.discard();
+    abandonAll();
+  }
+
+  private void push(SocketChannel channel) throws IOException {
+    progress = outbox.send(channel);
+    if (progress != Progress.DONE) {
+      outbox.keep();
+    }
+  }
+
+  private boolean isNextCompleted() {
+    return !requests.isEmpty() && requests.peek().isCompleted();
+  }
+
+  private void write(InFlightRequest inFlight) {
+    if (inFlight.outcome() == Outcome.SEND) {
+      writeBody(inFlight);
+    }
+    if (inFlight.outcome() == Outcome.CLOSE) {
+      endsHere = true;
+      abandonAll();
+    }
+    long elapsedNanos = loop.nanoTime() - inFlight.startedNanos();
+    events.completed(inFlight.request().apiKey(), inFlight.request().version(), elapsedNanos);
+  }
+
+  private void writeBody(InFlightRequest inFlight) {
+    try {
+      outbox.add(inFlight.request(), inFlight.body());
+    } catch (RuntimeException e) {
+      inFlight.replaceUnwritable(e);
+      if (inFlight.outcome() == Outcome.SEND) {
+        outbox.add(inFlight.request(), inFlight.body());
+      }
+    }
+  }
+
+  private void abandonAll() {
+    requests.forEach(InFlightRequest::abandon);
+    requests.clear();
+  }
+}

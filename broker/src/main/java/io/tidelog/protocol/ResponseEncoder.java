@@ -1,0 +1,86 @@
+package io.tidelog.protocol;
+
+import java.nio.ByteBuffer;
+import org.apache.kafka.common.message.FetchResponseData;
+import org.apache.kafka.common.message.ResponseHeaderData;
+import org.apache.kafka.common.protocol.ApiMessage;
+import org.apache.kafka.common.protocol.ByteBufferAccessor;
+import org.apache.kafka.common.protocol.MessageSizeAccumulator;
+import org.apache.kafka.common.protocol.ObjectSerializationCache;
+import org.apache.kafka.common.record.internal.BaseRecords;
+
+/**
+ * Encodes a response as a frame: length, response header and body, at the request's version.
+ * ApiVersions responses always have header version 0, so that any client can read them. Internal:
+ * not part of the released API.
+ */
+public final class ResponseEncoder {
+  private ResponseEncoder() {}
+
+  /**
+   * Writes the frame into the sink. If the body cannot be written at this version, an exception
+   * says so; by then the sink may hold a part of the frame.
+   */
+  public static void encode(Request request, ApiMessage body, ResponseSink sink) {
+    short version = request.version();
+    short headerVersion = request.apiKey().responseHeaderVersion(version);
+    ResponseHeaderData header = new ResponseHeaderData().setCorrelationId(request.correlationId());
+    ObjectSerializationCache cache = new ObjectSerializationCache();
+    MessageSizeAccumulator size = new MessageSizeAccumulator();
+    header.addSize(size, cache, headerVersion);
+    body.addSize(size, cache, version);
+
+    int ownBytes = Integer.BYTES + size.sizeExcludingZeroCopy();
+    ByteBuffer target = sink.reserve(ownBytes);
+    int end = target.position() + ownBytes;
+    target.putInt(size.totalSize());
+    FrameWriter writer = new FrameWriter(target, sink);
+    header.write(writer, cache, headerVersion);
+    body.write(writer, cache, version);
+    int excess = target.position() - writer.copiedBytes - end;
+    if (excess != 0) {
+      throw new IllegalStateException(
+          "The response to " + request + " is " + excess + " bytes larger than its computed size");
+    }
+  }
+
+  /** Releases the file slices of a response that will not be sent. */
+  public static void discard(ApiMessage body) {
+    if (body instanceof FetchResponseData fetch) {
+      fetch
+          .responses()
+          .forEach(topic -> topic.partitions().forEach(partition -> release(partition.records())));
+    }
+  }
+
+  private static void release(BaseRecords records) {
+    if (records instanceof SliceRecords slice) {
+      slice.release();
+    }
+  }
+
+  /** Puts fields into the buffer and hands bytes that exist already on to the sink. */
+  private static final class FrameWriter extends ByteBufferAccessor {
+    private final ResponseSink sink;
+    private int copiedBytes;
+
+    FrameWriter(ByteBuffer target, ResponseSink sink) {
+      super(target);
+      this.sink = sink;
+    }
+
+    @Override
+    public void writeByteBuffer(ByteBuffer bytes) {
+      sink.append(bytes.duplicate());
+    }
+
+    @Override
+    public void writeRecords(BaseRecords records) {
+      if (records instanceof SliceRecords slice) {
+        copiedBytes += sink.append(slice);
+      } else {
+        super.writeRecords(records);
+      }
+    }
+  }
+}
