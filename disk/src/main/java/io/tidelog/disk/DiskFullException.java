@@ -11,6 +11,6 @@ public final class DiskFullException extends IOException {
   private static final long serialVersionUID = 1L;
 
   public DiskFullException(Path file, Throwable cause) {
-    super("no space left on the file system of " + file + "; free some and try again", cause);
+    super("no space left on the file system of " + file + "; free some space and retry", cause);
   }
 }

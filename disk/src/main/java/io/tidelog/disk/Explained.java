@@ -17,7 +17,7 @@ final class Explained {
   private static final List<String> NO_SPACE =
       List.of("no space left", "quota exceeded", "not enough space", "disk is full");
   private static final String DENIED =
-      "permission is denied; let this user read and write the file and its folder";
+      "permission denied; give this user read and write access to the file and its directory";
 
   private Explained() {}
 

@@ -107,7 +107,7 @@ public final class NioDisk implements Disk {
     }
     if (!isDirectory(directory)) {
       throw new NoSuchFileException(
-          directory.toString(), null, "there is no such directory to sync");
+          directory.toString(), null, "cannot sync a directory that does not exist");
     }
     try (DiskFile opened = Explained.call(directory, () -> NioFile.openDirectory(directory))) {
       opened.sync();

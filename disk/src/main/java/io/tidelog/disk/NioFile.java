@@ -196,7 +196,7 @@ final class NioFile implements DiskFile {
   public ByteBuffer map(long position, long sizeBytes) throws IOException {
     if (position + sizeBytes > sizeBytes()) {
       throw new IOException(
-          "%s has %d bytes, a map of %d bytes at %d would pass its end"
+          "%s has %d bytes; cannot map %d bytes at position %d"
               .formatted(path, sizeBytes(), sizeBytes, position));
     }
     ByteBuffer[] mapped = new ByteBuffer[1];

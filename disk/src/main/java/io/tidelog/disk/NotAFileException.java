@@ -26,21 +26,21 @@ public final class NotAFileException extends FileSystemException {
 
   private static NotAFileException insteadOfFile(Path path, String found) {
     return new NotAFileException(
-        path, found, ", expected a file; move it away, and put the file back");
+        path, found, ", expected a file; move it away and restore the file");
   }
 
   /** A file in the place of a directory. */
   public static NotAFileException file(Path path) {
     return new NotAFileException(
-        path, "a file", ", expected a directory; move it away, and put the directory back");
+        path, "a file", ", expected a directory; move it away and restore the directory");
   }
 
   /** A symbolic link that leads nowhere. */
   public static NotAFileException link(Path path) {
     return new NotAFileException(
         path,
-        "a link to something that is not there",
-        "; bring that back, or remove the link and put back what belongs here");
+        "a broken symbolic link",
+        "; restore its target, or replace the link with the original");
   }
 
   /** What is there, with its article. */

@@ -93,6 +93,6 @@ public final class ReadOnlyDisk implements Disk {
   }
 
   private static IllegalStateException refusal(Path path) {
-    return new IllegalStateException(path + " was to be changed, but this is only a look at it");
+    return new IllegalStateException("Cannot modify " + path + ": the disk was opened read-only");
   }
 }

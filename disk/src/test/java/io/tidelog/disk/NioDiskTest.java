@@ -189,7 +189,7 @@ class NioDiskTest {
                       throw bare;
                     }))
         .isInstanceOf(AccessDeniedException.class)
-        .hasMessageContaining("/data/orders-0/7.snapshot: permission is denied; let this user")
+        .hasMessageContaining("/data/orders-0/7.snapshot: permission denied; give this user")
         .hasCause(bare);
   }
 }

@@ -80,7 +80,7 @@ public final class BatchValidator {
       throw new InvalidBatchException(
           Reason.CORRUPT,
           String.format(
-              "CRC of the batch at byte %d is %#010x, its contents give %#010x",
+              "CRC of the batch at byte %d is %#010x, but the computed CRC is %#010x",
               batch.position(), batch.crc(), computed));
     }
   }
@@ -173,9 +173,9 @@ public final class BatchValidator {
       if (rebuilt.unpackedBytes() > limits.memoryBytes()) {
         throw new InvalidBatchException(
             Reason.TOO_LARGE,
-            "the records unpack to more than the "
+            "the records decompress to more than the "
                 + limits.memoryBytes()
-                + " bytes that may be packed anew for the topic's compression");
+                + " bytes that can be recompressed for the topic's compression.type");
       }
     }
   }

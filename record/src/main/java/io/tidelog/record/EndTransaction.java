@@ -25,7 +25,7 @@ public record EndTransaction(int coordinatorEpoch) {
     if (value == null || value.remaining() < VALUE_BYTES) {
       throw new InvalidBatchException(
           Reason.INVALID_RECORD,
-          "end of transaction has "
+          "transaction marker value has "
               + (value == null ? 0 : value.remaining())
               + " bytes, expected 6 or more");
     }
@@ -33,7 +33,7 @@ public record EndTransaction(int coordinatorEpoch) {
     if (version < 0) {
       throw new InvalidBatchException(
           Reason.INVALID_RECORD,
-          "end of transaction version is " + version + ", expected 0 or more");
+          "transaction marker version is " + version + ", expected 0 or more");
     }
     return new EndTransaction(value.getInt(value.position() + COORDINATOR_EPOCH_AT));
   }

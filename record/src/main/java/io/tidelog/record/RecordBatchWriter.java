@@ -213,7 +213,7 @@ public final class RecordBatchWriter {
     long delta = offset - baseOffset;
     if (delta < 0 || delta > Integer.MAX_VALUE) {
       throw new IllegalArgumentException(
-          "offset " + offset + " is out of reach of the base offset " + baseOffset);
+          "offset " + offset + " is too far from the base offset " + baseOffset);
     }
     return (int) delta;
   }
@@ -232,7 +232,7 @@ public final class RecordBatchWriter {
     long bound = RecordBatch.HEADER_BYTES + packer.maxPackedBytes(plain.remaining());
     if (bound > Integer.MAX_VALUE) {
       throw new InvalidBatchException(
-          Reason.TOO_LARGE, "the batch may pack to " + bound + " bytes, more than 2^31-1");
+          Reason.TOO_LARGE, "the compressed batch could take " + bound + " bytes, more than 2^31-1");
     }
     packed = RecordEncoder.cleared(packed, (int) bound);
     packed.position(RecordBatch.HEADER_BYTES);

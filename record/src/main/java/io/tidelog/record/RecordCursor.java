@@ -222,7 +222,7 @@ public final class RecordCursor {
     valueStart = HeaderCursor.skip(bytes, valueSize, "value");
     readHeaders();
     if (bytes.hasRemaining()) {
-      throw malformed("length is " + bytes.remaining() + " more than its fields take");
+      throw malformed("length is " + bytes.remaining() + " bytes more than its fields need");
     }
     bytes.limit(windowEnd);
   }
@@ -246,7 +246,7 @@ public final class RecordCursor {
 
   private void finish() {
     if (recordCount > 0 && !window.isAtEnd()) {
-      throw malformed("data are left after the last of " + recordCount + " records");
+      throw malformed("extra bytes follow the last of " + recordCount + " records");
     }
   }
 

@@ -76,7 +76,7 @@ public final class RecordFields {
       payload("header " + header + " value");
     }
     if (found == null) {
-      throw malformed("its fields end before its length does");
+      throw malformed("its fields are shorter than its length");
     }
   }
 

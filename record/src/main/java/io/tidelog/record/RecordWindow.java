@@ -71,7 +71,7 @@ final class RecordWindow {
     }
     if (own.capacity() == LARGEST_BYTES) {
       throw new InvalidBatchException(
-          Reason.TOO_LARGE, "a record has more than the " + LARGEST_BYTES + " bytes of a buffer");
+          Reason.TOO_LARGE, "a record has more than the " + LARGEST_BYTES + " bytes that a buffer can hold");
     }
     int doubledBytes = (int) Math.min(2L * own.capacity(), LARGEST_BYTES);
     own = ByteBuffer.allocateDirect(doubledBytes).put(own);
@@ -84,7 +84,7 @@ final class RecordWindow {
     if (unpackedBytes > maxUnpackedBytes) {
       throw new InvalidBatchException(
           Reason.TOO_LARGE,
-          "the records unpack to more than "
+          "the records decompress to more than "
               + maxUnpackedBytes
               + " bytes; send smaller batches or raise the limit");
     }

@@ -42,7 +42,7 @@ class RecordBatchWriterTest {
         .hasMessage("offset 10 is not after the last one, 10");
     assertThatThrownBy(
             () -> writer.appendAt(11 + (long) Integer.MAX_VALUE, 0, null, null, List.of()))
-        .hasMessageContaining("out of reach of the base offset 10");
+        .hasMessageContaining("too far from the base offset 10");
     assertThatThrownBy(() -> writer.finishAt(9)).isInstanceOf(IllegalArgumentException.class);
     writer.appendAt(10 + (long) Integer.MAX_VALUE, 0, null, null, List.of());
     assertThat(writer.finish().lastOffsetDelta()).isEqualTo(Integer.MAX_VALUE);
@@ -108,11 +108,11 @@ class RecordBatchWriterTest {
 
   @Test
   void levels_that_a_codec_does_not_have_are_refused() {
-    assertThatThrownBy(() -> new Packing(Compression.GZIP, 10)).hasMessage("GZIP has no level 10");
-    assertThatThrownBy(() -> new Packing(Compression.GZIP, 0)).hasMessage("GZIP has no level 0");
-    assertThatThrownBy(() -> new Packing(Compression.LZ4, 18)).hasMessage("LZ4 has no level 18");
-    assertThatThrownBy(() -> new Packing(Compression.ZSTD, 23)).hasMessage("ZSTD has no level 23");
+    assertThatThrownBy(() -> new Packing(Compression.GZIP, 10)).hasMessage("GZIP does not support compression level 10");
+    assertThatThrownBy(() -> new Packing(Compression.GZIP, 0)).hasMessage("GZIP does not support compression level 0");
+    assertThatThrownBy(() -> new Packing(Compression.LZ4, 18)).hasMessage("LZ4 does not support compression level 18");
+    assertThatThrownBy(() -> new Packing(Compression.ZSTD, 23)).hasMessage("ZSTD does not support compression level 23");
     assertThatThrownBy(() -> new Packing(Compression.SNAPPY, 1))
-        .hasMessage("SNAPPY has no level 1");
+        .hasMessage("SNAPPY does not support compression level 1");
   }
 }

@@ -39,7 +39,7 @@ class RecordCursorTest {
     "000000 20 01 00 00,         key length is 16",
     "000000 01 05 00 00,         'value length is -3, expected -1 or more'",
     "000000 01 feffffff0f 00,    value length is 2147483647",
-    "000000 01 01 00 00,         length is 1 more than its fields take",
+    "000000 01 01 00 00,         length is 1 bytes more than its fields need",
     "00ffff ff ff ff ff ff ff ff ff ff 01 00 01 01 00, varlong has more than 10 bytes",
     "0000ff ff ff ff ff 01 01 01 00, varint has more than 5 bytes",
     "000000 01 01 80,            data ends within a varint"
@@ -64,7 +64,7 @@ class RecordCursorTest {
     "0a0000000101, 'length is 5, expected 6 or more'",
     "01000000010100, 'length is -1, expected 6 or more'",
     "ffffffffff01, varint has more than 5 bytes",
-    "0c00000001010000, data are left after the last of 1 records"
+    "0c00000001010000, extra bytes follow the last of 1 records"
   })
   void a_record_length_that_does_not_fit_is_named(String records, String fault) {
     ByteBuffer batch = batchOf(new byte[][] {HexFormat.of().parseHex(records)});

@@ -26,7 +26,7 @@ class UnpackLimitsTest {
     ByteBuffer bomb = bomb(compression, HUGE_BYTES / (16 << 10), 16 << 10);
     InvalidBatchException thrown = refused(bomb, new UnpackLimits(MIB, 4 * MIB));
     assertThat(thrown.reason()).isEqualTo(Reason.TOO_LARGE);
-    assertThat(thrown).hasMessageContaining("unpack to more than 4194304 bytes");
+    assertThat(thrown).hasMessageContaining("decompress to more than 4194304 bytes");
   }
 
   @ParameterizedTest
@@ -90,7 +90,7 @@ class UnpackLimitsTest {
       BatchValidator validator = new BatchValidator(codecs);
       long before = directBytes();
       assertThatThrownBy(() -> validator.validate(bomb, Origin.CLIENT, rules, Samples.NOW))
-          .hasMessageContaining("more than the 1048576 bytes that may be packed anew");
+          .hasMessageContaining("more than the 1048576 bytes that can be recompressed");
       assertThat(directBytes() - before).isLessThan(8 * MIB);
     }
   }

@@ -37,7 +37,7 @@ final class VerdictsAgree {
      * Kafka refuses this only if the claimed time is out of the topic's range or the topic has
      * append time.
      */
-    APPEND_TIME_FROM_CLIENT("timestamp type is append time"),
+    APPEND_TIME_FROM_CLIENT("timestamp type is LogAppendTime"),
     /** Kafka stores it, as part of a transaction that cannot end. */
     TRANSACTION_WITHOUT_PRODUCER("transactional but has no producer id"),
     /**

@@ -57,7 +57,7 @@ public final class LeaderEpochCheckpoint {
   }
 
   private static final class EntryFormat implements CheckpointLines.Format<EpochEntry> {
-    private static final String ADVICE = "Its epochs are found again in the batches at each start.";
+    private static final String ADVICE = "Startup rebuilds the leader epochs from the batches.";
 
     @Override
     public void append(StringBuilder line, EpochEntry entry) {

@@ -62,7 +62,7 @@ public final class LostOffsets {
 
     @Override
     public String advice() {
-      return "Move it away: a check then tells of all offsets that are missing.";
+      return "Move the file away; `tidelog verify` then reports every missing offset.";
     }
   }
 }

@@ -9,7 +9,7 @@ package io.tidelog.checkpoint;
 public record LostRange(long start, long end) {
   public LostRange {
     if (start < 0 || end <= start) {
-      throw new IllegalArgumentException("no offsets lie from " + start + " to " + end);
+      throw new IllegalArgumentException("Invalid offset range: " + start + " to " + end);
     }
   }
 }

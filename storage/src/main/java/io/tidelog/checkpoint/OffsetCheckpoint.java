@@ -123,7 +123,7 @@ public final class OffsetCheckpoint {
 
     @Override
     public String advice() {
-      return "Restore it, or move it away: its offsets are then found from the segments.";
+      return "Restore the file, or move it away so that startup derives the offsets from the segments.";
     }
   }
 }

@@ -46,7 +46,7 @@ public final class PartitionMetadata {
       return Optional.empty();
     }
     field(lines, 1, VERSION, "version: 0");
-    return Optional.of(topicId(field(lines, 2, TOPIC_ID, "topic_id: and an id").group(1)));
+    return Optional.of(topicId(field(lines, 2, TOPIC_ID, "topic_id: <id>").group(1)));
   }
 
   private TopicId topicId(String text) throws MalformedFileException {
@@ -78,7 +78,7 @@ public final class PartitionMetadata {
         line,
         found,
         expected,
-        "Restore it; without it nobody can tell which topic the folder belongs to.");
+        "Restore the file: it identifies the topic that owns this directory.");
   }
 
   /** Replaces the file, durably. */

@@ -80,7 +80,7 @@ public final class StateFile {
           1,
           sizeBytes + " bytes",
           "at most " + maxBytes,
-          "This is no such file; restore it.");
+          "The file is too large to be valid; restore it.");
     }
   }
 
@@ -88,7 +88,7 @@ public final class StateFile {
   public void replace(ByteBuffer contents) throws IOException {
     if (contents.remaining() > maxBytes) {
       throw new IllegalArgumentException(
-          "%s may have %d bytes, not %d".formatted(file, maxBytes, contents.remaining()));
+          "%s is limited to %d bytes, but the new contents have %d".formatted(file, maxBytes, contents.remaining()));
     }
     Path temporary = file.resolveSibling(file.getFileName() + TEMPORARY_SUFFIX);
     if (disk.exists(temporary)) {

@@ -51,7 +51,7 @@ public record TopicId(long high, long low) {
   public static TopicId parse(String text) {
     if (!TEXT.matcher(text).matches()) {
       throw new IllegalArgumentException(
-          "an id has 22 characters of URL-safe base64, this is \"" + text + "\"");
+          "an id must be 22 characters of URL-safe base64, found \"" + text + "\"");
     }
     ByteBuffer bytes = ByteBuffer.wrap(Base64.getUrlDecoder().decode(text));
     return new TopicId(bytes.getLong(), bytes.getLong());

@@ -34,7 +34,7 @@ public record TopicPartition(String topic, int partition) implements Comparable<
     }
     if (name.length() > MAX_TOPIC_CHARS) {
       return Optional.of(
-          "a topic name has at most %d characters, this one has %d"
+          "a topic name may have at most %d characters, but this one has %d"
               .formatted(MAX_TOPIC_CHARS, name.length()));
     }
     if (name.equals(".") || name.equals("..")) {

@@ -115,7 +115,7 @@ final class LogReader {
           name
               + " has no batch with offset "
               + request.offset
-              + " though it ends at "
+              + ", although its end offset is "
               + view.end());
     }
     if (view.publishedBytes(index) == 0) {

@@ -310,7 +310,7 @@ public final class LogSettings {
       return parse.apply(values.get(name).trim());
     } catch (IllegalArgumentException unknown) {
       throw new IllegalArgumentException(
-          name + " is \"" + values.get(name) + "\", which is not one of its values", unknown);
+          name + " is \"" + values.get(name) + "\", which is not a valid value", unknown);
     }
   }
 
@@ -323,7 +323,7 @@ public final class LogSettings {
     }
     if (!allowed.containsAll(found)) {
       throw new IllegalArgumentException(
-          name + " is \"" + values.get(name) + "\", expected some of " + allowed);
+          name + " is \"" + values.get(name) + "\", expected a comma-separated list of " + allowed);
     }
     return found;
   }

@@ -80,7 +80,7 @@ public final class LogSlice {
       try {
         held.unpin();
       } catch (IOException e) {
-        throw new UncheckedIOException("closing a segment file after its last reader", e);
+        throw new UncheckedIOException("Could not close a segment file", e);
       }
     }
   }

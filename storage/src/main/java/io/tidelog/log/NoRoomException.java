@@ -11,7 +11,7 @@ public final class NoRoomException extends IOException {
   private static final long serialVersionUID = 1L;
 
   public NoRoomException(Path directory, String reason) {
-    super("nothing is appended in " + directory + " for now: " + reason);
+    super("Not enough free disk space in " + directory + ": " + reason);
   }
 
   /** It is thrown for each request that comes meanwhile, always from the same place. */

@@ -5,6 +5,6 @@ public final class OffsetOutOfRangeException extends RuntimeException {
   private static final long serialVersionUID = 1L;
 
   public OffsetOutOfRangeException(String log, long offset, long start, long bound) {
-    super(log + " has offsets " + start + " to " + bound + ", not " + offset);
+    super("%s: offset %d is out of range (%d to %d)".formatted(log, offset, start, bound));
   }
 }

@@ -10,6 +10,6 @@ final class SyncFailedException extends IOException {
   private static final long serialVersionUID = 1L;
 
   SyncFailedException(IOException cause) {
-    super("a sync failed: " + cause.getMessage(), cause);
+    super("fsync failed: " + cause.getMessage(), cause);
   }
 }

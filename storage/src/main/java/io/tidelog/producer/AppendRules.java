@@ -27,7 +27,7 @@ final class AppendRules {
         Reason.INVALID_PRODUCER_EPOCH,
         producerId,
         epoch,
-        "a newer instance of this producer has written with epoch " + state.epoch());
+        "fenced by a newer producer with epoch " + state.epoch());
   }
 
   /** A transaction is opened only by a batch whose guard still stands. */
@@ -38,8 +38,7 @@ final class AppendRules {
       throw refused(
           Reason.INVALID_TXN_STATE,
           batch,
-          "no transaction of this producer is open here, and the batch comes without a verification"
-              + " that still stands");
+          "no transaction is open in this partition, and the coordinator has not verified a new one");
     }
   }
 
@@ -54,8 +53,8 @@ final class AppendRules {
       throw refused(
           Reason.OUT_OF_ORDER_SEQUENCE,
           batch,
-          "found sequence %d, expected %d, the next one%s"
-              .formatted(batch.baseSequence(), expected, sameEpoch ? "" : ", as the epoch is new"));
+          "found sequence %d, expected %d%s"
+              .formatted(batch.baseSequence(), expected, sameEpoch ? "" : " for a new epoch"));
     }
   }
 
@@ -68,7 +67,7 @@ final class AppendRules {
       throw refused(
           Reason.OUT_OF_ORDER_SEQUENCE,
           batch,
-          "found sequence %d, expected %d, with which the transaction begins"
+          "found sequence %d, expected %d for the first batch of the transaction"
               .formatted(batch.baseSequence(), first));
     }
   }
@@ -79,8 +78,7 @@ final class AppendRules {
       throw refused(
           Reason.INVALID_TXN_STATE,
           batch,
-          "found a batch outside of a transaction, expected one in the transaction that is open"
-              + " since offset "
+          "the batch is not transactional, but a transaction is open since offset "
               + state.transactionStart().getAsLong());
     }
   }
@@ -99,7 +97,7 @@ final class AppendRules {
           Reason.TRANSACTION_COORDINATOR_FENCED,
           marker.producerId(),
           marker.epoch(),
-          "found a marker of the transaction coordinator with epoch %d, one with epoch %d has written"
+          "coordinator epoch %d of the marker is fenced by coordinator epoch %d"
               .formatted(marker.coordinatorEpoch(), state.coordinatorEpoch()));
     }
   }

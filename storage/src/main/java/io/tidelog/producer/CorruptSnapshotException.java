@@ -9,7 +9,7 @@ public final class CorruptSnapshotException extends IOException {
 
   CorruptSnapshotException(Path file, int position, String found, String expected) {
     super(
-        "%s at byte %d: found %s, expected %s. Delete it; it is then rebuilt from the batches."
+        "%s at byte %d: found %s, expected %s. The snapshot can be deleted; startup rebuilds it from the log."
             .formatted(file, position, found, expected));
   }
 }

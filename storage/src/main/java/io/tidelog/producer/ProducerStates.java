@@ -141,7 +141,7 @@ public final class ProducerStates {
     }
     if (batch.isControl()) {
       throw new IllegalArgumentException(
-          "the control batch at offset " + batch.baseOffset() + " is one for endTransaction");
+          "the control batch at offset " + batch.baseOffset() + " must be passed to endTransaction");
     }
     ProducerState state = producers.computeIfAbsent(batch.producerId(), ProducerState::new);
     if (ActiveProducer.isCommittedByEpoch(

@@ -100,7 +100,7 @@ class TransactionsTest {
   void a_batch_that_opens_a_transaction_needs_a_guard_and_later_ones_do_not() throws IOException {
     assertRefused(
         Reason.INVALID_TXN_STATE,
-        "without a verification",
+        "has not verified",
         () -> append(FIRST, 0, TransactionGuard.NONE));
     append(FIRST, 0, log.guardTransaction(firstOf(FIRST)).orElseThrow());
     assertThat(log.guardTransaction(firstOf(FIRST))).isEmpty();
@@ -108,7 +108,7 @@ class TransactionsTest {
     end(FIRST, Outcome.COMMIT);
     assertRefused(
         Reason.INVALID_TXN_STATE,
-        "without a verification",
+        "has not verified",
         () -> append(FIRST, 2, TransactionGuard.NONE));
   }
 
@@ -116,10 +116,10 @@ class TransactionsTest {
   void a_marker_makes_a_guard_void() throws IOException {
     TransactionGuard guard = log.guardTransaction(firstOf(FIRST)).orElseThrow();
     end(FIRST, Outcome.ABORT);
-    assertRefused(Reason.INVALID_TXN_STATE, "still stands", () -> append(FIRST, 0, guard));
+    assertRefused(Reason.INVALID_TXN_STATE, "has not verified", () -> append(FIRST, 0, guard));
     TransactionGuard other = log.guardTransaction(firstOf(SECOND)).orElseThrow();
     assertThat(log.guardTransaction(firstOf(FIRST))).isPresent();
-    assertRefused(Reason.INVALID_TXN_STATE, "still stands", () -> append(FIRST, 0, other));
+    assertRefused(Reason.INVALID_TXN_STATE, "has not verified", () -> append(FIRST, 0, other));
   }
 
   @Test
@@ -142,7 +142,7 @@ class TransactionsTest {
     TransactionGuard guard = log.guardTransaction(firstOf(FIRST)).orElseThrow();
     lab.clock.advanceMs(24 * 60 * 60 * 1000L);
     log.expireProducers();
-    assertRefused(Reason.INVALID_TXN_STATE, "still stands", () -> append(FIRST, 0, guard));
+    assertRefused(Reason.INVALID_TXN_STATE, "has not verified", () -> append(FIRST, 0, guard));
   }
 
   @Test
@@ -152,7 +152,7 @@ class TransactionsTest {
     for (int i = 0; i < 8_191; i++) {
       assertThat(log.guardTransaction(firstOf(new Producer(1_000_000 + i, (short) 0)))).isPresent();
     }
-    assertRefused(Reason.INVALID_TXN_STATE, "still stands", () -> append(FIRST, 0, first));
+    assertRefused(Reason.INVALID_TXN_STATE, "has not verified", () -> append(FIRST, 0, first));
     append(SECOND, 0, second);
     assertThat(log.view().end()).isEqualTo(1);
   }
@@ -174,7 +174,7 @@ class TransactionsTest {
     ByteBuffer offsets = batch(FIRST, 5);
     assertRefused(
         Reason.INVALID_TXN_STATE,
-        "without a verification",
+        "has not verified",
         () -> log.append(offsets, 0, AppendSource.COORDINATOR));
     TransactionGuard guard = log.guardTransaction(firstOf(FIRST)).orElseThrow();
     assertThat(log.append(offsets, 0, AppendSource.COORDINATOR, guard).baseOffset()).isZero();
@@ -188,7 +188,7 @@ class TransactionsTest {
     end(FIRST, Outcome.COMMIT);
     assertRefused(
         Reason.TRANSACTION_COORDINATOR_FENCED,
-        "coordinator with epoch 6",
+        "coordinator epoch 6 of the marker",
         () -> log.appendMarker(marker(FIRST, 6, Outcome.ABORT), 0));
     assertRefused(
         Reason.INVALID_PRODUCER_EPOCH, "epoch 4", () -> log.guardTransaction(firstOf(older)));

@@ -77,7 +77,7 @@ final class GzipUnpacker implements Unpacker, NativeState {
       openNextMember();
     } else {
       throw Damage.of(
-          "gzip", inflater.needsDictionary() ? "a dictionary is needed" : "they are cut");
+          "gzip", inflater.needsDictionary() ? "a dictionary is needed" : "the stream is truncated");
     }
   }
 
@@ -98,7 +98,7 @@ final class GzipUnpacker implements Unpacker, NativeState {
     require(HEADER_BYTES);
     int flags = in.get(start + FLAGS_AT);
     if (in.getShort(start) != MAGIC || in.get(start + METHOD_AT) != DEFLATE) {
-      throw Damage.of("gzip", "the header is wrong");
+      throw Damage.of("gzip", "the header is invalid");
     }
     in.position(start + HEADER_BYTES);
     if ((flags & EXTRA_FLAG) != 0) {
@@ -132,20 +132,20 @@ final class GzipUnpacker implements Unpacker, NativeState {
     crc.reset();
     crc.update(in.slice(start, in.position() - start));
     if (in.getShort() != (short) crc.getValue()) {
-      throw Damage.of("gzip", "CRC of the header does not fit");
+      throw Damage.of("gzip", "CRC of the header does not match");
     }
   }
 
   private void checkTrailer() {
     require(TRAILER_BYTES);
     if (in.getInt() != (int) crc.getValue() || in.getInt() != (int) inflater.getBytesWritten()) {
-      throw Damage.of("gzip", "CRC or length of the contents does not fit");
+      throw Damage.of("gzip", "CRC or length of the contents does not match");
     }
   }
 
   private void require(int count) {
     if (in.remaining() < count) {
-      throw Damage.of("gzip", "they are cut");
+      throw Damage.of("gzip", "the stream is truncated");
     }
   }
 }

@@ -51,7 +51,7 @@ public final class KafkaCodecs implements Codecs {
 
   private static Unpacker openUnpacker(Compression compression) {
     return switch (compression) {
-      case NONE -> throw new IllegalArgumentException("no compression, nothing to unpack");
+      case NONE -> throw new IllegalArgumentException("compression type none has no decompressor");
       case GZIP -> new GzipUnpacker();
       case SNAPPY -> new SnappyUnpacker();
       case LZ4 -> new Lz4Unpacker();
@@ -61,7 +61,7 @@ public final class KafkaCodecs implements Codecs {
 
   private static Packer openPacker(Packing packing) {
     return switch (packing.compression()) {
-      case NONE -> throw new IllegalArgumentException("no compression, nothing to pack");
+      case NONE -> throw new IllegalArgumentException("compression type none has no compressor");
       case GZIP -> new GzipPacker(packing.level());
       case SNAPPY -> new SnappyPacker();
       case LZ4 -> new Lz4Packer(packing.level());

@@ -68,7 +68,7 @@ final class Lz4Unpacker extends BlockUnpacker {
     require(hashed + 1);
     in.position(start + hashed);
     if (in.get() != (byte) (hash.hash(in, start, hashed, 0) >>> Byte.SIZE)) {
-      throw Damage.of("lz4", "checksum of the frame's header does not fit");
+      throw Damage.of("lz4", "checksum of the frame's header does not match");
     }
   }
 
@@ -92,7 +92,7 @@ final class Lz4Unpacker extends BlockUnpacker {
     int start = in.position();
     in.position(start + length);
     if (has(BLOCK_CHECKSUM_FLAG) && in.getInt() != hash.hash(in, start, length, 0)) {
-      throw Damage.of("lz4", "checksum of a block does not fit");
+      throw Damage.of("lz4", "checksum of a block does not match");
     }
     return (lengthField & STORED_BIT) != 0 ? in.slice(start, length) : unpack(start, length);
   }
@@ -108,7 +108,7 @@ final class Lz4Unpacker extends BlockUnpacker {
       throw Damage.of(
           "lz4",
           String.format(
-              "flags %#04x and block size %#04x are not those of independent blocks, version 1",
+              "flags %#04x and block size %#04x are not supported; expected version 1 with independent blocks",
               flags, blockSize));
     }
     maxBlockBytes = 1 << (2 * blockSizeCode + 8);
@@ -137,7 +137,7 @@ final class Lz4Unpacker extends BlockUnpacker {
 
   private void require(int count) {
     if (in.remaining() < count) {
-      throw Damage.of("lz4", "the frame is cut");
+      throw Damage.of("lz4", "the frame is truncated");
     }
   }
 }

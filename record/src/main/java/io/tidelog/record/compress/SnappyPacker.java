@@ -37,7 +37,7 @@ final class SnappyPacker implements Packer {
     try {
       return Snappy.compress(block, room);
     } catch (IOException e) {
-      throw new UncheckedIOException("snappy cannot pack a block", e);
+      throw new UncheckedIOException("snappy cannot compress a block", e);
     }
   }
 }

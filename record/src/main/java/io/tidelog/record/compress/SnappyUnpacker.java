@@ -41,7 +41,7 @@ final class SnappyUnpacker extends BlockUnpacker {
     in = input.directViewOf(packed);
     isRaw = in.remaining() < HEADER_BYTES || in.getLong(in.position()) != MAGIC;
     if (!in.hasRemaining()) {
-      throw Damage.of("snappy", "there are none");
+      throw Damage.of("snappy", "the input is empty");
     }
     if (!isRaw) {
       in.position(in.position() + HEADER_BYTES);
@@ -72,7 +72,7 @@ final class SnappyUnpacker extends BlockUnpacker {
     if (in.limit() - start < HEADER_BYTES
         || in.getLong(start) != MAGIC
         || in.getInt(start + Long.BYTES) < VERSION) {
-      throw Damage.of("snappy", "a header between blocks is cut or wrong");
+      throw Damage.of("snappy", "a header between blocks is truncated or invalid");
     }
     in.position(start + HEADER_BYTES);
   }
@@ -84,7 +84,7 @@ final class SnappyUnpacker extends BlockUnpacker {
       int unpackedBytes = Snappy.uncompressedLength(block);
       if (unpackedBytes < 0 || unpackedBytes > (long) MOST_GROWTH * length) {
         throw Damage.of(
-            "snappy", "a block of " + length + " bytes claims to unpack to " + unpackedBytes);
+            "snappy", "a block of " + length + " bytes claims to decompress to " + unpackedBytes);
       }
       ByteBuffer unpacked = output.ofBytes(unpackedBytes);
       Snappy.uncompress(block, unpacked);

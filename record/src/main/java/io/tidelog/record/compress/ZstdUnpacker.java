@@ -66,11 +66,11 @@ final class ZstdUnpacker implements Unpacker, NativeState {
     owedBytes -= target.position() - targetBefore;
     // zstd does not compare after an empty last block, unless the target has room for all at once.
     if (!isWithinFrame && hasSize && owedBytes != 0) {
-      throw Damage.of("zstd", "the frame has another size than its header says");
+      throw Damage.of("zstd", "the frame size does not match its header");
     }
     boolean stuck = target.position() == targetBefore && in.position() == inBefore;
     if (stuck && isWithinFrame) {
-      throw Damage.of("zstd", "the frame is cut");
+      throw Damage.of("zstd", "the frame is truncated");
     }
   }
 }

@@ -54,7 +54,7 @@ class FrameVariantsTest {
   @Test
   void a_snappy_block_that_claims_too_much_is_refused_unheard() {
     byte[] claim = {-1, -1, -1, -1, 7, 0, 0, 0, 0, 0};
-    refused(Compression.SNAPPY, claim, "claims to unpack to 2147483647");
+    refused(Compression.SNAPPY, claim, "claims to decompress to 2147483647");
     byte[] more = {-1, -1, -1, -1, 15, 0, 0, 0, 0, 0};
     refused(Compression.SNAPPY, more, "snappy data: ");
   }
@@ -107,7 +107,7 @@ class FrameVariantsTest {
     bothRead(Compression.LZ4, full, DATA);
     byte[] wrongBlock = full.clone();
     wrongBlock[100] ^= 1;
-    refused(Compression.LZ4, wrongBlock, "checksum of a block does not fit");
+    refused(Compression.LZ4, wrongBlock, "checksum of a block does not match");
   }
 
   @Test
@@ -134,7 +134,7 @@ class FrameVariantsTest {
     frame[4] = descriptor[0];
     frame[5] = descriptor[1];
     frame[6] = (byte) (hash >> 8);
-    refused(Compression.LZ4, frame, "not those of independent blocks, version 1");
+    refused(Compression.LZ4, frame, "expected version 1 with independent blocks");
     assertThatThrownBy(() -> Frames.unpackByKafka(Compression.LZ4, frame));
   }
 
@@ -142,7 +142,7 @@ class FrameVariantsTest {
   void an_lz4_header_that_does_not_fit_its_checksum_is_refused() {
     byte[] frame = Frames.pack(codecs, Packing.of(Compression.LZ4), DATA);
     frame[6] ^= 1;
-    refused(Compression.LZ4, frame, "checksum of the frame's header does not fit");
+    refused(Compression.LZ4, frame, "checksum of the frame's header does not match");
     frame[0] ^= 1;
     refused(Compression.LZ4, frame, "magic is 0x184d2205, expected 0x184d2204");
   }

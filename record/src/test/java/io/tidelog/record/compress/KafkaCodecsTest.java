@@ -97,7 +97,7 @@ class KafkaCodecsTest {
     } catch (InvalidBatchException e) {
       assertThat(e.reason()).isEqualTo(InvalidBatchException.Reason.INVALID_RECORD);
       assertThat(e).hasMessageStartingWith(compression.name().toLowerCase(Locale.ROOT) + " data: ");
-      if (!e.getMessage().contains("claims to unpack")) { // Kafka would allocate that
+      if (!e.getMessage().contains("claims to decompress")) { // Kafka would allocate that
         assertThatThrownBy(() -> Frames.unpackByKafka(compression, packed), e.getMessage());
       }
       return;
