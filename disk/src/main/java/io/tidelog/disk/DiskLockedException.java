@@ -9,6 +9,7 @@ public final class DiskLockedException extends IOException {
 
   public DiskLockedException(Path file) {
     super(
-        file + " is locked by another process or by another open store in this process; stop it first");
+        file
+            + " is locked by another process or by another open store in this process; stop it first");
   }
 }

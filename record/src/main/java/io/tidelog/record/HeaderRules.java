@@ -23,7 +23,8 @@ final class HeaderRules {
     checkCounts(batch);
     if (batch.timestampType() == TimestampType.LOG_APPEND_TIME) {
       throw new InvalidBatchException(
-          Reason.INVALID_TIMESTAMP, "timestamp type is LogAppendTime, which only the broker may set");
+          Reason.INVALID_TIMESTAMP,
+          "timestamp type is LogAppendTime, which only the broker may set");
     }
     if (batch.isTransactional() && !batch.hasProducerId()) {
       throw invalid("the batch is transactional but has no producer id");

@@ -20,7 +20,8 @@ public record Packing(Compression compression, int level) {
    */
   public Packing {
     if (!hasLevel(compression, level)) {
-      throw new IllegalArgumentException(compression + " does not support compression level " + level);
+      throw new IllegalArgumentException(
+          compression + " does not support compression level " + level);
     }
   }
 

@@ -22,7 +22,9 @@ final class ProducedBatch {
     if (sizeBytes == 0) {
       throw new InvalidBatchException(
           Reason.INVALID_RECORD,
-          "the " + produced.remaining() + " bytes for this partition do not contain a complete batch");
+          "the "
+              + produced.remaining()
+              + " bytes for this partition do not contain a complete batch");
     }
     byte magic = produced.get(start + RecordBatch.MAGIC_AT);
     if (magic != RecordBatch.MAGIC) {

@@ -232,7 +232,8 @@ public final class RecordBatchWriter {
     long bound = RecordBatch.HEADER_BYTES + packer.maxPackedBytes(plain.remaining());
     if (bound > Integer.MAX_VALUE) {
       throw new InvalidBatchException(
-          Reason.TOO_LARGE, "the compressed batch could take " + bound + " bytes, more than 2^31-1");
+          Reason.TOO_LARGE,
+          "the compressed batch could take " + bound + " bytes, more than 2^31-1");
     }
     packed = RecordEncoder.cleared(packed, (int) bound);
     packed.position(RecordBatch.HEADER_BYTES);

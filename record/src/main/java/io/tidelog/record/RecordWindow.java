@@ -71,7 +71,8 @@ final class RecordWindow {
     }
     if (own.capacity() == LARGEST_BYTES) {
       throw new InvalidBatchException(
-          Reason.TOO_LARGE, "a record has more than the " + LARGEST_BYTES + " bytes that a buffer can hold");
+          Reason.TOO_LARGE,
+          "a record has more than the " + LARGEST_BYTES + " bytes that a buffer can hold");
     }
     int doubledBytes = (int) Math.min(2L * own.capacity(), LARGEST_BYTES);
     own = ByteBuffer.allocateDirect(doubledBytes).put(own);

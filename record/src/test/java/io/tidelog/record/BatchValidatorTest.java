@@ -213,7 +213,8 @@ class BatchValidatorTest {
     refused(two.duplicate(), Reason.INVALID_RECORD, "more than one batch");
     assertThat(validate(two.duplicate().limit(2 * size - 1), BatchRules.DEFAULT).recordCount())
         .isEqualTo(6);
-    refused(batch.duplicate().limit(size - 1), Reason.INVALID_RECORD, "not contain a complete batch");
+    refused(
+        batch.duplicate().limit(size - 1), Reason.INVALID_RECORD, "not contain a complete batch");
     refused(batch.duplicate().limit(0), Reason.INVALID_RECORD, "not contain a complete batch");
   }
 

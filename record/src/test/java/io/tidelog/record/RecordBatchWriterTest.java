@@ -108,10 +108,14 @@ class RecordBatchWriterTest {
 
   @Test
   void levels_that_a_codec_does_not_have_are_refused() {
-    assertThatThrownBy(() -> new Packing(Compression.GZIP, 10)).hasMessage("GZIP does not support compression level 10");
-    assertThatThrownBy(() -> new Packing(Compression.GZIP, 0)).hasMessage("GZIP does not support compression level 0");
-    assertThatThrownBy(() -> new Packing(Compression.LZ4, 18)).hasMessage("LZ4 does not support compression level 18");
-    assertThatThrownBy(() -> new Packing(Compression.ZSTD, 23)).hasMessage("ZSTD does not support compression level 23");
+    assertThatThrownBy(() -> new Packing(Compression.GZIP, 10))
+        .hasMessage("GZIP does not support compression level 10");
+    assertThatThrownBy(() -> new Packing(Compression.GZIP, 0))
+        .hasMessage("GZIP does not support compression level 0");
+    assertThatThrownBy(() -> new Packing(Compression.LZ4, 18))
+        .hasMessage("LZ4 does not support compression level 18");
+    assertThatThrownBy(() -> new Packing(Compression.ZSTD, 23))
+        .hasMessage("ZSTD does not support compression level 23");
     assertThatThrownBy(() -> new Packing(Compression.SNAPPY, 1))
         .hasMessage("SNAPPY does not support compression level 1");
   }

@@ -88,7 +88,8 @@ public final class StateFile {
   public void replace(ByteBuffer contents) throws IOException {
     if (contents.remaining() > maxBytes) {
       throw new IllegalArgumentException(
-          "%s is limited to %d bytes, but the new contents have %d".formatted(file, maxBytes, contents.remaining()));
+          "%s is limited to %d bytes, but the new contents have %d"
+              .formatted(file, maxBytes, contents.remaining()));
     }
     Path temporary = file.resolveSibling(file.getFileName() + TEMPORARY_SUFFIX);
     if (disk.exists(temporary)) {

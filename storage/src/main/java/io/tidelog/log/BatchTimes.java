@@ -99,7 +99,8 @@ final class BatchTimes {
     if (isThere
         && (records.offset() < batch.baseOffset() || records.offset() > batch.lastOffset())) {
       throw new InvalidBatchException(
-          Reason.INVALID_RECORD, "offset " + records.offset() + " is outside the offset range of its batch");
+          Reason.INVALID_RECORD,
+          "offset " + records.offset() + " is outside the offset range of its batch");
     }
     return isThere;
   }

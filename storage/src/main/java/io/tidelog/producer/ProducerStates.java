@@ -141,7 +141,9 @@ public final class ProducerStates {
     }
     if (batch.isControl()) {
       throw new IllegalArgumentException(
-          "the control batch at offset " + batch.baseOffset() + " must be passed to endTransaction");
+          "the control batch at offset "
+              + batch.baseOffset()
+              + " must be passed to endTransaction");
     }
     ProducerState state = producers.computeIfAbsent(batch.producerId(), ProducerState::new);
     if (ActiveProducer.isCommittedByEpoch(

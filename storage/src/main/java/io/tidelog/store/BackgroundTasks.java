@@ -15,7 +15,7 @@ import java.util.function.Supplier;
  * The background work of a store. What fails for one log is told and does not stop the others; it
  * is tried again the next time.
  */
-final class Upkeep {
+final class BackgroundTasks {
   private static final long PRODUCER_EXPIRY_INTERVAL_MS = 600_000;
 
   private final Surroundings around;
@@ -38,7 +38,7 @@ final class Upkeep {
   /**
    * @param isBusy whether a log's segments are just being compacted, so that retention waits
    */
-  Upkeep(
+  BackgroundTasks(
       Surroundings around,
       Supplier<Collection<PartitionLog>> logs,
       Predicate<PartitionLog> isBusy,
@@ -58,7 +58,7 @@ final class Upkeep {
         settings.checkpointIntervalMs(), () -> attempt("writing checkpoints", checkpoints, null));
     scheduler.every(
         PRODUCER_EXPIRY_INTERVAL_MS,
-        () -> onEachLog("expiry of producers", PartitionLog::expireProducers));
+        () -> onEachLog("producer expiration", PartitionLog::expireProducers));
   }
 
   void enforceRetention() {
@@ -86,14 +86,16 @@ final class Upkeep {
         .events()
         .happened(
             StoreEvents.Kind.DELETED,
-            log.topicPartition()
-                + ": dropped "
-                + dropped
-                + " segments below offset "
-                + last.endOffset()
-                + " by retention ("
-                + last.reason()
-                + ")");
+            "%s: deleted %d segment(s) below offset %d because of %s"
+                .formatted(log.topicPartition(), dropped, last.endOffset(), cause(last)));
+  }
+
+  private static String cause(Verdict verdict) {
+    return switch (verdict.reason()) {
+      case SIZE -> "retention.bytes";
+      case TIME -> "retention.ms";
+      default -> "the log start offset";
+    };
   }
 
   private void onEachLog(String what, Work<PartitionLog> work) {
@@ -111,7 +113,7 @@ final class Upkeep {
       around
           .events()
           .happened(
-              StoreEvents.Kind.FAILED, what + " failed and is tried again: " + e.getMessage());
+              StoreEvents.Kind.FAILED, what + " failed and will be retried: " + e.getMessage());
     }
   }
 }

@@ -11,7 +11,6 @@ import java.util.List;
 import java.util.Map;
 import java.util.OptionalLong;
 import java.util.TreeMap;
-import java.util.function.Function;
 
 /**
  * Up to where each log has been compacted, kept in each data directory's {@code
@@ -20,20 +19,12 @@ import java.util.function.Function;
 final class CleanOffsets {
   private final Surroundings around;
   private final List<DataDirectory> directories;
-  private final Function<DataDirectory, Collection<PartitionLog>> logsIn;
   private final Map<TopicPartition, Long> offsets = new HashMap<>();
-  private boolean hasForgotten;
+  private boolean isStale;
 
-  /**
-   * @param logsIn the logs that lie in a directory
-   */
-  CleanOffsets(
-      Surroundings around,
-      List<DataDirectory> directories,
-      Function<DataDirectory, Collection<PartitionLog>> logsIn) {
+  CleanOffsets(Surroundings around, List<DataDirectory> directories) {
     this.around = around;
     this.directories = directories;
-    this.logsIn = logsIn;
   }
 
   /**
@@ -41,14 +32,18 @@ final class CleanOffsets {
    * damage, tell nothing.
    */
   synchronized void read() throws IOException {
+    Map<DataDirectory, Map<TopicPartition, Long>> found = new HashMap<>();
     for (DataDirectory directory : directories) {
-      Map<TopicPartition, Long> found = read(directory);
-      for (PartitionLog log : logsIn.apply(directory)) {
-        Long offset = found.get(log.topicPartition());
+      found.put(directory, read(directory));
+    }
+    for (DataDirectory directory : directories) {
+      for (PartitionLog log : directory.logs()) {
+        Long offset = found.get(directory.originOf(log.topicPartition())).get(log.topicPartition());
         if (offset != null && offset <= log.view().end()) {
           offsets.put(log.topicPartition(), offset);
         }
       }
+      isStale |= directory.hasAdopted();
     }
   }
 
@@ -60,7 +55,8 @@ final class CleanOffsets {
           .events()
           .happened(
               StoreEvents.Kind.REPAIRED,
-              e.getMessage() + " Each log of this directory is compacted from its start again.");
+              e.getMessage()
+                  + " Compaction of each log in this directory restarts at its log start offset.");
       return Map.of();
     }
   }
@@ -107,17 +103,17 @@ final class CleanOffsets {
 
   /**
    * Partitions that are gone: another one of the name begins anew. Durable after {@link
-   * #saveForgotten}.
+   * #saveIfStale}.
    */
   synchronized void forget(Collection<TopicPartition> partitions) {
-    hasForgotten |= offsets.keySet().removeAll(partitions);
+    isStale |= offsets.keySet().removeAll(partitions);
   }
 
-  /** Has the files no longer name partitions that are forgotten. */
-  synchronized void saveForgotten() throws IOException {
-    if (hasForgotten) {
+  /** Rewrites the files if they list partitions that were deleted or moved. */
+  synchronized void saveIfStale() throws IOException {
+    if (isStale) {
       save();
-      hasForgotten = false;
+      isStale = false;
     }
   }
 
@@ -125,7 +121,7 @@ final class CleanOffsets {
   synchronized void save() throws IOException {
     for (DataDirectory directory : directories) {
       Map<TopicPartition, Long> here = new TreeMap<>();
-      for (PartitionLog log : logsIn.apply(directory)) {
+      for (PartitionLog log : directory.logs()) {
         Long offset = offsets.get(log.topicPartition());
         if (offset != null) {
           here.put(log.topicPartition(), offset);

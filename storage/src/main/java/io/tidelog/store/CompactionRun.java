@@ -18,19 +18,12 @@ final class CompactionRun {
   private final PartitionLog log;
   private final CompactionPlan plan;
   private final Workspace tools;
-  private final Way way;
+  private final LogSurroundings logSurroundings;
+  private final Throttle throttle;
+  private final CleanOffsets offsets;
+  private final Ended listener;
   private LogCompaction compaction;
   private boolean isEnded;
-
-  /**
-   * What a run needs of the store.
-   *
-   * @param logs what the logs take from outside
-   * @param throttle for all runs
-   * @param offsets where it is noted how far it came
-   * @param ended told once, in any case
-   */
-  record Way(LogSurroundings logs, Throttle throttle, CleanOffsets offsets, Ended ended) {}
 
   /** Hears how a run ended. */
   interface Ended {
@@ -54,12 +47,22 @@ final class CompactionRun {
   }
 
   CompactionRun(
-      Surroundings around, PartitionLog log, CompactionPlan plan, Workspace tools, Way way) {
+      Surroundings around,
+      PartitionLog log,
+      CompactionPlan plan,
+      Workspace tools,
+      LogSurroundings logSurroundings,
+      Throttle throttle,
+      CleanOffsets offsets,
+      Ended listener) {
     this.around = around;
     this.log = log;
     this.plan = plan;
     this.tools = tools;
-    this.way = way;
+    this.logSurroundings = logSurroundings;
+    this.throttle = throttle;
+    this.offsets = offsets;
+    this.listener = listener;
   }
 
   PartitionLog log() {
@@ -82,7 +85,7 @@ final class CompactionRun {
   private void step() {
     Report report = stepOrEnd();
     if (report != null) {
-      report.to(way.ended);
+      report.to(listener);
     }
   }
 
@@ -94,10 +97,10 @@ final class CompactionRun {
     try {
       long moved = compactSome();
       if (!compaction.isDone()) {
-        around.scheduler().after(way.throttle.delayMs(moved), this::step);
+        around.scheduler().after(throttle.delayMs(moved), this::step);
         return null;
       }
-      way.offsets.advance(log, compaction.compactedTo());
+      offsets.advance(log, compaction.compactedTo());
       tellWhatWasDone();
       return end(ended -> ended.compacted(this));
     } catch (LogChangedException | LogClosedException notOurs) {
@@ -114,11 +117,11 @@ final class CompactionRun {
   /** How many bytes went over the disk. */
   private long compactSome() throws IOException {
     if (compaction == null) {
-      way.offsets.begin(log, plan.firstDirtyOffset());
-      compaction = LogCompaction.begin(log, way.logs, plan, tools);
+      offsets.begin(log, plan.firstDirtyOffset());
+      compaction = LogCompaction.begin(log, logSurroundings, plan, tools);
     }
     long before = compaction.outcome().bytesMoved();
-    compaction.step(way.throttle.piece(STEP_BYTES));
+    compaction.step(throttle.piece(STEP_BYTES));
     return compaction.outcome().bytesMoved() - before;
   }
 
@@ -128,7 +131,7 @@ final class CompactionRun {
         .events()
         .happened(
             StoreEvents.Kind.COMPACTED,
-            "%s: compacted up to offset %d: %d keys from offset %d on, %d bytes in all segments before, %d after"
+            "%s: compacted up to offset %d (%d keys since offset %d); the segments went from %d to %d bytes"
                 .formatted(
                     log.topicPartition(),
                     compaction.compactedTo(),
@@ -149,7 +152,7 @@ final class CompactionRun {
           .events()
           .happened(
               StoreEvents.Kind.FAILED,
-              "%s: what compaction left could not be removed: %s"
+              "%s: the temporary files of compaction could not be deleted: %s"
                   .formatted(log.topicPartition(), e.getMessage()));
     }
     return report;

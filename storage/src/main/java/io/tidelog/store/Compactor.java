@@ -17,7 +17,6 @@ import java.util.Optional;
 import java.util.Set;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.function.Consumer;
-import java.util.function.Function;
 import java.util.function.Predicate;
 
 /**
@@ -28,7 +27,10 @@ public final class Compactor implements Closeable {
   private static final long RETRY_MS = 60_000;
 
   private final Surroundings around;
-  private final Place place;
+  private final LogSurroundings logSurroundings;
+  private final Map<TopicPartition, PartitionLog> logs;
+  private final Predicate<TopicPartition> isMoving;
+  private final Consumer<PartitionLog> afterCompaction;
   private final CleanOffsets offsets;
   private final UncleanableLogs uncleanable;
   private final Map<TopicPartition, CompactionRun> running = new ConcurrentHashMap<>();
@@ -37,36 +39,31 @@ public final class Compactor implements Closeable {
   private final Deque<Workspace> idle = new ArrayDeque<>();
   private CleanerSettings settings = CleanerSettings.DEFAULTS;
   private final Throttle throttle;
-  private final CompactionRun.Way way;
   private int rounds;
   private boolean isClosed;
-
-  /**
-   * Where the logs are.
-   *
-   * @param surroundings what they take from outside
-   * @param find one by its name
-   * @param all of them
-   * @param isMoving whether one is on its way to another directory
-   * @param compacted told of one after it was compacted
-   */
-  record Place(
-      LogSurroundings surroundings,
-      Function<TopicPartition, Optional<PartitionLog>> find,
-      Collection<PartitionLog> all,
-      Predicate<TopicPartition> isMoving,
-      Consumer<PartitionLog> compacted) {}
 
   /** A log and what is to be done with it. */
   private record Candidate(PartitionLog log, CompactionPlan plan) {}
 
-  Compactor(Surroundings around, Place place, CleanOffsets offsets) {
+  /**
+   * @param isMoving whether a partition is moving to another directory
+   * @param afterCompaction called with each log that was compacted
+   */
+  Compactor(
+      Surroundings around,
+      LogSurroundings logSurroundings,
+      Map<TopicPartition, PartitionLog> logs,
+      CleanOffsets offsets,
+      Predicate<TopicPartition> isMoving,
+      Consumer<PartitionLog> afterCompaction) {
     this.around = around;
-    this.place = place;
+    this.logSurroundings = logSurroundings;
+    this.logs = logs;
+    this.isMoving = isMoving;
+    this.afterCompaction = afterCompaction;
     this.offsets = offsets;
     this.uncleanable = new UncleanableLogs(around);
     this.throttle = new Throttle(around.clock(), settings.maxBytesPerSecond());
-    this.way = new CompactionRun.Way(place.surroundings, throttle, offsets, new Endings());
   }
 
   /**
@@ -103,7 +100,7 @@ public final class Compactor implements Closeable {
    * cleanup.policy does not say compact.
    */
   public void compact(TopicPartition partition) {
-    Optional<PartitionLog> log = place.find.apply(partition);
+    Optional<PartitionLog> log = Optional.ofNullable(logs.get(partition));
     if (log.isPresent() && log.get().settings().compacts()) {
       failedMs.remove(partition);
       uncleanable.forget(partition);
@@ -114,7 +111,7 @@ public final class Compactor implements Closeable {
 
   /** How it stands with a partition; empty if there is no such. */
   public Optional<CompactionOutlook> outlook(TopicPartition partition) throws IOException {
-    Optional<PartitionLog> log = place.find.apply(partition);
+    Optional<PartitionLog> log = Optional.ofNullable(logs.get(partition));
     if (log.isEmpty()) {
       return Optional.empty();
     }
@@ -142,7 +139,7 @@ public final class Compactor implements Closeable {
   private CompactionPlan planOf(PartitionLog log) throws IOException {
     var view = log.view();
     return CompactionPlan.of(
-        log.segments(),
+        log.segmentInfos(),
         view.offsets(),
         log.settings(),
         offsets.of(log.topicPartition()),
@@ -164,13 +161,22 @@ public final class Compactor implements Closeable {
 
   private void start(Candidate chosen) {
     Workspace tools = idle.isEmpty() ? Workspace.create(settings.limits()) : idle.pop();
-    CompactionRun run = new CompactionRun(around, chosen.log, chosen.plan, tools, way);
+    CompactionRun run =
+        new CompactionRun(
+            around,
+            chosen.log,
+            chosen.plan,
+            tools,
+            logSurroundings,
+            throttle,
+            offsets,
+            new Endings());
     running.put(chosen.log.topicPartition(), run);
     run.start();
   }
 
   private Optional<Candidate> dirtiest() {
-    return place.all.stream()
+    return logs.values().stream()
         .filter(this::isFree)
         .flatMap(log -> candidate(log).stream())
         .max(
@@ -188,7 +194,7 @@ public final class Compactor implements Closeable {
         && (settings.schedule() == CleanerSettings.Schedule.WHEN_DUE || isRequested(log))
         && !log.isClosed()
         && !running.containsKey(partition)
-        && !place.isMoving.test(partition)
+        && !isMoving.test(partition)
         && around.clock().millis() >= failedMs.getOrDefault(partition, Long.MIN_VALUE) + RETRY_MS
         && uncleanable.find(log).isEmpty();
   }
@@ -218,7 +224,7 @@ public final class Compactor implements Closeable {
         requested.remove(run.log().topicPartition());
       }
       gone(run);
-      place.compacted.accept(run.log());
+      afterCompaction.accept(run.log());
       startDue();
     }
 
@@ -243,7 +249,7 @@ public final class Compactor implements Closeable {
           .events()
           .happened(
               StoreEvents.Kind.FAILED,
-              "compaction of %s failed and is tried again: %s"
+              "compaction of %s failed and will be retried: %s"
                   .formatted(partition, why.getMessage()));
       gone(run);
       startDue();

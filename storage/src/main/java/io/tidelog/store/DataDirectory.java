@@ -41,6 +41,8 @@ final class DataDirectory implements Closeable {
   private final OffsetCheckpoint highWatermarks;
   private final SavedOffsets saved;
   private final Set<TopicPartition> foundPartitions = ConcurrentHashMap.newKeySet();
+  private final Map<TopicPartition, DataDirectory> movedFrom = new ConcurrentHashMap<>();
+  private final Map<TopicPartition, PartitionLog> served;
   private final StoreEvents events;
   private final Set<PartitionLog> expected = ConcurrentHashMap.newKeySet();
   private volatile long brokerEpoch = -1;
@@ -49,10 +51,13 @@ final class DataDirectory implements Closeable {
   /** Whether the checkpoints name logs that were deleted since they were written. */
   private volatile boolean namesGone;
 
-  private DataDirectory(Surroundings around, Path path, DiskLock lock) throws IOException {
+  private DataDirectory(
+      Surroundings around, Path path, DiskLock lock, Map<TopicPartition, PartitionLog> served)
+      throws IOException {
     Disk disk = around.disk();
     this.path = path;
     this.lock = lock;
+    this.served = served;
     this.marker = new CleanShutdownMarker(disk, path);
     this.recoveryPoints = new OffsetCheckpoint(disk, path, Kind.RECOVERY_POINT);
     this.starts = new OffsetCheckpoint(disk, path, Kind.LOG_START);
@@ -74,20 +79,21 @@ final class DataDirectory implements Closeable {
     }
     String outcome =
         switch (kind) {
-          case RECOVERY_POINT -> " All logs of " + path + " are read again.";
+          case RECOVERY_POINT -> " All logs in " + path + " will be scanned.";
           case LOG_START ->
-              " The last stop was not clean, so each log begins where its leader epochs do.";
+              " The last shutdown was unclean, so each log start offset is taken from its leader epoch checkpoint.";
           default -> "";
         };
     events.happened(StoreEvents.Kind.REPAIRED, damage.getMessage() + outcome);
   }
 
   /** Takes the directory, creating it if it is missing. */
-  static DataDirectory open(Surroundings around, Path path) throws IOException {
+  private static DataDirectory open(
+      Surroundings around, Path path, Map<TopicPartition, PartitionLog> served) throws IOException {
     createDurably(around.disk(), path);
     DiskLock lock = around.disk().lock(path.resolve(LOCK));
     try {
-      return new DataDirectory(around, path, lock);
+      return new DataDirectory(around, path, lock, served);
     } catch (IOException | RuntimeException e) {
       lock.close();
       throw e;
@@ -108,16 +114,24 @@ final class DataDirectory implements Closeable {
         disk.syncDirectory(created.getParent());
       }
     } catch (IOException e) {
-      throw new IOException(path + " cannot be created durably: " + e.getMessage(), e);
+      throw new IOException(
+          path + " was created, but its parent directory could not be synced: " + e.getMessage(),
+          e);
     }
   }
 
-  /** Takes all of them, or none. */
-  static List<DataDirectory> openAll(Surroundings around, List<Path> paths) throws IOException {
+  /**
+   * Locks all directories, or none.
+   *
+   * @param served the logs of all directories, which the store keeps up to date
+   */
+  static List<DataDirectory> openAll(
+      Surroundings around, List<Path> paths, Map<TopicPartition, PartitionLog> served)
+      throws IOException {
     List<DataDirectory> directories = new ArrayList<>();
     try {
       for (Path path : paths) {
-        directories.add(open(around, path));
+        directories.add(open(around, path, served));
       }
       return List.copyOf(directories);
     } catch (IOException | RuntimeException e) {
@@ -132,7 +146,12 @@ final class DataDirectory implements Closeable {
     return path;
   }
 
-  /** Whether a log lies here now. */
+  /** The logs that are in this directory now. */
+  Collection<PartitionLog> logs() {
+    return served.values().stream().filter(this::holds).toList();
+  }
+
+  /** Whether a log is in this directory now. */
   boolean holds(PartitionLog log) {
     return log.directory().getParent().equals(path);
   }
@@ -152,7 +171,7 @@ final class DataDirectory implements Closeable {
   }
 
   KnownState known(TopicPartition partition) {
-    return saved.of(partition);
+    return originOf(partition).saved.of(partition);
   }
 
   /** This partition has a folder here, even if it is one that was put aside. */
@@ -168,54 +187,86 @@ final class DataDirectory implements Closeable {
   }
 
   /**
-   * Whether the checkpoints have to be written before anything is appended. They name partitions
-   * that are no longer here, as after a crash during their deletion, and one made again under the
-   * same name must not be judged by them; it is told which are missing. Nor must what is appended
-   * be taken for durable where a log ends below its recovery point.
+   * Takes over the checkpoint entries of a partition that was moved here by hand after a clean
+   * shutdown. Without its log start offset, deleted records would become visible again.
    */
-  boolean namesOthers(Collection<PartitionLog> logs) {
-    Set<TopicPartition> others = new TreeSet<>(saved.of(Kind.RECOVERY_POINT).keySet());
-    others.addAll(saved.of(Kind.LOG_START).keySet());
+  void adoptIfMoved(TopicPartition partition, List<DataDirectory> directories) {
+    if (isCheckpointed(partition) || !(wasStoppedCleanly() || saved.partitions().isEmpty())) {
+      return; // After a crash, a partition without entries may just be new.
+    }
+    for (DataDirectory other : directories) {
+      if (other.wasStoppedCleanly() && other.isCheckpointed(partition)) {
+        movedFrom.put(partition, other);
+      }
+    }
+  }
+
+  private boolean isCheckpointed(TopicPartition partition) {
+    return saved.of(Kind.RECOVERY_POINT).containsKey(partition)
+        || saved.of(Kind.LOG_START).containsKey(partition);
+  }
+
+  /** The directory whose checkpoints described a partition at startup. */
+  DataDirectory originOf(TopicPartition partition) {
+    return movedFrom.getOrDefault(partition, this);
+  }
+
+  boolean hasAdopted() {
+    return !movedFrom.isEmpty();
+  }
+
+  /** Reports the checkpointed partitions that are in none of the store's directories. */
+  void reportMissing() {
+    missing().stream().filter(each -> !served.containsKey(each)).forEach(this::reportMissing);
+  }
+
+  private void reportMissing(TopicPartition partition) {
+    long end = saved.of(partition).recoveryPoint();
+    if (end > 0) {
+      events.happened(
+          StoreEvents.Kind.REPAIRED,
+          "%s is missing, but %s says that it held records up to offset %d. If its topic was not deleted, shut down and restore the directory; otherwise the partition restarts at offset 0"
+              .formatted(
+                  path.resolve(partition.folderName()), Kind.RECOVERY_POINT.fileName(), end - 1));
+    }
+  }
+
+  /**
+   * Whether the checkpoints must be rewritten before the first append. A stale entry would be
+   * applied to a new partition of the same name, and a recovery point beyond the end of a log would
+   * mark new appends as durable.
+   */
+  boolean hasStaleCheckpoints() {
+    Collection<PartitionLog> logs = logs();
+    Set<TopicPartition> others = new TreeSet<>(saved.partitions());
     logs.forEach(log -> others.remove(log.topicPartition()));
-    others.stream().filter(other -> !foundPartitions.contains(other)).forEach(this::tellMissing);
-    return !others.isEmpty() || logs.stream().anyMatch(this::endsEarly);
-  }
-
-  /** Has the checkpoints name these logs and no others. */
-  void strikeOthers(Collection<PartitionLog> logs) throws IOException {
-    saveStarts(logs);
-    saveRecoveryPoints(logs);
-    namesGone = false;
-  }
-
-  /** The same after a log has gone; on a full disk the checkpoints go on naming it. */
-  void forget(Collection<PartitionLog> left) throws IOException {
-    try {
-      strikeOthers(left);
-    } catch (DiskFullException full) {
-      namesGone = true;
-    }
-  }
-
-  /** Before a log is created, which must not be judged by what was said of an older one. */
-  void requireForgotten(Collection<PartitionLog> logs) throws IOException {
-    if (namesGone) {
-      strikeOthers(logs);
-    }
+    return hasAdopted() || !others.isEmpty() || logs.stream().anyMatch(this::endsEarly);
   }
 
   private boolean endsEarly(PartitionLog log) {
     return log.recoveryPoint() < saved.of(log.topicPartition()).recoveryPoint();
   }
 
-  private void tellMissing(TopicPartition partition) {
-    long end = saved.of(partition).recoveryPoint();
-    if (end > 0) {
-      events.happened(
-          StoreEvents.Kind.REPAIRED,
-          "%s is missing, expected a folder with the records up to offset %d, as %s says. If its topic was not deleted, stop and put it in place again: the partition begins anew at offset 0"
-              .formatted(
-                  path.resolve(partition.folderName()), end - 1, Kind.RECOVERY_POINT.fileName()));
+  /** Makes the checkpoints list exactly the logs that are here now. */
+  void rewriteCheckpoints() throws IOException {
+    saveStarts();
+    saveRecoveryPoints();
+    namesGone = false;
+  }
+
+  /** Rewrites the checkpoints after a log has left; on a full disk that is postponed. */
+  void forgetRemoved() throws IOException {
+    try {
+      rewriteCheckpoints();
+    } catch (DiskFullException full) {
+      namesGone = true;
+    }
+  }
+
+  /** Completes a postponed rewrite, so that a new log does not inherit an old one's entries. */
+  void requireForgotten() throws IOException {
+    if (namesGone) {
+      rewriteCheckpoints();
     }
   }
 
@@ -237,8 +288,8 @@ final class DataDirectory implements Closeable {
     marker.write(brokerEpoch);
   }
 
-  synchronized void saveRecoveryPoints(Collection<PartitionLog> logs) throws IOException {
-    recoveryPoints.write(offsets(logs, PartitionLog::recoveryPoint));
+  synchronized void saveRecoveryPoints() throws IOException {
+    recoveryPoints.write(offsets(PartitionLog::recoveryPoint));
   }
 
   /**
@@ -251,17 +302,17 @@ final class DataDirectory implements Closeable {
   }
 
   /** Recovery points, starts and high watermarks. */
-  synchronized void saveCheckpoints(Collection<PartitionLog> logs) throws IOException {
+  synchronized void saveCheckpoints() throws IOException {
     unsavedBytes = 0;
-    saveRecoveryPoints(logs);
-    saveStarts(logs);
-    highWatermarks.write(offsets(logs, log -> log.view().highWatermark()));
+    saveRecoveryPoints();
+    saveStarts();
+    highWatermarks.write(offsets(log -> log.view().highWatermark()));
   }
 
   /** Only starts that the first segment's name does not tell are written. */
-  synchronized void saveStarts(Collection<PartitionLog> logs) throws IOException {
+  synchronized void saveStarts() throws IOException {
     Map<TopicPartition, Long> offsets = new TreeMap<>();
-    for (PartitionLog log : withExpected(logs)) {
+    for (PartitionLog log : withExpected()) {
       long start = log.startToSave();
       if (start > 0) {
         offsets.put(log.topicPartition(), start);
@@ -270,16 +321,15 @@ final class DataDirectory implements Closeable {
     starts.write(offsets);
   }
 
-  private Set<PartitionLog> withExpected(Collection<PartitionLog> logs) {
-    Set<PartitionLog> all = new LinkedHashSet<>(logs);
-    all.addAll(expected);
+  private Set<PartitionLog> withExpected() {
+    Set<PartitionLog> all = new LinkedHashSet<>(expected); // Read first, or an arrival is missed.
+    all.addAll(logs());
     return all;
   }
 
-  private Map<TopicPartition, Long> offsets(
-      Collection<PartitionLog> logs, ToLongFunction<PartitionLog> offset) {
+  private Map<TopicPartition, Long> offsets(ToLongFunction<PartitionLog> offset) {
     Map<TopicPartition, Long> offsets = new TreeMap<>();
-    for (PartitionLog log : withExpected(logs)) {
+    for (PartitionLog log : withExpected()) {
       offsets.put(log.topicPartition(), offset.applyAsLong(log));
     }
     return offsets;

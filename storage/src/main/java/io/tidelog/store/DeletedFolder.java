@@ -34,9 +34,8 @@ final class DeletedFolder {
           .happened(
               StoreEvents.Kind.FAILED,
               folder
-                  + " could not be removed: "
-                  + e.getMessage()
-                  + "; it is tried again at the next start");
+                  + " could not be deleted and will be retried at the next startup: "
+                  + e.getMessage());
     }
   }
 

@@ -14,7 +14,7 @@ import java.util.concurrent.atomic.AtomicLong;
  * bytes. Once an append did not fit, none is taken before it would fit with a quarter of the
  * reserve to spare: the state does not flicker.
  */
-final class Room {
+final class DiskReserve {
   /** A reserve that the disk's size decides. */
   static final long BY_SIZE = -1;
 
@@ -46,7 +46,7 @@ final class Room {
   private record Shortage(long freeBytes, long reservedBytes, long neededBytes) {
     @Override
     public String toString() {
-      return "%,d bytes are free on its file system, of which %,d are kept (tidelog.reserved.disk.bytes)"
+      return "%,d bytes are free and %,d are reserved (tidelog.reserved.disk.bytes)"
           .formatted(freeBytes, reservedBytes);
     }
   }
@@ -54,7 +54,7 @@ final class Room {
   /**
    * @param reservedBytes to keep free, or {@link #BY_SIZE}
    */
-  Room(Surroundings around, Path directory, long reservedBytes) {
+  DiskReserve(Surroundings around, Path directory, long reservedBytes) {
     this.around = around;
     this.directory = directory;
     this.setReserveBytes = reservedBytes;
@@ -107,12 +107,12 @@ final class Room {
     Shortage before = shortage;
     if (before != null && freeBytes >= before.neededBytes) {
       shortage = null;
-      tell(directory + ": clients may append again, %,d bytes are free".formatted(freeBytes));
+      tell(directory + ": produce is accepted again; %,d bytes are free".formatted(freeBytes));
     } else if (before == null && freeBytes - batchBytes < reservedBytes) {
       shortage =
           new Shortage(freeBytes, reservedBytes, reservedBytes + reservedBytes / 4 + batchBytes);
       tell(
-          "%s: clients may not append until %,d bytes are free, since %s; all else goes on"
+          "%s: the disk is almost full, so produce is rejected until %,d bytes are free. Now %s. Fetch and retention still work"
               .formatted(directory, shortage.neededBytes, shortage));
     }
     long spareBytes = freeBytes - reservedBytes - batchBytes;

@@ -15,12 +15,12 @@ public final class DiskSpace {
   private static final long LOOKS_EVERY_MS = 1_000;
 
   private final StoreEvents events;
-  private final List<Room> rooms;
+  private final List<DiskReserve> reserves;
   private final List<Debt> debts = new CopyOnWriteArrayList<>();
 
-  private DiskSpace(StoreEvents events, List<Room> rooms) {
+  private DiskSpace(StoreEvents events, List<DiskReserve> reserves) {
     this.events = events;
-    this.rooms = rooms;
+    this.reserves = reserves;
   }
 
   /** Looks at the file systems now, and again in the background from then on. */
@@ -28,7 +28,9 @@ public final class DiskSpace {
     DiskSpace space =
         new DiskSpace(
             around.events(),
-            directories.stream().map(path -> new Room(around, path, reservedBytes)).toList());
+            directories.stream()
+                .map(path -> new DiskReserve(around, path, reservedBytes))
+                .toList());
     space.look();
     return space;
   }
@@ -56,7 +58,7 @@ public final class DiskSpace {
       debts.add(debt);
       events.happened(
           StoreEvents.Kind.FULL,
-          "clients may read, but not append before what a start has to write is written: "
+          "Disk full: produce is rejected until startup can write its metadata. Fetch works. Cause: "
               + full.getMessage());
     }
   }
@@ -71,19 +73,19 @@ public final class DiskSpace {
     if (!debts.isEmpty()) {
       throw new NoRoomException(
           folder.getParent(),
-          "the disk was full at the start, and what has to come first is not written");
+          "the disk was full at startup, and the startup metadata is not written yet");
     }
-    for (int i = 0; i < rooms.size(); i++) {
-      if (rooms.get(i).holds(folder)) {
-        rooms.get(i).take(batchBytes);
+    for (int i = 0; i < reserves.size(); i++) {
+      if (reserves.get(i).holds(folder)) {
+        reserves.get(i).take(batchBytes);
       }
     }
   }
 
   /** Takes room for a further batch if no file system has to be asked; whether it has. */
   boolean takeKnown(Path folder, int batchBytes) {
-    for (int i = 0; i < rooms.size(); i++) {
-      if (rooms.get(i).holds(folder) && !rooms.get(i).takeKnown(batchBytes)) {
+    for (int i = 0; i < reserves.size(); i++) {
+      if (reserves.get(i).holds(folder) && !reserves.get(i).takeKnown(batchBytes)) {
         return false;
       }
     }
@@ -91,12 +93,14 @@ public final class DiskSpace {
   }
 
   private void look() {
-    rooms.forEach(Room::askIfDue);
+    reserves.forEach(DiskReserve::askIfDue);
     for (Debt debt : List.copyOf(debts)) {
       try {
         debt.pay();
         debts.remove(debt);
-        events.happened(StoreEvents.Kind.FULL, "what the start had to write is written now");
+        events.happened(
+            StoreEvents.Kind.FULL,
+            "Startup metadata that was delayed by a full disk is now written");
       } catch (IOException triedAgainSoon) {
         return;
       }

@@ -45,17 +45,17 @@ final class FolderOwner {
       }
       damage =
           found
-              .map(id -> "has a partition.metadata with the id " + id)
+              .map(id -> "has a partition.metadata with the corrupt topic id " + id)
               .orElse("has no partition.metadata");
     } catch (MalformedFileException malformed) {
       damage = "has an unreadable partition.metadata (" + malformed.finding() + ")";
     }
     if (expected.equals(TopicId.ZERO)) {
-      tell(folder + " " + damage + ", and no topic of its name is known; restore the file");
+      tell(folder + " " + damage + ", and no topic of that name exists; restore the file");
       return TopicId.ZERO;
     }
     file.write(expected);
-    tell(folder + " " + damage + "; it was written again with the topic's id, " + expected);
+    tell(folder + " " + damage + "; the file was rewritten with topic id " + expected);
     return expected;
   }
 

@@ -49,7 +49,7 @@ final class FoundLogs {
         for (String name : around.disk().list(directory.path())) {
           Optional<PartitionFolder> folder = PartitionFolder.parse(name);
           if (folder.isPresent()) {
-            work.add(() -> openFolder(directory, name, folder.get()));
+            work.add(() -> openFolder(directory, name, folder.get(), directories));
           }
         }
       }
@@ -76,7 +76,8 @@ final class FoundLogs {
     }
   }
 
-  private void openFolder(DataDirectory directory, String name, PartitionFolder folder)
+  private void openFolder(
+      DataDirectory directory, String name, PartitionFolder folder, List<DataDirectory> all)
       throws IOException {
     Path path = directory.path().resolve(name);
     if (!around.disk().isDirectory(path)) {
@@ -85,13 +86,17 @@ final class FoundLogs {
     }
     directory.found(folder);
     switch (folder.state()) {
-      case LIVE -> openLog(directory, path, folder.partition());
+      case LIVE -> {
+        directory.adoptIfMoved(folder.partition(), all);
+        openLog(directory, path, folder.partition());
+      }
       case DELETED -> DeletedFolder.remove(around.disk(), path);
       case FUTURE, STRAY ->
           around
               .events()
               .happened(
-                  StoreEvents.Kind.REPAIRED, path + " is not in service and was left as it is");
+                  StoreEvents.Kind.REPAIRED,
+                  path + " is a stray or future partition directory and is ignored");
     }
   }
 
@@ -155,7 +160,7 @@ final class FoundLogs {
       throw new FileAlreadyExistsException(
           log.directory().toString(),
           other.directory().toString(),
-          "two data directories hold this partition; move one of the folders away");
+          "this partition exists in two data directories; move one of the copies out");
     }
   }
 }

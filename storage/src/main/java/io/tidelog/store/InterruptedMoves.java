@@ -36,12 +36,12 @@ record InterruptedMoves(Surroundings around, List<DataDirectory> directories) {
     String name = copy.getFileName().toString();
     if (isInOne(liveName)) {
       DeletedFolder.remove(disk, copy);
-      tell(copy + " was not yet in service and was removed: its move to here was interrupted");
+      tell(copy + " was deleted: it is the incomplete copy of an interrupted move");
     } else if (isInOne(PartitionFolder.deletedForm(name))) {
       Path live = copy.resolveSibling(liveName);
       disk.rename(copy, live);
       disk.syncDirectory(copy.getParent());
-      tell(live + " is in service from here on: its move to here was interrupted at the end");
+      tell(live + " is now online: its interrupted move was completed");
     }
   }
 

@@ -8,13 +8,11 @@ import io.tidelog.log.PartitionLog;
 import io.tidelog.log.Relocation;
 import java.io.IOException;
 import java.nio.file.Path;
-import java.util.Collection;
 import java.util.function.Consumer;
-import java.util.function.Function;
 
 /**
- * The way of one partition to another data directory. Its copy grows step by step in the
- * background; the last step switches.
+ * Moves one partition to another data directory. Its copy grows step by step in the background; the
+ * last step switches.
  *
  * <p>The folders change names in this order, each durably before the next. So at most one is live,
  * and what a power cut leaves tells how far it was ({@link InterruptedMoves}):
@@ -28,9 +26,13 @@ import java.util.function.Function;
  */
 final class LogMove {
   private final Surroundings around;
+  private final LogSurroundings logSurroundings;
+  private final Placing placing;
+  private final CleanOffsets cleanOffsets;
   private final PartitionLog log;
   private final DataDirectory target;
-  private final Way way;
+  private final Runnable moved;
+  private final Consumer<LogMove> ended;
   private final String uniqueId;
   private final Path copy;
   private volatile boolean isCancelled;
@@ -38,32 +40,27 @@ final class LogMove {
   private boolean isCopyNeeded;
 
   /**
-   * What a move needs of the store.
-   *
-   * @param logs what the logs take from outside
-   * @param directoryOf the directory that a log lies in
-   * @param logsIn the logs that lie in a directory
    * @param moved runs when the log has arrived
-   * @param offsets up to where logs have been compacted
-   * @param ended told at the end, in any case
+   * @param ended runs at the end, whatever the outcome
    */
-  record Way(
-      LogSurroundings logs,
-      Function<PartitionLog, DataDirectory> directoryOf,
-      Function<DataDirectory, Collection<PartitionLog>> logsIn,
+  LogMove(
+      Surroundings around,
+      LogSurroundings logSurroundings,
+      Placing placing,
+      CleanOffsets cleanOffsets,
+      PartitionLog log,
+      DataDirectory target,
       Runnable moved,
-      CleanOffsets offsets,
-      Consumer<LogMove> ended) {}
-
-  /**
-   * @param uniqueId 32 hex digits
-   */
-  LogMove(Surroundings around, PartitionLog log, DataDirectory target, Way way, String uniqueId) {
+      Consumer<LogMove> ended) {
     this.around = around;
+    this.logSurroundings = logSurroundings;
+    this.placing = placing;
+    this.cleanOffsets = cleanOffsets;
     this.log = log;
     this.target = target;
-    this.way = way;
-    this.uniqueId = uniqueId;
+    this.moved = moved;
+    this.ended = ended;
+    this.uniqueId = "%016x%016x".formatted(around.random().nextLong(), around.random().nextLong());
     this.copy =
         target
             .path()
@@ -77,7 +74,7 @@ final class LogMove {
     around.scheduler().execute(this::step);
   }
 
-  /** Whether this is the way of a log that nobody has cancelled. */
+  /** Whether this move is for the partition and is not cancelled. */
   boolean isOf(TopicPartition partition) {
     return !isCancelled && log.topicPartition().equals(partition);
   }
@@ -129,14 +126,14 @@ final class LogMove {
       start();
     }
     if (hasArrived) {
-      way.moved.run();
+      moved.run();
     }
   }
 
   /** Whether there is more to copy. */
   private boolean copySome() throws IOException {
     if (relocation == null) {
-      relocation = Relocation.begin(log, way.logs, copy);
+      relocation = Relocation.begin(log, logSurroundings, copy);
       return true;
     }
     return !relocation.copyPiece();
@@ -146,7 +143,7 @@ final class LogMove {
     if (isCancelled) {
       return false;
     }
-    DataDirectory source = way.directoryOf.apply(log);
+    DataDirectory source = placing.of(log);
     Path aside =
         source
             .path()
@@ -162,8 +159,8 @@ final class LogMove {
       throw e;
     }
     target.expectNoMore(log);
-    source.forget(way.logsIn.apply(source));
-    way.offsets.save();
+    source.forgetRemoved();
+    cleanOffsets.save();
     around
         .scheduler()
         .after(
@@ -184,8 +181,8 @@ final class LogMove {
     @Override
     public void prepare() throws IOException {
       target.expect(log);
-      target.saveRecoveryPoints(way.logsIn.apply(target));
-      target.saveStarts(way.logsIn.apply(target));
+      target.saveRecoveryPoints();
+      target.saveStarts();
     }
 
     @Override
@@ -202,13 +199,13 @@ final class LogMove {
 
   /** Lets go of everything; only while no step runs. */
   void end() {
-    way.ended.accept(this);
+    ended.accept(this);
     try {
       if (relocation != null) {
         relocation.close();
       }
     } catch (IOException e) {
-      tell("was copied to " + copy + ", which cannot be closed: " + e.getMessage());
+      tell("was copied to " + copy + ", but the copy could not be closed: " + e.getMessage());
     }
     if (!isCopyNeeded && around.disk().exists(copy)) {
       DeletedFolder.removeQuietly(around, copy);

@@ -8,32 +8,23 @@ import java.util.Collection;
 import java.util.Optional;
 import java.util.Set;
 import java.util.concurrent.ConcurrentHashMap;
-import java.util.function.Function;
 
 /** The moves of a store's partitions between its data directories, one at a time for each. */
 final class LogMoves implements Closeable {
   private final Surroundings around;
   private final LogSurroundings logs;
   private final Placing placing;
-  private final Function<DataDirectory, Collection<PartitionLog>> logsIn;
   private final CleanOffsets offsets;
   private final Set<LogMove> running = ConcurrentHashMap.newKeySet();
 
   /**
    * @param logs what the logs take from outside
-   * @param logsIn the logs that lie in a directory
    * @param offsets up to where logs have been compacted
    */
-  LogMoves(
-      Surroundings around,
-      LogSurroundings logs,
-      Placing placing,
-      Function<DataDirectory, Collection<PartitionLog>> logsIn,
-      CleanOffsets offsets) {
+  LogMoves(Surroundings around, LogSurroundings logs, Placing placing, CleanOffsets offsets) {
     this.around = around;
     this.logs = logs;
     this.placing = placing;
-    this.logsIn = logsIn;
     this.offsets = offsets;
   }
 
@@ -51,15 +42,8 @@ final class LogMoves implements Closeable {
     }
     other.ifPresent(LogMove::cancel);
     if (!target.holds(log)) {
-      String uniqueId =
-          "%016x%016x".formatted(around.random().nextLong(), around.random().nextLong());
       LogMove move =
-          new LogMove(
-              around,
-              log,
-              target,
-              new LogMove.Way(logs, placing::of, logsIn, moved, offsets, running::remove),
-              uniqueId);
+          new LogMove(around, logs, placing, offsets, log, target, moved, running::remove);
       running.add(move);
       move.start();
     }

@@ -16,6 +16,7 @@ import java.nio.file.Path;
 import java.time.InstantSource;
 import java.util.ArrayList;
 import java.util.Collection;
+import java.util.Comparator;
 import java.util.List;
 import java.util.Map;
 import java.util.Objects;
@@ -47,7 +48,7 @@ public final class LogStore implements Closeable {
   private final StoreSettings settings;
   private final Surroundings around;
   private final List<DataDirectory> directories;
-  private final Map<TopicPartition, PartitionLog> logs = new ConcurrentHashMap<>();
+  private final Map<TopicPartition, PartitionLog> logs;
   private final Placing placing;
   private final LogMoves moves;
   private final CleanOffsets cleanOffsets;
@@ -56,17 +57,22 @@ public final class LogStore implements Closeable {
   private final Removal removal;
   private final Validations validations = new Validations(KafkaCodecs::create);
   private final LogSurroundings logSurroundings;
-  private final Upkeep upkeep;
+  private final BackgroundTasks backgroundTasks;
   private boolean closed;
 
-  private LogStore(StoreSettings settings, Surroundings around, List<DataDirectory> directories) {
+  private LogStore(
+      StoreSettings settings,
+      Surroundings around,
+      List<DataDirectory> directories,
+      Map<TopicPartition, PartitionLog> logs) {
     this.settings = settings;
     this.around = around;
     this.directories = directories;
+    this.logs = logs;
     this.placing = new Placing(directories);
     this.space = DiskSpace.watch(around, directories(), settings.reservedBytes());
-    this.removal = new Removal(around, logs, directories, this::logsIn);
-    this.cleanOffsets = new CleanOffsets(around, directories, this::logsIn);
+    this.removal = new Removal(around, logs, directories);
+    this.cleanOffsets = new CleanOffsets(around, directories);
     this.logSurroundings =
         new LogSurroundings(
             around.disk(),
@@ -74,14 +80,12 @@ public final class LogStore implements Closeable {
             around.random(),
             validations,
             new StoreHost(around, placing, space, logs, cleanOffsets));
-    this.moves = new LogMoves(around, logSurroundings, placing, this::logsIn, cleanOffsets);
+    this.moves = new LogMoves(around, logSurroundings, placing, cleanOffsets);
     this.compactor =
         new Compactor(
-            around,
-            new Compactor.Place(
-                logSurroundings, this::find, logs.values(), moves::isMoving, this::wasCompacted),
-            cleanOffsets);
-    this.upkeep = new Upkeep(around, this::partitions, compactor::isRunning, this::saveCheckpoints);
+            around, logSurroundings, logs, cleanOffsets, moves::isMoving, this::wasCompacted);
+    this.backgroundTasks =
+        new BackgroundTasks(around, this::partitions, compactor::isRunning, this::saveCheckpoints);
   }
 
   /**
@@ -115,33 +119,40 @@ public final class LogStore implements Closeable {
    */
   public static LogStore open(List<Path> paths, StoreSettings settings, Surroundings around)
       throws IOException {
-    List<DataDirectory> directories = DataDirectory.openAll(around, paths);
-    LogStore store = new LogStore(settings, around, directories);
+    Map<TopicPartition, PartitionLog> logs = new ConcurrentHashMap<>();
+    List<DataDirectory> directories = DataDirectory.openAll(around, paths, logs);
+    LogStore store = new LogStore(settings, around, directories, logs);
     try {
-      new FoundLogs(settings, around, store.logSurroundings, store.logs).open(directories);
+      new FoundLogs(settings, around, store.logSurroundings, logs).open(directories);
       store.cleanOffsets.read();
+      store.refreshCheckpoints();
       for (DataDirectory directory : directories) {
-        store.strikeOthers(directory);
         directory.markInUse();
       }
     } catch (IOException | RuntimeException e) {
       store.letGo();
       throw e;
     }
-    store.upkeep.start(settings);
+    store.backgroundTasks.start(settings);
     store.compactor.goBy(settings.cleaner());
     store.space.lookFromNowOn(around.scheduler());
     return store;
   }
 
-  private void strikeOthers(DataDirectory directory) throws IOException {
-    if (directory.namesOthers(logsIn(directory))) {
-      space.payOrOwe(() -> directory.strikeOthers(logsIn(directory)));
+  private void refreshCheckpoints() throws IOException {
+    // A moved partition's new entries must be durable before its old ones are removed.
+    List<DataDirectory> adoptersFirst = new ArrayList<>(directories);
+    adoptersFirst.sort(Comparator.comparing(directory -> !directory.hasAdopted()));
+    for (DataDirectory directory : adoptersFirst) {
+      directory.reportMissing();
+      if (directory.hasStaleCheckpoints()) {
+        space.payOrOwe(directory::rewriteCheckpoints);
+      }
     }
   }
 
   private void wasCompacted(PartitionLog log) {
-    upkeep.enforceRetentionOf(log);
+    backgroundTasks.enforceRetentionOf(log);
   }
 
   /** The data directories, in the order given. */
@@ -186,10 +197,10 @@ public final class LogStore implements Closeable {
   public synchronized void createAll(Collection<NewPartition> wanted) throws IOException {
     requireOpen();
     for (DataDirectory directory : directories) {
-      directory.requireForgotten(logsIn(directory));
+      directory.requireForgotten();
     }
     List<NewPartitions.Placed> places = new ArrayList<>();
-    Placing.Round round = placing.round(this::logsIn);
+    Placing.Round round = placing.round();
     wanted.forEach(one -> places.add(new NewPartitions.Placed(one, round.next(one.partition()))));
     new NewPartitions(around.disk(), logSurroundings)
         .create(places, waitingThreads(places.size()))
@@ -285,7 +296,7 @@ public final class LogStore implements Closeable {
   private void forget(Collection<TopicPartition> gone) throws IOException {
     compactor.forget(gone);
     try {
-      cleanOffsets.saveForgotten();
+      cleanOffsets.saveIfStale();
     } catch (DiskFullException triedAgainWithTheCheckpoints) {
       // Nothing that is deleted may wait for room.
     }
@@ -293,7 +304,7 @@ public final class LogStore implements Closeable {
 
   /** Runs retention now, as the background does every log.retention.check.interval.ms. */
   public void enforceRetention() {
-    upkeep.enforceRetention();
+    backgroundTasks.enforceRetention();
   }
 
   /**
@@ -301,14 +312,10 @@ public final class LogStore implements Closeable {
    * log.flush.offset.checkpoint.interval.ms.
    */
   public void saveCheckpoints() throws IOException {
-    cleanOffsets.saveForgotten();
+    cleanOffsets.saveIfStale();
     for (DataDirectory directory : directories) {
-      directory.saveCheckpoints(logsIn(directory));
+      directory.saveCheckpoints();
     }
-  }
-
-  private Collection<PartitionLog> logsIn(DataDirectory directory) {
-    return logs.values().stream().filter(directory::holds).toList();
   }
 
   /**
@@ -369,7 +376,7 @@ public final class LogStore implements Closeable {
 
   private void requireOpen() {
     if (closed) {
-      throw new IllegalStateException("the store is closed");
+      throw new IllegalStateException("The store is closed");
     }
   }
 }

@@ -3,14 +3,12 @@ package io.tidelog.store;
 import io.tidelog.checkpoint.TopicPartition;
 import io.tidelog.log.PartitionLog;
 import java.nio.file.Path;
-import java.util.Collection;
 import java.util.Collections;
 import java.util.Comparator;
 import java.util.HashMap;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
-import java.util.function.Function;
 
 /**
  * In which data directory a partition lies, or is to be created: where somebody wished, or else
@@ -68,9 +66,9 @@ final class Placing {
   }
 
   /** Places some partitions one after another. */
-  Round round(Function<DataDirectory, Collection<PartitionLog>> logsIn) {
+  Round round() {
     Map<DataDirectory, Integer> counts = new HashMap<>();
-    directories.forEach(directory -> counts.put(directory, logsIn.apply(directory).size()));
+    directories.forEach(directory -> counts.put(directory, directory.logs().size()));
     return new Round(counts);
   }
 

@@ -10,7 +10,6 @@ import java.util.LinkedHashSet;
 import java.util.List;
 import java.util.Map;
 import java.util.Set;
-import java.util.function.Function;
 
 /**
  * Takes partitions out of service: at once for their users, and their folders get another name.
@@ -22,21 +21,17 @@ final class Removal {
   private final Surroundings around;
   private final Map<TopicPartition, PartitionLog> served;
   private final List<DataDirectory> directories;
-  private final Function<DataDirectory, Collection<PartitionLog>> logsIn;
 
   /**
    * @param served the logs in service
-   * @param logsIn those that lie in a directory
    */
   Removal(
       Surroundings around,
       Map<TopicPartition, PartitionLog> served,
-      List<DataDirectory> directories,
-      Function<DataDirectory, Collection<PartitionLog>> logsIn) {
+      List<DataDirectory> directories) {
     this.around = around;
     this.served = served;
     this.directories = directories;
-    this.logsIn = logsIn;
   }
 
   /**
@@ -102,7 +97,7 @@ final class Removal {
     }
     for (DataDirectory directory : changed) {
       around.disk().syncDirectory(directory.path());
-      directory.forget(logsIn.apply(directory));
+      directory.forgetRemoved();
     }
   }
 }

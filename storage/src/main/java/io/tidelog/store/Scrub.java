@@ -63,7 +63,7 @@ final class Scrub {
           .events()
           .happened(
               StoreEvents.Kind.FAILED,
-              "scrub of %s failed and is tried again: %s"
+              "scrub of %s failed and will be retried: %s"
                   .formatted(log.topicPartition(), e.getMessage()));
     }
     return bytes;

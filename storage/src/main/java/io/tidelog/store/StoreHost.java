@@ -9,7 +9,6 @@ import io.tidelog.log.NoRoomException;
 import io.tidelog.log.PartitionLog;
 import java.io.IOException;
 import java.nio.file.Path;
-import java.util.Collection;
 import java.util.Map;
 
 /** What logs ask of the store. */
@@ -39,23 +38,17 @@ final class StoreHost implements LogHost {
     this.groupSync = new GroupSync(around.scheduler()::execute, around.clock());
   }
 
-  private Collection<PartitionLog> logsIn(DataDirectory directory) {
-    return served.values().stream().filter(directory::holds).toList();
-  }
-
   @Override
   public void saveStart(PartitionLog log) throws IOException {
     if (served.get(log.topicPartition()) == log) {
-      DataDirectory directory = placing.of(log);
-      directory.saveStarts(logsIn(directory));
+      placing.of(log).saveStarts();
     }
   }
 
   @Override
   public void saveRecoveryPoint(PartitionLog log) throws IOException {
     if (served.get(log.topicPartition()) == log) {
-      DataDirectory directory = placing.of(log);
-      directory.saveRecoveryPoints(logsIn(directory));
+      placing.of(log).saveRecoveryPoints();
     }
   }
 
@@ -63,7 +56,7 @@ final class StoreHost implements LogHost {
   public void flushed(Path folder, int segmentBytes) throws IOException {
     DataDirectory directory = placing.at(folder.getParent());
     if (directory.isCheckpointDueAfter(segmentBytes)) {
-      directory.saveCheckpoints(logsIn(directory));
+      directory.saveCheckpoints();
     }
   }
 

@@ -47,7 +47,7 @@ public record StoreSettings(
         retentionCheckIntervalMs,
         checkpointIntervalMs,
         recoveryThreads,
-        Room.BY_SIZE,
+        DiskReserve.BY_SIZE,
         partition -> TopicId.ZERO,
         CleanerSettings.DEFAULTS);
   }

@@ -61,7 +61,7 @@ public final class ThreadScheduler implements Scheduler {
       try {
         work.run();
       } catch (RuntimeException | Error e) {
-        failures.accept("background work failed: " + e, e);
+        failures.accept("Background task failed: " + e, e);
       }
     };
   }

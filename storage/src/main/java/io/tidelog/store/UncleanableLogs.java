@@ -46,7 +46,7 @@ final class UncleanableLogs {
         .events()
         .happened(
             StoreEvents.Kind.UNCLEANABLE,
-            "%s cannot be compacted: %s. Repair it; the others go on"
+            "%s cannot be compacted: %s. Run `tidelog repair` if it is corrupt. Compaction of other partitions continues"
                 .formatted(log.topicPartition(), what.reason()));
   }
 

@@ -75,7 +75,7 @@ class ConcurrentUseTest {
       pool.shutdown();
     }
     store.close();
-    assertThat(events).noneMatch(event -> !event.contains("dropped"));
+    assertThat(events).noneMatch(event -> !event.contains(": deleted "));
     reopenedIsSound(durability);
   }
 
@@ -226,6 +226,6 @@ class ConcurrentUseTest {
     }
     FullScan.of(new NioDisk(), log.directory()).agreesWith(log);
     store.close();
-    assertThat(events).noneMatch(event -> !event.contains("dropped"));
+    assertThat(events).noneMatch(event -> !event.contains(": deleted "));
   }
 }

@@ -66,7 +66,7 @@ class FailedSyncTest {
     Lab lab = lab();
     failSyncs();
     append(lab.orders(), 3);
-    assertThat(lab.orders().segments()).hasSizeGreaterThan(1);
+    assertThat(lab.orders().segmentInfos()).hasSizeGreaterThan(1);
     lab.scheduler.runDue();
     isClosedForWriting(lab);
     closesUnclean(lab, 3);

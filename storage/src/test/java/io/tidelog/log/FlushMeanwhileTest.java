@@ -56,7 +56,7 @@ class FlushMeanwhileTest {
     log.flush();
     other.join();
     assertThat(log.isClosed()).isFalse();
-    assertThat(log.segments()).hasSize(1);
+    assertThat(log.segmentInfos()).hasSize(1);
     assertThat(lab.events).isEmpty();
   }
 

@@ -89,7 +89,7 @@ class LookupCostTest {
       }
       offset = endOf(slice, log);
     }
-    assertThat(reads).isEqualTo(log.segments().size());
+    assertThat(reads).isEqualTo(log.segmentInfos().size());
   }
 
   @ParameterizedTest

@@ -84,7 +84,7 @@ class RollTest {
       appendAt(log, firstMs);
       for (int segments = 1; segments < 50; segments++) {
         long ageMs = 0;
-        while (log.segments().size() == segments) {
+        while (log.segmentInfos().size() == segments) {
           appendAt(log, firstMs + ++ageMs);
         }
         ages.add(ageMs);
@@ -158,7 +158,7 @@ class RollTest {
   }
 
   private static List<Long> bases(PartitionLog log) {
-    return log.segments().stream().map(segment -> segment.baseOffset()).toList();
+    return log.segmentInfos().stream().map(segment -> segment.baseOffset()).toList();
   }
 
   private Lab lab(Map<String, String> settings) throws IOException {

@@ -57,7 +57,7 @@ class SharedWritesCrashTest {
       try (Lab lab = Lab.open(disk, DATA, Map.of())) {
         PartitionLog log = lab.orders();
         append(log, 1);
-        Path file = log.segments().get(0).path(".log");
+        Path file = log.segmentInfos().get(0).path(".log");
         long before = disk.sizeBytes(file);
         disk.limitSpace(3 * before);
         for (Offer offer : append(log, 5)) {

@@ -116,7 +116,7 @@ class StartIsSavedBeforeItIsShownTest {
 
   @Test
   void segments_that_could_not_be_dropped_are_still_there_to_be_dropped_later() throws IOException {
-    int segments = log.segments().size();
+    int segments = log.segmentInfos().size();
     assertThat(segments).isGreaterThan(2);
     disk.failWhen(StartIsSavedBeforeItIsShownTest::isSave);
     assertThatThrownBy(() -> log.dropSegmentsBelow(12)).isInstanceOf(IOException.class);
@@ -132,7 +132,7 @@ class StartIsSavedBeforeItIsShownTest {
   @Test
   void a_full_disk_gets_room_by_dropping_segments() throws IOException {
     disk.limitSpace(0);
-    int segments = log.segments().size();
+    int segments = log.segmentInfos().size();
     assertThat(log.dropSegmentsBelow(11)).isEqualTo(segments - 1);
     long start = log.view().start();
     assertThat(start).isPositive();

@@ -116,7 +116,7 @@ class TakenAwayWhileReadTest {
       for (int i = 0; i < RECORDS; i++) {
         Lab.append(lab.orders(), time(i), "value " + i);
       }
-      assertThat(lab.orders().segments()).hasSizeGreaterThan(2);
+      assertThat(lab.orders().segmentInfos()).hasSizeGreaterThan(2);
     }
   }
 

@@ -4,7 +4,6 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import io.tidelog.producer.ProducerStateException;
-import io.tidelog.segment.Segment;
 import io.tidelog.store.FullScan;
 import io.tidelog.store.Lab;
 import io.tidelog.store.Produced;
@@ -114,7 +113,10 @@ class TruncationTest {
     log.advanceStart(RECORDS + 1);
     log.truncateTo(RECORDS + 2);
     assertThat(log.view().end()).isEqualTo(log.view().start()).isEqualTo(RECORDS + 1);
-    assertThat(log.segments()).last().extracting(Segment::baseOffset).isEqualTo(RECORDS + 1L);
+    assertThat(log.segmentInfos())
+        .last()
+        .extracting(SegmentInfo::baseOffset)
+        .isEqualTo(RECORDS + 1L);
     lab.close();
     log = open("100000");
     assertThat(lab.events).isEmpty();

@@ -61,7 +61,8 @@ class IdempotenceTest {
   @Test
   void a_lower_epoch_is_fenced_and_a_new_one_begins_at_0() {
     append(Sent.of(7, 3, 0, 2));
-    assertRefused(Sent.of(7, 2, 2, 1), Reason.INVALID_PRODUCER_EPOCH, "newer producer with epoch 3");
+    assertRefused(
+        Sent.of(7, 2, 2, 1), Reason.INVALID_PRODUCER_EPOCH, "newer producer with epoch 3");
     assertRefused(Sent.of(7, 4, 2, 1), Reason.OUT_OF_ORDER_SEQUENCE, "for a new epoch");
     append(Sent.of(7, 4, 0, 1));
     assertRefused(Sent.of(7, 3, 0, 2), Reason.INVALID_PRODUCER_EPOCH, "epoch 4");

@@ -67,7 +67,9 @@ class BrokenDirectoryTest {
     Path firstLog = FOLDER.resolve("00000000000000000000.log");
     new Damage(disk).invert(firstLog, (int) disk.sizeBytes(firstLog) - 1);
     try (Lab lab = lab().leaving(FindingKind.BATCH_DAMAGED)) {
-      assertThat(lab.events.get(0)).contains(RECOVERY_POINTS + " line ").contains("read again");
+      assertThat(lab.events.get(0))
+          .contains(RECOVERY_POINTS + " line ")
+          .contains("will be scanned");
       assertThat(lab.events.get(1)).contains(firstLog.toString());
       assertThat(lab.orders().view().end()).isEqualTo(10);
       assertThat(lab.store.wasStoppedCleanly()).isFalse();
@@ -102,7 +104,7 @@ class BrokenDirectoryTest {
           .singleElement()
           .asString()
           .contains(FOLDER + " has an unreadable partition.metadata (line 2: found ")
-          .endsWith("), and no topic of its name is known; restore the file");
+          .endsWith("), and no topic of that name exists; restore the file");
       assertThat(lab.orders().topicId()).isEqualTo(TopicId.ZERO);
       assertThat(Lab.values(lab.orders())).hasSize(7);
     }
@@ -127,7 +129,7 @@ class BrokenDirectoryTest {
       assertThat(lab.events)
           .singleElement()
           .asString()
-          .contains(file + " line ", "found again in the batches");
+          .contains(file + " line ", "rebuilds the leader epochs from the batches");
       assertThat(lab.orders().latestEpoch()).isEqualTo(5);
       assertThat(lab.orders().epochAt(10)).isEqualTo(4);
       assertThat(lab.orders().epochAt(9)).isZero();

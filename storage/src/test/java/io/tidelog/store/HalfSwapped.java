@@ -77,7 +77,7 @@ final class HalfSwapped {
     try (Lab lab = Lab.open(disk, DATA, SMALL)) {
       KeyedWriters writers = new KeyedWriters(model);
       RandomGenerator random = new SplittableRandom(3);
-      while (lab.orders().segments().size() <= SEGMENTS) {
+      while (lab.orders().segmentInfos().size() <= SEGMENTS) {
         writers.does(KeyedOp.random(random), lab.orders(), lab.clock);
       }
       for (int producer = 0; producer < 12; producer++) {

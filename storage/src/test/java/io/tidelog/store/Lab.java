@@ -52,7 +52,7 @@ public final class Lab implements AutoCloseable {
 
   /** How the store works in the background. */
   private record Work(long reservedBytes, CleanerSettings cleaner) {
-    private static final Work USUAL = new Work(Room.BY_SIZE, CleanerSettings.DEFAULTS);
+    private static final Work USUAL = new Work(DiskReserve.BY_SIZE, CleanerSettings.DEFAULTS);
   }
 
   private Lab(Disk disk, List<Path> directories, SimClock clock, LogSettings settings, Work work)
@@ -102,7 +102,11 @@ public final class Lab implements AutoCloseable {
       CleanerSettings cleaner)
       throws IOException {
     return new Lab(
-        disk, List.of(directory), clock, LogSettings.of(settings), new Work(Room.BY_SIZE, cleaner));
+        disk,
+        List.of(directory),
+        clock,
+        LogSettings.of(settings),
+        new Work(DiskReserve.BY_SIZE, cleaner));
   }
 
   /** The same with several directories. */
@@ -114,7 +118,7 @@ public final class Lab implements AutoCloseable {
       CleanerSettings cleaner)
       throws IOException {
     return new Lab(
-        disk, directories, clock, LogSettings.of(settings), new Work(Room.BY_SIZE, cleaner));
+        disk, directories, clock, LogSettings.of(settings), new Work(DiskReserve.BY_SIZE, cleaner));
   }
 
   /** Compacts the partition now, as far as may be. */

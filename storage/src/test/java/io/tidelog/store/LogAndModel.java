@@ -4,7 +4,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import io.tidelog.log.LogSettings;
 import io.tidelog.log.PartitionLog;
-import io.tidelog.segment.Segment;
+import io.tidelog.log.SegmentInfo;
 import io.tidelog.testkit.SimClock;
 import io.tidelog.testkit.SimDisk;
 import java.io.IOException;
@@ -148,7 +148,7 @@ final class LogAndModel {
 
   /** Retention by size, once: the most segments go without which as much is left. */
   void retain(int bytes) throws IOException {
-    List<Segment> before = log().segments();
+    List<SegmentInfo> before = log().segmentInfos();
     long sizeBefore = log().sizeBytes();
     apply(Map.of("retention.bytes", Integer.toString(bytes)));
     lab.store.enforceRetention();
@@ -157,7 +157,7 @@ final class LogAndModel {
     if (start > model.start()) {
       assertThat(start).isLessThanOrEqualTo(log().view().highWatermark());
       assertThat(log().sizeBytes()).isGreaterThanOrEqualTo(Math.min(bytes, sizeBefore));
-      assertThat(log().segments()).hasSizeLessThanOrEqualTo(before.size());
+      assertThat(log().segmentInfos()).hasSizeLessThanOrEqualTo(before.size());
     }
     model.advanceStart(start);
   }
@@ -192,7 +192,7 @@ final class LogAndModel {
 
   private void loseLastBatchOfFirstSegment() throws IOException {
     Path folder = log().directory();
-    int segments = log().segments().size();
+    int segments = log().segmentInfos().size();
     lab.harmed().close();
     List<FullScan.Batch> batches = FullScan.of(disk, folder).batches();
     if (segments > 1 && !batches.isEmpty()) {

@@ -88,8 +88,8 @@ final class LogHarm {
 
   /** Whether a start may tell this, although the last stop was clean. */
   boolean mayTell(String event) {
-    return left.containsAll(OF_INDEXES) && event.contains("rebuilt from its log")
-        || left.contains(FindingKind.TXN_INDEX_WRONG) && event.contains("the index was rebuilt")
+    return left.containsAll(OF_INDEXES) && event.contains("rebuilt from the segment")
+        || left.contains(FindingKind.TXN_INDEX_WRONG) && event.contains("index was rebuilt")
         || left.containsAll(UNTIL_SAVED)
             && event.contains(OffsetCheckpoint.Kind.CLEANER.fileName());
   }

@@ -76,7 +76,7 @@ class LostMarkersTest {
     disk.createDirectories(DATA);
     try (Lab lab = Lab.open(disk, DATA, SETTINGS)) {
       committed = new TransactionalLife().live(lab, 9).committed();
-      assertThat(lab.orders().segments()).hasSizeGreaterThan(5);
+      assertThat(lab.orders().segmentInfos()).hasSizeGreaterThan(5);
     }
     List<FullScan.Batch> batches = FullScan.of(disk, FOLDER).batches();
     Path first = batches.get(0).file(); // that one is gone looks like retention

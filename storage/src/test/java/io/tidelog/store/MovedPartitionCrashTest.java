@@ -123,7 +123,7 @@ class MovedPartitionCrashTest {
 
   private static void startAgain(SimDisk disk, Consumer<Long> durable) throws IOException {
     try (TwoDirectories two = TwoDirectories.open(disk, FSYNC)) {
-      assertThat(two.events).anyMatch(event -> event.contains("interrupted at the end"));
+      assertThat(two.events).anyMatch(event -> event.contains("interrupted move was completed"));
     }
   }
 

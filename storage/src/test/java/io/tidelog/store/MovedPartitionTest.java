@@ -126,7 +126,7 @@ class MovedPartitionTest {
     assertThat(disk.list(log.directory()))
         .contains("leader-epoch-checkpoint", "partition.metadata")
         .filteredOn(name -> name.endsWith(".index"))
-        .hasSize(log.segments().size());
+        .hasSize(log.segmentInfos().size());
   }
 
   private Map<String, ByteBuffer> logs() throws IOException {
@@ -153,8 +153,8 @@ class MovedPartitionTest {
     two.scheduler.runNext();
     two.scheduler.runNext();
     MovingLog first = two.store.moving().iterator().next();
-    assertThat(first.copiedBytes()).isEqualTo(log.segments().get(0).sizeBytes());
-    assertThat(first.offsetLag()).isEqualTo(20 - log.segments().get(1).baseOffset());
+    assertThat(first.copiedBytes()).isEqualTo(log.segmentInfos().get(0).sizeBytes());
+    assertThat(first.offsetLag()).isEqualTo(20 - log.segmentInfos().get(1).baseOffset());
     append(1);
     assertThat(two.store.moving().iterator().next().offsetLag()).isEqualTo(first.offsetLag() + 1);
   }

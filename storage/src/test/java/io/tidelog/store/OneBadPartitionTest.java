@@ -10,9 +10,9 @@ import io.tidelog.disk.DiskFile;
 import io.tidelog.log.AppendSource;
 import io.tidelog.log.LogSettings;
 import io.tidelog.log.PartitionLog;
+import io.tidelog.log.SegmentInfo;
 import io.tidelog.record.RecordBatchWriter;
 import io.tidelog.record.compress.KafkaCodecs;
-import io.tidelog.segment.Segment;
 import io.tidelog.segment.SegmentFiles;
 import io.tidelog.testkit.SimDisk;
 import io.tidelog.verify.FindingKind;
@@ -57,7 +57,7 @@ class OneBadPartitionTest {
   }
 
   /** Flips a bit of a record in a closed segment. */
-  private void flip(Segment segment, int position) throws IOException {
+  private void flip(SegmentInfo segment, int position) throws IOException {
     try (DiskFile file = disk.open(segment.path(SegmentFiles.LOG))) {
       ByteBuffer one = ByteBuffer.allocate(1);
       file.read(one, position);
@@ -73,7 +73,7 @@ class OneBadPartitionTest {
       PartitionLog y = y(lab);
       fill(x, lab.clock.millis());
       fill(y, lab.clock.millis());
-      Segment bad = x.segments().get(1);
+      SegmentInfo bad = x.segmentInfos().get(1);
       flip(bad, 70);
 
       lab.scheduler.advanceMs(15_000);
@@ -135,7 +135,7 @@ class OneBadPartitionTest {
     try (Lab lab = lab(disk, COMPACT).leaving(FindingKind.BATCH_DAMAGED)) {
       PartitionLog x = lab.orders();
       fill(x, lab.clock.millis());
-      flip(x.segments().get(0), 70);
+      flip(x.segmentInfos().get(0), 70);
       lab.scheduler.advanceMs(15_000);
       assertThat(lab.store.compactor().uncleanable()).hasSize(1);
 
@@ -153,7 +153,7 @@ class OneBadPartitionTest {
     Path gone;
     try (Lab lab = lab(disk, COMPACT)) {
       fill(y(lab), lab.clock.millis());
-      Segment segment = y(lab).segments().get(2);
+      SegmentInfo segment = y(lab).segmentInfos().get(2);
       middle = segment.baseOffset() + 1;
       gone = segment.path("");
     }
@@ -170,7 +170,7 @@ class OneBadPartitionTest {
         lab.scheduler.advanceMs(15_000);
         assertThat(lab.store.compactor().uncleanable()).isEmpty();
         assertThat(plan(lab, Y).firstDirtyOffset())
-            .isEqualTo(y(lab).segments().get(y(lab).segments().size() - 1).baseOffset());
+            .isEqualTo(y(lab).segmentInfos().get(y(lab).segmentInfos().size() - 1).baseOffset());
         assertThat(lab.events).filteredOn(event -> event.startsWith("COMPACTED y-0")).hasSize(1);
       }
     }
@@ -190,7 +190,7 @@ class OneBadPartitionTest {
       lab.scheduler.advanceMs(15_000);
 
       assertThat(lab.store.compactor().uncleanable()).isEmpty();
-      long active = x.segments().get(x.segments().size() - 1).baseOffset();
+      long active = x.segmentInfos().get(x.segmentInfos().size() - 1).baseOffset();
       List<String> withoutKey = new ArrayList<>();
       for (Lab.Entry entry : Lab.entries(x, 4096)) {
         if (entry.key() == null && entry.offset() < active) {

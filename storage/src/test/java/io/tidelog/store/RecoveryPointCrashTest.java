@@ -37,7 +37,7 @@ class RecoveryPointCrashTest {
       log.flush();
       lab.store.saveCheckpoints();
       Lab.append(log, SimClock.START_MS + 4, "rolls");
-      assertThat(log.recoveryPoint()).isEqualTo(log.segments().get(1).baseOffset());
+      assertThat(log.recoveryPoint()).isEqualTo(log.segmentInfos().get(1).baseOffset());
 
       SimDisk after = before.crash(seed);
       try (Lab again = Lab.open(after, DATA, SMALL)) {

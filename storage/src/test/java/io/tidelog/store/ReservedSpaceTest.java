@@ -88,11 +88,11 @@ class ReservedSpaceTest {
       assertThat(small.lab.events)
           .singleElement()
           .asString()
-          .startsWith("FULL /data: clients may not append");
+          .startsWith("FULL /data: the disk is almost full, so produce is rejected");
       small.free(RESERVED + SPARE);
       Lab.append(small.lab.orders(), SimClock.START_MS, "after");
       assertThat(small.lab.events).hasSize(2);
-      assertThat(small.lab.events.get(1)).startsWith("FULL /data: clients may append again");
+      assertThat(small.lab.events.get(1)).startsWith("FULL /data: produce is accepted again");
     }
   }
 
@@ -180,7 +180,7 @@ class ReservedSpaceTest {
       append("value " + i);
     }
     PartitionLog log = lab.orders();
-    int segments = log.segments().size();
+    int segments = log.segmentInfos().size();
     free(500_000);
     disk.limitSpace(4_000);
     lab.scheduler.advanceMs(LOOKS_MS);
@@ -193,7 +193,7 @@ class ReservedSpaceTest {
     assertThat(log.view().start()).isEqualTo(3);
     lab.clock.advanceMs(10_000);
     lab.store.enforceRetention();
-    assertThat(log.segments().size()).isLessThan(segments);
+    assertThat(log.segmentInfos().size()).isLessThan(segments);
     lab.store.delete(Lab.ORDERS);
     assertThat(lab.store.find(Lab.ORDERS)).isEmpty();
   }

@@ -69,7 +69,7 @@ class RetentionCrashTest {
       for (long i = 0; i < RECORDS; i++) {
         Lab.append(lab.orders(), timestamp(i), value(i));
       }
-      assertThat(lab.orders().segments().size()).isGreaterThan(6);
+      assertThat(lab.orders().segmentInfos().size()).isGreaterThan(6);
     }
   }
 

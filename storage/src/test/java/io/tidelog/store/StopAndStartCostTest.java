@@ -93,7 +93,7 @@ class StopAndStartCostTest {
     Map<String, String> settings = Map.of("segment.bytes", Integer.toString(66 << 20));
     String value = "x".repeat(1_000_000);
     Lab before = Lab.open(sim, DATA, settings);
-    while (before.orders().segments().size() < 2) {
+    while (before.orders().segmentInfos().size() < 2) {
       Lab.append(before.orders(), SimClock.START_MS, value);
     }
     before.scheduler.runDue();

@@ -207,12 +207,12 @@ class TrustedHeadersTest {
     try (Lab lab = lab(headerAnd("segment.bytes", "400"))) {
       PartitionLog log = lab.orders();
       append(log, Lab.batch(Compression.NONE, 100, "a:1"));
-      int position = log.segments().get(0).sizeBytes();
+      int position = log.segmentInfos().get(0).sizeBytes();
       append(log, isFar ? withFarOffset("a:2", "a:3") : unreadable(Compression.LZ4, 100));
       for (int i = 0; i < 60; i++) {
         append(log, Lab.batch(Compression.NONE, 100, "a:x" + i));
       }
-      Path first = log.segments().get(0).path(SegmentFiles.LOG);
+      Path first = log.segmentInfos().get(0).path(SegmentFiles.LOG);
       ByteBuffer before = contents(first);
 
       log.apply(LogSettings.of(Map.of("segment.bytes", "400", "cleanup.policy", "compact")));
@@ -228,7 +228,7 @@ class TrustedHeadersTest {
       assertThat(contents(first)).isEqualTo(before);
       append(log, Lab.batch(Compression.NONE, 100, "b:1"));
 
-      log.advanceStart(log.segments().get(1).baseOffset());
+      log.advanceStart(log.segmentInfos().get(1).baseOffset());
       lab.store.enforceRetention();
       lab.compact();
       assertThat(lab.store.compactor().uncleanable()).isEmpty();

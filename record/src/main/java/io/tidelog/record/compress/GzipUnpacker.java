@@ -77,7 +77,8 @@ final class GzipUnpacker implements Unpacker, NativeState {
       openNextMember();
     } else {
       throw Damage.of(
-          "gzip", inflater.needsDictionary() ? "a dictionary is needed" : "the stream is truncated");
+          "gzip",
+          inflater.needsDictionary() ? "a dictionary is needed" : "the stream is truncated");
     }
   }
 
