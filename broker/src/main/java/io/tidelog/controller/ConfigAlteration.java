@@ -14,10 +14,10 @@ import org.apache.kafka.common.errors.InvalidConfigurationException;
 import org.apache.kafka.image.MetadataImage;
 import org.apache.kafka.server.common.ApiMessageAndVersion;
 
-/** Decides on edits of configs, each resource for itself. */
+/** Turns config edits into records. Each resource succeeds or fails individually. */
 public final class ConfigAlteration {
   /** As in Kafka. */
-  private static final int MOST_CHARACTERS_PER_VALUE = Short.MAX_VALUE;
+  private static final int MAX_VALUE_LENGTH = Short.MAX_VALUE;
 
   private final ConfigRules rules;
 
@@ -28,17 +28,17 @@ public final class ConfigAlteration {
   ControllerResult<Map<ConfigResource, Outcome<Void>>> decide(
       MetadataImage image, Map<ConfigResource, ConfigEdit> edits) {
     List<ApiMessageAndVersion> records = new ArrayList<>();
-    Map<ConfigResource, Outcome<Void>> answers = new LinkedHashMap<>();
+    Map<ConfigResource, Outcome<Void>> outcomes = new LinkedHashMap<>();
     edits.forEach(
         (resource, edit) ->
-            answers.put(
+            outcomes.put(
                 resource,
                 Outcome.from(
                     () -> {
                       records.addAll(edit(image, resource, edit));
                       return null;
                     })));
-    return new ControllerResult<>(records, answers);
+    return new ControllerResult<>(records, outcomes);
   }
 
   private List<ApiMessageAndVersion> edit(
@@ -59,11 +59,11 @@ public final class ConfigAlteration {
   }
 
   private static void checkLength(String value) {
-    if (value != null && value.length() > MOST_CHARACTERS_PER_VALUE) {
+    if (value != null && value.length() > MAX_VALUE_LENGTH) {
       throw new InvalidConfigurationException(
-          "A config value may have "
-              + MOST_CHARACTERS_PER_VALUE
-              + " characters, not "
+          "A config value may have at most "
+              + MAX_VALUE_LENGTH
+              + " characters, but this one has "
               + value.length()
               + ".");
     }

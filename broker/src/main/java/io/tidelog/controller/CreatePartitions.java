@@ -12,7 +12,7 @@ import org.apache.kafka.image.MetadataImage;
 import org.apache.kafka.image.TopicImage;
 import org.apache.kafka.server.common.ApiMessageAndVersion;
 
-/** Decides on wishes for more partitions of topics, each for itself. */
+/** Turns requests for more partitions into records. Each topic succeeds or fails individually. */
 public final class CreatePartitions {
 
   private final Placement placement;
@@ -22,71 +22,72 @@ public final class CreatePartitions {
   }
 
   /**
-   * @throws PolicyViolationException if the wishes are for too many partitions together
+   * @throws PolicyViolationException if the requests add too many partitions in total
    */
-  ControllerResult<List<Outcome<Void>>> decide(MetadataImage image, List<MorePartitions> wishes) {
+  ControllerResult<List<Outcome<Void>>> decide(MetadataImage image, List<MorePartitions> requests) {
     List<ApiMessageAndVersion> records = new ArrayList<>();
-    List<Outcome<Void>> answers = new ArrayList<>();
-    for (MorePartitions wish : wishes) {
-      answers.add(
+    List<Outcome<Void>> outcomes = new ArrayList<>();
+    for (MorePartitions request : requests) {
+      outcomes.add(
           Outcome.from(
               () -> {
-                records.addAll(grow(image, wish));
+                records.addAll(grow(image, request));
                 return null;
               }));
     }
-    if (records.size() > TopicCreation.MOST_PARTITIONS_PER_REQUEST) {
+    if (records.size() > TopicCreation.MAX_PARTITIONS_PER_REQUEST) {
       throw tooMany(records.size());
     }
-    return new ControllerResult<>(records, answers);
+    return new ControllerResult<>(records, outcomes);
   }
 
-  private List<ApiMessageAndVersion> grow(MetadataImage image, MorePartitions wish) {
-    TopicImage topic = image.topics().getTopic(wish.topic());
+  private List<ApiMessageAndVersion> grow(MetadataImage image, MorePartitions request) {
+    TopicImage topic = image.topics().getTopic(request.topic());
     if (topic == null) {
       throw new UnknownTopicOrPartitionException();
     }
     int now = topic.partitions().size();
-    check(wish, now);
+    check(request, now);
     List<ApiMessageAndVersion> records = new ArrayList<>();
-    for (int partition = now; partition < wish.partitions(); partition++) {
+    for (int partition = now; partition < request.partitions(); partition++) {
       records.add(placement.record(image, topic.id(), partition));
     }
     return records;
   }
 
-  private void check(MorePartitions wish, int now) {
-    if (Topic.isInternal(wish.topic())) {
+  private void check(MorePartitions request, int now) {
+    if (Topic.isInternal(request.topic())) {
       throw new InvalidRequestException(
-          wish.topic() + " cannot grow: what it holds is spread by its number of partitions.");
+          request.topic()
+              + " is an internal topic. Its partition count cannot change, because it determines which partition holds each key.");
     }
-    if (wish.partitions() == now) {
+    if (request.partitions() == now) {
       throw new InvalidPartitionsException("Topic already has " + now + " partition(s).");
     }
-    if (wish.partitions() < now) {
+    if (request.partitions() < now) {
       throw new InvalidPartitionsException(
           "The topic "
-              + wish.topic()
+              + request.topic()
               + " currently has "
               + now
               + " partition(s); "
-              + wish.partitions()
+              + request.partitions()
               + " would not be an increase.");
     }
-    int added = wish.partitions() - now;
-    if (added > TopicCreation.MOST_PARTITIONS_PER_REQUEST) {
+    int added = request.partitions() - now;
+    if (added > TopicCreation.MAX_PARTITIONS_PER_REQUEST) {
       throw tooMany(added);
     }
-    wish.assignments().ifPresent(assignments -> checkAssignments(assignments, added));
+    request.assignments().ifPresent(assignments -> checkAssignments(assignments, added));
   }
 
   private void checkAssignments(List<List<Integer>> assignments, int added) {
     if (assignments.size() != added) {
       throw new InvalidReplicaAssignmentException(
           added
-              + " partition(s) would be added, but "
+              + " partition(s) would be added, but the request has "
               + assignments.size()
-              + " assignment(s) are given.");
+              + " replica assignment(s).");
     }
     assignments.forEach(placement::checkReplicas);
   }
@@ -94,8 +95,8 @@ public final class CreatePartitions {
   private static PolicyViolationException tooMany(int added) {
     return new PolicyViolationException(
         "One request may add at most "
-            + TopicCreation.MOST_PARTITIONS_PER_REQUEST
-            + " partitions, not "
+            + TopicCreation.MAX_PARTITIONS_PER_REQUEST
+            + " partitions, but this one adds "
             + added
             + ".");
   }

@@ -4,14 +4,14 @@ import java.util.Map;
 import org.apache.kafka.common.Uuid;
 
 /**
- * A topic that was created, or would have been.
+ * A topic that was created, or that passed validation.
  *
- * @param id its id; of a topic that was only checked, one that is not used
- * @param partitions number of partitions
- * @param configs the configs that are set on it
+ * @param id the topic id; unused if the topic was only validated
+ * @param partitions the number of partitions
+ * @param configs the topic's config overrides
  */
 public record CreatedTopic(Uuid id, int partitions, Map<String, String> configs) {
-  /** There is one node. */
+  /** The cluster has one node. */
   public static final short REPLICATION_FACTOR = 1;
 
   public CreatedTopic {

@@ -21,12 +21,11 @@ import org.apache.kafka.common.security.scram.internals.ScramFormatter;
 import org.apache.kafka.image.MetadataImage;
 
 /**
- * Decides on changes of the SCRAM credentials by which users prove to Kafka who they are; here
- * nobody is asked for one.
+ * Turns changes of SCRAM credentials into records. The broker stores them but does not use them.
  */
 final class CredentialAlteration {
   /** As in Kafka. */
-  private static final int MOST_ITERATIONS = 16_384;
+  private static final int MAX_ITERATIONS = 16_384;
 
   private final MetadataImage image;
   private final Map<String, Outcome<ApiMessage>> records = new LinkedHashMap<>();
@@ -35,16 +34,16 @@ final class CredentialAlteration {
     this.image = image;
   }
 
-  /** Decides for each user, who may be named once; tells the record for each, or the error. */
+  /** Returns the record or the error for each user. A request may name a user only once. */
   static ControllerResult<Map<String, Outcome<ApiMessage>>> decide(
-      MetadataImage image, AlterUserScramCredentialsRequestData asked) {
+      MetadataImage image, AlterUserScramCredentialsRequestData request) {
     CredentialAlteration alteration = new CredentialAlteration(image);
-    asked
+    request
         .deletions()
-        .forEach(wish -> alteration.add(wish.name(), Outcome.from(() -> alteration.record(wish))));
-    asked
+        .forEach(item -> alteration.add(item.name(), Outcome.from(() -> alteration.record(item))));
+    request
         .upsertions()
-        .forEach(wish -> alteration.add(wish.name(), Outcome.from(() -> alteration.record(wish))));
+        .forEach(item -> alteration.add(item.name(), Outcome.from(() -> alteration.record(item))));
     return new ControllerResult<>(
         alteration.records.values().stream()
             .filter(outcome -> !outcome.isRejected())
@@ -64,21 +63,21 @@ final class CredentialAlteration {
                     new DuplicateResourceException("The request names this user more than once")));
   }
 
-  private ApiMessage record(ScramCredentialDeletion wish) {
-    ScramMechanism mechanism = check(wish.name(), wish.mechanism());
-    if (!image.scram().mechanisms().getOrDefault(mechanism, Map.of()).containsKey(wish.name())) {
-      throw new ResourceNotFoundException("There is no such credential to delete");
+  private ApiMessage record(ScramCredentialDeletion request) {
+    ScramMechanism mechanism = check(request.name(), request.mechanism());
+    if (!image.scram().mechanisms().getOrDefault(mechanism, Map.of()).containsKey(request.name())) {
+      throw new ResourceNotFoundException("The user has no credential for this SCRAM mechanism");
     }
     return new RemoveUserScramCredentialRecord()
-        .setName(wish.name())
+        .setName(request.name())
         .setMechanism(mechanism.type());
   }
 
-  private ApiMessage record(ScramCredentialUpsertion wish) {
-    ScramMechanism mechanism = check(wish.name(), wish.mechanism());
-    ScramCredential credential = credential(mechanism, wish);
+  private ApiMessage record(ScramCredentialUpsertion request) {
+    ScramMechanism mechanism = check(request.name(), request.mechanism());
+    ScramCredential credential = credential(mechanism, request);
     return new UserScramCredentialRecord()
-        .setName(wish.name())
+        .setName(request.name())
         .setMechanism(mechanism.type())
         .setSalt(credential.salt())
         .setStoredKey(credential.storedKey())
@@ -88,36 +87,36 @@ final class CredentialAlteration {
 
   private ScramMechanism check(String user, byte type) {
     if (!image.features().metadataVersionOrThrow().isScramSupported()) {
-      throw new UnsupportedVersionException("The metadata.version is too low for SCRAM");
+      throw new UnsupportedVersionException("SCRAM requires metadata.version 3.5-IV2 or later");
     }
     if (user.isEmpty()) {
-      throw new UnacceptableCredentialException("A user must have a name");
+      throw new UnacceptableCredentialException("The user name must not be empty");
     }
     ScramMechanism mechanism = ScramMechanism.fromType(type);
     if (mechanism == ScramMechanism.UNKNOWN) {
-      throw new UnsupportedSaslMechanismException("There is no SCRAM mechanism " + type);
+      throw new UnsupportedSaslMechanismException("Unknown SCRAM mechanism " + type);
     }
     return mechanism;
   }
 
-  /** From the salted password come the keys that are stored; it cannot be had from them. */
+  /** Derives the stored keys from the salted password, which is not stored. */
   private static ScramCredential credential(
-      ScramMechanism mechanism, ScramCredentialUpsertion wish) {
+      ScramMechanism mechanism, ScramCredentialUpsertion request) {
     var rules =
         org.apache.kafka.common.security.scram.internals.ScramMechanism.forMechanismName(
             mechanism.mechanismName());
-    int iterations = wish.iterations();
-    if (iterations < rules.minIterations() || iterations > MOST_ITERATIONS) {
+    int iterations = request.iterations();
+    if (iterations < rules.minIterations() || iterations > MAX_ITERATIONS) {
       throw new UnacceptableCredentialException(
-          "%d iterations, expected %d to %d"
-              .formatted(iterations, rules.minIterations(), MOST_ITERATIONS));
+          "The iteration count is %d, expected %d to %d"
+              .formatted(iterations, rules.minIterations(), MAX_ITERATIONS));
     }
-    if (wish.saltedPassword().length == 0) {
+    if (request.saltedPassword().length == 0) {
       throw new UnacceptableCredentialException("The salted password is empty");
     }
     try {
       return new ScramFormatter(rules)
-          .generateCredential(wish.salt(), wish.saltedPassword(), iterations);
+          .generateCredential(request.salt(), request.saltedPassword(), iterations);
     } catch (GeneralSecurityException e) {
       throw new UnsupportedSaslMechanismException(e.getMessage(), e);
     }

@@ -15,11 +15,11 @@ import org.apache.kafka.server.common.KRaftVersion;
 import org.apache.kafka.server.common.MetadataVersion;
 
 /**
- * A wish for other feature levels: all of them change or none does.
+ * A request for new feature levels. All levels change, or none does.
  *
- * @param steps by feature
- * @param supported the levels that this broker can work at, by feature; it can do without the
- *     others
+ * @param steps the requested change of each feature
+ * @param supported the levels that this broker supports; a feature without an entry can only be
+ *     disabled
  */
 public record FeatureUpdate(Map<String, Step> steps, Map<String, Range> supported) {
   private static final Range OFF = new Range((short) 0, (short) 0);
@@ -30,10 +30,10 @@ public record FeatureUpdate(Map<String, Step> steps, Map<String, Range> supporte
   }
 
   /**
-   * What is wanted of one feature.
+   * The requested change of one feature.
    *
-   * @param level the wanted level
-   * @param type whether a lower one is acceptable
+   * @param level the new level
+   * @param type whether this is an upgrade or a downgrade
    */
   public record Step(short level, UpgradeType type) {}
 
@@ -45,9 +45,9 @@ public record FeatureUpdate(Map<String, Step> steps, Map<String, Range> supporte
   }
 
   /**
-   * Decides.
+   * Validates the request and returns its records.
    *
-   * @param quorum its version is a feature too; it is settled when the log begins
+   * @param quorum supplies kraft.version, which is fixed when the log is created
    */
   public ControllerResult<Void> decide(FeaturesImage current, Quorum quorum) {
     Map<String, Short> before = new HashMap<>(current.finalizedVersions());
@@ -73,7 +73,7 @@ public record FeatureUpdate(Map<String, Step> steps, Map<String, Range> supporte
     return ControllerResult.of(records);
   }
 
-  /** What every wish must be, also for the level that is there. */
+  /** These checks also apply to a request for the current level. */
   private static void check(String name, Step step) {
     if (step.type == UpgradeType.UNKNOWN) {
       throw invalid(name, step.level, "The controller does not support the given upgrade type.");
@@ -94,9 +94,9 @@ public record FeatureUpdate(Map<String, Step> steps, Map<String, Range> supporte
           name,
           step.level,
           range.equals(OFF)
-              ? "This broker leaves the feature at "
+              ? "This broker does not support this change and leaves the feature at "
                   + before
-                  + "; update the others by their names, without it."
+                  + ". Update the other features by name and omit this one."
               : "This broker only supports versions " + range.lowest + "-" + range.highest + ".");
     }
     boolean isUpgrade = step.type == UpgradeType.UPGRADE;
@@ -104,15 +104,14 @@ public record FeatureUpdate(Map<String, Step> steps, Map<String, Range> supporte
       throw invalid(
           name,
           step.level,
-          "Can't downgrade the version of this feature without setting the upgrade type to either"
-              + " safe or unsafe downgrade.");
+          "Can't downgrade the version of this feature without setting the upgrade type to either safe or unsafe downgrade.");
     }
     if (step.level > before && !isUpgrade) {
       throw invalid(name, step.level, "Can't downgrade to a newer version.");
     }
   }
 
-  /** Records that are in the metadata log must stay legible at the lower level. */
+  /** The records in the metadata log must stay readable at the lower level. */
   private static void checkMetadata(MetadataVersion before, short level) {
     MetadataVersion wanted = MetadataVersion.fromFeatureLevel(level);
     if (wanted.isLessThan(before) && MetadataVersion.checkIfMetadataChanged(before, wanted)) {
@@ -121,8 +120,7 @@ public record FeatureUpdate(Map<String, Step> steps, Map<String, Range> supporte
               + before.featureLevel()
               + " to "
               + level
-              + ". Refusing to perform the requested downgrade because it might delete metadata"
-              + " information.");
+              + ". Refusing to perform the requested downgrade because it might delete metadata information.");
     }
   }
 

@@ -4,11 +4,11 @@ import java.util.List;
 import java.util.Optional;
 
 /**
- * A wish for more partitions of a topic.
+ * A request for more partitions of a topic.
  *
- * @param topic its name
- * @param partitions how many it is to have
- * @param assignments the nodes of each added partition, in order, if the wish names them
+ * @param topic the topic's name
+ * @param partitions the new total
+ * @param assignments the replicas of each added partition, in order, if the request assigns them
  */
 public record MorePartitions(
     String topic, int partitions, Optional<List<List<Integer>>> assignments) {}

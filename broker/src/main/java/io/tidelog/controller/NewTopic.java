@@ -4,13 +4,13 @@ import java.util.List;
 import java.util.Map;
 
 /**
- * A wish for a topic.
+ * A request to create a topic. The controller validates it.
  *
- * @param name any string; checked by the rules for names
- * @param partitions number of partitions, or {@link #DEFAULT} for num.partitions
- * @param replicationFactor 1 or {@link #DEFAULT}: there is one node
- * @param assignments where the partitions are to be, if the wish says so; else empty
- * @param configs topic-level configs; a null value is refused
+ * @param name the topic's name
+ * @param partitions the number of partitions, or {@link #DEFAULT} for num.partitions
+ * @param replicationFactor 1 or {@link #DEFAULT}, because the cluster has one node
+ * @param assignments the manual replica assignment, or empty
+ * @param configs topic configs; a null value is rejected
  */
 public record NewTopic(
     String name,
@@ -21,10 +21,10 @@ public record NewTopic(
   public static final int DEFAULT = -1;
 
   /**
-   * Where a partition is to be.
+   * The manual assignment of one partition.
    *
-   * @param partition its number
-   * @param nodes the nodes that are to hold it, the leader first
+   * @param partition the partition's index
+   * @param nodes its replicas, the leader first
    */
   public record Assignment(int partition, List<Integer> nodes) {}
 
@@ -33,12 +33,10 @@ public record NewTopic(
     return new NewTopic(name, DEFAULT, DEFAULT, List.of(), Map.of());
   }
 
-  /** The same with this number of partitions. */
   public NewTopic withPartitions(int number) {
     return new NewTopic(name, number, replicationFactor, assignments, configs);
   }
 
-  /** The same with these configs. */
   public NewTopic withConfigs(Map<String, String> values) {
     return new NewTopic(name, partitions, replicationFactor, assignments, values);
   }

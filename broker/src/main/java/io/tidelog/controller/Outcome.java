@@ -4,24 +4,22 @@ import java.util.function.Supplier;
 import org.apache.kafka.common.errors.ApiException;
 
 /**
- * What became of one of several wishes in one request: a value, or the error to answer with.
+ * The result of one item of a request: a value or an error.
  *
- * @param value null if it failed, or if there is nothing to tell
- * @param error null if it went well
+ * @param value null if the item failed or has no result
+ * @param error null if the item succeeded
  */
 public record Outcome<T>(T value, ApiException error) {
 
-  /** It went well. */
   public static <T> Outcome<T> of(T value) {
     return new Outcome<>(value, null);
   }
 
-  /** It was rejected. */
   public static <T> Outcome<T> rejected(ApiException error) {
     return new Outcome<>(null, error);
   }
 
-  /** What the action gives or the API exception that it throws. */
+  /** Runs the action and returns its result or the API exception that it throws. */
   static <T> Outcome<T> from(Supplier<T> action) {
     try {
       return of(action.get());

@@ -13,7 +13,7 @@ import org.apache.kafka.common.errors.InvalidRequestException;
 import org.apache.kafka.image.MetadataImage;
 import org.apache.kafka.server.common.ApiMessageAndVersion;
 
-/** Where partitions go. There is one node, so only a wish for exactly that node can be met. */
+/** Validates replica assignments. The cluster has one node, which holds every partition. */
 public final class Placement {
   private final NodeIdentity node;
   private final int defaultPartitions;
@@ -26,19 +26,19 @@ public final class Placement {
   /**
    * The number of partitions of a new topic.
    *
-   * @throws org.apache.kafka.common.errors.ApiException if the wish cannot be met
+   * @throws org.apache.kafka.common.errors.ApiException if the requested placement is impossible
    */
-  int partitionsOf(NewTopic wish) {
-    return wish.assignments().isEmpty() ? counted(wish) : assigned(wish);
+  int partitionsOf(NewTopic request) {
+    return request.assignments().isEmpty() ? counted(request) : assigned(request);
   }
 
-  private int counted(NewTopic wish) {
-    int replicationFactor = wish.replicationFactor();
+  private int counted(NewTopic request) {
+    int replicationFactor = request.replicationFactor();
     if (replicationFactor < NewTopic.DEFAULT || replicationFactor == 0) {
       throw new InvalidReplicationFactorException(
           "Replication factor must be larger than 0, or -1 to use the default value.");
     }
-    int partitions = wish.partitions();
+    int partitions = request.partitions();
     if (partitions < NewTopic.DEFAULT || partitions == 0) {
       throw new InvalidPartitionsException(
           "Number of partitions must be larger than 0, or -1 to use the default value.");
@@ -52,17 +52,17 @@ public final class Placement {
     return partitions == NewTopic.DEFAULT ? defaultPartitions : partitions;
   }
 
-  private int assigned(NewTopic wish) {
-    if (wish.replicationFactor() != NewTopic.DEFAULT) {
+  private int assigned(NewTopic request) {
+    if (request.replicationFactor() != NewTopic.DEFAULT) {
       throw new InvalidRequestException(
           "With a manual partition assignment the replication factor must be -1.");
     }
-    if (wish.partitions() != NewTopic.DEFAULT) {
+    if (request.partitions() != NewTopic.DEFAULT) {
       throw new InvalidRequestException(
           "With a manual partition assignment the number of partitions must be -1.");
     }
     TreeSet<Integer> numbers = new TreeSet<>();
-    for (NewTopic.Assignment assignment : wish.assignments()) {
+    for (NewTopic.Assignment assignment : request.assignments()) {
       if (!numbers.add(assignment.partition())) {
         throw new InvalidReplicaAssignmentException(
             "Found multiple manual partition assignments for partition "
@@ -79,7 +79,7 @@ public final class Placement {
   }
 
   /**
-   * @throws InvalidReplicaAssignmentException if a partition cannot be on these nodes
+   * @throws InvalidReplicaAssignmentException if these nodes are not a valid replica list
    */
   void checkReplicas(Collection<Integer> nodes) {
     if (nodes.isEmpty()) {

@@ -6,8 +6,8 @@ import java.util.concurrent.CompletableFuture;
 import org.apache.kafka.image.MetadataImage;
 
 /**
- * Gives producer ids out, each once for ever. A block of ids is taken in the metadata log before
- * the first of them is given; after a restart the rest of a block is left unused.
+ * Allocates producer ids and never repeats one. A block of ids is reserved in the metadata log
+ * before its first id is used, and a restart skips the rest of the block.
  */
 public final class ProducerIds {
   private static final int BLOCK = 1000;

@@ -20,11 +20,11 @@ import org.apache.kafka.server.common.ApiMessageAndVersion;
 import org.apache.kafka.server.config.QuotaConfig;
 
 /**
- * A change of the quotas of one entity: a user, a client id, both together, or an IP address; a
- * null name stands for all that have no quotas of their own.
+ * A change to the quotas of one entity: a user, a client id, both, or an IP address. A null name
+ * selects the default entity.
  *
- * @param entity whose quotas
- * @param values by quota; null takes one away
+ * @param entity the entity
+ * @param values the new value of each quota; null removes the quota
  */
 public record QuotaEdit(ClientQuotaEntity entity, Map<String, Double> values) {
   private static final double INTEGRAL = 1e-6;
@@ -36,11 +36,9 @@ public record QuotaEdit(ClientQuotaEntity entity, Map<String, Double> values) {
   }
 
   /**
-   * Checks what needs no look at the quotas that there are. May ask the system for a host's
-   * address, which takes time.
+   * Validates the edit. It may resolve a host name, so it can block.
    *
-   * @throws InvalidRequestException if there is no such entity or quota, or a value is out of
-   *     bounds
+   * @throws InvalidRequestException if the entity or a quota is unknown, or a value is out of range
    */
   public void check() {
     Map<String, ConfigKey> quotas = quotasOfEntity();
@@ -110,7 +108,7 @@ public record QuotaEdit(ClientQuotaEntity entity, Map<String, Double> values) {
     }
   }
 
-  /** The records that make of these quotas the wanted ones; none where nothing changes. */
+  /** One record for each quota whose value changes. */
   List<ApiMessageAndVersion> records(ClientQuotasImage quotas) {
     ClientQuotaImage current = quotas.entities().getOrDefault(entity, ClientQuotaImage.EMPTY);
     return values.entrySet().stream()

@@ -18,17 +18,17 @@ import org.apache.kafka.common.errors.TopicExistsException;
 import org.apache.kafka.image.MetadataImage;
 import org.apache.kafka.server.common.ApiMessageAndVersion;
 
-/** Decides on wishes for topics, each for itself, all in one batch of records. */
+/** Turns requests for new topics into records. Each topic succeeds or fails individually. */
 public final class TopicCreation {
-  /** As in Kafka: more in one request is taken for a mistake. */
-  static final int MOST_PARTITIONS_PER_REQUEST = 10_000;
+  /** Kafka's limit. */
+  static final int MAX_PARTITIONS_PER_REQUEST = 10_000;
 
   private final Placement placement;
   private final ConfigLookup configs;
   private final RandomGenerator random;
 
   /**
-   * @param random gives the ids
+   * @param random generates topic ids
    */
   public TopicCreation(Placement placement, ConfigLookup configs, RandomGenerator random) {
     this.placement = placement;
@@ -37,47 +37,48 @@ public final class TopicCreation {
   }
 
   /**
-   * @throws PolicyViolationException if the wishes are for too many partitions together
+   * @throws PolicyViolationException if the topics have too many partitions in total
    */
-  ControllerResult<List<Outcome<CreatedTopic>>> decide(MetadataImage image, List<NewTopic> wishes) {
-    checkTotal(wishes);
+  ControllerResult<List<Outcome<CreatedTopic>>> decide(
+      MetadataImage image, List<NewTopic> requests) {
+    checkTotal(requests);
     List<ApiMessageAndVersion> records = new ArrayList<>();
-    List<Outcome<CreatedTopic>> answers = new ArrayList<>();
+    List<Outcome<CreatedTopic>> outcomes = new ArrayList<>();
     Set<String> taken = new HashSet<>();
-    for (NewTopic wish : wishes) {
-      Outcome<CreatedTopic> outcome = Outcome.from(() -> check(image, wish, taken));
+    for (NewTopic request : requests) {
+      Outcome<CreatedTopic> outcome = Outcome.from(() -> check(image, request, taken));
       if (!outcome.isRejected()) {
-        taken.add(wish.name());
-        record(image, wish.name(), outcome.value(), records);
+        taken.add(request.name());
+        record(image, request.name(), outcome.value(), records);
       }
-      answers.add(outcome);
+      outcomes.add(outcome);
     }
-    return new ControllerResult<>(records, answers);
+    return new ControllerResult<>(records, outcomes);
   }
 
-  private void checkTotal(List<NewTopic> wishes) {
+  private void checkTotal(List<NewTopic> requests) {
     long total = 0;
-    for (NewTopic wish : wishes) {
-      total += Math.max(wish.assignments().size(), Math.max(wish.partitions(), 1));
+    for (NewTopic request : requests) {
+      total += Math.max(request.assignments().size(), Math.max(request.partitions(), 1));
     }
-    if (total > MOST_PARTITIONS_PER_REQUEST) {
+    if (total > MAX_PARTITIONS_PER_REQUEST) {
       throw new PolicyViolationException(
           "One request may create at most "
-              + MOST_PARTITIONS_PER_REQUEST
-              + " partitions, not "
+              + MAX_PARTITIONS_PER_REQUEST
+              + " partitions, but this one creates "
               + total
               + ".");
     }
   }
 
-  private CreatedTopic check(MetadataImage image, NewTopic wish, Set<String> taken) {
-    TopicNames.check(wish.name());
-    if (taken.contains(wish.name()) || image.topics().getTopic(wish.name()) != null) {
-      throw new TopicExistsException("Topic '" + wish.name() + "' already exists.");
+  private CreatedTopic check(MetadataImage image, NewTopic request, Set<String> taken) {
+    TopicNames.check(request.name());
+    if (taken.contains(request.name()) || image.topics().getTopic(request.name()) != null) {
+      throw new TopicExistsException("Topic '" + request.name() + "' already exists.");
     }
-    TopicNames.checkCollision(wish.name(), image.topics().topicsByName().keySet());
-    checkConfigs(image, wish.configs());
-    return new CreatedTopic(Ids.next(random), placement.partitionsOf(wish), wish.configs());
+    TopicNames.checkCollision(request.name(), image.topics().topicsByName().keySet());
+    checkConfigs(image, request.configs());
+    return new CreatedTopic(Ids.next(random), placement.partitionsOf(request), request.configs());
   }
 
   private void checkConfigs(MetadataImage image, Map<String, String> own) {

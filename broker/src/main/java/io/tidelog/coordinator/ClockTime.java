@@ -3,7 +3,7 @@ package io.tidelog.coordinator;
 import java.time.InstantSource;
 import org.apache.kafka.common.utils.Time;
 
-/** The broker's clock as Kafka's code asks for it. Elapsed time is the machine's. */
+/** Adapts the broker's clock to Kafka's {@link Time}. Elapsed time comes from the system. */
 public record ClockTime(InstantSource clock) implements Time {
 
   @Override
@@ -18,7 +18,6 @@ public record ClockTime(InstantSource clock) implements Time {
 
   @Override
   public void sleep(long ms) {
-    throw new UnsupportedOperationException(
-        "a coordinator waits through its timer, never by sleeping");
+    throw new UnsupportedOperationException("A coordinator must use its timer instead of sleeping");
   }
 }

@@ -13,13 +13,13 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * The timeouts, delays and expiries of a coordinator, on the broker's clock and scheduler.
+ * Runs a coordinator's timed tasks on the broker's clock and scheduler.
  *
- * <p>The coordinator cancels most tasks long before they are due (each heartbeat replaces one), and
- * a cancelled task does not say so to its timer. So cancelled tasks are swept out whenever their
- * number can have doubled: memory stays within about twice that of the tasks which still wait.
+ * <p>The coordinator cancels most tasks early (each heartbeat replaces one), and a cancelled task
+ * does not notify its timer. Cancelled tasks are therefore purged whenever the queue has doubled,
+ * which bounds memory at about twice that of the live tasks.
  *
- * <p>Threads: any. Tasks run on the scheduler's threads, outside the lock.
+ * <p>Thread-safe. Tasks run on the scheduler's threads, outside the lock.
  */
 public final class ClockTimer implements Timer {
   private static final Logger LOG = LoggerFactory.getLogger(ClockTimer.class);
@@ -52,7 +52,7 @@ public final class ClockTimer implements Timer {
     wakeForNext();
   }
 
-  /** The clock, but never going back: tasks must not wait longer because a clock was set back. */
+  /** Never decreases, so that setting the clock back does not delay tasks. */
   private long nowMs() {
     latestMs = Math.max(latestMs, time.milliseconds());
     return latestMs;
@@ -94,7 +94,7 @@ public final class ClockTimer implements Timer {
     return due;
   }
 
-  /** Time moves by the scheduler alone, so there is nothing to advance. */
+  /** The scheduler drives this timer, so there is nothing to advance. */
   @Override
   public boolean advanceClock(long timeoutMs) {
     return false;
@@ -105,7 +105,7 @@ public final class ClockTimer implements Timer {
     return waiting.size();
   }
 
-  /** Drops what waits; tasks added later are dropped too. */
+  /** Drops the waiting tasks and all that are added later. */
   @Override
   public synchronized void close() {
     closed = true;

@@ -19,33 +19,34 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * A coordinator that runs from its first need on: then its topic is created if it is missing, the
- * coordinator is started, and it loads what the logs hold. When the topic is deleted the next need
- * starts another.
+ * Starts a coordinator on first use: creates its topic if necessary, starts it and loads its logs.
+ * If the topic is deleted, the next request starts a new coordinator.
  *
- * @param <C> the coordinator while it runs
+ * @param <C> the running coordinator
  */
 public final class LazyCoordinator<C extends LazyCoordinator.Hosted> implements Closeable {
   private static final Logger LOG = LoggerFactory.getLogger(LazyCoordinator.class);
-  private static final long FINISH_PATIENCE_MS = 5_000;
-  private static final long STOP_PATIENCE_MS = 10_000;
+  private static final long FINISH_TIMEOUT_MS = 5_000;
+  private static final long STOP_TIMEOUT_MS = 10_000;
 
-  /** One run of a coordinator over one topic. */
+  /** A running coordinator, bound to one incarnation of its topic. */
   public interface Hosted {
 
-    /** It is the one that runs now; no change of metadata is heard of before this returns. */
+    /** Called when it becomes the running coordinator, before it receives any metadata change. */
     default void isCurrent() {}
 
-    /** Has it load what a partition holds, and serve it. */
+    /** Loads a partition and serves it. */
     void lead(Partition partition);
 
-    /** Done when all partitions are served, or when it takes so long that clients should know. */
+    /**
+     * Completes when all partitions are loaded, or when loading takes too long to hold requests.
+     */
     CompletableFuture<Void> settled();
 
-    /** Takes no more changes of metadata; done when what was asked before is written. */
+    /** Stops accepting metadata changes. Completes when all earlier writes are done. */
     CompletableFuture<?> finish();
 
-    /** Ends it. Requests that still wait fail. */
+    /** Shuts it down. Pending requests fail. */
     void close();
   }
 
@@ -62,7 +63,7 @@ public final class LazyCoordinator<C extends LazyCoordinator.Hosted> implements 
   private volatile C running;
   private volatile boolean closed;
 
-  /** Null, or failed, if the next call is to start a coordinator. */
+  /** Null or failed if the next call must start a coordinator. */
   private CompletableFuture<C> started;
 
   /**
@@ -92,13 +93,13 @@ public final class LazyCoordinator<C extends LazyCoordinator.Hosted> implements 
   }
 
   /**
-   * Done when it can be asked. Starts what is needed for it. Fails with
-   * CoordinatorNotAvailableException if it cannot be started.
+   * Starts the coordinator if necessary, and completes when it accepts requests. Fails with
+   * CoordinatorNotAvailableException.
    */
   public synchronized CompletableFuture<C> started() {
     if (closed) {
       return CompletableFuture.failedFuture(
-          new CoordinatorNotAvailableException("the broker is stopping"));
+          new CoordinatorNotAvailableException("The broker is shutting down."));
     }
     if (started == null || started.isCompletedExceptionally()) {
       started =
@@ -111,22 +112,22 @@ public final class LazyCoordinator<C extends LazyCoordinator.Hosted> implements 
     return started;
   }
 
-  /** Whether there is anything that it could have to say. */
+  /** Whether the coordinator's topic exists. Without it the coordinator has no state. */
   public boolean hasTopic() {
     return node.cache().find(topicName).isPresent();
   }
 
-  /** The one that runs; null if none does. */
+  /** The running coordinator, or null. */
   public synchronized C current() {
     return running;
   }
 
-  /** On the executor, so that one start is over before the next. */
+  /** Runs on the executor, so that starts never overlap. */
   private C start(Topic topic) {
     synchronized (lifecycle) {
       stop();
       if (closed) {
-        throw new CoordinatorNotAvailableException("the broker is stopping");
+        throw new CoordinatorNotAvailableException("The broker is shutting down.");
       }
       C hosted = factory.apply(topic, executor);
       attach(hosted);
@@ -144,21 +145,21 @@ public final class LazyCoordinator<C extends LazyCoordinator.Hosted> implements 
     Throwable cause = failure instanceof CompletionException ? failure.getCause() : failure;
     String sentence = "The " + name + " could not be started: " + cause.getMessage();
     if (cause instanceof ApiException) {
-      LOG.error("{}. The next request tries again", sentence);
+      LOG.error("{}. The next request retries.", sentence);
     } else {
-      LOG.error("{}. The next request tries again", sentence, cause);
+      LOG.error("{}. The next request retries.", sentence, cause);
     }
     throw new CoordinatorNotAvailableException(sentence, cause);
   }
 
-  /** Without its topic a coordinator is of no use: the next request starts another. */
+  /** If this is the coordinator's topic, the next request starts a new coordinator. */
   public synchronized void deleted(Topic topic) {
     if (topic.name().equals(topicName)) {
       started = null;
     }
   }
 
-  /** Fails the calls under way and ends all threads. */
+  /** Fails the pending calls and stops all threads. */
   @Override
   public void close() {
     synchronized (this) {
@@ -170,8 +171,8 @@ public final class LazyCoordinator<C extends LazyCoordinator.Hosted> implements 
     }
     executor.shutdown();
     try {
-      if (!executor.awaitTermination(STOP_PATIENCE_MS, TimeUnit.MILLISECONDS)) {
-        LOG.error("The thread {} did not end within {} ms", threadName, STOP_PATIENCE_MS);
+      if (!executor.awaitTermination(STOP_TIMEOUT_MS, TimeUnit.MILLISECONDS)) {
+        LOG.error("The thread {} did not stop within {} ms", threadName, STOP_TIMEOUT_MS);
       }
     } catch (InterruptedException e) {
       Thread.currentThread().interrupt();
@@ -189,11 +190,14 @@ public final class LazyCoordinator<C extends LazyCoordinator.Hosted> implements 
 
   private void awaitFinish(C stopping) {
     try {
-      stopping.finish().get(FINISH_PATIENCE_MS, TimeUnit.MILLISECONDS);
+      stopping.finish().get(FINISH_TIMEOUT_MS, TimeUnit.MILLISECONDS);
     } catch (InterruptedException e) {
       Thread.currentThread().interrupt();
     } catch (ExecutionException | TimeoutException e) {
-      LOG.warn("The {} stops although it has not finished: {}", name, e.toString());
+      LOG.warn(
+          "The {} is shutting down before its pending writes have completed: {}",
+          name,
+          e.toString());
     }
   }
 }

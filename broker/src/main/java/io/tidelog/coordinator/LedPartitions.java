@@ -10,13 +10,13 @@ import org.apache.kafka.common.errors.NotLeaderOrFollowerException;
 import org.apache.kafka.server.util.timer.Timer;
 import org.apache.kafka.server.util.timer.TimerTask;
 
-/** The partitions of a coordinator's topic that this broker leads now. Any thread. */
+/** The partitions of a coordinator's topic that this broker leads. Thread-safe. */
 public final class LedPartitions {
-  /** How long the first requests wait for the logs to be loaded before they are answered. */
-  private static final long LOAD_PATIENCE_MS = 1_000;
+  /** How long the first requests wait for loading before they get COORDINATOR_LOAD_IN_PROGRESS. */
+  private static final long LOAD_TIMEOUT_MS = 1_000;
 
   /**
-   * @param settled done when the coordinator serves what the partition holds, or cannot
+   * @param settled completes when the partition is loaded or has failed to load
    */
   record Led(Partition partition, CompletableFuture<Void> settled) {}
 
@@ -32,23 +32,20 @@ public final class LedPartitions {
     byIndex.remove(index);
   }
 
-  /**
-   * Done when all partitions led at this moment are settled, or when it takes so long that clients
-   * should know.
-   */
+  /** Like {@link #allSettled}, but also completes after a timeout. */
   public CompletableFuture<Void> settled(Timer timer) {
-    CompletableFuture<Void> patience = new CompletableFuture<>();
+    CompletableFuture<Void> timeout = new CompletableFuture<>();
     timer.add(
-        new TimerTask(LOAD_PATIENCE_MS) {
+        new TimerTask(LOAD_TIMEOUT_MS) {
           @Override
           public void run() {
-            patience.complete(null);
+            timeout.complete(null);
           }
         });
-    return CompletableFuture.anyOf(allSettled(), patience).thenApply(done -> null);
+    return CompletableFuture.anyOf(allSettled(), timeout).thenApply(done -> null);
   }
 
-  /** Done when all partitions led at this moment are settled, however long it takes. */
+  /** Completes when every partition that is led now is loaded or has failed to load. */
   public CompletableFuture<Void> allSettled() {
     return CompletableFuture.allOf(
         byIndex.values().stream().map(Led::settled).toArray(CompletableFuture<?>[]::new));
@@ -66,6 +63,8 @@ public final class LedPartitions {
   public Partition require(TopicPartition partition) {
     return find(partition)
         .map(Led::partition)
-        .orElseThrow(() -> new NotLeaderOrFollowerException("not the leader of " + partition));
+        .orElseThrow(
+            () ->
+                new NotLeaderOrFollowerException("This broker is not the leader of " + partition));
   }
 }

@@ -17,8 +17,8 @@ import org.apache.kafka.common.errors.UnknownTopicOrPartitionException;
 import org.apache.kafka.common.internals.Topic;
 
 /**
- * Tells partitions how a transaction ended: straight into the log, but for committed offsets, which
- * are the group coordinator's to write. Any thread.
+ * Writes transaction markers. Markers for {@code __consumer_offsets} go through the group
+ * coordinator; all others go directly to the log. Thread-safe.
  */
 public final class MarkerWriter {
   private final MetadataCache topics;
@@ -35,26 +35,26 @@ public final class MarkerWriter {
   }
 
   /**
-   * Writes a marker. Done when it counts: below the high watermark. Fails with one of Kafka's API
-   * exceptions: UnknownTopicOrPartitionException if there is no such partition (any more),
-   * InvalidProducerEpochException or TransactionCoordinatorFencedException if the partition has
-   * heard from somebody newer; any other one may be gone when it is tried again. Throws nothing:
-   * bugs fail the future too.
+   * Writes a marker and completes when it is below the high watermark. Never throws.
+   *
+   * <p>Fails with UnknownTopicOrPartitionException if the partition does not exist, and with
+   * InvalidProducerEpochException or TransactionCoordinatorFencedException if it has seen a newer
+   * epoch. Any other failure may be retried.
    */
   public CompletableFuture<Void> write(TopicPartition name, EndTransactionMarker marker) {
     try {
-      return tell(name, marker);
+      return dispatch(name, marker);
     } catch (RuntimeException e) {
       return CompletableFuture.failedFuture(e);
     }
   }
 
-  private CompletableFuture<Void> tell(TopicPartition name, EndTransactionMarker marker) {
+  private CompletableFuture<Void> dispatch(TopicPartition name, EndTransactionMarker marker) {
     Optional<Partition> partition =
         topics.find(name.topic()).flatMap(topic -> topic.partition(name.partition()));
     if (partition.isEmpty()) {
       return CompletableFuture.failedFuture(
-          new UnknownTopicOrPartitionException("there is no partition " + name));
+          new UnknownTopicOrPartitionException("Partition " + name + " does not exist."));
     }
     return name.topic().equals(Topic.GROUP_METADATA_TOPIC_NAME)
         ? offsets.apply(name, marker)
@@ -66,8 +66,8 @@ public final class MarkerWriter {
     try {
       return HighWatermarkWaiter.await(
           log, log.appendMarker(marker, partition.leaderEpoch()).lastOffset());
-    } catch (ProducerStateException refused) {
-      return CompletableFuture.failedFuture(TransactionErrors.of(refused));
+    } catch (ProducerStateException rejected) {
+      return CompletableFuture.failedFuture(TransactionErrors.of(rejected));
     } catch (IOException | LogClosedException e) {
       return CompletableFuture.failedFuture(new KafkaStorageException(e.getMessage(), e));
     }

@@ -10,8 +10,8 @@ import org.apache.kafka.common.requests.TransactionResult;
 import org.apache.kafka.coordinator.common.runtime.CoordinatorPlayback;
 
 /**
- * Where offsets are missing in a coordinator's log, markers may be. What was open there ends as it
- * does for a reader of committed records, and not with its producer's next transaction.
+ * Ends the transactions whose markers may have been in a gap of a coordinator's log. They get the
+ * outcome that a read_committed consumer sees, not that of the producer's next transaction.
  */
 final class MissingMarkers {
   private final PartitionLog log;
@@ -28,7 +28,7 @@ final class MissingMarkers {
     this.playback = playback;
   }
 
-  /** Told of each batch before it is played. */
+  /** Call before each batch is replayed. */
   void before(RecordBatch batch) throws IOException {
     if (batch.baseOffset() > next) {
       gapEnd = batch.baseOffset();
@@ -45,7 +45,7 @@ final class MissingMarkers {
     }
   }
 
-  /** All batches have been played. */
+  /** Call after the last batch is replayed. */
   void finish() throws IOException {
     for (Open transaction : open.values()) {
       settle(transaction);
@@ -53,7 +53,7 @@ final class MissingMarkers {
     open.clear();
   }
 
-  /** A marker that still follows finds less to end. */
+  /** If the real marker follows after all, it finds nothing left to end. */
   private void settle(Open transaction) throws IOException {
     log.transactionOutcome(transaction.producerId, transaction.offset)
         .ifPresent(

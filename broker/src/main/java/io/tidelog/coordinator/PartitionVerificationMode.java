@@ -2,13 +2,13 @@ package io.tidelog.coordinator;
 
 import io.tidelog.producer.TransactionProtocol;
 
-/** What has to be so before a partition takes the first batch of a transaction. */
+/** What a partition requires before it accepts the first batch of a transaction. */
 public enum PartitionVerificationMode {
-  /** The producer has added the partition; one that has not is told so in an old client's words. */
+  /** As {@link #VERIFY}, for clients that predate the error TRANSACTION_ABORTABLE. */
   VERIFY_OLD,
-  /** The producer has added the partition. */
+  /** The producer must have added the partition to the transaction. */
   VERIFY,
-  /** Nothing: the partition is added now. */
+  /** The broker adds the partition to the transaction (transactions v2). */
   ADD;
 
   private static final int FIRST_PRODUCE_THAT_ADDS = 12;
@@ -16,12 +16,12 @@ public enum PartitionVerificationMode {
   private static final int FIRST_COMMIT_THAT_ADDS = 5;
   private static final int FIRST_COMMIT_WITH_ABORTABLE = 4;
 
-  /** The rule for a version of Produce. */
+  /** The mode for a version of Produce. */
   public static PartitionVerificationMode ofProduce(int version) {
     return of(version, FIRST_PRODUCE_WITH_ABORTABLE, FIRST_PRODUCE_THAT_ADDS);
   }
 
-  /** The rule for a version of TxnOffsetCommit. */
+  /** The mode for a version of TxnOffsetCommit. */
   public static PartitionVerificationMode ofOffsetCommit(int version) {
     return of(version, FIRST_COMMIT_WITH_ABORTABLE, FIRST_COMMIT_THAT_ADDS);
   }
@@ -34,7 +34,7 @@ public enum PartitionVerificationMode {
     return version >= firstWithAbortable ? VERIFY : VERIFY_OLD;
   }
 
-  /** How producers under this rule take part in transactions. */
+  /** The transaction protocol of producers that use this mode. */
   public TransactionProtocol protocol() {
     return this == ADD ? TransactionProtocol.V2 : TransactionProtocol.V1;
   }

@@ -1,15 +1,15 @@
 package io.tidelog.coordinator;
 
 /**
- * Who a producer says that it is.
+ * The identity that a producer states in a request.
  *
- * @param transactionalId the name that it keeps over restarts; null or empty is refused
- * @param producerId the id that it was given
- * @param producerEpoch the epoch that it was given
+ * @param transactionalId its transactional.id; null or empty is rejected
+ * @param producerId its producer id
+ * @param producerEpoch its producer epoch
  */
 public record ProducerClaim(String transactionalId, long producerId, short producerEpoch) {
 
-  /** Whether it has a name at all. */
+  /** Whether it has a transactional id. */
   public boolean isNamed() {
     return transactionalId != null && !transactionalId.isEmpty();
   }

@@ -15,11 +15,10 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Reads what a partition coordinates back from its log when this broker comes to lead it: one
- * partition after the other, on the executor. Gives up soon after the partition is led no more or
- * the loader is closed.
+ * Loads a coordinator's state from the partitions that this broker starts to lead, one at a time on
+ * the executor. A load stops early if leadership is lost or the loader is closed.
  *
- * @param <U> a record as the coordinator takes it
+ * @param <U> the coordinator's record type
  */
 public final class StateLoader<U> implements CoordinatorLoader<U> {
   private static final Logger LOG = LoggerFactory.getLogger(StateLoader.class);
@@ -32,7 +31,7 @@ public final class StateLoader<U> implements CoordinatorLoader<U> {
   private volatile boolean closed;
 
   /**
-   * @param bufferBytes how much of a log to read at a time; one batch may take more
+   * @param bufferBytes how much to read at a time; a single batch may be larger
    */
   public StateLoader(
       LedPartitions led, Executor executor, Time time, int bufferBytes, Deserializer<U> records) {
@@ -75,7 +74,7 @@ public final class StateLoader<U> implements CoordinatorLoader<U> {
   private static void giveUp(Led target, CompletableFuture<LoadSummary> result, Throwable cause) {
     if (!(cause instanceof NotLeaderOrFollowerException)) {
       LOG.error(
-          "What {} holds could not be loaded and is not served: {}",
+          "Could not load the coordinator state from {}, so its groups or transactions are unavailable: {}",
           target.partition().log().topicPartition(),
           cause.getMessage());
     }
@@ -85,7 +84,7 @@ public final class StateLoader<U> implements CoordinatorLoader<U> {
 
   private static NotLeaderOrFollowerException notLed(TopicPartition partition) {
     return new NotLeaderOrFollowerException(
-        "gave up loading " + partition + ", this broker does not lead it any more");
+        "Stopped loading " + partition + ", because this broker no longer leads it.");
   }
 
   @Override

@@ -21,15 +21,13 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Plays one log from its start to its end into a coordinator's state. Used once, by one thread.
+ * Replays one log into a coordinator's state and skips corrupt ranges. Used once, by one thread.
  *
- * <p>What is lost with damage is passed over: all else that the log holds counts.
+ * <p>The coordinator keeps a snapshot of every state between the committed and the written offset.
+ * To bound the heap, the replay commits every {@value #COMMIT_INTERVAL} offsets and at the high
+ * watermark.
  *
- * <p>The coordinator keeps every state between the committed offset and the written one apart. So
- * that a long log does not fill the heap, the state is committed every {@value #COMMIT_INTERVAL}
- * offsets on the way, and at the high watermark.
- *
- * @param <U> a record as the coordinator takes it
+ * @param <U> the coordinator's record type
  */
 final class StateReplay<U> {
   private static final Logger LOG = LoggerFactory.getLogger(StateReplay.class);
@@ -56,9 +54,9 @@ final class StateReplay<U> {
   }
 
   /**
-   * Plays all that the log holds; false if it was not wanted any more before the end.
+   * Replays the whole log. Returns false if {@code wanted} turned false before the end.
    *
-   * @throws IllegalStateException if a record cannot be read, naming log and offset
+   * @throws IllegalStateException if a record is unreadable; the message names its log and offset
    */
   boolean run(BooleanSupplier wanted) throws IOException {
     long offset = log.view().start();
@@ -68,7 +66,7 @@ final class StateReplay<U> {
       }
       offset = replayFrom(offset, end);
     }
-    // A log may end past its last record: nothing was played, but the next append lands there.
+    // A log may end after its last record, and the next append goes there.
     if (offset > written) {
       missing.finish();
       reached(offset);
@@ -76,7 +74,7 @@ final class StateReplay<U> {
     return true;
   }
 
-  /** Plays the next batches. @return the offset after them; if these are lost, the next good one */
+  /** Replays the next batches. Returns the offset after them, or after the corrupt range. */
   private long replayFrom(long from, long end) throws IOException {
     long offset = from;
     try {
@@ -93,9 +91,7 @@ final class StateReplay<U> {
       return read.sizeInBytes() == 0 ? end : offset;
     } catch (LostOffsetsException lost) {
       LOG.error(
-          "{} is loaded without what was lost with damage: {}",
-          log.topicPartition(),
-          lost.getMessage());
+          "Skipped a corrupt range while loading {}: {}", log.topicPartition(), lost.getMessage());
       return Math.min(lost.stretch().part().endOffset(), end);
     }
   }
@@ -130,13 +126,13 @@ final class StateReplay<U> {
         }
       } catch (UnknownRecordTypeException e) {
         LOG.warn(
-            "{} at offset {}: left out a record of type {}, which this version does not know",
+            "{} at offset {}: skipped a record of unknown type {}",
             log.topicPartition(),
             entry.offset(),
             e.unknownType());
       } catch (RuntimeException e) {
         throw new IllegalStateException(
-            "%s at offset %d: the record cannot be read back into the coordinator: %s"
+            "%s at offset %d: the coordinator cannot replay the record: %s"
                 .formatted(log.topicPartition(), entry.offset(), e.getMessage()),
             e);
       }
@@ -153,8 +149,8 @@ final class StateReplay<U> {
   }
 
   /**
-   * Notes that all below {@code offset} was played. What is past the high watermark is not
-   * committed.
+   * Reports that all records below {@code offset} are replayed. Never commits past the high
+   * watermark.
    */
   private void reached(long offset) {
     LogView view = log.view();
@@ -171,7 +167,7 @@ final class StateReplay<U> {
     }
   }
 
-  /** What the coordinator is told in the end; times in milliseconds since the epoch. */
+  /** The statistics of the load; the times are in milliseconds since the epoch. */
   LoadSummary summary(long askedMs, long startMs, long endMs) {
     return new LoadSummary(startMs, endMs, startMs - askedMs, recordCount, sizeBytes);
   }

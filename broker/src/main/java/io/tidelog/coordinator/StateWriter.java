@@ -35,10 +35,10 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * What a coordinator writes goes to the logs of its topic through this.
+ * Appends a coordinator's records to the logs of its topic.
  *
- * <p>The coordinator foretells the end offset of each append and reloads the partition if it was
- * wrong. That holds because it is the only writer: clients may not produce to this topic.
+ * <p>The coordinator predicts the end offset of each append and reloads the partition if it is
+ * wrong. The prediction holds because clients may not produce to this topic.
  */
 public final class StateWriter implements PartitionWriter {
   private static final Logger LOG = LoggerFactory.getLogger(StateWriter.class);
@@ -47,24 +47,24 @@ public final class StateWriter implements PartitionWriter {
   private final TransactionAdmission admission;
   private final Set<TopicPartition> unwritable = ConcurrentHashMap.newKeySet();
 
-  /** By the limit that is all the coordinator asks of them. */
+  /** Keyed by max.message.bytes, the only config that the coordinator reads. */
   private final Map<Integer, LogConfig> configs = new ConcurrentHashMap<>();
 
   private final Map<Listener, HighWatermarkWatch> watches = new ConcurrentHashMap<>();
 
-  /** As long as somebody has Kafka's guard, for which it stands. */
+  /** Maps Kafka's guard to the log's guard for as long as the coordinator holds it. */
   private final Map<VerificationGuard, TransactionGuard> guards =
       Collections.synchronizedMap(new WeakHashMap<>());
 
   /**
-   * @param admission asked before a transaction's first batch is written
+   * @param admission consulted before the first batch of a transaction is written
    */
   public StateWriter(LedPartitions led, TransactionAdmission admission) {
     this.led = led;
     this.admission = admission;
   }
 
-  /** Asked by the coordinator once it has loaded the partition and serves it. */
+  /** The coordinator calls this once it has loaded the partition. */
   @Override
   public void registerListener(TopicPartition partition, Listener listener) {
     PartitionLog log = led.require(partition).log();
@@ -93,10 +93,10 @@ public final class StateWriter implements PartitionWriter {
   /**
    * Appends one batch and returns the offset after it.
    *
-   * @throws RecordTooLargeException the batch is larger than the topic allows
-   * @throws NotLeaderOrFollowerException this broker does not lead the partition, or cannot write
-   *     to it now: clients try again. The coordinator would log any other exception with its stack
-   *     trace, for every request that finds the disk full.
+   * @throws RecordTooLargeException if the batch exceeds the topic's max.message.bytes
+   * @throws NotLeaderOrFollowerException if this broker does not lead the partition or cannot write
+   *     to it. Clients retry this error, and the coordinator does not log a stack trace for it on
+   *     every request to a full disk.
    */
   @Override
   public long append(
@@ -108,7 +108,7 @@ public final class StateWriter implements PartitionWriter {
     int limitBytes = target.log().settings().maxMessageBytes();
     if (records.sizeInBytes() > limitBytes) {
       throw new RecordTooLargeException(
-          "%s takes batches of up to %d bytes, this one has %d; raise max.message.bytes of the topic"
+          "%s accepts batches of up to %d bytes, but this one has %d. Increase the topic's max.message.bytes."
               .formatted(partition, limitBytes, records.sizeInBytes()));
     }
     try {
@@ -120,13 +120,13 @@ public final class StateWriter implements PartitionWriter {
         throw new RecordTooLargeException(partition + ": " + e.getMessage(), e);
       }
       throw e;
-    } catch (ProducerStateException refused) {
-      throw TransactionErrors.of(refused);
+    } catch (ProducerStateException rejected) {
+      throw TransactionErrors.of(rejected);
     } catch (LogClosedException e) {
       throw new NotLeaderOrFollowerException(e.getMessage(), e);
     } catch (IOException e) {
       if (unwritable.add(partition)) {
-        LOG.error("{} takes no records of its coordinator: {}", partition, e.getMessage());
+        LOG.error("The coordinator cannot append to {}: {}", partition, e.getMessage());
       }
       throw new NotLeaderOrFollowerException(e.getMessage(), e);
     }
@@ -179,15 +179,15 @@ public final class StateWriter implements PartitionWriter {
               new ProducerClaim(transactionalId, producerId, producerEpoch),
               Set.of(partition),
               rule)
-          .thenApply(refused -> guardOf(refused.get(partition), guard.get()));
-    } catch (ProducerStateException refused) {
-      return CompletableFuture.failedFuture(TransactionErrors.of(refused));
+          .thenApply(rejected -> guardOf(rejected.get(partition), guard.get()));
+    } catch (ProducerStateException rejected) {
+      return CompletableFuture.failedFuture(TransactionErrors.of(rejected));
     }
   }
 
-  private VerificationGuard guardOf(Errors refused, TransactionGuard guard) {
-    if (refused != null) {
-      throw refused.exception();
+  private VerificationGuard guardOf(Errors rejected, TransactionGuard guard) {
+    if (rejected != null) {
+      throw rejected.exception();
     }
     VerificationGuard kafkas = new VerificationGuard();
     guards.put(kafkas, guard);
@@ -204,12 +204,12 @@ public final class StateWriter implements PartitionWriter {
     }
   }
 
-  /** Tells a coordinator of a higher high watermark: in order, each once, although threads race. */
+  /** Reports each increase of the high watermark once and in order, although the callers race. */
   private static final class HighWatermarkWatch implements LogListener {
     private final TopicPartition partition;
     private final PartitionLog log;
     private final Listener listener;
-    private long told = 0;
+    private long reported = 0;
 
     HighWatermarkWatch(TopicPartition partition, PartitionLog log, Listener listener) {
       this.partition = partition;
@@ -220,8 +220,8 @@ public final class StateWriter implements PartitionWriter {
     @Override
     public synchronized void moved(PartitionLog moved) {
       long highWatermark = moved.view().highWatermark();
-      if (highWatermark > told) {
-        told = highWatermark;
+      if (highWatermark > reported) {
+        reported = highWatermark;
         listener.onHighWatermarkUpdated(partition, highWatermark);
       }
     }

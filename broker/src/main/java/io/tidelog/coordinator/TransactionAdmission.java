@@ -6,14 +6,14 @@ import java.util.concurrent.CompletableFuture;
 import org.apache.kafka.common.TopicPartition;
 import org.apache.kafka.common.protocol.Errors;
 
-/** Knows which partitions are part of which transaction. */
+/** Decides whether a partition may take part in a transaction. */
 @FunctionalInterface
 public interface TransactionAdmission {
 
   /**
-   * Asks whether partitions may take the first batches of a producer's transaction.
+   * Checks whether these partitions may accept the first batches of a producer's transaction.
    *
-   * @return the partitions that may not, each with the error that its writer is told
+   * @return the rejected partitions, each with the error for the producer
    */
   CompletableFuture<Map<TopicPartition, Errors>> admit(
       ProducerClaim producer, Set<TopicPartition> partitions, PartitionVerificationMode rule);

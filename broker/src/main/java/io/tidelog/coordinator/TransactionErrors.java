@@ -7,13 +7,13 @@ import org.apache.kafka.common.protocol.Errors;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
-/** Which of Kafka's errors stands for what went wrong. */
+/** Maps failures of transactional operations to Kafka's error codes. */
 public final class TransactionErrors {
   private static final Logger LOG = LoggerFactory.getLogger(TransactionErrors.class);
 
   private TransactionErrors() {}
 
-  /** What somebody is told whose request to the coordinator failed. */
+  /** The error for a failed request to the transaction coordinator. */
   public static Errors of(Throwable failure) {
     Throwable cause = cause(failure);
     Errors error = Errors.forException(cause);
@@ -23,26 +23,26 @@ public final class TransactionErrors {
       case NOT_LEADER_OR_FOLLOWER, KAFKA_STORAGE_ERROR -> Errors.NOT_COORDINATOR;
       case MESSAGE_TOO_LARGE, RECORD_LIST_TOO_LARGE -> Errors.UNKNOWN_SERVER_ERROR;
       case UNKNOWN_SERVER_ERROR -> {
-        LOG.error("A bug of ours, met by a request to the transaction coordinator", cause);
+        LOG.error("Unexpected error in the transaction coordinator", cause);
         yield error;
       }
       default -> error;
     };
   }
 
-  /** What was thrown, without the wrapping of futures. */
+  /** Unwraps a CompletionException. */
   public static Throwable cause(Throwable failure) {
     return failure instanceof CompletionException && failure.getCause() != null
         ? failure.getCause()
         : failure;
   }
 
-  /** The exception for what a partition's log refused. */
-  public static ApiException of(ProducerStateException refused) {
-    return of(refused.reason()).exception(refused.getMessage());
+  /** The exception for a batch or marker that a log rejected. */
+  public static ApiException of(ProducerStateException rejected) {
+    return of(rejected.reason()).exception(rejected.getMessage());
   }
 
-  /** The error for what a partition's log refused. */
+  /** The error for a batch or marker that a log rejected. */
   public static Errors of(ProducerStateException.Reason reason) {
     return switch (reason) {
       case OUT_OF_ORDER_SEQUENCE -> Errors.OUT_OF_ORDER_SEQUENCE_NUMBER;

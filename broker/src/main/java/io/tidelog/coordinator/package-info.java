@@ -1,18 +1,15 @@
 /**
- * Job: groups with their committed offsets, and transactions. Hosts Kafka's group coordinator
- * (classic protocol, KIP-848, groups of Kafka Streams) over the logs of {@code __consumer_offsets},
- * and our transaction coordinator, on Kafka's runtime of coordinators, over those of {@code
- * __transaction_state}; in Kafka's record formats. Share groups are not offered.
+ * Job: what the group and transaction coordinators share: starting on first use, and the loader,
+ * writer and timer that connect Kafka's coordinator runtime to the logs of an internal topic.
  *
- * <p>Start reading at: {@link io.tidelog.coordinator.group.Groups} and {@link
- * io.tidelog.coordinator.txn.Transactions}, then {@code OnDemand}.
+ * <p>This package is internal and may change in any release.
  *
- * <p>Uses: topic, log, segment, producer, record, store, verify, Kafka's coordinator modules (which
- * nothing else imports), message, record and metadata image classes, slf4j.
+ * <p>Start reading at: {@link io.tidelog.coordinator.LazyCoordinator}, then {@link
+ * io.tidelog.coordinator.StateLoader} and {@link io.tidelog.coordinator.StateWriter}.
  *
- * <p>Threads: every call into {@link io.tidelog.coordinator.group.Groups} and {@link
- * io.tidelog.coordinator.txn.Transactions} comes back at once with a future. Threads of Kafka's
- * runtime own the state, append to the logs and complete the futures. One thread of our own for
- * each coordinator starts it, loads logs and passes on what may wait.
+ * <p>Uses: log, producer, record, replica, segment, store, Kafka's runtime classes, slf4j.
+ *
+ * <p>Threads: the threads of Kafka's runtime own the state and append to the logs. Each coordinator
+ * has one more thread that starts it and loads its logs.
  */
 package io.tidelog.coordinator;

@@ -16,9 +16,9 @@ import java.util.random.RandomGenerator;
 import org.apache.kafka.common.DirectoryId;
 import org.apache.kafka.common.Uuid;
 
-/** The {@code meta.properties} of all data directories, which together say who this node is. */
+/** Reads and writes the {@code meta.properties} of all data directories, which must agree. */
 public final class IdentityFiles {
-  /** The node.id of new data directories when the settings name none. */
+  /** The node.id of new data directories if the settings have none. */
   public static final int FIRST_NODE_ID = 1;
 
   private final Disk disk;
@@ -26,8 +26,8 @@ public final class IdentityFiles {
   private final RandomGenerator random;
 
   /**
-   * @param directories all data directories; they exist
-   * @param random gives ids to a new cluster and to new directories
+   * @param directories all data directories; they must exist
+   * @param random generates the ids of a new cluster and of new directories
    */
   public IdentityFiles(Disk disk, List<Path> directories, RandomGenerator random) {
     this.disk = disk;
@@ -38,15 +38,14 @@ public final class IdentityFiles {
   /**
    * Reads the identity and changes nothing.
    *
-   * @param directories data directories that exist
-   * @param wantedNodeId node.id where the settings name one
-   * @return empty if no directory has one; else with the directories that have an id
-   * @throws IOException if a file is malformed, or the directories or the settings contradict each
-   *     other
+   * @param directories existing data directories
+   * @param configuredNodeId node.id, if the settings have one
+   * @return empty if no directory has the file
+   * @throws IOException if a file is malformed or from ZooKeeper mode, or if the ids disagree
    */
   public static Optional<NodeIdentity> read(
-      Disk disk, List<Path> directories, OptionalInt wantedNodeId) throws IOException {
-    Map<Path, MetaProperties> found = find(disk, directories, wantedNodeId);
+      Disk disk, List<Path> directories, OptionalInt configuredNodeId) throws IOException {
+    Map<Path, MetaProperties> found = find(disk, directories, configuredNodeId);
     if (found.isEmpty()) {
       return Optional.empty();
     }
@@ -59,7 +58,7 @@ public final class IdentityFiles {
   }
 
   private static Map<Path, MetaProperties> find(
-      Disk disk, List<Path> directories, OptionalInt wantedNodeId) throws IOException {
+      Disk disk, List<Path> directories, OptionalInt configuredNodeId) throws IOException {
     Map<Path, MetaProperties> found = new LinkedHashMap<>();
     for (Path directory : directories) {
       rejectZooKeeperDirectory(disk, directory);
@@ -67,30 +66,32 @@ public final class IdentityFiles {
     }
     agreed(found, "cluster.id", MetaProperties::clusterId);
     Optional<Integer> nodeId = agreed(found, "node.id", MetaProperties::nodeId);
-    if (nodeId.isPresent() && wantedNodeId.isPresent() && wantedNodeId.getAsInt() != nodeId.get()) {
+    if (nodeId.isPresent()
+        && configuredNodeId.isPresent()
+        && configuredNodeId.getAsInt() != nodeId.get()) {
       throw new RejectedDirectoryException(
           Reason.IDENTITY_MISMATCH,
           "%s has node.id=%d, but the settings have node.id=%d. Use the node.id of the file, or another data directory."
               .formatted(
-                  file(found.keySet().iterator().next()), nodeId.get(), wantedNodeId.getAsInt()));
+                  file(found.keySet().iterator().next()),
+                  nodeId.get(),
+                  configuredNodeId.getAsInt()));
     }
     return found;
   }
 
   /**
-   * Reads the identity, and writes it to the directories that lack it. To be called under the
-   * directories' locks.
+   * Reads the identity and writes it to the directories that lack it. The caller holds their locks.
    *
-   * @param wantedNodeId node.id where the settings name one
-   * @throws IOException if a file is malformed, or the directories or the settings contradict each
-   *     other
+   * @param configuredNodeId node.id, if the settings have one
+   * @throws IOException if a file is malformed or from ZooKeeper mode, or if the ids disagree
    */
-  public NodeIdentity readOrCreate(OptionalInt wantedNodeId) throws IOException {
-    Map<Path, MetaProperties> found = find(disk, directories, wantedNodeId);
+  public NodeIdentity readOrCreate(OptionalInt configuredNodeId) throws IOException {
+    Map<Path, MetaProperties> found = find(disk, directories, configuredNodeId);
     Optional<MetaProperties> first = found.values().stream().findFirst();
     String clusterId =
         first.map(MetaProperties::clusterId).orElseGet(() -> Ids.next(random).toString());
-    int nodeId = first.map(MetaProperties::nodeId).orElse(wantedNodeId.orElse(FIRST_NODE_ID));
+    int nodeId = first.map(MetaProperties::nodeId).orElse(configuredNodeId.orElse(FIRST_NODE_ID));
     Map<Path, Uuid> directoryIds = new LinkedHashMap<>();
     for (Path directory : directories) {
       MetaProperties file = found.get(directory);
@@ -130,7 +131,7 @@ public final class IdentityFiles {
     return directory.resolve(MetaProperties.FILE_NAME);
   }
 
-  /** What all files say, if there are any. */
+  /** The value that all files agree on; empty if there are no files. */
   private static <T> Optional<T> agreed(
       Map<Path, MetaProperties> found, String key, Function<MetaProperties, T> value)
       throws IOException {

@@ -4,13 +4,13 @@ import io.tidelog.checkpoint.TopicId;
 import java.util.random.RandomGenerator;
 import org.apache.kafka.common.Uuid;
 
-/** Ids of topics, directories and clusters: new ones, and the engine's form of Kafka's. */
+/** Generates ids for topics, directories and clusters, and converts between Uuid and TopicId. */
 public final class Ids {
   private Ids() {}
 
   /**
-   * A new random id (version 4, as Kafka's are, so that it cannot be one of the few that Kafka
-   * reserves). Its text never starts with a dash, which command lines take for an option.
+   * A random version 4 UUID, which cannot be one of Kafka's reserved ids. Its text never starts
+   * with a dash, which would look like a command-line option.
    */
   public static Uuid next(RandomGenerator random) {
     while (true) {

@@ -15,8 +15,8 @@ import org.apache.kafka.metadata.MetadataRecordSerde;
 import org.apache.kafka.server.common.ApiMessageAndVersion;
 
 /**
- * Metadata records as they lie in a batch. A record has no key and no headers and the batch's
- * timestamp; its value is:
+ * Encodes and decodes batches of metadata records. A record has no key and no headers and the
+ * batch's timestamp; its value is:
  *
  * <pre>
  *   size     field         meaning
@@ -34,7 +34,7 @@ final class MetadataCodec {
   private final RecordBatchWriter writer = new RecordBatchWriter(KafkaCodecs.create());
   private final RecordCursor cursor = new RecordCursor(KafkaCodecs.create());
 
-  /** One batch of these records. It lies in a buffer that ends with the next call. */
+  /** Encodes the records as one batch. Its buffer is valid until the next call. */
   RecordBatch encode(List<ApiMessageAndVersion> records, long timestampMs) {
     var batch = writer.begin();
     for (ApiMessageAndVersion entry : records) {
@@ -46,7 +46,7 @@ final class MetadataCodec {
     return batch.finish();
   }
 
-  /** As {@link #encode}, of control records. */
+  /** As {@link #encode}, for control records. */
   RecordBatch encodeControl(List<Quorum.Control> records, long timestampMs) {
     var batch = writer.begin().control();
     for (Quorum.Control record : records) {
@@ -56,10 +56,10 @@ final class MetadataCodec {
   }
 
   /**
-   * The records of a batch; none of a control batch.
+   * Decodes a batch; empty for a control batch.
    *
-   * @throws org.apache.kafka.server.common.serialization.MetadataParseException if a value is not
-   *     in the format above
+   * @throws org.apache.kafka.server.common.serialization.MetadataParseException if a value is
+   *     malformed
    */
   List<ApiMessageAndVersion> decode(RecordBatch batch) {
     List<ApiMessageAndVersion> records = new ArrayList<>();
@@ -74,7 +74,7 @@ final class MetadataCodec {
     return records;
   }
 
-  /** The records of a control batch; none of another. */
+  /** Decodes a control batch; empty for any other batch. */
   List<Quorum.Control> decodeControl(RecordBatch batch) {
     List<Quorum.Control> records = new ArrayList<>();
     if (!batch.isControl()) {

@@ -23,11 +23,10 @@ import java.util.regex.Pattern;
 import org.apache.kafka.server.common.ApiMessageAndVersion;
 
 /**
- * The folder of the metadata log, {@code __cluster_metadata-0}, read without changing anything: its
- * newest snapshot, and the segments of the log.
+ * Read-only access to {@code __cluster_metadata-0}: its snapshots and its segments.
  *
  * @param disk the disk
- * @param path the folder
+ * @param path the directory
  */
 public record MetadataDirectory(Disk disk, Path path) {
   /** The name of the file in which Kafka keeps the state of its Raft election. */
@@ -73,7 +72,7 @@ public record MetadataDirectory(Disk disk, Path path) {
       BatchWalk walk = BatchWalk.scan(bootstrap, 0, size(file));
       while (walk.next()) {
         RecordBatch batch = walk.soundBatch();
-        understand(file, batch, () -> replay.addOf(SnapshotName.BOOTSTRAP, batch));
+        replayBatch(file, batch, () -> replay.addOf(SnapshotName.BOOTSTRAP, batch));
       }
     } catch (CorruptLogException e) {
       throw new RejectedDirectoryException(
@@ -93,7 +92,7 @@ public record MetadataDirectory(Disk disk, Path path) {
         .toList();
   }
 
-  /** Whether there is a log, be it an empty one; a folder that was only formatted has none. */
+  /** Whether the directory has a segment, even an empty one. A freshly formatted one has none. */
   boolean hasLog() throws IOException {
     return disk.list(path).stream()
         .anyMatch(name -> SegmentFiles.baseOffset(name, SegmentFiles.LOG).isPresent());
@@ -105,11 +104,11 @@ public record MetadataDirectory(Disk disk, Path path) {
   }
 
   /**
-   * Adds up what is there: the newest snapshot and the log after it. The log ends at the first
-   * thing in its last segment that is not a sound batch, as a crash may leave it; the replay tells.
+   * Replays the newest snapshot and the log after it. An invalid batch in the last segment ends the
+   * replay, which reports it, because a crash can leave one.
    *
-   * @throws LostMetadataException if something is missing or damaged
-   * @throws RejectedDirectoryException if something is not understood
+   * @throws LostMetadataException if anything else is missing or corrupt
+   * @throws RejectedDirectoryException if a record is not supported
    */
   public MetadataReplay read() throws IOException {
     MetadataReplay replay = new MetadataReplay();
@@ -122,9 +121,9 @@ public record MetadataDirectory(Disk disk, Path path) {
   }
 
   /**
-   * Begins a replay with a snapshot.
+   * Starts a replay with a snapshot.
    *
-   * @throws LostMetadataException if it is not whole
+   * @throws LostMetadataException if the snapshot is incomplete or corrupt
    */
   public void readSnapshot(SnapshotName name, MetadataReplay replay) throws IOException {
     Path file = path.resolve(name.fileName());
@@ -133,11 +132,11 @@ public record MetadataDirectory(Disk disk, Path path) {
       boolean isComplete = false;
       while (walk.next()) {
         RecordBatch batch = walk.soundBatch();
-        understand(file, batch, () -> replay.addOf(name, batch));
+        replayBatch(file, batch, () -> replay.addOf(name, batch));
         isComplete = batch.isControl() && batch.baseOffset() > 0;
       }
       if (!isComplete) {
-        throw lost(file + " has no end: expected a footer in its last batch");
+        throw lost(file + " is incomplete: its last batch is not a snapshot footer");
       }
     } catch (CorruptLogException damage) {
       throw lost(damage.getMessage());
@@ -151,15 +150,13 @@ public record MetadataDirectory(Disk disk, Path path) {
     }
     if (bases.get(0) > replay.end()) {
       throw lost(
-          "%s begins at offset %d, expected %s"
+          "%s starts at offset %d, expected %s"
               .formatted(
                   path,
                   bases.get(0),
                   replay
                       .snapshot()
-                      .map(
-                          name ->
-                              "the offset that its newest snapshot ends with, " + name.endOffset())
+                      .map(name -> name.endOffset() + ", the end offset of its newest snapshot")
                       .orElse("a snapshot that ends there")));
     }
     long logEnd = bases.get(0);
@@ -177,12 +174,12 @@ public record MetadataDirectory(Disk disk, Path path) {
     }
     if (logEnd < replay.end()) {
       throw lost(
-          "%s ends at offset %d, expected %d or more, where its newest snapshot ends"
+          "%s ends at offset %d, expected at least %d, the end offset of its newest snapshot"
               .formatted(path, logEnd, replay.end()));
     }
   }
 
-  /** The base offsets of the segments that hold this offset or later ones; of all if none does. */
+  /** The base offsets of the segment that holds this offset and of all later ones. */
   private List<Long> segmentsFrom(long offset) throws IOException {
     List<Long> bases = new ArrayList<>(SegmentFiles.baseOffsets(disk.list(path), SegmentFiles.LOG));
     while (bases.size() > 1 && bases.get(1) <= offset) {
@@ -191,7 +188,7 @@ public record MetadataDirectory(Disk disk, Path path) {
     return bases;
   }
 
-  /** Adds what is not in the replay yet. @return the offset after the last batch */
+  /** Replays the batches that follow the snapshot. Returns the offset after the last batch. */
   private long readSegment(Path file, long baseOffset, MetadataReplay replay) throws IOException {
     long end = baseOffset;
     try (DiskFile log = disk.openReadOnly(file)) {
@@ -215,15 +212,15 @@ public record MetadataDirectory(Disk disk, Path path) {
           walk.position(),
           "found offset %d, expected %d".formatted(batch.baseOffset(), replay.end()));
     }
-    understand(file, batch, () -> replay.add(batch));
+    replayBatch(file, batch, () -> replay.add(batch));
   }
 
   /**
-   * Adds a batch to a replay.
+   * Runs the replay of one valid batch.
    *
-   * @throws RejectedDirectoryException if it is sound, but nothing that is known here
+   * @throws RejectedDirectoryException if the batch holds unsupported records
    */
-  public static void understand(Path file, RecordBatch batch, Runnable adding)
+  public static void replayBatch(Path file, RecordBatch batch, Runnable adding)
       throws RejectedDirectoryException {
     try {
       adding.run();
@@ -236,7 +233,7 @@ public record MetadataDirectory(Disk disk, Path path) {
     }
   }
 
-  /** Kafka wraps the sentence that tells something. */
+  /** Kafka wraps the useful message in generic exceptions. */
   private static Throwable innermost(Throwable e) {
     Throwable cause = e;
     while (cause.getCause() != null) {

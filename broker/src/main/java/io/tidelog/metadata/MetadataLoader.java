@@ -21,60 +21,61 @@ import java.util.Optional;
 import org.apache.kafka.image.MetadataImage;
 
 /**
- * The metadata of a data directory, for whoever goes by them: all that was there, or nothing. To go
- * on without some of them would be to forget topics whose partitions are here, or configs that keep
- * records. Only what a crash may tear is no loss: the last batch, which nobody was told of. Each is
- * durable before the next one is written.
+ * Loads all metadata of a data directory, or fails. Partial metadata could omit topics, or configs
+ * that protect records from retention. Only a torn last batch is harmless: it was never
+ * acknowledged, because each batch is durable before the next one is written.
  */
 public final class MetadataLoader {
   private final Disk disk;
-  private final Path folder;
+  private final Path logDirectory;
   private final MetadataReplay replay;
   private final boolean wasStoppedCleanly;
 
-  private MetadataLoader(Disk disk, Path folder, MetadataReplay replay) {
+  private MetadataLoader(Disk disk, Path logDirectory, MetadataReplay replay) {
     this.disk = disk;
-    this.folder = folder;
+    this.logDirectory = logDirectory;
     this.replay = replay;
     this.wasStoppedCleanly =
-        new CleanShutdownMarker(disk, folder.toAbsolutePath().getParent()).exists();
+        new CleanShutdownMarker(disk, logDirectory.toAbsolutePath().getParent()).exists();
   }
 
   /**
-   * Reads them.
+   * Replays the metadata log and checks that nothing is lost.
    *
-   * @param folder that of the metadata log
-   * @param partitions the folders of all other partitions
-   * @throws LostMetadataException if something is missing or damaged
-   * @throws RejectedDirectoryException if something is not understood
+   * @param logDirectory the directory of the metadata log
+   * @param partitions the directories of all other partitions
+   * @throws LostMetadataException if metadata is missing or corrupt
+   * @throws RejectedDirectoryException if a record is not supported
    */
-  public static MetadataReplay read(Disk disk, Path folder, Collection<Path> partitions)
+  public static MetadataReplay read(Disk disk, Path logDirectory, Collection<Path> partitions)
       throws IOException {
-    MetadataDirectory files = new MetadataDirectory(disk, folder);
+    MetadataDirectory files = new MetadataDirectory(disk, logDirectory);
     if (!files.hasLog() && !partitions.isEmpty()) {
-      throw new LostMetadataException(folder, partitionsWithoutLog(partitions));
+      throw new LostMetadataException(logDirectory, partitionsWithoutLog(partitions));
     }
     MetadataReplay replay = files.read();
-    Optional<String> loss = new MetadataLoader(disk, folder, replay).loss(partitions);
+    Optional<String> loss = new MetadataLoader(disk, logDirectory, replay).loss(partitions);
     if (loss.isPresent()) {
-      throw new LostMetadataException(folder, loss.get());
+      throw new LostMetadataException(logDirectory, loss.get());
     }
     return replay;
   }
 
   /**
-   * For data directories without a metadata log: it may lie elsewhere, unless a checkpoint names
-   * it.
+   * Checks data directories that have no metadata log. The log may be in another directory, unless
+   * a recovery point checkpoint lists it.
    *
-   * @throws LostMetadataException if one does
+   * @throws LostMetadataException if a checkpoint lists it
    */
-  public static void requireNoneNoted(Disk disk, Collection<Path> directories) throws IOException {
+  public static void requireNoRecoveryPoint(Disk disk, Collection<Path> directories)
+      throws IOException {
     for (Path directory : directories) {
-      Path folder = directory.resolve(TopicPartition.METADATA.folderName());
-      long end = notedEnd(disk, folder);
+      Path logDirectory = directory.resolve(TopicPartition.METADATA.folderName());
+      long end = recoveryPoint(disk, logDirectory);
       if (end > 0) {
         throw new LostMetadataException(
-            folder, "%s is gone, which was on disk up to offset %d".formatted(folder, end));
+            logDirectory,
+            "%s is missing, but its recovery point is offset %d".formatted(logDirectory, end));
       }
     }
   }
@@ -90,37 +91,38 @@ public final class MetadataLoader {
   private Optional<String> loss(Collection<Path> partitions) throws IOException {
     Optional<String> damage = replay.damage().map(CorruptLogException::getMessage);
     if (damage.isPresent() && wasStoppedCleanly) {
-      return damage.map(found -> found + ", though the last stop was a clean one");
+      return damage.map(
+          found -> found + "; the last shutdown was clean, so this is not a torn write");
     }
     if (damage.isPresent() && isInTheMiddle(replay.damage().get())) {
-      return damage.map(found -> found + "; sound metadata follow it");
+      return damage.map(found -> found + "; valid metadata follows, so this is not a torn write");
     }
     if (damage.isPresent() && !mayBeTorn(replay.damage().get())) {
-      return damage.map(found -> found + ", which is not what a crash leaves");
+      return damage.map(found -> found + "; a crash cannot cause this");
     }
-    long end = notedEnd(disk, folder);
+    long end = recoveryPoint(disk, logDirectory);
     if (replay.end() < end) {
       return Optional.of(
-          "%s ends at offset %d, expected at least %d, up to where it was on disk"
-              .formatted(folder, replay.end(), end));
+          "%s ends at offset %d, expected at least %d, its recovery point"
+              .formatted(logDirectory, replay.end(), end));
     }
     return damage.isPresent() || replay.end() == 0
-        ? forgotten(partitions)
+        ? orphanedPartition(partitions)
             .map(
                 partition ->
-                    "%s, and with it the topic of %s, which holds records"
-                        .formatted(damage.orElse(folder + " has lost all its records"), partition))
+                    "%s; %s holds records, but its topic is not in the metadata"
+                        .formatted(damage.orElse(logDirectory + " is empty"), partition))
         : Optional.empty();
   }
 
-  /** Where a clean stop or a checkpoint of ours has left the log; Kafka notes nothing of it. */
-  public static long notedEnd(Disk disk, Path folder) throws IOException {
-    Path directory = folder.toAbsolutePath().getParent();
+  /** The recovery point of the metadata log, or 0. Kafka does not checkpoint one. */
+  public static long recoveryPoint(Disk disk, Path logDirectory) throws IOException {
+    Path directory = logDirectory.toAbsolutePath().getParent();
     try {
       return new OffsetCheckpoint(disk, directory, OffsetCheckpoint.Kind.RECOVERY_POINT)
           .read()
           .getOrDefault(TopicPartition.METADATA, 0L);
-    } catch (MalformedFileException toldWhenItIsOpened) {
+    } catch (MalformedFileException reportedWhenOpened) {
       return 0;
     }
   }
@@ -140,8 +142,11 @@ public final class MetadataLoader {
         new LogPart((int) damage.position(), size, replay.end(), LogPart.OPEN));
   }
 
-  /** A partition that cannot have got its records before the metadata had its topic. */
-  private Optional<Path> forgotten(Collection<Path> partitions) throws IOException {
+  /**
+   * A partition with records whose topic is not in the metadata, which proves that metadata is
+   * lost.
+   */
+  private Optional<Path> orphanedPartition(Collection<Path> partitions) throws IOException {
     MetadataImage image = replay.image();
     for (Path partition : partitions) {
       Optional<TopicId> topic = topicOf(partition).filter(id -> isUnknown(image, id));
@@ -155,7 +160,7 @@ public final class MetadataLoader {
   private Optional<TopicId> topicOf(Path partition) throws IOException {
     try {
       return new PartitionMetadata(disk, partition).read();
-    } catch (MalformedFileException toldWhenItIsOpened) {
+    } catch (MalformedFileException reportedWhenOpened) {
       return Optional.empty();
     }
   }

@@ -22,11 +22,10 @@ import org.apache.kafka.image.TopicImage;
 import org.apache.kafka.server.common.ApiMessageAndVersion;
 
 /**
- * Adds up the newest snapshot of the metadata and the log after it. Kafka may have written records
- * between a begin and an end record: they count once the end is there, and not at all after an
- * abort or without an end.
+ * Builds the image from the newest snapshot and the log after it. Records inside one of Kafka's
+ * metadata transactions apply at its end record, and never if it is aborted or unfinished.
  *
- * <p>Where records are lost, those that are left count as far as they can without them.
+ * <p>After a lost range, the remaining records apply as far as they can.
  */
 public final class MetadataReplay {
   private final MetadataCodec codec = new MetadataCodec();
@@ -71,14 +70,14 @@ public final class MetadataReplay {
         new MetadataProvenance(batch.lastOffset(), batch.leaderEpoch(), batch.maxTimestamp(), true);
   }
 
-  /** All records from the last batch up to an offset are lost. */
+  /** Marks the offsets from the last batch up to this one as lost. */
   public void loseUpTo(long offset) {
     lost.add(new OffsetRange(end, offset));
     end = offset;
     add(new EndTransactionRecord());
   }
 
-  /** What follows the last batch is not sound. */
+  /** Notes that invalid data follows the last batch. */
   void endsWith(CorruptLogException found) {
     damage = Optional.of(found);
   }
@@ -126,7 +125,7 @@ public final class MetadataReplay {
     }
   }
 
-  /** What it changes may be lost: then it means nothing any more. */
+  /** Skips a record that refers to something whose creation is lost. */
   private void countAfterLoss(ApiMessage record) {
     MetadataImage image = image();
     if (record instanceof TopicRecord topic) {
@@ -141,8 +140,8 @@ public final class MetadataReplay {
       next.replay(record);
       next.apply(provenance);
       delta = next;
-    } catch (RuntimeException aboutWhatIsLost) {
-      // All else counts.
+    } catch (RuntimeException refersToLostRecords) {
+      // The other records still apply.
     }
   }
 
@@ -156,12 +155,12 @@ public final class MetadataReplay {
     return delta.apply(provenance);
   }
 
-  /** The snapshot that the rest comes after, if there is one. */
+  /** The snapshot that the replay started from, if any. */
   Optional<SnapshotName> snapshot() {
     return snapshot;
   }
 
-  /** What a log that is still empty is to begin with, by the wish of who formatted it. */
+  /** The first records for an empty log, as written by {@code kafka-storage format}. */
   public List<ApiMessageAndVersion> bootstrap() {
     return bootstrap;
   }
@@ -175,12 +174,12 @@ public final class MetadataReplay {
     return end;
   }
 
-  /** Bytes of the batches that the snapshot does not hold. */
+  /** The size of the batches after the snapshot. */
   long bytesAfterSnapshot() {
     return bytesAfterSnapshot;
   }
 
-  /** What stands after the last sound batch of the log, if anything does. */
+  /** The invalid data after the last valid batch, if any. */
   Optional<CorruptLogException> damage() {
     return damage;
   }

@@ -8,25 +8,25 @@ import org.apache.kafka.common.DirectoryId;
 import org.apache.kafka.common.Uuid;
 
 /**
- * Who this node is: what {@code meta.properties} in each data directory says.
+ * The contents of {@code meta.properties} in the data directories.
  *
- * @param clusterId the cluster's id, usually 22 characters of URL-safe base64
+ * @param clusterId cluster.id, usually 22 characters of URL-safe base64
  * @param nodeId node.id
- * @param directoryIds the id of each data directory
+ * @param directoryIds the directory.id of each data directory
  */
 public record NodeIdentity(String clusterId, int nodeId, Map<Path, Uuid> directoryIds) {
   public NodeIdentity {
     directoryIds = Map.copyOf(directoryIds);
   }
 
-  /** One of the files that say so, the first by name. */
+  /** The first of the files by name, for error messages. */
   Path file() {
     return Collections.min(directoryIds.keySet()).resolve(MetaProperties.FILE_NAME);
   }
 
   /**
-   * The directory id for the record of a new partition: the only one that there is, or else
-   * "unassigned", since the store chooses the directory after the record is written.
+   * The directory id for the record of a new partition. With several directories it is UNASSIGNED,
+   * because the store chooses the directory later.
    */
   public Uuid directoryOfNewPartitions() {
     return directoryIds.size() == 1

@@ -17,13 +17,12 @@ import org.apache.kafka.common.protocol.MessageUtil;
 import org.apache.kafka.common.record.internal.ControlRecordUtils;
 
 /**
- * Who elects the leader of the metadata log. Kafka says so in control records of the log and of its
- * snapshots; they are no metadata records, so a snapshot has to repeat them.
+ * The Raft quorum of the metadata log. Kafka stores it in control records, which are not part of
+ * the image, so each snapshot must repeat them.
  *
- * @param kraftVersion 1 if the voters stand in the log, 0 if they stand in the settings of each
- *     node
- * @param voters the last record of voters, with their addresses; only with version 1
- * @param voterIds the nodes that the last change of leader or of voters names
+ * @param kraftVersion 1 if the log lists the voters, 0 if each node's settings do
+ * @param voters the last voters record, with addresses; only with version 1
+ * @param voterIds the voters in the last leader change or voters record
  */
 public record Quorum(short kraftVersion, Optional<VotersRecord> voters, Set<Integer> voterIds) {
   static final Quorum UNKNOWN = new Quorum((short) 0, Optional.empty(), Set.of());
@@ -37,7 +36,7 @@ public record Quorum(short kraftVersion, Optional<VotersRecord> voters, Set<Inte
     }
   }
 
-  /** What is known after one more control record. */
+  /** The quorum after one more control record. */
   Quorum after(Control record) {
     return switch (record.type()) {
       case LEADER_CHANGE -> {
@@ -69,9 +68,9 @@ public record Quorum(short kraftVersion, Optional<VotersRecord> voters, Set<Inte
   }
 
   /**
-   * The control records that a snapshot begins with.
+   * The control records that start a snapshot.
    *
-   * @param timestampMs of the last record that the snapshot stands for
+   * @param timestampMs the timestamp of the last record that the snapshot covers
    */
   List<Control> snapshotHeader(long timestampMs) {
     List<Control> records = new ArrayList<>();

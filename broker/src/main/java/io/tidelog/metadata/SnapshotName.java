@@ -6,17 +6,13 @@ import java.util.regex.Matcher;
 import java.util.regex.Pattern;
 
 /**
- * The name of a snapshot of the metadata: {@code <end offset, 20 digits>-<epoch, 10
- * digits>.checkpoint}.
+ * The name of a metadata snapshot: {@code <end offset, 20 digits>-<epoch, 10 digits>.checkpoint}.
  *
- * @param endOffset what the records below this offset of the metadata log add up to is in it
- * @param epoch leader epoch of the last of these records
+ * @param endOffset the snapshot covers the records below this offset
+ * @param epoch the leader epoch of the last of these records
  */
 public record SnapshotName(long endOffset, int epoch) implements Comparable<SnapshotName> {
-  /**
-   * What Kafka's format command writes: not a snapshot of a log, but the records that a new log is
-   * to begin with.
-   */
+  /** Written by {@code kafka-storage format}. It holds the first records for a new log. */
   static final SnapshotName BOOTSTRAP = new SnapshotName(0, 0);
 
   private static final Pattern FORM = Pattern.compile("([0-9]{20})-([0-9]{10})\\.checkpoint");
@@ -24,7 +20,7 @@ public record SnapshotName(long endOffset, int epoch) implements Comparable<Snap
   private static final Comparator<SnapshotName> BY_AGE =
       Comparator.comparingLong(SnapshotName::endOffset).thenComparingInt(SnapshotName::epoch);
 
-  /** The snapshot that a file's name stands for, if it has this form. */
+  /** Parses a file name; empty if it is not a snapshot's. */
   static Optional<SnapshotName> parse(String fileName) {
     Matcher matcher = FORM.matcher(fileName);
     if (!matcher.matches()) {
@@ -38,7 +34,7 @@ public record SnapshotName(long endOffset, int epoch) implements Comparable<Snap
     }
   }
 
-  /** Whether a file of this name is a snapshot that was never finished, ours or Kafka's. */
+  /** Whether the file is an unfinished snapshot of Tidelog or Kafka. */
   static boolean isUnfinished(String fileName) {
     return fileName.endsWith(UNFINISHED);
   }

@@ -15,10 +15,10 @@ import org.apache.kafka.image.writer.ImageWriterOptions;
 import org.apache.kafka.server.common.ApiMessageAndVersion;
 
 /**
- * Writes a snapshot as Kafka does: batches as in the metadata log, numbered from 0, all with the
- * snapshot's epoch. The first is a control batch with the header and the quorum, the last one with
- * the footer; between them is the image, as records that add up to it. The file takes its name when
- * it is complete and on disk, so that a power cut leaves all of it or nothing.
+ * Writes a snapshot in Kafka's format: batches with offsets from 0 and the snapshot's epoch. The
+ * first is a control batch with the header and the quorum, the last one holds the footer, and the
+ * image lies between them. The file is renamed once it is complete and synced, so a power failure
+ * leaves all or nothing.
  */
 public final class SnapshotWriter implements ImageWriter {
   private static final int RECORDS_PER_BATCH = 1024;
@@ -37,16 +37,16 @@ public final class SnapshotWriter implements ImageWriter {
     this.clock = clock;
   }
 
-  /** Writes a snapshot into the metadata log's folder. When this returns it is durable. */
+  /** Writes a snapshot into the metadata log's directory. It is durable when this returns. */
   public static void write(
-      MetadataDirectory folder,
+      MetadataDirectory directory,
       InstantSource clock,
       SnapshotName name,
       MetadataImage image,
       Quorum quorum)
       throws IOException {
-    Disk disk = folder.disk();
-    Path unfinished = folder.path().resolve(name.unfinishedName());
+    Disk disk = directory.disk();
+    Path unfinished = directory.path().resolve(name.unfinishedName());
     if (disk.exists(unfinished)) {
       disk.delete(unfinished);
     }
@@ -54,8 +54,8 @@ public final class SnapshotWriter implements ImageWriter {
       new SnapshotWriter(file, name.epoch(), clock).write(image, quorum);
       file.sync();
     }
-    disk.rename(unfinished, folder.path().resolve(name.fileName()));
-    disk.syncDirectory(folder.path());
+    disk.rename(unfinished, directory.path().resolve(name.fileName()));
+    disk.syncDirectory(directory.path());
   }
 
   private void write(MetadataImage image, Quorum quorum) throws IOException {
@@ -102,6 +102,6 @@ public final class SnapshotWriter implements ImageWriter {
 
   @Override
   public void close(boolean complete) {
-    // The file is closed by whoever opened it.
+    // The caller closes the file.
   }
 }

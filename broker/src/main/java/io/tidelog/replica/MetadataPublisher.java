@@ -26,13 +26,13 @@ final class MetadataPublisher implements ChangePublisher {
   private final MetadataCache cache;
   private final LocalLogs logs;
   private final ConfigLookup configs;
-  private final LiveCleaner cleaner;
+  private final DynamicCleanerConfig cleaner;
 
   MetadataPublisher(MetadataCache cache, LogStore store, Disk disk) {
     this.cache = cache;
     this.logs = new LocalLogs(store, disk);
     this.configs = cache.configs();
-    this.cleaner = new LiveCleaner(store.compactor(), configs);
+    this.cleaner = new DynamicCleanerConfig(store.compactor(), configs);
   }
 
   /**

@@ -3,10 +3,10 @@ package io.tidelog.replica;
 import io.tidelog.log.PartitionLog;
 
 /**
- * One partition as this broker leads it.
+ * A partition that this broker leads.
  *
- * @param index the partition's number, from 0
- * @param leaderEpoch the epoch to append with and to compare a client's epoch with
- * @param log its log; closed from the moment that the topic is deleted
+ * @param index the partition's index, from 0
+ * @param leaderEpoch the epoch for appends and for validating a client's epoch
+ * @param log its log, which is closed when the topic is deleted
  */
 public record Partition(int index, int leaderEpoch, PartitionLog log) {}

@@ -5,11 +5,11 @@ import java.util.Optional;
 import org.apache.kafka.common.Uuid;
 
 /**
- * A topic at one moment. Its name and id never change; its partitions can only become more.
+ * An immutable view of a topic. Its name and id never change, and it can only gain partitions.
  *
  * @param name 1 to 249 characters
- * @param id unique among all topics that ever were
- * @param partitions in order, from 0 without gaps
+ * @param id never reused
+ * @param partitions ordered by index, from 0 without gaps
  */
 public record Topic(String name, Uuid id, List<Partition> partitions) {
   public Topic {
@@ -20,7 +20,7 @@ public record Topic(String name, Uuid id, List<Partition> partitions) {
     return partitions.size();
   }
 
-  /** The partition of this number, if the topic has it. */
+  /** The partition with this index, if it exists. */
   public Optional<Partition> partition(int index) {
     return index >= 0 && index < partitions.size()
         ? Optional.of(partitions.get(index))
@@ -28,8 +28,8 @@ public record Topic(String name, Uuid id, List<Partition> partitions) {
   }
 
   /**
-   * Whether this is one of Kafka's own topics ({@code __consumer_offsets}, …): clients may not
-   * write to it.
+   * Whether this is an internal topic such as {@code __consumer_offsets}, which clients may not
+   * write to.
    */
   public boolean isInternal() {
     return org.apache.kafka.common.internals.Topic.isInternal(name);

@@ -38,7 +38,7 @@ class DamagedMetadataTest extends WithDirectory {
     }
     disk.delete(DATA.resolve(".kafka_cleanshutdown"));
     overwrite(METADATA_LOG, (int) beforeOrders + RecordBatch.HEADER_BYTES, new byte[] {99});
-    assertRefused("__cluster_metadata-0", "CRC", "sound metadata follow");
+    assertRefused("__cluster_metadata-0", "CRC", "valid metadata follows");
   }
 
   @Test
@@ -49,7 +49,7 @@ class DamagedMetadataTest extends WithDirectory {
     disk.delete(DATA.resolve(".kafka_cleanshutdown"));
     disk.delete(DATA.resolve("recovery-point-offset-checkpoint"));
     overwrite(METADATA_LOG, (int) disk.sizeBytes(METADATA_LOG) - 1, new byte[] {99});
-    assertRefused("__cluster_metadata-0", "CRC", "not what a crash leaves");
+    assertRefused("__cluster_metadata-0", "CRC", "a crash cannot cause this");
   }
 
   @Test
@@ -82,7 +82,7 @@ class DamagedMetadataTest extends WithDirectory {
     try (DiskFile log = disk.open(METADATA_LOG)) {
       log.truncate(0);
     }
-    assertRefused("__cluster_metadata-0 ends at offset 0, expected at least", "on disk");
+    assertRefused("__cluster_metadata-0 ends at offset 0, expected at least", "its recovery point");
   }
 
   @Test
@@ -98,13 +98,13 @@ class DamagedMetadataTest extends WithDirectory {
     try (DiskFile file = disk.open(snapshot)) {
       file.truncate(file.sizeBytes() - 75);
     }
-    assertRefused(snapshot.toString(), "no end");
+    assertRefused(snapshot.toString(), "not a snapshot footer");
   }
 
   @Test
   void a_log_without_the_snapshot_that_it_goes_on_from_is_refused() throws IOException {
     disk.delete(snapshot());
-    assertRefused("__cluster_metadata-0", "begins at offset", "expected a snapshot");
+    assertRefused("__cluster_metadata-0", "starts at offset", "expected a snapshot");
   }
 
   @Test

@@ -10,8 +10,8 @@ import org.apache.kafka.common.errors.InvalidConfigurationException;
 import org.apache.kafka.coordinator.group.GroupConfig;
 
 /**
- * The configs that a group can have of its own: Kafka's for the consumer and streams protocols.
- * What a group does not set, the server's setting of a similar name gives.
+ * The group configs of Kafka's consumer and streams protocols. A config that a group does not set
+ * falls back to its broker synonym.
  */
 public final class GroupConfigs {
   private static final List<String> OFFERED = List.of("consumer.", "streams.");
@@ -19,9 +19,7 @@ public final class GroupConfigs {
   private final GroupSettings settings;
 
   /**
-   * The configs under these settings.
-   *
-   * @param settings bound what a group may set
+   * @param settings limit the values that a group may set
    */
   public GroupConfigs(GroupSettings settings) {
     this.settings = settings;
@@ -35,12 +33,15 @@ public final class GroupConfigs {
         .toList();
   }
 
-  /** The server-level setting that counts where the group sets nothing. */
+  /** The broker config that applies if the group does not set this one. */
   public static ConfigKey serverKey(ConfigKey config) {
     return GroupConfig.brokerSynonym(config.name).map(GroupSettings::key).orElse(config);
   }
 
-  /** A server-level value as the group's config has it: of a list of choices the first counts. */
+  /**
+   * Converts a broker value to a group value. If the broker lists several choices, the first
+   * applies.
+   */
   public static String ofServer(ConfigKey config, String value) {
     boolean isChoice =
         serverKey(config).type == ConfigDef.Type.LIST && config.type != ConfigDef.Type.LIST;
@@ -48,9 +49,9 @@ public final class GroupConfigs {
   }
 
   /**
-   * Checks the configs that a group would have.
+   * Validates the configs that a group would have.
    *
-   * @throws InvalidConfigurationException if a name is unknown, or a value out of its bounds
+   * @throws InvalidConfigurationException if a name is unknown or a value is out of range
    */
   public void check(Map<String, String> wanted) {
     TreeSet<String> unknown = new TreeSet<>(wanted.keySet());

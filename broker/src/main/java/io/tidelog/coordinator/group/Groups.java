@@ -58,15 +58,14 @@ import org.apache.kafka.server.authorizer.AuthorizableRequestContext;
 import org.apache.kafka.server.common.TransactionVersion;
 
 /**
- * The consumer groups of this broker. Nothing of it runs until the first call that needs it: then
- * {@code __consumer_offsets} is created if it is missing, the coordinator starts and loads what the
- * logs hold, and the call goes on. Sessions and the expiry of offsets are counted from then on.
+ * The broker's entry point to the group coordinator. The first call creates {@code
+ * __consumer_offsets} if necessary, starts the coordinator and loads its logs. Session timeouts and
+ * offset expiry count from then on.
  *
- * <p>Each call takes the request as it came and returns the answer of Kafka's coordinator, whose
- * errors are in the answer. A future fails only with one of Kafka's API exceptions:
- * CoordinatorNotAvailableException if the coordinator could not be started, or what Kafka's own
- * broker would turn into the error form of the request. While a partition is being loaded, its
- * groups answer COORDINATOR_LOAD_IN_PROGRESS.
+ * <p>Each method passes a request to Kafka's coordinator and returns its response, which carries
+ * the errors. A future fails only with one of Kafka's API exceptions, such as
+ * CoordinatorNotAvailableException if the coordinator could not start. Groups of a partition that
+ * is still loading get COORDINATOR_LOAD_IN_PROGRESS.
  */
 public final class Groups implements TopicsListener, Closeable {
   private static final String OFFSETS_TOPIC =
@@ -74,7 +73,7 @@ public final class Groups implements TopicsListener, Closeable {
 
   private final MetadataCache topics;
   private final LazyCoordinator<RunningGroups> host;
-  private final UnendedOffsets unended;
+  private final LostOffsetMarkers unended;
 
   private Groups(
       CombinedNode node,
@@ -83,7 +82,8 @@ public final class Groups implements TopicsListener, Closeable {
       Surroundings around) {
     this.topics = node.cache();
     this.unended =
-        new UnendedOffsets(topics, admission, new MarkerWriter(topics, this::completeTransaction));
+        new LostOffsetMarkers(
+            topics, admission, new MarkerWriter(topics, this::completeTransaction));
     this.host =
         new LazyCoordinator<>(
             node,
@@ -95,11 +95,10 @@ public final class Groups implements TopicsListener, Closeable {
   }
 
   /**
-   * The groups over these topics.
+   * Creates the entry point; the coordinator starts on first use.
    *
-   * @param transactions those in which offsets may be committed; they have these groups end what
-   *     they committed
-   * @param surroundings the clock that sessions and expiry go by, and the scheduler that wakes them
+   * @param transactions verifies transactional offset commits, and sends their markers here
+   * @param surroundings the clock and scheduler for session timeouts and expiry
    */
   public static Groups over(
       CombinedNode node,
@@ -112,56 +111,56 @@ public final class Groups implements TopicsListener, Closeable {
     return groups;
   }
 
-  /** Done when groups can be served. Starts what is needed for it. */
+  /** Starts the coordinator if necessary, and completes when it accepts requests. */
   public CompletableFuture<Void> ready() {
     return host.started().thenApply(groups -> null);
   }
 
   public CompletableFuture<JoinGroupResponseData> join(
       AuthorizableRequestContext from, JoinGroupRequestData request) {
-    return ask(groups -> groups.joinGroup(from, request, BufferSupplier.NO_CACHING));
+    return call(groups -> groups.joinGroup(from, request, BufferSupplier.NO_CACHING));
   }
 
   public CompletableFuture<SyncGroupResponseData> sync(
       AuthorizableRequestContext from, SyncGroupRequestData request) {
-    return ask(groups -> groups.syncGroup(from, request, BufferSupplier.NO_CACHING));
+    return call(groups -> groups.syncGroup(from, request, BufferSupplier.NO_CACHING));
   }
 
   public CompletableFuture<HeartbeatResponseData> heartbeat(
       AuthorizableRequestContext from, HeartbeatRequestData request) {
-    return ask(groups -> groups.heartbeat(from, request));
+    return call(groups -> groups.heartbeat(from, request));
   }
 
   public CompletableFuture<LeaveGroupResponseData> leave(
       AuthorizableRequestContext from, LeaveGroupRequestData request) {
-    return ask(groups -> groups.leaveGroup(from, request));
+    return call(groups -> groups.leaveGroup(from, request));
   }
 
   public CompletableFuture<ConsumerGroupHeartbeatResponseData> consumerHeartbeat(
       AuthorizableRequestContext from, ConsumerGroupHeartbeatRequestData request) {
-    return ask(groups -> groups.consumerGroupHeartbeat(from, request));
+    return call(groups -> groups.consumerGroupHeartbeat(from, request));
   }
 
   public CompletableFuture<List<ConsumerGroupDescribeResponseData.DescribedGroup>> describeConsumer(
       AuthorizableRequestContext from, List<String> groupIds) {
-    return ask(groups -> groups.consumerGroupDescribe(from, groupIds));
+    return call(groups -> groups.consumerGroupDescribe(from, groupIds));
   }
 
-  /** A member of a group of Kafka Streams says that it is there, and what it runs. */
+  /** The heartbeat of a member of a streams group. */
   public CompletableFuture<StreamsHeartbeat> streamsHeartbeat(
       AuthorizableRequestContext from, StreamsGroupHeartbeatRequestData request) {
-    return ask(
+    return call(
         groups -> groups.streamsGroupHeartbeat(from, request).thenApply(StreamsHeartbeat::of));
   }
 
   public CompletableFuture<StreamsGroupTopologyDescriptionUpdateResponseData> describeTopology(
       AuthorizableRequestContext from, StreamsGroupTopologyDescriptionUpdateRequestData request) {
-    return ask(groups -> groups.streamsGroupTopologyDescriptionUpdate(from, request));
+    return call(groups -> groups.streamsGroupTopologyDescriptionUpdate(from, request));
   }
 
   public CompletableFuture<List<StreamsGroupDescribeResponseData.DescribedGroup>> describeStreams(
       AuthorizableRequestContext from, StreamsGroupDescribeRequestData request) {
-    return ask(
+    return call(
         groups ->
             groups.streamsGroupDescribe(
                 from, request.groupIds(), request.includeTopologyDescription()));
@@ -169,28 +168,28 @@ public final class Groups implements TopicsListener, Closeable {
 
   public CompletableFuture<List<DescribeGroupsResponseData.DescribedGroup>> describeClassic(
       AuthorizableRequestContext from, List<String> groupIds) {
-    return ask(groups -> groups.describeGroups(from, groupIds));
+    return call(groups -> groups.describeGroups(from, groupIds));
   }
 
   public CompletableFuture<ListGroupsResponseData> list(
       AuthorizableRequestContext from, ListGroupsRequestData request) {
-    return ask(groups -> groups.listGroups(from, request));
+    return call(groups -> groups.listGroups(from, request));
   }
 
   public CompletableFuture<DeletableGroupResultCollection> delete(
       AuthorizableRequestContext from, List<String> groupIds) {
-    return ask(groups -> groups.deleteGroups(from, groupIds, BufferSupplier.NO_CACHING));
+    return call(groups -> groups.deleteGroups(from, groupIds, BufferSupplier.NO_CACHING));
   }
 
   /** Commits offsets; each topic of the request carries both its name and its id. */
   public CompletableFuture<OffsetCommitResponseData> commitOffsets(
       AuthorizableRequestContext from, OffsetCommitRequestData request) {
-    return ask(groups -> groups.commitOffsets(from, request, BufferSupplier.NO_CACHING));
+    return call(groups -> groups.commitOffsets(from, request, BufferSupplier.NO_CACHING));
   }
 
   /**
-   * Commits offsets as part of a transaction: they count once it is committed. Each topic of the
-   * request carries both its name and its id.
+   * Commits offsets as part of a transaction. Each topic of the request carries both its name and
+   * its id.
    */
   public CompletableFuture<TxnOffsetCommitResponseData> commitTransactionalOffsets(
       AuthorizableRequestContext from, TxnOffsetCommitRequestData request) {
@@ -202,13 +201,13 @@ public final class Groups implements TopicsListener, Closeable {
         .thenCompose(offsets -> unended.endBefore(producer, offsets, rule))
         .thenCompose(
             ended ->
-                ask(
+                call(
                     groups ->
                         groups.commitTransactionalOffsets(
                             from, request, BufferSupplier.NO_CACHING)));
   }
 
-  /** The partition of {@code __consumer_offsets} that a group's offsets are in. */
+  /** The partition of {@code __consumer_offsets} that holds a group's offsets. */
   public CompletableFuture<TopicPartition> offsetsOf(String groupId) {
     return host.started()
         .thenApply(
@@ -217,9 +216,8 @@ public final class Groups implements TopicsListener, Closeable {
   }
 
   /**
-   * Ends a transaction in a partition of {@code __consumer_offsets}. Done when the marker counts;
-   * fails with one of Kafka's API exceptions, NotLeaderOrFollowerException if the partition is not
-   * served now.
+   * Writes a transaction marker to {@code __consumer_offsets}, and completes when it is committed.
+   * Fails with NotLeaderOrFollowerException if the partition is not loaded.
    */
   private CompletableFuture<Void> completeTransaction(
       TopicPartition partition, EndTransactionMarker marker) {
@@ -227,7 +225,7 @@ public final class Groups implements TopicsListener, Closeable {
         marker.protocol() == TransactionProtocol.V2
             ? TransactionVersion.TV_2.featureLevel()
             : TransactionVersion.TV_0.featureLevel();
-    return ask(groups ->
+    return call(groups ->
             groups.completeTransaction(
                 partition,
                 marker.producerId(),
@@ -254,31 +252,29 @@ public final class Groups implements TopicsListener, Closeable {
   /** Committed offsets of one group, of all topics if the request names none. */
   public CompletableFuture<OffsetFetchResponseGroup> fetchOffsets(
       AuthorizableRequestContext from, OffsetFetchRequestGroup request, Stability stability) {
-    return ask(
+    return call(
         groups -> groups.fetchOffsets(from, request, stability == Stability.STABLE_OR_ERROR));
   }
 
   public CompletableFuture<OffsetDeleteResponseData> deleteOffsets(
       AuthorizableRequestContext from, OffsetDeleteRequestData request) {
-    return ask(groups -> groups.deleteOffsets(from, request, BufferSupplier.NO_CACHING));
+    return call(groups -> groups.deleteOffsets(from, request, BufferSupplier.NO_CACHING));
   }
 
-  /** What a fetch of offsets wants where a transaction has a commit pending. */
+  /** What an offset fetch returns while a transactional commit is pending. */
   public enum Stability {
-    /** The offset committed before. */
+    /** The last committed offset. */
     LAST_COMMITTED,
-    /** An error, so that the caller asks again later. */
+    /** UNSTABLE_OFFSET_COMMIT, so that the client retries. */
     STABLE_OR_ERROR
   }
 
-  private <T> CompletableFuture<T> ask(Function<GroupCoordinator, CompletableFuture<T>> question) {
-    return host.started().thenCompose(groups -> question.apply(groups.coordinator()));
+  private <T> CompletableFuture<T> call(
+      Function<GroupCoordinator, CompletableFuture<T>> operation) {
+    return host.started().thenCompose(groups -> operation.apply(groups.coordinator()));
   }
 
-  /**
-   * A deletion starts the coordinator if it was not needed yet: its logs may hold offsets of the
-   * topics deleted.
-   */
+  /** A topic deletion starts the coordinator, because its logs may hold offsets of that topic. */
   @Override
   public void changed(MetadataDelta delta, MetadataImage image) {
     RunningGroups now = host.current();
@@ -290,13 +286,12 @@ public final class Groups implements TopicsListener, Closeable {
     }
   }
 
-  /** Without its topic the coordinator is of no use: the next request starts another. */
   @Override
   public void deleted(Topic topic) {
     host.deleted(topic);
   }
 
-  /** Fails the calls under way and ends all threads. The topics are closed after this. */
+  /** Fails the pending calls and stops all threads. Call it before the node is closed. */
   @Override
   public void close() {
     host.close();

@@ -11,12 +11,12 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Passes changes of topics and group configs on to a running coordinator, in order.
+ * Passes changes of topics and group configs to a running coordinator, in order.
  *
- * <p>A change is passed on at once, so that a topic whose creation has been answered is known to
- * the groups. But the coordinator blocks while it drops the offsets of a deleted topic: such a
- * change, and what comes before it is through, goes by way of the executor. That thread loads logs
- * too, so that a deletion also meets the offsets of partitions that were being loaded.
+ * <p>A change is normally passed at once, so that groups know a topic when its creation returns.
+ * The coordinator blocks while it deletes the offsets of a deleted topic, so a deletion, and every
+ * change behind it, goes through the executor. That thread also loads the logs, so a deletion
+ * reaches the offsets of partitions that were still loading.
  */
 final class MetadataFeed {
   private static final Logger LOG = LoggerFactory.getLogger(MetadataFeed.class);
@@ -31,7 +31,7 @@ final class MetadataFeed {
     this.executor = executor;
   }
 
-  /** Gives a coordinator that knows nothing yet its first image; changes that come later follow. */
+  /** Gives a new coordinator its first image, and accepts changes from then on. */
   synchronized void open(Supplier<MetadataImage> current) {
     open = true;
     MetadataImage image = current.get();
@@ -40,7 +40,7 @@ final class MetadataFeed {
   }
 
   /**
-   * Passes a change on.
+   * Passes a change to the coordinator.
    *
    * @param current the image after the change, or a later one
    */
@@ -72,7 +72,8 @@ final class MetadataFeed {
         delta.configsDelta().changes().keySet().forEach(resource -> updateConfig(resource, image));
       }
     } catch (RuntimeException e) {
-      LOG.error("The group coordinator did not take in the metadata up to {}", image.offset(), e);
+      LOG.error(
+          "The group coordinator could not apply the metadata up to offset {}", image.offset(), e);
     }
   }
 
@@ -86,7 +87,7 @@ final class MetadataFeed {
     handedOver--;
   }
 
-  /** Takes nothing more; done when what was handed over is through. */
+  /** Stops accepting changes. Completes when the queued ones are applied. */
   synchronized CompletableFuture<Void> close() {
     open = false;
     return handedOver == 0

@@ -17,16 +17,14 @@ import org.apache.kafka.image.MetadataDelta;
 import org.apache.kafka.image.MetadataImage;
 
 /**
- * Reads the records of groups, and notes of which topics they hold offsets: a broker that ends
- * right after it has deleted a topic leaves these behind.
+ * Deserializes group records and notes which topics have committed offsets. A crash just after a
+ * topic deletion leaves such offsets behind.
  */
 final class MissedDeletions implements Deserializer<CoordinatorRecord> {
   private final GroupCoordinatorRecordSerde records = new GroupCoordinatorRecordSerde();
   private final Map<Uuid, String> names = new ConcurrentHashMap<>();
 
-  /**
-   * Left alone: offsets without an id go with any topic of their name, and may be a later one's.
-   */
+  /** Never deleted: offsets without a topic id may belong to a later topic of the same name. */
   private final Set<String> withoutId = ConcurrentHashMap.newKeySet();
 
   @Override
@@ -44,7 +42,7 @@ final class MissedDeletions implements Deserializer<CoordinatorRecord> {
     return record;
   }
 
-  /** The deletion of the topics that were read of and are not in this image, if there are any. */
+  /** A delta that deletes the noted topics that this image lacks; empty if there are none. */
   Optional<MetadataDelta> before(MetadataImage image) {
     MetadataDelta creation = new MetadataDelta.Builder().setImage(MetadataImage.EMPTY).build();
     names.forEach(

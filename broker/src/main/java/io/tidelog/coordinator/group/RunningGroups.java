@@ -34,10 +34,7 @@ import org.apache.kafka.image.MetadataImage;
 import org.apache.kafka.server.share.persister.NoOpStatePersister;
 import org.apache.kafka.server.util.PartitionMetadataClient;
 
-/**
- * One run of Kafka's group coordinator over one {@code __consumer_offsets} topic: its parts put
- * together, and taken apart again by {@link #close}.
- */
+/** Assembles and runs Kafka's group coordinator for one {@code __consumer_offsets} topic. */
 final class RunningGroups implements LazyCoordinator.Hosted {
   private final MetadataCache topics;
   private final LedPartitions led = new LedPartitions();
@@ -91,7 +88,7 @@ final class RunningGroups implements LazyCoordinator.Hosted {
     return groups;
   }
 
-  /** Lets it know all topics; it hears of changes from now on. */
+  /** Publishes the current image to the coordinator, and all changes from now on. */
   @Override
   public void isCurrent() {
     feed.open(topics::image);
@@ -101,16 +98,13 @@ final class RunningGroups implements LazyCoordinator.Hosted {
     return coordinator;
   }
 
-  /** Has the groups of a partition loaded: this broker leads it from now on. */
   @Override
   public void lead(Partition partition) {
     led.add(partition);
     coordinator.onElection(partition.index(), partition.leaderEpoch());
   }
 
-  /**
-   * Has the groups of a partition unloaded: from this epoch on another broker leads it, or none.
-   */
+  /** Unloads the groups of a partition that this broker no longer leads at this epoch. */
   void resign(int partition, int leaderEpoch) {
     led.remove(partition);
     coordinator.onResignation(partition, OptionalInt.of(leaderEpoch));
@@ -127,7 +121,7 @@ final class RunningGroups implements LazyCoordinator.Hosted {
   }
 
   /**
-   * Lets it know a change.
+   * Passes a metadata change to the coordinator.
    *
    * @param current the image after the change, or a later one
    */
@@ -135,7 +129,7 @@ final class RunningGroups implements LazyCoordinator.Hosted {
     feed.changed(delta, current);
   }
 
-  /** Unloads everything and ends the coordinator's threads. Requests that still wait fail. */
+  /** Unloads all groups and stops the coordinator's threads. Pending requests fail. */
   @Override
   public void close() {
     coordinator.shutdown();
@@ -143,14 +137,14 @@ final class RunningGroups implements LazyCoordinator.Hosted {
     registry.shutdown();
   }
 
-  /** Asks every partition something, which each answers once what was asked before is written. */
+  /** Sends a read to every shard, which responds after all earlier writes. */
   @Override
   public CompletableFuture<?> finish() {
     return feed.close()
         .thenCompose(done -> coordinator.listGroups(null, new ListGroupsRequestData()));
   }
 
-  /** Asked for the sake of share groups only, which are not offered. */
+  /** Only share groups use this client, and they are not supported. */
   private static final class NoShareGroups implements PartitionMetadataClient {
     @Override
     public Map<TopicPartition, CompletableFuture<OffsetResponse>> listLatestOffsets(

@@ -9,20 +9,20 @@ import org.apache.kafka.common.message.StreamsGroupHeartbeatResponseData;
 import org.apache.kafka.coordinator.group.streams.StreamsGroupHeartbeatResult;
 
 /**
- * What a member of a group of Kafka Streams is told, and what is to be done for it.
+ * The result of a streams group heartbeat.
  *
- * @param answer for the member
- * @param missing the group's own topics that are not there yet
+ * @param answer the response for the member
+ * @param missing the group's internal topics that must be created
  */
 public record StreamsHeartbeat(StreamsGroupHeartbeatResponseData answer, List<NewTopic> missing) {
 
   static StreamsHeartbeat of(StreamsGroupHeartbeatResult result) {
     return new StreamsHeartbeat(
         result.data(),
-        result.creatableTopics().values().stream().map(StreamsHeartbeat::wish).toList());
+        result.creatableTopics().values().stream().map(StreamsHeartbeat::request).toList());
   }
 
-  private static NewTopic wish(CreatableTopic topic) {
+  private static NewTopic request(CreatableTopic topic) {
     Map<String, String> configs = new HashMap<>();
     topic.configs().forEach(config -> configs.put(config.name(), config.value()));
     return new NewTopic(

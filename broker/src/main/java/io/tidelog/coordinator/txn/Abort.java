@@ -8,17 +8,19 @@ import org.apache.kafka.coordinator.transaction.TransactionState;
 import org.apache.kafka.server.common.TransactionVersion;
 
 /**
- * The coordinator's own end of a transaction: its producer was too slow, or another took its place.
- * The producer's epoch is raised, so that whatever it still sends is refused.
+ * An abort by the coordinator, after a timeout or when a new producer takes over. It bumps the
+ * producer epoch, which fences the old producer.
  *
- * @param inForce the level of the feature {@code transaction.version}
- * @param newIds gives producer ids
- * @param nowMs the time
+ * @param transactionVersion the level of the feature {@code transaction.version}
+ * @param newIds supplies producer ids
+ * @param nowMs the current time
  */
-record Abort(TransactionVersion inForce, LongSupplier newIds, long nowMs) {
-  /** The state of an ongoing transaction after this. */
+record Abort(TransactionVersion transactionVersion, LongSupplier newIds, long nowMs) {
+  /** The state of an ongoing transaction after the abort. */
   TransactionMetadata of(TransactionMetadata ongoing) {
-    return inForce.supportsEpochBump() ? raisingAtTheEnd(ongoing) : raisingFirst(ongoing);
+    return transactionVersion.supportsEpochBump()
+        ? raisingAtTheEnd(ongoing)
+        : raisingFirst(ongoing);
   }
 
   private TransactionMetadata raisingAtTheEnd(TransactionMetadata ongoing) {
@@ -28,7 +30,7 @@ record Abort(TransactionVersion inForce, LongSupplier newIds, long nowMs) {
         ongoing,
         state ->
             state.prepareAbortOrCommit(
-                TransactionState.PREPARE_ABORT, inForce, nextId, nowMs, false));
+                TransactionState.PREPARE_ABORT, transactionVersion, nextId, nowMs, false));
   }
 
   private TransactionMetadata raisingFirst(TransactionMetadata ongoing) {

@@ -5,23 +5,23 @@ import java.util.Optional;
 import org.apache.kafka.coordinator.transaction.TransactionMetadata;
 
 /**
- * What comes of a request to a transaction. What is refused is thrown instead, as one of Kafka's
- * API exceptions.
+ * The result of a transactional request. A rejection is thrown instead, as one of Kafka's API
+ * exceptions.
  *
- * @param next the state from now on; empty if it stays as it is
- * @param answer what the producer is told once the new state is committed
+ * @param next the new state; empty if it does not change
+ * @param response the response, sent once the new state is committed
  */
-record Decision<T>(Optional<TransactionMetadata> next, T answer) {
+record Decision<T>(Optional<TransactionMetadata> next, T response) {
 
-  static <T> Decision<T> stay(T answer) {
-    return new Decision<>(Optional.empty(), answer);
+  static <T> Decision<T> stay(T response) {
+    return new Decision<>(Optional.empty(), response);
   }
 
-  static <T> Decision<T> move(TransactionMetadata next, T answer) {
-    return new Decision<>(Optional.of(next), answer);
+  static <T> Decision<T> move(TransactionMetadata next, T response) {
+    return new Decision<>(Optional.of(next), response);
   }
 
-  /** What has to be written for it. */
+  /** The records to append. */
   List<TransactionRecord> records() {
     return next.map(TransactionRecord::of).stream().toList();
   }

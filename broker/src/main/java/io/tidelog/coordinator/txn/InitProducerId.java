@@ -11,38 +11,38 @@ import org.apache.kafka.coordinator.transaction.TransactionState;
 import org.apache.kafka.server.common.TransactionVersion;
 
 /**
- * A producer starts: it gets the next epoch of its transactional id, which fences off whoever had
- * the one before; a new producer id when the epochs are used up. A transaction that its predecessor
- * left open is aborted first, and the producer asks again.
+ * Gives a producer the next epoch of its transactional id, which fences the previous producer, or a
+ * new producer id if the epochs are exhausted. An open transaction is aborted first, and the
+ * producer retries.
  *
- * @param producer who starts
- * @param newIds gives producer ids
- * @param inForce the level of the feature {@code transaction.version}
- * @param nowMs the time
+ * @param producer the request
+ * @param newIds supplies producer ids
+ * @param transactionVersion the level of the feature {@code transaction.version}
+ * @param nowMs the current time
  */
 record InitProducerId(
-    StartingProducer producer, LongSupplier newIds, TransactionVersion inForce, long nowMs) {
+    StartingProducer producer,
+    LongSupplier newIds,
+    TransactionVersion transactionVersion,
+    long nowMs) {
   private static final long NO_TIME = -1;
 
   /**
-   * Decides.
-   *
    * @param known the state of the transactional id; empty if it is new
    */
   Decision<ProducerGrant> decide(Optional<TransactionMetadata> known) {
     TransactionMetadata state = known.orElseGet(this::fresh);
     TransactionShard.requireNotEnding(state);
-    if (!mayGoOnAs(state)) {
+    if (!mayContinueAs(state)) {
       throw Errors.PRODUCER_FENCED.exception();
     }
     return switch (state.state()) {
       case ONGOING ->
           Decision.move(
-              new Abort(inForce, newIds, nowMs).of(state),
+              new Abort(transactionVersion, newIds, nowMs).of(state),
               ProducerGrant.of(Errors.CONCURRENT_TRANSACTIONS));
       case EMPTY, COMPLETE_ABORT, COMPLETE_COMMIT -> grant(state);
-      default ->
-          throw new IllegalStateException("no transaction is kept in state " + state.state());
+      default -> throw new IllegalStateException("Unexpected transaction state " + state.state());
     };
   }
 
@@ -62,8 +62,11 @@ record InitProducerId(
         TransactionVersion.TV_0);
   }
 
-  /** A producer that names an id goes on only if it is the one that has it, or had it last. */
-  private boolean mayGoOnAs(TransactionMetadata state) {
+  /**
+   * A producer that states an id must hold the current one, or the previous one with exhausted
+   * epochs.
+   */
+  private boolean mayContinueAs(TransactionMetadata state) {
     if (producer.known().isEmpty() || state.producerEpoch() == RecordBatch.NO_PRODUCER_EPOCH) {
       return true;
     }

@@ -4,14 +4,14 @@ import io.tidelog.record.RecordBatch;
 import org.apache.kafka.common.protocol.Errors;
 
 /**
- * The id and the epoch with which a producer goes on, or why there are none.
+ * The producer id and epoch for a response, or an error.
  *
- * @param error NONE if it may go on
- * @param producerId -1 if nothing is to be told
- * @param producerEpoch -1 if nothing is to be told
+ * @param error NONE on success
+ * @param producerId -1 if the response has none
+ * @param producerEpoch -1 if the response has none
  */
 public record ProducerGrant(Errors error, long producerId, short producerEpoch) {
-  /** Nothing but the error. */
+  /** A result without an id and epoch. */
   static ProducerGrant of(Errors error) {
     return new ProducerGrant(error, RecordBatch.NO_PRODUCER_ID, RecordBatch.NO_PRODUCER_EPOCH);
   }

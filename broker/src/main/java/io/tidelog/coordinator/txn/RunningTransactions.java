@@ -40,13 +40,13 @@ import org.apache.kafka.server.util.timer.TimerTask;
 import org.apache.kafka.timeline.SnapshotRegistry;
 
 /**
- * One run of the transaction coordinator over one {@code __transaction_state} topic: its shards on
- * Kafka's runtime of coordinators, and what is done for them in the background.
+ * Runs the transaction coordinator for one {@code __transaction_state} topic: its shards on Kafka's
+ * coordinator runtime, and its periodic tasks.
  */
 final class RunningTransactions implements LazyCoordinator.Hosted {
   private static final String THREAD = "tidelog-transactions-";
   private static final Duration WRITE_TIMEOUT = Duration.ofSeconds(30);
-  private static final int MOST_BUFFER_BYTES = 1 << 20;
+  private static final int MAX_BUFFER_BYTES = 1 << 20;
 
   private final Topic topic;
   private final MetadataCache topics;
@@ -96,14 +96,15 @@ final class RunningTransactions implements LazyCoordinator.Hosted {
                 led,
                 (producer, partitions, rule) ->
                     CompletableFuture.failedFuture(
-                        new UnsupportedVersionException("transactions do not contain others"))))
+                        new UnsupportedVersionException(
+                            "__transaction_state does not accept transactional writes"))))
         .withLoader(new StateLoader<>(led, executor, time, loadBufferBytes, format))
         .withCoordinatorShardBuilderSupplier(() -> new TransactionShard.Builder(this::resume))
         .withCoordinatorRuntimeMetrics(runtimeMetrics)
         .withCoordinatorMetrics(new NoShardMetrics())
         .withSerializer(format)
         .withExecutorService(Executors.newCachedThreadPool())
-        .withCachedBufferMaxBytesSupplier(() -> MOST_BUFFER_BYTES)
+        .withCachedBufferMaxBytesSupplier(() -> MAX_BUFFER_BYTES)
         .build();
   }
 
@@ -163,14 +164,13 @@ final class RunningTransactions implements LazyCoordinator.Hosted {
             .getOrDefault(TransactionVersion.FEATURE_NAME, (short) 0));
   }
 
-  /** The time by which decisions are made. */
   long nowMs() {
     return time.milliseconds();
   }
 
   /**
-   * Decides on a change of a transaction. The answer comes when the change is committed; if it ends
-   * the transaction, the partitions are told from then on.
+   * Changes a transaction and completes when the change is committed. If the change ends the
+   * transaction, the markers are written afterwards.
    */
   <T> CompletableFuture<T> change(
       String what, String transactionalId, Function<TransactionShard, Decision<T>> decide) {
@@ -179,37 +179,39 @@ final class RunningTransactions implements LazyCoordinator.Hosted {
         partitionOf(transactionalId),
         shard -> {
           Decision<T> decision = decide.apply(shard);
-          return carriedOut(
-              decision.next().stream().toList(), decision.records(), decision.answer());
+          return completing(
+              decision.next().stream().toList(), decision.records(), decision.response());
         });
   }
 
   /**
-   * A result whose states are carried out as they are committed, on the coordinator's thread. A
-   * step that the caller adds to the operation's future may run any time later: its markers would
-   * end the producer's next transaction.
+   * A result whose markers start on the coordinator's thread as soon as it is committed. A stage
+   * added to the operation's future could run much later, and its markers would then end the
+   * producer's next transaction.
    */
-  private <T> CoordinatorResult<T, TransactionRecord> carriedOut(
-      List<TransactionMetadata> states, List<TransactionRecord> records, T answer) {
+  private <T> CoordinatorResult<T, TransactionRecord> completing(
+      List<TransactionMetadata> states, List<TransactionRecord> records, T response) {
     CompletableFuture<Void> committed = new CompletableFuture<>();
     CompletableFuture<?> unused = committed.thenRun(() -> states.forEach(completions::committed));
     return new CoordinatorResult<>(
-        records, answer, committed, /* replayRecords= */ true, /* isAtomic= */ true);
+        records, response, committed, /* replayRecords= */ true, /* isAtomic= */ true);
   }
 
-  /** Asks one shard for what is committed. */
-  <T> CompletableFuture<T> ask(
-      String what, String transactionalId, CoordinatorReadOperation<TransactionShard, T> question) {
-    return runtime.scheduleReadOperation(what, partitionOf(transactionalId), question);
+  /** Reads the committed state of one shard. */
+  <T> CompletableFuture<T> read(
+      String what,
+      String transactionalId,
+      CoordinatorReadOperation<TransactionShard, T> operation) {
+    return runtime.scheduleReadOperation(what, partitionOf(transactionalId), operation);
   }
 
-  /** Asks every shard for what is committed. */
-  <T> List<CompletableFuture<T>> askAll(
-      String what, CoordinatorReadOperation<TransactionShard, T> question) {
-    return runtime.scheduleReadAllOperation(what, question);
+  /** Reads the committed state of every shard. */
+  <T> List<CompletableFuture<T>> readAll(
+      String what, CoordinatorReadOperation<TransactionShard, T> operation) {
+    return runtime.scheduleReadAllOperation(what, operation);
   }
 
-  /** A decided transaction whose partitions all know is over. */
+  /** Moves a transaction whose markers are all written to its COMPLETE state. */
   private CompletableFuture<?> complete(TransactionMetadata ending) {
     return change(
         "complete",
@@ -227,15 +229,15 @@ final class RunningTransactions implements LazyCoordinator.Hosted {
                 .orElse(Decision.stay(null)));
   }
 
-  /** Goes on with what was decided before these transactions were loaded. */
+  /** Completes the transactions that were in a PREPARE state when the partition was loaded. */
   private void resume(TopicPartition loaded, TransactionShard shard) {
-    shard.recall(new ForgottenPartitions(topics), led.require(loaded).log().view().end());
+    shard.reconcile(new TransactionRecovery(topics), led.require(loaded).log().view().end());
     CompletableFuture<?> unused = runtime.scheduleWriteOperation("resume", loaded, this::decided);
   }
 
-  /** All that is decided and may have to be carried out: what is under way already stays so. */
+  /** Starts the markers of all transactions in a PREPARE state, unless they are in progress. */
   private CoordinatorResult<Void, TransactionRecord> decided(TransactionShard shard) {
-    return carriedOut(shard.select(TransactionShard::isEnding), List.of(), null);
+    return completing(shard.select(TransactionShard::isEnding), List.of(), null);
   }
 
   private void abortTimedOut() {
@@ -244,7 +246,7 @@ final class RunningTransactions implements LazyCoordinator.Hosted {
         .scheduleWriteAllOperation("abort", shard -> expiry.abort(shard, nowMs()))
         .forEach(
             aborted -> {
-              CompletableFuture<?> unused = aborted.thenAccept(TransactionExpiry::tell);
+              CompletableFuture<?> unused = aborted.thenAccept(TransactionExpiry::log);
             });
     runtime.scheduleWriteAllOperation("resume", this::decided);
   }
@@ -260,7 +262,7 @@ final class RunningTransactions implements LazyCoordinator.Hosted {
     metrics.close();
   }
 
-  /** Asks every shard something, which each answers once what was asked before is written. */
+  /** Sends an empty write to every shard, which responds after all earlier writes. */
   @Override
   public CompletableFuture<?> finish() {
     return CompletableFuture.allOf(
@@ -268,11 +270,11 @@ final class RunningTransactions implements LazyCoordinator.Hosted {
             .scheduleWriteAllOperation(
                 "finish", shard -> new CoordinatorResult<Void, TransactionRecord>(List.of()))
             .stream()
-            .map(answer -> answer.exceptionally(RunningTransactions::unlessNotLoaded))
+            .map(response -> response.exceptionally(RunningTransactions::unlessNotLoaded))
             .toArray(CompletableFuture<?>[]::new));
   }
 
-  /** What is still being loaded was asked nothing that could be unfinished. */
+  /** A shard that is still loading has no pending writes. */
   private static Void unlessNotLoaded(Throwable failure) {
     if (TransactionErrors.cause(failure) instanceof CoordinatorLoadInProgressException) {
       return null;
@@ -280,15 +282,13 @@ final class RunningTransactions implements LazyCoordinator.Hosted {
     throw new CompletionException(TransactionErrors.cause(failure));
   }
 
-  /**
-   * The runtime of coordinators wants a place to count what a shard holds; nobody reads it here.
-   */
+  /** The coordinator runtime requires shard metrics; these shards record none. */
   private static final class NoShardMetrics extends CoordinatorMetrics {
 
     @Override
     public CoordinatorMetricsShard newMetricsShard(
         SnapshotRegistry snapshots, TopicPartition name) {
-      throw new UnsupportedOperationException("our shards count nothing");
+      throw new UnsupportedOperationException("Transaction shards have no metrics");
     }
 
     @Override

@@ -6,7 +6,7 @@ import java.util.concurrent.CompletableFuture;
 import java.util.function.Supplier;
 import org.apache.kafka.common.errors.CoordinatorLoadInProgressException;
 
-/** A few producer ids at hand, for decisions that must not wait. Any thread. */
+/** A small pool of producer ids for decisions that must not block. Thread-safe. */
 final class SpareProducerIds {
   private static final int ENOUGH = 8;
 
@@ -14,13 +14,13 @@ final class SpareProducerIds {
   private final Queue<Long> spare = new ArrayDeque<>();
 
   /**
-   * @param source gives ids, each once for ever
+   * @param source supplies unused producer ids
    */
   SpareProducerIds(Supplier<CompletableFuture<Long>> source) {
     this.source = source;
   }
 
-  /** Done when there is one more id to take, or enough of them; fails if none is to be had. */
+  /** Adds an id unless the pool is full. Fails if no id can be allocated. */
   CompletableFuture<Void> ready() {
     synchronized (this) {
       if (spare.size() >= ENOUGH) {
@@ -35,10 +35,10 @@ final class SpareProducerIds {
   }
 
   /**
-   * An id that nobody has had.
+   * Takes an unused id.
    *
-   * @throws CoordinatorLoadInProgressException if there is none at hand: clients try again, and
-   *     then there is
+   * @throws CoordinatorLoadInProgressException if the pool is empty; it is refilled before the
+   *     client retries
    */
   long take() {
     Long id;
@@ -47,7 +47,7 @@ final class SpareProducerIds {
     }
     if (id == null) {
       CompletableFuture<?> unused = ready();
-      throw new CoordinatorLoadInProgressException("a producer id is being fetched");
+      throw new CoordinatorLoadInProgressException("A producer id is being allocated.");
     }
     return id;
   }

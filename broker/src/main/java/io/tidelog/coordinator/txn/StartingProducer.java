@@ -4,11 +4,11 @@ import io.tidelog.coordinator.ProducerClaim;
 import java.util.Optional;
 
 /**
- * A producer that wants an id and an epoch for its transactions.
+ * An InitProducerId request of a transactional producer.
  *
- * @param transactionalId its name, not null
- * @param timeoutMs after which the coordinator aborts a transaction of it
- * @param known the id and epoch that it has and wants to go on with, if it has any
+ * @param transactionalId not null
+ * @param timeoutMs the producer's transaction.timeout.ms
+ * @param known the producer's current id and epoch, if it has them
  */
 public record StartingProducer(
     String transactionalId, int timeoutMs, Optional<ProducerClaim> known) {}

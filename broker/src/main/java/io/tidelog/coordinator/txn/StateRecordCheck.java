@@ -10,8 +10,8 @@ import org.apache.kafka.coordinator.group.GroupCoordinatorRecordSerde;
 import org.apache.kafka.server.common.TransactionVersion;
 
 /**
- * Whether a record of {@code __consumer_offsets} or {@code __transaction_state} can be read, key
- * and value to their last bytes.
+ * Checks that a record of {@code __consumer_offsets} or {@code __transaction_state} decodes without
+ * leftover bytes.
  */
 public final class StateRecordCheck implements RecordCheck {
   private final Deserializer<?> format;
@@ -20,7 +20,7 @@ public final class StateRecordCheck implements RecordCheck {
     this.format = format;
   }
 
-  /** The check, if a coordinator keeps its state in the topic. */
+  /** The check for a topic; empty unless it is a coordinator's topic. */
   public static Optional<RecordCheck> of(String topic) {
     return switch (topic) {
       case Topic.GROUP_METADATA_TOPIC_NAME ->
@@ -40,12 +40,12 @@ public final class StateRecordCheck implements RecordCheck {
     try {
       format.deserialize(key, value);
     } catch (UnknownRecordTypeException unknown) {
-      return Optional.of("its type or version %d is not known".formatted(unknown.unknownType()));
+      return Optional.of("its type or version %d is unknown".formatted(unknown.unknownType()));
     } catch (RuntimeException malformed) {
       return Optional.of("it cannot be decoded: " + malformed.getMessage());
     }
     return key.hasRemaining() || (value != null && value.hasRemaining())
-        ? Optional.of("bytes follow its last field")
+        ? Optional.of("extra bytes follow its last field")
         : Optional.empty();
   }
 }

@@ -21,25 +21,24 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Carries out what was decided about transactions: every partition gets its marker, then the
- * transaction is complete. What cannot be written yet is tried again, until it can, the partition
- * is deleted, or the coordinator ends; the next one finds the transaction as it was decided. Any
- * thread.
+ * Completes prepared transactions: writes a marker to every partition, then the COMPLETE state. A
+ * failed write is retried until it succeeds, the partition is deleted or the coordinator stops. The
+ * next coordinator then resumes the transaction. Thread-safe.
  */
 final class TransactionCompleter {
   private static final Logger LOG = LoggerFactory.getLogger(TransactionCompleter.class);
   private static final long FIRST_BACKOFF_MS = 50;
-  private static final long LONGEST_BACKOFF_MS = 1_000;
+  private static final long MAX_BACKOFF_MS = 1_000;
 
   private final MarkerWriter markers;
   private final Timer timer;
   private final ToIntFunction<String> coordinatorEpoch;
   private final Function<TransactionMetadata, CompletableFuture<?>> complete;
-  private final Map<String, Completion> underWay = new ConcurrentHashMap<>();
+  private final Map<String, Completion> inProgress = new ConcurrentHashMap<>();
 
   /**
-   * @param coordinatorEpoch the epoch in which this broker coordinates a transactional id
-   * @param complete writes down that a transaction is complete
+   * @param coordinatorEpoch the coordinator epoch for a transactional id
+   * @param complete writes the COMPLETE state of a transaction
    */
   TransactionCompleter(
       MarkerWriter markers,
@@ -53,22 +52,22 @@ final class TransactionCompleter {
   }
 
   /**
-   * Begins to carry out a state that is a decision, unless that is under way. Any other state says
-   * that the decision before it has been carried out.
+   * Starts the markers for a PREPARE state, unless they are in progress. Any other state means that
+   * the previous transaction is complete.
    *
-   * @param state told in the order of the log
+   * @param state passed in log order
    */
   void committed(TransactionMetadata state) {
     if (TransactionShard.isEnding(state)) {
       begin(state);
     } else {
-      underWay.remove(state.transactionalId());
+      inProgress.remove(state.transactionalId());
     }
   }
 
   private void begin(TransactionMetadata ending) {
     Completion completion = new Completion(ending);
-    if (underWay.putIfAbsent(ending.transactionalId(), completion) == null) {
+    if (inProgress.putIfAbsent(ending.transactionalId(), completion) == null) {
       completion.write();
     }
   }
@@ -82,13 +81,13 @@ final class TransactionCompleter {
         TransactionProtocol.ofLevel(ending.clientTransactionVersion().featureLevel()));
   }
 
-  /** One transaction on its way. Its steps follow each other. */
+  /** The completion of one transaction. Its steps never overlap. */
   private final class Completion {
     private final TransactionMetadata ending;
     private final EndTransactionMarker marker;
     private final Set<TopicPartition> left = ConcurrentHashMap.newKeySet();
     private long backoffMs = FIRST_BACKOFF_MS;
-    private volatile boolean isRefused;
+    private volatile boolean isRejected;
 
     Completion(TransactionMetadata ending) {
       this.ending = ending;
@@ -105,7 +104,7 @@ final class TransactionCompleter {
                           .write(partition, marker)
                           .handle((done, failure) -> note(partition, failure)))
               .toArray(CompletableFuture<?>[]::new);
-      CompletableFuture<?> unused = CompletableFuture.allOf(writes).thenRun(this::goOn);
+      CompletableFuture<?> unused = CompletableFuture.allOf(writes).thenRun(this::proceed);
     }
 
     private Void note(TopicPartition partition, Throwable failure) {
@@ -114,9 +113,9 @@ final class TransactionCompleter {
       switch (error) {
         case NONE, UNKNOWN_TOPIC_OR_PARTITION -> left.remove(partition);
         case INVALID_PRODUCER_EPOCH, TRANSACTION_COORDINATOR_FENCED -> {
-          isRefused = true;
+          isRejected = true;
           LOG.warn(
-              "{} will not be completed before the next start, since {} refuses its marker: {}",
+              "{} cannot complete until the next startup, because {} rejected its marker: {}",
               this,
               partition,
               TransactionErrors.cause(failure).getMessage());
@@ -124,7 +123,7 @@ final class TransactionCompleter {
         default -> {
           if (backoffMs == FIRST_BACKOFF_MS) {
             LOG.info(
-                "{} waits until {} takes its marker: {}",
+                "{} could not write its marker to {} and will retry: {}",
                 this,
                 partition,
                 TransactionErrors.cause(failure).getMessage());
@@ -134,8 +133,8 @@ final class TransactionCompleter {
       return null;
     }
 
-    private void goOn() {
-      if (isRefused) {
+    private void proceed() {
+      if (isRejected) {
         return;
       }
       if (left.isEmpty()) {
@@ -152,14 +151,14 @@ final class TransactionCompleter {
               .whenComplete(
                   (done, failure) -> {
                     if (failure == null || isOver(failure)) {
-                      underWay.remove(ending.transactionalId(), this);
+                      inProgress.remove(ending.transactionalId(), this);
                     } else {
                       again(this::finish);
                     }
                   });
     }
 
-    /** Whether somebody else coordinates this transaction now, or nobody. */
+    /** Whether this coordinator no longer owns the transaction. */
     private boolean isOver(Throwable failure) {
       Errors error = Errors.forException(TransactionErrors.cause(failure));
       return error == Errors.NOT_COORDINATOR || error == Errors.COORDINATOR_LOAD_IN_PROGRESS;
@@ -173,7 +172,7 @@ final class TransactionCompleter {
               step.run();
             }
           });
-      backoffMs = Math.min(LONGEST_BACKOFF_MS, 2 * backoffMs);
+      backoffMs = Math.min(MAX_BACKOFF_MS, 2 * backoffMs);
     }
 
     @Override

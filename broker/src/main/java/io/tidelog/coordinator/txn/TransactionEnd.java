@@ -10,15 +10,15 @@ import org.apache.kafka.coordinator.transaction.TransactionState;
 import org.apache.kafka.server.common.TransactionVersion;
 
 /**
- * A producer ends its transaction. With transactions v2 each end raises the producer's epoch; a
- * producer that asks again, because it missed the answer, is told apart by the epoch before. It may
- * also abort what it never began, to be given an epoch with which nothing of it is under way.
+ * An EndTxn request. With transactions v2 each end bumps the producer epoch, and a retry is
+ * recognized by the previous epoch. A v2 producer may also abort without an open transaction, to
+ * get a fresh epoch.
  *
- * @param producer who ends it
- * @param result whether it is to count
- * @param version how the producer speaks
- * @param newIds gives producer ids
- * @param nowMs the time
+ * @param producer the requesting producer
+ * @param result commit or abort
+ * @param version the client's transaction version
+ * @param newIds supplies producer ids
+ * @param nowMs the current time
  */
 record TransactionEnd(
     ProducerClaim producer,
@@ -26,7 +26,7 @@ record TransactionEnd(
     TransactionVersion version,
     LongSupplier newIds,
     long nowMs) {
-  /** With this epoch a producer's epochs are used up by the next end of a transaction. */
+  /** Ending a transaction at this epoch exhausts the producer's epochs. */
   private static final short LAST_EPOCH = Short.MAX_VALUE - 1;
 
   Decision<ProducerGrant> decide(TransactionMetadata state) {
@@ -55,8 +55,8 @@ record TransactionEnd(
   }
 
   /**
-   * Before the markers are written the producer already has the epoch, or even the id, with which
-   * it goes on; so it is looked at only after that.
+   * A PREPARE state already holds the producer's next epoch or id, so the producer is validated
+   * only after the markers are written.
    */
   private Decision<ProducerGrant> decideV2(TransactionMetadata state) {
     TransactionShard.requireNotEnding(state);
@@ -100,7 +100,7 @@ record TransactionEnd(
     return raised(ended(state, version, Begun.NO));
   }
 
-  /** Whether anything was added to the transaction. */
+  /** Whether the transaction has any partitions. */
   private enum Begun {
     YES,
     NO
@@ -122,7 +122,7 @@ record TransactionEnd(
                 begun == Begun.NO));
   }
 
-  /** What the producer goes on with, once the transaction is complete. */
+  /** Responds with the id and epoch that the producer has once the transaction is complete. */
   private static Decision<ProducerGrant> raised(TransactionMetadata ended) {
     TransactionMetadata complete =
         Transition.after(ended, state -> state.prepareComplete(state.txnLastUpdateTimestamp()));
@@ -137,6 +137,6 @@ record TransactionEnd(
   }
 
   private static RuntimeException notKept(TransactionMetadata state) {
-    return new IllegalStateException("no transaction is kept in state " + state.state());
+    return new IllegalStateException("Unexpected transaction state " + state.state());
   }
 }

@@ -12,10 +12,7 @@ import org.apache.kafka.server.common.TransactionVersion;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
-/**
- * What the coordinator does unasked, because of the time: it aborts transactions that are open for
- * longer than their producers asked for, and forgets transactional ids that nobody uses any more.
- */
+/** Aborts transactions that exceed their timeout, and expires unused transactional ids. */
 final class TransactionExpiry {
   private static final Logger LOG = LoggerFactory.getLogger(TransactionExpiry.class);
 
@@ -30,7 +27,7 @@ final class TransactionExpiry {
     this.idExpirationMs = idExpirationMs;
   }
 
-  /** Aborts what has timed out; those are the result. */
+  /** Aborts the transactions that have timed out and returns them. */
   CoordinatorResult<List<TransactionMetadata>, TransactionRecord> abort(
       TransactionShard shard, long nowMs) {
     Abort abort = new Abort(version.get(), newIds, nowMs);
@@ -38,19 +35,22 @@ final class TransactionExpiry {
     for (TransactionMetadata late : shard.select(state -> isTimedOut(state, nowMs))) {
       try {
         aborted.add(abort.of(late));
-      } catch (ApiException noIdAtHand) {
-        LOG.debug("The next round aborts \"{}\"", late.transactionalId(), noIdAtHand);
+      } catch (ApiException noIdAvailable) {
+        LOG.debug(
+            "No producer id is available; the next check aborts \"{}\"",
+            late.transactionalId(),
+            noIdAvailable);
       }
     }
     List<TransactionRecord> records = aborted.stream().map(TransactionRecord::of).toList();
     return new CoordinatorResult<>(records, aborted, null, true, false);
   }
 
-  /** Says which transactions were aborted, once that is written. */
-  static void tell(List<TransactionMetadata> aborted) {
+  /** Logs aborts after they are committed. */
+  static void log(List<TransactionMetadata> aborted) {
     for (TransactionMetadata late : aborted) {
       LOG.info(
-          "Transaction \"{}\" is aborted: it was open for more than its timeout of {} ms",
+          "Aborted transaction \"{}\": it exceeded its timeout of {} ms",
           late.transactionalId(),
           late.txnTimeoutMs());
     }
@@ -62,7 +62,7 @@ final class TransactionExpiry {
         && state.txnStartTimestamp() + state.txnTimeoutMs() < nowMs;
   }
 
-  /** Forgets what has expired. */
+  /** Writes tombstones for the expired transactional ids. */
   CoordinatorResult<Void, TransactionRecord> forget(TransactionShard shard, long nowMs) {
     long cutoffMs = nowMs - idExpirationMs;
     List<TransactionRecord> tombstones =

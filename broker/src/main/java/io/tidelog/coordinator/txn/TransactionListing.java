@@ -12,7 +12,7 @@ import org.apache.kafka.common.message.ListTransactionsResponseData;
 import org.apache.kafka.coordinator.transaction.TransactionMetadata;
 import org.apache.kafka.coordinator.transaction.TransactionState;
 
-/** Which transactions a ListTransactions request is for. */
+/** The filters of a ListTransactions request. */
 final class TransactionListing {
   private final Set<Long> producerIds;
   private final Set<TransactionState> states = new HashSet<>();
@@ -23,23 +23,23 @@ final class TransactionListing {
   private final long nowMs;
 
   /**
-   * @throws InvalidRegularExpression if the pattern is none
+   * @throws InvalidRegularExpression if the pattern is invalid
    */
-  TransactionListing(ListTransactionsRequestData asked, long nowMs) {
-    this.producerIds = new HashSet<>(asked.producerIdFilters());
-    this.hasStates = !asked.stateFilters().isEmpty();
+  TransactionListing(ListTransactionsRequestData request, long nowMs) {
+    this.producerIds = new HashSet<>(request.producerIdFilters());
+    this.hasStates = !request.stateFilters().isEmpty();
     this.unknownStates =
-        asked.stateFilters().stream()
+        request.stateFilters().stream()
             .distinct()
             .filter(name -> TransactionState.fromName(name).isEmpty())
             .toList();
-    asked.stateFilters().forEach(name -> TransactionState.fromName(name).ifPresent(states::add));
-    this.longerThanMs = asked.durationFilter();
-    this.transactionalIds = pattern(asked.transactionalIdPattern());
+    request.stateFilters().forEach(name -> TransactionState.fromName(name).ifPresent(states::add));
+    this.longerThanMs = request.durationFilter();
+    this.transactionalIds = pattern(request.transactionalIdPattern());
     this.nowMs = nowMs;
   }
 
-  /** RE2's expressions, as Kafka takes them: none takes longer than its text is long. */
+  /** Uses RE2, as Kafka does, so that matching takes linear time. */
   private static Optional<Pattern> pattern(String regex) {
     if (regex == null || regex.isEmpty()) {
       return Optional.empty();
@@ -48,11 +48,12 @@ final class TransactionListing {
       return Optional.of(Pattern.compile(regex));
     } catch (PatternSyntaxException e) {
       throw new InvalidRegularExpression(
-          "the pattern \"%s\" is no regular expression: %s".formatted(regex, e.getMessage()));
+          "The pattern \"%s\" is not a valid regular expression: %s"
+              .formatted(regex, e.getMessage()));
     }
   }
 
-  /** The names of states that there are none of. */
+  /** The state filters that name no state. */
   List<String> unknownStates() {
     return unknownStates;
   }

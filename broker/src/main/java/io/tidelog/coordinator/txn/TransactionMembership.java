@@ -11,16 +11,16 @@ import org.apache.kafka.coordinator.transaction.TransactionState;
 import org.apache.kafka.server.common.TransactionVersion;
 
 /**
- * Partitions that are to be part of a producer's transaction, or are asked to be.
+ * Adds partitions to a producer's transaction, or verifies that they are in it.
  *
- * @param producer whose
- * @param partitions which
+ * @param producer the requesting producer
+ * @param partitions the partitions to add or verify
  */
 record TransactionMembership(ProducerClaim producer, Set<TopicPartition> partitions) {
 
   /**
-   * Adds them; the first ones begin a transaction. While the one before is being completed its
-   * producer already has another epoch, or even another id; so it is looked at only after that.
+   * Adds the partitions; the first ones start a transaction. A PREPARE state already holds the
+   * producer's next epoch or id, so the producer is validated only after that state.
    */
   Decision<Errors> add(TransactionMetadata state, TransactionVersion version, long nowMs) {
     TransactionShard.requireNotEnding(state);
@@ -35,19 +35,19 @@ record TransactionMembership(ProducerClaim producer, Set<TopicPartition> partiti
   }
 
   /**
-   * Says of each whether it is part of the transaction. Unlike {@link #add}, and as in Kafka, this
-   * looks at the producer first: who has to ask keeps its epoch from one transaction to the next.
+   * Returns for each partition whether it is in the transaction. As in Kafka, this validates the
+   * producer first, because a v1 producer keeps its epoch across transactions.
    */
   Map<TopicPartition, Errors> verify(TransactionMetadata state) {
     requireProducer(state);
     TransactionShard.requireNotEnding(state);
-    Map<TopicPartition, Errors> answers = new HashMap<>();
+    Map<TopicPartition, Errors> outcomes = new HashMap<>();
     for (TopicPartition partition : partitions) {
-      answers.put(
+      outcomes.put(
           partition,
           state.topicPartitions().contains(partition) ? Errors.NONE : Errors.TRANSACTION_ABORTABLE);
     }
-    return answers;
+    return outcomes;
   }
 
   private void requireProducer(TransactionMetadata state) {

@@ -3,10 +3,10 @@ package io.tidelog.coordinator.txn;
 import org.apache.kafka.coordinator.transaction.TransactionMetadata;
 
 /**
- * A change of a transaction as the coordinator writes and replays it.
+ * A record of {@code __transaction_state}.
  *
- * @param transactionalId whose
- * @param state what it is from now on; null if the id is forgotten. Not to be changed.
+ * @param transactionalId the key
+ * @param state the new state, which must not be modified; null for a tombstone
  */
 record TransactionRecord(String transactionalId, TransactionMetadata state) {
 

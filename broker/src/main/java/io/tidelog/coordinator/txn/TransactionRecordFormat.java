@@ -15,14 +15,14 @@ import org.apache.kafka.server.common.TransactionVersion;
 /** The records of {@code __transaction_state}, as Kafka writes and reads them. */
 final class TransactionRecordFormat
     implements Serializer<TransactionRecord>, Deserializer<TransactionRecord> {
-  private final Supplier<TransactionVersion> inForce;
+  private final Supplier<TransactionVersion> transactionVersion;
 
   /**
-   * @param inForce the level of the feature {@code transaction.version}, on which the version of
-   *     the values depends
+   * @param transactionVersion the level of the feature {@code transaction.version}, on which the
+   *     version of the values depends
    */
-  TransactionRecordFormat(Supplier<TransactionVersion> inForce) {
-    this.inForce = inForce;
+  TransactionRecordFormat(Supplier<TransactionVersion> transactionVersion) {
+    this.transactionVersion = transactionVersion;
   }
 
   @Override
@@ -34,7 +34,7 @@ final class TransactionRecordFormat
   public byte[] serializeValue(TransactionRecord record) {
     return record.state() == null
         ? null
-        : TransactionLog.valueToBytes(record.state().prepareNoTransit(), inForce.get());
+        : TransactionLog.valueToBytes(record.state().prepareNoTransit(), transactionVersion.get());
   }
 
   @Override

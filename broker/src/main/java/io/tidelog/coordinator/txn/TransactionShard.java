@@ -24,10 +24,10 @@ import org.apache.kafka.timeline.SnapshotRegistry;
 import org.apache.kafka.timeline.TimelineHashMap;
 
 /**
- * The transactions of one partition of {@code __transaction_state}. What its records add up to, now
- * and as of what is committed; a state is replaced, never changed.
+ * The transactions of one partition of {@code __transaction_state}, both the latest and the
+ * committed states. States are replaced, never modified.
  *
- * <p>Threads: those of the runtime of coordinators, one at a time.
+ * <p>Used by one thread of the coordinator runtime at a time.
  */
 final class TransactionShard implements CoordinatorShard<TransactionRecord> {
   private static final int FIRST_CAPACITY = 16;
@@ -35,13 +35,13 @@ final class TransactionShard implements CoordinatorShard<TransactionRecord> {
   private final TimelineHashMap<String, TransactionMetadata> states;
   private final Consumer<TransactionShard> whenLoaded;
 
-  /** While it is loaded: the ids after whose last record no offset is missing. Else null. */
+  /** While loading: the ids whose last record is followed by no offset gap. Null afterwards. */
   private Set<String> sure = new HashSet<>();
 
   private long nextOffset;
 
   /**
-   * @param whenLoaded told when all records have been replayed
+   * @param whenLoaded called after all records are replayed
    */
   TransactionShard(SnapshotRegistry snapshots, Consumer<TransactionShard> whenLoaded) {
     this.states = new TimelineHashMap<>(snapshots, FIRST_CAPACITY);
@@ -74,16 +74,13 @@ final class TransactionShard implements CoordinatorShard<TransactionRecord> {
     nextOffset = offset + 1;
   }
 
-  /**
-   * As the last step of the loading: mends the states that damage has set apart from their
-   * partitions.
-   */
-  void recall(ForgottenPartitions forgotten, long endOffset) {
+  /** The last step of loading: reconciles the states with the partitions after corruption. */
+  void reconcile(TransactionRecovery recovery, long endOffset) {
     passTo(endOffset);
-    forgotten
+    recovery
         .commitAgain(select(state -> sure.contains(state.transactionalId())))
         .forEach(state -> states.put(state.transactionalId(), state));
-    forgotten
+    recovery
         .addTo(select(state -> !sure.contains(state.transactionalId())))
         .forEach(state -> states.put(state.transactionalId(), state));
   }
@@ -107,7 +104,7 @@ final class TransactionShard implements CoordinatorShard<TransactionRecord> {
     return Optional.ofNullable(states.get(transactionalId, committedOffset));
   }
 
-  /** The states as of a committed offset for which this is so. */
+  /** The matching states as of a committed offset. */
   List<TransactionMetadata> select(Predicate<TransactionMetadata> wanted, long committedOffset) {
     List<TransactionMetadata> selected = new ArrayList<>();
     for (TransactionMetadata state : states.values(committedOffset)) {
@@ -118,21 +115,21 @@ final class TransactionShard implements CoordinatorShard<TransactionRecord> {
     return selected;
   }
 
-  /** The newest states for which this is so. */
+  /** The matching latest states. */
   List<TransactionMetadata> select(Predicate<TransactionMetadata> wanted) {
     return states.values().stream().filter(wanted).toList();
   }
 
-  /** Whether a transaction is decided but its partitions may not know yet. */
+  /** Whether the transaction is in a PREPARE state, so that markers may still be missing. */
   static boolean isEnding(TransactionMetadata state) {
     return state.state() == TransactionState.PREPARE_COMMIT
         || state.state() == TransactionState.PREPARE_ABORT;
   }
 
   /**
-   * Refuses what has to wait until all partitions know how the transaction ended.
+   * Rejects a request that must wait until all markers are written.
    *
-   * @throws org.apache.kafka.common.errors.ConcurrentTransactionsException if they may not know yet
+   * @throws org.apache.kafka.common.errors.ConcurrentTransactionsException in a PREPARE state
    */
   static void requireNotEnding(TransactionMetadata state) {
     if (isEnding(state)) {
@@ -140,7 +137,7 @@ final class TransactionShard implements CoordinatorShard<TransactionRecord> {
     }
   }
 
-  /** Makes the shards; of what it is offered they need where to keep their snapshots. */
+  /** Builds shards, which need only the snapshot registry and the partition. */
   static final class Builder
       implements CoordinatorShardBuilder<TransactionShard, TransactionRecord> {
     private final BiConsumer<TopicPartition, TransactionShard> whenLoaded;
@@ -148,7 +145,7 @@ final class TransactionShard implements CoordinatorShard<TransactionRecord> {
     private TopicPartition partition;
 
     /**
-     * @param whenLoaded told of each partition whose transactions are loaded
+     * @param whenLoaded called for each partition after it is loaded
      */
     Builder(BiConsumer<TopicPartition, TransactionShard> whenLoaded) {
       this.whenLoaded = whenLoaded;

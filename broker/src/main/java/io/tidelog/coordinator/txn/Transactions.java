@@ -35,15 +35,13 @@ import org.apache.kafka.image.MetadataImage;
 import org.apache.kafka.server.common.TransactionVersion;
 
 /**
- * The transactions that this broker coordinates: who may write in the name of which transactional
- * id, which partitions a transaction has, how it ends, and that all of them are told.
+ * The broker's entry point to the transaction coordinator.
  *
- * <p>Nothing of it runs until the first call that needs it: then {@code __transaction_state} is
- * created if it is missing, and what the logs hold is loaded. Transactions whose end was decided
- * before are completed then. As in Kafka, only a search for the coordinator and a producer that
- * starts create the topic; whatever else is asked while there is none gets NOT_COORDINATOR.
+ * <p>The first call creates {@code __transaction_state} if necessary, loads its logs and completes
+ * the prepared transactions. As in Kafka, only FindCoordinator and InitProducerId create the topic;
+ * other requests get NOT_COORDINATOR until it exists.
  *
- * <p>What is refused is an error in the answer; the futures do not fail.
+ * <p>A rejection is an error in the response; the futures do not fail.
  */
 public final class Transactions implements TransactionAdmission, TopicsListener, Closeable {
   private static final String TRANSACTIONS_TOPIC =
@@ -76,9 +74,9 @@ public final class Transactions implements TransactionAdmission, TopicsListener,
   }
 
   /**
-   * The transactions over these topics.
+   * Creates the entry point; the coordinator starts on first use.
    *
-   * @param surroundings the clock that timeouts and expiry go by, and the scheduler that wakes them
+   * @param surroundings the clock and scheduler for timeouts and expiry
    */
   public static Transactions over(
       CombinedNode node, TransactionSettings settings, Surroundings surroundings) {
@@ -87,7 +85,10 @@ public final class Transactions implements TransactionAdmission, TopicsListener,
     return transactions;
   }
 
-  /** Goes on with the transactions that the logs hold, if they hold any. */
+  /**
+   * Starts the coordinator if its logs hold records, so that open transactions complete or time
+   * out.
+   */
   public void resume() {
     boolean holdsAny =
         topics.find(TRANSACTIONS_TOPIC).stream()
@@ -104,17 +105,16 @@ public final class Transactions implements TransactionAdmission, TopicsListener,
     offsetMarkers.set(writer);
   }
 
-  /** The settings that transactions go by. */
   public TransactionSettings settings() {
     return settings;
   }
 
-  /** Done when transactions can be served. Starts what is needed for it. */
+  /** Starts the coordinator if necessary, and completes when it accepts requests. */
   public CompletableFuture<Void> ready() {
     return host.started().thenApply(running -> null);
   }
 
-  /** A producer starts: it gets the id and the epoch of its transactional id. */
+  /** InitProducerId: returns the id and the next epoch of a transactional id. */
   public CompletableFuture<ProducerGrant> start(StartingProducer producer) {
     if (producer.transactionalId().isEmpty()) {
       return CompletableFuture.completedFuture(ProducerGrant.of(Errors.INVALID_REQUEST));
@@ -155,7 +155,7 @@ public final class Transactions implements TransactionAdmission, TopicsListener,
         .exceptionally(TransactionErrors::of);
   }
 
-  /** Says of each partition whether it is part of a producer's transaction. */
+  /** Returns for each partition whether it is in the producer's transaction. */
   public CompletableFuture<Map<TopicPartition, Errors>> verify(
       ProducerClaim producer, Set<TopicPartition> partitions) {
     if (!producer.isNamed()) {
@@ -164,7 +164,7 @@ public final class Transactions implements TransactionAdmission, TopicsListener,
     TransactionMembership members = new TransactionMembership(producer, partitions);
     return existing(
             running ->
-                running.ask(
+                running.read(
                     "verify",
                     producer.transactionalId(),
                     (shard, committed) ->
@@ -192,29 +192,29 @@ public final class Transactions implements TransactionAdmission, TopicsListener,
     }
     return rule == PartitionVerificationMode.ADD
         ? addPartitions(producer, partitions, TransactionVersion.TV_2)
-            .thenApply(error -> refusals(all(partitions, error), rule))
-        : verify(producer, partitions).thenApply(errors -> refusals(errors, rule));
+            .thenApply(error -> rejections(all(partitions, error), rule))
+        : verify(producer, partitions).thenApply(errors -> rejections(errors, rule));
   }
 
-  /** What the writer of a first batch is told, as far as it is refused. */
-  private static Map<TopicPartition, Errors> refusals(
-      Map<TopicPartition, Errors> answers, PartitionVerificationMode rule) {
-    Map<TopicPartition, Errors> refusals = new HashMap<>();
-    answers.forEach(
+  /** Keeps the rejected partitions, with the errors that Produce and TxnOffsetCommit return. */
+  private static Map<TopicPartition, Errors> rejections(
+      Map<TopicPartition, Errors> outcomes, PartitionVerificationMode rule) {
+    Map<TopicPartition, Errors> rejections = new HashMap<>();
+    outcomes.forEach(
         (partition, error) -> {
           if (error == Errors.PRODUCER_FENCED) {
-            refusals.put(partition, Errors.INVALID_PRODUCER_EPOCH);
+            rejections.put(partition, Errors.INVALID_PRODUCER_EPOCH);
           } else if (error == Errors.TRANSACTION_ABORTABLE
               && rule == PartitionVerificationMode.VERIFY_OLD) {
-            refusals.put(partition, Errors.INVALID_TXN_STATE);
+            rejections.put(partition, Errors.INVALID_TXN_STATE);
           } else if (error != Errors.NONE) {
-            refusals.put(partition, error);
+            rejections.put(partition, error);
           }
         });
-    return refusals;
+    return rejections;
   }
 
-  /** Ends a producer's transaction. The answer comes when the decision is committed. */
+  /** Commits or aborts a transaction. Completes when the PREPARE state is committed. */
   public CompletableFuture<ProducerGrant> end(
       ProducerClaim producer, TransactionResult result, TransactionVersion version) {
     if (!producer.isNamed()) {
@@ -232,8 +232,8 @@ public final class Transactions implements TransactionAdmission, TopicsListener,
   }
 
   /**
-   * Writes a marker that somebody asks for, be it that of a transaction known here or not. Done
-   * when it counts; fails as the partition's log does.
+   * WriteTxnMarkers: writes a marker, even for a transaction that this coordinator does not know.
+   * Unlike the other futures, this one fails if the log rejects the write.
    */
   public CompletableFuture<Void> writeMarker(
       TopicPartition partition, EndTransactionMarker marker) {
@@ -250,7 +250,7 @@ public final class Transactions implements TransactionAdmission, TopicsListener,
     }
     return existing(
             running ->
-                running.ask(
+                running.read(
                     "describe",
                     transactionalId,
                     (shard, committed) ->
@@ -281,18 +281,18 @@ public final class Transactions implements TransactionAdmission, TopicsListener,
   /**
    * Lists transactions.
    *
-   * @throws org.apache.kafka.common.errors.InvalidRegularExpression if the pattern is none
+   * @throws org.apache.kafka.common.errors.InvalidRegularExpression if the pattern is invalid
    */
-  public CompletableFuture<ListTransactionsResponseData> list(ListTransactionsRequestData asked) {
+  public CompletableFuture<ListTransactionsResponseData> list(ListTransactionsRequestData request) {
     if (!host.hasTopic()) {
-      TransactionListing nothing = new TransactionListing(asked, 0);
+      TransactionListing nothing = new TransactionListing(request, 0);
       return CompletableFuture.completedFuture(
           new ListTransactionsResponseData().setUnknownStateFilters(nothing.unknownStates()));
     }
     return host.started()
         .thenCompose(
             running -> {
-              TransactionListing listing = new TransactionListing(asked, running.nowMs());
+              TransactionListing listing = new TransactionListing(request, running.nowMs());
               return gather(listing, running);
             })
         .exceptionally(
@@ -305,7 +305,7 @@ public final class Transactions implements TransactionAdmission, TopicsListener,
       TransactionListing listing, RunningTransactions running) {
     List<CompletableFuture<List<TransactionMetadata>>> found =
         running
-            .askAll("list", (shard, committed) -> shard.select(listing::includes, committed))
+            .readAll("list", (shard, committed) -> shard.select(listing::includes, committed))
             .stream()
             .map(some -> some.exceptionally(Transactions::unlessNotServed))
             .toList();
@@ -321,7 +321,7 @@ public final class Transactions implements TransactionAdmission, TopicsListener,
             });
   }
 
-  /** What cannot be loaded is left out. */
+  /** Skips a partition that failed to load. */
   private static List<TransactionMetadata> unlessNotServed(Throwable failure) {
     Errors error = TransactionErrors.of(failure);
     if (error == Errors.NOT_COORDINATOR) {
@@ -331,11 +331,11 @@ public final class Transactions implements TransactionAdmission, TopicsListener,
   }
 
   private <T> CompletableFuture<T> existing(
-      Function<RunningTransactions, CompletableFuture<T>> question) {
+      Function<RunningTransactions, CompletableFuture<T>> operation) {
     return host.hasTopic()
-        ? host.started().thenCompose(question)
+        ? host.started().thenCompose(operation)
         : CompletableFuture.failedFuture(
-            Errors.NOT_COORDINATOR.exception("there are no transactions yet"));
+            Errors.NOT_COORDINATOR.exception("__transaction_state does not exist yet."));
   }
 
   @Override
@@ -346,7 +346,10 @@ public final class Transactions implements TransactionAdmission, TopicsListener,
     host.deleted(topic);
   }
 
-  /** Fails the calls under way and ends all threads. Groups and topics are closed after this. */
+  /**
+   * Fails the pending calls and stops all threads. Call it before the groups and the node are
+   * closed.
+   */
   @Override
   public void close() {
     host.close();

@@ -8,16 +8,16 @@ import org.apache.kafka.coordinator.transaction.TransactionState;
 import org.apache.kafka.coordinator.transaction.TxnTransitMetadata;
 
 /**
- * One step of a transaction, by Kafka's own rules. The state before is left as it is, for readers
- * may look at it, and for the case that the step cannot be written.
+ * Applies one of Kafka's state transitions to a copy. The previous state stays unchanged, because
+ * readers may use it and the write may fail.
  */
 final class Transition {
   private Transition() {}
 
   /**
-   * The state after a step.
+   * The state after a transition.
    *
-   * @param step calls one of the prepare methods of the state that it is given
+   * @param step calls one of the prepare methods of its argument
    */
   static TransactionMetadata after(
       TransactionMetadata before, Function<TransactionMetadata, TxnTransitMetadata> step) {
@@ -26,13 +26,13 @@ final class Transition {
     return next;
   }
 
-  /** The same transaction in any phase and partitions, whatever the rules say. */
+  /** A copy with another state and partitions, without Kafka's validation. */
   static TransactionMetadata copyOf(
       TransactionMetadata state, TransactionState phase, Set<TopicPartition> partitions) {
     return copyOf(state, state.producerEpoch(), phase, partitions);
   }
 
-  /** The same in any epoch. */
+  /** A copy that also has another producer epoch. */
   static TransactionMetadata copyOf(
       TransactionMetadata state,
       short epoch,

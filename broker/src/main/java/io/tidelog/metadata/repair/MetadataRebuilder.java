@@ -34,8 +34,8 @@ import org.apache.kafka.metadata.BrokerRegistration;
 import org.apache.kafka.server.common.ApiMessageAndVersion;
 
 /**
- * Begins the metadata log anew: with a snapshot of all that is sound in it and of the topics whose
- * partitions lie in the data directories, and an empty log after it, as after any snapshot.
+ * Replaces a corrupt metadata log with a snapshot and an empty log. The snapshot holds all valid
+ * metadata and the topics whose partitions are on disk.
  */
 public final class MetadataRebuilder implements MetadataRenewal {
   private static final Set<String> KEPT =
@@ -49,7 +49,7 @@ public final class MetadataRebuilder implements MetadataRenewal {
 
   /**
    * @param directories all data directories of the broker
-   * @param random gives ids to topics that have lost theirs, and says where producer ids go on
+   * @param random generates lost topic ids and the next producer id
    */
   public MetadataRebuilder(List<Path> directories, RandomGenerator random) {
     this.directories = List.copyOf(directories);
@@ -57,30 +57,30 @@ public final class MetadataRebuilder implements MetadataRenewal {
   }
 
   @Override
-  public RepairStep plan(Disk disk, Path folder) throws IOException {
-    MetadataDirectory files = new MetadataDirectory(disk, folder);
+  public RepairStep plan(Disk disk, Path path) throws IOException {
+    MetadataDirectory files = new MetadataDirectory(disk, path);
     NodeIdentity node = identity(disk);
-    MetadataReplay left = MetadataSalvage.read(files, MetadataLoader.notedEnd(disk, folder));
+    MetadataReplay salvaged = MetadataSalvage.read(files, MetadataLoader.recoveryPoint(disk, path));
     MetadataImage known =
-        with(left.image(), left, Features.initialRecords(left.image(), List.of()));
+        with(salvaged.image(), salvaged, Features.initialRecords(salvaged.image(), List.of()));
     requireAllDirectories(known, node);
-    FoundTopics found = new FoundTopics(disk, node, random);
-    found.compareWith(known, left);
+    OrphanedTopics found = new OrphanedTopics(disk, node, random);
+    found.compareWith(known, salvaged);
     List<ApiMessageAndVersion> records = new ArrayList<>();
-    boolean isLossy = !left.lost().isEmpty() || !found.created().isEmpty();
+    boolean isLossy = !salvaged.lost().isEmpty() || !found.created().isEmpty();
     if (isLossy) {
       records.addAll(afterLoss(known, node.nodeId()));
     }
     records.addAll(found.records());
-    MetadataImage all = with(known, left, records);
-    KeepingConfigs keeping = new KeepingConfigs(all);
-    MetadataImage next = isLossy ? with(all, left, keeping.records()) : all;
+    MetadataImage all = with(known, salvaged, records);
+    RetainAllConfigs keeping = new RetainAllConfigs(all);
+    MetadataImage next = isLossy ? with(all, salvaged, keeping.records()) : all;
     return new RepairStep(
         RepairStep.Kind.RENEW_METADATA,
-        folder,
-        sentence(left, found, next) + (isLossy ? "; " + keeping.sentence() : ""),
-        left.lost(),
-        quarantine -> write(files, next, left.quorum(), quarantine));
+        path,
+        sentence(salvaged, found, next) + (isLossy ? "; " + keeping.sentence() : ""),
+        salvaged.lost(),
+        quarantine -> write(files, next, salvaged.quorum(), quarantine));
   }
 
   private NodeIdentity identity(Disk disk) throws IOException {
@@ -88,7 +88,7 @@ public final class MetadataRebuilder implements MetadataRenewal {
         .orElseThrow(() -> IdentityFiles.missing(directories.get(0)));
   }
 
-  /** What must be right whichever records are lost. */
+  /** Records that make the image safe whichever records were lost. */
   private List<ApiMessageAndVersion> afterLoss(MetadataImage known, int nodeId) {
     List<ApiMessageAndVersion> records = new ArrayList<>();
     // The lost records may have reserved any number of producer ids, even by an earlier repair.
@@ -103,21 +103,21 @@ public final class MetadataRebuilder implements MetadataRenewal {
     return records;
   }
 
-  /** One more record adds them, as it were: so no offset stands for two states. */
+  /** Applies the records at one new offset, so that no offset stands for two different states. */
   private static MetadataImage with(
-      MetadataImage image, MetadataReplay left, List<ApiMessageAndVersion> records) {
+      MetadataImage image, MetadataReplay salvaged, List<ApiMessageAndVersion> records) {
     MetadataDelta delta = new MetadataDelta.Builder().setImage(image).build();
     records.forEach(record -> delta.replay(record.message()));
     MetadataProvenance last = image.provenance();
     return delta.apply(
         new MetadataProvenance(
-            left.end(),
+            salvaged.end(),
             Math.max(1, last.lastContainedEpoch()),
             Math.max(0, last.lastContainedLogTimeMs()),
             true));
   }
 
-  /** Topics may lie in the others alone. */
+  /** An omitted directory may hold topics that the rebuild would lose. */
   private void requireAllDirectories(MetadataImage image, NodeIdentity node)
       throws RejectedDirectoryException {
     BrokerRegistration broker = image.cluster().brokers().get(node.nodeId());
@@ -129,14 +129,17 @@ public final class MetadataRebuilder implements MetadataRenewal {
     }
   }
 
-  private static String sentence(MetadataReplay left, FoundTopics found, MetadataImage next) {
-    StringBuilder text = new StringBuilder("begin it anew with a snapshot (topics: ");
+  private static String sentence(
+      MetadataReplay salvaged, OrphanedTopics found, MetadataImage next) {
+    StringBuilder text =
+        new StringBuilder("replace the metadata log with a new snapshot (topics: ");
     text.append(next.topics().topicsByName().size()).append(')');
-    if (!left.lost().isEmpty()) {
-      text.append("; what the lost records altered is as it was before them");
+    if (!salvaged.lost().isEmpty()) {
+      text.append("; the changes in the lost records are undone");
     }
     if (!found.created().isEmpty()) {
-      text.append("; known by their folders alone, with configs that keep every record: ")
+      text.append(
+              "; topics recreated from their partition directories alone, with configs that keep every record: ")
           .append(String.join(", ", found.created()));
     }
     return text.toString();
@@ -159,7 +162,8 @@ public final class MetadataRebuilder implements MetadataRenewal {
     InstantSource then = InstantSource.fixed(Instant.ofEpochMilli(last.lastContainedLogTimeMs()));
     SnapshotWriter.write(files, then, name, image, quorum);
     for (Path file : old) {
-      if (disk.exists(file)) { // but for what an interrupted run had begun to write
+      if (disk.exists(
+          file)) { // An interrupted run may have left a partial snapshot, which is gone now.
         disk.delete(file);
       }
     }

@@ -7,10 +7,10 @@ import java.util.Optional;
 import org.apache.kafka.common.protocol.ByteBufferAccessor;
 import org.apache.kafka.metadata.MetadataRecordSerde;
 
-/** Whether a record of the metadata log can be read: its frame, its type, its message. */
+/** Checks that a record of the metadata log decodes: its frame, type and message. */
 public final class MetadataRecordCheck implements RecordCheck {
 
-  /** The check, if the topic is that of the metadata log. */
+  /** The check for a topic; empty unless it is the metadata topic. */
   public static Optional<RecordCheck> of(String topic) {
     return topic.equals(TopicPartition.METADATA.topic())
         ? Optional.of(new MetadataRecordCheck())
@@ -26,7 +26,7 @@ public final class MetadataRecordCheck implements RecordCheck {
       MetadataRecordSerde.INSTANCE.read(new ByteBufferAccessor(value), value.remaining());
       return Optional.empty();
     } catch (RuntimeException malformed) {
-      return Optional.of("its value is no metadata record: " + malformed.getMessage());
+      return Optional.of("its value is not a metadata record: " + malformed.getMessage());
     }
   }
 }

@@ -16,29 +16,29 @@ import java.util.NavigableSet;
 import java.util.TreeSet;
 
 /**
- * Adds up what is sound of metadata that are not whole: the newest snapshot that is, and every
- * batch of the log after it, over the damage. Without a whole snapshot a log that begins at offset
- * 0 tells everything; else the sound batches of the newest one tell some of it.
+ * Replays what is valid in a corrupt metadata log: the newest intact snapshot and every valid batch
+ * after it. Without an intact snapshot, a log that starts at offset 0 is enough; otherwise the
+ * valid batches of the newest snapshot are used.
  */
 final class MetadataSalvage {
-  private final MetadataDirectory folder;
+  private final MetadataDirectory directory;
   private MetadataReplay replay = new MetadataReplay();
   private boolean endsWithDamage;
 
-  private MetadataSalvage(MetadataDirectory folder) {
-    this.folder = folder;
+  private MetadataSalvage(MetadataDirectory directory) {
+    this.directory = directory;
   }
 
   /**
-   * Reads what there is.
+   * Replays all valid metadata.
    *
-   * @param knownEnd up to where the log was on disk once, 0 if nobody knows
-   * @throws RejectedDirectoryException if something is sound, but not understood
+   * @param knownEnd the offset up to which the log was once durable; 0 if unknown
+   * @throws RejectedDirectoryException if a valid batch holds unsupported records
    */
-  static MetadataReplay read(MetadataDirectory folder, long knownEnd) throws IOException {
-    MetadataSalvage salvage = new MetadataSalvage(folder);
+  static MetadataReplay read(MetadataDirectory directory, long knownEnd) throws IOException {
+    MetadataSalvage salvage = new MetadataSalvage(directory);
     NavigableSet<Long> logs = salvage.logs();
-    if (!salvage.readWholeSnapshot() && (logs.isEmpty() || logs.first() > 0)) {
+    if (!salvage.readIntactSnapshot() && (logs.isEmpty() || logs.first() > 0)) {
       salvage.readPartOfSnapshot();
     }
     for (long base : logs) {
@@ -49,46 +49,46 @@ final class MetadataSalvage {
       salvage.loseUpTo(salvage.replay.end() + 1);
     }
     salvage.loseUpTo(knownEnd);
-    folder.snapshots().forEach(snapshot -> salvage.loseUpTo(snapshot.endOffset()));
+    directory.snapshots().forEach(snapshot -> salvage.loseUpTo(snapshot.endOffset()));
     return salvage.replay;
   }
 
   private NavigableSet<Long> logs() throws IOException {
     NavigableSet<Long> bases = new TreeSet<>();
-    for (String name : folder.disk().list(folder.path())) {
+    for (String name : directory.disk().list(directory.path())) {
       SegmentFiles.baseOffset(name, SegmentFiles.LOG).ifPresent(bases::add);
     }
     return bases;
   }
 
-  private boolean readWholeSnapshot() throws IOException {
-    List<SnapshotName> snapshots = folder.snapshots();
+  private boolean readIntactSnapshot() throws IOException {
+    List<SnapshotName> snapshots = directory.snapshots();
     for (int i = snapshots.size() - 1; i >= 0; i--) {
       MetadataReplay whole = new MetadataReplay();
       try {
-        folder.readSnapshot(snapshots.get(i), whole);
+        directory.readSnapshot(snapshots.get(i), whole);
         replay = whole;
         return true;
       } catch (LostMetadataException damaged) {
-        // An older one may be whole, and the log go on from there.
+        // An older snapshot may be intact, with the log continuing from it.
       }
     }
     return false;
   }
 
   private void readPartOfSnapshot() throws IOException {
-    List<SnapshotName> snapshots = folder.snapshots();
+    List<SnapshotName> snapshots = directory.snapshots();
     if (!snapshots.isEmpty()) {
       SnapshotName newest = snapshots.get(snapshots.size() - 1);
       loseUpTo(newest.endOffset());
-      Path file = folder.path().resolve(newest.fileName());
-      eachSoundBatch(file, new Range(0, LogPart.OPEN), batch -> replay.addOf(newest, batch));
+      Path file = directory.path().resolve(newest.fileName());
+      eachValidBatch(file, new Range(0, LogPart.OPEN), batch -> replay.addOf(newest, batch));
     }
   }
 
   private void readLog(long base, long nextBase) throws IOException {
-    Path file = SegmentFiles.path(folder.path(), base, SegmentFiles.LOG);
-    eachSoundBatch(
+    Path file = SegmentFiles.path(directory.path(), base, SegmentFiles.LOG);
+    eachValidBatch(
         file,
         new Range(base, nextBase),
         batch -> {
@@ -108,13 +108,13 @@ final class MetadataSalvage {
   /** The offsets that a file may hold. */
   private record Range(long start, long end) {}
 
-  /** Takes a batch in. */
+  /** Receives a batch. */
   private interface Sink {
     void add(RecordBatch batch);
   }
 
-  private void eachSoundBatch(Path path, Range offsets, Sink sink) throws IOException {
-    try (DiskFile file = folder.disk().openReadOnly(path)) {
+  private void eachValidBatch(Path path, Range offsets, Sink sink) throws IOException {
+    try (DiskFile file = directory.disk().openReadOnly(path)) {
       int sizeBytes = Math.toIntExact(file.sizeBytes());
       LogPart all = new LogPart(0, sizeBytes, offsets.start, offsets.end);
       endsWithDamage = false;
@@ -127,7 +127,7 @@ final class MetadataSalvage {
                   damage -> endsWithDamage = damage.part().to() == sizeBytes));
       while (walk.next()) {
         RecordBatch batch = walk.soundBatch();
-        MetadataDirectory.understand(path, batch, () -> sink.add(batch));
+        MetadataDirectory.replayBatch(path, batch, () -> sink.add(batch));
       }
     }
   }

@@ -81,7 +81,7 @@ public final class SavedConfigs {
     }
     Path metadata = partitions.remove(TopicPartition.METADATA);
     if (metadata == null) {
-      MetadataLoader.requireNoneNoted(disk, directories);
+      MetadataLoader.requireNoRecoveryPoint(disk, directories);
       return Optional.empty();
     }
     MetadataReplay replay = MetadataLoader.read(disk, metadata, partitions.values());

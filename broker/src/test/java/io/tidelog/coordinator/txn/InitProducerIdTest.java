@@ -61,9 +61,9 @@ class InitProducerIdTest {
   @Test
   void a_new_id_begins_at_epoch_0_and_every_start_raises_it() {
     Decision<ProducerGrant> first = start(Optional.empty());
-    assertThat(first.answer()).isEqualTo(ProducerGrant.of(100, (short) 0));
+    assertThat(first.response()).isEqualTo(ProducerGrant.of(100, (short) 0));
     Decision<ProducerGrant> second = start(first.next());
-    assertThat(second.answer()).isEqualTo(ProducerGrant.of(100, (short) 1));
+    assertThat(second.response()).isEqualTo(ProducerGrant.of(100, (short) 1));
     assertThat(second.next().orElseThrow().txnTimeoutMs()).isEqualTo(5_000);
   }
 
@@ -71,8 +71,8 @@ class InitProducerIdTest {
   void what_the_producer_of_a_new_id_says_that_it_was_counts_for_nothing() {
     for (int epoch : new int[] {0, 3, LAST, Short.MAX_VALUE}) {
       Decision<ProducerGrant> first = start(Optional.empty(), known(55, epoch));
-      assertThat(first.answer().producerEpoch()).isZero();
-      assertThat(first.answer().producerId()).isNotEqualTo(55);
+      assertThat(first.response().producerEpoch()).isZero();
+      assertThat(first.response().producerId()).isNotEqualTo(55);
       assertThatThrownBy(() -> start(first.next(), known(55, 3)))
           .as("it is not new when it is asked for again")
           .isInstanceOf(ProducerFencedException.class);
@@ -83,10 +83,10 @@ class InitProducerIdTest {
   void a_producer_that_goes_on_may_ask_twice() {
     Optional<TransactionMetadata> state = start(Optional.empty()).next();
     Decision<ProducerGrant> raised = start(state, known(100, 0));
-    assertThat(raised.answer()).isEqualTo(ProducerGrant.of(100, (short) 1));
-    assertThat(start(raised.next(), known(100, 0)).answer())
+    assertThat(raised.response()).isEqualTo(ProducerGrant.of(100, (short) 1));
+    assertThat(start(raised.next(), known(100, 0)).response())
         .isEqualTo(ProducerGrant.of(100, (short) 1));
-    assertThat(start(raised.next(), known(100, 1)).answer())
+    assertThat(start(raised.next(), known(100, 1)).response())
         .isEqualTo(ProducerGrant.of(100, (short) 2));
   }
 
@@ -105,11 +105,11 @@ class InitProducerIdTest {
   void the_last_epoch_is_followed_by_another_id() {
     Optional<TransactionMetadata> state = state(TransactionState.COMPLETE_COMMIT, 7, LAST);
     Decision<ProducerGrant> rotated = start(state, known(7, LAST));
-    assertThat(rotated.answer()).isEqualTo(ProducerGrant.of(100, (short) 0));
-    assertThat(start(rotated.next(), known(7, LAST)).answer())
+    assertThat(rotated.response()).isEqualTo(ProducerGrant.of(100, (short) 0));
+    assertThat(start(rotated.next(), known(7, LAST)).response())
         .as("asked again, because the answer was lost")
         .isEqualTo(ProducerGrant.of(100, (short) 0));
-    assertThat(start(state).answer()).isEqualTo(ProducerGrant.of(101, (short) 0));
+    assertThat(start(state).response()).isEqualTo(ProducerGrant.of(101, (short) 0));
   }
 
   @ParameterizedTest
@@ -133,7 +133,7 @@ class InitProducerIdTest {
   void an_open_transaction_is_aborted_first_with_a_raised_epoch(TransactionVersion version) {
     inForce = version;
     Decision<ProducerGrant> aborted = start(state(TransactionState.ONGOING, 100, 5));
-    assertThat(aborted.answer()).isEqualTo(ProducerGrant.of(Errors.CONCURRENT_TRANSACTIONS));
+    assertThat(aborted.response()).isEqualTo(ProducerGrant.of(Errors.CONCURRENT_TRANSACTIONS));
     TransactionMetadata next = aborted.next().orElseThrow();
     assertThat(next.state()).isEqualTo(TransactionState.PREPARE_ABORT);
     assertThat(next.producerEpoch()).isEqualTo((short) 6);

@@ -66,7 +66,7 @@ class StateRecordCheckTest {
   @Test
   void bytes_at_the_end_are_told() {
     assertThat(problem(offsets, key, Arrays.copyOf(value, value.length + 1)))
-        .contains("bytes follow its last field");
+        .contains("extra bytes follow its last field");
   }
 
   @Test
@@ -74,6 +74,6 @@ class StateRecordCheckTest {
     assertThat(problem(offsets, null, value)).contains("it has no key");
     assertThat(problem(transactions, key, value)).isPresent();
     assertThat(problem(offsets, new byte[] {0x7f, 0x7f}, value))
-        .contains("its type or version 32639 is not known");
+        .contains("its type or version 32639 is unknown");
   }
 }

@@ -132,11 +132,11 @@ class TransactionEndTest {
   void the_answer_has_the_epoch_to_go_on_with() {
     assertThat(
             end(state(TransactionState.ONGOING, EPOCH), V2, EPOCH, TransactionResult.COMMIT)
-                .answer())
+                .response())
         .isEqualTo(ProducerGrant.of(ID, (short) 4));
     assertThat(
             end(state(TransactionState.COMPLETE_COMMIT, EPOCH), V2, 2, TransactionResult.COMMIT)
-                .answer())
+                .response())
         .isEqualTo(ProducerGrant.of(ID, EPOCH));
   }
 
@@ -145,7 +145,7 @@ class TransactionEndTest {
     int last = Short.MAX_VALUE - 1;
     Decision<ProducerGrant> ended =
         end(state(TransactionState.ONGOING, last), V2, last, TransactionResult.COMMIT);
-    assertThat(ended.answer()).isEqualTo(ProducerGrant.of(100, (short) 0));
+    assertThat(ended.response()).isEqualTo(ProducerGrant.of(100, (short) 0));
     TransactionMetadata prepared = ended.next().orElseThrow();
     assertThat(prepared.producerId()).isEqualTo(ID);
     assertThat(prepared.producerEpoch()).isEqualTo(Short.MAX_VALUE);

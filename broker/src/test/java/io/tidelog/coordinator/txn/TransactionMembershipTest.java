@@ -68,7 +68,7 @@ class TransactionMembershipTest {
   void adding(TransactionState in, long id, int epoch, Errors expected) {
     assertThat(
             outcome(
-                () -> members(id, epoch).add(state(in), TransactionVersion.TV_2, 1_000).answer()))
+                () -> members(id, epoch).add(state(in), TransactionVersion.TV_2, 1_000).response()))
         .isEqualTo(expected);
   }
 

@@ -17,12 +17,14 @@ import org.apache.kafka.common.TopicPartition;
 import org.apache.kafka.common.errors.CoordinatorNotAvailableException;
 
 /**
- * A log takes a transaction whose marker is lost, and of whose abort nothing tells, for committed
- * once its producer begins another one. The group coordinator hears of that only by a marker.
+ * Commits pending offsets whose transaction marker was lost. The log treats such a transaction as
+ * committed once its producer starts another one, but the group coordinator needs a marker.
  */
-record UnendedOffsets(MetadataCache topics, TransactionAdmission admission, MarkerWriter markers) {
+record LostOffsetMarkers(
+    MetadataCache topics, TransactionAdmission admission, MarkerWriter markers) {
   /**
-   * Writes that marker, if one is needed. Until a producer is admitted its own may be on the way.
+   * Writes the commit marker if one is missing. It verifies the producer first, because until then
+   * the real marker may still be in flight.
    */
   CompletableFuture<Void> endBefore(
       ProducerClaim next, TopicPartition offsets, PartitionVerificationMode rule) {
@@ -32,9 +34,9 @@ record UnendedOffsets(MetadataCache topics, TransactionAdmission admission, Mark
     return admission
         .admit(next, Set.of(offsets), rule)
         .thenCompose(
-            refused ->
+            rejected ->
                 earlier(next, offsets)
-                    .filter(producer -> refused.isEmpty())
+                    .filter(producer -> rejected.isEmpty())
                     .map(producer -> markers.write(offsets, commitOf(producer)))
                     .orElse(CompletableFuture.completedFuture(null)))
         .exceptionally(

@@ -11,11 +11,11 @@ import org.apache.kafka.image.MetadataImage;
 import org.apache.kafka.server.common.ApiMessageAndVersion;
 
 /**
- * Configs with which all topics but the internal ones keep every record: any lost record of the
- * metadata may have been one that kept them. Compaction is held by its lag, since the policy also
- * says whether a log may have gaps.
+ * Configs that make every non-internal topic retain all records, because any lost metadata record
+ * may have extended its retention. Compaction is suspended through its lag, because cleanup.policy
+ * also determines whether a log may have offset gaps.
  */
-final class KeepingConfigs {
+final class RetainAllConfigs {
   private static final String NEVER = Long.toString(Long.MAX_VALUE);
   private static final Map<String, String> NO_RETENTION =
       Map.of("retention.ms", "-1", "retention.bytes", "-1");
@@ -25,7 +25,7 @@ final class KeepingConfigs {
   private final List<ApiMessageAndVersion> records = new ArrayList<>();
   private final List<String> replaced = new ArrayList<>();
 
-  KeepingConfigs(MetadataImage image) {
+  RetainAllConfigs(MetadataImage image) {
     for (String topic : new TreeSet<>(image.topics().topicsByName().keySet())) {
       if (!org.apache.kafka.common.internals.Topic.isInternal(topic)) {
         keep(topic, image.configs().configMapForResource(ConfigLookup.topic(topic)));
@@ -47,16 +47,13 @@ final class KeepingConfigs {
         });
   }
 
-  /** What sets them. */
   List<ApiMessageAndVersion> records() {
     return records;
   }
 
-  /** What a plan says of them. */
+  /** Describes the configs for the repair plan. */
   String sentence() {
-    return "all topics but the internal ones keep every record until their retention.ms,"
-        + " retention.bytes, min.compaction.lag.ms and max.compaction.lag.ms are set again, which"
-        + " replaces the defaults of the server"
+    return "all topics but the internal ones keep every record until you set their retention.ms, retention.bytes, min.compaction.lag.ms and max.compaction.lag.ms again; this overrides the broker defaults"
         + (replaced.isEmpty() ? "" : " and " + String.join(", ", replaced));
   }
 }

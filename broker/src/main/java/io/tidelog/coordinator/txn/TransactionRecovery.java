@@ -19,26 +19,28 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Damage may take the record that added a partition to a transaction, or the marker there. No
- * marker would end it there, and the producer's next commit would count for its records too. So the
- * partitions are asked.
+ * Reconciles loaded transactions with the partitions after corruption. If the record that added a
+ * partition, or the marker in it, is lost, the transaction stays open there and the producer's next
+ * commit would include its records.
  */
-final class ForgottenPartitions {
-  private static final Logger LOG = LoggerFactory.getLogger(ForgottenPartitions.class);
+final class TransactionRecovery {
+  private static final Logger LOG = LoggerFactory.getLogger(TransactionRecovery.class);
 
   private final MetadataCache topics;
 
   private record Producer(long id, short epoch) {}
 
-  ForgottenPartitions(MetadataCache topics) {
+  TransactionRecovery(MetadataCache topics) {
     this.topics = topics;
   }
 
-  /** Those of these states that lack partitions in which their transaction is open, with these. */
+  /**
+   * Returns the states that lack partitions in which their transaction is open, with those added.
+   */
   List<TransactionMetadata> addTo(List<TransactionMetadata> doubtful) {
     Map<Producer, Set<TopicPartition>> open =
         doubtful.isEmpty() ? Map.of() : openTransactions(any -> true);
-    List<TransactionMetadata> mended = new ArrayList<>();
+    List<TransactionMetadata> repaired = new ArrayList<>();
     Map<Long, Short> epochs = new HashMap<>();
     open.keySet()
         .forEach(
@@ -51,10 +53,10 @@ final class ForgottenPartitions {
           open.getOrDefault(new Producer(state.producerId(), state.producerEpoch()), Set.of());
       if (!TransactionShard.isEnding(state) && !state.topicPartitions().containsAll(found)) {
         LOG.warn(
-            "Transaction \"{}\" is open in {}, though no record of the coordinator says so; it goes on until it is ended or times out",
+            "Transaction \"{}\" is open in {}, but the coordinator's record of that is lost. It stays open until its producer ends it or it times out.",
             state.transactionalId(),
             found);
-        mended.add(
+        repaired.add(
             Transition.after(
                 state,
                 before ->
@@ -64,10 +66,10 @@ final class ForgottenPartitions {
                         before.clientTransactionVersion())));
       }
     }
-    return mended;
+    return repaired;
   }
 
-  /** A state is over if its producer has begun a later transaction, which is open in this epoch. */
+  /** A state is obsolete if its producer has a later transaction open at this epoch. */
   private static TransactionMetadata caughtUp(TransactionMetadata state, short epoch) {
     boolean isRaised =
         TransactionShard.isEnding(state) && state.clientTransactionVersion().supportsEpochBump();
@@ -76,24 +78,24 @@ final class ForgottenPartitions {
         : state;
   }
 
-  /** Those of these states whose commit marker a partition has lost, as they were before it. */
+  /** Returns the committed states whose marker a partition has lost, reset to PREPARE_COMMIT. */
   List<TransactionMetadata> commitAgain(List<TransactionMetadata> sure) {
     Map<Producer, Set<TopicPartition>> open =
         sure.isEmpty() ? Map.of() : openTransactions(ActiveProducer::mayHaveEnded);
-    List<TransactionMetadata> mended = new ArrayList<>();
+    List<TransactionMetadata> repaired = new ArrayList<>();
     for (TransactionMetadata state : sure) {
       int raised = state.clientTransactionVersion().supportsEpochBump() ? 1 : 0;
       Set<TopicPartition> found =
           open.get(new Producer(state.producerId(), (short) (state.producerEpoch() - raised)));
       if (found != null && state.state() == TransactionState.COMPLETE_COMMIT) {
         LOG.warn(
-            "Transaction \"{}\" was committed; its marker is written to {} again",
+            "Transaction \"{}\" was committed, but its marker is missing in {}. Writing the marker again.",
             state.transactionalId(),
             found);
-        mended.add(Transition.copyOf(state, TransactionState.PREPARE_COMMIT, found));
+        repaired.add(Transition.copyOf(state, TransactionState.PREPARE_COMMIT, found));
       }
     }
-    return mended;
+    return repaired;
   }
 
   private Map<Producer, Set<TopicPartition>> openTransactions(Predicate<ActiveProducer> wanted) {

@@ -9,9 +9,9 @@ import org.apache.kafka.image.ConfigurationsImage;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
-/** Has the compactor go by the configs of this broker as they are altered. */
-final class LiveCleaner {
-  private static final Logger LOG = LoggerFactory.getLogger(LiveCleaner.class);
+/** Applies dynamic broker configs to the log cleaner. */
+final class DynamicCleanerConfig {
+  private static final Logger LOG = LoggerFactory.getLogger(DynamicCleanerConfig.class);
 
   private final Compactor compactor;
   private final ConfigLookup configs;
@@ -19,16 +19,16 @@ final class LiveCleaner {
   private CleanerSettings current;
 
   /**
-   * @param compactor goes by the settings that were given at the start
+   * @param compactor configured with the static settings
    */
-  LiveCleaner(Compactor compactor, ConfigLookup configs) {
+  DynamicCleanerConfig(Compactor compactor, ConfigLookup configs) {
     this.compactor = compactor;
     this.configs = configs;
     this.values = configs.serverValues(configs.altered(ConfigurationsImage.EMPTY));
     this.current = CleanerConfigs.settings(values);
   }
 
-  /** Follows what the metadata log has now. */
+  /** Reconfigures the cleaner if its configs have changed. */
   void follow(ConfigurationsImage image) {
     Map<String, String> before = values;
     values = configs.serverValues(configs.altered(image));
@@ -38,8 +38,10 @@ final class LiveCleaner {
     CleanerSettings wanted;
     try {
       wanted = CleanerConfigs.settings(values);
-    } catch (IllegalArgumentException notOurs) {
-      LOG.warn("Compaction goes on as before: {}", notOurs.getMessage());
+    } catch (IllegalArgumentException invalid) {
+      LOG.warn(
+          "The log cleaner keeps its previous settings, because a new one is invalid: {}",
+          invalid.getMessage());
       return;
     }
     if (!wanted.equals(current)) {

@@ -33,11 +33,11 @@ import org.apache.kafka.image.TopicImage;
 import org.apache.kafka.server.common.ApiMessageAndVersion;
 
 /**
- * Topics and partitions that lie in the data directories and that the metadata have lost, as
- * records for these. The folders tell names, ids and numbers. Configs nobody knows any more: a
- * topic gets such as keep every record.
+ * Recreates the records of topics and partitions that are on disk but not in the metadata. The
+ * partition directories give their names, ids and counts. Their configs are lost, so they get
+ * configs that retain every record.
  */
-final class FoundTopics {
+final class OrphanedTopics {
   private static final ServerSettings DEFAULTS = new ServerSettings(Map.of());
   private static final Map<String, String> KEEP_ALL =
       Map.of("cleanup.policy", "delete", "retention.ms", "-1", "retention.bytes", "-1");
@@ -47,16 +47,16 @@ final class FoundTopics {
   private final Disk disk;
   private final NodeIdentity node;
   private final RandomGenerator random;
-  private final Map<String, NavigableMap<Integer, Path>> folders = new TreeMap<>();
+  private final Map<String, NavigableMap<Integer, Path>> partitionDirectories = new TreeMap<>();
   private final Set<String> compacted = new HashSet<>();
   private final List<ApiMessageAndVersion> records = new ArrayList<>();
   private final List<String> created = new ArrayList<>();
 
   /**
-   * @param node whose data directories are looked through
-   * @param random gives an id to a topic of which no folder tells one
+   * @param node the node whose data directories are scanned
+   * @param random generates an id for a topic whose directories have none
    */
-  FoundTopics(Disk disk, NodeIdentity node, RandomGenerator random) throws IOException {
+  OrphanedTopics(Disk disk, NodeIdentity node, RandomGenerator random) throws IOException {
     this.disk = disk;
     this.node = node;
     this.random = random;
@@ -68,28 +68,29 @@ final class FoundTopics {
         cleaner.readSound(partition -> true).keySet().forEach(one -> compacted.add(one.topic()));
       }
     }
-    folders.remove(TopicPartition.METADATA.topic());
+    partitionDirectories.remove(TopicPartition.METADATA.topic());
   }
 
-  private void add(TopicPartition partition, Path folder) {
-    folders
+  private void add(TopicPartition partition, Path path) {
+    partitionDirectories
         .computeIfAbsent(partition.topic(), topic -> new TreeMap<>())
-        .put(partition.partition(), folder);
+        .put(partition.partition(), path);
   }
 
   /**
-   * Finds out what metadata lack.
+   * Determines what the metadata lacks.
    *
-   * @param image what they add up to
-   * @param left where it comes from
+   * @param image the salvaged image
+   * @param salvaged the replay that produced it
    */
-  void compareWith(MetadataImage image, MetadataReplay left) throws IOException {
-    for (String topic : folders.keySet()) {
-      Optional<Uuid> id = idOf(folders.get(topic).values());
+  void compareWith(MetadataImage image, MetadataReplay salvaged) throws IOException {
+    for (String topic : partitionDirectories.keySet()) {
+      Optional<Uuid> id = idOf(partitionDirectories.get(topic).values());
       TopicImage known = image.topics().getTopic(topic);
       boolean isAnother = known != null && id.isPresent() && !id.get().equals(known.id());
-      if (id.filter(left.deleted()::contains).isPresent() || (isAnother && left.lost().isEmpty())) {
-        continue; // the next start goes on to delete it, or puts it aside
+      if (id.filter(salvaged.deleted()::contains).isPresent()
+          || (isAnother && salvaged.lost().isEmpty())) {
+        continue; // The next startup deletes or renames it.
       }
       if (isAnother) {
         records.add(MetadataRecords.removeTopic(known.id()));
@@ -97,21 +98,22 @@ final class FoundTopics {
       if (known == null || isAnother) {
         create(topic, id.orElseGet(() -> Ids.next(random)), image);
       } else {
-        addPartitions(known.id(), known.partitions().size(), folders.get(topic), image);
+        addPartitions(
+            known.id(), known.partitions().size(), partitionDirectories.get(topic), image);
       }
     }
   }
 
-  /** What most of its folders say. */
+  /** The topic id that most of the partition directories have. */
   private Optional<Uuid> idOf(Collection<Path> partitions) throws IOException {
     Map<Uuid, Integer> votes = new HashMap<>();
-    for (Path folder : partitions) {
+    for (Path path : partitions) {
       try {
-        new PartitionMetadata(disk, folder)
+        new PartitionMetadata(disk, path)
             .read()
             .ifPresent(id -> votes.merge(Ids.uuid(id), 1, Integer::sum));
-      } catch (MalformedFileException toldOtherwise) {
-        // The others tell, or a new id is written to all.
+      } catch (MalformedFileException reportedElsewhere) {
+        // The other partitions supply the id, or all get a new one.
       }
     }
     return votes.entrySet().stream().max(Map.Entry.comparingByValue()).map(Map.Entry::getKey);
@@ -120,7 +122,7 @@ final class FoundTopics {
   private void create(String name, Uuid id, MetadataImage image) throws IOException {
     created.add(name);
     records.add(MetadataRecords.topic(name, id));
-    addPartitions(id, 0, folders.get(name), image);
+    addPartitions(id, 0, partitionDirectories.get(name), image);
     configsOf(name)
         .forEach((config, value) -> records.add(MetadataRecords.topicConfig(name, config, value)));
   }
@@ -143,22 +145,22 @@ final class FoundTopics {
     }
   }
 
-  /** The newest leader epoch of a partition's log: no later leader may have a lower one. */
-  private int epochOf(Path folder) throws IOException {
+  /** The latest leader epoch in a partition's log. The next leader must not have a lower one. */
+  private int epochOf(Path path) throws IOException {
     try {
-      List<EpochEntry> epochs = new LeaderEpochCheckpoint(disk, folder).read();
+      List<EpochEntry> epochs = new LeaderEpochCheckpoint(disk, path).read();
       return epochs.isEmpty() ? 0 : epochs.get(epochs.size() - 1).epoch();
     } catch (MalformedFileException foundAgainInTheBatches) {
       return 0;
     }
   }
 
-  /** What the metadata lack. */
+  /** The records that the metadata lacks. */
   List<ApiMessageAndVersion> records() {
     return records;
   }
 
-  /** The topics that they lack, whose configs are lost. */
+  /** The recreated topics, whose configs are lost. */
   List<String> created() {
     return created;
   }

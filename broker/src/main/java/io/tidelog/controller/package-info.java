@@ -1,0 +1,14 @@
+/**
+ * Job: turns a request and the current image into metadata records, makes them durable, and hands
+ * the change to a {@link io.tidelog.controller.ChangePublisher}. It touches no partition files.
+ *
+ * <p>This package is internal and may change in any release.
+ *
+ * <p>Start reading at: {@link io.tidelog.controller.Controller}, then {@code ControllerEventQueue}.
+ *
+ * <p>Uses: checkpoint, config, disk, log, metadata, Kafka's image classes, slf4j.
+ *
+ * <p>Threads: any thread may submit a change. One thread decides, writes and publishes all changes
+ * in order and completes their futures, so no event loop waits for the disk.
+ */
+package io.tidelog.controller;

@@ -1,0 +1,16 @@
+/**
+ * Job: groups and their committed offsets. It hosts Kafka's group coordinator for the classic,
+ * consumer and streams protocols on the logs of {@code __consumer_offsets}. Share groups are not
+ * supported.
+ *
+ * <p>This package is internal and may change in any release.
+ *
+ * <p>Start reading at: {@link io.tidelog.coordinator.group.Groups}, then {@code RunningGroups}.
+ *
+ * <p>Uses: config, controller, coordinator, coordinator.txn, producer, replica, store, Kafka's
+ * group classes, slf4j.
+ *
+ * <p>Threads: every call returns a future at once. The threads of Kafka's runtime own the state and
+ * complete the futures.
+ */
+package io.tidelog.coordinator.group;

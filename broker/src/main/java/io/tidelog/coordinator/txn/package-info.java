@@ -1,0 +1,16 @@
+/**
+ * Job: the transaction coordinator. It runs on Kafka's coordinator runtime and keeps its state in
+ * {@code __transaction_state}, in Kafka's format.
+ *
+ * <p>This package is internal and may change in any release.
+ *
+ * <p>Start reading at: {@link io.tidelog.coordinator.txn.Transactions}, then {@code
+ * RunningTransactions}.
+ *
+ * <p>Uses: config, coordinator, producer, record, replica, store, verify, Kafka's runtime and
+ * transaction classes, slf4j.
+ *
+ * <p>Threads: every call returns a future at once. One thread of the runtime owns the shards and
+ * completes the futures.
+ */
+package io.tidelog.coordinator.txn;
