@@ -1,0 +1,147 @@
+package io.tidelog.config;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import io.tidelog.config.Setting.Effect;
+import io.tidelog.config.Setting.Section;
+import io.tidelog.log.LogSettings;
+import java.io.IOException;
+import java.io.InputStream;
+import java.nio.charset.StandardCharsets;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Locale;
+import java.util.Objects;
+import java.util.TreeMap;
+import org.apache.kafka.common.config.ConfigDef;
+import org.apache.kafka.common.config.ConfigDef.ConfigKey;
+import org.junit.jupiter.api.Test;
+
+/**
+ * Generates docs/configuration.md from the table of settings and the prose in the resource
+ * configuration.template. Run it with -Dtidelog.docs.write=true to rewrite the page.
+ */
+class ConfigurationDocTest {
+  private static final Path PAGE = Path.of("../docs/configuration.md");
+
+  @Test
+  void the_page_matches_the_table_of_settings() throws IOException {
+    String generated = generate();
+    if (Boolean.getBoolean("tidelog.docs.write")) {
+      Files.writeString(PAGE, generated);
+    }
+    assertThat(Files.readString(PAGE))
+        .as("run ConfigurationDocTest with -Dtidelog.docs.write=true to update the page")
+        .isEqualTo(generated);
+  }
+
+  @Test
+  void every_setting_and_topic_config_is_on_the_page() throws IOException {
+    List<String> names = new ArrayList<>(TopicConfigs.keys().keySet());
+    BrokerConfigDef.all().forEach(setting -> names.add(setting.name()));
+    assertThat(generate()).contains(names.stream().map(ConfigurationDocTest::code).toList());
+  }
+
+  private static String generate() throws IOException {
+    String page;
+    try (InputStream in = ConfigurationDocTest.class.getResourceAsStream("/configuration.template")) {
+      page = new String(in.readAllBytes(), StandardCharsets.UTF_8);
+    }
+    for (Section section : Section.values()) {
+      page = page.replace("{" + section + "}\n", table(section));
+    }
+    return page.replace("{TOPIC_CONFIGS}\n", topicConfigs());
+  }
+
+  private static String table(Section section) {
+    List<Setting> settings = BrokerConfigDef.all().stream().filter(setting -> setting.section() == section).toList();
+    StringBuilder table = new StringBuilder();
+    switch (section) {
+      case WITHOUT_EFFECT -> {
+        table.append(header("Broker setting", "Topic config", "Why it has no effect"));
+        settings.forEach(s -> table.append(row(code(s.name()), code(s.topicConfig()), s.doc())));
+      }
+      case TOPIC_DEFAULTS -> {
+        table.append(header("Setting", "Type", "Default", "Dynamic", "Default of"));
+        settings.forEach(s -> table.append(row(code(s.name()), type(s.type()), defaultOf(s), dynamic(s), code(s.topicConfig()))));
+      }
+      default -> {
+        table.append(header("Setting", "Type", "Default", "Dynamic", "Description"));
+        settings.forEach(s -> table.append(row(code(s.name()), type(s.type()) + range(s), defaultOf(s), dynamic(s), s.doc())));
+      }
+    }
+    return table.toString();
+  }
+
+  private static String topicConfigs() {
+    StringBuilder table = new StringBuilder(header("Config", "Values", "Default", "Description"));
+    for (ConfigKey key : new TreeMap<>(TopicConfigs.keys()).values()) {
+      if (LogSettings.NAMES.containsKey(key.name)) {
+        Setting setting = BrokerConfigDef.find(BrokerConfigDef.synonymsOf(key.name).get(0)).orElseThrow();
+        table.append(row(code(key.name), values(key), value(TopicConfigs.defaultOf(key)), setting.doc()));
+      }
+    }
+    return table.toString();
+  }
+
+  /** Kafka prints a validator as [0,...], [0,...,1] or [a, b]. */
+  private static String values(ConfigKey key) {
+    if (key.validator == null) {
+      return type(key.type);
+    }
+    String valid = key.validator.toString().replaceAll("[\\[\\]]", "");
+    return valid.contains("...")
+        ? type(key.type) + ", " + valid.replace(",...,", " to ").replace(",...", " or more")
+        : (key.type == ConfigDef.Type.LIST ? "list of " : "") + valid;
+  }
+
+  private static String range(Setting setting) {
+    Setting.Range range = setting.range();
+    if (range == null || setting.section() == Section.SINGLE_NODE) {
+      return "";
+    }
+    boolean isOpen = range.max() == Long.MAX_VALUE || range.max() == Integer.MAX_VALUE;
+    return ", " + (range.allowsMinusOne() ? "-1, or " : "") + range.min() + (isOpen ? " or more" : " to " + range.max());
+  }
+
+  private static String defaultOf(Setting setting) {
+    String ours =
+        setting.name().equals("num.network.threads") ? "half of the processors, 1 to 16" : value(setting.defaultValue());
+    ConfigKey key = ServerConfigs.keys().get(setting.name());
+    String kafkas = key == null ? null : TopicConfigs.defaultOf(key);
+    boolean differs = setting.name().equals("num.network.threads") || !Objects.equals(kafkas, setting.defaultValue());
+    return kafkas != null && differs ? ours + " (Kafka: " + value(kafkas).replace(",", ", ") + ")" : ours;
+  }
+
+  private static String value(String value) {
+    if (value == null) {
+      return "not set";
+    }
+    if (value.equals(Long.toString(Long.MAX_VALUE)) || value.equals(Double.toString(Double.MAX_VALUE))) {
+      return "no limit";
+    }
+    return value.isEmpty() ? "empty" : value;
+  }
+
+  private static String dynamic(Setting setting) {
+    return setting.effect() == Effect.DYNAMIC ? "yes" : "no";
+  }
+
+  private static String type(ConfigDef.Type type) {
+    return type.name().toLowerCase(Locale.ROOT);
+  }
+
+  private static String code(String name) {
+    return name == null ? "" : "`" + name + "`";
+  }
+
+  private static String header(String... titles) {
+    return row(titles) + "|" + " --- |".repeat(titles.length) + "\n";
+  }
+
+  private static String row(String... cells) {
+    return "| " + String.join(" | ", cells) + " |\n";
+  }
+}
