@@ -11,6 +11,8 @@ import io.tidelog.metadata.NodeIdentity;
 import io.tidelog.metadata.StartupValidator;
 import io.tidelog.net.NetEvents;
 import io.tidelog.net.Server;
+import io.tidelog.replica.CombinedNode;
+import io.tidelog.replica.MetadataCache;
 import io.tidelog.replica.Topics;
 import io.tidelog.store.LogStore;
 import io.tidelog.store.StoreSettings;
@@ -40,7 +42,7 @@ public final class Broker implements AutoCloseable {
   private static final Logger LOG = LoggerFactory.getLogger(Broker.class);
   private static final int BACKGROUND_THREADS = 3;
 
-  private final Topics topics;
+  private final CombinedNode node;
   private final List<Closeable> waits;
   private final Parts parts;
   private final List<InetSocketAddress> addresses;
@@ -50,8 +52,8 @@ public final class Broker implements AutoCloseable {
    *     still run, so that clients get their responses.
    */
   private Broker(
-      Topics topics, List<Closeable> waits, Parts parts, List<InetSocketAddress> addresses) {
-    this.topics = topics;
+      CombinedNode node, List<Closeable> waits, Parts parts, List<InetSocketAddress> addresses) {
+    this.node = node;
     this.waits = waits;
     this.parts = parts;
     this.addresses = addresses;
@@ -111,30 +113,29 @@ public final class Broker implements AutoCloseable {
         settings.store(validator.admit(settings.nodeId())).withTopicIds(validator.topicIds());
     LogStore store = parts.add(LogStore.open(settings.dataDirectories(), storeSettings, around));
     store.scrub(server.number("tidelog.scrub.bytes.per.second"));
-    NodeIdentity node =
+    NodeIdentity identity =
         new IdentityFiles(around.disk(), store.directories(), around.random())
             .readOrCreate(settings.nodeId());
-    Topics topics = parts.add(Topics.open(store, node, server, around));
-    Transactions transactions =
-        parts.add(Transactions.over(topics, settings.transactions(), around));
-    Groups groups = parts.add(Groups.over(topics, settings.groups(), transactions, around));
+    Topics node = parts.add(Topics.open(store, identity, server, around));
+    Transactions transactions = parts.add(Transactions.over(node, settings.transactions(), around));
+    Groups groups = parts.add(Groups.over(node, settings.groups(), transactions, around));
     BrokerApis apis =
         new BrokerApis(
-            topics,
+            node,
             transactions,
             groups,
-            new ClusterFacts(topics),
+            new ClusterFacts(node.cache()),
             around,
             new BrokerApis.Config(
                 settings.advertised(),
                 settings.groups(),
                 settings.fetchSessionSlots(),
                 settings.fetchMaxBytes()));
-    RemovedConfigs.warnings(topics.image().configs()).forEach(LOG::warn);
+    RemovedConfigs.warnings(node.cache().image().configs()).forEach(LOG::warn);
     List<InetSocketAddress> addresses = listen(settings, apis, parts);
     transactions.resume();
-    LOG.info("Node {} started with data directories {}", node.nodeId(), store.directories());
-    return new Broker(topics, List.of(apis, transactions, groups), parts, addresses);
+    LOG.info("Node {} started with data directories {}", identity.nodeId(), store.directories());
+    return new Broker(node, List.of(apis, transactions, groups), parts, addresses);
   }
 
   private static List<InetSocketAddress> listen(
@@ -185,13 +186,17 @@ public final class Broker implements AutoCloseable {
     return addresses;
   }
 
-  Topics topics() {
-    return topics;
+  CombinedNode node() {
+    return node;
+  }
+
+  MetadataCache topics() {
+    return node.cache();
   }
 
   /** The cluster's id. */
   public String clusterId() {
-    return topics.node().clusterId();
+    return node.cache().node().clusterId();
   }
 
   /**

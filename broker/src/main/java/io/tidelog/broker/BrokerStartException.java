@@ -3,7 +3,7 @@ package io.tidelog.broker;
 import io.tidelog.disk.DiskFullException;
 import io.tidelog.disk.DiskLockedException;
 import io.tidelog.disk.NotAFileException;
-import io.tidelog.metadata.RefusedDirectoryException;
+import io.tidelog.metadata.RejectedDirectoryException;
 import io.tidelog.net.ListenException;
 import io.tidelog.verify.LostMetadataException;
 import java.io.IOException;
@@ -38,6 +38,21 @@ public final class BrokerStartException extends IOException {
   }
 
   private static StartupError classify(IOException cause) {
+    if (cause instanceof RejectedDirectoryException rejected) {
+      return switch (rejected.reason()) {
+        case ZOOKEEPER_DIRECTORY -> StartupError.ZOOKEEPER_DIRECTORY;
+        case MISSING_META_PROPERTIES -> StartupError.MISSING_META_PROPERTIES;
+        case IDENTITY_MISMATCH -> StartupError.IDENTITY_MISMATCH;
+        case DUPLICATE_PARTITION -> StartupError.DUPLICATE_PARTITION;
+        case MISSING_METADATA_LOG -> StartupError.MISSING_METADATA_LOG;
+        case MISSING_LOG_DIR -> StartupError.MISSING_LOG_DIR;
+        case MULTI_NODE_CLUSTER -> StartupError.MULTI_NODE_CLUSTER;
+        case UNSUPPORTED_METADATA -> StartupError.UNSUPPORTED_METADATA;
+        case UNSUPPORTED_MESSAGE_FORMAT -> StartupError.UNSUPPORTED_MESSAGE_FORMAT;
+        case UNSUPPORTED_TOPIC_CONFIG -> StartupError.UNSUPPORTED_TOPIC_CONFIG;
+        case UNREADABLE_METADATA_LOG -> StartupError.UNREADABLE_METADATA_LOG;
+      };
+    }
     if (cause instanceof ListenException) {
       return StartupError.LISTEN_FAILED;
     }
@@ -83,7 +98,7 @@ public final class BrokerStartException extends IOException {
         return file.getFile() + problem + ", or choose another directory with log.dirs.";
       }
     }
-    return error == StartupError.IO_ERROR && !(cause instanceof RefusedDirectoryException)
+    return error == StartupError.IO_ERROR
         ? "Cannot open the data directory: " + cause.getMessage()
         : cause.getMessage();
   }

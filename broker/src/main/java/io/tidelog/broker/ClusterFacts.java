@@ -1,7 +1,7 @@
 package io.tidelog.broker;
 
 import io.tidelog.protocol.BrokerFacts;
-import io.tidelog.replica.Topics;
+import io.tidelog.replica.MetadataCache;
 import java.util.HashMap;
 import java.util.Map;
 import org.apache.kafka.image.MetadataImage;
@@ -27,20 +27,20 @@ final class ClusterFacts implements BrokerFacts {
               TransactionVersion.TV_0.featureLevel(),
               TransactionVersion.LATEST_PRODUCTION.featureLevel()));
 
-  private final Topics topics;
+  private final MetadataCache cache;
 
-  ClusterFacts(Topics topics) {
-    this.topics = topics;
+  ClusterFacts(MetadataCache cache) {
+    this.cache = cache;
   }
 
   @Override
   public String clusterId() {
-    return topics.node().clusterId();
+    return cache.node().clusterId();
   }
 
   @Override
   public int nodeId() {
-    return topics.node().nodeId();
+    return cache.node().nodeId();
   }
 
   @Override
@@ -50,7 +50,7 @@ final class ClusterFacts implements BrokerFacts {
 
   @Override
   public FinalizedFeatures finalizedFeatures() {
-    MetadataImage image = topics.image();
+    MetadataImage image = cache.image();
     Map<String, Short> levels = new HashMap<>(image.features().finalizedVersions());
     image
         .features()

@@ -181,7 +181,7 @@ public final class BrokerConfigDef {
         Integer.toString(loops),
         1,
         MAX_INT,
-        "Event loop threads. They also process the requests; there are no separate I/O threads.");
+        "Event loop threads per listener. They also process the requests; there are no separate I/O threads.");
     number(
         "socket.send.buffer.bytes",
         INT,
@@ -210,8 +210,14 @@ public final class BrokerConfigDef {
         "-1",
         new Range(65_536, MAX_LONG, true),
         Effect.STATIC,
-        "Memory for requests that are being received. -1 means a quarter of the heap, between 8 and 256 MiB.");
-    number("max.connections", INT, "2147483647", 0, MAX_INT, "The most open connections.");
+        "Memory per listener for requests that are being received. -1 means a quarter of the heap, between 8 and 256 MiB.");
+    number(
+        "max.connections",
+        INT,
+        "2147483647",
+        0,
+        MAX_INT,
+        "The most open connections per listener. Further connections wait to be accepted.");
     number(
         "connections.max.idle.ms",
         LONG,

@@ -40,7 +40,7 @@ class BrokerLifeTest {
       try (TestBroker broker = TestBroker.start(directory)) {
         clusterIds.add(broker.broker().clusterId());
         for (int i = 0; i < 1_500; i++) {
-          producerIds.add(TestBroker.await(broker.topics().nextProducerId()));
+          producerIds.add(TestBroker.await(broker.controller().nextProducerId()));
         }
       }
     }
@@ -86,7 +86,7 @@ class BrokerLifeTest {
         DataClient client = broker.dataClient()) {
       Topic topic = broker.topics().find("t").orElseGet(() -> broker.create("t"));
       client.produce(topic, 0, Batches.of("a"));
-      TestBroker.await(broker.topics().findOrCreate("__consumer_offsets"));
+      TestBroker.await(broker.broker().node().autoCreator().findOrCreate("__consumer_offsets"));
     }
   }
 

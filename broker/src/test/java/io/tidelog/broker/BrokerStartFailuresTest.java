@@ -2,6 +2,7 @@ package io.tidelog.broker;
 
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
+import static org.assertj.core.api.Assertions.catchThrowableOfType;
 
 import io.tidelog.store.Surroundings;
 import io.tidelog.testkit.DiskCall;
@@ -76,6 +77,29 @@ class BrokerStartFailuresTest {
     Files.write(log, bytes);
     assertFails(
         BrokerSettings.embedded(directory), log + " at byte", "tidelog repair " + directory);
+  }
+
+  @Test
+  void a_failure_has_a_stable_code() throws IOException {
+    try (TestBroker other = TestBroker.start(directory)) {
+      assertThat(other.broker().port()).isPositive();
+      assertThat(codeOf(BrokerSettings.embedded(directory))).isEqualTo("directory-locked");
+    }
+    assertThat(codeOf(BrokerSettings.embedded(directory).with("node.id", "77")))
+        .isEqualTo("identity-mismatch");
+    assertThat(codeOf(BrokerSettings.embedded(directory.resolve("meta.properties"))))
+        .isEqualTo("wrong-file-type");
+    Path log = directory.resolve("__cluster_metadata-0/00000000000000000000.log");
+    byte[] bytes = Files.readAllBytes(log);
+    bytes[bytes.length / 2] ^= 1;
+    Files.write(log, bytes);
+    assertThat(codeOf(BrokerSettings.embedded(directory))).isEqualTo("corrupt-metadata-log");
+  }
+
+  private static String codeOf(BrokerSettings settings) {
+    return catchThrowableOfType(BrokerStartException.class, () -> Broker.start(settings))
+        .error()
+        .code();
   }
 
   @Test

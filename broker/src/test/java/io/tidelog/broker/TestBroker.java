@@ -2,16 +2,16 @@ package io.tidelog.broker;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import io.tidelog.controller.Controller;
 import io.tidelog.controller.CreatedTopic;
 import io.tidelog.controller.NewTopic;
 import io.tidelog.controller.Outcome;
-import io.tidelog.controller.TopicAdmin.Intent;
 import io.tidelog.disk.Disk;
 import io.tidelog.disk.NioDisk;
 import io.tidelog.log.PartitionLog;
 import io.tidelog.net.RawClient;
+import io.tidelog.replica.MetadataCache;
 import io.tidelog.replica.Topic;
-import io.tidelog.replica.Topics;
 import io.tidelog.store.Surroundings;
 import io.tidelog.store.ThreadScheduler;
 import io.tidelog.verify.FindingKind;
@@ -84,7 +84,11 @@ final class TestBroker implements Closeable {
     return broker;
   }
 
-  Topics topics() {
+  Controller controller() {
+    return broker.node().controller();
+  }
+
+  MetadataCache topics() {
     return broker.topics();
   }
 
@@ -96,15 +100,15 @@ final class TestBroker implements Closeable {
   Topic create(String name, int partitions, Map<String, String> configs) {
     NewTopic wish = NewTopic.named(name).withPartitions(partitions).withConfigs(configs);
     Outcome<CreatedTopic> outcome =
-        await(topics().admin().create(List.of(wish), Intent.CARRY_OUT)).get(0);
-    if (outcome.isRefused()) {
+        await(controller().createTopics(List.of(wish), Controller.Mode.APPLY)).get(0);
+    if (outcome.isRejected()) {
       throw outcome.error();
     }
     return topics().find(name).orElseThrow();
   }
 
   void delete(Topic topic) {
-    await(topics().admin().delete(List.of(topic.id())));
+    await(controller().deleteTopics(List.of(topic.id())));
   }
 
   PartitionLog log(Topic topic, int partition) {

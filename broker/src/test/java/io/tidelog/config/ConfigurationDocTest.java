@@ -46,7 +46,8 @@ class ConfigurationDocTest {
 
   private static String generate() throws IOException {
     String page;
-    try (InputStream in = ConfigurationDocTest.class.getResourceAsStream("/configuration.template")) {
+    try (InputStream in =
+        ConfigurationDocTest.class.getResourceAsStream("/configuration.template")) {
       page = new String(in.readAllBytes(), StandardCharsets.UTF_8);
     }
     for (Section section : Section.values()) {
@@ -56,7 +57,8 @@ class ConfigurationDocTest {
   }
 
   private static String table(Section section) {
-    List<Setting> settings = BrokerConfigDef.all().stream().filter(setting -> setting.section() == section).toList();
+    List<Setting> settings =
+        BrokerConfigDef.all().stream().filter(setting -> setting.section() == section).toList();
     StringBuilder table = new StringBuilder();
     switch (section) {
       case WITHOUT_EFFECT -> {
@@ -65,11 +67,27 @@ class ConfigurationDocTest {
       }
       case TOPIC_DEFAULTS -> {
         table.append(header("Setting", "Type", "Default", "Dynamic", "Default of"));
-        settings.forEach(s -> table.append(row(code(s.name()), type(s.type()), defaultOf(s), dynamic(s), code(s.topicConfig()))));
+        settings.forEach(
+            s ->
+                table.append(
+                    row(
+                        code(s.name()),
+                        type(s.type()),
+                        defaultOf(s),
+                        dynamic(s),
+                        code(s.topicConfig()))));
       }
       default -> {
         table.append(header("Setting", "Type", "Default", "Dynamic", "Description"));
-        settings.forEach(s -> table.append(row(code(s.name()), type(s.type()) + range(s), defaultOf(s), dynamic(s), s.doc())));
+        settings.forEach(
+            s ->
+                table.append(
+                    row(
+                        code(s.name()),
+                        type(s.type()) + range(s),
+                        defaultOf(s),
+                        dynamic(s),
+                        s.doc())));
       }
     }
     return table.toString();
@@ -79,8 +97,10 @@ class ConfigurationDocTest {
     StringBuilder table = new StringBuilder(header("Config", "Values", "Default", "Description"));
     for (ConfigKey key : new TreeMap<>(TopicConfigs.keys()).values()) {
       if (LogSettings.NAMES.containsKey(key.name)) {
-        Setting setting = BrokerConfigDef.find(BrokerConfigDef.synonymsOf(key.name).get(0)).orElseThrow();
-        table.append(row(code(key.name), values(key), value(TopicConfigs.defaultOf(key)), setting.doc()));
+        Setting setting =
+            BrokerConfigDef.find(BrokerConfigDef.synonymsOf(key.name).get(0)).orElseThrow();
+        table.append(
+            row(code(key.name), values(key), value(TopicConfigs.defaultOf(key)), setting.doc()));
       }
     }
     return table.toString();
@@ -103,23 +123,33 @@ class ConfigurationDocTest {
       return "";
     }
     boolean isOpen = range.max() == Long.MAX_VALUE || range.max() == Integer.MAX_VALUE;
-    return ", " + (range.allowsMinusOne() ? "-1, or " : "") + range.min() + (isOpen ? " or more" : " to " + range.max());
+    return ", "
+        + (range.allowsMinusOne() ? "-1, or " : "")
+        + range.min()
+        + (isOpen ? " or more" : " to " + range.max());
   }
 
   private static String defaultOf(Setting setting) {
     String ours =
-        setting.name().equals("num.network.threads") ? "half of the processors, 1 to 16" : value(setting.defaultValue());
+        setting.name().equals("num.network.threads")
+            ? "half of the processors, 1 to 16"
+            : value(setting.defaultValue());
     ConfigKey key = ServerConfigs.keys().get(setting.name());
     String kafkas = key == null ? null : TopicConfigs.defaultOf(key);
-    boolean differs = setting.name().equals("num.network.threads") || !Objects.equals(kafkas, setting.defaultValue());
-    return kafkas != null && differs ? ours + " (Kafka: " + value(kafkas).replace(",", ", ") + ")" : ours;
+    boolean differs =
+        setting.name().equals("num.network.threads")
+            || !Objects.equals(kafkas, setting.defaultValue());
+    return kafkas != null && differs
+        ? ours + " (Kafka: " + value(kafkas).replace(",", ", ") + ")"
+        : ours;
   }
 
   private static String value(String value) {
     if (value == null) {
       return "not set";
     }
-    if (value.equals(Long.toString(Long.MAX_VALUE)) || value.equals(Double.toString(Double.MAX_VALUE))) {
+    if (value.equals(Long.toString(Long.MAX_VALUE))
+        || value.equals(Double.toString(Double.MAX_VALUE))) {
       return "no limit";
     }
     return value.isEmpty() ? "empty" : value;

@@ -227,6 +227,7 @@ class ServeCommandTest {
     assertRejected(
         CommandRun.of("serve", "--data", data.toString(), "--listen", "127.0.0.1:0"),
         ExitCode.UNREACHABLE,
+        "[missing-metadata-log]",
         data.resolve("t-0").toString(),
         "no log in __cluster_metadata-0");
     assertThat(data.resolve(".kafka_cleanshutdown")).exists();

@@ -12,6 +12,7 @@ import java.util.ArrayList;
 import java.util.Collection;
 import java.util.List;
 import java.util.Map;
+import java.util.Objects;
 import java.util.Set;
 import java.util.TreeSet;
 import java.util.concurrent.ExecutionException;
@@ -20,6 +21,7 @@ import java.util.stream.Collectors;
 import org.apache.kafka.clients.admin.Admin;
 import org.apache.kafka.clients.admin.AlterConfigOp;
 import org.apache.kafka.clients.admin.AlterConfigsOptions;
+import org.apache.kafka.clients.admin.Config;
 import org.apache.kafka.clients.admin.ConfigEntry;
 import org.apache.kafka.clients.admin.DescribeConfigsOptions;
 import org.apache.kafka.common.config.ConfigResource;
@@ -105,6 +107,7 @@ class BrokerConfigsAsKafkaIT {
                     .with("log.cleaner.backoff.ms=100"));
         Admin kafkas = Admin.create(Map.of("bootstrap.servers", kafka.bootstrap()));
         Admin here = Admin.create(Map.of("bootstrap.servers", broker.bootstrap()))) {
+      assertSameEntries(configOf(here), configOf(kafkas));
       Set<String> names = new TreeSet<>();
       for (Step step : STEPS) {
         for (boolean isCheck : new boolean[] {true, false}) {
@@ -123,6 +126,52 @@ class BrokerConfigsAsKafkaIT {
       kafka.stop();
       assertThat(broker.stop()).isZero();
     }
+  }
+
+  /** Every entry of Kafka is present with the same type, and with the same default value. */
+  private static void assertSameEntries(Config here, Config kafkas) {
+    assertThat(kafkas.entries()).hasSizeGreaterThanOrEqualTo(350);
+    Set<String> otherDefault = new TreeSet<>();
+    Set<String> onlyHereReadOnly = new TreeSet<>();
+    for (ConfigEntry expected : kafkas.entries()) {
+      ConfigEntry actual = here.get(expected.name());
+      if (expected.name().equals("log.initial.task.delay.ms")) {
+        continue; // Internal: Kafka describes it only because this test sets it there.
+      }
+      assertThat(actual).as(expected.name()).isNotNull();
+      assertThat(actual.type()).as(expected.name()).isEqualTo(expected.type());
+      assertThat(actual.isSensitive()).as(expected.name()).isEqualTo(expected.isSensitive());
+      if (expected.isDefault() && !Objects.equals(actual.value(), expected.value())) {
+        otherDefault.add(expected.name());
+      }
+      if (actual.isReadOnly() != expected.isReadOnly()) {
+        onlyHereReadOnly.add(expected.name());
+      }
+    }
+    assertThat(otherDefault)
+        .isSubsetOf(
+            "broker.id",
+            "listener.security.protocol.map",
+            "log.dir",
+            "log.flush.scheduler.interval.ms",
+            "metric.reporters",
+            "num.network.threads",
+            "share.coordinator.state.topic.min.isr",
+            "share.coordinator.state.topic.replication.factor",
+            "socket.receive.buffer.bytes",
+            "socket.send.buffer.bytes");
+    assertThat(onlyHereReadOnly)
+        .containsExactly(
+            "config.providers",
+            "cordoned.log.dirs",
+            "listener.security.protocol.map",
+            "listeners",
+            "metric.reporters",
+            "principal.builder.class");
+  }
+
+  private static Config configOf(Admin admin) throws Exception {
+    return admin.describeConfigs(List.of(ONE)).all().get().get(ONE);
   }
 
   private static Errors outcome(Admin admin, Step step, boolean isCheck) throws Exception {
