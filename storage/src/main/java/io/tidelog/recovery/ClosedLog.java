@@ -15,14 +15,14 @@ import java.util.ArrayList;
 import java.util.List;
 
 /**
- * A log that is not written to any more, read as it lies in a partition's folder, whatever its
+ * A log that is not written to any more, read as it lies in a partition directory, whatever its
  * ending.
  *
  * @param file the log
  * @param baseOffset in its name
  * @param sizeBytes its length
- * @param end the offset after its last sound batch, its base offset if it has none
- * @param damage what in it is no sound batch, and what is missing behind its end
+ * @param end the offset after its last valid batch, its base offset if it has none
+ * @param damage what in it is no valid batch, and what is missing behind its end
  */
 public record ClosedLog(
     Path file, long baseOffset, int sizeBytes, long end, List<DamagedStretch> damage) {
@@ -101,7 +101,7 @@ public record ClosedLog(
     return damage.isEmpty();
   }
 
-  /** Whether a sound batch has an offset. */
+  /** Whether a valid batch has an offset. */
   boolean holds(Disk disk, long offset) throws IOException {
     try (DiskFile log = disk.openReadOnly(file)) {
       SoundWalk walk = PartitionDirectory.walk(log, baseOffset, SoundWalk.Trust.NONE);
@@ -113,7 +113,7 @@ public record ClosedLog(
     }
   }
 
-  /** Where the first sound batch at or after an offset starts; its length if there is none. */
+  /** Where the first valid batch at or after an offset starts; its length if there is none. */
   int positionOf(Disk disk, long offset) throws IOException {
     try (DiskFile log = disk.openReadOnly(file)) {
       SoundWalk walk = PartitionDirectory.walk(log, baseOffset, SoundWalk.Trust.NONE);

@@ -15,7 +15,7 @@ import java.util.TreeSet;
 import java.util.stream.Stream;
 
 /**
- * Ends what a stop has interrupted in a partition's folder: a swap of segments ({@link
+ * Ends what a stop has interrupted in a partition directory: a swap of segments ({@link
  * SegmentSwap}), ours or Kafka's. Old logs count as long as they are there, and the new one for the
  * offsets that none of them holds. Only where something is missing in one of them does the other
  * count: a new log that is not whole gives way to what was set aside for it, old ones that are not
@@ -36,7 +36,7 @@ public final class InterruptedSwaps {
   }
 
   /**
-   * Ends all that there are in a partition's folder, before anybody else looks at its logs.
+   * Ends all that there are in a partition directory, before anybody else looks at its logs.
    *
    * @return what lies there afterwards
    */
@@ -153,7 +153,7 @@ public final class InterruptedSwaps {
     for (ClosedLog log : old) {
       new SegmentSwap(disk, directory, log.baseOffset()).clear();
     }
-    tell(fresh, old, "the compacted segment replaces the old ones", kept);
+    report(fresh, old, "the compacted segment replaces the old ones", kept);
   }
 
   /** Gives the new log its place, which ends where the next one in place begins. */
@@ -165,7 +165,7 @@ public final class InterruptedSwaps {
       keepRest(fresh, used, old);
       swap.keepBefore(next, used, setting);
     } else if (!fresh.isWhole()) {
-      tell(fresh, old, "it is used because no other copy of its offsets exists", List.of());
+      report(fresh, old, "it is used because no other copy of its offsets exists", List.of());
     }
     swap.clear();
     swap.finish();
@@ -177,10 +177,10 @@ public final class InterruptedSwaps {
       return;
     }
     List<Path> kept = from < fresh.sizeBytes() ? List.of(copies.of(fresh.file(), from)) : List.of();
-    tell(fresh, old, "the old segments stay", kept);
+    report(fresh, old, "the old segments stay", kept);
   }
 
-  private void tell(ClosedLog fresh, List<ClosedLog> old, String outcome, List<Path> kept) {
+  private void report(ClosedLog fresh, List<ClosedLog> old, String outcome, List<Path> kept) {
     String reason =
         Stream.concat(Stream.of(fresh), old.stream())
             .flatMap(log -> log.damage().stream())

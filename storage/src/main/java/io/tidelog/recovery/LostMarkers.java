@@ -35,37 +35,20 @@ public final class LostMarkers {
    * @param end up to where offsets were there, if no segment follows
    */
   public void keep(TxnIndex index, long baseOffset, long end) throws IOException {
-    List<AbortedTransaction> told = told(index, baseOffset, end);
+    List<AbortedTransaction> aborts = producers.abortsOfLostSegment(index, baseOffset, end, segments);
     for (int i = segments.size() - 1; i >= 0; i--) {
       long from = segments.get(i).baseOffset();
       long to = i + 1 < segments.size() ? segments.get(i + 1).baseOffset() : Long.MAX_VALUE;
       List<AbortedTransaction> share =
-          told.stream()
+          aborts.stream()
               .filter(each -> each.lastOffset() >= from && each.lastOffset() < to)
               .toList();
       if (from != baseOffset) {
         segments.get(i).aborted().addAll(share);
-      } else if (share.size() < told.size()) {
+      } else if (share.size() < aborts.size()) {
         segments.get(i).aborted().replace(share::forEach);
       }
     }
   }
 
-  private List<AbortedTransaction> told(TxnIndex index, long baseOffset, long end)
-      throws IOException {
-    try {
-      return index.sound(baseOffset);
-    } catch (CorruptLogException damaged) {
-      int earlier = 0;
-      while (earlier < segments.size() && segments.get(earlier).baseOffset() < baseOffset) {
-        earlier++;
-      }
-      long next = earlier < segments.size() ? segments.get(earlier).baseOffset() : end;
-      List<AbortedTransaction> all = new ArrayList<>();
-      if (next > baseOffset) {
-        producers.before(baseOffset, segments.subList(0, earlier)).abortOpen(next, all::add);
-      }
-      return all;
-    }
   }
-}

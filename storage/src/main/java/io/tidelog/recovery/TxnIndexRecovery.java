@@ -13,7 +13,7 @@ import java.util.function.Consumer;
 
 /**
  * Makes the {@code .txnindex} of segments that were read again anew, and checks those of the
- * others; a wrong one is made anew too. Nothing is read again where no transaction ever ended.
+ * others; a wrong one is rebuilt too. Nothing is read again where no transaction ever ended.
  */
 final class TxnIndexRecovery {
   private final LogProducers producers;
@@ -65,7 +65,7 @@ final class TxnIndexRecovery {
     stale.clear();
   }
 
-  /** Checks those that were not made anew. */
+  /** Checks those that were not rebuilt. */
   void check(List<Segment> segments, long end) throws IOException {
     for (int i = 0; i < segments.size() && !unchecked.isEmpty(); i++) {
       Segment segment = segments.get(i);
@@ -86,7 +86,7 @@ final class TxnIndexRecovery {
     } catch (CorruptLogException damage) {
       LogProducers then = producers.before(segment.baseOffset(), earlier);
       segment.aborted().replace(sink -> then.replay(segment, end, end, sink));
-      repairs.accept(damage.getMessage() + "; the transaction index was rebuilt from the segment");
+      repairs.accept(damage.getMessage() + "; the index was rebuilt");
     }
   }
 }

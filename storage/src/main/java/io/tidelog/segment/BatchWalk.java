@@ -172,13 +172,13 @@ public final class BatchWalk {
     return true;
   }
 
-  /** The header of the batch at hand, as a view that is valid until the walk goes on. */
+  /** The header of the current batch, as a view that is valid until the walk goes on. */
   public RecordBatch batch() {
     return batch;
   }
 
   /**
-   * The batch at hand with all its bytes, which match their CRC, as a view that is valid until the
+   * The current batch with all its bytes, which match their CRC, as a view that is valid until the
    * walk goes on.
    *
    * @throws CorruptLogException if they do not match
@@ -193,7 +193,7 @@ public final class BatchWalk {
   }
 
   /**
-   * Compares the bytes of the batch at hand with their CRC, a window at a time: a wrong length
+   * Compares the bytes of the current batch with their CRC, a window at a time: a wrong length
    * costs no memory.
    *
    * @throws CorruptLogException if they do not match
@@ -239,12 +239,12 @@ public final class BatchWalk {
     next = at;
   }
 
-  /** Where the batch at hand starts in the file. */
+  /** Where the current batch starts in the file. */
   public int position() {
     return position;
   }
 
-  /** Where the batch at hand ends in the file. */
+  /** Where the current batch ends in the file. */
   public int end() {
     return next;
   }
@@ -265,7 +265,7 @@ public final class BatchWalk {
   }
 
   /**
-   * Has the header of the batch at hand in the window. After a batch larger than the window the
+   * Has the header of the current batch in the window. After a batch larger than the window the
    * next one is likely as large, so that nothing but its header would be of use.
    */
   private void holdHeader() throws IOException {
@@ -280,7 +280,7 @@ public final class BatchWalk {
     batch = window.batchAt(position);
   }
 
-  /** Has these many bytes of the batch at hand in the window, and is a view of them. */
+  /** Has these many bytes of the current batch in the window, and is a view of them. */
   private void hold(int bytes) throws IOException {
     if (!isHeld(position, bytes)) {
       pieceBytes = Math.max(pieceBytes, bytes);

@@ -3,12 +3,12 @@ package io.tidelog.segment;
 import java.nio.file.Path;
 
 /**
- * A place in a {@code .log} file that holds no sound batch.
+ * A place in a {@code .log} file that holds no valid batch.
  *
  * @param file the log
- * @param part its bytes, from the end of the last sound batch to the start of the next one, or to
+ * @param part its bytes, from the end of the last valid batch to the start of the next one, or to
  *     the end of what was looked at; and the offsets that are lost with them, which may be none.
- *     Its end offset is {@link LogPart#OPEN} if no sound batch follows and nobody knows where the
+ *     Its end offset is {@link LogPart#OPEN} if no valid batch follows and nobody knows where the
  *     log ends
  * @param finding what stands there instead of a batch, as the rest of a sentence
  */

@@ -26,7 +26,7 @@ final class LostTail {
    * any.
    *
    * @param logBytes the size of the log
-   * @param endOffset where its sound batches end
+   * @param endOffset where its valid batches end
    */
   static LostTail keep(Segment.Setting setting, long baseOffset, int logBytes, long endOffset)
       throws IOException {

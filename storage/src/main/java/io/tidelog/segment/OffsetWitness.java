@@ -41,7 +41,7 @@ public final class OffsetWitness {
   public long lastOffset(DiskFile log, int position, RecordBatch header) throws IOException {
     long own = header.lastOffset();
     long named = lastOffset(position, own, header.maxTimestamp());
-    return named == own || named < offsetAt(log, position + header.sizeBytes()) ? named : own;
+    return named == own || named < offsetAt(log, (long) position + header.sizeBytes()) ? named : own;
   }
 
   /**
@@ -71,9 +71,11 @@ public final class OffsetWitness {
     }
   }
 
-  private static long offsetAt(DiskFile log, int position) throws IOException {
+  private static long offsetAt(DiskFile log, long position) throws IOException {
     ByteBuffer offset = ByteBuffer.allocate(Long.BYTES);
-    log.read(offset, position);
+    if (position >= 0) { // a corrupt batch length can be negative
+ log.read(offset, position);
+ }
     return offset.hasRemaining() ? Long.MAX_VALUE : offset.getLong(0);
   }
 }

@@ -35,8 +35,8 @@ public final class Segment implements TimedSegment {
   /**
    * What a segment takes from its log.
    *
-   * @param disk the door to files
-   * @param directory the partition's folder
+   * @param disk the file system
+   * @param directory the partition directory
    * @param indexIntervalBytes bytes of log per index entry
    * @param nowMs the time at which the segment is opened
    * @param repairs told in a sentence when an index had to be rebuilt
@@ -111,7 +111,7 @@ public final class Segment implements TimedSegment {
     return sizeBytes;
   }
 
-  /** The partition's folder. */
+  /** The partition directory. */
   public Path directory() {
     return setting.directory();
   }
@@ -262,13 +262,13 @@ public final class Segment implements TimedSegment {
   }
 
   /**
-   * Reads all batches again and makes the indexes anew from the sound ones. Nothing is cut here.
+   * Reads all batches again and makes the indexes anew from the valid ones. Nothing is cut here.
    *
    * @param endOffset the offset after the last one that there can be, {@link LogPart#OPEN} if
    *     unknown
    * @param durableTo batches below this offset were made durable, so only their headers are looked
    *     at
-   * @param visitor shown the header of each sound batch
+   * @param visitor shown the header of each valid batch
    */
   public synchronized Rescanned recover(
       long endOffset, long durableTo, Consumer<RecordBatch> visitor) throws IOException {
@@ -279,7 +279,7 @@ public final class Segment implements TimedSegment {
     return found;
   }
 
-  /** Cuts the log where {@link #recover} found that its sound part ends. */
+  /** Cuts the log where {@link #recover} found that its valid part ends. */
   public void cutTo(int goodBytes) throws IOException {
     file().truncate(goodBytes);
     file().sync(); // else it may come back after a power cut, before what was appended since
@@ -336,7 +336,7 @@ public final class Segment implements TimedSegment {
   }
 
   /**
-   * Asks the indexes for a position; they are made anew if the answer would rely on a wrong entry.
+   * Asks the indexes for a position; they are rebuilt if the answer would rely on a wrong entry.
    */
   int search(SegmentIndexes.Search question, long key, WalkWindow window) throws IOException {
     try {

@@ -9,7 +9,7 @@ import java.util.function.Consumer;
 import java.util.function.LongConsumer;
 
 /**
- * Finds the sound batches of a segment by offset, position and time. What this process did not
+ * Finds the valid batches of a segment by offset, position and time. What this process did not
  * write is compared with its CRC when it is first passed over, and damage that is met is
  * remembered. Any number of threads; the caller holds a pin.
  */
@@ -27,7 +27,7 @@ public final class SegmentBatches {
   }
 
   /**
-   * The position of the first sound batch that ends at or after an offset.
+   * The position of the first valid batch that ends at or after an offset.
    *
    * @param extent what is looked at
    * @return its end if there is none
@@ -161,7 +161,7 @@ public final class SegmentBatches {
     return SoundWalk.over(segment.file(), reading(0, extent));
   }
 
-  /** The offset after the last sound batch, whatever the indexes say. */
+  /** The offset after the last valid batch, whatever the indexes say. */
   long endOfSound(int to) throws IOException {
     long end = segment.baseOffset();
     SoundWalk walk = all(new Extent(to, LogPart.OPEN));
@@ -187,13 +187,13 @@ public final class SegmentBatches {
     return boundary(0, to, to).nextOffset();
   }
 
-  /** The damaged stretches of the log that were met so far. */
+  /** The corrupt ranges of the log that were met so far. */
   public List<DamagedStretch> damage() {
     return checked.stretches();
   }
 
   /**
-   * Up to where the batches from a position on are sound, after a look at all that were not checked
+   * Up to where the batches from a position on are valid, after a look at all that were not checked
    * before. Costs nothing for what this process has written.
    *
    * @param from where a batch begins
@@ -259,7 +259,7 @@ public final class SegmentBatches {
    * The last boundary at or before {@code at}; but at least one batch after {@code from}, which is
    * a boundary itself, unless the log ends there.
    *
-   * @param to where the looking ends, a boundary too; all before it is sound
+   * @param to where the looking ends, a boundary too; all before it is valid
    */
   public Boundary boundary(int from, int at, int to) throws IOException {
     try (WalkWindow window = WalkWindow.borrow()) {
@@ -294,7 +294,7 @@ public final class SegmentBatches {
   }
 
   /**
-   * A walk over the sound batches from the one that holds this offset, or from the next one if it
+   * A walk over the valid batches from the one that holds this offset, or from the next one if it
    * is lost.
    */
   public SoundWalk walkFrom(long offset, Extent extent) throws IOException {
@@ -304,7 +304,7 @@ public final class SegmentBatches {
   /**
    * The same.
    *
-   * @param damage told of each damaged stretch on the way
+   * @param damage told of each corrupt range on the way
    */
   public SoundWalk walkFrom(long offset, Extent extent, Consumer<DamagedStretch> damage)
       throws IOException {

@@ -6,7 +6,7 @@ import java.io.IOException;
 import java.nio.ByteBuffer;
 
 /**
- * Looks for sound batches where the log's order is lost: past damage, at every byte. Tells a torn
+ * Looks for valid batches where the log's order is lost: past damage, at every byte. Tells a torn
  * tail, which holds none, from damage in the middle.
  */
 public final class SoundBatches {
@@ -14,13 +14,13 @@ public final class SoundBatches {
 
   private SoundBatches() {}
 
-  /** Whether a sound batch begins at any byte of the range. */
+  /** Whether a valid batch begins at any byte of the range. */
   public static boolean isAnyIn(DiskFile log, int from, int to) throws IOException {
     return next(log, new LogPart(from, to, 0, LogPart.OPEN)) < to;
   }
 
   /**
-   * The first byte of a part at which a sound batch begins: a header that is possible, offsets that
+   * The first byte of a part at which a valid batch begins: a header that is possible, offsets that
    * the part may hold, and contents that match the CRC.
    *
    * @return the part's end if there is none

@@ -7,14 +7,14 @@ import java.nio.ByteBuffer;
 import java.util.function.Consumer;
 
 /**
- * Walks the sound batches of a part of a log in order, and steps over damage: each stretch without
- * a sound batch is told once, when the walk has found where it ends. A batch is sound if its header
+ * Walks the valid batches of a part of a log in order, and steps over damage: each stretch without
+ * a valid batch is told once, when the walk has found where it ends. A batch is valid if its header
  * is possible, its offsets are in order, and its contents match the CRC.
  *
  * <p>Of batches that are trusted only the header is looked at, as long as each begins with the
  * offset that its predecessor ends with; what does not fit together so is looked at whole. The base
  * offset lies outside of the CRC: a batch that leaves out offsets is taken for damaged if the next
- * sound batch has some of these.
+ * valid batch has some of these.
  *
  * <p>For one thread.
  */
@@ -101,7 +101,7 @@ public final class SoundWalk {
   }
 
   /**
-   * Goes to the next sound batch.
+   * Goes to the next valid batch.
    *
    * @return false if there is none any more
    */
@@ -111,7 +111,7 @@ public final class SoundWalk {
     while (at < part.to()) {
       try {
         require(at);
-        tell(first, at, batch.baseOffset());
+        report(first, at, batch.baseOffset());
         expected = batch.nextOffset();
         return true;
       } catch (CorruptLogException found) {
@@ -120,13 +120,13 @@ public final class SoundWalk {
         at = known == null ? candidateAfter(at) : known.part().to();
       }
     }
-    tell(first, part.to(), part.endOffset());
+    report(first, part.to(), part.endOffset());
     position = part.to();
     end = part.to();
     return false;
   }
 
-  private void tell(CorruptLogException first, int to, long endOffset) {
+  private void report(CorruptLogException first, int to, long endOffset) {
     if (first != null) {
       int from = (int) first.position();
       damage.accept(
@@ -136,7 +136,7 @@ public final class SoundWalk {
   }
 
   /**
-   * The header of the batch at hand, perhaps with some bytes that follow it, as a view that is
+   * The header of the current batch, perhaps with some bytes that follow it, as a view that is
    * valid until the walk goes on.
    */
   public RecordBatch batch() {
@@ -144,7 +144,7 @@ public final class SoundWalk {
   }
 
   /**
-   * The batch at hand with all its bytes, which match their CRC, as a view that is valid until the
+   * The current batch with all its bytes, which match their CRC, as a view that is valid until the
    * walk goes on.
    *
    * @throws CorruptLogException if they do not match, which can be so if they were trusted
@@ -155,17 +155,17 @@ public final class SoundWalk {
     return walk.soundBatch();
   }
 
-  /** Where the batch at hand starts in the file. */
+  /** Where the current batch starts in the file. */
   public int position() {
     return position;
   }
 
-  /** Where the batch at hand ends in the file. */
+  /** Where the current batch ends in the file. */
   public int end() {
     return end;
   }
 
-  /** That a sound batch in order begins here; it is the one at hand then. */
+  /** That a valid batch in order begins here; it is the current one then. */
   private void require(int at) throws IOException {
     walk.seek(at);
     walk.next();
@@ -201,7 +201,7 @@ public final class SoundWalk {
         batch.baseOffset(), batch.lastOffsetDelta(), expected, walk.followingOffset());
   }
 
-  /** That nobody names other offsets for the batch at hand which are possible. */
+  /** That nobody names other offsets for the current batch which are possible. */
   private void requireNoOtherNamed() throws IOException {
     long last = trust.lastOffset(position, batch);
     long first = last - batch.lastOffsetDelta();
@@ -257,7 +257,7 @@ public final class SoundWalk {
     }
   }
 
-  /** That the offsets before the batch at hand, which it leaves out, do not follow it. */
+  /** That the offsets before the current batch, which it leaves out, do not follow it. */
   private void requireNoOtherWith() throws IOException {
     if (end == part.to() || isFollowedByLater()) {
       return;
@@ -292,7 +292,7 @@ public final class SoundWalk {
   }
 
   /**
-   * Where the next sound batch may begin: where the damaged one says that it ends, if one begins
+   * Where the next valid batch may begin: where the damaged one says that it ends, if one begins
    * there, for its records may hold what looks like a batch; or anywhere after its first byte.
    */
   private int candidateAfter(int at) throws IOException {

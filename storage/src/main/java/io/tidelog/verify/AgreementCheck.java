@@ -50,13 +50,13 @@ final class AgreementCheck {
   /** Compares all of them, and these partitions. */
   void compare(List<PartitionContext> partitions) throws IOException {
     compareIdentities(partitions.stream().anyMatch(partition -> !partition.isMetadata()));
-    tellDoubles(partitions);
+    reportDoubles(partitions);
     compareTopicIds(partitions);
-    tellMissing();
+    reportMissing();
   }
 
   /** Partitions that the metadata know, with a recovery point or a start but no folder anywhere. */
-  private void tellMissing() throws IOException {
+  private void reportMissing() throws IOException {
     Set<TopicPartition> here = new HashSet<>();
     for (Path directory : states.keySet()) {
       for (String name : disk.list(directory)) {
@@ -68,7 +68,7 @@ final class AgreementCheck {
             state.saved().stream()
                 .flatMap(saved -> saved.partitions().stream())
                 .filter(partition -> !here.contains(partition) && isInMetadata(partition, state))
-                .forEach(partition -> tellMissing(partition, directory, state)));
+                .forEach(partition -> reportMissing(partition, directory, state)));
   }
 
   private static boolean isInMetadata(TopicPartition partition, DirectoryState state) {
@@ -79,7 +79,7 @@ final class AgreementCheck {
         .isPresent();
   }
 
-  private void tellMissing(TopicPartition partition, Path directory, DirectoryState state) {
+  private void reportMissing(TopicPartition partition, Path directory, DirectoryState state) {
     state
         .known(partition)
         .filter(known -> known.reached() > 0)
@@ -105,14 +105,14 @@ final class AgreementCheck {
           compare("cluster.id", directory, identity.clusterId(), other.clusterId());
           compare("node.id", directory, identity.nodeId(), other.nodeId());
           compareWithMetadata(directory, identity.nodeId(), isBroker);
-          identity.directoryId().ifPresent(id -> tellIfTaken(id, directory, ids));
+          identity.directoryId().ifPresent(id -> reportIfTaken(id, directory, ids));
         });
   }
 
   private void compare(String key, Path directory, Object found, Object expected) {
     if (!Objects.equals(found, expected)) {
       Path first = identities.keySet().iterator().next();
-      tell(
+      report(
           FindingKind.IDENTITY_WRONG,
           directory.resolve(MetaProperties.FILE_NAME),
           key + " " + found,
@@ -125,7 +125,7 @@ final class AgreementCheck {
         states.get(directory).topics().map(TopicCatalog::brokers).orElse(Set.of());
     // A controller-only node has no partitions, and the metadata do not list it as a broker.
     if (isBroker && !brokers.isEmpty() && !brokers.contains(nodeId)) {
-      tell(
+      report(
           FindingKind.IDENTITY_WRONG,
           directory.resolve(MetaProperties.FILE_NAME),
           "node.id " + nodeId,
@@ -133,10 +133,10 @@ final class AgreementCheck {
     }
   }
 
-  private void tellIfTaken(TopicId id, Path directory, Map<TopicId, Path> ids) {
+  private void reportIfTaken(TopicId id, Path directory, Map<TopicId, Path> ids) {
     Path other = ids.putIfAbsent(id, directory);
     if (other != null) {
-      tell(
+      report(
           FindingKind.IDENTITY_WRONG,
           directory.resolve(MetaProperties.FILE_NAME),
           "directory.id " + id,
@@ -144,13 +144,13 @@ final class AgreementCheck {
     }
   }
 
-  private void tellDoubles(List<PartitionContext> partitions) {
+  private void reportDoubles(List<PartitionContext> partitions) {
     Map<TopicPartition, Path> folders = new HashMap<>();
     for (PartitionContext context : partitions) {
       Path folder = context.files().folder();
       Path other = folders.put(context.partition(), folder);
       if (other != null) {
-        tell(
+        report(
             FindingKind.PARTITION_TWICE,
             folder,
             "the same partition as " + other,
@@ -174,7 +174,7 @@ final class AgreementCheck {
                         .add(folder));
       }
     }
-    topics.values().forEach(this::tellFewer);
+    topics.values().forEach(this::reportFewer);
   }
 
   private Optional<TopicId> idIn(Path folder) {
@@ -186,7 +186,7 @@ final class AgreementCheck {
   }
 
   /** The id that most partitions have is taken for the right one; of equals the first. */
-  private void tellFewer(Map<TopicId, List<Path>> folders) {
+  private void reportFewer(Map<TopicId, List<Path>> folders) {
     TopicId right =
         Collections.max(
                 folders.entrySet(), Comparator.comparingInt(entry -> entry.getValue().size()))
@@ -195,7 +195,7 @@ final class AgreementCheck {
         (id, wrong) -> {
           if (!id.equals(right)) {
             for (Path folder : wrong) {
-              tell(
+              report(
                   FindingKind.TOPIC_ID_WRONG,
                   folder.resolve(PartitionMetadata.FILE_NAME),
                   "topic id " + id,
@@ -205,7 +205,7 @@ final class AgreementCheck {
         });
   }
 
-  private void tell(FindingKind kind, Path path, String found, String expected) {
+  private void report(FindingKind kind, Path path, String found, String expected) {
     findings.add(Finding.of(kind, path, 0, found, expected));
   }
 }

@@ -44,7 +44,7 @@ record DirectoryState(Stop stop, Optional<SavedOffsets> saved, Optional<TopicCat
     return new DirectoryState(stop(disk, directory), Optional.of(saved), topics);
   }
 
-  /** Of the directory that a partition's folder lies in. */
+  /** Of the directory that a partition directory lies in. */
   static DirectoryState around(Disk disk, Path folder, Optional<TopicCatalog> topics)
       throws IOException {
     Path directory = folder.toAbsolutePath().normalize().getParent();
@@ -81,7 +81,7 @@ record DirectoryState(Stop stop, Optional<SavedOffsets> saved, Optional<TopicCat
     return saved.map(offsets -> offsets.of(kind).get(partition));
   }
 
-  /** What a start would know of a partition, after a clean stop or a crash. */
+  /** What startup would know of a partition, after a clean shutdown or a crash. */
   Optional<KnownState> known(TopicPartition partition) {
     return stop == Stop.CLEAN || stop == Stop.CRASHED
         ? saved.map(offsets -> offsets.of(partition))

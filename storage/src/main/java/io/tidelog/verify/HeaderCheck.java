@@ -26,7 +26,7 @@ final class HeaderCheck {
     isCompacted |= batch.hasDeleteHorizon() || batch.recordCount() <= batch.lastOffsetDelta();
     require(batch, position, "record count", batch.recordCount(), batch.lastOffsetDelta() + 1L);
     if (!Compression.isKnown(batch.compressionCode())) {
-      tell(
+      report(
           FindingKind.HEADER_RULE,
           batch,
           position,
@@ -34,7 +34,7 @@ final class HeaderCheck {
           "0 to 4");
     }
     if ((batch.attributes() & UNUSED_ATTRIBUTES) != 0) {
-      tell(
+      report(
           FindingKind.HEADER_ODD,
           batch,
           position,
@@ -42,7 +42,7 @@ final class HeaderCheck {
           "bits 7 to 15 unset");
     }
     if (batch.maxTimestamp() < RecordBatch.NO_TIMESTAMP) {
-      tell(
+      report(
           FindingKind.HEADER_ODD,
           batch,
           position,
@@ -54,13 +54,13 @@ final class HeaderCheck {
 
   private void require(RecordBatch batch, int position, String what, long found, long most) {
     if (found < 0 || found > most) {
-      tell(FindingKind.HEADER_RULE, batch, position, what + " " + found, "0 to " + most);
+      report(FindingKind.HEADER_RULE, batch, position, what + " " + found, "0 to " + most);
     }
   }
 
   private void checkProducer(RecordBatch batch, int position) {
     if (batch.producerId() < RecordBatch.NO_PRODUCER_ID) {
-      tell(
+      report(
           FindingKind.HEADER_RULE,
           batch,
           position,
@@ -68,7 +68,7 @@ final class HeaderCheck {
           "-1 or more");
     } else if (!batch.hasProducerId()) {
       if (batch.isTransactional()) {
-        tell(
+        report(
             FindingKind.HEADER_ODD,
             batch,
             position,
@@ -76,14 +76,14 @@ final class HeaderCheck {
             "a producer id");
       }
     } else if (batch.producerEpoch() < 0) {
-      tell(
+      report(
           FindingKind.HEADER_RULE,
           batch,
           position,
           "producer epoch " + batch.producerEpoch(),
           "0 or more");
     } else if (!batch.isControl() && batch.baseSequence() < 0) {
-      tell(
+      report(
           FindingKind.HEADER_RULE,
           batch,
           position,
@@ -92,7 +92,7 @@ final class HeaderCheck {
     }
   }
 
-  private void tell(
+  private void report(
       FindingKind kind, RecordBatch batch, int position, String found, String expected) {
     findings.add(
         Finding.of(kind, log, position, found, expected)

@@ -23,7 +23,7 @@ final class IndexChecks implements AutoCloseable {
     WHOLE,
     /** They are taken as they are, but entries at the end may still be in somebody's memory. */
     GROWING,
-    /** The next start makes them anew. */
+    /** The next startup rebuilds them. */
     REBUILT
   }
 
@@ -188,7 +188,7 @@ final class IndexChecks implements AutoCloseable {
     }
     requireComplete();
     if (trust == Trust.REBUILT) {
-      tellStale();
+      reportStale();
       return OptionalLong.empty();
     }
     sink.add(findings);
@@ -207,7 +207,7 @@ final class IndexChecks implements AutoCloseable {
     }
   }
 
-  private void tellStale() {
+  private void reportStale() {
     findings.all().stream()
         .filter(finding -> finding.severity() != Severity.NOTE)
         .map(Finding::file)

@@ -1,5 +1,9 @@
 package io.tidelog.verify;
 
+import io.tidelog.recovery.RecoveryPlan.Truncation;
+import io.tidelog.recovery.RecoveryPlan.Scanned;
+import io.tidelog.recovery.RecoveryPlan.Gaps;
+import io.tidelog.recovery.RecoveryPlan;
 import io.tidelog.producer.OffsetRange;
 import io.tidelog.recovery.KnownState;
 import io.tidelog.recovery.RecoveryRules;
@@ -17,12 +21,13 @@ import java.util.List;
 import java.util.Optional;
 import java.util.OptionalLong;
 
-/** Judges a partition by what was found in its segments, and what lies beside them. */
+/** Checks a partition as a whole, from the results for its segments and its other files. */
 final class PartitionCheck {
   private final PartitionContext context;
   private final List<SegmentFacts> segments;
   private final Compaction compaction;
   private final FindingList findings = new FindingList();
+ private Optional<Truncation> truncation = Optional.empty();
 
   /**
    * @param segments by rising base offset
@@ -37,14 +42,15 @@ final class PartitionCheck {
             : context.compaction();
   }
 
-  /** What is to be said of it. */
+  
   FindingList run() throws IOException {
-    tellStrays();
-    for (int i = 0; i < segments.size(); i++) {
+    reportStrays();
+ truncation = plannedTruncation();
+ for (int i = 0; i < segments.size(); i++) {
       SegmentFacts segment = segments.get(i);
       findings.add(segment.findings());
       reportDamage(segment, i);
-      tellGaps(segment);
+      reportGaps(segment);
       if (i > 0) {
         compareWithNext(segments.get(i - 1), segment);
       }
@@ -66,7 +72,7 @@ final class PartitionCheck {
   }
 
   /** A log that nobody wrote here is one finding, and nothing is concluded from it. */
-  private void tellStrays() throws IOException {
+  private void reportStrays() throws IOException {
     if (context.state().stop() == Stop.RUNNING) {
       return;
     }
@@ -150,7 +156,7 @@ final class PartitionCheck {
     };
   }
 
-  private void tellGaps(SegmentFacts segment) {
+  private void reportGaps(SegmentFacts segment) {
     OptionalLong first = segment.gaps().first();
     if (first.isPresent() && compaction != Compaction.SURELY) {
       segment.gaps().tell(log(segment), kindOfGap(first.getAsLong()), findings);
@@ -167,18 +173,30 @@ final class PartitionCheck {
         : FindingKind.OFFSETS_MISSING;
   }
 
+  /** Where the next startup truncates the log, by the plan that startup itself applies. */
+  private Optional<Truncation> plannedTruncation() throws IOException {
+    if (context.state().stop() != Stop.CRASHED
+        || !segments.stream().allMatch(SegmentFacts::isWhole)) {
+      return Optional.empty();
+    }
+    List<Scanned> reread = new ArrayList<>();
+    for (int i = 0; i < segments.size(); i++) {
+      long next = i + 1 < segments.size() ? segments.get(i + 1).baseOffset() : LogPart.OPEN;
+      if (next > context.start() && context.state().isReadAgain(context.partition(), next)) {
+        reread.add(segments.get(i).asScanned(log(segments.get(i))));
+      }
+    }
+    Gaps gaps = compaction == Compaction.NEVER ? Gaps.UNEXPECTED : Gaps.COMPACTED;
+    return RecoveryPlan.of(context.files(), context.partition(), reread, recoveryPoint(), gaps)
+        .truncation();
+  }
+
   /** A clause for the finding about a gap, if the next startup ends the log at that gap. */
-  private String truncationAt(long start, long end) throws IOException {
-    Optional<KnownState> known = context.state().known(context.partition());
-    boolean truncates =
-        known.filter(state -> state.stop() == KnownState.Stop.UNCLEAN).isPresent()
-            && RecoveryRules.truncatesAtGap(
-                recoveryPoint(),
-                new OffsetRange(start, end),
-                compaction != Compaction.NEVER,
-                context.files().isGivenUp(start, end),
-                offset -> context.files().hasOpenTransactionAt(context.partition(), offset));
-    return truncates ? " (the next startup truncates the log here)" : "";
+  private String truncationBefore(SegmentFacts segment) {
+    return truncation
+        .filter(at -> at.cause().isEmpty() && at.baseOffset() == segment.baseOffset())
+        .map(at -> " (the next startup truncates the log here)")
+        .orElse("");
   }
 
   private void compareWithNext(SegmentFacts earlier, SegmentFacts segment) throws IOException {
@@ -205,7 +223,7 @@ final class PartitionCheck {
                       : isLost ? FindingKind.OFFSETS_MISSING : kindOfGap(end),
                   log(earlier),
                   context.files().sizeBytes(earlier.baseOffset(), SegmentFiles.LOG),
-                  "a segment that ends at offset " + end + truncationAt(end, segment.baseOffset()),
+                  "a segment that ends at offset " + end + truncationBefore(segment),
                   isLost
                       ? "%d or more, according to its index; the next segment begins at %d"
                           .formatted(earlier.known().namedEnd().getAsLong(), segment.baseOffset())

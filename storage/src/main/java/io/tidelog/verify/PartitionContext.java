@@ -12,7 +12,7 @@ import java.util.Set;
 /**
  * What is known of a partition before its logs are looked at.
  *
- * @param disk the door to its files
+ * @param disk the file system
  * @param partition which one
  * @param files its files
  * @param state what the data directory says

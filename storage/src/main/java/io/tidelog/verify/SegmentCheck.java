@@ -87,7 +87,7 @@ final class SegmentCheck {
         findings);
   }
 
-  /** A broker at work may remove a segment, or cut it, while it is looked at. */
+  /** A running broker may remove a segment, or cut it, while it is looked at. */
   private static boolean isGone(IOException e) {
     return e instanceof NoSuchFileException || e instanceof TruncatedFileException;
   }
@@ -105,7 +105,7 @@ final class SegmentCheck {
       order.end(nextBase, nextEpoch());
       OptionalLong namedEnd = indexes.end(logBytes, missingAtEnd());
       if (context.compaction() == Compaction.SURELY) {
-        tellNullKeys();
+        reportNullKeys();
       }
       return new Known(true, namedEnd);
     }
@@ -148,7 +148,7 @@ final class SegmentCheck {
     return new OffsetLimits(baseOffset, nextBase.orElse(BaseOffsetRule.limit(baseOffset)));
   }
 
-  /** Indexes that the next start makes anew are no witnesses. */
+  /** Indexes that the next startup rebuilds are no witnesses. */
   private OffsetWitness witness() {
     return trust() == Trust.REBUILT
         ? OffsetWitness.NONE
@@ -208,7 +208,7 @@ final class SegmentCheck {
     goOnAt(piece.end());
   }
 
-  /** Steps over what is no sound batch. @return whether it is the end */
+  /** Steps over what is no valid batch. @return whether it is the end */
   private boolean stepOver(BatchScan scan) throws IOException {
     switch (scan.next(order.nextOffset())) {
       case BATCH -> {
@@ -229,7 +229,7 @@ final class SegmentCheck {
     scanned = position;
   }
 
-  private void tellNullKeys() {
+  private void reportNullKeys() {
     if (nullKeys.count() > 0) {
       findings.add(
           Finding.of(

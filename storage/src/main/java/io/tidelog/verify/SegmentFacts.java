@@ -1,5 +1,7 @@
 package io.tidelog.verify;
 
+import java.nio.file.Path;
+import io.tidelog.recovery.RecoveryPlan.Scanned;
 import java.util.List;
 import java.util.OptionalLong;
 
@@ -9,10 +11,10 @@ import java.util.OptionalLong;
  * @param baseOffset the offset in its name
  * @param nextOffset the offset after its last batch
  * @param epochs where leader epochs begin in it
- * @param damage the stretches of its log that are no sound batches
+ * @param damage the ranges of its log that are no valid batches
  * @param gaps the holes between its batches
  * @param traits what its batches are like
- * @param batches how many sound ones
+ * @param batches how many valid ones
  * @param known how much of it is known
  * @param findings all but the damage and the gaps, which the whole log has to judge
  */
@@ -71,6 +73,15 @@ record SegmentFacts(
     Traits or(Traits others) {
       return new Traits(isCompacted || others.isCompacted, hasProducers || others.hasProducers);
     }
+  }
+
+  /** The same facts as input for a recovery plan. */
+  Scanned asScanned(Path file) {
+    return new Scanned(
+        baseOffset,
+        nextOffset,
+        damage.stream().filter(range -> !range.isTail()).map(range -> range.in(file)).toList(),
+        damage.stream().filter(Stretch::isTail).map(range -> range.in(file)).findFirst());
   }
 
   boolean isEmpty() {

@@ -34,15 +34,15 @@ final class StartCheck {
     }
     try {
       HeardStart heard = LogStartOffsetResolver.resolve(context.files(), known.get());
-      tellMissing(heard);
-      tellWrong(heard);
+      reportMissing(heard);
+      reportWrong(heard);
       return OptionalLong.of(heard.start());
     } catch (IOException toldByOtherChecks) {
       return OptionalLong.empty(); // a file that cannot be read contradicts nothing
     }
   }
 
-  private void tellMissing(HeardStart heard) {
+  private void reportMissing(HeardStart heard) {
     if (heard.lacksLogs()) {
       findings.add(
           Finding.of(
@@ -56,21 +56,21 @@ final class StartCheck {
   }
 
   /** Epochs that begin past the log's end are told where they are checked. */
-  private void tellWrong(HeardStart heard) {
+  private void reportWrong(HeardStart heard) {
     if (heard.ruling() == Ruling.CONTRADICTED) {
-      tell(
+      report(
           heard,
           context.state().stop() == Stop.CRASHED
               ? FindingKind.START_STALE
               : FindingKind.START_CONTRADICTED);
     } else if (heard.ruling() != Ruling.AGREED && heard.saved() > heard.start()) {
-      tell(heard, FindingKind.START_PAST_END);
+      report(heard, FindingKind.START_PAST_END);
     } else if (heard.ruling() == Ruling.DECIDED && heard.saved() < 0) {
-      tell(heard, FindingKind.CHECKPOINT_LACKS);
+      report(heard, FindingKind.CHECKPOINT_LACKS);
     }
   }
 
-  private void tell(HeardStart heard, FindingKind kind) {
+  private void report(HeardStart heard, FindingKind kind) {
     Path folder = context.files().folder().toAbsolutePath();
     long saved = Math.max(0, heard.saved());
     String line = heard.saved() < 0 ? "no line for %s" : "%s " + saved;

@@ -21,7 +21,7 @@ final class SwapCheck {
   }
 
   /**
-   * Checks them, unless a broker is at work, which may be about to give them their places. While
+   * Checks them, unless a broker is running, which may be about to give them their places. While
    * one of their files lacks its ending all others are there.
    */
   void check() {

@@ -1,5 +1,6 @@
 package io.tidelog.recovery;
 
+import io.tidelog.log.LiveSegments;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.tidelog.disk.DiskFile;
@@ -98,7 +99,7 @@ class AbortedIndexIsCheckedTest {
       assertThat(lab.events)
           .singleElement()
           .asString()
-          .contains("REPAIRED", index.toString(), "rebuilt");
+          .contains("REPAIRED", index.toString(), "the index was rebuilt");
     }
     try (Lab lab = Lab.open(damaged, DATA, SETTINGS)) {
       assertThat(aborted(lab.orders())).isEqualTo(right);
@@ -185,7 +186,7 @@ class AbortedIndexIsCheckedTest {
   @Test
   void a_flipped_bit_is_found_in_a_log_that_begins_later() throws IOException {
     try (Lab lab = Lab.open(disk, DATA, SETTINGS)) {
-      lab.orders().dropSegmentsBelow(lab.orders().segments().get(1).baseOffset());
+      lab.orders().dropSegmentsBelow(LiveSegments.of(lab.orders()).get(1).baseOffset());
       assertThat(lab.orders().view().start()).isPositive();
       right = aborted(lab.orders());
     }
@@ -284,14 +285,14 @@ class AbortedIndexIsCheckedTest {
         assertThat(lab.events)
             .singleElement()
             .asString()
-            .contains("REPAIRED", index.toString(), "rebuilt");
+            .contains("REPAIRED", index.toString(), "the index was rebuilt");
       }
       damaged.close();
     }
   }
 
   private static Segment lastOf(PartitionLog log) {
-    return log.segments().get(log.segments().size() - 1);
+    return LiveSegments.of(log).get(LiveSegments.of(log).size() - 1);
   }
 
   /** A stop that has nothing to hold against the log leaves it to the next reader. */
@@ -316,7 +317,7 @@ class AbortedIndexIsCheckedTest {
       assertThat(lab.events)
           .singleElement()
           .asString()
-          .contains("REPAIRED", last.toString(), "rebuilt");
+          .contains("REPAIRED", last.toString(), "the index was rebuilt");
     }
   }
 
@@ -342,7 +343,7 @@ class AbortedIndexIsCheckedTest {
     new Damage(one).forgetCleanStop(DATA);
     try (Lab lab = Lab.open(one, DATA, SETTINGS)) {
       lab.orders().dropSegmentsBelow(last);
-      assertThat(lab.orders().segments().get(0).aborted().all())
+      assertThat(LiveSegments.of(lab.orders()).get(0).aborted().all())
           .extracting(AbortedTransaction::firstOffset)
           .singleElement(InstanceOfAssertFactories.LONG)
           .isGreaterThan(first);
@@ -353,8 +354,8 @@ class AbortedIndexIsCheckedTest {
   /** Begins a segment, and answers its base offset. */
   private static long roll(Lab lab) throws IOException {
     PartitionLog log = lab.orders();
-    int before = log.segments().size();
-    while (log.segments().size() == before) {
+    int before = LiveSegments.of(log).size();
+    while (LiveSegments.of(log).size() == before) {
       Lab.append(log, SimClock.START_MS, "one more");
     }
     return lastOf(log).baseOffset();
@@ -376,7 +377,7 @@ class AbortedIndexIsCheckedTest {
     new Damage(one).invert(marker.file(), marker.end() - 1);
     try (Lab lab = Lab.open(one, DATA, Map.of()).harmed()) {
       lab.orders().read(0, 1, ReadUpTo.LAST_STABLE_OFFSET).release();
-      assertThat(lab.orders().segments().get(0).aborted().all())
+      assertThat(LiveSegments.of(lab.orders()).get(0).aborted().all())
           .extracting(AbortedTransaction::firstOffset)
           .containsExactly(2L);
     }

@@ -44,7 +44,7 @@ class LostFilesAreToldTest {
   void tenRecordsInThreeSegments() throws IOException {
     try (Lab lab = lab()) {
       write(lab.orders());
-      assertThat(lab.orders().segments())
+      assertThat(lab.orders().segmentInfos())
           .extracting(s -> s.baseOffset())
           .containsExactly(0L, 4L, 8L);
     }

@@ -232,7 +232,7 @@ class TornLastBatchTest {
       SimDisk disk = torn.restart(seed);
       Lab lab = lab(disk, "200");
       assertThat(append(lab.orders())).isEqualTo(end);
-      assertThat(lab.orders().segments()).hasSize(2);
+      assertThat(lab.orders().segmentInfos()).hasSize(2);
       lab.orders().flush();
       try (Lab again = lab(disk.crash(seed), "200")) {
         assertThat(again.orders().view().end()).isEqualTo(end + RECORDS_PER_BATCH);

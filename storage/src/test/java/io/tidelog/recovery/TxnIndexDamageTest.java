@@ -75,7 +75,7 @@ class TxnIndexDamageTest {
     assertThat(opened(disk))
         .singleElement()
         .asString()
-        .contains("REPAIRED", index.toString(), finding, "was rebuilt");
+        .contains("REPAIRED", index.toString(), finding, "the index was rebuilt");
     assertThat(opened(disk)).isEmpty();
     disk.close();
     written = written.restart(1);
