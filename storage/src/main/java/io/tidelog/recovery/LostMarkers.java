@@ -2,11 +2,9 @@ package io.tidelog.recovery;
 
 import io.tidelog.log.LogProducers;
 import io.tidelog.segment.AbortedTransaction;
-import io.tidelog.segment.CorruptLogException;
 import io.tidelog.segment.Segment;
 import io.tidelog.segment.TxnIndex;
 import java.io.IOException;
-import java.util.ArrayList;
 import java.util.List;
 
 /**
@@ -35,7 +33,8 @@ public final class LostMarkers {
    * @param end up to where offsets were there, if no segment follows
    */
   public void keep(TxnIndex index, long baseOffset, long end) throws IOException {
-    List<AbortedTransaction> aborts = producers.abortsOfLostSegment(index, baseOffset, end, segments);
+    List<AbortedTransaction> aborts =
+        producers.abortsOfLostSegment(index, baseOffset, end, segments);
     for (int i = segments.size() - 1; i >= 0; i--) {
       long from = segments.get(i).baseOffset();
       long to = i + 1 < segments.size() ? segments.get(i + 1).baseOffset() : Long.MAX_VALUE;
@@ -50,5 +49,4 @@ public final class LostMarkers {
       }
     }
   }
-
-  }
+}

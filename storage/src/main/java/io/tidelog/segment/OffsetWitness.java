@@ -41,7 +41,9 @@ public final class OffsetWitness {
   public long lastOffset(DiskFile log, int position, RecordBatch header) throws IOException {
     long own = header.lastOffset();
     long named = lastOffset(position, own, header.maxTimestamp());
-    return named == own || named < offsetAt(log, (long) position + header.sizeBytes()) ? named : own;
+    return named == own || named < offsetAt(log, (long) position + header.sizeBytes())
+        ? named
+        : own;
   }
 
   /**
@@ -74,8 +76,8 @@ public final class OffsetWitness {
   private static long offsetAt(DiskFile log, long position) throws IOException {
     ByteBuffer offset = ByteBuffer.allocate(Long.BYTES);
     if (position >= 0) { // a corrupt batch length can be negative
- log.read(offset, position);
- }
+      log.read(offset, position);
+    }
     return offset.hasRemaining() ? Long.MAX_VALUE : offset.getLong(0);
   }
 }

@@ -1,11 +1,10 @@
 package io.tidelog.verify;
 
-import io.tidelog.recovery.RecoveryPlan.Truncation;
-import io.tidelog.recovery.RecoveryPlan.Scanned;
-import io.tidelog.recovery.RecoveryPlan.Gaps;
-import io.tidelog.recovery.RecoveryPlan;
-import io.tidelog.producer.OffsetRange;
 import io.tidelog.recovery.KnownState;
+import io.tidelog.recovery.RecoveryPlan;
+import io.tidelog.recovery.RecoveryPlan.Gaps;
+import io.tidelog.recovery.RecoveryPlan.Scanned;
+import io.tidelog.recovery.RecoveryPlan.Truncation;
 import io.tidelog.recovery.RecoveryRules;
 import io.tidelog.recovery.StrayLogs;
 import io.tidelog.segment.DamagedStretch;
@@ -27,7 +26,7 @@ final class PartitionCheck {
   private final List<SegmentFacts> segments;
   private final Compaction compaction;
   private final FindingList findings = new FindingList();
- private Optional<Truncation> truncation = Optional.empty();
+  private Optional<Truncation> truncation = Optional.empty();
 
   /**
    * @param segments by rising base offset
@@ -42,11 +41,10 @@ final class PartitionCheck {
             : context.compaction();
   }
 
-  
   FindingList run() throws IOException {
     reportStrays();
- truncation = plannedTruncation();
- for (int i = 0; i < segments.size(); i++) {
+    truncation = plannedTruncation();
+    for (int i = 0; i < segments.size(); i++) {
       SegmentFacts segment = segments.get(i);
       findings.add(segment.findings());
       reportDamage(segment, i);

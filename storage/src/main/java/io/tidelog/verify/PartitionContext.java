@@ -28,15 +28,6 @@ record PartitionContext(
   private static final Set<String> ALWAYS_COMPACTED =
       Set.of("__consumer_offsets", "__transaction_state", "__share_group_state");
 
-  PartitionContext(
-      Disk disk,
-      TopicPartition partition,
-      PartitionFiles files,
-      DirectoryState state,
-      VerifyOptions options) {
-    this(disk, partition, files.directory(), state, options);
-  }
-
   /** Whether compaction may have removed records from the middle of the log. */
   enum Compaction {
     NEVER,

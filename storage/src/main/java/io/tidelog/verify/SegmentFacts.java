@@ -1,7 +1,7 @@
 package io.tidelog.verify;
 
-import java.nio.file.Path;
 import io.tidelog.recovery.RecoveryPlan.Scanned;
+import java.nio.file.Path;
 import java.util.List;
 import java.util.OptionalLong;
 

@@ -1,9 +1,9 @@
 package io.tidelog.recovery;
 
-import io.tidelog.log.LiveSegments;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.tidelog.disk.DiskFile;
+import io.tidelog.log.LiveSegments;
 import io.tidelog.log.LogSlice;
 import io.tidelog.log.PartitionLog;
 import io.tidelog.log.ReadUpTo;

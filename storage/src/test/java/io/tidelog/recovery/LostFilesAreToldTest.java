@@ -240,7 +240,7 @@ class LostFilesAreToldTest {
           .singleElement()
           .asString()
           .contains(FOLDER + " is missing", "records up to offset 9")
-          .contains("recovery-point-offset-checkpoint", "put it in place again");
+          .contains("recovery-point-offset-checkpoint", "restore the directory");
     }
     try (Lab lab = lab()) {
       assertThat(lab.events).isEmpty();

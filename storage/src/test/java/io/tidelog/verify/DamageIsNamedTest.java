@@ -154,7 +154,7 @@ class DamageIsNamedTest {
 
     assertThat(finding.file()).isEqualTo(index(".index"));
     assertThat(finding.found()).startsWith("entry " + entry + ": position " + (logBytes + 100));
-    assertThat(finding.expected()).contains("within the log's " + logBytes + " bytes");
+    assertThat(finding.expected()).contains("within the segment's " + logBytes + " bytes");
   }
 
   /** H06 (b). */
@@ -166,7 +166,7 @@ class DamageIsNamedTest {
     Finding finding = theFinding(FindingKind.INDEX_WRONG);
 
     assertThat(finding.found()).startsWith("entry " + lastByte / 8 + ": position ");
-    assertThat(finding.expected()).isEqualTo("one at which a batch starts");
+    assertThat(finding.expected()).isEqualTo("the start of a batch");
   }
 
   /** H06 (c). */

@@ -88,7 +88,8 @@ class LostOffsetsAreNamedTest {
 
     assertThat(lab.findings()).extracting(Finding::kind).containsOnly(FindingKind.LOG_EXCHANGED);
     assertThat(lab.findings()).extracting(Finding::file).containsExactly(first, second);
-    assertThat(lab.findings().get(0).found()).isEqualTo("batches from offset %d on".formatted(end));
+    assertThat(lab.findings().get(0).found())
+        .isEqualTo("batches starting at offset %d".formatted(end));
   }
 
   @Test
