@@ -152,12 +152,12 @@ class MovedTransactionsTest {
       teller.beginTransaction();
       send(teller, "before");
       long begun = log("orders").view().stable();
-      assertThat(log("orders").segments()).hasSize(1);
+      assertThat(log("orders").segmentInfos()).hasSize(1);
       assertThat(log("orders").sizeBytes()).isGreaterThan(ONE_PIECE_BYTES);
       Path to = begin("orders");
       send(teller, "meanwhile");
       arrive("orders", to);
-      assertThat(log("orders").segments()).hasSizeGreaterThan(1);
+      assertThat(log("orders").segmentInfos()).hasSizeGreaterThan(1);
       assertThat(log("orders").view().stable()).isEqualTo(begun);
       assertThat(committed()).isEmpty();
       send(teller, "after");

@@ -10,11 +10,12 @@ import java.util.OptionalLong;
 import java.util.function.Consumer;
 
 /**
- * Compares the {@code .txnindex} of a segment that was found on disk with the markers in the log,
- * once, before the first read_committed read relies on it: a missing or damaged one would show
- * aborted records. Costs the headers of the segment's batches; nothing where the index is empty and
- * the producers' snapshot at its end shows that no transaction ended in the segment. It can show
- * that only if it was taken before the first of the segment's producers could be forgotten.
+ * Checks a segment's {@code .txnindex} against its markers before the first read_committed fetch
+ * relies on it, since a missing or corrupt index would expose aborted records.
+ *
+ * <p>The check reads the batch headers. It reads nothing if the index is empty and the producer
+ * snapshot at the segment's end shows that no transaction ended, provided that no producer of the
+ * segment could have expired before that snapshot.
  */
 final class AbortedCheck {
   private final LogView view;
@@ -48,12 +49,12 @@ final class AbortedCheck {
     segment.aborted().checked();
   }
 
-  /** Nobody reads what lies below the start, and compaction leaves out what ended there. */
+  /** Entries below the log start offset are never used, and compaction drops them. */
   private List<AbortedTransaction> visible(List<AbortedTransaction> all) {
     return all.stream().filter(aborted -> aborted.lastOffset() >= view.start()).toList();
   }
 
-  /** What the index says; nothing if somebody has taken away what was written to it. */
+  /** The entries of the index; none if the file was truncated or removed while open. */
   private static List<AbortedTransaction> found(Segment segment) throws IOException {
     try {
       return segment.aborted().all();
@@ -63,7 +64,7 @@ final class AbortedCheck {
     }
   }
 
-  /** Whether a transaction may have ended in the segment, as far as memory and snapshots kview. */
+  /** Whether a transaction may have ended in the segment, judging by producer state. */
   private boolean mayHoldMarkers(int index) throws IOException {
     if (index + 1 == view.segmentCount()) {
       return LogProducers.knowsEnded(producers.states().all())
@@ -76,8 +77,8 @@ final class AbortedCheck {
   }
 
   /**
-   * Whether a producer with a batch or marker in the segment may have been forgotten by a time. The
-   * first batch's timestamp may be a client's, and so far ahead of its append as the rules allow.
+   * Whether a producer of the segment may have expired by a time. A client's timestamp can be up to
+   * message.timestamp.after.max.ms ahead of its append.
    */
   private boolean mayHaveForgotten(Segment segment, long byMs) throws IOException {
     return segment.firstTimestamp() - settings.timestampAfterMaxMs()

@@ -42,7 +42,9 @@ final class Flusher {
     this.lastFlushMs = clock.millis();
   }
 
-  /** Where a segment begins at the recovery point, recovery has made the one before it anew. */
+  /**
+   * If a segment starts at the recovery point, recovery has rebuilt the indexes of the one before.
+   */
   private static long baseBefore(long offset, List<Segment> segments) {
     long base = segments.get(0).baseOffset();
     for (Segment segment : segments) {
@@ -66,13 +68,12 @@ final class Flusher {
   }
 
   /**
-   * Makes all durable that the log shows when the flush begins, and moves the recovery point to the
-   * end of that; but on a disk that is too full for the small files beside the log the recovery
-   * point stays, so that a crash has them made again from the log.
+   * Makes a view durable and advances the recovery point to its end. If the disk is too full for
+   * indexes, snapshots or epochs, the recovery point stays, so that recovery rebuilds them.
    *
-   * @return that end
-   * @throws SyncFailedException if it is not known what is durable
-   * @throws IOException if something else stood in the way; a later flush may succeed
+   * @return the view's end offset
+   * @throws SyncFailedException if it is unknown what is durable
+   * @throws IOException on other failures; a later flush may succeed
    */
   long flush(LogView view) throws IOException {
     missing = null;
@@ -93,12 +94,11 @@ final class Flusher {
   }
 
   /**
-   * The last step before a clean stop: as {@link #flush}, with a snapshot of the producers, and the
-   * active segment's indexes complete as those of a closed one. Kafka takes the last time entry for
-   * the largest timestamp of the segment. A log that is still as a clean stop left it does not wait
-   * for the disk.
+   * The final flush of a clean shutdown. Also writes a producer snapshot and completes the active
+   * segment's indexes, because Kafka takes the last time index entry as the largest timestamp. An
+   * unchanged log needs no fsync.
    *
-   * @param flushed told the end once the records are durable, even if the rest then fails
+   * @param flushed receives the end offset once the records are durable, even if the rest fails
    */
   void finish(LogView view, LongConsumer flushed) throws IOException {
     view.active().seal();
@@ -140,7 +140,7 @@ final class Flusher {
     }
   }
 
-  /** A sync that finds the disk full has failed as any other: nobody knows what it has written. */
+  /** An fsync that hits a full disk is fatal too: what it wrote is unknown. */
   private static void syncLog(Segment segment) throws SyncFailedException {
     try {
       segment.syncLog();
@@ -173,7 +173,7 @@ final class Flusher {
     }
   }
 
-  /** What a crash would have made again need not be written on a full disk. */
+  /** Files that recovery can rebuild may stay unwritten on a full disk. */
   private void unlessFull(Sync sync) throws IOException {
     try {
       sync.run();
@@ -182,7 +182,7 @@ final class Flusher {
     }
   }
 
-  /** The log lies elsewhere now, where all that is in its files is durable. */
+  /** The log has moved to a directory where all its files are durable. */
   void moved(LogView view) {
     indexesSyncedTo = view.active().baseOffset();
     namesSyncedTo = view.active().baseOffset();

@@ -25,9 +25,8 @@ import java.util.function.Consumer;
 import java.util.stream.Collectors;
 
 /**
- * The producers of one log: their state in memory, its snapshots on disk, and how it is made again
- * from a snapshot and the batches after it. Guarded by the log's lock, but for {@link
- * #syncSnapshots}.
+ * The producer state of one log, its snapshots, and its recovery from a snapshot and later batches.
+ * Guarded by the log's lock, except for {@link #syncSnapshots}.
  */
 public final class LogProducers {
   private final TopicPartition partition;
@@ -36,7 +35,7 @@ public final class LogProducers {
   private volatile long syncedTo;
   private TransactionReplay transactions;
 
-  /** Knows nobody yet; {@link #restore} makes the state. */
+  /** Starts empty; {@link #restore} loads the state. */
   public LogProducers(TopicPartition partition, ProducerSnapshots snapshots) {
     this.partition = partition;
     this.states = new ProducerStates(partition);
@@ -45,13 +44,12 @@ public final class LogProducers {
   }
 
   /**
-   * Makes the state at the end of a log: from the newest sound snapshot within it and the batches
-   * that follow.
+   * Rebuilds the state at the log end from the newest valid snapshot and the batches after it.
    *
-   * @param segments of the log, by rising base offset
-   * @param log its start and end offset
-   * @param cutoffMs producers that were last heard of at or before this time are left out
-   * @param repairs told of damaged snapshots, which are removed
+   * @param segments by ascending base offset
+   * @param log the start and end offsets
+   * @param cutoffMs producers last seen at or before this time are dropped
+   * @param repairs notified of corrupt snapshots, which are deleted
    */
   public void restore(
       List<Segment> segments, OffsetRange log, long cutoffMs, Consumer<String> repairs)
@@ -126,11 +124,10 @@ public final class LogProducers {
   }
 
   /**
-   * Takes in the batches of the next segment again, and tells of the transactions it aborts.
+   * Replays the next segment and reports the transactions that it aborts.
    *
    * @param endOffset the offset after the segment's last one
-   * @param indexedTo of the markers below this offset the segment's index has all that abort; it
-   *     counts where markers are lost with damage
+   * @param indexedTo the segment's index lists every abort whose marker is below this offset
    */
   public void replay(
       Segment segment, long endOffset, long indexedTo, Consumer<AbortedTransaction> sink)
@@ -214,19 +211,18 @@ public final class LogProducers {
   }
 
   /**
-   * Takes in a batch that was written; a control batch with all its bytes.
+   * Applies a written batch. A control batch must include its records.
    *
-   * @return the transaction that it ended, if that does not count
+   * @return the transaction that the batch aborted, if any
    */
   Optional<AbortedTransaction> apply(RecordBatch batch) {
     return batch.hasProducerId() ? TransactionReplay.apply(states, batch) : Optional.empty();
   }
 
   /**
-   * All transactions that are open now count as aborted by markers that are lost, but for those of
-   * which a snapshot knows that they went on.
+   * Aborts all open transactions whose markers may be lost; see {@link TransactionReplay}.
    *
-   * @param endOffset the offset after the last of these markers
+   * @param endOffset the offset after the last lost marker
    */
   public void abortOpen(long endOffset, Consumer<AbortedTransaction> sink) throws IOException {
     transactions.abortOpen(endOffset, snapshots, sink);
@@ -287,7 +283,7 @@ public final class LogProducers {
     snapshots = others;
   }
 
-  /** Where no segment begins any more. */
+  /** Deletes the snapshots of segments that compaction merged away. */
   void dropSnapshotsAt(Collection<Long> offsets) throws IOException {
     snapshots.deleteAt(offsets);
   }

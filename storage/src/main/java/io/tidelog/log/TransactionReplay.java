@@ -64,9 +64,9 @@ public final class TransactionReplay {
   private long next;
 
   /**
-   * @param states the producers as they were before the first batch, as far as is known
-   * @param from up to where they are known: 0 if nobody is
-   * @param start where the log begins now: where below a transaction began makes no difference
+   * @param states the producer state before the first batch, as far as it is known
+   * @param from the offset up to which that state is known; 0 if it is not
+   * @param start the log start offset
    */
   public TransactionReplay(ProducerStates states, long from, long start) {
     this.states = states;
@@ -75,7 +75,7 @@ public final class TransactionReplay {
     this.withoutBatches = from > start ? Set.of() : begunBelow(start, states);
   }
 
-  /** Whose transactions have no batch in the log, unless one comes: no index needs those. */
+  /** Producers whose open transaction has no batch in the log so far, and needs no index entry. */
   private static Set<Long> begunBelow(long start, ProducerStates states) {
     return states.inTransaction().stream()
         .filter(producer -> producer.transactionStart().getAsLong() < start)
@@ -84,10 +84,10 @@ public final class TransactionReplay {
   }
 
   /**
-   * The next segment.
+   * Starts the next segment.
    *
-   * @param index what its {@code .txnindex} says
-   * @param told gets the transactions whose markers lie in it, by rising offset of these
+   * @param index the entries of its {@code .txnindex}
+   * @param told receives the aborts whose markers are in the segment, in offset order
    */
   public void enter(List<AbortedTransaction> index, Consumer<AbortedTransaction> told) {
     indexed = new TreeMap<>();
@@ -95,7 +95,7 @@ public final class TransactionReplay {
     sink = told;
   }
 
-  /** The next batch; a control batch with all its bytes. */
+  /** Applies the next batch. A control batch must include its records. */
   public void take(RecordBatch batch) {
     passTo(batch.baseOffset());
     next = batch.nextOffset();
@@ -110,9 +110,9 @@ public final class TransactionReplay {
   }
 
   /**
-   * No batch comes before this offset: what is missing up to there only the index knows.
+   * Skips to an offset and applies the aborts that the index lists for the skipped range.
    *
-   * @return whether anything is missing
+   * @return whether any offsets were skipped
    */
   public boolean passTo(long offset) {
     if (offset <= next) {
@@ -225,7 +225,7 @@ public final class TransactionReplay {
     }
   }
 
-  /** Compaction may leave any number of them, among which there is no need to tell apart. */
+  /** Compaction can leave any number of gaps, so the last ones are merged. */
   private void note(OffsetRange gap) {
     int last = gaps.size() - 1;
     if (gaps.size() == MOST_GAPS) {
@@ -244,7 +244,7 @@ public final class TransactionReplay {
     }
   }
 
-  /** Whether nothing but what is missing speaks against an entry. */
+  /** Whether missing offsets explain every difference between an index entry and the log. */
   private boolean mayBe(AbortedTransaction known, Optional<AbortedTransaction> told) {
     if (told.isEmpty()) {
       return isMissing(known.firstOffset(), known.lastOffset() + 1);
@@ -265,9 +265,9 @@ public final class TransactionReplay {
   }
 
   /**
-   * Has a batch count for its producer.
+   * Applies a batch to the state of its producer.
    *
-   * @return the transaction that it ended, if that does not count
+   * @return the transaction that the batch aborted, if any
    */
   static Optional<AbortedTransaction> apply(ProducerStates states, RecordBatch batch) {
     if (!batch.isControl()) {

@@ -12,8 +12,8 @@ import java.util.function.Predicate;
 import java.util.function.Supplier;
 
 /**
- * The background work of a store. What fails for one log is told and does not stop the others; it
- * is tried again the next time.
+ * The periodic tasks of a store. A failure on one log is reported, does not stop the others, and is
+ * retried in the next run.
  */
 final class BackgroundTasks {
   private static final long PRODUCER_EXPIRY_INTERVAL_MS = 600_000;
@@ -62,15 +62,15 @@ final class BackgroundTasks {
   }
 
   void enforceRetention() {
-    onEachLog("retention", this::dropCondemned);
+    onEachLog("retention", this::applyRetention);
   }
 
-  /** The same for one log, now that nothing else is done with it. */
+  /** Runs retention on one log, after its compaction has finished. */
   void enforceRetentionOf(PartitionLog log) {
-    attempt("retention of " + log.topicPartition(), this::dropCondemned, log);
+    attempt("retention of " + log.topicPartition(), this::applyRetention, log);
   }
 
-  private void dropCondemned(PartitionLog log) throws IOException {
+  private void applyRetention(PartitionLog log) throws IOException {
     if (isBusy.test(log) || log.isClosed()) {
       return;
     }
@@ -108,7 +108,7 @@ final class BackgroundTasks {
     try {
       work.on(target);
     } catch (LogClosedException goneMeanwhile) {
-      // Deleted, or failed and told already.
+      // The log was deleted, or its failure was already reported.
     } catch (IOException e) {
       around
           .events()

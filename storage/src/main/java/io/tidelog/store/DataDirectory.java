@@ -30,7 +30,7 @@ import java.util.function.ToLongFunction;
 final class DataDirectory implements Closeable {
   private static final String LOCK = ".lock";
 
-  /** Of closed segments that are durable, a start after a crash reads less than this again. */
+  /** Limits how many already durable bytes recovery rereads after a crash. */
   private static final long MOST_UNSAVED_BYTES = 64 << 20;
 
   private final Path path;
@@ -67,8 +67,8 @@ final class DataDirectory implements Closeable {
   }
 
   /**
-   * Without the starts deleted records would come back after a clean stop; after a crash the leader
-   * epochs tell them.
+   * A corrupt log start checkpoint is fatal after a clean shutdown, because deleted records would
+   * reappear. After a crash the leader epochs give the start offsets.
    */
   private void tellDamaged(Kind kind, IOException damage) throws IOException {
     if (kind == Kind.CLEANER) {
@@ -87,7 +87,7 @@ final class DataDirectory implements Closeable {
     events.happened(StoreEvents.Kind.REPAIRED, damage.getMessage() + outcome);
   }
 
-  /** Takes the directory, creating it if it is missing. */
+  /** Locks the directory, creating it if it is missing. */
   private static DataDirectory open(
       Surroundings around, Path path, Map<TopicPartition, PartitionLog> served) throws IOException {
     createDurably(around.disk(), path);
@@ -156,12 +156,12 @@ final class DataDirectory implements Closeable {
     return log.directory().getParent().equals(path);
   }
 
-  /** A log is about to come: the checkpoints name it from here on. */
+  /** Lists a log that is about to move here in the checkpoints. */
   void expect(PartitionLog log) {
     expected.add(log);
   }
 
-  /** It has come, and is given with the others, or does not come. */
+  /** The move has completed or was abandoned. */
   void expectNoMore(PartitionLog log) {
     expected.remove(log);
   }
@@ -174,12 +174,12 @@ final class DataDirectory implements Closeable {
     return originOf(partition).saved.of(partition);
   }
 
-  /** This partition has a folder here, even if it is one that was put aside. */
+  /** Records that the partition has a directory here, in any state. */
   void found(PartitionFolder folder) {
     foundPartitions.add(folder.partition());
   }
 
-  /** Partitions that have no folder here, but a recovery point or a start. */
+  /** The checkpointed partitions that have no directory here. */
   Set<TopicPartition> missing() {
     Set<TopicPartition> missing = new TreeSet<>(saved.partitions());
     missing.removeAll(foundPartitions);
@@ -270,20 +270,17 @@ final class DataDirectory implements Closeable {
     }
   }
 
-  /**
-   * From here on a crash is a crash. Comes after all logs were opened and before anything is
-   * appended.
-   */
+  /** Removes the clean-shutdown marker: after all logs are open, before the first append. */
   void markInUse() throws IOException {
     marker.remove();
   }
 
-  /** What the marker of a clean stop is to say to Kafka. */
+  /** Sets the broker epoch for the clean-shutdown marker. */
   void registeredAs(long epoch) {
     brokerEpoch = epoch;
   }
 
-  /** Comes last in a clean stop. */
+  /** The last step of a clean shutdown. */
   void markStopped() throws IOException {
     marker.write(brokerEpoch);
   }
@@ -292,10 +289,7 @@ final class DataDirectory implements Closeable {
     recoveryPoints.write(offsets(PartitionLog::recoveryPoint));
   }
 
-  /**
-   * Counts bytes that have become durable; whether so many have that the checkpoints should say so
-   * now.
-   */
+  /** Counts newly durable bytes and returns whether it is time for a checkpoint. */
   synchronized boolean isCheckpointDueAfter(int flushedBytes) {
     unsavedBytes += flushedBytes;
     return unsavedBytes >= MOST_UNSAVED_BYTES;
@@ -309,7 +303,7 @@ final class DataDirectory implements Closeable {
     highWatermarks.write(offsets(log -> log.view().highWatermark()));
   }
 
-  /** Only starts that the first segment's name does not tell are written. */
+  /** Writes the log start offsets that are above 0. */
   synchronized void saveStarts() throws IOException {
     Map<TopicPartition, Long> offsets = new TreeMap<>();
     for (PartitionLog log : withExpected()) {

@@ -6,22 +6,21 @@ import java.nio.file.Path;
 import java.util.concurrent.atomic.AtomicLong;
 
 /**
- * Whether one data directory has room for what clients append. Below the reserve it has none; what
- * frees space, and all else that is small, goes on within the reserve.
+ * Keeps a reserve of free space in one data directory. Produce is rejected below it, while
+ * retention, compaction and small internal writes may use it.
  *
- * <p>The file system is asked as often as it may have run full in between, and whenever half of
- * what was found free above the reserve has been appended since, so most appends only count their
- * bytes. Once an append did not fit, none is taken before it would fit with a quarter of the
- * reserve to spare: the state does not flicker.
+ * <p>Most appends only count their bytes. The file system is queried when it could have filled up
+ * since the last query, and when half of the spare space has been used. After a rejection, produce
+ * resumes only with a quarter of the reserve to spare, so that the state does not flap.
  */
 final class DiskReserve {
-  /** A reserve that the disk's size decides. */
+  /** Derive the reserve from the size of the disk. */
   static final long BY_SIZE = -1;
 
   private static final long MOST_BY_SIZE_BYTES = 64L << 20;
   private static final int PARTS_BY_SIZE = 100;
 
-  /** No disk is filled faster, by whomever. */
+  /** An upper bound on how fast any process can fill a disk. */
   private static final long FASTEST_BYTES_PER_MS = 2L << 20;
 
   private static final long LONGEST_UNASKED_MS = 30_000;
@@ -35,7 +34,7 @@ final class DiskReserve {
   private long askedMs;
   private long unaskedMs;
 
-  /** What was found when there was no room; null while there is. */
+  /** Null unless produce is being rejected. */
   private volatile Shortage shortage;
 
   /**
@@ -60,15 +59,18 @@ final class DiskReserve {
     this.setReserveBytes = reservedBytes;
   }
 
-  /** Whether a partition's folder lies here. Asked at each append, so it makes no path. */
+  /**
+   * Whether a partition directory is in this data directory. Called per append, so it allocates
+   * nothing.
+   */
   boolean holds(Path folder) {
     return folder.getNameCount() == directory.getNameCount() + 1 && folder.startsWith(directory);
   }
 
   /**
-   * Takes room for a batch.
+   * Accounts for a batch.
    *
-   * @throws NoRoomException if there is none
+   * @throws NoRoomException if it would use the reserve
    */
   void take(int batchBytes) throws NoRoomException {
     if (shortage == null && unaskedBytes.addAndGet(-batchBytes) < 0) {
@@ -80,12 +82,12 @@ final class DiskReserve {
     }
   }
 
-  /** Takes room for a batch out of what may be appended without asking; whether that was enough. */
+  /** Accounts for a batch without querying the file system; false if it may not fit. */
   boolean takeKnown(int batchBytes) {
     return shortage == null && unaskedBytes.addAndGet(-batchBytes) >= 0;
   }
 
-  /** Asks the file system if that is due; to be called every second. */
+  /** Queries the file system if that is due. Called every second. */
   synchronized void askIfDue() {
     if (shortage != null || Math.abs(around.clock().millis() - askedMs) >= unaskedMs) {
       try {

@@ -27,8 +27,8 @@ import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.ConcurrentLinkedQueue;
 
 /**
- * Many partitions' logs over one or more data directories, each of which is locked while the store
- * is open. Background work (retention, flush.ms, checkpoints, expiry of producers) runs by itself.
+ * The logs of many partitions in one or more data directories, which are locked while the store is
+ * open. Retention, compaction, flush.ms, checkpoints and producer expiration run in the background.
  *
  * <pre>{@code
  * try (LogStore store = LogStore.open(Path.of("data"), StoreSettings.DEFAULTS)) {
@@ -40,9 +40,7 @@ import java.util.concurrent.ConcurrentLinkedQueue;
 public final class LogStore implements Closeable {
   private static final int BACKGROUND_THREADS = 3;
 
-  /**
-   * Partitions that are created or closed together wait for the disk together; more gain little.
-   */
+  /** Threads that overlap the fsyncs of creating or closing partitions; more gain little. */
   private static final int MOST_WAITING_THREADS = 8;
 
   private final StoreSettings settings;
@@ -160,20 +158,17 @@ public final class LogStore implements Closeable {
     return directories.stream().map(DataDirectory::path).toList();
   }
 
-  /**
-   * Whether the last stop was a clean one, so that no acknowledged record can be missing. False for
-   * a new directory.
-   */
+  /** Whether the last shutdown was clean. False for a new directory. */
   public boolean wasStoppedCleanly() {
     return directories.stream().allMatch(DataDirectory::wasStoppedCleanly);
   }
 
-  /** The room on the disks, and what waits for it. */
+  /** Tracks free disk space and the writes that wait for it. */
   public DiskSpace space() {
     return space;
   }
 
-  /** What a clean stop tells Kafka: the epoch that it gave this broker, by default -1 for none. */
+  /** Sets the broker epoch that the clean-shutdown marker records. The default is -1. */
   public void registeredAs(long brokerEpoch) {
     directories.forEach(directory -> directory.registeredAs(brokerEpoch));
   }
@@ -190,10 +185,7 @@ public final class LogStore implements Closeable {
     return find(partition).orElseThrow();
   }
 
-  /**
-   * As {@link #create} for several partitions, whose waits for the disk overlap. If one cannot be
-   * created, none is.
-   */
+  /** Creates several partitions in parallel: all of them, or none. */
   public synchronized void createAll(Collection<NewPartition> wanted) throws IOException {
     requireOpen();
     for (DataDirectory directory : directories) {
@@ -207,7 +199,7 @@ public final class LogStore implements Closeable {
         .forEach(log -> logs.put(log.topicPartition(), log));
   }
 
-  /** One where the settings want one thread, so that a test's disk calls have one order. */
+  /** A single recovery thread gives tests a deterministic order of disk calls. */
   private int waitingThreads(int partitions) {
     return settings.recoveryThreads() == 1 ? 1 : Math.min(partitions, MOST_WAITING_THREADS);
   }
@@ -221,17 +213,15 @@ public final class LogStore implements Closeable {
     return List.copyOf(logs.values());
   }
 
-  /** From now on closed segments are checked in the background, at this rate; 0: they are not. */
+  /** Starts checking sealed segments in the background at this rate; 0 disables it. */
   public void scrub(long bytesPerSecond) {
     new Scrub(around, this::partitions, bytesPerSecond).start();
   }
 
   /**
-   * Moves a partition to another data directory while it is in use. Returns when the move has been
-   * accepted; it goes on in the background, and ends early if the partition is deleted, the copy
-   * cannot be written (which is told as an event) or the store is closed. A move to where the
-   * partition lies does nothing but cancel another one that is still on its way. No effect if there
-   * is no such partition.
+   * Starts moving a partition to another data directory while it is in use. The move ends early if
+   * the partition is deleted, the store is closed, or the copy fails (reported as an event). A move
+   * to the current directory only cancels a running move. Has no effect on an unknown partition.
    *
    * @param directory one of {@link #directories}
    * @param moved runs in the background when the partition is in its new place, durably
@@ -244,19 +234,19 @@ public final class LogStore implements Closeable {
     compactor.stop(partition);
   }
 
-  /** The compaction of this store's logs: how it stands with one, and one on request. */
+  /** Reports the compaction state of logs and compacts them on request. */
   public Compactor compactor() {
     return compactor;
   }
 
-  /** The moves that are on their way. */
+  /** The moves in progress. */
   public Collection<MovingLog> moving() {
     return moves.running();
   }
 
   /**
-   * Where a partition is to be created, if it ever is. Only the latest thousands of wishes are
-   * remembered, until the store is closed.
+   * Chooses the directory for a partition that does not exist yet. The store keeps the latest
+   * 10,000 such requests in memory.
    *
    * @param directory one of {@link #directories}
    */
@@ -265,9 +255,8 @@ public final class LogStore implements Closeable {
   }
 
   /**
-   * Takes a partition out of service at once: reads and appends find a closed log, and the folder
-   * has another name, durably. Its files go after file.delete.delay.ms. No effect if there is no
-   * such partition.
+   * Closes a partition and durably renames its directory. Its files are deleted after
+   * file.delete.delay.ms. Has no effect on an unknown partition.
    */
   public void delete(TopicPartition partition) throws IOException {
     deleteAll(List.of(partition));
@@ -281,8 +270,8 @@ public final class LogStore implements Closeable {
   }
 
   /**
-   * Takes a partition that belongs to no topic out of service as {@link #delete} does, but keeps
-   * its files: its folder gets a name that ends with "-stray", durably, which is returned.
+   * Like {@link #delete}, but keeps the files in a directory whose name ends in "-stray", and
+   * returns that directory.
    */
   public synchronized Path setAside(PartitionLog log) throws IOException {
     if (logs.get(log.topicPartition()) != log) {
@@ -319,8 +308,8 @@ public final class LogStore implements Closeable {
   }
 
   /**
-   * A clean stop: all is on disk, and the clean-shutdown marker is written last. If a log could not
-   * be closed there is no marker.
+   * Shuts down cleanly: flushes everything, then writes the clean-shutdown marker. There is no
+   * marker if a log could not be closed.
    */
   @Override
   public synchronized void close() throws IOException {
@@ -342,7 +331,7 @@ public final class LogStore implements Closeable {
     }
   }
 
-  /** All of them, whose waits for the disk overlap, even if some fail. */
+  /** Closes all logs in parallel, even if some fail. */
   private void closeLogs() throws IOException {
     Queue<IOException> failures = new ConcurrentLinkedQueue<>();
     try (ParallelWork work = ParallelWork.start(waitingThreads(logs.size()))) {

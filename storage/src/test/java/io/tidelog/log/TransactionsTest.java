@@ -11,6 +11,7 @@ import io.tidelog.producer.ProducerStateException;
 import io.tidelog.producer.ProducerStateException.Reason;
 import io.tidelog.producer.TransactionGuard;
 import io.tidelog.producer.TransactionProtocol;
+import io.tidelog.record.Compression;
 import io.tidelog.store.Lab;
 import io.tidelog.store.Produced;
 import io.tidelog.store.Produced.Producer;
@@ -55,7 +56,11 @@ class TransactionsTest {
   }
 
   private static FirstBatch firstOf(Producer producer) {
-    return new FirstBatch(producer.id(), producer.epoch(), 0, TransactionProtocol.V1);
+    return firstOf(producer, 0);
+  }
+
+  private static FirstBatch firstOf(Producer producer, int sequence) {
+    return new FirstBatch(producer.id(), producer.epoch(), sequence, TransactionProtocol.V1);
   }
 
   private static ByteBuffer batch(Producer producer, int sequence) {
@@ -110,6 +115,39 @@ class TransactionsTest {
         Reason.INVALID_TXN_STATE,
         "has not verified",
         () -> append(FIRST, 2, TransactionGuard.NONE));
+  }
+
+  @Test
+  void each_offer_of_a_shared_write_is_checked_with_its_own_guard() throws IOException {
+    Lab.append(log, SimClock.START_MS, "first");
+    TransactionGuard guard = log.guardTransaction(firstOf(FIRST)).orElseThrow();
+    Offer plain = new Offer(Lab.batch(Compression.NONE, SimClock.START_MS, "plain"), 0);
+    Offer verified = new Offer(batch(FIRST, 0), 0, guard);
+    Offer unverified = new Offer(batch(SECOND, 0), 0, guard);
+    Offer next = new Offer(batch(FIRST, 1), 0);
+
+    log.appendAll(List.of(plain, verified, unverified, next));
+
+    assertThat(plain.outcome().baseOffset()).isEqualTo(1);
+    assertThat(verified.outcome().baseOffset()).isEqualTo(2);
+    assertRefused(Reason.INVALID_TXN_STATE, "has not verified", unverified::outcome);
+    assertThat(next.outcome().baseOffset()).isEqualTo(3);
+  }
+
+  @Test
+  void the_outcome_of_a_transaction_is_known_while_an_earlier_one_is_open() throws IOException {
+    begin(FIRST);
+    begin(SECOND);
+    assertThat(log.transactionOutcome(SECOND.id(), 1)).isEmpty();
+    end(SECOND, Outcome.ABORT);
+    long again =
+        append(SECOND, 1, log.guardTransaction(firstOf(SECOND, 1)).orElseThrow()).baseOffset();
+    assertThat(log.transactionOutcome(SECOND.id(), again)).isEmpty();
+    end(SECOND, Outcome.COMMIT);
+
+    assertThat(log.transactionOutcome(FIRST.id(), 0)).isEmpty();
+    assertThat(log.transactionOutcome(SECOND.id(), 1)).contains(Outcome.ABORT);
+    assertThat(log.transactionOutcome(SECOND.id(), again)).contains(Outcome.COMMIT);
   }
 
   @Test
