@@ -15,13 +15,13 @@ import org.apache.kafka.image.MetadataImage;
 import org.apache.kafka.server.common.ApiMessageAndVersion;
 
 /** Turns config edits into records. Each resource succeeds or fails individually. */
-public final class ConfigAlteration {
+final class ConfigAlteration {
   /** As in Kafka. */
   private static final int MAX_VALUE_LENGTH = Short.MAX_VALUE;
 
   private final ConfigRules rules;
 
-  public ConfigAlteration(ConfigRules rules) {
+  ConfigAlteration(ConfigRules rules) {
     this.rules = rules;
   }
 

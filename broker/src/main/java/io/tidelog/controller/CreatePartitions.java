@@ -13,11 +13,11 @@ import org.apache.kafka.image.TopicImage;
 import org.apache.kafka.server.common.ApiMessageAndVersion;
 
 /** Turns requests for more partitions into records. Each topic succeeds or fails individually. */
-public final class CreatePartitions {
+final class CreatePartitions {
 
   private final Placement placement;
 
-  public CreatePartitions(Placement placement) {
+  CreatePartitions(Placement placement) {
     this.placement = placement;
   }
 

@@ -49,7 +49,7 @@ public record FeatureUpdate(Map<String, Step> steps, Map<String, Range> supporte
    *
    * @param quorum supplies kraft.version, which is fixed when the log is created
    */
-  public ControllerResult<Void> decide(FeaturesImage current, Quorum quorum) {
+  ControllerResult<Void> decide(FeaturesImage current, Quorum quorum) {
     Map<String, Short> before = new HashMap<>(current.finalizedVersions());
     before.put(MetadataVersion.FEATURE_NAME, current.metadataVersionOrThrow().featureLevel());
     before.put(KRaftVersion.FEATURE_NAME, quorum.kraftVersion());

@@ -14,11 +14,11 @@ import org.apache.kafka.image.MetadataImage;
 import org.apache.kafka.server.common.ApiMessageAndVersion;
 
 /** Validates replica assignments. The cluster has one node, which holds every partition. */
-public final class Placement {
+final class Placement {
   private final NodeIdentity node;
   private final int defaultPartitions;
 
-  public Placement(NodeIdentity node, int defaultPartitions) {
+  Placement(NodeIdentity node, int defaultPartitions) {
     this.node = node;
     this.defaultPartitions = defaultPartitions;
   }
@@ -103,7 +103,7 @@ public final class Placement {
   }
 
   /** The record of a new partition, on this node alone. */
-  public ApiMessageAndVersion record(MetadataImage image, Uuid topic, int partition) {
+  ApiMessageAndVersion record(MetadataImage image, Uuid topic, int partition) {
     return MetadataRecords.partition(image, node, topic, partition, 0);
   }
 }

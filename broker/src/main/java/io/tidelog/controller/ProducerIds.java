@@ -9,7 +9,7 @@ import org.apache.kafka.image.MetadataImage;
  * Allocates producer ids and never repeats one. A block of ids is reserved in the metadata log
  * before its first id is used, and a restart skips the rest of the block.
  */
-public final class ProducerIds {
+final class ProducerIds {
   private static final int BLOCK = 1000;
 
   private final ControllerEventQueue queue;
@@ -18,12 +18,12 @@ public final class ProducerIds {
   private long end;
   private CompletableFuture<Void> refill = CompletableFuture.completedFuture(null);
 
-  public ProducerIds(ControllerEventQueue queue, int nodeId) {
+  ProducerIds(ControllerEventQueue queue, int nodeId) {
     this.queue = queue;
     this.nodeId = nodeId;
   }
 
-  public synchronized CompletableFuture<Long> next() {
+  synchronized CompletableFuture<Long> next() {
     if (next < end) {
       return CompletableFuture.completedFuture(next++);
     }

@@ -19,7 +19,7 @@ import org.apache.kafka.image.MetadataImage;
 import org.apache.kafka.server.common.ApiMessageAndVersion;
 
 /** Turns requests for new topics into records. Each topic succeeds or fails individually. */
-public final class TopicCreation {
+final class TopicCreation {
   /** Kafka's limit. */
   static final int MAX_PARTITIONS_PER_REQUEST = 10_000;
 
@@ -30,7 +30,7 @@ public final class TopicCreation {
   /**
    * @param random generates topic ids
    */
-  public TopicCreation(Placement placement, ConfigLookup configs, RandomGenerator random) {
+  TopicCreation(Placement placement, ConfigLookup configs, RandomGenerator random) {
     this.placement = placement;
     this.configs = configs;
     this.random = random;

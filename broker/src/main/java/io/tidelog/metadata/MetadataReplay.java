@@ -161,7 +161,7 @@ public final class MetadataReplay {
   }
 
   /** The first records for an empty log, as written by {@code kafka-storage format}. */
-  public List<ApiMessageAndVersion> bootstrap() {
+  List<ApiMessageAndVersion> bootstrap() {
     return bootstrap;
   }
 

@@ -28,7 +28,7 @@ public record NodeIdentity(String clusterId, int nodeId, Map<Path, Uuid> directo
    * The directory id for the record of a new partition. With several directories it is UNASSIGNED,
    * because the store chooses the directory later.
    */
-  public Uuid directoryOfNewPartitions() {
+  Uuid directoryOfNewPartitions() {
     return directoryIds.size() == 1
         ? directoryIds.values().iterator().next()
         : DirectoryId.UNASSIGNED;

@@ -131,7 +131,7 @@ class TopicChangesOnFullDiskTest {
   }
 
   @Test
-  void after_a_deletion_on_a_full_disk_the_name_begins_anew() throws Exception {
+  void after_a_deletion_on_a_full_disk_the_name_begins_again() throws Exception {
     SimDisk disk = new SimDisk(1);
     begin(disk);
     try (TestTopics topics = TestTopics.start(disk)) {

@@ -39,7 +39,7 @@ class StateWriterTest {
   }
 
   @Test
-  void a_batch_above_the_topics_limit_is_refused_and_nothing_is_written() throws IOException {
+  void a_batch_above_the_topics_limit_is_rejected_and_nothing_is_written() throws IOException {
     try (OffsetsLog offsets = new OffsetsLog(directory, Map.of("max.message.bytes", "1000"))) {
       assertThat(offsets.writer.config(OffsetsLog.NAME).maxMessageSize()).isEqualTo(1_000);
       assertThatThrownBy(() -> offsets.append(OffsetsLog.commits(0, 100)))
@@ -80,7 +80,7 @@ class StateWriterTest {
   }
 
   @Test
-  void who_does_not_lead_the_partition_or_has_lost_its_log_is_told_so() throws IOException {
+  void who_does_not_lead_the_partition_or_has_lost_its_log_is_reported_so() throws IOException {
     try (OffsetsLog offsets = new OffsetsLog(directory, Map.of())) {
       offsets.delete();
       assertThatThrownBy(() -> offsets.append(OffsetsLog.commits(0, 1)))

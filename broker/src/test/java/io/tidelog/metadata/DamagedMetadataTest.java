@@ -13,14 +13,14 @@ import org.junit.jupiter.api.Test;
 /** Metadata that are damaged or gone are not taken for those of a new cluster. */
 class DamagedMetadataTest extends WithDirectory {
   @Test
-  void a_damaged_metadata_log_after_a_clean_stop_is_refused() throws IOException {
+  void a_damaged_metadata_log_after_a_clean_shutdown_is_rejected() throws IOException {
     TestTopics.start(disk).close();
     overwrite(METADATA_LOG, 70, new byte[] {99});
     assertRefused("__cluster_metadata-0", "CRC", "clean");
   }
 
   @Test
-  void a_torn_metadata_log_after_a_crash_is_admitted() throws IOException {
+  void a_torn_metadata_log_after_a_crash_is_accepted() throws IOException {
     TestTopics.start(disk).close();
     disk.delete(DATA.resolve(".kafka_cleanshutdown"));
     overwrite(METADATA_LOG, (int) disk.sizeBytes(METADATA_LOG), new byte[] {1, 2, 3});
@@ -29,7 +29,7 @@ class DamagedMetadataTest extends WithDirectory {
   }
 
   @Test
-  void a_metadata_log_damaged_in_the_middle_is_refused() throws IOException {
+  void a_metadata_log_damaged_in_the_middle_is_rejected() throws IOException {
     long beforeOrders;
     try (TestTopics topics = TestTopics.start(disk)) {
       beforeOrders = disk.sizeBytes(METADATA_LOG);
@@ -66,7 +66,7 @@ class DamagedMetadataTest extends WithDirectory {
   }
 
   @Test
-  void a_metadata_log_whose_file_is_gone_is_refused() throws IOException {
+  void a_metadata_log_whose_file_is_gone_is_rejected() throws IOException {
     try (TestTopics topics = TestTopics.start(disk)) {
       topics.create(NewTopic.named("orders"));
     }
@@ -77,7 +77,7 @@ class DamagedMetadataTest extends WithDirectory {
   }
 
   @Test
-  void a_metadata_log_that_ends_before_the_last_clean_stop_is_refused() throws IOException {
+  void a_metadata_log_that_ends_before_the_last_clean_shutdown_is_rejected() throws IOException {
     TestTopics.start(disk).close();
     try (DiskFile log = disk.open(METADATA_LOG)) {
       log.truncate(0);
@@ -86,14 +86,14 @@ class DamagedMetadataTest extends WithDirectory {
   }
 
   @Test
-  void a_damaged_snapshot_is_refused() throws IOException {
+  void a_damaged_snapshot_is_rejected() throws IOException {
     Path snapshot = snapshot();
     overwrite(snapshot, 100, new byte[] {99});
     assertRefused(snapshot.toString(), "CRC");
   }
 
   @Test
-  void a_cut_snapshot_is_refused() throws IOException {
+  void a_truncated_snapshot_is_rejected() throws IOException {
     Path snapshot = snapshot();
     try (DiskFile file = disk.open(snapshot)) {
       file.truncate(file.sizeBytes() - 75);
@@ -102,13 +102,13 @@ class DamagedMetadataTest extends WithDirectory {
   }
 
   @Test
-  void a_log_without_the_snapshot_that_it_goes_on_from_is_refused() throws IOException {
+  void a_log_without_the_snapshot_that_it_goes_on_from_is_rejected() throws IOException {
     disk.delete(snapshot());
     assertRefused("__cluster_metadata-0", "starts at offset", "expected a snapshot");
   }
 
   @Test
-  void a_log_that_ends_before_its_snapshot_is_refused() throws IOException {
+  void a_log_that_ends_before_its_snapshot_is_rejected() throws IOException {
     Path snapshot = snapshot();
     disk.rename(snapshot, METADATA.resolve("00000000000000000999-0000000001.checkpoint"));
     assertRefused("ends at offset", "999");

@@ -74,7 +74,8 @@ class LeftByKafkaTest {
   }
 
   @Test
-  void a_clean_stop_leaves_the_epoch_that_kafka_registered_this_broker_with() throws IOException {
+  void a_clean_shutdown_leaves_the_epoch_that_kafka_registered_this_broker_with()
+      throws IOException {
     TestTopics.start(disk).close();
     CleanShutdownMarker marker = new CleanShutdownMarker(disk, TestTopics.DATA);
     assertThat(marker.brokerEpoch()).hasValue(-1);

@@ -43,7 +43,7 @@ class LostBeforeACheckpointTest extends WithDirectory {
 
   @ParameterizedTest
   @EnumSource
-  void a_partition_without_its_folder_goes_on_at_its_start(First first) throws IOException {
+  void a_partition_without_its_directory_goes_on_at_its_start(First first) throws IOException {
     disk.rename(FOLDER, Path.of("/gone"));
 
     assertThat(endAfter(first)).isEqualTo(4);

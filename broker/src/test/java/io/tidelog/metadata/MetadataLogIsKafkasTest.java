@@ -115,7 +115,7 @@ class MetadataLogIsKafkasTest {
   }
 
   @Test
-  void the_folder_has_the_topic_id_that_kafka_reserves_for_it() throws Exception {
+  void the_directory_has_the_topic_id_that_kafka_reserves_for_it() throws Exception {
     TestTopics.start(disk).close();
     String text =
         java.nio.charset.StandardCharsets.UTF_8

@@ -137,7 +137,7 @@ class MetadataReplayTest {
   }
 
   @Test
-  void a_folder_whose_topic_nobody_knows_is_kept_and_gives_way_to_a_topic_of_its_name()
+  void a_directory_whose_topic_nobody_knows_is_kept_and_gives_way_to_a_topic_of_its_name()
       throws Exception {
     try (TestTopics topics = TestTopics.start(disk)) {
       PartitionLog stray =

@@ -41,7 +41,7 @@ class StartupValidatorTest extends WithDirectory {
   private static final Uuid ORDERS = new Uuid(4, 4);
 
   @Test
-  void a_new_directory_is_admitted() throws IOException {
+  void a_new_directory_is_accepted() throws IOException {
     assertThat(admit()).isNotNull();
     TestTopics.start(disk).close();
     assertThat(admit()).isNotNull();
@@ -58,7 +58,7 @@ class StartupValidatorTest extends WithDirectory {
   }
 
   @Test
-  void a_directory_that_is_being_served_is_not_judged() throws IOException {
+  void a_directory_that_is_being_served_is_not_validated() throws IOException {
     try (TestTopics topics = TestTopics.start(disk)) {
       topics.create(NewTopic.named("orders"));
       assertThatThrownBy(this::admit).isInstanceOf(DiskLockedException.class);
@@ -67,31 +67,31 @@ class StartupValidatorTest extends WithDirectory {
   }
 
   @Test
-  void another_nodes_broker_is_refused() throws IOException {
+  void another_nodes_broker_is_rejected() throws IOException {
     append(new RegisterBrokerRecord().setBrokerId(2).setIncarnationId(new Uuid(1, 2)));
     assertRejected(Reason.MULTI_NODE_CLUSTER, "brokers [2]", "node.id=1", "several nodes");
   }
 
   @Test
-  void another_nodes_controller_is_refused() throws IOException {
+  void another_nodes_controller_is_rejected() throws IOException {
     append(new RegisterControllerRecord().setControllerId(3000));
     assertRejected(Reason.MULTI_NODE_CLUSTER, "controllers [3000]", "node.id=1");
   }
 
   @Test
-  void another_nodes_replica_is_refused() throws IOException {
+  void another_nodes_replica_is_rejected() throws IOException {
     append(topic(), partition().setReplicas(List.of(1, 2)));
     assertRejected(Reason.MULTI_NODE_CLUSTER, "orders-0", "node 2", "reassign");
   }
 
   @Test
-  void a_data_directory_that_is_not_named_is_refused() throws IOException {
+  void a_data_directory_that_is_not_named_is_rejected() throws IOException {
     append(topic(), partition().setDirectories(List.of(new Uuid(3, 3))));
     assertRejected(Reason.MISSING_LOG_DIR, "orders-0", new Uuid(3, 3).toString(), "log.dirs");
   }
 
   @Test
-  void voters_in_kafkas_file_are_refused() throws IOException {
+  void voters_in_kafkas_file_are_rejected() throws IOException {
     TestTopics.start(disk).close();
     write(
         METADATA.resolve("quorum-state"),
@@ -101,7 +101,7 @@ class StartupValidatorTest extends WithDirectory {
   }
 
   @Test
-  void one_voter_in_kafkas_file_is_admitted() throws IOException {
+  void one_voter_in_kafkas_file_is_accepted() throws IOException {
     TestTopics.start(disk).close();
     write(
         METADATA.resolve("quorum-state"),
@@ -110,7 +110,7 @@ class StartupValidatorTest extends WithDirectory {
   }
 
   @Test
-  void voters_in_the_log_are_refused() throws IOException {
+  void voters_in_the_log_are_rejected() throws IOException {
     appendControl(
         2,
         new LeaderChangeMessage()
@@ -123,31 +123,31 @@ class StartupValidatorTest extends WithDirectory {
   }
 
   @Test
-  void voters_of_a_quorum_that_can_change_are_refused() throws IOException {
+  void voters_of_a_quorum_that_can_change_are_rejected() throws IOException {
     appendControl(6, new VotersRecord().setVoters(List.of(new VotersRecord.Voter().setVoterId(7))));
     assertRefused("voters [7]");
   }
 
   @Test
-  void a_later_metadata_version_is_refused() throws IOException {
+  void a_later_metadata_version_is_rejected() throws IOException {
     append(new FeatureLevelRecord().setName("metadata.version").setFeatureLevel((short) 34));
     assertRefused("metadata.version is at level 34", "7 to 33");
   }
 
   @Test
-  void a_later_level_of_a_feature_is_refused() throws IOException {
+  void a_later_level_of_a_feature_is_rejected() throws IOException {
     append(new FeatureLevelRecord().setName("group.version").setFeatureLevel((short) 9));
     assertRefused("group.version is at level 9", "at most 1");
   }
 
   @Test
-  void an_unknown_feature_is_refused() throws IOException {
+  void an_unknown_feature_is_rejected() throws IOException {
     append(new FeatureLevelRecord().setName("time.travel").setFeatureLevel((short) 1));
     assertRefused("time.travel is at level 1", "at most 0");
   }
 
   @Test
-  void an_unknown_record_is_refused() throws IOException {
+  void an_unknown_record_is_rejected() throws IOException {
     appendValue(ByteBuffer.wrap(new byte[] {1, 99, 0, 0}));
     assertRejected(
         Reason.UNSUPPORTED_METADATA,
@@ -156,7 +156,7 @@ class StartupValidatorTest extends WithDirectory {
   }
 
   @Test
-  void a_later_version_of_a_record_is_refused() throws IOException {
+  void a_later_version_of_a_record_is_rejected() throws IOException {
     appendValue(ByteBuffer.wrap(new byte[] {1, 2, 88, 0}));
     assertRejected(
         Reason.UNSUPPORTED_METADATA,
@@ -165,19 +165,19 @@ class StartupValidatorTest extends WithDirectory {
   }
 
   @Test
-  void a_topic_in_remote_storage_is_refused() throws IOException {
+  void a_topic_in_remote_storage_is_rejected() throws IOException {
     append(topic(), partition(), config("remote.storage.enable", "true"));
     assertRejected(Reason.UNSUPPORTED_TOPIC_CONFIG, "orders", "remote.storage.enable=true");
   }
 
   @Test
-  void a_topic_setting_that_cannot_be_had_is_refused() throws IOException {
+  void a_topic_setting_that_is_not_supported_is_rejected() throws IOException {
     append(topic(), partition(), config("segment.bytes", "-5"));
     assertRefused("orders", "segment.bytes is \"-5\"", "alter it");
   }
 
   @Test
-  void topics_without_metadata_are_refused() throws IOException {
+  void topics_without_metadata_are_rejected() throws IOException {
     try (TestTopics topics = TestTopics.start(disk)) {
       topics.create(NewTopic.named("orders"));
     }
@@ -190,7 +190,7 @@ class StartupValidatorTest extends WithDirectory {
   }
 
   @Test
-  void partitions_without_meta_properties_are_refused() throws IOException {
+  void partitions_without_meta_properties_are_rejected() throws IOException {
     TestTopics.start(disk).close();
     disk.delete(DATA.resolve("meta.properties"));
     assertRejected(
@@ -198,7 +198,7 @@ class StartupValidatorTest extends WithDirectory {
   }
 
   @Test
-  void another_version_of_meta_properties_is_refused() throws IOException {
+  void another_version_of_meta_properties_is_rejected() throws IOException {
     TestTopics.start(disk).close();
     disk.delete(DATA.resolve("meta.properties"));
     write(DATA.resolve("meta.properties"), "version=2\nnode.id=1\n");
@@ -251,7 +251,7 @@ class StartupValidatorTest extends WithDirectory {
   }
 
   @Test
-  void another_node_id_is_refused() throws IOException {
+  void another_node_id_is_rejected() throws IOException {
     TestTopics.start(disk).close();
     Map<Path, String> before = contents(DATA);
     assertThatThrownBy(() -> admission().admit(OptionalInt.of(2)))
@@ -261,7 +261,7 @@ class StartupValidatorTest extends WithDirectory {
   }
 
   @Test
-  void records_in_an_older_format_are_refused() throws IOException {
+  void records_in_an_older_format_are_rejected() throws IOException {
     try (TestTopics topics = TestTopics.start(disk)) {
       topics.create(NewTopic.named("orders"));
     }

@@ -94,7 +94,7 @@ class CombinedNodeTest {
   }
 
   @Test
-  void what_may_not_be_created_on_demand_is_refused() throws Exception {
+  void what_may_not_be_created_on_demand_is_rejected() throws Exception {
     try (TestTopics topics = TestTopics.start(disk, Map.of("auto.create.topics.enable", "false"))) {
       assertThatThrownBy(() -> TestTopics.await(topics.autoCreator().findOrCreate("orders")))
           .isInstanceOf(UnknownTopicOrPartitionException.class);
@@ -151,7 +151,7 @@ class CombinedNodeTest {
   }
 
   @Test
-  void a_metadata_log_that_cannot_be_synced_refuses_changes_until_a_restart() throws Exception {
+  void a_metadata_log_that_cannot_be_synced_rejects_changes_until_a_restart() throws Exception {
     TestTopics topics = TestTopics.start(disk);
     disk.failWhen(
         call ->
@@ -214,7 +214,7 @@ class CombinedNodeTest {
   }
 
   @Test
-  void after_a_stop_changes_are_refused() throws Exception {
+  void after_a_shutdown_changes_are_rejected() throws Exception {
     TestTopics topics = TestTopics.start(disk);
     topics.close();
     assertThatThrownBy(() -> topics.create(NewTopic.named("orders")))

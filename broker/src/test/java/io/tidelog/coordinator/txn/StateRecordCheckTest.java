@@ -54,7 +54,7 @@ class StateRecordCheckTest {
   }
 
   @Test
-  void every_cut_is_told() {
+  void every_cut_is_reported() {
     for (int length = 0; length < key.length; length++) {
       assertThat(problem(offsets, Arrays.copyOf(key, length), value)).as("key").isPresent();
     }
@@ -64,13 +64,13 @@ class StateRecordCheckTest {
   }
 
   @Test
-  void bytes_at_the_end_are_told() {
+  void bytes_at_the_end_are_reported() {
     assertThat(problem(offsets, key, Arrays.copyOf(value, value.length + 1)))
         .contains("extra bytes follow its last field");
   }
 
   @Test
-  void what_is_of_another_topic_is_told() {
+  void what_is_of_another_topic_is_reported() {
     assertThat(problem(offsets, null, value)).contains("it has no key");
     assertThat(problem(transactions, key, value)).isPresent();
     assertThat(problem(offsets, new byte[] {0x7f, 0x7f}, value))

@@ -129,7 +129,7 @@ class TransactionEndTest {
   }
 
   @Test
-  void the_answer_has_the_epoch_to_go_on_with() {
+  void the_response_has_the_epoch_to_go_on_with() {
     assertThat(
             end(state(TransactionState.ONGOING, EPOCH), V2, EPOCH, TransactionResult.COMMIT)
                 .response())
@@ -171,7 +171,7 @@ class TransactionEndTest {
   }
 
   @Test
-  void another_producer_id_is_refused_before_the_epoch_is_looked_at() {
+  void another_producer_id_is_rejected_before_the_epoch_is_looked_at() {
     TransactionMetadata state = state(TransactionState.ONGOING, EPOCH);
     for (int epoch : new int[] {EPOCH, EPOCH - 1}) {
       assertThat(outcome(unused -> endAs(ID + 1, epoch, state)))

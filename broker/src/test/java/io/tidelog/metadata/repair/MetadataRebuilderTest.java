@@ -163,7 +163,7 @@ public class MetadataRebuilderTest extends WithDirectory {
   }
 
   @Test
-  void metadata_whose_folder_is_gone_begin_anew_too() throws IOException {
+  void metadata_whose_directory_is_gone_begin_again_too() throws IOException {
     try (TestTopics topics = TestTopics.start(disk)) {
       topics.create(NewTopic.named("invoices"));
     }

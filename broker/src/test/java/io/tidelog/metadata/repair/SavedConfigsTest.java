@@ -79,7 +79,7 @@ class SavedConfigsTest {
   }
 
   @Test
-  void a_folder_of_another_topic_or_of_none_is_told() throws IOException {
+  void a_directory_of_another_topic_or_of_none_is_reported() throws IOException {
     try (TestTopics topics = TestTopics.start(disk)) {
       topics.create(NewTopic.named("orders"));
     }
@@ -98,7 +98,7 @@ class SavedConfigsTest {
   }
 
   @Test
-  void a_node_id_that_the_metadata_do_not_know_is_told() throws IOException {
+  void a_node_id_that_the_metadata_do_not_know_is_reported() throws IOException {
     try (TestTopics topics = TestTopics.start(disk)) {
       topics.create(NewTopic.named("orders"));
     }
@@ -112,7 +112,7 @@ class SavedConfigsTest {
   }
 
   @Test
-  void a_folder_that_a_crash_kept_from_being_put_aside_is_no_stranger() throws IOException {
+  void a_directory_that_a_crash_kept_from_being_put_aside_is_no_stranger() throws IOException {
     TopicId id;
     try (TestTopics topics = TestTopics.start(disk)) {
       Topic gone = topics.create(NewTopic.named("gone"));
