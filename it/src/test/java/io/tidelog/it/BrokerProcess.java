@@ -1,5 +1,6 @@
 package io.tidelog.it;
 
+import io.tidelog.testkit.Sample;
 import java.io.BufferedReader;
 import java.io.IOException;
 import java.io.InputStreamReader;
@@ -50,6 +51,10 @@ public final class BrokerProcess implements AutoCloseable {
     List<String> command = new ArrayList<>();
     command.add(Path.of(System.getProperty("java.home"), "bin", "java").toString());
     command.addAll(options.jvm());
+    if (!Sample.isLongRun()) {
+      // The process ends before the optimizing compiler pays off.
+      command.add("-XX:TieredStopAtLevel=1");
+    }
     command.addAll(
         List.of(
             "-XX:+UseSerialGC",

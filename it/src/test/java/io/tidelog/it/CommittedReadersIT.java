@@ -2,6 +2,7 @@ package io.tidelog.it;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import io.tidelog.testkit.Sample;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Duration;
@@ -170,9 +171,11 @@ class CommittedReadersIT {
           assertThat(read(consumer, partition, from, end))
               .as("Java's consumer from %d with fetches of %s bytes", from, fetchBytes)
               .isEqualTo(expected);
+        }
+        for (int from : Sample.oneIn(5).variant(fetchBytes.length()).of((int) end + 1).toArray()) {
           assertThat(kcat(from, fetchBytes))
               .as("kcat from %d with fetches of %s bytes", from, fetchBytes)
-              .isEqualTo(expected);
+              .isEqualTo(committed.from(from));
         }
       }
     }

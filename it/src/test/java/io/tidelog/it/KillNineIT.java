@@ -2,8 +2,8 @@ package io.tidelog.it;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import java.io.IOException;
-import java.net.ServerSocket;
+import io.tidelog.testkit.Ports;
+import io.tidelog.testkit.Sample;
 import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.List;
@@ -27,16 +27,17 @@ import org.junit.jupiter.api.io.TempDir;
  * it.
  */
 class KillNineIT {
-  private static final int ROUNDS = 20;
+  private static final int ROUNDS = Sample.isLongRun() ? 20 : 5;
   private static final List<String> TOPICS = List.of("page-cache", "fsync");
 
   @TempDir Path directory;
 
   @Test
-  void every_acknowledged_record_is_there_once_and_in_order_after_twenty_kills() throws Exception {
+  void every_acknowledged_record_is_there_once_and_in_order_after_repeated_kills()
+      throws Exception {
     SplittableRandom random = new SplittableRandom(20);
     BrokerProcess.Options options =
-        BrokerProcess.Options.of(directory.resolve("data")).onPort(freePort());
+        BrokerProcess.Options.of(directory.resolve("data")).onPort(Ports.free());
     BrokerProcess broker = BrokerProcess.start(options);
     try {
       createTopics(broker.bootstrap());
@@ -62,7 +63,7 @@ class KillNineIT {
   @Test
   void what_was_deleted_stays_deleted() throws Exception {
     BrokerProcess.Options options =
-        BrokerProcess.Options.of(directory.resolve("data")).onPort(freePort());
+        BrokerProcess.Options.of(directory.resolve("data")).onPort(Ports.free());
     TopicPartition partition = new TopicPartition("page-cache", 0);
     BrokerProcess broker = BrokerProcess.start(options);
     try {
@@ -92,12 +93,6 @@ class KillNineIT {
         topics.add(new NewTopic(topic, 1, (short) 1).configs(Map.of("tidelog.durability", topic)));
       }
       admin.createTopics(topics).all().get();
-    }
-  }
-
-  private static int freePort() throws IOException {
-    try (ServerSocket socket = new ServerSocket(0)) {
-      return socket.getLocalPort();
     }
   }
 

@@ -34,12 +34,23 @@ class ArrowsTest {
           Set.of("log"),
           Set.of("recovery", "retention", "compaction"),
           Set.of("store", "explain", "verify"),
-          Set.of("repair", "protocol"),
-          Set.of("topic"),
+          Set.of("repair", "protocol", "config"),
+          Set.of("metadata", "net"),
+          Set.of("controller", "metadata.repair"),
+          Set.of("replica"),
           Set.of("coordinator"),
+          Set.of("coordinator.txn"),
+          Set.of("coordinator.group"),
+          Set.of("handler.common"),
+          Set.of(
+              "handler.produce",
+              "handler.fetch",
+              "handler.group",
+              "handler.txn",
+              "handler.config",
+              "handler.admin"),
           Set.of("handler"),
-          Set.of("net"),
-          Set.of("broker"),
+          Set.of("broker", "cli.decode"),
           Set.of("cli.client", "cli.dump", "cli.verify"),
           Set.of("cli.explain", "cli.repair"),
           Set.of("cli"));
@@ -161,10 +172,22 @@ class ArrowsTest {
   void only_the_coordinator_knows_kafkas_coordinators() {
     noClasses()
         .that()
-        .resideOutsideOfPackage("io.tidelog.coordinator..")
+        .resideOutsideOfPackages("io.tidelog.coordinator..", "io.tidelog.cli.decode..")
         .should()
         .dependOnClassesThat()
         .resideInAPackage("org.apache.kafka.coordinator..")
+        .check(classes);
+  }
+
+  @Test
+  void the_running_broker_does_not_use_the_repair_tools() {
+    noClasses()
+        .that()
+        .resideOutsideOfPackages(
+            "io.tidelog.metadata.repair..", "io.tidelog.repair..", "io.tidelog.cli..")
+        .should()
+        .dependOnClassesThat()
+        .resideInAnyPackage("io.tidelog.metadata.repair..", "io.tidelog.repair..")
         .check(classes);
   }
 
