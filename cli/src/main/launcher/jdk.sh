@@ -58,15 +58,15 @@ find_jdk() {
 }
 
 require_jdk() {
-  [ -n "$jdk" ] || give_up "$java can run Tidelog but not build it, for it is no JDK. $(how_to_install)"
+  [ -n "$jdk" ] || give_up "$java is a JRE; building Tidelog needs a JDK. $(how_to_install)"
 }
 
 jdk_is_missing() {
-  echo "Java $oldest_java or newer is needed (a JDK), and none was found in JAVA_HOME, on the PATH or in the usual places. $(how_to_install)"
+  echo "Java $oldest_java or newer is needed (a JDK), but none was found in JAVA_HOME, on the PATH or in the standard install directories. $(how_to_install)"
 }
 
 maven_is_missing() {
-  echo "Maven is needed to build Tidelog, and there is no mvn on the PATH. $(how_to_install)"
+  echo "Maven is needed to build Tidelog, but mvn is not on the PATH. $(how_to_install)"
 }
 
 # The command that installs both.

@@ -27,16 +27,25 @@ import picocli.CommandLine.Command;
 import picocli.CommandLine.Option;
 import picocli.CommandLine.ScopeType;
 
-/** All commands, as the command line has them. */
+/** The picocli model of all commands. It also generates docs/cli.md. */
 @Command(
     name = "tidelog",
     versionProvider = Version.class,
-    description = "Kafka's log: a broker for Kafka clients, and tools for its files.",
+    description = {"A broker for Kafka clients, and tools for its data files.", ""},
     synopsisSubcommandLabel = "COMMAND",
+    exitCodeListHeading = "%nExit codes:%n",
+    exitCodeList = {
+      "0:Success, or a requested shutdown.",
+      "1:Corruption was found, or an operation failed.",
+      "2:Invalid usage. Nothing was done.",
+      "3:A file could not be read, or a broker could not be reached or started."
+    },
     footer = {
       "",
-      "Exit codes: 0 done, 1 damage was found or something failed, 2 wrong usage, 3 a file or a"
-          + " broker could not be read, reached or started."
+      "Examples:",
+      "  tidelog serve --data data",
+      "  echo hello | tidelog produce greetings",
+      "  tidelog consume greetings --exit-at-end"
     })
 @SuppressWarnings("UnusedVariable") // picocli sets and reads the options
 final class Program {
@@ -46,13 +55,13 @@ final class Program {
       names = {"-h", "--help"},
       usageHelp = true,
       scope = ScopeType.INHERIT,
-      description = "Show this text and do nothing else.")
+      description = "Print this help and exit.")
   private boolean isHelpWanted;
 
   @Option(
       names = {"-V", "--version"},
       versionHelp = true,
-      description = "Show the version and do nothing else.")
+      description = "Print the version and exit.")
   private boolean isVersionWanted;
 
   private Program() {}

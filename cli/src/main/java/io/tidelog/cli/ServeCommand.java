@@ -12,8 +12,10 @@ import picocli.CommandLine.Option;
 @Command(
     name = "serve",
     description = {
-      "Run a broker until SIGTERM or SIGINT (Ctrl-C), which stop it cleanly. One line on standard"
-          + " output says when clients are served.",
+      "Run a broker in the foreground.",
+      "",
+      "It prints one line to standard output when it is ready. SIGTERM or SIGINT (Ctrl-C) shuts it"
+          + " down cleanly.",
       ""
     },
     footer = {

@@ -4,8 +4,8 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import io.tidelog.cli.terminal.ExitCode;
 import java.io.IOException;
-import java.io.InputStream;
-import java.nio.charset.StandardCharsets;
+import java.nio.file.Files;
+import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.List;
 import org.junit.jupiter.api.Test;
@@ -14,7 +14,8 @@ import org.junit.jupiter.params.provider.ValueSource;
 
 /**
  * What {@code --help} says, command by command, in {@code src/test/resources/help}. A change of a
- * command's options shows there, and is a change of the program's API.
+ * command's options shows there, and is a change of the program's API. Run with {@code
+ * -Dtidelog.docs.write=true} to update the files.
  */
 class HelpTest {
 
@@ -49,13 +50,11 @@ class HelpTest {
 
     assertThat(run.exitCode()).isEqualTo(ExitCode.OK);
     assertThat(run.err()).isEmpty();
-    assertThat(run.out()).isEqualTo(golden(command.replace(' ', '-') + ".txt"));
-  }
-
-  private static String golden(String name) throws IOException {
-    try (InputStream in = HelpTest.class.getResourceAsStream("/help/" + name)) {
-      return new String(in.readAllBytes(), StandardCharsets.UTF_8);
+    Path expected = Path.of("src/test/resources/help", command.replace(' ', '-') + ".txt");
+    if (Boolean.getBoolean("tidelog.docs.write")) {
+      Files.writeString(expected, run.out());
     }
+    assertThat(run.out()).isEqualTo(Files.readString(expected));
   }
 
   @Test

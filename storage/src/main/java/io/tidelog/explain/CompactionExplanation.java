@@ -145,12 +145,24 @@ public final class CompactionExplanation {
           " The dedupe buffer (%d bytes per cleaner thread) is full at offset %d, so the next pass ends there. Raise log.cleaner.dedupe.buffer.size to need fewer passes."
               .formatted(cleaner.keyBytes(), pass.nextDirtyOffset());
     }
-    if (pass.corruptRange().isPresent()) {
+    Optional<DamagedStretch> corrupt = pass.corruptRange();
+    if (corrupt.isPresent() && isLegacy(corrupt.get())) {
+      why +=
+          " %s has message format 0 or 1, which Tidelog does not compact; the counts omit those records."
+              .formatted(corrupt.get().file());
+      corrupt = Optional.empty();
+    } else if (corrupt.isPresent()) {
       why +=
           " The cleaner stops at a corrupt range and skips this partition until you run `tidelog repair`: %s."
-              .formatted(pass.corruptRange().get());
+              .formatted(corrupt.get());
     }
-    return new Answer(plan, notBefore(), pass.corruptRange(), isComplete, why, segments);
+    return new Answer(plan, notBefore(), corrupt, isComplete, why, segments);
+  }
+
+  private boolean isLegacy(DamagedStretch range) throws IOException {
+    return log.segments()
+        .get(log.floor(FileKind.baseOffset(range.file())))
+        .isLegacyAt(range.part().from());
   }
 
   private OfSegment uncleanable(int index) throws IOException {
@@ -168,8 +180,11 @@ public final class CompactionExplanation {
     LongSummaryStatistics horizons = count.horizonsMs();
     boolean hasHorizon = horizons.getCount() > 0;
     String why =
-        "The next pass removes %d of %s."
-            .formatted(count.removed(), Spoken.count(count.records(), "record"));
+        "%s %d of %s."
+            .formatted(
+                settings.compacts() ? "The next pass removes" : "Compaction would remove",
+                count.removed(),
+                Spoken.count(count.records(), "record"));
     if (hasHorizon) {
       why +=
           " A pass after %s (%s) removes the tombstones and markers that have a delete horizon."

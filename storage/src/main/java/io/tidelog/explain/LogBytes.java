@@ -10,6 +10,7 @@ import io.tidelog.record.RecordBatch;
 import io.tidelog.record.RecordFields;
 import io.tidelog.segment.BatchWalk;
 import io.tidelog.segment.CorruptLogException;
+import io.tidelog.segment.LegacyBatch;
 import io.tidelog.segment.LogPart;
 import io.tidelog.segment.SoundBatches;
 import java.io.IOException;
@@ -46,10 +47,30 @@ final class LogBytes {
         last = walk.end();
       }
     } catch (CorruptLogException damage) {
+      int legacyFrom = last;
+      for (LegacyBatch message = LegacyBatch.at(file, last, sizeBytes);
+          message != null;
+          message = LegacyBatch.at(file, last, sizeBytes)) {
+        if (position < last + message.sizeBytes()) {
+          return inLegacy(message, last);
+        }
+        last += message.sizeBytes();
+      }
+      if (last > legacyFrom) {
+        return meaning(last);
+      }
       int goesOnAt = SoundBatches.next(file, new LogPart(last + 1, sizeBytes, 0, LogPart.OPEN));
       return position < goesOnAt ? inDamage(damage, last, goesOnAt) : meaning(goesOnAt);
     }
     throw new CorruptLogException(file.path(), last, "the file was truncated while it was read");
+  }
+
+  private Meaning inLegacy(LegacyBatch message, int start) {
+    return Meaning.of(
+        "message at byte " + start,
+        new Field("message", start, message.sizeBytes(), "byte " + (position - start)),
+        "message format %d, last offset %d, CRC matches"
+            .formatted(message.magic(), message.offset()));
   }
 
   private Meaning inDamage(CorruptLogException damage, int from, int to) {

@@ -25,7 +25,7 @@ import java.util.OptionalInt;
  * @param place what is there
  * @param log the file that was searched, if one was
  * @param lookup how it was searched
- * @param record the record, if there is one
+ * @param record the record, if there is one and it has message format 2
  * @param leaderEpoch the epoch that the leader epoch checkpoint has for the offset
  * @param aborted the aborted transaction that it is part of
  * @param stable the log's last stable offset
@@ -131,7 +131,9 @@ public record OffsetExplanation(
   private static Contents contents(SegmentOnDisk segment, OffsetLookup lookup, long offset)
       throws IOException {
     if (lookup.damage().isPresent()) {
-      return Contents.damaged(lookup.damage().get());
+      return segment.hasLegacyRecord(offset)
+          ? Contents.without(Place.RECORD)
+          : Contents.damaged(lookup.damage().get());
     }
     if (lookup.batch().isEmpty() || lookup.batch().get().baseOffset() > offset) {
       return Contents.without(Place.GAP);

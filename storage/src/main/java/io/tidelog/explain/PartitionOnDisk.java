@@ -1,9 +1,10 @@
 package io.tidelog.explain;
 
-import io.tidelog.checkpoint.OffsetCheckpoint;
 import io.tidelog.checkpoint.TopicPartition;
 import io.tidelog.disk.Disk;
 import io.tidelog.disk.DiskFile;
+import io.tidelog.recovery.LogStartOffsetResolver;
+import io.tidelog.recovery.PartitionDirectory;
 import io.tidelog.segment.AbortedTransaction;
 import io.tidelog.segment.SegmentFiles;
 import io.tidelog.segment.TxnIndexWalk;
@@ -19,7 +20,7 @@ import java.util.List;
  *
  * @param disk where the files lie
  * @param partition which partition
- * @param directory its folder
+ * @param directory the partition directory
  * @param segments its segments, oldest first; at least one
  * @param start its log start offset
  */
@@ -41,23 +42,19 @@ public record PartitionOnDisk(
     if (!disk.isDirectory(directory)) {
       throw new NoSuchFileException(directory.toString(), null, "no such partition");
     }
-    List<SegmentOnDisk> segments = new ArrayList<>();
-    for (String name : disk.list(directory)) {
-      var base = SegmentFiles.baseOffset(name, SegmentFiles.LOG);
-      if (base.isPresent()) {
-        segments.add(SegmentOnDisk.at(disk, directory, base.getAsLong()));
-      }
-    }
-    if (segments.isEmpty()) {
+    PartitionDirectory files = PartitionDirectory.list(disk, directory);
+    if (files.logs().isEmpty()) {
       throw new NoSuchFileException(
           directory.resolve("*" + SegmentFiles.LOG).toString(), null, "no segment");
     }
-    long saved =
-        new OffsetCheckpoint(disk, dataDirectory, OffsetCheckpoint.Kind.LOG_START)
-            .read()
-            .getOrDefault(partition, 0L);
-    return new PartitionOnDisk(
-        disk, partition, directory, segments, Math.max(saved, segments.get(0).baseOffset()));
+    // The end is read before the sizes, so that it is never ahead of them while a broker appends.
+    long end = files.endOffset();
+    List<SegmentOnDisk> segments = new ArrayList<>();
+    for (long base : files.logs()) {
+      segments.add(new SegmentOnDisk(files, base, files.nextBase(base).orElse(end)));
+    }
+    long start = LogStartOffsetResolver.resolve(files, partition).start();
+    return new PartitionOnDisk(disk, partition, directory, segments, start);
   }
 
   /** The segment that is written to. */
@@ -67,7 +64,7 @@ public record PartitionOnDisk(
 
   /** The offset that the next record gets. */
   public long end() throws IOException {
-    return Math.max(start, active().nextOffset());
+    return Math.max(start, active().endOffset());
   }
 
   /** The aborted transactions that the segment with this offset and all later ones index. */

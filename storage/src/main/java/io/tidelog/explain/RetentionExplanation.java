@@ -126,7 +126,7 @@ public final class RetentionExplanation {
           .formatted(
               settings.retentionClock() == RetentionClock.APPEND
                   ? "tidelog.retention.clock is append"
-                  : "its records have no timestamps",
+                  : "it has no batch in message format 2 with a timestamp",
               when);
     }
     return "its newest record (offset %d, batch at byte %d) has timestamp %s"

@@ -8,9 +8,11 @@ import io.tidelog.record.RecordCursor;
 import io.tidelog.record.TimestampType;
 import io.tidelog.record.UnpackLimits;
 import io.tidelog.record.compress.KafkaCodecs;
+import io.tidelog.recovery.PartitionDirectory;
 import io.tidelog.segment.BatchWalk;
 import io.tidelog.segment.CorruptLogException;
 import io.tidelog.segment.DamagedStretch;
+import io.tidelog.segment.LegacyBatch;
 import io.tidelog.segment.LogPart;
 import io.tidelog.segment.SegmentFiles;
 import io.tidelog.segment.SoundWalk;
@@ -22,9 +24,9 @@ import java.util.function.Consumer;
 
 /** A segment as its files are, looked at without an index. For one thread. */
 public final class SegmentOnDisk implements TimedSegment {
-  private final Disk disk;
-  private final Path directory;
+  private final PartitionDirectory directory;
   private final long baseOffset;
+  private final long endOffset;
   private final int sizeBytes;
   private Headers headers;
 
@@ -38,25 +40,31 @@ public final class SegmentOnDisk implements TimedSegment {
    */
   public record Newest(long timestampMs, long offset, int position) {}
 
-  /**
-   * What the headers of the batches say.
-   *
-   * @param firstMs largest timestamp of the first batch
-   * @param newestAt where the batch with the largest timestamp starts, -1 if no batch has one
-   * @param nextOffset the offset after the last batch
-   */
-  private record Headers(long firstMs, long newestMs, int newestAt, long nextOffset) {}
+  /** The timestamps in the batch headers, and the position of the batch with the largest. */
+  private static final class Headers {
+    private boolean isEmpty = true;
+    private long firstMs = RecordBatch.NO_TIMESTAMP;
+    private long newestMs = RecordBatch.NO_TIMESTAMP;
+    private int newestAt = -1;
 
-  private SegmentOnDisk(Disk disk, Path directory, long baseOffset, int sizeBytes) {
-    this.disk = disk;
-    this.directory = directory;
-    this.baseOffset = baseOffset;
-    this.sizeBytes = sizeBytes;
+    void add(int position, RecordBatch header) {
+      if (isEmpty) {
+        firstMs = header.maxTimestamp();
+        isEmpty = false;
+      }
+      if (header.maxTimestamp() > newestMs) {
+        newestMs = header.maxTimestamp();
+        newestAt = position;
+      }
+    }
   }
 
-  static SegmentOnDisk at(Disk disk, Path directory, long baseOffset) throws IOException {
-    long bytes = disk.sizeBytes(SegmentFiles.path(directory, baseOffset, SegmentFiles.LOG));
-    return new SegmentOnDisk(disk, directory, baseOffset, (int) Math.min(bytes, Integer.MAX_VALUE));
+  SegmentOnDisk(PartitionDirectory directory, long baseOffset, long endOffset) throws IOException {
+    this.directory = directory;
+    this.baseOffset = baseOffset;
+    this.endOffset = endOffset;
+    long bytes = directory.disk().sizeBytes(directory.path(baseOffset, SegmentFiles.LOG));
+    this.sizeBytes = (int) Math.min(bytes, Integer.MAX_VALUE);
   }
 
   @Override
@@ -70,12 +78,12 @@ public final class SegmentOnDisk implements TimedSegment {
   }
 
   Disk disk() {
-    return disk;
+    return directory.disk();
   }
 
   @Override
   public long modifiedMs() throws IOException {
-    return disk.modifiedMs(path(SegmentFiles.LOG));
+    return disk().modifiedMs(path(SegmentFiles.LOG));
   }
 
   @Override
@@ -90,17 +98,32 @@ public final class SegmentOnDisk implements TimedSegment {
 
   /** One of its files. */
   public Path path(String suffix) {
-    return SegmentFiles.path(directory, baseOffset, suffix);
+    return directory.path(baseOffset, suffix);
   }
 
   /** Its log, open for reading. */
   DiskFile openLog() throws IOException {
-    return disk.openReadOnly(path(SegmentFiles.LOG));
+    return disk().openReadOnly(path(SegmentFiles.LOG));
   }
 
-  /** The offset after its last sound header. */
-  long nextOffset() throws IOException {
-    return headers().nextOffset;
+  /** The base offset of the next segment; for the active one, the offset after its last batch. */
+  long endOffset() {
+    return endOffset;
+  }
+
+  /** Whether a valid message in format 0 or 1 starts at a position. */
+  boolean isLegacyAt(int position) throws IOException {
+    try (DiskFile log = openLog()) {
+      return LegacyBatch.at(log, position, sizeBytes) != null;
+    }
+  }
+
+  /**
+   * Whether a valid range with messages in format 0 or 1 covers an offset. Reads the whole file.
+   */
+  boolean hasLegacyRecord(long offset) throws IOException {
+    return directory.scan(baseOffset).runs().stream()
+        .anyMatch(run -> run.isLegacy() && run.baseOffset() <= offset && offset < run.nextOffset());
   }
 
   /** The record that is the newest; empty if no record has a timestamp. */
@@ -138,32 +161,17 @@ public final class SegmentOnDisk implements TimedSegment {
 
   private Headers headers() throws IOException {
     if (headers == null) {
-      headers = readHeaders();
+      Headers read = new Headers();
+      directory.forEachHeader(
+          baseOffset,
+          (position, header) -> {
+            if (position + (long) header.sizeBytes() <= sizeBytes) {
+              read.add(position, header);
+            }
+          });
+      headers = read;
     }
     return headers;
-  }
-
-  private Headers readHeaders() throws IOException {
-    long firstMs = RecordBatch.NO_TIMESTAMP;
-    long newestMs = RecordBatch.NO_TIMESTAMP;
-    int newestAt = -1;
-    long next = baseOffset;
-    boolean isFirst = true;
-    try (DiskFile log = openLog()) {
-      SoundWalk walk = walk(log, stretch -> {});
-      while (walk.next()) {
-        if (isFirst) {
-          firstMs = walk.batch().maxTimestamp();
-          isFirst = false;
-        }
-        if (walk.batch().maxTimestamp() > newestMs) {
-          newestMs = walk.batch().maxTimestamp();
-          newestAt = walk.position();
-        }
-        next = walk.batch().nextOffset();
-      }
-      return new Headers(firstMs, newestMs, newestAt, next);
-    }
   }
 
   /**

@@ -7,8 +7,8 @@
  * <p>Start reading at: {@link io.tidelog.explain.PartitionOnDisk}, then {@link
  * io.tidelog.explain.RetentionExplanation}.
  *
- * <p>Uses: compaction, retention, log, segment, producer, checkpoint, record, record.compress,
- * disk.
+ * <p>Uses: compaction, retention, recovery, log, segment, producer, checkpoint, record,
+ * record.compress, disk.
  *
  * <p>Threads: one for each question.
  */

@@ -43,7 +43,17 @@ public final class Retention {
    */
   public static List<Verdict> choose(
       List<Segment> segments, LogView view, LogSettings settings, long nowMs) throws IOException {
-    Retention retention = new Retention(segments, view.offsets(), settings, nowMs);
+    return deletable(segments, view.offsets(), settings, nowMs);
+  }
+
+  /** Like {@link #choose}, for read-only descriptions of the segments. */
+  public static List<Verdict> deletable(
+      List<? extends TimedSegment> segments,
+      LogView.Offsets offsets,
+      LogSettings settings,
+      long nowMs)
+      throws IOException {
+    Retention retention = new Retention(segments, offsets, settings, nowMs);
     List<Verdict> condemned = new ArrayList<>();
     long excessBytes = retention.excessBytes();
     for (int i = 0; i < segments.size(); i++) {

@@ -186,8 +186,7 @@ class CompactionIsExplainedTest {
   void a_small_dedupe_buffer_limits_the_dry_run_as_it_limits_the_cleaner() throws IOException {
     Workspace.Limits fourKeys = new Workspace.Limits(120, 0.9, 4096);
     CleanerSettings cleaner =
-        new CleanerSettings(
-            CleanerSettings.Schedule.ON_REQUEST, 1, 120, 0.9, 8192, Double.MAX_VALUE, 15_000);
+        new CleanerSettings(CleanerSettings.Schedule.ON_REQUEST, 1, 120, 0.9, 8192, 100, 15_000);
     settings.put("segment.bytes", "200");
     lab = Lab.open(disk, DATA, clock, settings, cleaner);
     append("a:1", "a:2", "b:1", "c:1", "d:1", "e:1", "a:3", "b:2", "c:2", "e:2", "z:1");
@@ -200,9 +199,16 @@ class CompactionIsExplainedTest {
     assertThat(going(limited)).isEqualTo(1);
     assertThat(limited.isComplete()).isFalse();
     assertThat(limited.why()).contains("(120 bytes per cleaner thread) is full at offset 5");
+    int before = Lab.entries(lab.orders(), 4096).size();
+    // The throttled cleaner waits for the clock, so the test can stop it after its first pass.
     lab.compact();
-    assertThat(lab.events.stream().filter(event -> event.startsWith("COMPACTED")).findFirst())
-        .hasValueSatisfying(firstPass -> assertThat(firstPass).contains("offset 5"));
+    for (int i = 0;
+        i < 10_000 && lab.events.stream().noneMatch(e -> e.startsWith("COMPACTED"));
+        i++) {
+      clock.advanceMs(10);
+      lab.scheduler.runDue();
+    }
+    assertThat(before - Lab.entries(lab.orders(), 4096).size()).isEqualTo(1);
   }
 
   @Test

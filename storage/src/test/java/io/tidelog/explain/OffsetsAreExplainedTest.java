@@ -115,7 +115,7 @@ class OffsetsAreExplainedTest {
     assertThat(at(3).place()).isEqualTo(Place.DAMAGED);
     assertThat(at(3).damage().orElseThrow())
         .hasMessageContaining("batch length is 7")
-        .hasMessageContaining("the next good offset is 4");
+        .hasMessageContaining("the next valid offset is 4");
     assertThat(at(4).place()).isEqualTo(Place.RECORD);
     assertThat(at(7).place()).isEqualTo(Place.RECORD);
     assertThat(OpenTransactions.of(log())).extracting("producerId").containsExactly(8L);

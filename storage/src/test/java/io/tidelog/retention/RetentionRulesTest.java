@@ -50,7 +50,11 @@ class RetentionRulesTest {
     appendAged(0, -YEAR_MS, 0);
     lab.scheduler.advanceMs(10 * MINUTE_MS);
     assertThat(keptAfterRetention()).containsExactly(1L, 2L);
-    assertThat(lab.events).singleElement().asString().contains("orders-0").contains("TIME");
+    assertThat(lab.events)
+        .singleElement()
+        .asString()
+        .contains("orders-0")
+        .contains("because of retention.ms");
   }
 
   @Test
@@ -215,6 +219,6 @@ class RetentionRulesTest {
   }
 
   private List<Long> kept() throws IOException {
-    return lab.orders().segments().stream().map(segment -> segment.baseOffset()).toList();
+    return lab.orders().segmentInfos().stream().map(segment -> segment.baseOffset()).toList();
   }
 }

@@ -24,24 +24,23 @@ public final class BrokerOptions {
       names = "--bootstrap",
       paramLabel = "HOST:PORT",
       defaultValue = "127.0.0.1:9092",
-      description = "The broker; several with commas between (default: ${DEFAULT-VALUE}).")
+      description = "Comma-separated broker addresses (default: ${DEFAULT-VALUE}).")
   private String bootstrap;
 
   @Option(
       names = "--timeout",
       paramLabel = "SECONDS",
       defaultValue = "15",
-      description = "How long to wait for an answer (default: ${DEFAULT-VALUE}).")
+      description = "How long to wait for a response (default: ${DEFAULT-VALUE}).")
   private int timeoutSeconds;
 
   @Option(
       names = "--client",
       paramLabel = "NAME=VALUE",
-      description =
-          "A setting of Kafka's client, such as group.protocol=consumer. May be repeated.")
+      description = "A Kafka client config, such as group.protocol=consumer. Repeatable.")
   private Map<String, String> clientSettings = new LinkedHashMap<>();
 
-  /** How long to wait for an answer. */
+  /** How long to wait for a response. */
   public long timeoutMs() {
     return TimeUnit.SECONDS.toMillis(timeoutSeconds);
   }
@@ -89,7 +88,7 @@ public final class BrokerOptions {
       }
     }
     throw CommandException.unreachable(
-        "nothing listens at %s; start a broker with: tidelog serve, or name another with --bootstrap"
+        "cannot connect to %s; start a broker with `tidelog serve`, or pass another address with --bootstrap"
             .formatted(bootstrap));
   }
 
@@ -101,7 +100,7 @@ public final class BrokerOptions {
   public CommandException failure(String what, Throwable cause) {
     if (cause instanceof TimeoutException || cause instanceof DisconnectException) {
       return CommandException.unreachable(
-          "%s: no answer from %s within %d s (%s)"
+          "%s: no response from %s within %d s (%s)"
               .formatted(what, bootstrap, timeoutSeconds, cause.getMessage()));
     }
     return CommandException.failed(what + ": " + cause.getMessage());

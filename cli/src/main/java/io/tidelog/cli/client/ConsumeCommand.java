@@ -20,15 +20,18 @@ import picocli.CommandLine.Parameters;
 /** {@code tidelog consume}: shows records as lines. */
 @Command(
     name = "consume",
-    description = {
-      "Show the records of a topic as they come, one per line, until interrupted.",
-      ""
+    description = {"Print the records of a topic, one per line, until interrupted.", ""},
+    footer = {
+      "",
+      "Examples:",
+      "  tidelog consume orders --exit-at-end",
+      "  tidelog consume orders --group billing --format json"
     })
 public final class ConsumeCommand implements Callable<Integer> {
   private final Streams streams;
   private final StopRequest stop;
 
-  @Parameters(paramLabel = "TOPIC", description = "What to read.")
+  @Parameters(paramLabel = "TOPIC", description = "The topic to read.")
   private String topic;
 
   @Option(
@@ -36,27 +39,27 @@ public final class ConsumeCommand implements Callable<Integer> {
       paramLabel = "WHERE",
       defaultValue = "beginning",
       description = {
-        "beginning, end, an offset, or a time such as 2024-05-31T12:00:00 (default:"
-            + " ${DEFAULT-VALUE}). With --group it counts where the group has no offset yet, and is"
-            + " beginning or end."
+        "Where to start: beginning, end, an offset, or a time such as 2024-05-31T12:00:00 (default:"
+            + " ${DEFAULT-VALUE}). With --group only beginning and end are allowed, and they apply"
+            + " to partitions without a committed offset."
       })
   private String from;
 
   @Option(
       names = "--group",
       paramLabel = "NAME",
-      description = "Read as a member of this consumer group, which remembers how far it is.")
+      description = "Join this consumer group and commit offsets.")
   private String group;
 
   @Option(names = "--partition", paramLabel = "N", description = "Read this partition only.")
   private Integer partition;
 
-  @Option(names = "--count", paramLabel = "N", description = "Stop after so many records.")
+  @Option(names = "--count", paramLabel = "N", description = "Exit after N records.")
   private Long count;
 
   @Option(
       names = "--exit-at-end",
-      description = "Stop at the end that the topic has when reading begins.")
+      description = "Exit at the end offsets that the topic had when the command started.")
   private boolean exitAtEnd;
 
   @Option(
@@ -64,8 +67,8 @@ public final class ConsumeCommand implements Callable<Integer> {
       paramLabel = "FORMAT",
       defaultValue = "value",
       description = {
-        "value: the bytes of the value; key-value: key, separator and value; text or json: all that"
-            + " is known of the record (default: ${DEFAULT-VALUE})."
+        "value prints the value, key-value prints key and value, text and json print all fields"
+            + " (default: ${DEFAULT-VALUE})."
       })
   private String format;
 
@@ -73,14 +76,14 @@ public final class ConsumeCommand implements Callable<Integer> {
       names = "--key-separator",
       paramLabel = "TEXT",
       defaultValue = ":",
-      description = "Stands between key and value (default: '${DEFAULT-VALUE}').")
+      description = "The text between key and value (default: '${DEFAULT-VALUE}').")
   private String keySeparator;
 
   @Option(
       names = "--null",
       paramLabel = "TEXT",
       defaultValue = "",
-      description = "Shown for a null key or value (default: nothing).")
+      description = "The text printed for a null key or value (default: empty).")
   private String nullText;
 
   @Mixin private BrokerOptions broker;
@@ -121,12 +124,12 @@ public final class ConsumeCommand implements Callable<Integer> {
     }
     if (group != null && partition != null) {
       throw CommandException.usage(
-          "--partition and --group exclude each other: a group hands out partitions by itself");
+          "--partition cannot be used with --group: the group assigns the partitions");
     }
     if (group != null
         && start.kind() != StartingPoint.Kind.BEGINNING
         && start.kind() != StartingPoint.Kind.END) {
-      throw CommandException.usage("--from with --group is beginning or end");
+      throw CommandException.usage("with --group, --from must be beginning or end");
     }
     return start;
   }

@@ -25,9 +25,16 @@ import picocli.CommandLine.Parameters;
 @Command(
     name = "produce",
     description = {
-      "Send lines as records: each line, without its line feed and otherwise byte for byte, is the"
-          + " value of a record.",
+      "Send each input line as a record.",
+      "",
+      "The line feed is removed. All other bytes are sent unchanged.",
       ""
+    },
+    footer = {
+      "",
+      "Examples:",
+      "  echo hello | tidelog produce orders",
+      "  tidelog produce prices prices.txt --key-separator : --null NULL"
     })
 public final class ProduceCommand implements Callable<Integer> {
   static final int MAX_LINE_BYTES = 16 << 20;
@@ -37,29 +44,32 @@ public final class ProduceCommand implements Callable<Integer> {
 
   private final Streams streams;
 
-  @Parameters(index = "0", paramLabel = "TOPIC", description = "Where to send the records.")
+  @Parameters(index = "0", paramLabel = "TOPIC", description = "The topic to write to.")
   private String topic;
 
   @Parameters(
       index = "1..*",
       arity = "0..*",
       paramLabel = "FILE",
-      description = "Files with lines; - is standard input (default: -).")
+      description = "Input files; - is standard input (default: -).")
   private List<Path> files = List.of(STANDARD_INPUT);
 
   @Option(
       names = "--key-separator",
       paramLabel = "TEXT",
-      description = "A line is a key, this text, and a value; for example ':'.")
+      description = "Split each line into key and value at the first occurrence of this text.")
   private String keySeparator;
 
-  @Option(names = "--null", paramLabel = "TEXT", description = "This key or value is sent as null.")
+  @Option(
+      names = "--null",
+      paramLabel = "TEXT",
+      description = "Send a key or value that equals this text as null.")
   private String nullText;
 
   @Option(
       names = "--partition",
       paramLabel = "N",
-      description = "Send to this partition (default: by key, or spread over all).")
+      description = "Send to this partition (default: chosen by Kafka's partitioner).")
   private Integer partition;
 
   @Option(
@@ -73,7 +83,7 @@ public final class ProduceCommand implements Callable<Integer> {
       names = "--acks",
       paramLabel = "0|1|all",
       defaultValue = "all",
-      description = "What counts as sent (default: ${DEFAULT-VALUE}).")
+      description = "The acknowledgements to wait for (default: ${DEFAULT-VALUE}).")
   private String acks;
 
   @Mixin private BrokerOptions broker;
@@ -158,7 +168,7 @@ public final class ProduceCommand implements Callable<Integer> {
   private static CommandException unreadable(Path file, IOException e) {
     return CommandException.unreachable(
         e instanceof NoSuchFileException
-            ? file + " does not exist or may not be read"
+            ? file + " does not exist or is not readable"
             : file + " cannot be read: " + e.getMessage());
   }
 }

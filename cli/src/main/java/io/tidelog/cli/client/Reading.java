@@ -89,8 +89,9 @@ final class Reading {
     if (wanted.isEmpty()) {
       throw CommandException.failed(
           partition == null
-              ? "there is no topic " + topic
-              : "%s has no partition %d; it has %d".formatted(topic, partition, known.size()));
+              ? "topic " + topic + " does not exist"
+              : "%s has no partition %d; its partition count is %d"
+                  .formatted(topic, partition, known.size()));
     }
     return wanted;
   }
@@ -102,7 +103,8 @@ final class Reading {
       long next = ends.get(partition);
       if (offset < first || offset > next) {
         throw CommandException.failed(
-            "%s has offsets %d to %d, not %d".formatted(partition, first, next, offset));
+            "offset %d is out of range: %s has log start offset %d and log end offset %d"
+                .formatted(offset, partition, first, next));
       }
       consumer.seek(partition, offset);
     }
@@ -152,8 +154,9 @@ final class Reading {
         progress.at(count - left);
         if (!records.isEmpty()) {
           quietSince = System.nanoTime();
-        } else if (atEnd == AtEnd.STOP) {
-          requireAnswer(quietSince);
+        } else if (atEnd == AtEnd.STOP && isOverdue(quietSince)) {
+          warnOfMissingTail();
+          return;
         }
         if (streams.out().checkError()) {
           return;
@@ -165,7 +168,7 @@ final class Reading {
     } catch (InterruptException e) {
       throw e;
     } catch (KafkaException e) {
-      throw broker.failure("the topic could not be read on", e);
+      throw broker.failure("the topic could not be read", e);
     }
   }
 
@@ -197,12 +200,30 @@ final class Reading {
             .allMatch(p -> consumer.position(p) >= ends.getOrDefault(p, Long.MAX_VALUE));
   }
 
-  private void requireAnswer(long quietSinceNs) {
-    long quietMs = TimeUnit.NANOSECONDS.toMillis(System.nanoTime() - quietSinceNs);
-    if (quietMs > broker.timeoutMs()) {
+  private boolean isOverdue(long quietSinceNs) {
+    return TimeUnit.NANOSECONDS.toMillis(System.nanoTime() - quietSinceNs) > broker.timeoutMs();
+  }
+
+  /**
+   * If the last records of a log are lost, fetches stay empty below the end offset. A broker that
+   * still responds to ListOffsets is in that state; for any other the request times out.
+   */
+  private void warnOfMissingTail() {
+    if (!hasPartitions) {
       throw CommandException.unreachable(
-          "the broker has sent nothing for %d s, though the end is not reached"
-              .formatted(TimeUnit.MILLISECONDS.toSeconds(quietMs)));
+          "the group assigned no partitions within %d s"
+              .formatted(TimeUnit.MILLISECONDS.toSeconds(broker.timeoutMs())));
+    }
+    for (TopicPartition partition : consumer.endOffsets(consumer.assignment()).keySet()) {
+      long position = consumer.position(partition);
+      long end = ends.getOrDefault(partition, position);
+      if (position < end) {
+        streams
+            .err()
+            .println(
+                "tidelog consume: the broker returned no records for offsets %d to %d of %s; they may be lost. Run `tidelog verify`."
+                    .formatted(position, end - 1, partition));
+      }
     }
   }
 }

@@ -86,7 +86,7 @@ final class Sending implements AutoCloseable {
     if (failed != null) {
       producer.flush();
       throw broker.failure(
-          "%s could not be sent to %s (%,d records were)"
+          "%s could not be sent to %s (records sent: %,d)"
               .formatted(failed.place(), topic, acknowledged()),
           failed.cause());
     }

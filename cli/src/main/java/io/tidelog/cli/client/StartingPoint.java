@@ -52,7 +52,7 @@ record StartingPoint(Kind kind, long number) {
       throw new IllegalArgumentException(
           "\""
               + text
-              + "\" is neither beginning, end, an offset nor a time such as 2024-05-31,"
+              + "\" is invalid, expected beginning, end, an offset, or a time such as 2024-05-31,"
               + " 2024-05-31T12:00:00 or 2024-05-31T12:00:00Z",
           notATime);
     }

@@ -6,5 +6,6 @@ import picocli.CommandLine.Command;
 @Command(
     name = "topics",
     synopsisSubcommandLabel = "COMMAND",
-    description = "List, create, describe or delete topics.")
+    description = {"List, create, describe or delete topics.", ""},
+    footer = {"", "Example:", "  tidelog topics create orders --partitions 3"})
 public final class TopicsCommand {}

@@ -15,7 +15,14 @@ import picocli.CommandLine.Option;
 import picocli.CommandLine.Parameters;
 
 /** {@code tidelog topics create}. */
-@Command(name = "create", description = "Create a topic. When this returns, it can be used.")
+@Command(
+    name = "create",
+    description = {"Create a topic and wait until it is ready.", ""},
+    footer = {
+      "",
+      "Example:",
+      "  tidelog topics create prices --partitions 3 --config cleanup.policy=compact"
+    })
 public final class TopicsCreateCommand implements Callable<Integer> {
   private final Streams streams;
 
@@ -25,13 +32,13 @@ public final class TopicsCreateCommand implements Callable<Integer> {
   @Option(
       names = "--partitions",
       paramLabel = "N",
-      description = "How many partitions (default: the broker's num.partitions).")
+      description = "The number of partitions (default: the broker's num.partitions).")
   private Integer partitions;
 
   @Option(
       names = "--config",
       paramLabel = "NAME=VALUE",
-      description = "A setting of the topic, such as retention.ms=3600000. May be repeated.")
+      description = "A topic config, such as retention.ms=3600000. Repeatable.")
   private Map<String, String> settings = new LinkedHashMap<>();
 
   @Mixin private BrokerOptions broker;

@@ -9,7 +9,10 @@ import picocli.CommandLine.Mixin;
 import picocli.CommandLine.Parameters;
 
 /** {@code tidelog topics delete}. */
-@Command(name = "delete", description = "Delete topics with all their records.")
+@Command(
+    name = "delete",
+    description = {"Delete topics and all their records.", ""},
+    footer = {"", "Example:", "  tidelog topics delete orders prices"})
 public final class TopicsDeleteCommand implements Callable<Integer> {
   private final Streams streams;
 

@@ -30,7 +30,8 @@ import picocli.CommandLine.Parameters;
 /** {@code tidelog topics describe}. */
 @Command(
     name = "describe",
-    description = "Show partitions, their first and next offsets, and the settings that were made.")
+    description = {"Print the partitions, offsets and non-default configs of topics.", ""},
+    footer = {"", "Example:", "  tidelog topics describe orders"})
 public final class TopicsDescribeCommand implements Callable<Integer> {
   private static final String WHAT = "topics could not be described";
 
@@ -39,7 +40,7 @@ public final class TopicsDescribeCommand implements Callable<Integer> {
   @Parameters(arity = "0..*", paramLabel = "NAME", description = "The topics (default: all).")
   private List<String> names;
 
-  @Option(names = "--json", description = "One JSON object per line.")
+  @Option(names = "--json", description = "Print one JSON object per line.")
   private boolean json;
 
   @Mixin private BrokerOptions broker;

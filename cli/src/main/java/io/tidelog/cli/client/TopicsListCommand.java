@@ -15,14 +15,17 @@ import picocli.CommandLine.Mixin;
 import picocli.CommandLine.Option;
 
 /** {@code tidelog topics list}. */
-@Command(name = "list", description = "Show the names of all topics, one per line.")
+@Command(
+    name = "list",
+    description = {"Print the topic names, one per line.", ""},
+    footer = {"", "Example:", "  tidelog topics list --internal"})
 public final class TopicsListCommand implements Callable<Integer> {
   private final Streams streams;
 
-  @Option(names = "--internal", description = "Also those that the broker keeps for itself.")
+  @Option(names = "--internal", description = "Include internal topics such as __consumer_offsets.")
   private boolean internal;
 
-  @Option(names = "--json", description = "One JSON object per line.")
+  @Option(names = "--json", description = "Print one JSON object per line.")
   private boolean json;
 
   @Mixin private BrokerOptions broker;

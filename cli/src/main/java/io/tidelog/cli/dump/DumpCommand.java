@@ -1,6 +1,8 @@
 package io.tidelog.cli.dump;
 
 import io.tidelog.checkpoint.MalformedFileException;
+import io.tidelog.checkpoint.PartitionFolder;
+import io.tidelog.cli.decode.InternalRecords;
 import io.tidelog.cli.terminal.CommandException;
 import io.tidelog.cli.terminal.ExitCode;
 import io.tidelog.cli.terminal.JsonRows;
@@ -9,9 +11,9 @@ import io.tidelog.cli.terminal.Row;
 import io.tidelog.cli.terminal.Streams;
 import io.tidelog.cli.terminal.TextRows;
 import io.tidelog.disk.Disk;
+import io.tidelog.explain.FileKind;
 import io.tidelog.producer.CorruptSnapshotException;
 import io.tidelog.segment.CorruptLogException;
-import io.tidelog.segment.SegmentFiles;
 import java.io.IOException;
 import java.nio.file.AccessDeniedException;
 import java.nio.file.NoSuchFileException;
@@ -27,29 +29,54 @@ import picocli.CommandLine.Parameters;
 @Command(
     name = "dump",
     description = {
-      "Show what files of a Tidelog or Kafka data directory hold. Nothing is changed, and no broker"
-          + " is needed.",
+      "Print the contents of files in a Tidelog or Kafka data directory.",
       "",
-      "The name of a file says what it is. Of a partition: .log, .index, .timeindex, .txnindex,",
-      ".snapshot (also with .deleted, .cut or the like after it), leader-epoch-checkpoint and",
-      "partition.metadata. Of a data directory: the offset checkpoints, meta.properties and",
-      ".kafka_cleanshutdown. Of the metadata log: its .checkpoint files too.",
+      "Needs no broker and changes nothing. The file name determines the format: .log, .index,"
+          + " .timeindex, .txnindex, .snapshot and .checkpoint files (also with a suffix such as"
+          + " .deleted or .cut), the offset and leader epoch checkpoints, partition.metadata,"
+          + " meta.properties and .kafka_cleanshutdown.",
       "",
-      "Damage is shown where it stands, and makes the exit code 1.",
+      "Records of __cluster_metadata, __consumer_offsets, __transaction_state and"
+          + " __share_group_state are decoded. On a terminal their raw bytes are omitted.",
+      "",
+      "Corruption is reported at its position, and the exit code is 1.",
       ""
+    },
+    footer = {
+      "",
+      "Examples:",
+      "  tidelog dump data/orders-0/00000000000000000000.log",
+      "  tidelog dump --json data/__consumer_offsets-*/*.log"
     })
 public final class DumpCommand implements Callable<Integer> {
+  private static final List<String> INTERNAL_TOPICS =
+      List.of(
+          InternalRecords.METADATA,
+          InternalRecords.OFFSETS,
+          InternalRecords.TRANSACTIONS,
+          InternalRecords.SHARE_STATE);
+
   private final Disk disk;
   private final Streams streams;
 
-  @Parameters(arity = "1..*", paramLabel = "FILE", description = "Files to show, in this order.")
+  @Parameters(
+      arity = "1..*",
+      paramLabel = "FILE",
+      description = "The files to print, in this order.")
   private List<Path> files;
 
-  @Option(names = "--json", description = "One JSON object per line.")
+  @Option(names = "--json", description = "Print one JSON object per line.")
   private boolean json;
 
-  @Option(names = "--batches", description = "Of a log show the batches only, not their records.")
+  @Option(names = "--batches", description = "Print only batch headers, not records.")
   private boolean batchesOnly;
+
+  @Option(
+      names = "--decode-as",
+      paramLabel = "TOPIC",
+      description =
+          "Decode segments as this internal topic (default: the topic in the directory name).")
+  private String decodeAs;
 
   public DumpCommand(Disk disk, Streams streams) {
     this.disk = disk;
@@ -58,6 +85,11 @@ public final class DumpCommand implements Callable<Integer> {
 
   @Override
   public Integer call() {
+    if (decodeAs != null && !INTERNAL_TOPICS.contains(decodeAs)) {
+      throw CommandException.usage(
+          "--decode-as is \"%s\", expected one of %s"
+              .formatted(decodeAs, String.join(", ", INTERNAL_TOPICS)));
+    }
     for (Path file : files) {
       requireShowable(file);
     }
@@ -71,14 +103,14 @@ public final class DumpCommand implements Callable<Integer> {
   private void requireShowable(Path file) {
     if (disk.isDirectory(file)) {
       throw CommandException.usage(
-          file + " is a directory; name the files in it, such as " + file.resolve("*.log"));
+          file + " is a directory; pass the files in it, for example " + file.resolve("*.log"));
     }
     if (!disk.exists(file)) {
       throw CommandException.unreachable(file + " does not exist");
     }
-    if (SegmentName.of(file).isEmpty() && SideFileDump.of(disk, withParent(file)).isEmpty()) {
+    if (dumpOf(file, Progress.of(streams, "bytes")) == null) {
       throw CommandException.usage(
-          file + " has no name that says what it is; see tidelog dump --help for those that do");
+          file + ": unknown file type; `tidelog dump --help` lists the supported file names");
     }
   }
 
@@ -94,26 +126,40 @@ public final class DumpCommand implements Callable<Integer> {
     streams.out().flush();
   }
 
+  /** Null if the name matches no known format. */
   private FileDump dumpOf(Path file, Progress progress) {
-    Optional<SegmentName> name = SegmentName.of(file);
-    return name.isPresent()
-        ? segmentDump(file, name.get(), progress)
-        : SideFileDump.of(disk, withParent(file)).orElseThrow();
+    long baseOffset = FileKind.baseOffset(file);
+    return switch (FileKind.of(file)) {
+      case LOG -> new LogDump(disk, file, detail(), internalTopic(file), progress);
+      case METADATA_SNAPSHOT ->
+          new LogDump(disk, file, detail(), InternalRecords.METADATA, progress);
+      case OFFSET_INDEX -> new IndexDump(disk, file, baseOffset, IndexDump.Kind.OFFSETS);
+      case TIME_INDEX -> new IndexDump(disk, file, baseOffset, IndexDump.Kind.TIMES);
+      case PRODUCER_SNAPSHOT -> ProducerDump.ofSnapshot(disk, file);
+      case TXN_INDEX -> ProducerDump.ofTxnIndex(disk, file);
+      default -> SideFileDump.of(disk, withParent(file)).orElse(null);
+    };
   }
 
-  private FileDump segmentDump(Path file, SegmentName name, Progress progress) {
-    return switch (name.suffix()) {
-      case SegmentFiles.LOG, SegmentName.METADATA_SNAPSHOT ->
-          new LogDump(
-              disk, file, batchesOnly ? LogDump.Detail.BATCHES : LogDump.Detail.RECORDS, progress);
-      case SegmentFiles.OFFSET_INDEX ->
-          new IndexDump(disk, file, name.baseOffset(), IndexDump.Kind.OFFSETS);
-      case SegmentFiles.TIME_INDEX ->
-          new IndexDump(disk, file, name.baseOffset(), IndexDump.Kind.TIMES);
-      case SegmentFiles.SNAPSHOT -> ProducerDump.ofSnapshot(disk, file);
-      case SegmentFiles.TXN_INDEX -> ProducerDump.ofTxnIndex(disk, file);
-      default -> throw new IllegalStateException("no dump of " + name.suffix());
-    };
+  private LogDump.Detail detail() {
+    if (batchesOnly) {
+      return LogDump.Detail.BATCHES;
+    }
+    return streams.isOutTerminal() && !json
+        ? LogDump.Detail.READABLE_RECORDS
+        : LogDump.Detail.RECORDS;
+  }
+
+  /** The internal topic that a segment belongs to, by its directory; null for any other topic. */
+  private String internalTopic(Path segment) {
+    if (decodeAs != null) {
+      return decodeAs;
+    }
+    return Optional.ofNullable(segment.toAbsolutePath().normalize().getParent().getFileName())
+        .flatMap(directory -> PartitionFolder.parse(directory.toString()))
+        .map(directory -> directory.partition().topic())
+        .filter(INTERNAL_TOPICS::contains)
+        .orElse(null);
   }
 
   private long sizeBytes(Path file) {
@@ -131,11 +177,11 @@ public final class DumpCommand implements Callable<Integer> {
 
   private static CommandException unreadable(Path file, IOException e) {
     if (e instanceof NoSuchFileException) {
-      return CommandException.unreachable(file + " does not exist any more");
+      return CommandException.unreachable(file + " no longer exists");
     }
     if (e instanceof AccessDeniedException) {
       return CommandException.unreachable(
-          file + " may not be read by this user; run this as the user that owns it");
+          file + ": permission denied; run the command as the user who owns the file");
     }
     return CommandException.unreachable(file + " cannot be read: " + e.getMessage());
   }

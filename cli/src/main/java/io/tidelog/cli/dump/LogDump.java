@@ -1,5 +1,7 @@
 package io.tidelog.cli.dump;
 
+import io.tidelog.cli.decode.InternalRecords;
+import io.tidelog.cli.decode.LegacyRecords;
 import io.tidelog.cli.terminal.Progress;
 import io.tidelog.cli.terminal.Row;
 import io.tidelog.cli.terminal.Rows;
@@ -17,35 +19,47 @@ import io.tidelog.record.UnpackLimits;
 import io.tidelog.record.compress.KafkaCodecs;
 import io.tidelog.segment.BatchWalk;
 import io.tidelog.segment.CorruptLogException;
+import io.tidelog.segment.LegacyBatch;
+import io.tidelog.segment.LogPart;
+import io.tidelog.segment.SoundBatches;
 import java.io.IOException;
+import java.nio.ByteBuffer;
 import java.nio.file.Path;
 import java.time.Instant;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Locale;
+import java.util.Set;
 
 /**
- * The batches of a {@code .log} and their records. A batch whose bytes do not match its CRC, or
- * whose records are malformed, is reported and passed over, for its length still says where the
- * next one starts; a header that cannot be one ends the walk.
+ * Dumps the batches and records of a segment or a metadata snapshot. A batch with a wrong CRC or a
+ * malformed record is reported and skipped, because its length still locates the next one. An
+ * invalid header ends the dump.
  */
 final class LogDump implements FileDump {
 
   /** How much is shown. */
   enum Detail {
     BATCHES,
-    RECORDS
+    RECORDS,
+    /** Records, without the raw key and value of those that are decoded. */
+    READABLE_RECORDS
   }
 
   private final Disk disk;
   private final Path file;
   private final Detail detail;
+  private final String internalTopic;
   private final Progress progress;
 
-  LogDump(Disk disk, Path file, Detail detail, Progress progress) {
+  /**
+   * @param internalTopic the topic whose schemas decode the records; null for an ordinary topic
+   */
+  LogDump(Disk disk, Path file, Detail detail, String internalTopic, Progress progress) {
     this.disk = disk;
     this.file = file;
     this.detail = detail;
+    this.internalTopic = internalTopic;
     this.progress = progress;
   }
 
@@ -56,14 +70,81 @@ final class LogDump implements FileDump {
       int sizeBytes = (int) Math.min(log.sizeBytes(), Integer.MAX_VALUE);
       RecordCursor records = new RecordCursor(codecs);
       BatchWalk walk = BatchWalk.scan(log, 0, sizeBytes);
-      while (walk.next()) {
-        int end = walk.end();
+      int end = 0;
+      while (end < sizeBytes) {
+        try {
+          walk.next();
+        } catch (CorruptLogException notFormat2) {
+          int afterLegacy = showLegacy(log, end, sizeBytes, rows);
+          if (afterLegacy == end) {
+            throw notFormat2;
+          }
+          end = afterLegacy;
+          walk = BatchWalk.scan(log, end, sizeBytes);
+          continue;
+        }
+        end = walk.end();
         rows.row(batchRow(walk));
         if (!isShown(walk, records, rows)) {
           walk = BatchWalk.scan(log, end, sizeBytes);
         }
         progress.at(end, sizeBytes);
       }
+    }
+  }
+
+  /** Shows the messages in format 0 or 1 that start at a position; returns where they end. */
+  private int showLegacy(DiskFile log, int from, int sizeBytes, Findings rows) throws IOException {
+    int at = from;
+    while (at < sizeBytes) {
+      LegacyBatch message = LegacyBatch.at(log, at, sizeBytes);
+      if (message != null) {
+        showLegacy(log, at, message, rows);
+        at += message.sizeBytes();
+        progress.at(at, sizeBytes);
+        continue;
+      }
+      int next = at == from && from > 0 ? sizeBytes : nextLegacy(log, at, sizeBytes);
+      if (next == sizeBytes) {
+        break;
+      }
+      rows.damage(file, "%s at byte %d: no valid message up to byte %d".formatted(file, at, next));
+      at = next;
+    }
+    return at;
+  }
+
+  /** The next valid legacy message before any format 2 batch; the end of the file if none. */
+  private static int nextLegacy(DiskFile log, int at, int sizeBytes) throws IOException {
+    int format2 = SoundBatches.next(log, new LogPart(at, sizeBytes, 0, LogPart.OPEN));
+    int next = LegacyBatch.next(log, new LogPart(at, format2, 0, LogPart.OPEN));
+    return next < format2 ? next : sizeBytes;
+  }
+
+  private void showLegacy(DiskFile log, int position, LegacyBatch message, Findings rows)
+      throws IOException {
+    ByteBuffer bytes = ByteBuffer.allocate(message.sizeBytes());
+    log.read(bytes, position);
+    LegacyRecords contents;
+    try {
+      contents = LegacyRecords.parse(bytes.flip());
+    } catch (IllegalArgumentException malformed) {
+      rows.damage(file, "%s at byte %d: %s".formatted(file, position, malformed.getMessage()));
+      return;
+    }
+    List<LegacyRecords.Entry> entries = contents.entries();
+    rows.row(
+        Row.of("batch")
+            .with("position", position)
+            .with("bytes", message.sizeBytes())
+            .with("baseOffset", entries.isEmpty() ? message.offset() : entries.get(0).offset())
+            .with("lastOffset", message.offset())
+            .with("records", entries.size())
+            .with("magic", message.magic())
+            .with("compression", contents.compression())
+            .with("timestampType", contents.timestampType()));
+    if (detail != Detail.BATCHES) {
+      entries.forEach(entry -> rows.row(withData(entry.row(), entry.key(), entry.value())));
     }
   }
 
@@ -123,7 +204,7 @@ final class LogDump implements FileDump {
     return batch.timestampType() == TimestampType.CREATE_TIME ? "CreateTime" : "LogAppendTime";
   }
 
-  private static void showRecords(RecordBatch batch, RecordCursor records, Rows rows) {
+  private void showRecords(RecordBatch batch, RecordCursor records, Rows rows) {
     records.open(batch, UnpackLimits.DEFAULT);
     while (records.next()) {
       Row row =
@@ -133,7 +214,7 @@ final class LogDump implements FileDump {
       if (batch.isControl()) {
         addControl(row, records);
       } else {
-        row.with("key", records.key()).with("value", records.value());
+        withData(row, records.key(), records.value());
       }
       if (records.headerCount() > 0) {
         row.with("headers", headers(records.headers()));
@@ -142,13 +223,30 @@ final class LogDump implements FileDump {
     }
   }
 
-  private static void addControl(Row row, RecordCursor record) {
+  private Row withData(Row row, ByteBuffer key, ByteBuffer value) {
+    row.with("key", key).with("value", value);
+    if (internalTopic != null && InternalRecords.addData(row, internalTopic, key, value)) {
+      hideRawBytes(row);
+    }
+    return row;
+  }
+
+  private void hideRawBytes(Row decoded) {
+    if (detail == Detail.READABLE_RECORDS) {
+      decoded.fields().keySet().removeAll(Set.of("key", "value"));
+    }
+  }
+
+  private void addControl(Row row, RecordCursor record) {
     ControlType type = ControlType.ofKey(record.key());
     row.with("control", type.name());
     if (type == ControlType.ABORT || type == ControlType.COMMIT) {
       row.with("coordinatorEpoch", EndTransaction.ofValue(record.value()).coordinatorEpoch());
     } else {
       row.with("key", record.key()).with("value", record.value());
+      if (InternalRecords.addControl(row, type, record.value())) {
+        hideRawBytes(row);
+      }
     }
   }
 

@@ -3,6 +3,8 @@ package io.tidelog.cli.dump;
 import io.tidelog.checkpoint.CleanShutdownMarker;
 import io.tidelog.checkpoint.EpochEntry;
 import io.tidelog.checkpoint.LeaderEpochCheckpoint;
+import io.tidelog.checkpoint.LostOffsets;
+import io.tidelog.checkpoint.LostRange;
 import io.tidelog.checkpoint.MetaProperties;
 import io.tidelog.checkpoint.OffsetCheckpoint;
 import io.tidelog.checkpoint.PartitionMetadata;
@@ -26,6 +28,7 @@ final class SideFileDump {
     String name = file.getFileName().toString();
     return switch (name) {
       case LeaderEpochCheckpoint.FILE_NAME -> Optional.of(rows -> epochs(disk, directory, rows));
+      case LostOffsets.FILE_NAME -> Optional.of(rows -> lost(disk, directory, rows));
       case PartitionMetadata.FILE_NAME -> Optional.of(rows -> topicId(disk, directory, rows));
       case MetaProperties.FILE_NAME -> Optional.of(rows -> owner(disk, directory, rows));
       case CleanShutdownMarker.FILE_NAME -> Optional.of(rows -> cleanStop(disk, directory, rows));
@@ -56,12 +59,26 @@ final class SideFileDump {
     }
   }
 
+  private static void lost(Disk disk, Path directory, Rows rows) throws IOException {
+    for (LostRange range : new LostOffsets(disk, directory).read()) {
+      rows.row(
+          Row.of("lost").with("firstOffset", range.start()).with("lastOffset", range.end() - 1));
+    }
+  }
+
   private static void topicId(Disk disk, Path directory, Rows rows) throws IOException {
     Optional<TopicId> id = new PartitionMetadata(disk, directory).read();
     id.ifPresent(found -> rows.row(Row.of("topic").with("topicId", found.toString())));
   }
 
   private static void owner(Disk disk, Path directory, Rows rows) throws IOException {
+    var zooKeeper = MetaProperties.readZooKeeperIdentity(disk, directory);
+    if (zooKeeper.isPresent()) {
+      Row row = Row.of("owner");
+      zooKeeper.get().clusterId().ifPresent(id -> row.with("clusterId", id));
+      rows.row(row.with("nodeId", zooKeeper.get().brokerId()).with("zooKeeper", true));
+      return;
+    }
     Optional<MetaProperties> owner = MetaProperties.read(disk, directory);
     owner.ifPresent(
         found -> {

@@ -1,10 +1,11 @@
 /**
- * Job: shows what the files of a data directory hold, sound or not, without a broker.
+ * Job: prints the contents of the files in a data directory, valid or corrupt, without a broker.
  *
  * <p>Start reading at: {@link io.tidelog.cli.dump.DumpCommand}, then {@link
  * io.tidelog.cli.dump.LogDump}.
  *
- * <p>Uses: cli.terminal, segment, producer, checkpoint, record, record.compress, disk, picocli.
+ * <p>Uses: cli.decode, cli.terminal, explain, segment, producer, checkpoint, record,
+ * record.compress, disk, picocli.
  *
  * <p>Threads: one.
  */

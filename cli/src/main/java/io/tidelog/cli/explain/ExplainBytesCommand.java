@@ -7,6 +7,7 @@ import io.tidelog.cli.terminal.Streams;
 import io.tidelog.disk.Disk;
 import io.tidelog.explain.ByteExplanation;
 import java.io.IOException;
+import java.io.PrintStream;
 import java.nio.file.Path;
 import java.util.concurrent.Callable;
 import picocli.CommandLine.Command;
@@ -16,8 +17,8 @@ import picocli.CommandLine.Parameters;
 /** {@code tidelog explain bytes}. */
 @Command(
     name = "bytes",
-    description =
-        "Say what a byte of a file means: which field of which record, index entry or line it is in.")
+    description = {"Show which field of a batch, index entry or line a byte belongs to.", ""},
+    footer = {"", "Example:", "  tidelog explain bytes data/orders-0/00000000000000000000.log@17"})
 public final class ExplainBytesCommand implements Callable<Integer> {
   private final Disk disk;
   private final Streams streams;
@@ -25,7 +26,7 @@ public final class ExplainBytesCommand implements Callable<Integer> {
   @Parameters(
       index = "0",
       paramLabel = "FILE@POSITION",
-      description = "A file of a data directory, and a byte of it, from 0.")
+      description = "A file in a data directory and a byte position, counted from 0.")
   private String place;
 
   @Mixin private Presentation presentation;
@@ -37,12 +38,10 @@ public final class ExplainBytesCommand implements Callable<Integer> {
 
   @Override
   public Integer call() {
-    boolean[] isDamaged = new boolean[1];
-    int exitCode = Reading.exitCodeOf(() -> isDamaged[0] = isDamaged());
-    return isDamaged[0] ? ExitCode.FAILED : exitCode;
+    return Reading.exitCodeOf(this::explain);
   }
 
-  private boolean isDamaged() throws IOException {
+  private int explain() throws IOException {
     int at = place.lastIndexOf('@');
     if (at <= 0) {
       throw wrong();
@@ -59,17 +58,43 @@ public final class ExplainBytesCommand implements Callable<Integer> {
 
   private CommandException wrong() {
     return CommandException.usage(
-        "\"%s\" is no place, expected a file, @ and a number".formatted(place));
+        "\"%s\" is invalid, expected FILE@POSITION such as 00000000000000000000.log@17"
+            .formatted(place));
   }
 
-  private boolean explain(Path file, long position) throws IOException {
+  private int explain(Path file, long position) throws IOException {
     if (disk.isDirectory(file)) {
-      throw CommandException.usage(file + " is a directory; name a file in it");
+      throw CommandException.usage(file + " is a directory; pass a file in it");
     }
     ByteExplanation found = ByteExplanation.of(disk, file, position);
+    if (presentation.isForReading(streams)) {
+      print(found);
+    } else {
+      presentation.rows(streams).row(row(found));
+    }
+    return found.damage().isPresent() ? ExitCode.FAILED : ExitCode.OK;
+  }
+
+  private void print(ByteExplanation found) {
+    PrintStream out = streams.out();
+    ByteExplanation.Field field = found.field();
+    out.println("Byte %d has the value 0x%02x.".formatted(found.position(), found.octet()));
+    Presentation.labelled(out, "File type", found.kind().meaning());
+    Presentation.labelled(out, "Part of", found.thing());
+    Presentation.labelled(
+        out,
+        "Field",
+        "%s (bytes %d to %d)"
+            .formatted(field.name(), field.at(), field.at() + field.sizeBytes() - 1));
+    Presentation.labelled(out, "Field value", field.value());
+    Presentation.labelled(out, "Summary", found.summary());
+    found.damage().ifPresent(damage -> Presentation.labelled(out, "Corruption", damage));
+  }
+
+  private static Row row(ByteExplanation found) {
     Row row =
         Row.of("byte")
-            .with("position", position)
+            .with("position", found.position())
             .with("value", "0x%02x".formatted(found.octet()))
             .with("in", found.thing())
             .with("field", found.field().name())
@@ -79,7 +104,6 @@ public final class ExplainBytesCommand implements Callable<Integer> {
             .with("file", found.kind().meaning())
             .with("summary", found.summary());
     found.damage().ifPresent(damage -> row.with("damage", damage));
-    presentation.rows(streams).row(row);
-    return found.damage().isPresent();
+    return row;
   }
 }

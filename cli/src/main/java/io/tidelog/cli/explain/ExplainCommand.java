@@ -5,10 +5,12 @@ import picocli.CommandLine.Command;
 /** {@code tidelog explain}: the commands below it. */
 @Command(
     name = "explain",
+    synopsisSubcommandLabel = "COMMAND",
     description = {
-      "Say why things in a log are as they are. Nothing is changed, and nothing is locked: it works"
-          + " while a broker runs.",
+      "Explain retention, compaction, open transactions, an offset or a byte.",
+      "",
+      "Changes nothing and takes no lock, so it also works while a broker runs. A terminal gets tables and paragraphs; a pipe gets key=value lines.",
       ""
     },
-    synopsisSubcommandLabel = "COMMAND")
+    footer = {"", "Example:", "  tidelog explain retention orders-0 --dir data"})
 public final class ExplainCommand {}

@@ -1,8 +1,12 @@
 package io.tidelog.cli.explain;
 
+import io.tidelog.cli.terminal.CommandException;
+import io.tidelog.cli.terminal.ExitCode;
+import io.tidelog.cli.terminal.Paragraph;
 import io.tidelog.cli.terminal.Row;
 import io.tidelog.cli.terminal.Rows;
 import io.tidelog.cli.terminal.Streams;
+import io.tidelog.cli.terminal.Table;
 import io.tidelog.compaction.CompactionPlan;
 import io.tidelog.disk.Disk;
 import io.tidelog.explain.CompactionExplanation;
@@ -12,9 +16,11 @@ import io.tidelog.explain.PartitionOnDisk;
 import io.tidelog.log.LogSettings;
 import io.tidelog.segment.DamagedStretch;
 import java.io.IOException;
+import java.io.PrintStream;
 import java.time.Instant;
 import java.time.InstantSource;
 import java.util.Locale;
+import java.util.OptionalLong;
 import java.util.concurrent.Callable;
 import picocli.CommandLine.Command;
 import picocli.CommandLine.Mixin;
@@ -22,9 +28,18 @@ import picocli.CommandLine.Mixin;
 /** {@code tidelog explain compaction}. */
 @Command(
     name = "compaction",
-    description =
-        "Say whether it is time to compact a partition, what keeps it from that, and what each"
-            + " segment still has to lose.")
+    description = {
+      "Show whether compaction is due and what the next pass removes.",
+      "",
+      "The counts come from a dry run of the cleaner with the broker's dedupe buffer size. --setting also accepts log.cleaner.dedupe.buffer.size, log.cleaner.threads and log.cleaner.io.buffer.load.factor.",
+      ""
+    },
+    footer = {
+      "",
+      "Examples:",
+      "  tidelog explain compaction prices-0",
+      "  tidelog explain compaction prices-0 --dir data --config server.properties"
+    })
 public final class ExplainCompactionCommand implements Callable<Integer> {
   private final Disk disk;
   private final InstantSource clock;
@@ -45,11 +60,24 @@ public final class ExplainCompactionCommand implements Callable<Integer> {
     return Reading.exitCodeOf(this::explain);
   }
 
-  private void explain() throws IOException {
+  private int explain() throws IOException {
     PartitionOnDisk log = where.files(disk);
     SettingOptions.Known known = settingOptions.of(where, disk);
     long nowMs = clock.millis();
-    Answer answer = CompactionExplanation.of(log, known.settings(), nowMs);
+    Answer answer;
+    try {
+      answer =
+          CompactionExplanation.of(
+              log, known.settings(), settingOptions.cleaner(where, disk).limits(), nowMs);
+    } catch (OutOfMemoryError noDirectMemory) {
+      throw CommandException.failed(
+          "not enough memory for the dedupe buffer (%s); raise the limit, for example with TIDELOG_JAVA_OPTS=-XX:MaxDirectMemorySize=3g"
+              .formatted(noDirectMemory.getMessage()));
+    }
+    if (presentation.isForReading(streams)) {
+      print(log, known, answer);
+      return ExitCode.OK;
+    }
     Rows rows = presentation.rows(streams);
     rows.row(
         row(log, known, answer).with("now", Instant.ofEpochMilli(nowMs)).with("why", answer.why()));
@@ -57,6 +85,58 @@ public final class ExplainCompactionCommand implements Callable<Integer> {
     for (OfSegment segment : answer.segments()) {
       rows.row(row(segment));
     }
+    return ExitCode.OK;
+  }
+
+  private void print(PartitionOnDisk log, SettingOptions.Known known, Answer answer)
+      throws IOException {
+    PrintStream out = streams.out();
+    Presentation.heading(out, log);
+    known.warnIfAssumed(out);
+    out.println();
+    Paragraph.print(out, answer.why());
+    out.println();
+    Table table =
+        new Table(
+            "SEGMENT",
+            "BYTES",
+            "STATE",
+            "RECORDS",
+            "REMOVED",
+            "TOMBSTONES",
+            "MARKERS",
+            "DELETE HORIZON");
+    long records = 0;
+    long removed = 0;
+    for (OfSegment segment : answer.segments()) {
+      String name = Long.toString(segment.segment().baseOffset());
+      int bytes = segment.segment().sizeBytes();
+      if (segment.contents().isEmpty()) {
+        table.row(name, bytes, "uncleanable", null, null, null, null, null);
+        continue;
+      }
+      CompactionExplanation.Contents contents = segment.contents().get();
+      OptionalLong horizon = contents.lastHorizonMs();
+      table.row(
+          name,
+          bytes,
+          lower(segment.state()),
+          contents.records(),
+          contents.goes(),
+          contents.tombstones(),
+          contents.markers(),
+          horizon.isPresent() ? Presentation.time(horizon.getAsLong()) : null);
+      records += contents.records();
+      removed += contents.goes();
+    }
+    table.print(out);
+    out.println();
+    out.println(
+        String.format(
+            Locale.ROOT,
+            "A pass now would remove %,d of %,d cleanable records.",
+            removed,
+            records));
   }
 
   private static Row row(PartitionOnDisk log, SettingOptions.Known known, Answer answer)

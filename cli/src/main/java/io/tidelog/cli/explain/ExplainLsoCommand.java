@@ -2,6 +2,8 @@ package io.tidelog.cli.explain;
 
 import io.tidelog.checkpoint.TopicPartition;
 import io.tidelog.cli.client.TopicAdmin;
+import io.tidelog.cli.terminal.ExitCode;
+import io.tidelog.cli.terminal.Paragraph;
 import io.tidelog.cli.terminal.Row;
 import io.tidelog.cli.terminal.Rows;
 import io.tidelog.cli.terminal.Streams;
@@ -9,8 +11,10 @@ import io.tidelog.disk.Disk;
 import io.tidelog.explain.OpenTransactions;
 import io.tidelog.explain.PartitionOnDisk;
 import java.io.IOException;
+import java.io.PrintStream;
 import java.time.Instant;
 import java.util.List;
+import java.util.Map;
 import java.util.Optional;
 import java.util.concurrent.Callable;
 import org.apache.kafka.clients.admin.ProducerState;
@@ -23,10 +27,16 @@ import picocli.CommandLine.Mixin;
 /** {@code tidelog explain lso}. */
 @Command(
     name = "lso",
-    description =
-        "Say which transactions hold the last stable offset, where readers of committed records"
-            + " stop, since when, and how to end them.")
+    description = {
+      "Show the open transactions that hold back the last stable offset.",
+      "",
+      "Consumers with isolation.level=read_committed do not read past that offset. The output says how to end each transaction.",
+      ""
+    },
+    footer = {"", "Example:", "  tidelog explain lso orders-0"})
 public final class ExplainLsoCommand implements Callable<Integer> {
+  private static final String ABORT_TOOL = "kafka-transactions.sh";
+
   private final Disk disk;
   private final Streams streams;
 
@@ -42,13 +52,45 @@ public final class ExplainLsoCommand implements Callable<Integer> {
   public Integer call() {
     return Reading.exitCodeOf(
         () -> {
-          Rows rows = presentation.rows(streams);
+          Rows rows = presentation.isForReading(streams) ? this::print : presentation.rows(streams);
           if (where.isDirectory()) {
             explain(where.files(disk), rows);
           } else {
             explainRunning(rows);
           }
+          return ExitCode.OK;
         });
+  }
+
+  private void print(Row row) {
+    PrintStream out = streams.out();
+    Map<String, Object> fields = row.fields();
+    if (fields.containsKey("partition")) {
+      out.println(
+          "%s: last stable offset %s, log end offset %s"
+              .formatted(
+                  fields.get("partition"),
+                  fields.get("lastStableOffset"),
+                  fields.get("endOffset")));
+      Paragraph.print(out, fields.get("why").toString());
+      return;
+    }
+    out.println();
+    out.println("Open transaction at offset " + fields.get("firstOffset"));
+    if (fields.containsKey("transactionalId")) {
+      Presentation.labelled(out, "Transaction", fields.get("transactionalId"));
+    }
+    Presentation.labelled(
+        out,
+        "Producer",
+        "id %s, epoch %s".formatted(fields.get("producerId"), fields.get("producerEpoch")));
+    Presentation.labelled(out, "Open since", fields.getOrDefault("since", "unknown"));
+    Presentation.labelled(out, "Last write", fields.get("lastTimestamp"));
+    // The command stays on one line so that it can be copied.
+    String toEnd = fields.get("toEnd").toString();
+    int command = toEnd.indexOf(ABORT_TOOL);
+    Paragraph.print(out, "  ", toEnd.substring(0, command).strip());
+    out.println("    " + toEnd.substring(command));
   }
 
   private static void explain(PartitionOnDisk log, Rows rows) throws IOException {
@@ -70,8 +112,8 @@ public final class ExplainLsoCommand implements Callable<Integer> {
               .with("coordinatorEpoch", transaction.coordinatorEpoch())
               .with(
                   "toEnd",
-                  "its producer or, after transaction.timeout.ms, its coordinator ends it once a"
-                      + " broker runs; else: "
+                  "While a broker runs, the producer ends it, or the coordinator aborts it after"
+                      + " transaction.timeout.ms. If it hangs, run: "
                       + abort("HOST:PORT", log.partition(), transaction.firstOffset())));
     }
   }
@@ -84,13 +126,14 @@ public final class ExplainLsoCommand implements Callable<Integer> {
         .with(
             "why",
             stable < end
-                ? "the transaction that begins at offset %d is open".formatted(stable)
-                : "no transaction is open, so that all records are stable");
+                ? "The transaction that starts at offset %d is open; read_committed consumers stop there."
+                    .formatted(stable)
+                : "No transaction is open; all records are stable.");
   }
 
   private static String abort(String bootstrap, TopicPartition partition, long startOffset) {
-    return "kafka-transactions.sh --bootstrap-server %s abort --topic %s --partition %d --start-offset %d"
-        .formatted(bootstrap, partition.topic(), partition.partition(), startOffset);
+    return "%s --bootstrap-server %s abort --topic %s --partition %d --start-offset %d"
+        .formatted(ABORT_TOOL, bootstrap, partition.topic(), partition.partition(), startOffset);
   }
 
   private void explainRunning(Rows rows) {
@@ -126,7 +169,8 @@ public final class ExplainLsoCommand implements Callable<Integer> {
     if (ongoing.isEmpty()) {
       return row.with(
           "toEnd",
-          "no coordinator has it under way, so that nobody will end it by himself: " + abort);
+          "Hanging transaction: no coordinator tracks it, so it will not time out. To abort it, run: "
+              + abort);
     }
     long sinceMs = ongoing.get().transactionStartTimeMs().getAsLong();
     Instant timeout = Instant.ofEpochMilli(sinceMs + ongoing.get().transactionTimeoutMs());
@@ -134,7 +178,7 @@ public final class ExplainLsoCommand implements Callable<Integer> {
         .with("timeoutAt", timeout)
         .with(
             "toEnd",
-            "its producer ends it, or its coordinator soon after %s; at once: %s"
+            "The producer ends it, or the coordinator aborts it shortly after %s. To abort it now, run: %s"
                 .formatted(timeout, abort));
   }
 }

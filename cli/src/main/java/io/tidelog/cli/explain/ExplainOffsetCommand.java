@@ -2,6 +2,8 @@ package io.tidelog.cli.explain;
 
 import io.tidelog.cli.terminal.CommandException;
 import io.tidelog.cli.terminal.ExitCode;
+import io.tidelog.cli.terminal.Paragraph;
+import io.tidelog.cli.terminal.Payload;
 import io.tidelog.cli.terminal.Row;
 import io.tidelog.cli.terminal.Rows;
 import io.tidelog.cli.terminal.Streams;
@@ -10,10 +12,13 @@ import io.tidelog.explain.OffsetExplanation;
 import io.tidelog.explain.OffsetExplanation.Place;
 import io.tidelog.explain.OffsetLookup;
 import io.tidelog.explain.PartitionOnDisk;
+import io.tidelog.explain.RecordedLoss;
 import io.tidelog.record.RecordBatch;
 import java.io.IOException;
+import java.io.PrintStream;
 import java.time.Instant;
 import java.util.Locale;
+import java.util.Optional;
 import java.util.concurrent.Callable;
 import picocli.CommandLine.Command;
 import picocli.CommandLine.Mixin;
@@ -22,15 +27,15 @@ import picocli.CommandLine.Parameters;
 /** {@code tidelog explain offset}. */
 @Command(
     name = "offset",
-    description =
-        "Say where an offset lies and how it is found, what is there, and which readers get it.")
+    description = {"Show what is stored at an offset and which consumers receive it.", ""},
+    footer = {"", "Example:", "  tidelog explain offset orders-0 4711 --dir data"})
 public final class ExplainOffsetCommand implements Callable<Integer> {
   private final Disk disk;
   private final Streams streams;
 
   @Mixin private Where where;
 
-  @Parameters(index = "1", paramLabel = "OFFSET", description = "The offset.")
+  @Parameters(index = "1", paramLabel = "OFFSET", description = "The offset to look up.")
   private long offset;
 
   @Mixin private Presentation presentation;
@@ -45,53 +50,140 @@ public final class ExplainOffsetCommand implements Callable<Integer> {
     if (offset < 0) {
       throw CommandException.usage("OFFSET is " + offset + ", expected 0 or more");
     }
-    Place[] place = new Place[1];
-    int exitCode = Reading.exitCodeOf(() -> place[0] = explain());
-    return place[0] == Place.DAMAGED ? ExitCode.FAILED : exitCode;
+    return Reading.exitCodeOf(this::explain);
   }
 
-  private Place explain() throws IOException {
+  private int explain() throws IOException {
     PartitionOnDisk log = where.files(disk);
     OffsetExplanation found = OffsetExplanation.of(log, offset);
-    Rows rows = presentation.rows(streams);
-    Row row =
-        Row.of("offset")
-            .with("offset", offset)
-            .with("is", found.place().name().toLowerCase(Locale.ROOT))
-            .with("startOffset", log.start())
-            .with("lastStableOffset", found.stable())
-            .with("endOffset", log.end());
-    found.leaderEpoch().ifPresent(epoch -> row.with("leaderEpoch", epoch));
-    rows.row(row.with("why", why(found)));
-    found.lookup().ifPresent(lookup -> showLookup(found, lookup, rows));
-    found.record().ifPresent(record -> rows.row(recordRow(record)));
-    return found.place();
+    Optional<RecordedLoss> loss =
+        found.place() == Place.GAP || found.place() == Place.BELOW_START
+            ? RecordedLoss.at(log, offset)
+            : Optional.empty();
+    String why = loss.isPresent() ? lost(loss.get()) : why(found);
+    if (presentation.isForReading(streams)) {
+      print(log, found, why);
+    } else {
+      Rows rows = presentation.rows(streams);
+      Row row =
+          Row.of("offset")
+              .with("offset", offset)
+              .with("is", found.place().name().toLowerCase(Locale.ROOT))
+              .with("startOffset", log.start())
+              .with("lastStableOffset", found.stable())
+              .with("endOffset", log.end());
+      found.leaderEpoch().ifPresent(epoch -> row.with("leaderEpoch", epoch));
+      loss.ifPresent(known -> row.with("lost", true).with("lostAt", known.time()));
+      rows.row(row.with("why", why));
+      found.lookup().ifPresent(lookup -> showLookup(found, lookup, rows));
+      found.record().ifPresent(record -> rows.row(recordRow(record)));
+    }
+    return found.place() == Place.DAMAGED ? ExitCode.FAILED : ExitCode.OK;
   }
 
-  private static String why(OffsetExplanation found) {
+  private static String lost(RecordedLoss loss) {
+    return "The record was lost: `tidelog repair` recorded the loss of offsets %d to %d %s %s."
+        .formatted(
+            loss.range().start(),
+            loss.range().end() - 1,
+            loss.isTimeExact() ? "at" : "at or before",
+            Presentation.time(loss.time().toEpochMilli()));
+  }
+
+  private String why(OffsetExplanation found) {
     return switch (found.place()) {
-      case RECORD -> "a record, which %s".formatted(readers(found));
-      case CONTROL_RECORD -> "a control record, which no reader gets as data";
-      case REMOVED_FROM_BATCH ->
-          "the batch spans this offset but has no record for it: compaction removed that";
-      case GAP -> "no batch has this offset: compaction removed it, or it was lost";
+      case RECORD ->
+          found.record().isPresent()
+              ? consumers(found)
+              : "The record has message format 0 or 1, which Tidelog does not serve. `tidelog dump` prints it.";
+      case CONTROL_RECORD -> "This is a control record. Consumers do not receive it.";
+      case REMOVED_FROM_BATCH -> "Compaction removed the record from its batch.";
+      case GAP -> "No batch has this offset. " + causeOfGap();
       case DAMAGED -> found.damage().orElseThrow().getMessage();
-      case BELOW_START -> "it lies below the log start offset: deleted";
-      case PAST_END -> "no record has this offset yet";
+      case BELOW_START -> "The record was deleted: the offset is below the log start offset.";
+      case PAST_END -> "No record has this offset yet.";
     };
   }
 
-  private static String readers(OffsetExplanation found) {
+  private String causeOfGap() {
+    String unknown = "Compaction removed the record, or it was lost; run `tidelog verify`.";
+    try {
+      SettingOptions.Known known = new SettingOptions().of(where, disk);
+      if (known.settings().compacts()) {
+        return "The topic is compacted, so compaction probably removed the record.";
+      }
+      return known.areAssumed()
+          ? unknown
+          : "The topic has no cleanup.policy=compact, so the record was lost, unless the topic was compacted earlier or by a default in server.properties. Run `tidelog verify`.";
+    } catch (IOException | CommandException unreadableMetadata) {
+      return unknown;
+    }
+  }
+
+  private static String consumers(OffsetExplanation found) {
     if (found.isCommitted()) {
-      return "every reader gets";
+      return "All consumers receive this record.";
     }
     return found
         .aborted()
         .map(
             transaction ->
-                "read_committed passes over: its transaction was aborted by the marker at offset %d"
+                "read_committed consumers skip this record: the marker at offset %d aborted its transaction."
                     .formatted(transaction.lastOffset()))
-        .orElse("read_committed does not get yet: it lies at or past the last stable offset");
+        .orElse(
+            "read_committed consumers do not receive this record yet: it is not below the last stable offset.");
+  }
+
+  private void print(PartitionOnDisk log, OffsetExplanation found, String why) throws IOException {
+    PrintStream out = streams.out();
+    Presentation.heading(out, log);
+    Paragraph.print(out, "Offset " + offset + ". " + why);
+    if (found.lookup().isEmpty()) {
+      return;
+    }
+    OffsetLookup lookup = found.lookup().get();
+    out.println();
+    Presentation.labelled(out, "Segment", found.log().orElseThrow());
+    Presentation.labelled(
+        out,
+        "Lookup",
+        "%s; scanned %d bytes from byte %d"
+            .formatted(
+                lookup.entry() < 0 ? "no index entry" : "index entry " + lookup.entry(),
+                lookup.scannedBytes(),
+                lookup.from()));
+    lookup
+        .indexDamage()
+        .ifPresent(e -> Presentation.labelled(out, "Invalid index", e.getMessage()));
+    if (lookup.batch().isPresent()) {
+      RecordBatch batch = lookup.batch().get();
+      Presentation.labelled(
+          out,
+          batch.baseOffset() > offset ? "Next batch" : "Batch",
+          "offsets %d to %d, %d bytes at byte %d, leader epoch %d"
+              .formatted(
+                  batch.baseOffset(),
+                  batch.lastOffset(),
+                  batch.sizeBytes(),
+                  lookup.position(),
+                  batch.leaderEpoch()));
+      if (batch.hasProducerId()) {
+        Presentation.labelled(
+            out,
+            "Producer",
+            "id %d, epoch %d%s"
+                .formatted(
+                    batch.producerId(),
+                    batch.producerEpoch(),
+                    batch.isTransactional() ? ", transactional" : ""));
+      }
+    }
+    if (found.record().isPresent()) {
+      OffsetExplanation.Found record = found.record().get();
+      Presentation.labelled(out, "Timestamp", Instant.ofEpochMilli(record.timestampMs()));
+      Presentation.labelled(out, "Key", Payload.forPeople(record.key()));
+      Presentation.labelled(out, "Value", Payload.forPeople(record.value()));
+    }
   }
 
   private static void showLookup(OffsetExplanation found, OffsetLookup lookup, Rows rows) {

@@ -1,8 +1,11 @@
 package io.tidelog.cli.explain;
 
+import io.tidelog.cli.terminal.ExitCode;
+import io.tidelog.cli.terminal.Paragraph;
 import io.tidelog.cli.terminal.Row;
 import io.tidelog.cli.terminal.Rows;
 import io.tidelog.cli.terminal.Streams;
+import io.tidelog.cli.terminal.Table;
 import io.tidelog.disk.Disk;
 import io.tidelog.explain.PartitionOnDisk;
 import io.tidelog.explain.RetentionExplanation;
@@ -10,8 +13,10 @@ import io.tidelog.explain.RetentionExplanation.Answer;
 import io.tidelog.log.LogSettings;
 import io.tidelog.retention.Verdict;
 import java.io.IOException;
+import java.io.PrintStream;
 import java.time.Instant;
 import java.time.InstantSource;
+import java.util.List;
 import java.util.Locale;
 import java.util.concurrent.Callable;
 import picocli.CommandLine.Command;
@@ -20,8 +25,13 @@ import picocli.CommandLine.Mixin;
 /** {@code tidelog explain retention}. */
 @Command(
     name = "retention",
-    description =
-        "Say of each segment when retention removes it and which time decides, or why not.")
+    description = {"Show when retention deletes each segment, and why.", ""},
+    footer = {
+      "",
+      "Examples:",
+      "  tidelog explain retention orders-0",
+      "  tidelog explain retention orders-0 --dir data --setting retention.ms=3600000"
+    })
 public final class ExplainRetentionCommand implements Callable<Integer> {
   private final Disk disk;
   private final InstantSource clock;
@@ -42,12 +52,17 @@ public final class ExplainRetentionCommand implements Callable<Integer> {
     return Reading.exitCodeOf(this::explain);
   }
 
-  private void explain() throws IOException {
+  private int explain() throws IOException {
     PartitionOnDisk log = where.files(disk);
     SettingOptions.Known known = settingOptions.of(where, disk);
     LogSettings settings = known.settings();
-    Rows rows = presentation.rows(streams);
     long nowMs = clock.millis();
+    List<Answer> answers = RetentionExplanation.of(log, settings, nowMs);
+    if (presentation.isForReading(streams)) {
+      print(log, known, answers, nowMs);
+      return ExitCode.OK;
+    }
+    Rows rows = presentation.rows(streams);
     rows.row(
         Row.of("log")
             .with("partition", log.partition().toString())
@@ -59,9 +74,65 @@ public final class ExplainRetentionCommand implements Callable<Integer> {
             .with("retentionClock", settings.values().get("tidelog.retention.clock"))
             .with("defaultsAssumed", known.areAssumed())
             .with("now", Instant.ofEpochMilli(nowMs)));
-    for (Answer answer : RetentionExplanation.of(log, settings, nowMs)) {
+    for (Answer answer : answers) {
       rows.row(row(answer));
     }
+    return ExitCode.OK;
+  }
+
+  private void print(
+      PartitionOnDisk log, SettingOptions.Known known, List<Answer> answers, long nowMs)
+      throws IOException {
+    PrintStream out = streams.out();
+    LogSettings settings = known.settings();
+    Presentation.heading(out, log);
+    out.println(
+        "cleanup.policy=%s, retention.ms=%d, retention.bytes=%d"
+            .formatted(
+                settings.values().get("cleanup.policy"),
+                settings.retentionMs(),
+                settings.retentionBytes()));
+    known.warnIfAssumed(out);
+    out.println();
+    Table table = new Table("SEGMENT", "BYTES", "AGE COUNTS FROM", "DELETABLE", "REASON");
+    for (Answer answer : answers) {
+      Verdict verdict = answer.verdict();
+      long atMs = answer.goesAtMs();
+      table.row(
+          Long.toString(verdict.segment().baseOffset()),
+          verdict.segment().sizeBytes(),
+          verdict.decidingMs() == Verdict.NO_TIME ? null : Presentation.time(verdict.decidingMs()),
+          atMs <= nowMs ? "now" : atMs == Verdict.NEVER ? "not by age" : Presentation.time(atMs),
+          reason(answer, nowMs));
+    }
+    table.print(out);
+    // Only the oldest kept segment needs its full reason: it blocks all later ones.
+    Answer deciding =
+        answers.stream()
+            .filter(answer -> answer.goesAtMs() > nowMs)
+            .findFirst()
+            .orElse(answers.get(answers.size() - 1));
+    out.println();
+    Paragraph.print(
+        out, "Segment %d. %s".formatted(deciding.verdict().segment().baseOffset(), deciding.why()));
+  }
+
+  private static String reason(Answer answer, long nowMs) {
+    Verdict verdict = answer.verdict();
+    if (answer.goesAtMs() > (verdict.isCondemned() ? nowMs : verdict.dueMs())) {
+      return "waits for an older segment";
+    }
+    return switch (verdict.reason()) {
+      case START_OFFSET -> "below the log start offset";
+      case SIZE -> "exceeds retention.bytes";
+      case TIME -> "older than retention.ms";
+      case YOUNG ->
+          verdict.decidingMs() > nowMs ? "timestamp in the future" : "within retention.ms";
+      case NO_TIME_LIMIT -> "retention.ms is -1";
+      case NOT_DELETED_BY_POLICY -> "cleanup.policy has no delete";
+      case ABOVE_HIGH_WATERMARK -> "above the high watermark";
+      case EMPTY -> "empty active segment";
+    };
   }
 
   private static Row row(Answer answer) {

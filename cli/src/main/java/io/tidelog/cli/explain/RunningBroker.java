@@ -61,7 +61,7 @@ final class RunningBroker {
         .orElseThrow(
             () ->
                 CommandException.unreachable(
-                    "no data directory of the broker at %s has %s"
+                    "the broker at %s has no data directory that contains %s"
                         .formatted(options.bootstrap(), partition)));
   }
 
@@ -84,12 +84,21 @@ final class RunningBroker {
 
   /** A topic's settings, defaults included. */
   Map<String, String> settingsOf(String topic) {
-    ConfigResource resource = new ConfigResource(ConfigResource.Type.TOPIC, topic);
+    return configs(new ConfigResource(ConfigResource.Type.TOPIC, topic));
+  }
+
+  /** The settings of the partition's leader, defaults included. */
+  Map<String, String> leaderSettingsOf(TopicPartition partition) {
+    return configs(
+        new ConfigResource(ConfigResource.Type.BROKER, Integer.toString(leaderOf(partition))));
+  }
+
+  private Map<String, String> configs(ConfigResource resource) {
     Map<String, String> values = new TreeMap<>();
     for (ConfigEntry entry :
         admin
             .await(
-                topic + " could not be described",
+                "the configs of " + resource.name() + " could not be described",
                 client().describeConfigs(List.of(resource)).values().get(resource))
             .entries()) {
       if (entry.value() != null) {

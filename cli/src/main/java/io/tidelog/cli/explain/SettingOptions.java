@@ -2,51 +2,64 @@ package io.tidelog.cli.explain;
 
 import io.tidelog.cli.client.TopicAdmin;
 import io.tidelog.cli.terminal.CommandException;
+import io.tidelog.config.CleanerConfigs;
+import io.tidelog.config.SettingsFile;
 import io.tidelog.disk.Disk;
 import io.tidelog.log.LogSettings;
 import io.tidelog.metadata.repair.SavedConfigs;
+import io.tidelog.store.CleanerSettings;
 import java.io.IOException;
-import java.nio.charset.StandardCharsets;
-import java.nio.file.Files;
-import java.nio.file.NoSuchFileException;
+import java.io.PrintStream;
 import java.nio.file.Path;
 import java.util.LinkedHashMap;
 import java.util.Map;
 import java.util.Optional;
-import java.util.Properties;
+import java.util.Set;
 import java.util.TreeMap;
 import picocli.CommandLine.Option;
 
 /** Where the settings of a topic come from: options of the commands that go by them. */
 final class SettingOptions {
+  /** The broker settings that determine how many keys one compaction pass can hold. */
+  private static final Set<String> CLEANER_MEMORY =
+      Set.of(
+          "log.cleaner.dedupe.buffer.size",
+          "log.cleaner.threads",
+          "log.cleaner.io.buffer.load.factor");
 
   @Option(
       names = "--config",
       paramLabel = "FILE",
-      description =
-          "With --dir: the server.properties that the broker is started with, for the settings"
-              + " that stand there.")
+      description = "With --dir: the broker's server.properties, for the defaults that it sets.")
   private Path serverProperties;
 
   @Option(
       names = "--setting",
       paramLabel = "NAME=VALUE",
-      description = "Explain as if the topic had this setting. May be repeated.")
+      description = "Explain as if the topic had this config. Repeatable.")
   private Map<String, String> whatIf = new LinkedHashMap<>();
 
   /**
    * What holds for a topic.
    *
    * @param settings the engine's settings
-   * @param areAssumed whether nobody knows what the topic itself has set, so that defaults stand in
+   * @param areAssumed whether the topic's own configs are unknown, so that defaults are used
    */
-  record Known(LogSettings settings, boolean areAssumed) {}
+  record Known(LogSettings settings, boolean areAssumed) {
+
+    void warnIfAssumed(PrintStream out) {
+      if (areAssumed) {
+        out.println(
+            "No metadata log was found, so the topic's own configs are unknown; assuming defaults.");
+      }
+    }
+  }
 
   /** The settings of the topic of a partition. */
   Known of(Where where, Disk disk) throws IOException {
     for (String name : whatIf.keySet()) {
-      if (!LogSettings.NAMES.containsKey(name)) {
-        throw CommandException.usage("--setting names " + name + ", which no topic has");
+      if (!LogSettings.NAMES.containsKey(name) && !CLEANER_MEMORY.contains(name)) {
+        throw CommandException.usage("--setting: unknown topic config " + name);
       }
     }
     try {
@@ -56,24 +69,53 @@ final class SettingOptions {
     }
   }
 
+  /** The cleaner settings of the broker that has the partition. */
+  CleanerSettings cleaner(Where where, Disk disk) throws IOException {
+    try {
+      if (where.isDirectory()) {
+        Map<String, String> server = serverSettings();
+        return metadata(where, disk, server).orElseGet(SavedConfigs::none).cleaner(server, whatIf);
+      }
+      try (TopicAdmin admin = TopicAdmin.open(where.broker())) {
+        Map<String, String> values =
+            new RunningBroker(admin, where.broker()).leaderSettingsOf(where.partition());
+        values.putAll(whatIf);
+        values.keySet().retainAll(CLEANER_MEMORY);
+        return CleanerConfigs.settings(values);
+      }
+    } catch (IllegalArgumentException wrong) {
+      throw CommandException.usage("invalid log.cleaner setting: " + wrong.getMessage());
+    }
+  }
+
+  private Map<String, String> topicWhatIf() {
+    Map<String, String> values = new TreeMap<>(whatIf);
+    values.keySet().removeAll(CLEANER_MEMORY);
+    return values;
+  }
+
+  private static Optional<SavedConfigs> metadata(Where where, Disk disk, Map<String, String> server)
+      throws IOException {
+    Optional<SavedConfigs> saved = SavedConfigs.read(disk, where.dataDirectory());
+    Optional<Path> other = metadataDirectory(server);
+    return saved.isEmpty() && other.isPresent() ? SavedConfigs.read(disk, other.get()) : saved;
+  }
+
   private Known ofBroker(Where where) {
     try (TopicAdmin admin = TopicAdmin.open(where.broker())) {
       Map<String, String> values =
           new RunningBroker(admin, where.broker()).settingsOf(where.partition().topic());
       values.keySet().retainAll(LogSettings.NAMES.keySet());
-      values.putAll(whatIf);
+      values.putAll(topicWhatIf());
       return new Known(LogSettings.of(values), false);
     }
   }
 
   private Known saved(Where where, Disk disk) throws IOException {
     Map<String, String> server = serverSettings();
-    Optional<SavedConfigs> saved = SavedConfigs.read(disk, where.dataDirectory());
-    if (saved.isEmpty() && metadataDirectory(server).isPresent()) {
-      saved = SavedConfigs.read(disk, metadataDirectory(server).get());
-    }
+    Optional<SavedConfigs> saved = metadata(where, disk, server);
     LogSettings settings =
-        saved.orElseGet(SavedConfigs::none).of(where.partition().topic(), server, whatIf);
+        saved.orElseGet(SavedConfigs::none).of(where.partition().topic(), server, topicWhatIf());
     return new Known(settings, saved.isEmpty());
   }
 
@@ -86,16 +128,10 @@ final class SettingOptions {
   }
 
   private Map<String, String> serverSettings() throws IOException {
-    Map<String, String> settings = new TreeMap<>();
-    if (serverProperties != null) {
-      Properties properties = new Properties();
-      try (var in = Files.newBufferedReader(serverProperties, StandardCharsets.UTF_8)) {
-        properties.load(in);
-      } catch (NoSuchFileException missing) {
-        throw CommandException.unreachable(serverProperties + " does not exist");
-      }
-      properties.stringPropertyNames().forEach(n -> settings.put(n, properties.getProperty(n)));
+    try {
+      return serverProperties == null ? Map.of() : SettingsFile.read(serverProperties);
+    } catch (IllegalArgumentException malformed) {
+      throw CommandException.usage(serverProperties + " is invalid: " + malformed.getMessage());
     }
-    return settings;
   }
 }

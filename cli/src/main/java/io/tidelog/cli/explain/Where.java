@@ -19,13 +19,13 @@ import picocli.CommandLine.Parameters;
 /** Which partition, and where it is: options of the commands that explain one. */
 final class Where {
 
-  @Parameters(index = "0", paramLabel = "TOPIC-N", description = "The partition.")
+  @Parameters(index = "0", paramLabel = "TOPIC-N", description = "The partition, such as orders-0.")
   private String partitionName;
 
   @Option(
       names = "--dir",
       paramLabel = "DATA",
-      description = "The data directory to look at. Without it a broker is asked.")
+      description = "Read this data directory instead of asking a broker.")
   private Path dataDirectory;
 
   @Mixin private BrokerOptions broker;
@@ -49,7 +49,7 @@ final class Where {
         .orElseThrow(
             () ->
                 CommandException.usage(
-                    "\"%s\" is no partition, expected a topic's name and a number such as orders-0"
+                    "\"%s\" is not a partition name, expected TOPIC-N such as orders-0"
                         .formatted(partitionName)));
   }
 
@@ -65,7 +65,10 @@ final class Where {
       return PartitionOnDisk.find(disk, directory, partition);
     } catch (NoSuchFileException missing) {
       throw CommandException.unreachable(
-          missing.getFile() + ": " + missing.getReason() + "; --dir names a data directory");
+          missing.getFile()
+              + ": "
+              + missing.getReason()
+              + "; --dir must be the directory that contains the partition directories");
     }
   }
 
@@ -78,7 +81,7 @@ final class Where {
           disk.isDirectory(directory) ? MetaProperties.read(disk, directory) : Optional.empty();
       if (owner.isEmpty() || !owner.get().clusterId().equals(clusterId)) {
         throw CommandException.unreachable(
-            "the broker at %s has %s in %s, which is not on this machine; run this where the broker runs"
+            "the broker at %s stores %s in %s, which is not on this machine; run the command on the broker's machine"
                 .formatted(broker.bootstrap(), partition, directory));
       }
       return directory;

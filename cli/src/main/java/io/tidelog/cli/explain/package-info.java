@@ -1,12 +1,11 @@
 /**
- * Job: the commands that say why things in a log are as they are, on a directory or on a broker
- * that runs.
+ * Job: the {@code explain} commands, which work on a data directory or against a running broker.
  *
  * <p>Start reading at: {@link io.tidelog.cli.explain.ExplainCommand}, then {@link
  * io.tidelog.cli.explain.ExplainRetentionCommand}.
  *
- * <p>Uses: cli.client, cli.terminal, explain, compaction, retention, topic, log, segment,
- * checkpoint, record, disk, Kafka's admin client, picocli.
+ * <p>Uses: cli.client, cli.terminal, explain, compaction, retention, config, metadata.repair,
+ * store, log, segment, checkpoint, record, disk, Kafka's admin client, picocli.
  *
  * <p>Threads: one.
  */

@@ -1,6 +1,6 @@
 package io.tidelog.cli.terminal;
 
-/** What the program answers to the shell; part of its API, listed in docs/operations.md. */
+/** The exit codes of the program; part of its API, listed in docs/cli.md. */
 public final class ExitCode {
   /** Done, and nothing was found that is not as it should be. */
   public static final int OK = 0;

@@ -3,6 +3,7 @@ package io.tidelog.cli.terminal;
 import java.io.PrintStream;
 import java.nio.ByteBuffer;
 import java.util.List;
+import java.util.Map;
 import java.util.stream.Collectors;
 
 /**
@@ -34,6 +35,9 @@ public final class TextRows implements Rows {
   private static String text(Object value) {
     if (value == null || value instanceof ByteBuffer) {
       return Payload.forPeople((ByteBuffer) value);
+    }
+    if (value instanceof Map<?, ?>) {
+      return JsonLine.of(value);
     }
     if (value instanceof List<?> rows) {
       return rows.stream()

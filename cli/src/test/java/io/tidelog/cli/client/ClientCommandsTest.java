@@ -148,7 +148,7 @@ class ClientCommandsTest {
     CommandRun run = run("produce", "large", file.toString());
 
     assertThat(run.exitCode()).isEqualTo(ExitCode.FAILED);
-    assertThat(run.err()).contains(file + " line 2 could not be sent to large (1 records were)");
+    assertThat(run.err()).contains(file + " line 2 could not be sent to large (records sent: 1)");
   }
 
   @Test
@@ -171,7 +171,8 @@ class ClientCommandsTest {
 
     CommandRun outside = run("consume", "from", "--exit-at-end", "--from", "6");
     assertThat(outside.exitCode()).isEqualTo(ExitCode.FAILED);
-    assertThat(outside.err()).contains("from-0 has offsets 0 to 5, not 6");
+    assertThat(outside.err())
+        .contains("offset 6 is out of range: from-0 has log start offset 0 and log end offset 5");
   }
 
   @ParameterizedTest
@@ -244,12 +245,13 @@ class ClientCommandsTest {
   void a_topic_or_partition_that_is_not_there_is_named() {
     CommandRun topic = run("consume", "nowhere", "--exit-at-end", "--timeout", "5");
     assertThat(topic.exitCode()).isEqualTo(ExitCode.FAILED);
-    assertThat(topic.err()).contains("there is no topic nowhere");
+    assertThat(topic.err()).contains("topic nowhere does not exist");
 
     produce("one-partition", "x\n");
     CommandRun partition = run("consume", "one-partition", "--partition", "4");
     assertThat(partition.exitCode()).isEqualTo(ExitCode.FAILED);
-    assertThat(partition.err()).contains("one-partition has no partition 4; it has 1");
+    assertThat(partition.err())
+        .contains("one-partition has no partition 4; its partition count is 1");
   }
 
   @Test
@@ -257,10 +259,10 @@ class ClientCommandsTest {
     assertUsage("--compression is \"rar\"", "produce", "t", "--compression", "rar");
     assertUsage("--acks is \"2\"", "produce", "t", "--acks", "2");
     assertUsage("--partition is -1", "produce", "t", "--partition", "-1");
-    assertUsage("--from \"soon\" is neither", "consume", "t", "--from", "soon");
+    assertUsage("--from \"soon\" is invalid, expected beginning", "consume", "t", "--from", "soon");
     assertUsage("--format is \"xml\"", "consume", "t", "--format", "xml");
-    assertUsage("exclude each other", "consume", "t", "--group", "g", "--partition", "0");
-    assertUsage("--from with --group", "consume", "t", "--group", "g", "--from", "3");
+    assertUsage("cannot be used with --group", "consume", "t", "--group", "g", "--partition", "0");
+    assertUsage("with --group, --from must be", "consume", "t", "--group", "g", "--from", "3");
     assertUsage("--timeout is 0", "topics", "list", "--timeout", "0");
     assertUsage("Missing required parameter", "consume");
     assertUsage("Missing required subcommand", "topics");
@@ -293,7 +295,7 @@ class ClientCommandsTest {
       CommandRun run = CommandRun.of(with(command, "--bootstrap", "127.0.0.1:" + port));
 
       assertThat(run.exitCode()).isEqualTo(ExitCode.UNREACHABLE);
-      assertThat(run.err()).contains("nothing listens at 127.0.0.1:" + port);
+      assertThat(run.err()).contains("cannot connect to 127.0.0.1:" + port);
       assertThat(run.err().lines()).hasSize(1);
     }
   }

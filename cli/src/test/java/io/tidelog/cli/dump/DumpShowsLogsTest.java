@@ -162,8 +162,7 @@ class DumpShowsLogsTest {
           .anyMatch(
               line ->
                   line.contains("damage")
-                      && line.contains(
-                          file + " at byte 0: batch CRC is 0x89b5b2ce, contents give 0x"))
+                      && line.contains(file + " at byte 0: batch CRC is 0x89b5b2ce, expected 0x"))
           .anyMatch(line -> line.contains("0x8574033e"));
     }
   }
@@ -178,7 +177,8 @@ class DumpShowsLogsTest {
     assertThat(run.exitCode()).isEqualTo(ExitCode.FAILED);
     assertThat(run.lines()).hasSize(5);
     assertThat(run.lines().get(4))
-        .contains(file + " at byte 113: a batch header needs 61 bytes, the file has 37 more");
+        .contains(
+            file + " at byte 113: batch header is truncated after 37 bytes, expected 61 bytes");
   }
 
   @Test

@@ -69,6 +69,20 @@ class DumpShowsSideFilesTest {
   }
 
   @Test
+  void the_meta_properties_of_a_zookeeper_broker_are_valid() throws IOException {
+    CommandRun run = dump("meta.properties", "version=0\nbroker.id=3\ncluster.id=c1\n");
+
+    assertThat(run.exitCode()).isEqualTo(ExitCode.OK);
+    assertThat(run.lines().get(1)).isEqualTo("owner clusterId=c1 nodeId=3 zooKeeper");
+  }
+
+  @Test
+  void lost_offsets() throws IOException {
+    assertThat(dump("lost-offsets-checkpoint", "0\n1\n10 20\n").lines().get(1))
+        .isEqualTo("lost firstOffset=10 lastOffset=19");
+  }
+
+  @Test
   void clean_shutdown_marker() throws IOException {
     assertThat(dump(".kafka_cleanshutdown", "{\"version\":0,\"brokerEpoch\":12}").lines().get(1))
         .isEqualTo("cleanStop brokerEpoch=12");
@@ -114,7 +128,7 @@ class DumpShowsSideFilesTest {
 
     assertThat(unknown.exitCode()).isEqualTo(ExitCode.USAGE);
     assertThat(unknown.out()).isEmpty();
-    assertThat(unknown.err()).contains(other + " has no name that says what it is");
+    assertThat(unknown.err()).contains(other + ": unknown file type");
     assertThat(folder.exitCode()).isEqualTo(ExitCode.USAGE);
     assertThat(folder.err()).contains(directory + " is a directory");
     assertThat(missing.exitCode()).isEqualTo(ExitCode.UNREACHABLE);

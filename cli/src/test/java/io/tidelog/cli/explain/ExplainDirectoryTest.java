@@ -134,16 +134,15 @@ class ExplainDirectoryTest {
                 + " now=2023-11-14T22:14:20Z",
             "segment baseOffset=0 endOffset=3 bytes=163 reason=young"
                 + " decidingTimestamp=2096-10-02T07:06:40Z decidingOffset=2"
-                + " goesAt=2096-10-02T08:06:40.001Z why=It stays: its newest record, offset 2 in"
-                + " the batch at byte 72, is dated 2096-10-02T07:06:40Z, in 26620 d 8 h, in the"
-                + " future; with retention.ms (1 h) its time comes 2096-10-02T08:06:40.001Z, in"
-                + " 26620 d 9 h.",
+                + " goesAt=2096-10-02T08:06:40.001Z why=Kept: its newest record (offset 2, batch at"
+                + " byte 72) has timestamp 2096-10-02T07:06:40Z (26620 d 8 h in the future). With"
+                + " retention.ms (1 h) it expires at 2096-10-02T08:06:40.001Z (in 26620 d 9 h).",
             "segment baseOffset=3 endOffset=4 bytes=72 reason=young"
                 + " decidingTimestamp=2023-11-14T22:13:20.005Z decidingOffset=3"
-                + " goesAt=2096-10-02T08:06:40.001Z why=It stays: its newest record, offset 3 in"
-                + " the batch at byte 0, is dated 2023-11-14T22:13:20.005Z, 59 s ago; with"
-                + " retention.ms (1 h) its time comes 2023-11-14T23:13:20.006Z, in 59 min. Segments"
-                + " go from the oldest on, so it waits for segment 0, whose newest record is dated"
+                + " goesAt=2096-10-02T08:06:40.001Z why=Kept: its newest record (offset 3, batch at"
+                + " byte 0) has timestamp 2023-11-14T22:13:20.005Z (59 s ago). With retention.ms"
+                + " (1 h) it expires at 2023-11-14T23:13:20.006Z (in 59 min). Segments are deleted"
+                + " oldest first, so this one waits for segment 0, whose newest timestamp is"
                 + " 2096-10-02T07:06:40Z.");
   }
 
@@ -154,7 +153,7 @@ class ExplainDirectoryTest {
         .startsWith(
             "{\"kind\":\"segment\",\"baseOffset\":0,\"endOffset\":3,\"bytes\":163,"
                 + "\"reason\":\"young\",\"decidingTimestamp\":4000000000000,\"decidingOffset\":2,"
-                + "\"goesAt\":4000604800001,\"why\":\"It stays: ");
+                + "\"goesAt\":4000604800001,\"why\":\"Kept: ");
   }
 
   @Test
@@ -179,15 +178,16 @@ class ExplainDirectoryTest {
                 + " cleanBytes=0 dirtyBytes=163 dirtyRatio=1.000 min.cleanable.dirty.ratio=0.5"
                 + " allKeysHeld notBefore=")
         .endsWith(
-            " why=It is due: 163 of 163 bytes below offset 3 are dirty, a share of 1.000, more than"
-                + " min.cleanable.dirty.ratio (0.5). Segment 3 stays as it is: it is still written"
-                + " to, until 91 more bytes reach segment.bytes or segment.ms (7 d) is over.");
+            " why=Compaction is due: the dirty ratio is 1.000 (163 of 163 bytes below offset 3),"
+                + " above min.cleanable.dirty.ratio (0.5). Segment 3 is not cleanable: it is the"
+                + " active segment, which rolls after 91 more bytes (segment.bytes) or at an age of"
+                + " 7 d (segment.ms).");
     assertThat(run.lines().subList(1, 3))
         .containsExactly(
             "segment baseOffset=0 endOffset=3 bytes=163 state=dirty records=3 goes=2 tombstones=0"
-                + " markers=0 why=2 of 3 records go with the next run.",
-            "segment baseOffset=3 endOffset=4 bytes=72 state=stays why=It stays as it is: it is"
-                + " still written to.");
+                + " markers=0 why=The next pass removes 2 of 3 records.",
+            "segment baseOffset=3 endOffset=4 bytes=72 state=stays why=Not cleanable: it is"
+                + " the active segment.");
   }
 
   @Test
@@ -196,7 +196,7 @@ class ExplainDirectoryTest {
     assertThat(run.lines().get(0))
         .startsWith("{\"kind\":\"log\",\"partition\":\"orders-0\",")
         .contains("\"verdict\":\"not_compacted\",\"firstDirtyOffset\":0,")
-        .contains("\"why\":\"It is not compacted: cleanup.policy is delete.");
+        .contains("\"why\":\"The topic is not compacted: cleanup.policy is delete.");
     assertThat(run.lines().get(1))
         .startsWith("{\"kind\":\"segment\",\"baseOffset\":0,\"endOffset\":3,\"bytes\":163,");
   }
@@ -206,7 +206,7 @@ class ExplainDirectoryTest {
     CommandRun setting =
         explain("retention", "orders-0", "--dir", data.toString(), "--setting=foo=bar");
     assertThat(setting.exitCode()).isEqualTo(ExitCode.USAGE);
-    assertThat(setting.err()).contains("--setting names foo, which no topic has");
+    assertThat(setting.err()).contains("--setting: unknown topic config foo");
 
     CommandRun offset = explain("offset", "orders-0", "-1", "--dir", data.toString());
     assertThat(offset.exitCode()).isEqualTo(ExitCode.USAGE);
@@ -220,12 +220,13 @@ class ExplainDirectoryTest {
     assertThat(run.exitCode()).isEqualTo(ExitCode.OK);
     assertThat(run.lines())
         .containsExactly(
-            "log partition=orders-0 lastStableOffset=3 endOffset=4 why=the transaction that begins"
-                + " at offset 3 is open",
+            "log partition=orders-0 lastStableOffset=3 endOffset=4 why=The transaction that starts"
+                + " at offset 3 is open; read_committed consumers stop there.",
             "open producerId=77 producerEpoch=1 firstOffset=3 since=2023-11-14T22:13:20.005Z"
-                + " lastTimestamp=2023-11-14T22:13:20.005Z coordinatorEpoch=-1 toEnd=its producer"
-                + " or, after transaction.timeout.ms, its coordinator ends it once a broker runs;"
-                + " else: kafka-transactions.sh --bootstrap-server HOST:PORT abort --topic orders"
+                + " lastTimestamp=2023-11-14T22:13:20.005Z coordinatorEpoch=-1 toEnd=While a"
+                + " broker runs, the producer ends it, or the coordinator aborts it after"
+                + " transaction.timeout.ms. If it hangs, run:"
+                + " kafka-transactions.sh --bootstrap-server HOST:PORT abort --topic orders"
                 + " --partition 0 --start-offset 3");
   }
 
@@ -237,15 +238,15 @@ class ExplainDirectoryTest {
     assertThat(run.lines())
         .containsExactly(
             "offset offset=2 is=record startOffset=0 lastStableOffset=3 endOffset=4 leaderEpoch=0"
-                + " why=a record, which every reader gets",
+                + " why=All consumers receive this record.",
             "  lookup file=" + log + " indexEntry=0 scanFrom=72 scannedBytes=0",
             "  batch position=72 bytes=91 baseOffset=1 lastOffset=2 records=2 leaderEpoch=0"
                 + " maxTimestamp=2096-10-02T07:06:40Z",
             "  record index=1 timestamp=2096-10-02T07:06:40Z key=null value=\"future\"");
     assertThat(explain("offset", "orders-0", "3", "--dir", data.toString()).lines().get(0))
         .endsWith(
-            "why=a record, which read_committed does not get yet: it lies at or past the last"
-                + " stable offset");
+            "why=read_committed consumers do not receive this record yet: it is not below the"
+                + " last stable offset.");
     assertThat(explain("offset", "orders-0", "4", "--dir", data.toString()).lines())
         .singleElement()
         .asString()
@@ -261,7 +262,7 @@ class ExplainDirectoryTest {
         .containsExactly(
             "byte position=69 value=0x6e in=batch at byte 0 field=record 0, value fieldAt=68"
                 + " fieldBytes=3 fieldValue=\"one\" file=record batches summary=offsets 0 to 0, 1"
-                + " records in 72 bytes, compression none, leader epoch 0, CRC matches");
+                + " record in 72 bytes, compression none, leader epoch 0, CRC matches");
 
     Path damaged = data.resolve("00000000000000000000.log.0.cut");
     byte[] bytes = Files.readAllBytes(log);
@@ -271,13 +272,63 @@ class ExplainDirectoryTest {
     assertThat(damage.exitCode()).isEqualTo(ExitCode.FAILED);
     assertThat(damage.lines())
         .containsExactly(
-            "{\"kind\":\"byte\",\"position\":40,\"value\":\"0xe5\",\"in\":\"damage from byte 0 to"
+            "{\"kind\":\"byte\",\"position\":40,\"value\":\"0xe5\",\"in\":\"corrupt range from byte 0 to"
                 + " 71\",\"field\":\"none\",\"fieldAt\":0,\"fieldBytes\":72,\"fieldValue\":\"byte"
-                + " 40, where maxTimestamp of a batch's header is expected of the damage\","
-                + "\"file\":\"record batches\",\"summary\":\"the next sound batch begins at byte"
+                + " 40 of the corrupt range, where the header field maxTimestamp is expected\","
+                + "\"file\":\"record batches\",\"summary\":\"the next valid batch begins at byte"
                 + " 72\",\"damage\":\""
                 + damaged
                 + " at byte 0: format version (magic) is 7, expected 2\"}");
+  }
+
+  private static List<String> onTerminal(String... args) {
+    CommandRun run = CommandRun.onTerminal(args);
+    assertThat(run.exitCode()).as(run.err()).isEqualTo(ExitCode.OK);
+    return run.lines();
+  }
+
+  @Test
+  void on_a_terminal_retention_and_compaction_are_tables() {
+    assertThat(onTerminal("explain", "retention", "orders-0", "--dir=" + data))
+        .containsSequence(
+            "SEGMENT  BYTES  AGE COUNTS FROM       DELETABLE             REASON",
+            "0          163  2096-10-02T07:06:40Z  2096-10-09T07:06:40Z  timestamp in the future",
+            "3           72  2023-11-14T22:13:20Z  2096-10-09T07:06:40Z  waits for an older segment")
+        .anyMatch(line -> line.startsWith("Segment 0. Kept: its newest record (offset 2,"))
+        .allMatch(line -> line.length() <= 100);
+    assertThat(
+            onTerminal(
+                "explain",
+                "compaction",
+                "orders-0",
+                "--dir=" + data,
+                "--setting=cleanup.policy=compact"))
+        .endsWith(
+            "SEGMENT  BYTES  STATE        RECORDS  REMOVED  TOMBSTONES  MARKERS  DELETE HORIZON",
+            "0          163  dirty              3        2           0        0  -",
+            "3           72  uncleanable        -        -           -        -  -",
+            "",
+            "A pass now would remove 2 of 3 cleanable records.");
+  }
+
+  @Test
+  void on_a_terminal_lso_offset_and_bytes_are_labelled_lines() {
+    assertThat(onTerminal("explain", "lso", "orders-0", "--dir=" + data))
+        .contains("Open transaction at offset 3", "  Producer      id 77, epoch 1")
+        .endsWith(
+            "    kafka-transactions.sh --bootstrap-server HOST:PORT abort --topic orders"
+                + " --partition 0 --start-offset 3");
+    assertThat(onTerminal("explain", "offset", "orders-0", "2", "--dir=" + data))
+        .contains("Offset 2. All consumers receive this record.", "  Value         \"future\"");
+    assertThat(onTerminal("explain", "bytes", log + "@69"))
+        .contains(
+            "Byte 69 has the value 0x6e.", "  Field         record 0, value (bytes 68 to 70)");
+  }
+
+  @Test
+  void json_is_the_same_on_a_terminal() {
+    String[] args = {"explain", "offset", "orders-0", "2", "--json", "--dir=" + data};
+    assertThat(onTerminal(args)).isEqualTo(CommandRun.of(args).lines());
   }
 
   @Test

@@ -81,9 +81,9 @@ class ExplainRunningBrokerTest {
     assertThat(lines.get(1))
         .startsWith("open transactionalId=till producerId=")
         .contains(" firstOffset=2 ", " since=", " timeoutAt=")
-        .contains("toEnd=its producer ends it, or its coordinator soon after ")
+        .contains("toEnd=The producer ends it, or the coordinator aborts it shortly after ")
         .endsWith(
-            "; at once: kafka-transactions.sh --bootstrap-server "
+            ". To abort it now, run: kafka-transactions.sh --bootstrap-server "
                 + bootstrap()
                 + " abort --topic paid --partition 0 --start-offset 2");
   }
@@ -95,7 +95,7 @@ class ExplainRunningBrokerTest {
     assertThat(lines).hasSize(2);
     assertThat(lines.get(0)).contains(" retention.ms=7200000 ").doesNotContain("defaultsAssumed");
     assertThat(lines.get(1))
-        .contains("reason=young", "decidingOffset=2", "with retention.ms (2 h)");
+        .contains("reason=young", "decidingOffset=2", "With retention.ms (2 h)");
   }
 
   @Test
@@ -122,6 +122,6 @@ class ExplainRunningBrokerTest {
     assertThat(explain("explain", "offset", "paid-0", "1", "--dir", dir).get(0))
         .contains("is=control_record");
     assertThat(explain("explain", "offset", "paid-0", "2", "--bootstrap", bootstrap()).get(0))
-        .contains("is=record", "read_committed does not get yet");
+        .contains("is=record", "read_committed consumers do not receive this record yet");
   }
 }
