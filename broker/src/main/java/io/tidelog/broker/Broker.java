@@ -13,7 +13,6 @@ import io.tidelog.net.NetEvents;
 import io.tidelog.net.Server;
 import io.tidelog.replica.CombinedNode;
 import io.tidelog.replica.MetadataCache;
-import io.tidelog.replica.Topics;
 import io.tidelog.store.LogStore;
 import io.tidelog.store.StoreSettings;
 import io.tidelog.store.Surroundings;
@@ -116,7 +115,7 @@ public final class Broker implements AutoCloseable {
     NodeIdentity identity =
         new IdentityFiles(around.disk(), store.directories(), around.random())
             .readOrCreate(settings.nodeId());
-    Topics node = parts.add(Topics.open(store, identity, server, around));
+    CombinedNode node = parts.add(CombinedNode.open(store, identity, server, around));
     Transactions transactions = parts.add(Transactions.over(node, settings.transactions(), around));
     Groups groups = parts.add(Groups.over(node, settings.groups(), transactions, around));
     BrokerApis apis =
