@@ -9,6 +9,7 @@ import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.Locale;
 import java.util.Set;
 import java.util.TreeSet;
 import java.util.regex.Matcher;
@@ -16,9 +17,11 @@ import java.util.regex.Pattern;
 import java.util.stream.Collectors;
 import org.junit.jupiter.api.Test;
 
-/** What documents say about the project is looked up in the project. */
+/** Checks the links, class names, commands and messages of the manual against the project. */
 class DocsAreTrueTest {
   private static final Pattern LINK = Pattern.compile("\\[[^]]*]\\(([^)#\\s]+)(#[^)]*)?\\)");
+  private static final Pattern SECTION_LINK = Pattern.compile("]\\(([^)#:\\s]*)#([^)]+)\\)");
+  private static final Pattern HEADING = Pattern.compile("(?m)^#+ (.*)$");
   private static final Pattern CODE = Pattern.compile("`([^`]+)`");
   private static final int SHORTEST_FRAGMENT = 6;
 
@@ -37,6 +40,47 @@ class DocsAreTrueTest {
       }
     }
     assertThat(dead).isEmpty();
+  }
+
+  @Test
+  void every_link_to_a_section_leads_to_a_heading() {
+    List<String> dead = new ArrayList<>();
+    for (Path document : project.files(".md")) {
+      Matcher link = SECTION_LINK.matcher(Project.read(document));
+      while (link.find()) {
+        Path target = link.group(1).isEmpty() ? document : document.resolveSibling(link.group(1));
+        if (!anchors(target).contains(link.group(2))) {
+          dead.add(project.nameOf(document) + " → " + link.group(1) + "#" + link.group(2));
+        }
+      }
+    }
+    assertThat(dead).isEmpty();
+  }
+
+  /** The anchors that GitHub derives from the headings of a page. */
+  private static List<String> anchors(Path page) {
+    return HEADING
+        .matcher(Project.read(page))
+        .results()
+        .map(heading -> heading.group(1).toLowerCase(Locale.ROOT))
+        .map(title -> title.replaceAll("[^a-z0-9_ -]", "").replace(' ', '-'))
+        .toList();
+  }
+
+  @Test
+  void the_index_of_decisions_lists_each_by_its_title() {
+    Path index = project.file("docs/decisions/README.md");
+    List<Path> decisions =
+        project.files(".md").stream()
+            .filter(file -> file.startsWith(index.getParent()) && !file.equals(index))
+            .toList();
+    assertThat(decisions).isNotEmpty();
+    for (Path decision : decisions) {
+      String heading = Project.read(decision).lines().findFirst().orElseThrow();
+      String title = heading.substring(heading.indexOf(": ") + 2);
+      assertThat(Project.read(index))
+          .contains("(" + decision.getFileName() + ") | " + title + " |");
+    }
   }
 
   @Test
@@ -73,7 +117,7 @@ class DocsAreTrueTest {
     }
     Matcher row =
         Pattern.compile("(?m)^\\| ([0-9]+) \\| ")
-            .matcher(Project.read(project.file("docs/operations.md")));
+            .matcher(Project.read(project.file("docs/running.md")));
     assertThat(row.results().map(found -> found.group(1))).containsExactlyElementsOf(codes);
   }
 
