@@ -4,6 +4,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import io.tidelog.net.RawClient;
 import io.tidelog.replica.Topic;
+import java.io.ByteArrayOutputStream;
 import java.io.IOException;
 import java.util.ArrayList;
 import java.util.List;
@@ -107,6 +108,20 @@ class TransactionalProduceTest extends WithBroker {
     assertThat(producer.commit()).isEqualTo(Errors.NONE);
     assertThat(Batches.values(client.readCommitted().fetch(topic, 0, 0)))
         .startsWith("v0", "v1", "v2", "v3", "v4");
+  }
+
+  /** A guard taken before the queued batch is appended would miss the newer epoch. */
+  @Test
+  void a_transactional_batch_is_checked_after_the_batches_queued_before_it() throws IOException {
+    long id = producer.producerId();
+    MemoryRecords newerEpoch = Batches.idempotent(id, producer.epoch() + 1, 0, "a");
+    ByteArrayOutputStream both = new ByteArrayOutputStream();
+    both.writeBytes(client.wire().frame(request(null, -1, newerEpoch)));
+    both.writeBytes(client.wire().frame(request("unknown", -1, batch(id, 0, "b"))));
+    client.wire().sendBytes(both.toByteArray());
+    assertThat(client.wire().receive().errorCounts()).containsOnlyKeys(Errors.NONE);
+    assertThat(client.wire().receive().errorCounts())
+        .containsOnlyKeys(Errors.INVALID_PRODUCER_EPOCH);
   }
 
   @Test
