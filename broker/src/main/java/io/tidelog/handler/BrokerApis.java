@@ -21,6 +21,7 @@ import java.util.List;
 import java.util.Map;
 import java.util.concurrent.Executor;
 import org.apache.kafka.common.protocol.ApiKeys;
+import org.apache.kafka.common.protocol.Errors;
 
 /**
  * Creates the handlers of all APIs that a broker serves. Internal: not part of the released API.
@@ -74,6 +75,8 @@ public final class BrokerApis implements Closeable {
    */
   public static void preload() {
     ApiKeys.API_VERSIONS.latestVersion();
+    // Otherwise the first request would initialize the error table on its event loop.
+    Errors.NONE.code();
   }
 
   /** The dispatcher that all listeners share. */
