@@ -215,22 +215,34 @@ public final class BatchWalk {
 
   private boolean matchesCrc() throws IOException {
     long stored = batch.crc();
-    if (lastSizeBytes <= pieceBytes && !isHeld(position, lastSizeBytes)) {
-      hold(lastSizeBytes); // one read, instead of one for the rest and another for the header
-    }
     crc = crc == null ? new CRC32C() : crc;
     crc.reset();
+    if (isHeld(position, lastSizeBytes)) {
+      window.update(
+          crc, position + RecordBatch.ATTRIBUTES_AT, lastSizeBytes - RecordBatch.ATTRIBUTES_AT);
+    } else {
+      readIntoCrc();
+    }
+    return stored == crc.getValue() || rejectCrc(stored);
+  }
+
+  private void readIntoCrc() throws IOException {
+    if (lastSizeBytes <= pieceBytes) {
+      hold(lastSizeBytes); // one read, instead of one for the rest and another for the header
+    }
     for (int at = position + RecordBatch.ATTRIBUTES_AT; at < next; ) {
       int bytes = holdSome(at, next);
       window.update(crc, at, bytes);
       at += bytes;
     }
     holdHeader();
-    return stored == crc.getValue()
-        || reject(
-            "batch CRC",
-            "0x%08x".formatted(stored),
-            "0x%08x, the CRC of its contents".formatted(crc.getValue()));
+  }
+
+  private boolean rejectCrc(long stored) {
+    return reject(
+        "batch CRC",
+        "0x%08x".formatted(stored),
+        "0x%08x, the CRC of its contents".formatted(crc.getValue()));
   }
 
   /** Makes the walk continue at a position. Internal: not part of the released API. */

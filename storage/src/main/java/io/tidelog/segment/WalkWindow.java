@@ -82,7 +82,7 @@ public final class WalkWindow implements AutoCloseable {
   void update(Checksum checksum, int position, int length) {
     int limit = bytes.limit();
     checksum.update(bytes.limit(indexOf(position) + length).position(indexOf(position)));
-    bytes.limit(limit).position(0);
+    bytes.position(0).limit(limit);
   }
 
   /** How many bytes are held from a position on. */
