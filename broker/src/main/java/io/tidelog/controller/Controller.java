@@ -41,10 +41,6 @@ import org.apache.kafka.server.common.ApiMessageAndVersion;
  * dependent actions must be quick or run elsewhere.
  */
 public final class Controller implements Closeable {
-  /**
-   * A partition takes several fsyncs to create; a few of them fit into a Metadata response time.
-   */
-  private static final int BUSY_ABOVE_PARTITIONS = 3;
 
   /** Whether to apply a request or only to validate it. */
   public enum Mode {
@@ -167,7 +163,7 @@ public final class Controller implements Closeable {
    * deleted.
    */
   public boolean isBusy() {
-    return queue.pendingPartitions() > BUSY_ABOVE_PARTITIONS;
+    return queue.isBusy();
   }
 
   public CompletableFuture<List<Outcome<CreatedTopic>>> createTopics(

@@ -33,6 +33,9 @@ import org.slf4j.LoggerFactory;
 final class ControllerEventQueue implements Closeable {
   private static final Logger LOG = LoggerFactory.getLogger(ControllerEventQueue.class);
 
+  /** A partition takes several fsyncs to create; this many still fit into a quick response. */
+  private static final int FEW_PARTITIONS = 3;
+
   private final MetadataLog log;
   private final ChangePublisher publisher;
   private final ExecutorService thread;
@@ -83,9 +86,9 @@ final class ControllerEventQueue implements Closeable {
     return event.future;
   }
 
-  /** The sum of the estimates of all changes that have not completed. */
-  long pendingPartitions() {
-    return pendingPartitions.get();
+  /** Whether the pending changes create or delete more than a few partitions. */
+  boolean isBusy() {
+    return pendingPartitions.get() > FEW_PARTITIONS;
   }
 
   MetadataImage latestImage() {
@@ -108,7 +111,9 @@ final class ControllerEventQueue implements Closeable {
     List<Event<?>> batch = new ArrayList<>();
     try {
       MetadataImage before = latest;
-      while (!events.isEmpty() && prepare(events.peek(), batch)) {
+      while (!events.isEmpty()
+          && !wouldDelay(batch, events.peek())
+          && prepare(events.peek(), batch)) {
         batch.add(events.poll());
       }
       commit(batch, before);
@@ -119,6 +124,14 @@ final class ControllerEventQueue implements Closeable {
       batch.forEach(event -> event.fail(logFailed()));
     }
     batch.stream().filter(event -> !event.future.isDone()).forEach(this::publish);
+  }
+
+  /**
+   * A large change starts a new batch: the fsync it would share saves less than it makes others
+   * wait.
+   */
+  private static boolean wouldDelay(List<Event<?>> batch, Event<?> next) {
+    return !batch.isEmpty() && next.partitions.get() > FEW_PARTITIONS;
   }
 
   /** Returns false if the event must wait until the batch is published. */

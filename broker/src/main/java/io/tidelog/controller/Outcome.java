@@ -31,12 +31,4 @@ public record Outcome<T>(T value, ApiException error) {
   public boolean isRejected() {
     return error != null;
   }
-
-  public boolean isRefused() {
-    return isRejected();
-  }
-
-  public static <T> Outcome<T> refused(ApiException error) {
-    return rejected(error);
-  }
 }

@@ -1,10 +1,12 @@
 package io.tidelog.metadata;
 
+import java.io.IOException;
+
 /**
  * The broker cannot serve a data directory and has changed nothing in it. The message names the
  * cause and the remedy.
  */
-public final class RejectedDirectoryException extends RefusedDirectoryException {
+public final class RejectedDirectoryException extends IOException {
   private static final long serialVersionUID = 1L;
 
   /** Why the directory was rejected. */

@@ -16,13 +16,13 @@ import org.apache.kafka.image.MetadataImage;
  * Connects the controller to the local replicas in one process, like a Kafka node with {@code
  * process.roles=broker,controller}.
  */
-public class CombinedNode implements Closeable {
+public final class CombinedNode implements Closeable {
   private final MetadataCache cache;
   private final Controller controller;
   private final AutoTopicCreator autoCreator;
   private final LogDirAssignments logDirs;
 
-  CombinedNode(MetadataCache cache, Controller controller, LogDirAssignments logDirs) {
+  private CombinedNode(MetadataCache cache, Controller controller, LogDirAssignments logDirs) {
     this.cache = cache;
     this.controller = controller;
     this.autoCreator = new AutoTopicCreator(cache, controller);

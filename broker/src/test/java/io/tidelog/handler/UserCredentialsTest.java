@@ -122,7 +122,7 @@ class UserCredentialsTest {
     ScramCredential kept =
         server
             .topics()
-            .topics()
+            .cache()
             .image()
             .scram()
             .mechanisms()

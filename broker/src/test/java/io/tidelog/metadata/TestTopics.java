@@ -11,7 +11,6 @@ import io.tidelog.replica.AutoTopicCreator;
 import io.tidelog.replica.CombinedNode;
 import io.tidelog.replica.MetadataCache;
 import io.tidelog.replica.Topic;
-import io.tidelog.replica.Topics;
 import io.tidelog.store.LogStore;
 import io.tidelog.store.Scheduler;
 import io.tidelog.store.StoreEvents;
@@ -38,9 +37,9 @@ public final class TestTopics implements AutoCloseable {
   private static final AtomicLong STARTS = new AtomicLong();
 
   private final LogStore store;
-  private final Topics topics;
+  private final CombinedNode topics;
 
-  private TestTopics(LogStore store, Topics topics) {
+  private TestTopics(LogStore store, CombinedNode topics) {
     this.store = store;
     this.topics = topics;
   }
@@ -74,7 +73,8 @@ public final class TestTopics implements AutoCloseable {
     try {
       NodeIdentity node =
           new IdentityFiles(disk, List.of(DATA), around.random()).readOrCreate(OptionalInt.empty());
-      return new TestTopics(store, Topics.open(store, node, new ServerSettings(settings), around));
+      return new TestTopics(
+          store, CombinedNode.open(store, node, new ServerSettings(settings), around));
     } catch (IOException | RuntimeException | Error e) {
       closeQuietly(store, e);
       throw e;
@@ -87,10 +87,6 @@ public final class TestTopics implements AutoCloseable {
     } catch (IOException | RuntimeException | Error e) {
       cause.addSuppressed(e);
     }
-  }
-
-  public Topics topics() {
-    return topics;
   }
 
   public CombinedNode node() {

@@ -201,6 +201,38 @@ class CombinedNodeTest {
   }
 
   @Test
+  void a_small_change_does_not_wait_for_a_large_one_behind_it() throws Exception {
+    try (TestTopics topics = TestTopics.start(disk)) {
+      CompletableFuture<Void> held = new CompletableFuture<>();
+      CompletableFuture<Void> gate = new CompletableFuture<>();
+      topics
+          .cache()
+          .addListener(
+              (delta, image) -> {
+                held.complete(null);
+                gate.join();
+              });
+      CompletableFuture<Long> blocker = topics.controller().nextProducerId();
+      TestTopics.await(held);
+      CompletableFuture<Boolean> largeCameFirst =
+          topics
+              .autoCreator()
+              .findOrCreate("small")
+              .thenApply(small -> disk.exists(TestTopics.DATA.resolve("large-0")));
+      CompletableFuture<?> large =
+          topics
+              .controller()
+              .createTopics(
+                  List.of(NewTopic.named("large").withPartitions(20)), Controller.Mode.APPLY);
+      gate.complete(null);
+
+      TestTopics.await(blocker);
+      TestTopics.await(large);
+      assertThat(TestTopics.await(largeCameFirst)).isFalse();
+    }
+  }
+
+  @Test
   void a_name_is_recently_deleted_until_it_is_created_again() throws Exception {
     try (TestTopics topics = TestTopics.start(disk)) {
       Topic first = TestTopics.await(topics.autoCreator().findOrCreate("orders"));
