@@ -80,7 +80,13 @@ public record Setting(
                   range.max == Long.MAX_VALUE ? "" : " to " + range.max));
     }
     if (topicConfig != null && LogSettings.NAMES.containsKey(topicConfig)) {
-      LogSettings.of(Map.of(topicConfig, toTopicValue(value)));
+      try {
+        LogSettings.of(Map.of(topicConfig, toTopicValue(value)));
+      } catch (IllegalArgumentException e) {
+        // The caller names the setting and the value; the engine's message would repeat them.
+        throw new IllegalArgumentException(
+            e.getMessage().replaceFirst("^.*\", expected ", "expected "), e);
+      }
     }
   }
 
