@@ -2,9 +2,9 @@ package io.tidelog.it;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import io.tidelog.testkit.Ports;
 import java.io.IOException;
 import java.io.UncheckedIOException;
-import java.net.ServerSocket;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Duration;
@@ -73,7 +73,7 @@ class FullDiskIT {
       String reservedBytes) throws Exception {
     BrokerProcess.Options options =
         BrokerProcess.Options.of(disk.root().resolve("data"))
-            .onPort(freePort())
+            .onPort(Ports.free())
             .with("tidelog.reserved.disk.bytes=" + reservedBytes, "log.segment.bytes=1000000");
     BrokerProcess broker = BrokerProcess.start(options);
     try {
@@ -182,12 +182,6 @@ class FullDiskIT {
   private static void delete(BrokerProcess broker, String topic) throws Exception {
     try (Admin admin = admin(broker)) {
       admin.deleteTopics(List.of(topic)).all().get();
-    }
-  }
-
-  private static int freePort() throws IOException {
-    try (ServerSocket socket = new ServerSocket(0)) {
-      return socket.getLocalPort();
     }
   }
 

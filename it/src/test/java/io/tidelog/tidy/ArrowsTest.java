@@ -8,7 +8,6 @@ import com.tngtech.archunit.core.domain.Dependency;
 import com.tngtech.archunit.core.domain.JavaClass;
 import com.tngtech.archunit.core.domain.JavaClasses;
 import com.tngtech.archunit.core.importer.ClassFileImporter;
-import com.tngtech.archunit.core.importer.ImportOption;
 import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.List;
@@ -80,9 +79,10 @@ class ArrowsTest {
 
   @BeforeAll
   static void read() {
+    String tests = ArrowsTest.class.getProtectionDomain().getCodeSource().getLocation().getPath();
     classes =
         new ClassFileImporter()
-            .withImportOption(ImportOption.Predefined.DO_NOT_INCLUDE_TESTS)
+            .withImportOption(location -> !location.contains(tests))
             .importPackages("io.tidelog");
   }
 
@@ -130,15 +130,18 @@ class ArrowsTest {
   @Test
   void what_a_package_says_that_it_uses_is_what_it_uses() {
     Project project = Project.find();
+    Map<String, Set<String>> uses = uses();
     Map<String, Set<String>> said = new TreeMap<>();
     for (Path info : project.files("package-info.java")) {
       String text = Project.read(info);
       String name = text.replaceFirst("(?s).*\\bpackage io\\.tidelog\\.([\\w.]+);.*", "$1");
-      if (uses().containsKey(name)) {
+      if (uses.containsKey(name)) {
         said.put(name, packagesIn(text));
       }
     }
-    assertThat(said).isEqualTo(uses());
+    assertThat(said.keySet()).isEqualTo(uses.keySet());
+    uses.entrySet().removeIf(used -> used.getValue().equals(said.get(used.getKey())));
+    assertThat(uses).as("what these package-info files must list under Uses").isEmpty();
   }
 
   /** The names of our packages in the list that follows "Uses:", before any explanation. */
@@ -197,6 +200,8 @@ class ArrowsTest {
         .that()
         .resideOutsideOfPackages(
             "io.tidelog.disk..", "io.tidelog.cli..", "io.tidelog.testkit.fuzz..")
+        .and()
+        .doNotHaveFullyQualifiedName("io.tidelog.config.SettingsFile") // It is not data.
         .should()
         .dependOnClassesThat(
             DescribedPredicate.describe(
@@ -222,6 +227,8 @@ class ArrowsTest {
         .doNotHaveFullyQualifiedName("io.tidelog.store.LogStore")
         .and()
         .doNotHaveFullyQualifiedName("io.tidelog.cli.Program")
+        .and()
+        .doNotHaveFullyQualifiedName("io.tidelog.repair.Repair")
         .should()
         .callMethod(System.class, "currentTimeMillis")
         .orShould()

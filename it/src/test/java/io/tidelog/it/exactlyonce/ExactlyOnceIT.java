@@ -3,8 +3,8 @@ package io.tidelog.it.exactlyonce;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.tidelog.it.BrokerProcess;
+import io.tidelog.testkit.Ports;
 import java.io.IOException;
-import java.net.ServerSocket;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Duration;
@@ -79,20 +79,18 @@ class ExactlyOnceIT {
   }
 
   private BrokerProcess.Options options() throws IOException {
-    try (ServerSocket free = new ServerSocket(0)) {
-      return BrokerProcess.Options.of(directory.resolve("data"))
-          .onPort(free.getLocalPort())
-          .with(
-              "group.initial.rebalance.delay.ms=0",
-              "group.min.session.timeout.ms=500",
-              "group.consumer.session.timeout.ms=1500",
-              "group.consumer.min.session.timeout.ms=1500",
-              "group.consumer.heartbeat.interval.ms=200",
-              "group.consumer.min.heartbeat.interval.ms=200",
-              "offsets.topic.num.partitions=3",
-              "transaction.state.log.num.partitions=3",
-              "transaction.abort.timed.out.transaction.cleanup.interval.ms=500");
-    }
+    return BrokerProcess.Options.of(directory.resolve("data"))
+        .onPort(Ports.free())
+        .with(
+            "group.initial.rebalance.delay.ms=0",
+            "group.min.session.timeout.ms=500",
+            "group.consumer.session.timeout.ms=1500",
+            "group.consumer.min.session.timeout.ms=1500",
+            "group.consumer.heartbeat.interval.ms=200",
+            "group.consumer.min.heartbeat.interval.ms=200",
+            "offsets.topic.num.partitions=3",
+            "transaction.state.log.num.partitions=3",
+            "transaction.abort.timed.out.transaction.cleanup.interval.ms=500");
   }
 
   private static void createTopics(String bootstrap) throws Exception {
