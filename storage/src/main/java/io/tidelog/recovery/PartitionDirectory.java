@@ -233,10 +233,13 @@ public final class PartitionDirectory {
     }
   }
 
-  /**
-   * Whether a transaction is open at an offset, by a producer snapshot and the batches after it.
-   */
+  /** Whether a transaction is open at an offset. */
   public boolean hasOpenTransactionAt(TopicPartition partition, long offset) throws IOException {
+    return !producersAt(partition, offset).inTransaction().isEmpty();
+  }
+
+  /** The producer state before an offset, from a snapshot and the batches after it. */
+  public ProducerStates producersAt(TopicPartition partition, long offset) throws IOException {
     ProducerStates states = new ProducerStates(partition);
     long from = ProducerSnapshots.open(disk(), folder()).load(states, offset).orElse(0);
     TransactionReplay replay =
@@ -256,7 +259,7 @@ public final class PartitionDirectory {
         replay.passTo(end);
       }
     }
-    return !states.inTransaction().isEmpty();
+    return states;
   }
 
   private List<AbortedTransaction> abortedIn(long baseOffset) throws IOException {

@@ -47,16 +47,7 @@ public record RecoveryPlan(Optional<Truncation> truncation, long intactTo) {
       long baseOffset,
       long nextOffset,
       List<DamagedStretch> damage,
-      Optional<DamagedStretch> tail) {
-
-    private static Scanned of(SegmentScan scan) {
-      return new Scanned(
-          scan.baseOffset(),
-          scan.nextOffset(),
-          scan.damage().stream().filter(range -> !scan.isTail(range)).toList(),
-          scan.damage().stream().filter(scan::isTail).findFirst());
-    }
-  }
+      Optional<DamagedStretch> tail) {}
 
   /** How a log tolerates missing offsets. */
   public enum Gaps {
@@ -66,24 +57,6 @@ public record RecoveryPlan(Optional<Truncation> truncation, long intactTo) {
     COMPACTED,
     /** Each record depends on all earlier ones, so any gap or corruption ends the log. */
     FATAL
-  }
-
-  /** Scans the segments that the next startup rereads, and plans their recovery. */
-  public static RecoveryPlan read(
-      PartitionDirectory directory, TopicPartition partition, KnownState known, boolean compacts)
-      throws IOException {
-    List<Scanned> segments = new ArrayList<>();
-    if (known.stop() != KnownState.Stop.CLEAN) {
-      known = LogStartOffsetResolver.reconcile(directory, known, warning -> {});
-      for (long base : directory.logs()) {
-        long next = directory.nextBase(base).orElse(LogPart.OPEN);
-        if (next > known.start() && RecoveryRules.rereads(known.recoveryPoint(), next)) {
-          segments.add(Scanned.of(directory.scan(base)));
-        }
-      }
-    }
-    Gaps gaps = compacts ? Gaps.COMPACTED : Gaps.UNEXPECTED;
-    return of(directory, partition, segments, known.recoveryPoint(), gaps);
   }
 
   /**

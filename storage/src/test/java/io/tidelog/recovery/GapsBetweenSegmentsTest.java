@@ -111,20 +111,14 @@ class GapsBetweenSegmentsTest {
 
   @ParameterizedTest
   @CsvSource({"0, false, true", "4, false, true", "8, false, false", "0, true, false"})
-  void the_plan_and_verify_predict_whether_startup_truncates_at_a_gap(
+  void verify_predicts_whether_startup_truncates_at_a_gap(
       long recoveryPoint, boolean isGivenUp, boolean truncates) throws IOException {
     deleteSecondSegment();
     crashWithRecoveryPoint(recoveryPoint);
     if (isGivenUp) {
       new LostOffsets(disk, FOLDER).write(List.of(new LostRange(4, 8)));
     }
-    KnownState known = SavedOffsets.read(disk, DATA, (kind, why) -> {}).of(Lab.ORDERS);
 
-    RecoveryPlan plan =
-        RecoveryPlan.read(PartitionDirectory.list(disk, FOLDER), Lab.ORDERS, known, false);
-
-    assertThat(plan.truncation().map(RecoveryPlan.Truncation::offset).orElse(10L))
-        .isEqualTo(truncates ? 4 : 10);
     assertThat(findings().stream().anyMatch(each -> each.found().contains("startup truncates")))
         .isEqualTo(truncates);
     try (Lab lab = open().leaving(FindingKind.OFFSETS_MISSING)) {

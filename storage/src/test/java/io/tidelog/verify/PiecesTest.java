@@ -123,7 +123,8 @@ class PiecesTest {
     List<String> found = findings(VerifyOptions.batches().withThreads(3));
 
     assertThat(found).hasSize(FindingList.MOST_OF_A_KIND + 1);
-    assertThat(found).anyMatch(line -> line.contains("found 50 more like the 100 before"));
+    assertThat(found)
+        .anyMatch(line -> line.contains("found 50 more findings like the previous 100"));
   }
 
   /** Its CRC is right, its header breaks a rule. */
