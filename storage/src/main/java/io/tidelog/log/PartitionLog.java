@@ -146,9 +146,12 @@ public final class PartitionLog {
   }
 
   /**
-   * The live segments, by ascending base offset. Prefer {@link #segmentInfos}: changing one of
-   * these bypasses the log's lock and corrupts the log.
+   * The live segments, by ascending base offset.
+   *
+   * @deprecated changing one of these bypasses the log's lock and corrupts the log; use {@link
+   *     #segmentInfos}
    */
+  @Deprecated
   public List<Segment> segments() {
     return List.of(view.segments());
   }

@@ -76,7 +76,8 @@ final class BackgroundTasks {
     }
     LogView view = log.view();
     List<Verdict> condemned =
-        Retention.choose(log.segments(), view, log.settings(), around.clock().millis());
+        Retention.deletable(
+            log.segmentInfos(), view.offsets(), log.settings(), around.clock().millis());
     if (condemned.isEmpty()) {
       return;
     }
