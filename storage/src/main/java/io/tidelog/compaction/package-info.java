@@ -1,6 +1,6 @@
 /**
- * Job: compaction of one log: whether it is time and why, the latest offset of each key, the copy
- * without what is superseded.
+ * Job: compacts one log: decides whether compaction is due, finds the latest offset of each key,
+ * and rewrites the segments without superseded records. A dry run counts instead of writing.
  *
  * <p>Start reading at: {@link io.tidelog.compaction.CompactionPlan}, then {@link
  * io.tidelog.compaction.LogCompaction}.

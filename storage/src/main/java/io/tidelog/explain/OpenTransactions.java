@@ -1,16 +1,7 @@
 package io.tidelog.explain;
 
-import io.tidelog.disk.DiskFile;
-import io.tidelog.log.TransactionReplay;
-import io.tidelog.producer.ProducerSnapshots;
 import io.tidelog.producer.ProducerState;
-import io.tidelog.producer.ProducerStates;
 import io.tidelog.record.RecordBatch;
-import io.tidelog.segment.AbortedTransaction;
-import io.tidelog.segment.CorruptLogException;
-import io.tidelog.segment.SegmentFiles;
-import io.tidelog.segment.SoundWalk;
-import io.tidelog.segment.TxnIndex;
 import java.io.IOException;
 import java.util.ArrayList;
 import java.util.Comparator;
@@ -21,8 +12,6 @@ import java.util.List;
  * batches after it. The first of them holds the last stable offset.
  */
 public final class OpenTransactions {
-  private final PartitionOnDisk log;
-  private final ProducerStates states;
 
   /**
    * An open transaction.
@@ -45,14 +34,19 @@ public final class OpenTransactions {
       long lastMs,
       int coordinatorEpoch) {}
 
-  private OpenTransactions(PartitionOnDisk log) {
-    this.log = log;
-    this.states = new ProducerStates(log.partition());
-  }
+  private OpenTransactions() {}
 
-  /** Those of a log, by the offset at which they begin. */
+  /** The open transactions of a log, by first offset. */
   public static List<Open> of(PartitionOnDisk log) throws IOException {
-    return new OpenTransactions(log).find();
+    List<Open> open = new ArrayList<>();
+    for (ProducerState state :
+        log.active().directory().producersAt(log.partition(), log.end()).all()) {
+      if (state.transactionStart().isPresent()) {
+        open.add(open(log, state));
+      }
+    }
+    open.sort(Comparator.comparingLong(Open::firstOffset));
+    return open;
   }
 
   /** The first offset of the oldest open transaction, or else the log end offset. */
@@ -61,27 +55,7 @@ public final class OpenTransactions {
     return open.isEmpty() ? log.end() : open.get(0).firstOffset();
   }
 
-  private List<Open> find() throws IOException {
-    List<SegmentOnDisk> segments = log.segments();
-    long start = segments.get(0).baseOffset();
-    long from =
-        ProducerSnapshots.open(log.disk(), log.directory()).load(states, log.end()).orElse(start);
-    TransactionReplay replay = new TransactionReplay(states, from, start);
-    for (int i = log.floor(from); i < segments.size(); i++) {
-      replay(segments.get(i), from, replay);
-      replay.passTo(i + 1 < segments.size() ? segments.get(i + 1).baseOffset() : log.end());
-    }
-    List<Open> open = new ArrayList<>();
-    for (ProducerState state : states.all()) {
-      if (state.transactionStart().isPresent()) {
-        open.add(open(state));
-      }
-    }
-    open.sort(Comparator.comparingLong(Open::firstOffset));
-    return open;
-  }
-
-  private Open open(ProducerState state) throws IOException {
+  private static Open open(PartitionOnDisk log, ProducerState state) throws IOException {
     long first = state.transactionStart().getAsLong();
     OffsetLookup found = OffsetLookup.of(log.segments().get(log.floor(first)), first);
     return new Open(
@@ -92,28 +66,5 @@ public final class OpenTransactions {
         state.lastOffset(),
         state.lastTimestampMs(),
         state.coordinatorEpoch());
-  }
-
-  private void replay(SegmentOnDisk segment, long from, TransactionReplay replay)
-      throws IOException {
-    replay.enter(aborted(segment), unused -> {});
-    try (DiskFile file = segment.openLog()) {
-      SoundWalk walk = segment.walk(file, stretch -> {});
-      while (walk.next()) {
-        if (walk.batch().baseOffset() >= from) {
-          boolean isMarker = walk.batch().isControl() && walk.batch().hasProducerId();
-          replay.take(isMarker ? walk.soundBatch() : walk.batch());
-        }
-      }
-    }
-  }
-
-  private List<AbortedTransaction> aborted(SegmentOnDisk segment) throws IOException {
-    try {
-      return TxnIndex.at(log.disk(), segment.path(SegmentFiles.TXN_INDEX))
-          .sound(segment.baseOffset());
-    } catch (CorruptLogException damaged) {
-      return List.of();
-    }
   }
 }

@@ -77,6 +77,10 @@ public final class SegmentOnDisk implements TimedSegment {
     return sizeBytes;
   }
 
+  PartitionDirectory directory() {
+    return directory;
+  }
+
   Disk disk() {
     return directory.disk();
   }

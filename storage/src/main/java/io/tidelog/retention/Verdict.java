@@ -3,15 +3,15 @@ package io.tidelog.retention;
 import io.tidelog.segment.TimedSegment;
 
 /**
- * What retention says of one segment, if all before it go.
+ * Retention's decision on one segment, assuming that all older segments are deleted.
  *
  * @param segment the segment
  * @param endOffset the offset after its last one
- * @param reason why it goes or stays
+ * @param reason why it is deleted or kept
  * @param decidingMs the timestamp that its age counts from, ms; where no time was looked at {@link
  *     #NO_TIME}
  * @param decider whose timestamp that is
- * @param dueMs from when on its age alone lets it go, ms; {@link #NEVER} if no time does
+ * @param dueMs when it expires by age, ms; {@link #NEVER} if it does not
  */
 public record Verdict(
     TimedSegment segment,
@@ -27,23 +27,23 @@ public record Verdict(
   /** Stands for: at no time. */
   public static final long NEVER = Long.MAX_VALUE;
 
-  /** Why a segment goes or stays. */
+  /** Why a segment is deleted or kept. */
   public enum Reason {
-    /** It goes: it lies below the log start offset. */
+    /** Deleted: it lies below the log start offset. */
     START_OFFSET,
-    /** It goes: the log is larger than retention.bytes without it. */
+    /** Deleted: the log is larger than retention.bytes without it. */
     SIZE,
-    /** It goes: its records are older than retention.ms. */
+    /** Deleted: its records are older than retention.ms. */
     TIME,
-    /** It stays: its records are younger than retention.ms. */
+    /** Kept: its records are younger than retention.ms. */
     YOUNG,
-    /** It stays: retention.ms is off, and it is needed for retention.bytes, or that is off too. */
+    /** Kept: retention.ms is off, and it is needed for retention.bytes, or that is off too. */
     NO_TIME_LIMIT,
-    /** It stays: cleanup.policy does not have delete. */
+    /** Kept: cleanup.policy does not have delete. */
     NOT_DELETED_BY_POLICY,
-    /** It stays: not all of it lies below the high watermark. */
+    /** Kept: not all of it lies below the high watermark. */
     ABOVE_HIGH_WATERMARK,
-    /** It stays: it is the last one and has no records. */
+    /** Kept: it is the last one and has no records. */
     EMPTY
   }
 
@@ -57,7 +57,7 @@ public record Verdict(
     NOTHING
   }
 
-  /** Whether it goes. */
+  /** Whether the segment is deleted. */
   public boolean isCondemned() {
     return switch (reason) {
       case START_OFFSET, SIZE, TIME -> true;

@@ -1,6 +1,5 @@
 /**
- * Job: chooses which segments of a log are to go, and says why. A pure choice; the log carries it
- * out.
+ * Job: decides which segments retention deletes, and why. The decision is pure; the log applies it.
  *
  * <p>Start reading at: {@link io.tidelog.retention.Retention}.
  *
