@@ -113,7 +113,7 @@ class DumpShowsSideFilesTest {
     CommandRun run =
         CommandRun.of("dump", directory.resolve("00000000000000000000.index").toString());
     assertThat(run.exitCode()).isEqualTo(ExitCode.UNREACHABLE);
-    assertThat(run.err()).contains("is a link to something that is not there");
+    assertThat(run.err()).contains("is a broken symbolic link");
   }
 
   @Test
