@@ -8,6 +8,7 @@ import io.tidelog.producer.ProducerSnapshots;
 import io.tidelog.recovery.LostMarkers;
 import io.tidelog.recovery.PartitionDirectory;
 import io.tidelog.repair.RepairStep.Kind;
+import io.tidelog.segment.CorruptLogException;
 import io.tidelog.segment.LogPart;
 import io.tidelog.segment.Segment;
 import io.tidelog.segment.SegmentFiles;
@@ -47,6 +48,16 @@ final class DerivedFilesRepair {
       target.disk().syncDirectory(target.folder());
     } finally {
       segment.unpin();
+    }
+  }
+
+  /** Whether a segment's {@code .txnindex} cannot be parsed. */
+  boolean isTxnIndexCorrupt(long baseOffset) throws IOException {
+    try {
+      TxnIndex.at(target.disk(), target.path(baseOffset, SegmentFiles.TXN_INDEX)).sound(baseOffset);
+      return false;
+    } catch (CorruptLogException corrupt) {
+      return true;
     }
   }
 

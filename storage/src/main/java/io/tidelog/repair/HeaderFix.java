@@ -25,10 +25,33 @@ record HeaderFix(int position, ByteBuffer before, ByteBuffer after) {
   private static final int OUTSIDE_CRC_BYTES = RecordBatch.CRC_AT;
   private static final int MOST_BYTES = 64 << 20;
 
-  /** The correction that turns a corrupt range into one valid batch, if there is one. */
+  /** The correction that makes a corrupt range, or its first batch, valid; if there is one. */
   static Optional<HeaderFix> of(DiskFile log, DamagedStretch stretch, OffsetWitness witness)
       throws IOException {
-    LogPart part = stretch.part();
+    Optional<HeaderFix> whole = of(log, stretch.part(), witness);
+    Optional<LogPart> first = whole.isEmpty() ? firstBatch(log, stretch.part()) : Optional.empty();
+    return first.isEmpty() ? whole : of(log, first.get(), witness);
+  }
+
+  /** The first batch of a longer range, if the header after it confirms its offsets. */
+  private static Optional<LogPart> firstBatch(DiskFile log, LogPart part) throws IOException {
+    ByteBuffer bytes = ByteBuffer.allocate(RecordBatch.HEADER_BYTES);
+    log.read(bytes, part.from());
+    RecordBatch header = RecordBatch.at(bytes.clear(), 0);
+    long to = (long) part.from() + header.sizeBytes();
+    if (to <= part.from() || to + Long.BYTES > part.to()) {
+      return Optional.empty();
+    }
+    long nextOffset = part.firstOffset() + header.lastOffsetDelta() + 1;
+    ByteBuffer nextBaseOffset = ByteBuffer.allocate(Long.BYTES);
+    log.read(nextBaseOffset, to);
+    return nextBaseOffset.getLong(0) == nextOffset && nextOffset <= part.endOffset()
+        ? Optional.of(new LogPart(part.from(), (int) to, part.firstOffset(), nextOffset))
+        : Optional.empty();
+  }
+
+  private static Optional<HeaderFix> of(DiskFile log, LogPart part, OffsetWitness witness)
+      throws IOException {
     int sizeBytes = part.to() - part.from();
     if (sizeBytes < RecordBatch.HEADER_BYTES || sizeBytes > MOST_BYTES) {
       return Optional.empty();

@@ -9,6 +9,7 @@ import io.tidelog.segment.LogPart;
 import io.tidelog.segment.SegmentFiles;
 import io.tidelog.verify.Finding;
 import io.tidelog.verify.FindingKind;
+import io.tidelog.verify.Severity;
 import java.io.IOException;
 import java.nio.file.Path;
 import java.time.InstantSource;
@@ -49,6 +50,9 @@ final class PartitionRepair {
   private static final Set<FindingKind> OF_SNAPSHOT =
       EnumSet.of(
           FindingKind.SNAPSHOT_DAMAGED, FindingKind.SNAPSHOT_WRONG, FindingKind.SNAPSHOT_MISSING);
+
+  private static final Set<RepairStep.Kind> MOVING_ABORTS =
+      EnumSet.of(RepairStep.Kind.CUT_TAIL, RepairStep.Kind.BRACKET, RepairStep.Kind.REMOVE_LOG);
 
   private final Target target;
   private final Checkpoints checkpoints;
@@ -91,6 +95,7 @@ final class PartitionRepair {
       new RecoveryPointRepair(target, checkpoints, findings).plan().ifPresent(steps::add);
       logs();
     }
+    corruptTxnIndexesFirst();
     if (steps.isEmpty() && (has(OF_GAP) || has(OF_LOG))) {
       List<Finding> gaps = findings.stream().filter(gap -> OF_GAP.contains(gap.kind())).toList();
       new LastBatchRepair(target, checkpoints, gaps).step().ifPresent(steps::add);
@@ -211,6 +216,27 @@ final class PartitionRepair {
     }
   }
 
+  /** Removing bytes or files of one segment moves its aborts to the others' {@code .txnindex}. */
+  private void corruptTxnIndexesFirst() throws IOException {
+    List<Path> sources =
+        steps.stream()
+            .filter(
+                step ->
+                    MOVING_ABORTS.contains(step.kind())
+                        || step.file().toString().endsWith(SegmentFiles.TXN_INDEX))
+            .map(RepairStep::file)
+            .toList();
+    if (sources.isEmpty()) {
+      return;
+    }
+    for (long base : target.files().logs().descendingSet()) {
+      if (!sources.equals(List.of(target.path(base, SegmentFiles.LOG)))
+          && derived.isTxnIndexCorrupt(base)) {
+        steps.add(0, derived.aborted(base));
+      }
+    }
+  }
+
   /** The log ends before its recovery point. */
   private void endMissing() {
     for (Finding finding : findings) {
@@ -230,7 +256,7 @@ final class PartitionRepair {
         .forEach(base -> steps.add(derived.aborted(base)));
     // After .txnindex, because syncing the indexes opens that file too.
     for (long base : basesOf(OF_INDEX)) {
-      if (!hasOldFormat(base)) {
+      if (canBeIndexed(base)) {
         steps.add(derived.indexes(base));
       }
     }
@@ -242,12 +268,18 @@ final class PartitionRepair {
     }
   }
 
-  /** Only Kafka can index messages of format 0 and 1. */
-  private boolean hasOldFormat(long base) {
+  /**
+   * Only Kafka can index messages of format 0 and 1. The indexes of a segment that stays damaged
+   * are evidence of its right offsets.
+   */
+  private boolean canBeIndexed(long base) {
     Path log = target.path(base, SegmentFiles.LOG);
     return findings.stream()
-        .anyMatch(
-            finding -> finding.kind() == FindingKind.OLD_FORMAT && finding.file().equals(log));
+        .filter(finding -> finding.file().equals(log))
+        .noneMatch(
+            finding ->
+                finding.kind() == FindingKind.OLD_FORMAT
+                    || (OF_LOG.contains(finding.kind()) && finding.severity() == Severity.DAMAGE));
   }
 
   private boolean isSnapshot(Path file) {

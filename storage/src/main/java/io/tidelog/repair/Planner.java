@@ -4,6 +4,8 @@ import io.tidelog.checkpoint.PartitionFolder;
 import io.tidelog.checkpoint.TopicPartition;
 import io.tidelog.disk.Disk;
 import io.tidelog.log.LogSettings;
+import io.tidelog.producer.OffsetRange;
+import io.tidelog.recovery.HeardStart;
 import io.tidelog.segment.SegmentFiles;
 import io.tidelog.verify.Finding;
 import io.tidelog.verify.FindingKind;
@@ -39,6 +41,7 @@ final class Planner {
   private final MetadataRepair metadata;
   private final InstantSource clock;
   private final Set<Path> assumedIndexes = new HashSet<>();
+  private List<String> previousRound = List.of();
   private Optional<TopicCatalog> topics = Optional.empty();
 
   Planner(
@@ -106,6 +109,16 @@ final class Planner {
     boolean areLogsValid = steps.isEmpty();
     if (areLogsValid) {
       steps.addAll(checkpoints.steps(findings));
+      // Without that checkpoint, only the leader epochs show missing first segments; the rewritten
+      // checkpoint hides them.
+      for (TopicPartition partition : readable) {
+        Target target = targets.get(partition);
+        if (!checkpoints.hasLogStartOffsets()
+            && !partition.equals(TopicPartition.METADATA)
+            && checkpoints.logStart(target).lacksLogs()) {
+          new LogStartRepair(target, checkpoints).step().ifPresent(steps::add);
+        }
+      }
     }
     for (Finding finding : findings) {
       if (finding.kind() == FindingKind.LEFTOVER
@@ -114,6 +127,12 @@ final class Planner {
         steps.add(leftover(finding.file()));
       }
     }
+    List<String> round =
+        steps.stream().map(step -> step.file() + " " + step.lost() + " " + step.does()).toList();
+    if (round.equals(previousRound)) {
+      steps.clear(); // they did not help, so report their findings instead
+    }
+    previousRound = round;
     findings.stream()
         .filter(finding -> finding.severity().compareTo(Severity.WARNING) >= 0)
         .forEach(beyond::add);
@@ -142,7 +161,24 @@ final class Planner {
             .flatMap(catalog -> catalog.find(target.partition().topic()))
             .filter(topic -> topic.cleanup() == TopicCatalog.Cleanup.COMPACT)
             .isPresent();
-    return isCompacted ? steps : new StartupTruncation(target, checkpoints).addTo(steps);
+    List<RepairStep> all =
+        isCompacted ? steps : new StartupTruncation(target, checkpoints).addTo(steps);
+    return all.isEmpty() ? all : withoutDeleted(all, checkpoints.logStart(target));
+  }
+
+  /** Records below an undisputed log start offset were deleted, so no step loses them. */
+  private static List<RepairStep> withoutDeleted(List<RepairStep> steps, HeardStart start) {
+    if (start.ruling() != HeardStart.Ruling.AGREED || start.saved() <= 0) {
+      return steps;
+    }
+    List<OffsetRange> deleted = List.of(new OffsetRange(0, start.saved()));
+    List<RepairStep> clipped = new ArrayList<>();
+    for (RepairStep step : steps) {
+      List<OffsetRange> lost = new ArrayList<>();
+      step.lost().forEach(range -> lost.addAll(LossLedger.subtract(range, deleted)));
+      clipped.add(step.withLost(lost));
+    }
+    return clipped;
   }
 
   private Optional<TopicCatalog> topics() {

@@ -2,8 +2,9 @@ package io.tidelog.verify;
 
 import io.tidelog.disk.DiskFile;
 import io.tidelog.record.RecordBatch;
+import io.tidelog.segment.BatchWalk;
+import io.tidelog.segment.CorruptLogException;
 import java.io.IOException;
-import java.nio.ByteBuffer;
 import java.util.Optional;
 
 /** Whether a segment's log is that of another one, as after two files were exchanged. */
@@ -44,15 +45,11 @@ final class ExchangedLog {
 
   private static Optional<RecordBatch> header(DiskFile log, int at, int logBytes)
       throws IOException {
-    ByteBuffer header = ByteBuffer.allocate(RecordBatch.HEADER_BYTES);
-    if (logBytes - at < RecordBatch.HEADER_BYTES
-        || log.read(header, at) < RecordBatch.HEADER_BYTES) {
+    BatchWalk walk = BatchWalk.oneHeader(log, at, logBytes);
+    try {
+      return walk.next() ? Optional.of(walk.batch()) : Optional.empty();
+    } catch (CorruptLogException reportedBySegmentCheck) {
       return Optional.empty();
     }
-    RecordBatch batch = RecordBatch.at(header.clear(), 0);
-    boolean isWhole =
-        batch.batchLength() >= RecordBatch.HEADER_BYTES - RecordBatch.LOG_OVERHEAD_BYTES
-            && batch.batchLength() <= logBytes - at - RecordBatch.LOG_OVERHEAD_BYTES;
-    return batch.magic() == RecordBatch.MAGIC && isWhole ? Optional.of(batch) : Optional.empty();
   }
 }

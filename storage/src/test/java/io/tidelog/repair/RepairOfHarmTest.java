@@ -169,13 +169,15 @@ class RepairOfHarmTest {
     Path log = logs().get(0);
     int bytes = batches == 0 ? 0 : directory.batchesOf(log).get(batches - 1).to();
     long first = batches == 0 ? 0 : directory.batchesOf(log).get(batches - 1).nextOffset();
+    long firstLive = Math.max(first, 1); // offset 0 is below the log start offset
     long next = baseOf(logs().get(1));
     Map<Path, byte[]> before = directory.files();
     try (SimDisk disk = directory.diskWith(log, Arrays.copyOf(directory.files().get(log), bytes))) {
       assertThat(SmallDirectory.repair(disk).plan().steps())
           .filteredOn(step -> step.kind() == RepairStep.Kind.NOTE_LOSS)
           .singleElement()
-          .satisfies(step -> assertThat(step.lost()).containsExactly(new OffsetRange(first, next)));
+          .satisfies(
+              step -> assertThat(step.lost()).containsExactly(new OffsetRange(firstLive, next)));
 
       assertThat(apply(disk).isSound()).isTrue();
 

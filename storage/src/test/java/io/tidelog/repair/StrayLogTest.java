@@ -68,7 +68,10 @@ class StrayLogTest {
     try (SimDisk disk = directory.diskWith(stray, contents)) {
       try (Lab lab = Lab.open(disk, SmallDirectory.DATA, SmallDirectory.SETTINGS)) {
         assertThat(Lab.entries(lab.orders(), 4096)).isEqualTo(directory.entries());
-        assertThat(lab.events).singleElement().asString().contains(stray + " begins inside of");
+        assertThat(lab.events)
+            .singleElement()
+            .asString()
+            .contains(stray + " overlaps the previous segment");
       }
       assertThat(SmallDirectory.bytes(disk, Path.of(stray + ".0.cut"))).isEqualTo(contents);
     }
