@@ -8,8 +8,8 @@ import java.nio.file.Path;
 import java.util.List;
 
 /**
- * A disk as the holder of a lock sees it, to whom that lock is free. So a check finds a directory
- * that nobody uses, while no broker can begin to use it.
+ * A disk on which the lock that the caller holds appears free. Verification then treats the
+ * directory as unused, while no broker can start on it.
  */
 final class LockHolderDisk implements Disk {
   private final Disk disk;

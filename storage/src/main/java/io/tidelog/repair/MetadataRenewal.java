@@ -5,17 +5,17 @@ import java.io.IOException;
 import java.nio.file.Path;
 
 /**
- * Begins the metadata log anew from what is left of it. Its records make sense only together, so
- * nothing is cut out of it as out of other logs; and only a broker understands them.
+ * Rebuilds the metadata log from its readable records. They depend on each other, so a corrupt
+ * range cannot simply be removed, and only the broker module can decode them.
  */
 @FunctionalInterface
 public interface MetadataRenewal {
 
   /**
-   * The step that does it, found without changing anything.
+   * Plans the step and changes nothing.
    *
-   * @param folder the folder of the metadata log
-   * @throws IOException if what is left cannot be read or understood
+   * @param folder the directory of the metadata log
+   * @throws IOException if the remaining files cannot be read or decoded
    */
   RepairStep plan(Disk disk, Path folder) throws IOException;
 }

@@ -29,7 +29,7 @@ final class MetadataRepair {
   private final Optional<MetadataRenewal> renewal;
 
   /**
-   * @param renewal begins the log anew; where nobody can, it stays as it is
+   * @param renewal rebuilds the log; without it the log stays unchanged
    */
   MetadataRepair(Optional<MetadataRenewal> renewal) {
     this.renewal = renewal;
@@ -56,7 +56,7 @@ final class MetadataRepair {
         : lossless;
   }
 
-  /** An empty folder in the place of one that is gone; the next plan begins the log in it. */
+  /** Recreates the missing directory; the next round rebuilds the log in it. */
   static RepairStep folder(Disk disk, Path missing, Checkpoints checkpoints) {
     return new RepairStep(
         Kind.RENEW_METADATA,

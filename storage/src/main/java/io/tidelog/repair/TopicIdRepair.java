@@ -14,8 +14,8 @@ import java.util.Optional;
 import java.util.Set;
 
 /**
- * The id of a partition's topic is known elsewhere: to the metadata, or to other partitions. That
- * of the metadata log is always the same.
+ * Restores {@code partition.metadata} from the KRaft metadata or the topic's other partitions. The
+ * id of the metadata log is a constant.
  */
 final class TopicIdRepair {
   private final Collection<Target> all;
@@ -31,8 +31,8 @@ final class TopicIdRepair {
   }
 
   /**
-   * The step that writes it again; empty if nobody knows it. A sound id that is wholly another one
-   * says that the records are another topic's, which they stay.
+   * The step; empty if the id is unknown. A valid but entirely different id is kept, because the
+   * records then belong to another topic.
    */
   Optional<RepairStep> of(Target target) throws IOException {
     Path file = target.folder().resolve(PartitionMetadata.FILE_NAME);

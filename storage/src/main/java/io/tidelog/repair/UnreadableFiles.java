@@ -16,8 +16,8 @@ import java.util.Optional;
 import java.util.Set;
 
 /**
- * Files of a partition that cannot be read. What follows from them is not known: what else lies in
- * the folder may be right though it seems to contradict the rest, so nothing there may be changed.
+ * Finds files that cannot be read. The other files of such a partition may only look wrong, so
+ * repair changes none of them.
  */
 final class UnreadableFiles {
   private static final Set<FindingKind> KINDS =
@@ -26,7 +26,7 @@ final class UnreadableFiles {
   private UnreadableFiles() {}
 
   /**
-   * Those that the first byte tells, and those that a check has found.
+   * The files whose first byte cannot be read, and those that verification could not read.
    *
    * @param findings of the whole directory
    */
@@ -46,7 +46,7 @@ final class UnreadableFiles {
     return unreadable;
   }
 
-  /** The files beside the partitions that say where logs begin and end. */
+  /** The unreadable offset checkpoints of a data directory. */
   static List<Finding> checkpointsIn(Disk disk, Path directory) {
     List<Finding> unreadable = new ArrayList<>();
     for (OffsetCheckpoint.Kind kind : OffsetCheckpoint.Kind.values()) {
