@@ -1,10 +1,11 @@
 /**
- * Job: {@code tidelog verify}: checks data directories and shows what is wrong with them.
+ * Job: {@code tidelog verify}: checks data directories and prints the findings.
  *
  * <p>Start reading at: {@link io.tidelog.cli.verify.VerifyCommand}.
  *
- * <p>Uses: cli.terminal, coordinator, topic, verify, checkpoint, producer, disk, picocli.
+ * <p>Uses: cli.terminal, coordinator.txn, metadata.repair, verify, checkpoint, producer, disk,
+ * picocli.
  *
- * <p>Threads: the main thread; those of the check tell it how far they are.
+ * <p>Threads: the main thread; the verifier threads report their progress.
  */
 package io.tidelog.cli.verify;

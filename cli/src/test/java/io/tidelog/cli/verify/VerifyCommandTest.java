@@ -78,7 +78,8 @@ class VerifyCommandTest {
     assertThat(run.lines().get(0))
         .isEqualTo("DAMAGE batch-damaged " + log + " at byte 0, offsets 0 to 0");
     assertThat(run.lines().get(1))
-        .matches("  found batch CRC 0x[0-9a-f]{8}, expected 0x[0-9a-f]{8}, which its bytes give");
+        .matches(
+            "  found batch CRC 0x[0-9a-f]{8}, expected 0x[0-9a-f]{8}, the CRC of its contents");
     assertThat(run.lines().subList(2, 5))
         .containsExactly(
             "  A segment has a corrupt range, and the records in it cannot be read.",
