@@ -81,7 +81,7 @@ public final class LogProducers {
   private static void tell(List<CorruptSnapshotException> removed, Consumer<String> repairs) {
     for (CorruptSnapshotException damage : removed) {
       repairs.accept(
-          damage.getMessage()
+          damage.problem()
               + "; the snapshot was deleted and the producer state was rebuilt from the log");
     }
   }

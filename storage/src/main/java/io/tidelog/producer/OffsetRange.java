@@ -12,4 +12,9 @@ public record OffsetRange(long start, long end) {
       throw new IllegalArgumentException("start " + start + " is past end " + end);
     }
   }
+
+  /** The range for a message, such as {@code offset 3} or {@code offsets 7 to 9}. */
+  public String describe() {
+    return end - start == 1 ? "offset " + start : "offsets " + start + " to " + (end - 1);
+  }
 }

@@ -58,8 +58,8 @@ public final class LogOpener {
     try {
       Leftovers.remove(listing, state, losses, new LostMarkers(producers, segments));
       long end =
-          new LogRecovery(setting, settings, state, segments, epochs, aborted, losses)
-              .run(directory, partition);
+          new LogRecovery(partition, setting, settings, state, segments, epochs, aborted, losses)
+              .run(directory);
       long start = Math.max(state.start(), segments.get(0).baseOffset());
       boolean isClean = state.stop() == KnownState.Stop.CLEAN;
       if (!isClean) {

@@ -30,6 +30,7 @@ import java.util.List;
  * segment.
  */
 final class LogRecovery {
+  private final TopicPartition partition;
   private final Segment.Setting setting;
   private final Disk disk;
   private final LogSettings settings;
@@ -50,6 +51,7 @@ final class LogRecovery {
    * @param segments by ascending base offset; recovery removes from and adds to this list
    */
   LogRecovery(
+      TopicPartition partition,
       Segment.Setting setting,
       LogSettings settings,
       KnownState known,
@@ -57,6 +59,7 @@ final class LogRecovery {
       LeaderEpochs epochs,
       TxnIndexRecovery aborted,
       LossReport losses) {
+    this.partition = partition;
     this.setting = setting;
     this.disk = setting.disk();
     this.settings = settings;
@@ -69,7 +72,7 @@ final class LogRecovery {
   }
 
   /** Recovers the segments and returns the log end offset. */
-  long run(PartitionDirectory directory, TopicPartition partition) throws IOException {
+  long run(PartitionDirectory directory) throws IOException {
     if (segments.isEmpty()) {
       long first = Math.max(known.reached(), SegmentFiles.reached(directory.names()));
       if (first > 0) {
@@ -81,7 +84,7 @@ final class LogRecovery {
       belowStart.add(segments.remove(0));
     }
     try {
-      return isClean() ? afterCleanShutdown() : afterCrash(directory, partition);
+      return isClean() ? afterCleanShutdown() : afterCrash(directory);
     } finally {
       for (Segment segment : belowStart) {
         segment.unpin();
@@ -109,15 +112,14 @@ final class LogRecovery {
     return end;
   }
 
-  private long afterCrash(PartitionDirectory directory, TopicPartition partition)
-      throws IOException {
+  private long afterCrash(PartitionDirectory directory) throws IOException {
     int first = segments.size() - 1;
     while (first > 0
         && RecoveryRules.rereads(known.recoveryPoint(), segments.get(first).baseOffset())) {
       first--;
     }
     reread(first, known.recoveryPoint());
-    RecoveryPlan plan = plan(directory, partition);
+    RecoveryPlan plan = plan(directory);
     if (plan.truncation().isPresent()) {
       apply(plan.truncation().get());
     }
@@ -157,10 +159,16 @@ final class LogRecovery {
         scan.last().baseOffset() - scan.last().gap(),
         known.start(),
         isClean() ? known.recoveryPoint() : LogPart.OPEN,
-        settings.compacts())) {
+        scan.last().gap() > 0 && mayHaveGaps())) {
       scan = last().recover(scan.nextOffset() - 1, durableTo, this::visit);
     }
     scans.add(scan);
+  }
+
+  /** Reads the cleaner checkpoint, so it is called only for a log that has a gap. */
+  private boolean mayHaveGaps() {
+    return RecoveryRules.mayHaveGaps(
+        partition, settings.compacts(), SavedOffsets.cleanerOffsets(disk, setting.directory()));
   }
 
   private void visit(RecordBatch batch) {
@@ -170,16 +178,17 @@ final class LogRecovery {
     aborted.seen(batch);
   }
 
-  private RecoveryPlan plan(PartitionDirectory directory, TopicPartition partition)
-      throws IOException {
+  private RecoveryPlan plan(PartitionDirectory directory) throws IOException {
     List<Scanned> scanned = new ArrayList<>();
+    boolean hasGap = false;
     for (int i = 0; i < scans.size(); i++) {
       Rescanned scan = scans.get(i);
+      hasGap |= i > 0 && scans.get(i - 1).nextOffset() < rereadSegment(i).baseOffset();
       scanned.add(
           new Scanned(
               rereadSegment(i).baseOffset(), scan.nextOffset(), scan.damage(), scan.tail()));
     }
-    Gaps gaps = settings.compacts() ? Gaps.COMPACTED : Gaps.UNEXPECTED;
+    Gaps gaps = hasGap && mayHaveGaps() ? Gaps.COMPACTED : Gaps.UNEXPECTED;
     return RecoveryPlan.of(
         directory,
         partition,

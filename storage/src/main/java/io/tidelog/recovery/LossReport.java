@@ -1,6 +1,5 @@
 package io.tidelog.recovery;
 
-import io.tidelog.checkpoint.OffsetCheckpoint;
 import io.tidelog.checkpoint.OffsetCheckpoint.Kind;
 import io.tidelog.checkpoint.TopicPartition;
 import io.tidelog.disk.Disk;
@@ -54,10 +53,18 @@ final class LossReport {
                 directory,
                 end,
                 known.recoveryPoint(),
-                Kind.RECOVERY_POINT.fileName(),
+                sourceOfRecoveryPoint(),
                 continuesAt,
                 missing(end, known.recoveryPoint()),
                 continuesAt == end ? ". Do so before anything is written to this log" : ""));
+  }
+
+  /** The high watermark may have replaced a lost recovery point. */
+  private String sourceOfRecoveryPoint() {
+    return Kind.RECOVERY_POINT.fileName()
+        + (known.recoveryPoint() == known.highWatermark()
+            ? " or " + Kind.HIGH_WATERMARK.fileName()
+            : "");
   }
 
   /** Reports a directory without segments whose log had reached an offset. */
@@ -111,12 +118,11 @@ final class LossReport {
     }
   }
 
-  /** The cleaner checkpoint keeps an entry for a log that is no longer compacted. */
   private boolean isExplained(TopicPartition partition, long from, long to) {
     try {
-      Path logDirectory = directory.toAbsolutePath().getParent();
       return PartitionDirectory.list(disk, directory).isGivenUp(from, to)
-          || new OffsetCheckpoint(disk, logDirectory, Kind.CLEANER).read().containsKey(partition);
+          || RecoveryRules.mayHaveGaps(
+              partition, /* compacts= */ false, SavedOffsets.cleanerOffsets(disk, directory));
     } catch (IOException unreadable) {
       return false;
     }

@@ -1,10 +1,13 @@
 package io.tidelog.recovery;
 
+import io.tidelog.checkpoint.TopicPartition;
 import io.tidelog.disk.Disk;
 import io.tidelog.producer.OffsetRange;
 import io.tidelog.segment.DamagedStretch;
 import io.tidelog.segment.TornWrite;
 import java.io.IOException;
+import java.util.Map;
+import java.util.Set;
 
 /**
  * The rules of recovery after an unclean shutdown. They change no file. {@link RecoveryPlan}
@@ -13,7 +16,24 @@ import java.io.IOException;
  * <p>Internal: not part of the released API.
  */
 public final class RecoveryRules {
+  private static final Set<String> ALWAYS_COMPACTED =
+      Set.of("__consumer_offsets", "__transaction_state", "__share_group_state");
+
   private RecoveryRules() {}
+
+  /**
+   * Whether compaction may have left gaps in a log. The cleaner checkpoint keeps the entry of a log
+   * whose topic is no longer compacted.
+   *
+   * @param compacts whether the topic's cleanup policy includes compaction now
+   * @param cleanerOffsets the entries of the cleaner checkpoint; none if it is unreadable
+   */
+  public static boolean mayHaveGaps(
+      TopicPartition partition, boolean compacts, Map<TopicPartition, Long> cleanerOffsets) {
+    return compacts
+        || ALWAYS_COMPACTED.contains(partition.topic())
+        || cleanerOffsets.containsKey(partition);
+  }
 
   /** Looks up the producer state at an offset. This reads files, so the rules ask it last. */
   @FunctionalInterface
@@ -52,7 +72,7 @@ public final class RecoveryRules {
    * because the abort marker may be lost and no transaction index was durable.
    *
    * @param gap from the end of one segment to the base offset of the next
-   * @param compacts whether compaction can explain the gap
+   * @param compacts the result of {@link #mayHaveGaps}
    * @param isGivenUp whether {@code repair} recorded the gap as lost
    */
   public static boolean truncatesAtGap(

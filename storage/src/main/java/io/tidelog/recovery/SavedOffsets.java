@@ -5,9 +5,12 @@ import io.tidelog.checkpoint.OffsetCheckpoint;
 import io.tidelog.checkpoint.OffsetCheckpoint.Kind;
 import io.tidelog.checkpoint.TopicPartition;
 import io.tidelog.disk.Disk;
+import io.tidelog.segment.SegmentFiles;
 import java.io.IOException;
 import java.nio.file.Path;
+import java.util.Collections;
 import java.util.EnumMap;
+import java.util.HashMap;
 import java.util.Map;
 import java.util.Set;
 import java.util.TreeSet;
@@ -18,6 +21,8 @@ import java.util.TreeSet;
  */
 public final class SavedOffsets {
   private final Map<Kind, Map<TopicPartition, Long>> offsets = new EnumMap<>(Kind.class);
+  private final Set<TopicPartition> inferred = new TreeSet<>();
+  private final boolean hasRecoveryPoints;
   private final boolean isClean;
   private final long unsaidStart;
 
@@ -36,12 +41,66 @@ public final class SavedOffsets {
         damage.met(kind, unreadable);
       }
     }
+    this.hasRecoveryPoints = offsets.containsKey(Kind.RECOVERY_POINT);
+    if (isClean) {
+      inferRecoveryPoints(disk, directory);
+    }
     this.unsaidStart = areStartsWhole(disk, directory) ? 0 : KnownState.UNKNOWN;
   }
 
   /** Reads them. */
   public static SavedOffsets read(Disk disk, Path directory, Damage damage) throws IOException {
     return new SavedOffsets(disk, directory, damage);
+  }
+
+  /** The cleaner checkpoint beside a partition directory; no entries if it is unreadable. */
+  static Map<TopicPartition, Long> cleanerOffsets(Disk disk, Path partitionDirectory) {
+    try {
+      Path directory = partitionDirectory.toAbsolutePath().getParent();
+      return new OffsetCheckpoint(disk, directory, Kind.CLEANER).read();
+    } catch (IOException reportedByTheCleaner) {
+      return Map.of();
+    }
+  }
+
+  /** After a clean shutdown, a high watermark that shows a loss replaces a lost recovery point. */
+  private void inferRecoveryPoints(Disk disk, Path directory) {
+    Map<TopicPartition, Long> recoveryPoints = new HashMap<>(of(Kind.RECOVERY_POINT));
+    of(Kind.HIGH_WATERMARK)
+        .forEach(
+            (partition, highWatermark) -> {
+              if (!recoveryPoints.containsKey(partition)
+                  && hasLostTail(disk, directory.resolve(partition.folderName()), highWatermark)) {
+                recoveryPoints.put(partition, highWatermark);
+                inferred.add(partition);
+              }
+            });
+    if (!inferred.isEmpty()) {
+      offsets.put(Kind.RECOVERY_POINT, recoveryPoints);
+    }
+  }
+
+  /**
+   * One checkpoint alone may be wrong. A clean shutdown also writes a producer snapshot at the log
+   * end offset, and its name must confirm the high watermark.
+   */
+  private static boolean hasLostTail(Disk disk, Path folder, long highWatermark) {
+    if (highWatermark <= 0
+        || !disk.exists(SegmentFiles.path(folder, highWatermark, SegmentFiles.SNAPSHOT))) {
+      return false;
+    }
+    try {
+      PartitionDirectory files = PartitionDirectory.list(disk, folder);
+      return !files.logs().isEmpty()
+          && files.scan(files.logs().last()).nextOffset() < highWatermark;
+    } catch (IOException reportedWhenTheLogIsRead) {
+      return false;
+    }
+  }
+
+  /** The partitions whose recovery point was taken from the high watermark checkpoint. */
+  public Set<TopicPartition> withInferredRecoveryPoint() {
+    return Collections.unmodifiableSet(inferred);
   }
 
   /** A young Kafka leaves them empty at a crash. */
@@ -70,10 +129,10 @@ public final class SavedOffsets {
 
   /** Whether a checkpoint could be read. */
   public boolean has(Kind kind) {
-    return offsets.containsKey(kind);
+    return kind == Kind.RECOVERY_POINT ? hasRecoveryPoints : offsets.containsKey(kind);
   }
 
-  /** All that a checkpoint says, nothing if it cannot be read. */
+  /** The entries of a checkpoint, none if it is unreadable, plus inferred recovery points. */
   public Map<TopicPartition, Long> of(Kind kind) {
     return offsets.getOrDefault(kind, Map.of());
   }

@@ -72,6 +72,13 @@ final class Checkpoints {
     for (Kind kind : Kind.values()) {
       checkpoints.offsets.put(kind, checkpoints.readLines(kind));
     }
+    checkpoints
+        .saved
+        .withInferredRecoveryPoint()
+        .forEach(
+            partition ->
+                checkpoints.planRecoveryPoint(
+                    partition, checkpoints.saved.of(partition).recoveryPoint()));
     return checkpoints;
   }
 
@@ -96,6 +103,16 @@ final class Checkpoints {
   /** What a checkpoint says of a partition; 0 if it says nothing. */
   long offset(Kind kind, TopicPartition partition) {
     return offsets.get(kind).getOrDefault(partition, 0L);
+  }
+
+  /** Whether a clean shutdown recorded where a log ended. */
+  boolean hasLogEnd(TopicPartition partition) {
+    return offsets.get(Kind.RECOVERY_POINT).containsKey(partition) && isCleanShutdown();
+  }
+
+  /** The entries of the cleaner checkpoint, as startup reads them. */
+  Map<TopicPartition, Long> cleanerOffsets() {
+    return saved.of(Kind.CLEANER);
   }
 
   /** The log start offset that startup would choose. */
@@ -153,14 +170,17 @@ final class Checkpoints {
     return steps;
   }
 
-  private static String what(Kind kind) {
+  private String what(Kind kind) {
     return switch (kind) {
       case RECOVERY_POINT ->
-          "with the log end offsets after a clean shutdown, otherwise empty to force a full recovery";
+          isCleanShutdown()
+              ? "with the log end offsets"
+              : "without entries, so that the next startup recovers all segments";
       case LOG_START ->
           "with the log start offsets that startup would choose; deleted records may reappear";
       case HIGH_WATERMARK -> "and replace invalid entries with the log end offset";
-      case CLEANER -> "without its invalid entries; those partitions are compacted again";
+      case CLEANER ->
+          "and reset or remove its invalid entries; those partitions are compacted again";
     };
   }
 
@@ -186,7 +206,8 @@ final class Checkpoints {
       case RECOVERY_POINT -> isCleanShutdown() ? (Long) end : null;
       case HIGH_WATERMARK -> known == null || known > end ? (Long) end : known;
       case LOG_START -> logStart(target).start();
-      case CLEANER -> known != null && known <= end ? known : null;
+      // The entry stays, because it shows that compaction may have left gaps.
+      case CLEANER -> known == null || known <= end ? known : (Long) logStart(target).start();
     };
   }
 }

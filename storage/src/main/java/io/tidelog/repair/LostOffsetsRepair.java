@@ -32,10 +32,15 @@ final class LostOffsetsRepair {
     this.file = target.folder().resolve(LostOffsets.FILE_NAME);
   }
 
-  /** The step that records new gaps; empty if there are none. */
-  Optional<RepairStep> step() throws IOException {
+  /**
+   * The step that records new gaps; empty if there are none.
+   *
+   * @param notCompacted only the parts of gaps inside these ranges are recorded
+   */
+  Optional<RepairStep> step(List<OffsetRange> notCompacted) throws IOException {
     List<LostRange> known = known();
-    List<LostRange> fresh = gaps();
+    List<LostRange> fresh = new ArrayList<>();
+    gaps().forEach(gap -> fresh.addAll(overlap(gap, notCompacted)));
     fresh.removeIf(gap -> known.stream().anyMatch(old -> covers(old, gap)));
     if (fresh.isEmpty()) {
       return Optional.empty();
@@ -44,20 +49,28 @@ final class LostOffsetsRepair {
     List<OffsetRange> lost = new ArrayList<>();
     fresh.forEach(gap -> lost.addAll(LossLedger.subtract(range(gap), earlier)));
     String ranges =
-        fresh.stream()
-            .map(gap -> gap.start() + " to " + (gap.end() - 1))
-            .collect(Collectors.joining(", "));
+        fresh.stream().map(gap -> range(gap).describe()).collect(Collectors.joining(", "));
     return Optional.of(
         new RepairStep(
             Kind.NOTE_LOSS,
             file,
-            "record offsets %s as lost".formatted(ranges),
+            "record %s as lost".formatted(ranges),
             lost,
             quarantine -> write(known, fresh, quarantine)));
   }
 
   private static OffsetRange range(LostRange lost) {
     return new OffsetRange(lost.start(), lost.end());
+  }
+
+  private static List<LostRange> overlap(LostRange gap, List<OffsetRange> ranges) {
+    return ranges.stream()
+        .filter(range -> range.start() < gap.end() && gap.start() < range.end())
+        .map(
+            range ->
+                new LostRange(
+                    Math.max(range.start(), gap.start()), Math.min(range.end(), gap.end())))
+        .toList();
   }
 
   private static boolean covers(LostRange outer, LostRange inner) {

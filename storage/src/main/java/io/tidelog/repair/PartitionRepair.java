@@ -59,14 +59,21 @@ final class PartitionRepair {
   private final DerivedFilesRepair derived;
   private final Set<FindingKind> kinds = EnumSet.noneOf(FindingKind.class);
   private final List<Finding> findings;
+  private final boolean mayHaveGaps;
   private final InstantSource clock;
   private final List<RepairStep> steps = new ArrayList<>();
 
   /**
    * @param findings the findings about the partition's files
+   * @param mayHaveGaps whether compaction may have removed offsets
    */
   PartitionRepair(
-      Target target, Checkpoints checkpoints, List<Finding> findings, InstantSource clock) {
+      Target target,
+      Checkpoints checkpoints,
+      List<Finding> findings,
+      boolean mayHaveGaps,
+      InstantSource clock) {
+    this.mayHaveGaps = mayHaveGaps;
     this.clock = clock;
     this.target = target;
     this.checkpoints = checkpoints;
@@ -109,11 +116,22 @@ final class PartitionRepair {
     if (steps.isEmpty()) {
       endMissing();
       if (has(OF_LOSS)) {
-        new LostOffsetsRepair(target, clock).step().ifPresent(steps::add);
+        new LostOffsetsRepair(target, clock).step(notCompacted()).ifPresent(steps::add);
       }
       derivedFiles();
     }
     return steps;
+  }
+
+  /** The offsets whose absence compaction does not explain. */
+  private List<OffsetRange> notCompacted() {
+    if (!mayHaveGaps) {
+      return List.of(new OffsetRange(0, Long.MAX_VALUE));
+    }
+    return findings.stream()
+        .filter(finding -> OF_LOSS.contains(finding.kind()))
+        .flatMap(finding -> finding.offsets().stream())
+        .toList();
   }
 
   private void leftovers() {
@@ -205,14 +223,19 @@ final class PartitionRepair {
         continue;
       }
       Long follower = bases.higher(base);
-      steps.addAll(
+      List<RepairStep> own =
           new SegmentRepair(
                   target,
                   contents,
                   copies,
                   next == null && follower != null ? follower : end,
                   checkpoints.offset(Kind.RECOVERY_POINT, target.partition()))
-              .steps());
+              .steps();
+      boolean isEndUnknown = follower == null && !checkpoints.hasLogEnd(target.partition());
+      for (RepairStep step : own) {
+        boolean isUncounted = step.kind() == RepairStep.Kind.CUT_TAIL && step.lost().isEmpty();
+        steps.add(isEndUnknown && isUncounted ? step.withUnknownLoss() : step);
+      }
     }
   }
 

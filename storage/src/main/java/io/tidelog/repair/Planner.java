@@ -6,6 +6,7 @@ import io.tidelog.disk.Disk;
 import io.tidelog.log.LogSettings;
 import io.tidelog.producer.OffsetRange;
 import io.tidelog.recovery.HeardStart;
+import io.tidelog.recovery.RecoveryRules;
 import io.tidelog.segment.SegmentFiles;
 import io.tidelog.verify.Finding;
 import io.tidelog.verify.FindingKind;
@@ -96,7 +97,9 @@ final class Planner {
     for (TopicPartition partition : readable) {
       Target target = targets.get(partition);
       List<Finding> own = findings.stream().filter(finding -> isOf(target, finding)).toList();
-      List<RepairStep> usual = new PartitionRepair(target, checkpoints, own, clock).steps();
+      List<RepairStep> usual =
+          new PartitionRepair(target, checkpoints, own, mayHaveGaps(target, checkpoints), clock)
+              .steps();
       steps.addAll(
           partition.equals(TopicPartition.METADATA)
               ? metadata.steps(target, usual, findings)
@@ -156,14 +159,20 @@ final class Planner {
 
   private List<RepairStep> withAllLost(
       List<RepairStep> steps, Target target, Checkpoints checkpoints) throws IOException {
-    boolean isCompacted =
+    List<RepairStep> all =
+        mayHaveGaps(target, checkpoints)
+            ? steps
+            : new StartupTruncation(target, checkpoints).addTo(steps);
+    return all.isEmpty() ? all : withoutDeleted(all, checkpoints.logStart(target));
+  }
+
+  private boolean mayHaveGaps(Target target, Checkpoints checkpoints) {
+    boolean compacts =
         topics
             .flatMap(catalog -> catalog.find(target.partition().topic()))
             .filter(topic -> topic.cleanup() == TopicCatalog.Cleanup.COMPACT)
             .isPresent();
-    List<RepairStep> all =
-        isCompacted ? steps : new StartupTruncation(target, checkpoints).addTo(steps);
-    return all.isEmpty() ? all : withoutDeleted(all, checkpoints.logStart(target));
+    return RecoveryRules.mayHaveGaps(target.partition(), compacts, checkpoints.cleanerOffsets());
   }
 
   /** Records below an undisputed log start offset were deleted, so no step loses them. */

@@ -85,6 +85,11 @@ public final class Repair {
       return steps.isEmpty() && beyond.isEmpty();
     }
 
+    /** Whether the steps lose records that {@link #lostOffsets} cannot list. */
+    public boolean hasUnknownLoss() {
+      return steps.stream().anyMatch(RepairStep::hasUnknownLoss);
+    }
+
     /** The offsets that the steps give up, by partition directory, as sorted disjoint ranges. */
     public Map<Path, List<OffsetRange>> lostOffsets() {
       LossLedger ledger = new LossLedger();

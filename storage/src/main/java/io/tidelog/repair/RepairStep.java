@@ -15,6 +15,7 @@ import java.util.List;
  * @param work makes the change
  */
 public record RepairStep(Kind kind, Path file, String does, List<OffsetRange> lost, Work work) {
+  private static final String UNKNOWN_LOSS = "; an unknown number of records is lost";
 
   /** The types of step, in the order in which they run for a partition. */
   public enum Kind {
@@ -62,6 +63,15 @@ public record RepairStep(Kind kind, Path file, String does, List<OffsetRange> lo
 
   public RepairStep {
     lost = List.copyOf(lost);
+  }
+
+  /** Whether it removes bytes whose offsets no file records, so that {@link #lost} omits them. */
+  public boolean hasUnknownLoss() {
+    return does.contains(UNKNOWN_LOSS);
+  }
+
+  RepairStep withUnknownLoss() {
+    return new RepairStep(kind, file, does + UNKNOWN_LOSS, lost, work);
   }
 
   RepairStep withLost(List<OffsetRange> others) {

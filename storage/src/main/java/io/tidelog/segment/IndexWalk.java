@@ -88,8 +88,8 @@ public final class IndexWalk {
       throw new CorruptLogException(
           file.path(),
           position,
-          "an entry needs %d bytes, but only %d remain"
-              .formatted(kind.entryBytes, sizeBytes - position));
+          "a partial entry of length %d, expected %d bytes"
+              .formatted(sizeBytes - position, kind.entryBytes));
     }
     readEntry();
     next = position + kind.entryBytes;

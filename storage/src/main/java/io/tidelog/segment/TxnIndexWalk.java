@@ -63,7 +63,7 @@ public final class TxnIndexWalk {
       throw new CorruptLogException(
           file.path(),
           position,
-          "an entry needs %d bytes, but only %d remain".formatted(ENTRY_BYTES, read));
+          "a partial entry of length %d, expected %d bytes".formatted(read, ENTRY_BYTES));
     }
     if (entry.getShort(VERSION_AT) != VERSION) {
       throw new CorruptLogException(

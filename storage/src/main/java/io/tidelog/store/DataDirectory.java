@@ -234,13 +234,16 @@ final class DataDirectory implements Closeable {
   /**
    * Whether the checkpoints must be rewritten before the first append. A stale entry would be
    * applied to a new partition of the same name, and a recovery point beyond the end of a log would
-   * mark new appends as durable.
+   * mark new appends as durable. An inferred recovery point would be forgotten in a crash.
    */
   boolean hasStaleCheckpoints() {
     Collection<PartitionLog> logs = logs();
     Set<TopicPartition> others = new TreeSet<>(saved.partitions());
     logs.forEach(log -> others.remove(log.topicPartition()));
-    return hasAdopted() || !others.isEmpty() || logs.stream().anyMatch(this::endsEarly);
+    return hasAdopted()
+        || !saved.withInferredRecoveryPoint().isEmpty()
+        || !others.isEmpty()
+        || logs.stream().anyMatch(this::endsEarly);
   }
 
   private boolean endsEarly(PartitionLog log) {

@@ -79,8 +79,6 @@ public record Finding(
             position,
             found,
             expected,
-            offsets
-                .map(range -> " (offsets %d to %d)".formatted(range.start(), range.end() - 1))
-                .orElse(""));
+            offsets.map(range -> " (" + range.describe() + ")").orElse(""));
   }
 }

@@ -19,11 +19,11 @@ public enum FindingKind {
   UNSOUND_TAIL(
       Severity.WARNING,
       "the log ends with invalid bytes, and it is unknown whether the shutdown was clean",
-      "none after a crash: the next startup truncates them"),
+      "none after a crash, because the next startup truncates them"),
   TORN_TAIL(
       Severity.NOTE,
       "a crash interrupted the last append",
-      "none: the next startup truncates the partial batch"),
+      "none, because the next startup truncates the partial batch"),
   OLD_FORMAT(
       Severity.NOTE,
       "the segment has messages of format 0 or 1 (before Kafka 0.11); only their CRC is checked",
@@ -47,7 +47,7 @@ public enum FindingKind {
   OFFSETS_GIVEN_UP(
       Severity.NOTE,
       "an earlier tidelog repair recorded these offsets as lost",
-      "none; consumers skip these offsets"),
+      "no further repair; consumers skip these offsets"),
   OFFSET_GAP(
       Severity.NOTE,
       "offsets are missing, which is normal if the topic is compacted; its cleanup policy is unknown",
@@ -132,7 +132,9 @@ public enum FindingKind {
       "an index has fewer entries than index.interval.bytes implies, which is normal after restarts",
       "none"),
   INDEX_STALE(
-      Severity.NOTE, "an index is out of date after a crash", "none: the next startup rebuilds it"),
+      Severity.NOTE,
+      "an index is out of date after a crash",
+      "none, because the next startup rebuilds it"),
   TIME_INDEX_WRONG(
       Severity.DAMAGE,
       "a time index entry disagrees with the segment, so lookups by timestamp can miss records",
@@ -150,11 +152,11 @@ public enum FindingKind {
   SNAPSHOT_DAMAGED(
       Severity.WARNING,
       "a producer snapshot is corrupt",
-      "none: the next startup deletes it and replays the log"),
+      "none, because the next startup deletes it and replays the log"),
   SNAPSHOT_TORN(
       Severity.NOTE,
       "a crash left an incomplete producer snapshot",
-      "none: the next startup deletes it and replays the log"),
+      "none, because the next startup deletes it and replays the log"),
   SNAPSHOT_WRONG(
       Severity.WARNING,
       "a producer snapshot disagrees with the log, so a retried batch may be stored twice",
@@ -166,7 +168,7 @@ public enum FindingKind {
   SNAPSHOT_AHEAD(
       Severity.NOTE,
       "a producer snapshot is past the log end offset",
-      "none: the next startup deletes it"),
+      "none, because the next startup deletes it"),
   EPOCHS_UNREADABLE(
       Severity.WARNING,
       "leader-epoch-checkpoint is corrupt",
@@ -176,7 +178,7 @@ public enum FindingKind {
   EPOCHS_STALE(
       Severity.NOTE,
       "leader-epoch-checkpoint is out of date after a crash",
-      "none: the next startup rebuilds it from the batches"),
+      "none, because the next startup rebuilds it from the batches"),
   TOPIC_ID_UNREADABLE(
       Severity.DAMAGE,
       "partition.metadata is corrupt, so the partition's topic id is unknown",
@@ -218,7 +220,7 @@ public enum FindingKind {
   RECOVERY_POINTS_UNREADABLE(
       Severity.WARNING,
       "recovery-point-offset-checkpoint is corrupt",
-      "none: the next startup recovers all segments"),
+      "none, because the next startup recovers all segments"),
   STARTS_UNREADABLE(
       Severity.DAMAGE,
       "log-start-offset-checkpoint is corrupt, so deleted records may reappear",
@@ -243,15 +245,15 @@ public enum FindingKind {
   END_MISSING(
       Severity.DAMAGE,
       "the log ends before its recovery point, so synced records are lost",
-      "stop the broker and restore the partition from a backup, or run tidelog repair to accept the loss"),
+      "stop the broker and restore the partition from a backup, or run tidelog repair to accept the loss and then produce one record to the partition; until the next append, a consumer that reads to the log end offset (kcat -e) keeps waiting"),
   RECOVERY_POINT_BEHIND(
       Severity.NOTE,
       "the recovery point is below the log end offset after a clean shutdown",
-      "none: recovery after a crash only reads more"),
+      "none, because recovery after a crash only reads more"),
   RECOVERY_POINT_WRONG(
       Severity.WARNING,
       "the recovery point is past the log end offset, and no other file confirms it",
-      "none: the next startup uses the log end offset"),
+      "none, because the next startup uses the log end offset"),
   START_CONTRADICTED(
       Severity.DAMAGE,
       "log-start-offset-checkpoint and leader-epoch-checkpoint disagree on the log start offset, so the partition is not served",
@@ -259,7 +261,7 @@ public enum FindingKind {
   START_STALE(
       Severity.NOTE,
       "the checkpoints disagree on the log start offset after a crash",
-      "none: the next startup logs the offset that it chooses"),
+      "none, because the next startup logs the offset that it chooses"),
   START_PAST_END(
       Severity.DAMAGE,
       "the log start offset is past the log end offset, so Kafka would delete all records",
@@ -267,15 +269,15 @@ public enum FindingKind {
   OFFSET_PAST_END(
       Severity.WARNING,
       "a checkpoint has an offset past the log end offset",
-      "none: the next startup corrects it"),
+      "none, because the next startup corrects it"),
   OFFSET_PAST_END_AFTER_CRASH(
       Severity.NOTE,
       "after a crash, a checkpoint has an offset past the log end offset",
-      "none: the next startup corrects it"),
+      "none, because the next startup corrects it"),
   HIGH_WATERMARK_BEHIND(
       Severity.NOTE,
       "the saved high watermark is below the log end offset after a clean shutdown",
-      "none: it advances once the partition has a leader"),
+      "none, because it advances once the partition has a leader"),
   PARTITION_TWICE(
       Severity.DAMAGE,
       "two data directories hold the same partition",
@@ -289,7 +291,7 @@ public enum FindingKind {
   LEFTOVER(
       Severity.NOTE,
       "an interrupted or delayed operation left this file",
-      "none: the next startup completes the operation or deletes the file"),
+      "none, because the next startup completes the operation or deletes the file"),
   FOLDER_ASIDE(
       Severity.NOTE,
       "a partition directory is marked -delete, -future or -stray",
@@ -303,7 +305,9 @@ public enum FindingKind {
       "the contents were not checked",
       "none; Kafka's kafka-dump-log.sh can show them"),
   NAME_UNKNOWN(
-      Severity.NOTE, "Tidelog does not know this file or directory", "none: Tidelog ignores it"),
+      Severity.NOTE,
+      "Tidelog does not know this file or directory",
+      "none, because Tidelog ignores it"),
 
   // Added later; at the end, so that ordinals stay
   ZOOKEEPER_DIRECTORY(

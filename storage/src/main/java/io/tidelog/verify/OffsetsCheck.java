@@ -82,7 +82,7 @@ final class OffsetsCheck {
                   0,
                   "a log that ends at offset " + end,
                   "at least %d, the offset in %s"
-                      .formatted(point.getAsLong(), Kind.RECOVERY_POINT.fileName()))
+                      .formatted(point.getAsLong(), sourceOfRecoveryPoint().fileName()))
               .about(end, point.getAsLong()));
     } else if (isClean && point.getAsLong() < end) {
       tell(
@@ -91,6 +91,12 @@ final class OffsetsCheck {
           point.getAsLong(),
           end + ", the log end offset");
     }
+  }
+
+  private Kind sourceOfRecoveryPoint() {
+    return state.saved().orElseThrow().withInferredRecoveryPoint().contains(context.partition())
+        ? Kind.HIGH_WATERMARK
+        : Kind.RECOVERY_POINT;
   }
 
   private void checkUpTo(long end, Kind kind, boolean isTorn) {

@@ -22,6 +22,11 @@ import java.util.OptionalLong;
 
 /** Checks a partition as a whole, from the results for its segments and its other files. */
 final class PartitionCheck {
+  private static final String LOST_TAIL =
+      "; the log's last records are lost, so a consumer that reads to the log end offset (kcat -e)"
+          + " waits until the next append: unless you restore them, produce one record to the"
+          + " partition";
+
   private final PartitionContext context;
   private final List<SegmentFacts> segments;
   private final Compaction compaction;
@@ -50,7 +55,7 @@ final class PartitionCheck {
       reportDamage(segment, i);
       reportGaps(segment);
       if (i > 0) {
-        compareWithNext(segments.get(i - 1), segment);
+        compareWithPrevious(i);
       }
     }
     boolean isEndKnown = segments.isEmpty() || segments.get(segments.size() - 1).isWhole();
@@ -116,10 +121,18 @@ final class PartitionCheck {
           && context.state().mayBeTornAt(context.partition(), stretch.offset())) {
         end = TornWrite.endOffset(context.disk(), range.file(), range.part());
       }
+      boolean isLoss =
+          kind == FindingKind.BATCH_DAMAGED && stretch.isTail() && end > stretch.offset();
+      String expected = stretch.expected() + (isLoss ? lostTailBefore(index + 1) : "");
       findings.add(
-          Finding.of(kind, log(segment), stretch.position(), stretch.found(), stretch.expected())
+          Finding.of(kind, log(segment), stretch.position(), stretch.found(), expected)
               .about(stretch.offset(), end));
     }
+  }
+
+  /** A clause for the finding about a loss, if no batch follows in the segments from one on. */
+  private String lostTailBefore(int index) {
+    return isEmptyFrom(index) && !context.isMetadata() ? LOST_TAIL : "";
   }
 
   private boolean isEmptyFrom(int index) {
@@ -197,7 +210,9 @@ final class PartitionCheck {
         .orElse("");
   }
 
-  private void compareWithNext(SegmentFacts earlier, SegmentFacts segment) throws IOException {
+  private void compareWithPrevious(int index) throws IOException {
+    SegmentFacts earlier = segments.get(index - 1);
+    SegmentFacts segment = segments.get(index);
     long end = earlier.nextOffset();
     boolean endsTorn = earlier.damage().stream().anyMatch(Stretch::isTail) || !earlier.isWhole();
     boolean isLost = wasThere(earlier);
@@ -214,18 +229,24 @@ final class PartitionCheck {
         && segment.baseOffset() > context.start()
         && !endsTorn
         && (isLost || compaction != Compaction.SURELY)) {
+      FindingKind kind =
+          context.files().isGivenUp(end, segment.baseOffset())
+              ? FindingKind.OFFSETS_GIVEN_UP
+              : isLost ? FindingKind.OFFSETS_MISSING : kindOfGap(end);
+      String expected =
+          isLost
+              ? "%d or more, according to its index; the next segment begins at %d"
+                  .formatted(earlier.known().namedEnd().getAsLong(), segment.baseOffset())
+              : "%d, where the next segment begins".formatted(segment.baseOffset());
+      boolean gapStays =
+          kind == FindingKind.OFFSETS_GIVEN_UP || kind == FindingKind.OFFSETS_MISSING;
       findings.add(
           Finding.of(
-                  context.files().isGivenUp(end, segment.baseOffset())
-                      ? FindingKind.OFFSETS_GIVEN_UP
-                      : isLost ? FindingKind.OFFSETS_MISSING : kindOfGap(end),
+                  kind,
                   log(earlier),
                   context.files().sizeBytes(earlier.baseOffset(), SegmentFiles.LOG),
                   "a segment that ends at offset " + end + truncationBefore(segment),
-                  isLost
-                      ? "%d or more, according to its index; the next segment begins at %d"
-                          .formatted(earlier.known().namedEnd().getAsLong(), segment.baseOffset())
-                      : "%d, where the next segment begins".formatted(segment.baseOffset()))
+                  expected + (gapStays ? lostTailBefore(index) : ""))
               .about(
                   end,
                   compaction == Compaction.SURELY
@@ -256,7 +277,7 @@ final class PartitionCheck {
                   log(segment),
                   first.position(),
                   "leader epoch " + first.epoch(),
-                  before + "  or more, the epoch of the previous segment")
+                  before + " or more, the epoch of the previous segment")
               .about(first.offset(), first.offset() + 1));
     }
   }

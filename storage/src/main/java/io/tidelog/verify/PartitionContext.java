@@ -4,10 +4,11 @@ import io.tidelog.checkpoint.OffsetCheckpoint;
 import io.tidelog.checkpoint.TopicPartition;
 import io.tidelog.disk.Disk;
 import io.tidelog.recovery.PartitionDirectory;
+import io.tidelog.recovery.RecoveryRules;
 import io.tidelog.verify.TopicCatalog.Cleanup;
 import io.tidelog.verify.TopicCatalog.TopicFacts;
+import java.util.Map;
 import java.util.Optional;
-import java.util.Set;
 
 /**
  * What is known of a partition before its logs are looked at.
@@ -25,8 +26,6 @@ record PartitionContext(
     DirectoryState state,
     VerifyOptions options) {
   private static final int DEFAULT_INDEX_INTERVAL_BYTES = 4096;
-  private static final Set<String> ALWAYS_COMPACTED =
-      Set.of("__consumer_offsets", "__transaction_state", "__share_group_state");
 
   /** Whether compaction may have removed records from the middle of the log. */
   enum Compaction {
@@ -39,12 +38,12 @@ record PartitionContext(
     return state.topics().flatMap(topics -> topics.find(partition.topic()));
   }
 
-  /** The cleaner's checkpoint keeps a line for each log that it has ever compacted. */
   Compaction compaction() {
     Optional<TopicFacts> facts = facts();
-    if (ALWAYS_COMPACTED.contains(partition.topic())
-        || facts.filter(topic -> topic.cleanup() == Cleanup.COMPACT).isPresent()
-        || state.offset(OffsetCheckpoint.Kind.CLEANER, partition).isPresent()) {
+    boolean compacts = facts.filter(topic -> topic.cleanup() == Cleanup.COMPACT).isPresent();
+    Map<TopicPartition, Long> cleanerOffsets =
+        state.saved().map(saved -> saved.of(OffsetCheckpoint.Kind.CLEANER)).orElse(Map.of());
+    if (RecoveryRules.mayHaveGaps(partition, compacts, cleanerOffsets)) {
       return Compaction.SURELY;
     }
     boolean isKnown =

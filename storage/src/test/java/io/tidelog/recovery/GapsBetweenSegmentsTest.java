@@ -6,6 +6,7 @@ import io.tidelog.checkpoint.LostOffsets;
 import io.tidelog.checkpoint.LostRange;
 import io.tidelog.checkpoint.OffsetCheckpoint;
 import io.tidelog.checkpoint.OffsetCheckpoint.Kind;
+import io.tidelog.repair.Repair;
 import io.tidelog.segment.SegmentFiles;
 import io.tidelog.store.Damage;
 import io.tidelog.store.Lab;
@@ -124,6 +125,40 @@ class GapsBetweenSegmentsTest {
     try (Lab lab = open().leaving(FindingKind.OFFSETS_MISSING)) {
       assertThat(lab.orders().view().end()).isEqualTo(truncates ? 4 : 10);
     }
+  }
+
+  @Test
+  void after_a_crash_startup_and_the_tools_accept_a_gap_in_a_log_that_was_once_compacted()
+      throws IOException {
+    deleteSecondSegment();
+    crashWithRecoveryPoint(2);
+    new OffsetCheckpoint(disk, DATA, Kind.CLEANER).write(Map.of(Lab.ORDERS, 8L));
+
+    assertThat(findings()).noneMatch(each -> each.found().contains("startup truncates"));
+    assertThat(new Repair(disk, DATA, VerifyOptions.batches()).plan().lostOffsets()).isEmpty();
+    try (Lab lab = open()) {
+      assertThat(lab.orders().view().end()).isEqualTo(10);
+      assertThat(Lab.values(lab.orders())).hasSize(6);
+    }
+    assertThat(disk.list(FOLDER)).noneMatch(name -> name.endsWith(".cut"));
+  }
+
+  @Test
+  void repair_keeps_the_cleaner_entry_that_explains_a_gap() throws IOException {
+    deleteSecondSegment();
+    new OffsetCheckpoint(disk, DATA, Kind.CLEANER).write(Map.of(Lab.ORDERS, 99L));
+
+    Repair.Plan plan = new Repair(disk, DATA, VerifyOptions.batches()).plan();
+
+    assertThat(plan.steps()).isNotEmpty();
+    assertThat(plan.lostOffsets()).isEmpty();
+  }
+
+  @Test
+  void a_gap_before_the_last_records_needs_no_append() throws IOException {
+    deleteSecondSegment();
+
+    assertThat(findings()).isNotEmpty().noneMatch(each -> each.expected().contains("produce one"));
   }
 
   @Test

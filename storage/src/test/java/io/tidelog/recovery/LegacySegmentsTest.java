@@ -86,7 +86,7 @@ class LegacySegmentsTest {
         .filteredOn(finding -> finding.kind() != FindingKind.OLD_FORMAT)
         .singleElement()
         .satisfies(finding -> assertThat(finding.kind()).isEqualTo(FindingKind.BATCH_DAMAGED))
-        .satisfies(finding -> assertThat(finding.toString()).endsWith("(offsets 1 to 1)"));
+        .satisfies(finding -> assertThat(finding.toString()).endsWith("(offset 1)"));
     SegmentScan scan = PartitionDirectory.list(disk, FOLDER).scan(0);
     assertThat(scan.damage())
         .extracting(range -> range.part())

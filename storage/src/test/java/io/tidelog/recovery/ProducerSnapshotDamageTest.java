@@ -75,7 +75,8 @@ class ProducerSnapshotDamageTest {
     assertThat(resendAndGoOn(disk, TWO_BATCHES_EACH))
         .singleElement()
         .asString()
-        .contains(oldest.toString(), "removed");
+        .contains(oldest.toString(), "; the snapshot was deleted")
+        .doesNotContain("can be deleted", ".;");
   }
 
   @ParameterizedTest

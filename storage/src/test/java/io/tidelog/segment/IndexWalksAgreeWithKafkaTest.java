@@ -98,7 +98,7 @@ class IndexWalksAgreeWithKafkaTest {
       assertThat(walk.next()).isTrue();
       assertThatThrownBy(walk::next)
           .isInstanceOf(CorruptLogException.class)
-          .hasMessage(file + " at byte 68: an entry needs 34 bytes, but only 3 remain");
+          .hasMessage(file + " at byte 68: a partial entry of length 3, expected 34 bytes");
     }
   }
 

@@ -178,7 +178,7 @@ class DamageIsNamedTest {
     assertThat(findings())
         .singleElement()
         .satisfies(finding -> assertThat(finding.file()).isEqualTo(index(suffix)))
-        .satisfies(finding -> assertThat(finding.found()).contains("but only 3 remain"));
+        .satisfies(finding -> assertThat(finding.found()).contains("a partial entry of length 3"));
   }
 
   /** H06 (d). */

@@ -3,11 +3,13 @@ package io.tidelog.verify;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.tidelog.producer.OffsetRange;
+import io.tidelog.repair.Repair;
 import io.tidelog.store.FullScan;
 import io.tidelog.testkit.SimDisk;
 import java.io.IOException;
 import java.nio.file.Path;
 import java.util.List;
+import java.util.Map;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
@@ -65,6 +67,21 @@ class LostOffsetsAreNamedTest {
     assertThat(cause.offsets().orElseThrow().start()).isEqualTo(cut.header().baseOffset());
     assertThat(cause.offsets().orElseThrow().end()).isBetween(cut.header().lastOffset(), end);
     assertThat(cause.expected()).contains("according to its index");
+  }
+
+  @Test
+  void repair_gives_up_the_lost_offsets_but_not_those_that_compaction_removed() throws IOException {
+    lab.writeCheckpoint("cleaner-offset-checkpoint", 0);
+    lab.damage.cut(first, batch(50).position());
+    for (String suffix : List.of(".log", ".index", ".timeindex")) {
+      lab.disk.delete(HarmedLab.beside(lab.logs.get(1), suffix));
+    }
+    OffsetRange lost = lab.findings().get(0).offsets().orElseThrow();
+    Repair repair = new Repair(lab.disk, lab.folder.getParent(), VerifyOptions.batches());
+
+    assertThat(lost.end()).isLessThanOrEqualTo(end);
+    assertThat(repair.plan().lostOffsets()).isEqualTo(Map.of(lab.folder, List.of(lost)));
+    assertThat(repair.apply(Path.of("/quarantine"), step -> {}).isSound()).isTrue();
   }
 
   @Test

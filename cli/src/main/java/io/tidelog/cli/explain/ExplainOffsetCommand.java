@@ -13,6 +13,7 @@ import io.tidelog.explain.OffsetExplanation.Place;
 import io.tidelog.explain.OffsetLookup;
 import io.tidelog.explain.PartitionOnDisk;
 import io.tidelog.explain.RecordedLoss;
+import io.tidelog.producer.OffsetRange;
 import io.tidelog.record.RecordBatch;
 import java.io.IOException;
 import java.io.PrintStream;
@@ -82,10 +83,9 @@ public final class ExplainOffsetCommand implements Callable<Integer> {
   }
 
   private static String lost(RecordedLoss loss) {
-    return "The record was lost: `tidelog repair` recorded the loss of offsets %d to %d %s %s."
+    return "The record was lost: `tidelog repair` recorded the loss of %s %s %s."
         .formatted(
-            loss.range().start(),
-            loss.range().end() - 1,
+            new OffsetRange(loss.range().start(), loss.range().end()).describe(),
             loss.isTimeExact() ? "at" : "at or before",
             Presentation.time(loss.time().toEpochMilli()));
   }
@@ -99,7 +99,9 @@ public final class ExplainOffsetCommand implements Callable<Integer> {
       case CONTROL_RECORD -> "This is a control record. Consumers do not receive it.";
       case REMOVED_FROM_BATCH -> "Compaction removed the record from its batch.";
       case GAP -> "No batch has this offset. " + causeOfGap();
-      case DAMAGED -> found.damage().orElseThrow().getMessage();
+      case DAMAGED ->
+          "The record is unreadable: %s. Restore the segment from a backup, or run `tidelog repair` to remove the corrupt range."
+              .formatted(found.damage().orElseThrow().getMessage());
       case BELOW_START -> "The record was deleted: the offset is below the log start offset.";
       case PAST_END -> "No record has this offset yet.";
     };

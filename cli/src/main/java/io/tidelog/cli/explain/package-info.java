@@ -5,7 +5,7 @@
  * io.tidelog.cli.explain.ExplainRetentionCommand}.
  *
  * <p>Uses: cli.client, cli.terminal, explain, compaction, retention, config, metadata.repair,
- * store, log, segment, checkpoint, record, disk, Kafka's admin client, picocli.
+ * store, log, producer, segment, checkpoint, record, disk, Kafka's admin client, picocli.
  *
  * <p>Threads: one.
  */

@@ -23,9 +23,7 @@ final class RepairRows implements RepairOutput {
       rows.row(Row.of("sound").with("directory", directory.toString()));
     } else if (!plan.steps().isEmpty()) {
       rows.row(
-          Row.of("unchanged")
-              .with("directory", directory.toString())
-              .with("lostRecords", RepairOutput.lostRecords(plan))
+          withLoss(Row.of("unchanged").with("directory", directory.toString()), plan)
               .with("next", "add --apply; removed or replaced data is copied to " + quarantine));
     }
   }
@@ -40,10 +38,16 @@ final class RepairRows implements RepairOutput {
     left.beyond().forEach(this::print);
     left.steps().forEach(step -> print("left", step));
     rows.row(
-        Row.of(left.isSound() ? "sound" : "unsound")
-            .with("directory", directory.toString())
-            .with("quarantine", quarantine.toString())
-            .with("lostRecords", RepairOutput.lostRecords(done)));
+        withLoss(
+            Row.of(left.isSound() ? "sound" : "unsound")
+                .with("directory", directory.toString())
+                .with("quarantine", quarantine.toString()),
+            done));
+  }
+
+  private static Row withLoss(Row row, Repair.Plan plan) {
+    Row counted = row.with("lostRecords", RepairOutput.lostRecords(plan));
+    return plan.hasUnknownLoss() ? counted.with("unknownLoss", true) : counted;
   }
 
   private void print(String kind, RepairStep step) {

@@ -96,6 +96,10 @@ final class RepairTables implements RepairOutput {
                     RepairOutput.text(ranges)));
     table.print(out);
     long total = RepairOutput.lostRecords(plan);
-    out.printf(Locale.ROOT, "Total: %,d %s %s.%n", total, total == 1 ? "record" : "records", verb);
+    String count = String.format(Locale.ROOT, "%,d %s", total, total == 1 ? "record" : "records");
+    if (plan.hasUnknownLoss()) {
+      count = total == 0 ? "an unknown number of records" : count + " and an unknown number more";
+    }
+    out.println("Total: " + count + " " + verb + ".");
   }
 }

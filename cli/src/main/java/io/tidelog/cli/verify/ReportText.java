@@ -72,21 +72,19 @@ final class ReportText {
     if (finding.position() > 0 || finding.offsets().isPresent()) {
       line.append(" at byte ").append(finding.position());
     }
-    finding
-        .offsets()
-        .ifPresent(
-            range ->
-                line.append(", offsets ")
-                    .append(range.start())
-                    .append(" to ")
-                    .append(range.end() - 1));
+    finding.offsets().ifPresent(range -> line.append(", ").append(range.describe()));
     if (finding.kind() == FindingKind.OFFSETS_GIVEN_UP) {
       line.append(" (").append(counted(lostRecords(finding), "record", "records")).append(')');
     }
     return line.toString();
   }
 
+  /** A file name at the start, such as {@code meta.properties}, keeps its case. */
   private static String capitalized(String sentence) {
+    String firstWord = sentence.split(" ", 2)[0];
+    if (firstWord.contains(".") || firstWord.contains("-")) {
+      return sentence;
+    }
     return sentence.substring(0, 1).toUpperCase(Locale.ROOT) + sentence.substring(1);
   }
 

@@ -99,6 +99,6 @@ class DumpShowsIndexesTest {
     assertThat(run.exitCode()).isEqualTo(ExitCode.FAILED);
     assertThat(run.lines()).hasSize(3);
     assertThat(run.lines().get(2))
-        .endsWith("at byte 12: an entry needs 12 bytes, but only 5 remain");
+        .endsWith("at byte 12: a partial entry of length 5, expected 12 bytes");
   }
 }

@@ -82,7 +82,7 @@ class ExplainStoredTopicsTest {
 
     assertThat(explain("offset", "t-0", "1", "--dir=" + data))
         .contains("is=gap", " lost lostAt=" + time)
-        .contains("The record was lost: `tidelog repair` recorded the loss of offsets 1 to 1 at 2")
+        .contains("The record was lost: `tidelog repair` recorded the loss of offset 1 at 2")
         .doesNotContainIgnoringCase("compaction");
     assertThat(explain("offset", "t-0", "2", "--dir=" + data)).doesNotContain("lost");
   }
@@ -94,7 +94,7 @@ class ExplainStoredTopicsTest {
     Files.setLastModifiedTime(checkpoint, FileTime.from(Instant.parse("2024-05-31T12:00:00Z")));
 
     assertThat(explain("offset", "t-0", "1", "--dir=" + data))
-        .endsWith("offsets 1 to 1 at or before 2024-05-31T12:00:00Z.");
+        .endsWith("offset 1 at or before 2024-05-31T12:00:00Z.");
   }
 
   @Test

@@ -19,6 +19,7 @@ import java.io.IOException;
 import java.nio.ByteBuffer;
 import java.nio.file.Files;
 import java.nio.file.Path;
+import java.util.Arrays;
 import java.util.List;
 import java.util.Map;
 import org.junit.jupiter.api.BeforeEach;
@@ -102,6 +103,18 @@ class LostRecordsOutputTest {
         .endsWith("Total: 1,100 records lost.");
     assertThat(CommandRun.onTerminal("repair", data.toString()).lines())
         .containsExactly(data + " is valid and needs no repair.");
+  }
+
+  @Test
+  void a_loss_that_no_checkpoint_shows_is_reported_as_unknown() throws IOException {
+    Files.delete(data.resolve("recovery-point-offset-checkpoint"));
+    Files.delete(data.resolve("replication-offset-checkpoint"));
+    Path last = SegmentFiles.path(data.resolve("orders-0"), 2000, ".log");
+    Files.write(last, Arrays.copyOf(Files.readAllBytes(last), (int) Files.size(last) - 100));
+
+    assertThat(CommandRun.onTerminal("repair", data.toString()).lines())
+        .endsWith("Total: 1,100 records and an unknown number more would be lost.");
+    assertThat(CommandRun.of("repair", data.toString()).out()).contains(" unknownLoss ");
   }
 
   @Test

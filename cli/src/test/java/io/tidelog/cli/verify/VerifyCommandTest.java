@@ -76,7 +76,7 @@ class VerifyCommandTest {
     assertThat(run.exitCode()).isEqualTo(ExitCode.FAILED);
     assertThat(run.lines()).hasSize(5);
     assertThat(run.lines().get(0))
-        .isEqualTo("DAMAGE batch-damaged " + log + " at byte 0, offsets 0 to 0");
+        .isEqualTo("DAMAGE batch-damaged " + log + " at byte 0, offset 0");
     assertThat(run.lines().get(1))
         .matches(
             "  found batch CRC 0x[0-9a-f]{8}, expected 0x[0-9a-f]{8}, the CRC of its contents");
@@ -100,7 +100,7 @@ class VerifyCommandTest {
             ("{\"kind\":\"finding\",\"severity\":\"warning\",\"code\":\"unsound-tail\",\"file\":\"%s\",\"position\":73,\"found\":\"format"
                     + " version (magic) 3\",\"expected\":\"2\",\"meaning\":\"the log ends with invalid"
                     + " bytes, and it is unknown whether the shutdown was"
-                    + " clean\",\"advice\":\"none after a crash: the next startup truncates them\"}")
+                    + " clean\",\"advice\":\"none after a crash, because the next startup truncates them\"}")
                 .formatted(log),
             "{\"kind\":\"summary\",\"sound\":\"no\",\"partitions\":1,\"segments\":1,\"batches\":1,"
                 + "\"logBytes\":146,\"damage\":0,\"warnings\":1,\"notes\":0,\"recordsGivenUp\":0}");
@@ -126,6 +126,25 @@ class VerifyCommandTest {
         .asString()
         .endsWith("valid; 0 damaged, 0 warnings, 1,000 notes");
     assertThat(CommandRun.of("verify", "--json", folder.toString()).lines()).hasSize(1_001);
+  }
+
+  @Test
+  void a_file_name_at_the_start_of_a_sentence_keeps_its_case() throws IOException {
+    Files.writeString(folder.resolve("leader-epoch-checkpoint"), "nonsense");
+
+    assertThat(CommandRun.of("verify", folder.toString()).lines())
+        .contains("  leader-epoch-checkpoint is corrupt.");
+  }
+
+  @Test
+  void explain_says_that_a_corrupt_record_is_unreadable_and_what_to_do() throws IOException {
+    flip(70);
+
+    CommandRun run =
+        CommandRun.of("explain", "offset", "orders-0", "0", "--dir", directory.toString());
+
+    assertThat(run.exitCode()).isEqualTo(ExitCode.FAILED);
+    assertThat(run.out()).contains("The record is unreadable: ", "run `tidelog repair`");
   }
 
   @Test
