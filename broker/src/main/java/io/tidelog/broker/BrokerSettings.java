@@ -285,14 +285,15 @@ public final class BrokerSettings {
     for (String controller : server.text("controller.listener.names").split(",", -1)) {
       controllers.add(controller.trim().toUpperCase(Locale.ROOT));
     }
-    List<Listener> clients = new ArrayList<>();
-    for (Listener listener : Listener.parse(name, server.text(name))) {
-      if (!controllers.contains(listener.name())) {
-        String protocol = protocols.getOrDefault(listener.name(), listener.name());
-        UnsupportedSettings.checkProtocol(name, server.text(name), listener.name(), protocol);
-        clients.add(listener);
+    // Before the addresses, so that a malformed address cannot hide a request for TLS or SASL.
+    for (String listener : Listener.names(server.text(name))) {
+      if (!controllers.contains(listener)) {
+        String protocol = protocols.getOrDefault(listener, listener);
+        UnsupportedSettings.checkProtocol(name, server.text(name), listener, protocol);
       }
     }
-    return clients;
+    return Listener.parse(name, server.text(name)).stream()
+        .filter(listener -> !controllers.contains(listener.name()))
+        .toList();
   }
 }

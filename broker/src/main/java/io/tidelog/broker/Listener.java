@@ -48,6 +48,15 @@ record Listener(String name, InetSocketAddress address) {
     return listeners;
   }
 
+  /** The names in {@code NAME://HOST:PORT, …}, whether or not the addresses are valid. */
+  static List<String> names(String value) {
+    List<String> names = new ArrayList<>();
+    for (String text : value.split(",", -1)) {
+      names.add(text.split(":", -1)[0].trim().toUpperCase(Locale.ROOT));
+    }
+    return names;
+  }
+
   /** Reads {@code NAME:PROTOCOL, …}, the security protocol of each listener. */
   static Map<String, String> parseProtocols(String setting, String value) {
     Map<String, String> protocols = new HashMap<>();

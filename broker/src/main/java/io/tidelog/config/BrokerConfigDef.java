@@ -743,7 +743,7 @@ public final class BrokerConfigDef {
         "controller.quorum.voters",
         LIST,
         "",
-        "At most one voter, which must be this node. Its address is not used.");
+        "At most one voter. If `node.id` is set, the voter must have that id. Its address is not used.");
     define("controller.quorum.bootstrap.servers", LIST, "", "At most one address. It is not used.");
     define("controller.quorum.auto.join.enable", BOOLEAN, "false", "Must be `false`.");
     define("inter.broker.listener.name", STRING, null, "Must not name a TLS or SASL listener.");

@@ -24,6 +24,7 @@ import java.util.concurrent.CountDownLatch;
 /** Runs a broker in the foreground until it is asked to stop. */
 final class Serving {
   private static final String LISTENERS = "listeners";
+  private static final String ADVERTISED = "advertised.listeners";
 
   private final Streams streams;
   private final StopRequest stop;
@@ -80,12 +81,11 @@ final class Serving {
     }
     try {
       if (options.listen() != null) {
-        if (values.containsKey(LISTENERS) && !options.set().containsKey(LISTENERS)) {
-          requireNoSecureListener(values, options.set());
-        }
+        requireNoSecureListener(LISTENERS, values, options.set());
+        requireNoSecureListener(ADVERTISED, values, options.set());
         values.put(LISTENERS, "PLAINTEXT://" + options.listen());
         // The file's advertised address would send clients to whatever listens at the old one.
-        values.remove("advertised.listeners");
+        values.remove(ADVERTISED);
       }
       values.putAll(options.set());
       return BrokerSettings.of(values);
@@ -95,13 +95,16 @@ final class Serving {
   }
 
   /** --listen changes the address. It must not turn a TLS or SASL listener into a plaintext one. */
-  private static void requireNoSecureListener(Map<String, String> file, Map<String, String> set) {
+  private static void requireNoSecureListener(
+      String name, Map<String, String> file, Map<String, String> set) {
+    if (!file.containsKey(name) || set.containsKey(name) || set.containsKey(LISTENERS)) {
+      return;
+    }
     Map<String, String> listeners = new LinkedHashMap<>(file);
     listeners.putAll(set);
     listeners
         .keySet()
-        .retainAll(
-            List.of(LISTENERS, "listener.security.protocol.map", "controller.listener.names"));
+        .retainAll(List.of(name, "listener.security.protocol.map", "controller.listener.names"));
     try {
       BrokerSettings.of(listeners);
     } catch (InvalidSettingException e) {

@@ -155,6 +155,9 @@ class ServeCommandTest {
       value = {
         "authorizer.class.name=org.apache.kafka.metadata.authorizer.StandardAuthorizer | unsupported-security",
         "listeners=SASL_SSL://127.0.0.1:9093 | unsupported-security",
+        "listeners=SASL_SSL://:${PORT} | unsupported-security",
+        "listeners=PLAINTEXT://127.0.0.1,SSL://127.0.0.1 | unsupported-security",
+        "advertised.listeners=SSL://127.0.0.1:9093 | unsupported-security",
         "controller.quorum.voters=1@a:9093,2@b:9093,3@c:9093 | unsupported-replication",
         "log.dirs=C:\\users | invalid-settings-file",
       })
