@@ -207,46 +207,5 @@
         </dependency>
       </dependencies>
     </profile>
-    <!-- Error Prone and the formatter's check: on in `./dev check` and in CI, off in a quick local build. -->
-    <profile>
-      <id>check</id>
-      <build>
-        <plugins>
-          <plugin>
-            <groupId>org.apache.maven.plugins</groupId>
-            <artifactId>maven-compiler-plugin</artifactId>
-            <configuration>
-              <compilerArgs combine.self="override">
-                <arg>-Xlint:all,-processing,-serial,-options</arg>
-                <arg>-Werror</arg>
-                <arg>-parameters</arg>
-                <arg>-XDstringConcat=inline</arg>
-                <arg>-XDcompilePolicy=simple</arg>
-                <arg>--should-stop=ifError=FLOW</arg>
-                <!-- Off: matters of taste, and EnumOrdinal, which also minds values()[random.nextInt(n)]. -->
-                <arg>-Xplugin:ErrorProne -XepExcludedPaths:.*/generated-sources/.* -Xep:EnumOrdinal:OFF -Xep:ArrayRecordComponent:OFF -Xep:FutureReturnValueIgnored:OFF -Xep:StatementSwitchToExpressionSwitch:OFF -Xep:OperatorPrecedence:OFF -Xep:BooleanLiteral:OFF -Xep:StringSplitter:OFF -Xep:VoidUsed:OFF -Xep:AddressSelection:OFF -Xep:CanonicalDuration:OFF -Xep:MissingSummary:OFF</arg>
-              </compilerArgs>
-              <annotationProcessorPaths>
-                <path>
-                  <groupId>com.google.errorprone</groupId>
-                  <artifactId>error_prone_core</artifactId>
-                  <version>${errorprone.version}</version>
-                </path>
-              </annotationProcessorPaths>
-            </configuration>
-          </plugin>
-          <plugin>
-            <groupId>com.diffplug.spotless</groupId>
-            <artifactId>spotless-maven-plugin</artifactId>
-            <executions>
-              <execution>
-                <phase>verify</phase>
-                <goals><goal>check</goal></goals>
-              </execution>
-            </executions>
-          </plugin>
-        </plugins>
-      </build>
-    </profile>
   </profiles>
 </project>

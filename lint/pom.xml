@@ -1,0 +1,76 @@
+<?xml version="1.0" encoding="UTF-8"?>
+<!--
+  Runs Error Prone over the sources and tests of all modules in one compilation, for `./dev check`.
+  A compilation per module loads Error Prone again each time and takes several times as long.
+  A new module adds its source directories here, and a new library its dependency.
+-->
+<project xmlns="http://maven.apache.org/POM/4.0.0"
+         xmlns:xsi="http://www.w3.org/2001/XMLSchema-instance"
+         xsi:schemaLocation="http://maven.apache.org/POM/4.0.0 http://maven.apache.org/xsd/maven-4.0.0.xsd">
+  <modelVersion>4.0.0</modelVersion>
+  <parent>
+    <groupId>io.tidelog</groupId>
+    <artifactId>tidelog</artifactId>
+    <version>0.1.0-SNAPSHOT</version>
+  </parent>
+  <artifactId>tidelog-lint</artifactId>
+  <name>Tidelog lint</name>
+
+  <!-- The sources are compiled as tests, so that they see the runtime dependencies of these too. -->
+  <dependencies>
+    <dependency><groupId>org.apache.kafka</groupId><artifactId>kafka_2.13</artifactId></dependency>
+    <dependency><groupId>org.apache.kafka</groupId><artifactId>kafka-clients</artifactId></dependency>
+    <dependency><groupId>org.apache.kafka</groupId><artifactId>kafka-server</artifactId></dependency>
+    <dependency><groupId>org.apache.kafka</groupId><artifactId>kafka-streams</artifactId></dependency>
+    <dependency><groupId>org.apache.kafka</groupId><artifactId>kafka-tools</artifactId></dependency>
+    <dependency><groupId>org.slf4j</groupId><artifactId>slf4j-simple</artifactId></dependency>
+    <dependency><groupId>info.picocli</groupId><artifactId>picocli</artifactId></dependency>
+    <dependency><groupId>org.awaitility</groupId><artifactId>awaitility</artifactId></dependency>
+    <dependency><groupId>com.tngtech.archunit</groupId><artifactId>archunit-junit5</artifactId></dependency>
+    <dependency><groupId>org.hdrhistogram</groupId><artifactId>HdrHistogram</artifactId><version>2.2.2</version></dependency>
+    <dependency><groupId>org.openjdk.jmh</groupId><artifactId>jmh-core</artifactId><version>1.37</version></dependency>
+  </dependencies>
+
+  <build>
+    <plugins>
+      <plugin>
+        <groupId>org.apache.maven.plugins</groupId>
+        <artifactId>maven-compiler-plugin</artifactId>
+        <configuration>
+          <compileSourceRoots>
+            <root>${project.basedir}/../disk/src/main/java</root>
+            <root>${project.basedir}/../disk/src/test/java</root>
+            <root>${project.basedir}/../testkit/src/main/java</root>
+            <root>${project.basedir}/../testkit/src/test/java</root>
+            <root>${project.basedir}/../record/src/main/java</root>
+            <root>${project.basedir}/../record/src/test/java</root>
+            <root>${project.basedir}/../storage/src/main/java</root>
+            <root>${project.basedir}/../storage/src/test/java</root>
+            <root>${project.basedir}/../broker/src/main/java</root>
+            <root>${project.basedir}/../broker/src/test/java</root>
+            <root>${project.basedir}/../cli/src/main/java</root>
+            <root>${project.basedir}/../cli/src/test/java</root>
+            <root>${project.basedir}/../it/src/test/java</root>
+            <root>${project.basedir}/../bench/src/main/java</root>
+            <root>${project.basedir}/../bench/src/test/java</root>
+          </compileSourceRoots>
+          <compilerArgs combine.self="override">
+            <arg>-Xlint:none</arg>
+            <arg>-Werror</arg>
+            <arg>-XDcompilePolicy=simple</arg>
+            <arg>--should-stop=ifError=FLOW</arg>
+            <!-- Off: matters of taste, and EnumOrdinal, which also minds values()[random.nextInt(n)]. -->
+            <arg>-Xplugin:ErrorProne -XepExcludedPaths:.*/generated-sources/.* -Xep:EnumOrdinal:OFF -Xep:ArrayRecordComponent:OFF -Xep:FutureReturnValueIgnored:OFF -Xep:StatementSwitchToExpressionSwitch:OFF -Xep:OperatorPrecedence:OFF -Xep:BooleanLiteral:OFF -Xep:StringSplitter:OFF -Xep:VoidUsed:OFF -Xep:AddressSelection:OFF -Xep:CanonicalDuration:OFF -Xep:MissingSummary:OFF</arg>
+          </compilerArgs>
+          <annotationProcessorPaths>
+            <path>
+              <groupId>com.google.errorprone</groupId>
+              <artifactId>error_prone_core</artifactId>
+              <version>${errorprone.version}</version>
+            </path>
+          </annotationProcessorPaths>
+        </configuration>
+      </plugin>
+    </plugins>
+  </build>
+</project>
