@@ -14,6 +14,8 @@
   <properties>
     <clients>${project.build.directory}/clients</clients>
     <maven.test.skip>false</maven.test.skip>
+    <!-- These tests spend part of their time waiting for other processes. -->
+    <test.forks>3</test.forks>
   </properties>
   <dependencies>
     <dependency><groupId>io.tidelog</groupId><artifactId>tidelog-cli</artifactId><scope>test</scope></dependency>

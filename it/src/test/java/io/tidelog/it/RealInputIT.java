@@ -2,8 +2,10 @@ package io.tidelog.it;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import io.tidelog.testkit.Sample;
 import java.nio.file.Files;
 import java.nio.file.Path;
+import java.util.ArrayList;
 import java.util.List;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
@@ -22,7 +24,9 @@ class RealInputIT {
       throws Exception {
     Path input = RealLines.into(directory.resolve("input.txt"));
     List<String> lines = RealLines.of(input);
-    BrokerProcess.Options options = BrokerProcess.Options.of(directory.resolve("data"));
+    BrokerProcess.Options options =
+        BrokerProcess.Options.of(directory.resolve("data"))
+            .with("group.initial.rebalance.delay.ms=0");
     try (BrokerProcess broker = BrokerProcess.start(options)) {
       for (String codec : CODECS) {
         Command.kcat(
@@ -48,17 +52,28 @@ class RealInputIT {
 
   private void checkAll(BrokerProcess broker, Path input, List<String> lines, String run)
       throws Exception {
-    for (String codec : CODECS) {
-      check(broker, input, lines, "kcat-" + codec, run);
+    List<String> topics = new ArrayList<>(List.of("java"));
+    CODECS.forEach(codec -> topics.add("kcat-" + codec));
+    // kcat reads every topic. The clients that need a JVM's startup read a sample of them.
+    Sample sample = Sample.oneIn(3).variant(run.hashCode());
+    for (int i = 0; i < topics.size(); i++) {
+      checkWithKcat(broker, input, topics.get(i), run);
+      if (sample.includes(i)) {
+        checkWithJava(broker, input, lines, topics.get(i), run);
+      }
     }
-    check(broker, input, lines, "java", run);
   }
 
-  private void check(BrokerProcess broker, Path input, List<String> lines, String topic, String run)
+  private void checkWithKcat(BrokerProcess broker, Path input, String topic, String run)
       throws Exception {
     Path byKcat = directory.resolve(topic + "-" + run + ".kcat");
     Command.kcat(byKcat, broker, "-C", "-t", topic, "-o", "beginning", "-e", "-q");
     assertThat(Files.mismatch(input, byKcat)).as("kcat reads %s", topic).isEqualTo(-1);
+  }
+
+  private void checkWithJava(
+      BrokerProcess broker, Path input, List<String> lines, String topic, String run)
+      throws Exception {
     Path byTidelog = directory.resolve(topic + "-" + run + ".tidelog");
     Command.java(
         byTidelog,

@@ -3,6 +3,7 @@ package io.tidelog.tidy;
 import static com.tngtech.archunit.lang.syntax.ArchRuleDefinition.noClasses;
 import static org.assertj.core.api.Assertions.assertThat;
 
+import com.tngtech.archunit.ArchConfiguration;
 import com.tngtech.archunit.base.DescribedPredicate;
 import com.tngtech.archunit.core.domain.Dependency;
 import com.tngtech.archunit.core.domain.JavaClass;
@@ -79,6 +80,8 @@ class ArrowsTest {
 
   @BeforeAll
   static void read() {
+    // The rules need only the names of other projects' classes, and loading those is slow.
+    ArchConfiguration.get().setResolveMissingDependenciesFromClassPath(false);
     String tests = ArrowsTest.class.getProtectionDomain().getCodeSource().getLocation().getPath();
     classes =
         new ClassFileImporter()

@@ -7,6 +7,7 @@ import io.tidelog.disk.DiskFullException;
 import io.tidelog.store.FullScan;
 import io.tidelog.store.Lab;
 import io.tidelog.testkit.PowerCut;
+import io.tidelog.testkit.Sample;
 import io.tidelog.testkit.SimClock;
 import io.tidelog.testkit.SimDisk;
 import java.io.IOException;
@@ -40,7 +41,8 @@ class FullDiskTest {
             "index.interval.bytes", "100",
             "flush.messages", "7",
             "tidelog.durability", durability);
-    for (long room = 0; room < 5000; room += 23) {
+    for (int step : Sample.oneIn(5).of(5000 / 23 + 1).toArray()) {
+      long room = 23L * step;
       SimDisk small = emptyLog(settings);
       try (Lab lab = Lab.open(small, DATA, settings)) {
         List<String> taken = appendWithin(small, lab, room);

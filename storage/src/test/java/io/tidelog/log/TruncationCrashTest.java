@@ -6,7 +6,6 @@ import io.tidelog.record.Compression;
 import io.tidelog.store.FullScan;
 import io.tidelog.store.Lab;
 import io.tidelog.testkit.CrashSweep;
-import io.tidelog.testkit.Sample;
 import io.tidelog.testkit.SimClock;
 import io.tidelog.testkit.SimDisk;
 import java.io.IOException;
@@ -44,7 +43,6 @@ class TruncationCrashTest {
             .startingWith(disk -> writeOld(disk, segmentBytes))
             .seeds(12)
             .sideBySide()
-            .sample(Sample.oneIn(10))
             .afterEachCut((disk, facts) -> check(disk, facts, segmentBytes));
     assertThat(cuts).isGreaterThan(20);
   }
@@ -56,7 +54,6 @@ class TruncationCrashTest {
     long calls =
         CrashSweep.<Fact>of((disk, facts) -> cutAndAppend(disk, facts, segmentBytes))
             .startingWith(disk -> writeOld(disk, segmentBytes))
-            .sample(Sample.oneIn(10))
             .afterEachFailure((disk, facts) -> check(disk, facts, segmentBytes));
     assertThat(calls).isGreaterThan(20);
   }

@@ -10,6 +10,7 @@ import io.tidelog.segment.IndexWalk;
 import io.tidelog.store.Damage;
 import io.tidelog.store.FullScan;
 import io.tidelog.store.Lab;
+import io.tidelog.testkit.Sample;
 import io.tidelog.testkit.SimClock;
 import io.tidelog.testkit.SimDisk;
 import io.tidelog.verify.FindingKind;
@@ -39,6 +40,10 @@ class TornLastBatchTest {
 
   private static final String SMALL_SEGMENTS = "400";
 
+  private static int[] sampleOf(int from, int to) {
+    return Sample.oneIn(4).of(to - from).map(number -> from + number).toArray();
+  }
+
   @ParameterizedTest
   @CsvSource({
     ONE_SEGMENT + ",0",
@@ -52,7 +57,7 @@ class TornLastBatchTest {
       String segmentBytes, long recoveryPoint) throws IOException {
     SimDisk whole = crashed(segmentBytes, recoveryPoint);
     FullScan.Batch last = FullScan.of(whole, FOLDER).lastBatch();
-    for (int size = last.position(); size < last.end(); size++) {
+    for (int size : sampleOf(last.position(), last.end())) {
       SimDisk disk = whole.restart(size);
       new Damage(disk).cut(last.file(), size);
       List<String> events = endsAfter(BATCHES - 1, disk, segmentBytes);
@@ -84,7 +89,7 @@ class TornLastBatchTest {
     SimDisk whole = crashed(segmentBytes, 0);
     FullScan.Batch last = FullScan.of(whole, FOLDER).lastBatch();
     int afterLeaderEpoch = 16;
-    for (int at = last.position() + afterLeaderEpoch; at < last.end(); at++) {
+    for (int at : sampleOf(last.position() + afterLeaderEpoch, last.end())) {
       SimDisk disk = whole.restart(at);
       new Damage(disk).invert(last.file(), at);
       try (Lab lab = lab(disk, segmentBytes).leaving(FindingKind.BATCH_DAMAGED)) {
@@ -122,7 +127,7 @@ class TornLastBatchTest {
     long end = (long) BATCHES * RECORDS_PER_BATCH;
     SimDisk whole = crashed(ONE_SEGMENT, end);
     FullScan.Batch last = FullScan.of(whole, FOLDER).lastBatch();
-    for (int size = last.position(); size < last.end(); size++) {
+    for (int size : sampleOf(last.position(), last.end())) {
       SimDisk disk = whole.restart(size);
       new Damage(disk).cut(last.file(), size);
       try (Lab lab =

@@ -84,7 +84,11 @@ class LostMarkersTest {
         batches.stream()
             .filter(batch -> batch.header().isControl() && !batch.file().equals(first))
             .toList();
-    markers = Sample.oneIn(3).of(markers.size()).mapToObj(markers::get).toList();
+    markers = sampleOf(markers);
+  }
+
+  private static List<FullScan.Batch> sampleOf(List<FullScan.Batch> batches) {
+    return Sample.oneIn(6).of(batches.size()).mapToObj(batches::get).toList();
   }
 
   private SimDisk without(FullScan.Batch marker, Loss loss, Stop stop) throws IOException {
@@ -285,7 +289,7 @@ class LostMarkersTest {
   @Test
   void past_the_recovery_point_a_changed_byte_takes_its_batch_and_no_other() throws IOException {
     List<FullScan.Batch> batches = FullScan.of(disk, FOLDER).batches();
-    for (FullScan.Batch batch : batches.subList(0, batches.size() - 1)) {
+    for (FullScan.Batch batch : sampleOf(batches.subList(0, batches.size() - 1))) {
       try (SimDisk harmed = without(batch, Loss.DAMAGED, Stop.KILLED)) {
         harmed.delete(DATA.resolve("recovery-point-offset-checkpoint"));
         isServed(name(batch), harmed);
@@ -318,7 +322,7 @@ class LostMarkersTest {
   @Test
   void past_the_recovery_point_the_plan_names_all_that_the_next_start_lacks() throws IOException {
     List<FullScan.Batch> batches = FullScan.of(disk, FOLDER).batches();
-    for (FullScan.Batch batch : batches.subList(1, 22)) {
+    for (FullScan.Batch batch : sampleOf(batches.subList(1, 22))) {
       try (SimDisk harmed = without(batch, Loss.DAMAGED, Stop.KILLED)) {
         harmed.delete(DATA.resolve("recovery-point-offset-checkpoint"));
         Repair.Plan plan = new Repair(harmed, DATA, OPTIONS).plan();

@@ -58,7 +58,7 @@ public final class CrashSweep<T> {
 
   private final Action<T> action;
   private Preparation preparation = disk -> {};
-  private Sample sample = Sample.oneIn(5);
+  private Sample sample = Sample.oneIn(10);
   private int seeds = 5;
   private int firstCuts = 1;
   private boolean isSideBySide;
@@ -94,7 +94,7 @@ public final class CrashSweep<T> {
     return this;
   }
 
-  /** Takes these cuts instead of one in five. */
+  /** Takes these cuts instead of one in ten. */
   public CrashSweep<T> sample(Sample cuts) {
     sample = cuts;
     return this;

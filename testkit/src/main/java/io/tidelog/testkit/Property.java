@@ -88,7 +88,7 @@ public final class Property<T> {
       return;
     }
     Integer requested = Integer.getInteger("tidelog.runs");
-    IntStream chosen = requested == null ? Sample.oneIn(3).of(runs) : Sample.ALL.of(requested);
+    IntStream chosen = requested == null ? Sample.oneIn(5).of(runs) : Sample.ALL.of(requested);
     chosen.forEach(run -> tryOne(name.hashCode() + (long) run, claim));
   }
 

@@ -4,6 +4,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import io.tidelog.it.BrokerProcess;
 import io.tidelog.testkit.Ports;
+import io.tidelog.testkit.Sample;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -24,7 +25,7 @@ import org.junit.jupiter.params.provider.ValueSource;
  * after round. {@code ./dev soak} runs more rounds than {@code ./dev test}.
  */
 class ExactlyOnceIT {
-  private static final int ROUNDS = Integer.getInteger("soak.rounds", 5);
+  private static final int ROUNDS = Integer.getInteger("soak.rounds", Sample.isLongRun() ? 5 : 3);
   private static final long SEED = Long.getLong("soak.seed", 20_261_130);
   private static final int PARTITIONS = 3;
   private static final int WORKERS = 2;

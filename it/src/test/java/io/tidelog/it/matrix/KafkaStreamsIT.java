@@ -2,6 +2,7 @@ package io.tidelog.it.matrix;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import io.tidelog.testkit.Sample;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Duration;
@@ -30,7 +31,7 @@ import org.junit.jupiter.params.provider.ValueSource;
  */
 class KafkaStreamsIT {
   private static final long SEED = 4;
-  private static final int KILLS = 3;
+  private static final int KILLS = Sample.isLongRun() ? 3 : 1;
   private static final int LINES_A_ROUND = 300;
   private static final int WORDS_A_LINE = 5;
   private static final int VOCABULARY = 40;
