@@ -49,6 +49,7 @@ class AnswersAsKafkaIT {
   @BeforeAll
   static void start(@TempDir Path directory) throws Exception {
     both = BothBrokers.start(directory);
+    both.createOffsetsTopic();
     both.create("log", 2);
     both.create("a_b", 2);
     both.agreeOn("produce", side -> produce());
@@ -123,6 +124,7 @@ class AnswersAsKafkaIT {
       both.agreeOn("the topic itself", side -> create(isCheck, 1, "a_b"));
       both.agreeOn("in one request", side -> create(isCheck, 1, "c.d_e", "c_d.e", "a.b"));
       both.agreeOn("like an internal one", side -> create(isCheck, 1, "__consumer.offsets"));
+      both.agreeOn("like one that does not exist", side -> create(isCheck, 1, "__share.group_state"));
       both.agreeOn("more partitions of the other", side -> grow(isCheck, "a.b"));
       both.agreeOn("more partitions", side -> grow(isCheck, "a_b"));
     }

@@ -75,6 +75,15 @@ final class BothBrokers implements AutoCloseable {
     }
   }
 
+  /** Has both create {@code __consumer_offsets}; another test may have done that in Kafka. */
+  void createOffsetsTopic() throws Exception {
+    for (Side side : List.of(there, here)) {
+      try (Admin admin = Admin.create(Map.of("bootstrap.servers", side.bootstrap))) {
+        admin.listConsumerGroupOffsets("any").partitionsToOffsetAndMetadata().get();
+      }
+    }
+  }
+
   private static boolean isLed(Admin admin, TopicPartition partition) throws Exception {
     return admin
             .describeTopics(List.of(partition.topic()))
