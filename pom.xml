@@ -42,6 +42,8 @@
     <test.jit>-XX:TieredStopAtLevel=1</test.jit>
     <test.jvm.args>-Xmx1g -XX:+UseSerialGC ${test.jit}</test.jvm.args>
     <test.forks>2</test.forks>
+    <!-- Tests tagged "long" restart Kafka or its tools several times. They run in `./dev test long`, `./dev it` or by name. -->
+    <test.excluded.tags>long</test.excluded.tags>
     <!-- The limit of a test that states none, and of a module's tests if one ignores the interrupt. -->
     <test.timeout>3m</test.timeout>
     <test.fork.timeout.seconds>1800</test.fork.timeout.seconds>
@@ -148,6 +150,7 @@
               <include>**/*IT.java</include>
             </includes>
             <argLine>${test.jvm.args}</argLine>
+            <excludedGroups>${test.excluded.tags}</excludedGroups>
             <forkCount>${test.forks}</forkCount>
             <forkedProcessTimeoutInSeconds>${test.fork.timeout.seconds}</forkedProcessTimeoutInSeconds>
             <systemPropertyVariables>
@@ -185,6 +188,7 @@
       <id>long</id>
       <properties>
         <test.jit>-XX:+TieredCompilation</test.jit>
+        <test.excluded.tags/>
         <test.timeout>24h</test.timeout>
         <test.fork.timeout.seconds>0</test.fork.timeout.seconds>
       </properties>

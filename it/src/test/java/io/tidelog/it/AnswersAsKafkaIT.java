@@ -124,7 +124,8 @@ class AnswersAsKafkaIT {
       both.agreeOn("the topic itself", side -> create(isCheck, 1, "a_b"));
       both.agreeOn("in one request", side -> create(isCheck, 1, "c.d_e", "c_d.e", "a.b"));
       both.agreeOn("like an internal one", side -> create(isCheck, 1, "__consumer.offsets"));
-      both.agreeOn("like one that does not exist", side -> create(isCheck, 1, "__share.group_state"));
+      both.agreeOn(
+          "like one that does not exist", side -> create(isCheck, 1, "__share.group_state"));
       both.agreeOn("more partitions of the other", side -> grow(isCheck, "a.b"));
       both.agreeOn("more partitions", side -> grow(isCheck, "a_b"));
     }

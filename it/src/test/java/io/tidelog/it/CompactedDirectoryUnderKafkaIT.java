@@ -25,6 +25,7 @@ import org.apache.kafka.clients.consumer.OffsetAndMetadata;
 import org.apache.kafka.clients.producer.KafkaProducer;
 import org.apache.kafka.clients.producer.ProducerRecord;
 import org.apache.kafka.common.serialization.StringSerializer;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
@@ -34,6 +35,7 @@ import org.junit.jupiter.api.io.TempDir;
  * the same before, after a restart, and under Kafka.
  */
 @Timeout(value = 240, unit = TimeUnit.SECONDS)
+@Tag("long")
 class CompactedDirectoryUnderKafkaIT {
   private static final String TOPIC = "accounts";
   private static final org.apache.kafka.common.TopicPartition ACCOUNTS =

@@ -7,12 +7,14 @@ import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
 
 /** Kafka's tools say the same of a directory, whether Kafka or Tidelog serves it. */
 @Timeout(300)
+@Tag("long")
 class KafkaAdminToolsIT {
   private static final String FEATURES = "org.apache.kafka.tools.FeatureCommand";
   private static final String CONFIGS = "org.apache.kafka.tools.ConfigCommand";

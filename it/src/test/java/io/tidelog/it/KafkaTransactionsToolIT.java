@@ -31,10 +31,12 @@ import org.apache.kafka.common.requests.ProduceRequest;
 import org.apache.kafka.common.requests.ProduceResponse;
 import org.apache.kafka.common.serialization.StringDeserializer;
 import org.apache.kafka.common.serialization.StringSerializer;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
 /** Kafka's own tools look at our transactions, and end one that hangs. */
+@Tag("long")
 class KafkaTransactionsToolIT {
   private static final String TOOL = "org.apache.kafka.tools.TransactionsCommand";
   private static final String DUMP = "org.apache.kafka.tools.DumpLogSegments";

@@ -11,10 +11,12 @@ import org.apache.kafka.clients.admin.Admin;
 import org.apache.kafka.clients.admin.NewTopic;
 import org.apache.kafka.clients.producer.KafkaProducer;
 import org.apache.kafka.clients.producer.ProducerRecord;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
 /** Kafka dies in the middle of its work, without a clean stop, and Tidelog takes over. */
+@Tag("long")
 class KilledKafkaIT {
   private static final Map<String, String> SETTINGS =
       KafkaProcess.withVotersInTheLog(KafkaProcess.quick());

@@ -21,12 +21,14 @@ import org.apache.kafka.common.TopicPartition;
 import org.apache.kafka.common.TopicPartitionReplica;
 import org.apache.kafka.common.serialization.StringDeserializer;
 import org.apache.kafka.common.serialization.StringSerializer;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
 
 /** A replica that one of Kafka and Tidelog moved to another directory is there for the other. */
 @Timeout(180)
+@Tag("long")
 class MovedReplicaUnderKafkaIT {
   private static final TopicPartition ORDERS = new TopicPartition("orders", 0);
   private static final TopicPartitionReplica REPLICA = new TopicPartitionReplica("orders", 0, 1);

@@ -12,10 +12,12 @@ import java.util.Map;
 import org.apache.kafka.clients.admin.Admin;
 import org.apache.kafka.clients.admin.NewTopic;
 import org.apache.kafka.clients.consumer.KafkaConsumer;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
 /** Directories that Kafka has never seen, two of them, are served by Kafka and come back. */
+@Tag("long")
 class TidelogsDirectoryUnderKafkaIT {
   private static final List<String> GROUPS = List.of("readers");
 

@@ -11,6 +11,7 @@ import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
 import org.junit.jupiter.api.BeforeAll;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
@@ -18,6 +19,7 @@ import org.junit.jupiter.api.io.TempDir;
  * What Kafka left is sound, however it was stopped; harm that is done to it by hand is named with
  * its place, and what a repair leaves, both brokers serve to the last record that is there.
  */
+@Tag("long")
 class VerifyKafkaIT {
   private static final Map<String, String> SETTINGS = settings();
   private static final List<String> SIMPLE =
