@@ -69,12 +69,24 @@ record ServedRecords(
       }
       long next = take(answer, offset, records);
       if (next <= offset) {
-        throw new AssertionError(
-            "%s-0 gives nothing at %d, before %d".formatted(topic.name(), offset, end));
+        requireLostTail(client, topic, offset, end);
+        break;
       }
       offset = next;
     }
     return records;
+  }
+
+  /** A consumer waits at an empty response, so no later offset may have a record. */
+  private static void requireLostTail(DataClient client, Topic topic, long from, long end)
+      throws IOException {
+    for (long offset = from; offset < end; offset++) {
+      PartitionData response = client.fetch(topic, 0, offset);
+      if (response.errorCode() != Errors.NONE.code() || FetchResponse.recordsSize(response) > 0) {
+        throw new AssertionError(
+            "%s-0 gives nothing at %d, but is not empty at %d".formatted(topic.name(), from, offset));
+      }
+    }
   }
 
   /** As a consumer of Kafka's does, by the list of aborted transactions. @return what comes next */
