@@ -16,6 +16,8 @@
     <maven.test.skip>false</maven.test.skip>
     <!-- These tests spend part of their time waiting for other processes. -->
     <test.forks>3</test.forks>
+    <!-- The test JVM is only a client here, also in a long run. -->
+    <test.jit>-XX:TieredStopAtLevel=1</test.jit>
   </properties>
   <dependencies>
     <dependency><groupId>io.tidelog</groupId><artifactId>tidelog-cli</artifactId><scope>test</scope></dependency>

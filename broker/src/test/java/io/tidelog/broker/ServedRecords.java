@@ -84,7 +84,8 @@ record ServedRecords(
       PartitionData response = client.fetch(topic, 0, offset);
       if (response.errorCode() != Errors.NONE.code() || FetchResponse.recordsSize(response) > 0) {
         throw new AssertionError(
-            "%s-0 gives nothing at %d, but is not empty at %d".formatted(topic.name(), from, offset));
+            "%s-0 gives nothing at %d, but is not empty at %d"
+                .formatted(topic.name(), from, offset));
       }
     }
   }
