@@ -3,6 +3,7 @@ package io.tidelog.it;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import java.io.IOException;
+import java.nio.file.DirectoryStream;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Duration;
@@ -41,15 +42,16 @@ class LargerThanTheHeapIT {
             .withJvm("-Xmx64m", "-XX:MaxDirectMemorySize=64m");
     try (BrokerProcess broker = BrokerProcess.start(options)) {
       produce(broker.bootstrap());
-      Path trace = directory.resolve("trace");
-      Process strace = trace(broker, trace);
+      Path traces = Files.createDirectory(directory.resolve("traces"));
+      Process strace = trace(broker, traces.resolve("thread"));
       consume(broker.bootstrap());
-      strace.destroy();
-      assertThat(strace.waitFor(30, TimeUnit.SECONDS)).isTrue();
       assertThat(ownMemoryKib(broker)).isLessThan(MOST_OWN_MEMORY_KIB);
+      // strace ends with the broker. Ending it earlier could lose the result of the last call.
+      assertThat(broker.stop()).isZero();
+      assertThat(strace.waitFor(30, TimeUnit.SECONDS)).isTrue();
       long sent = 0;
       long read = 0;
-      for (String line : Files.readAllLines(trace)) {
+      for (String line : linesOfAll(traces)) {
         Matcher call = SYSTEM_CALL.matcher(line);
         if (call.find() && line.contains(".log>")) {
           sent += call.group(1).equals("sendfile") ? Long.parseLong(call.group(2)) : 0;
@@ -62,8 +64,17 @@ class LargerThanTheHeapIT {
       assertThat(read)
           .as("bytes of .log files read, to find where batches end")
           .isLessThan(sent / 100);
-      assertThat(broker.stop()).isZero();
     }
+  }
+
+  private static List<String> linesOfAll(Path traces) throws IOException {
+    List<String> lines = new ArrayList<>();
+    try (DirectoryStream<Path> files = Files.newDirectoryStream(traces)) {
+      for (Path file : files) {
+        lines.addAll(Files.readAllLines(file));
+      }
+    }
+    return lines;
   }
 
   private static Process trace(BrokerProcess broker, Path output) throws IOException {
@@ -71,7 +82,8 @@ class LargerThanTheHeapIT {
         new ProcessBuilder(
                 List.of(
                     "strace",
-                    "-f",
+                    // One file per thread: in a shared file, overlapping calls take two lines each.
+                    "-ff",
                     "-y",
                     "-e",
                     "trace=sendfile,pread64",
