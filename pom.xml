@@ -38,9 +38,9 @@
     <errorprone.version>2.42.0</errorprone.version>
     <googleformat.version>1.28.0</googleformat.version>
     <jackson.version>2.21.7</jackson.version>
-    <!-- A short run ends before the optimizing compiler pays off. `./dev test long` turns it on. -->
-    <test.jit>-XX:TieredStopAtLevel=1</test.jit>
-    <test.jvm.args>-Xmx1g -XX:+UseSerialGC ${test.jit}</test.jvm.args>
+    <!-- A short run is quicker without the optimizing compiler and the verifier. `./dev test long` has both. -->
+    <test.jit>-XX:TieredStopAtLevel=1 -XX:+UnlockDiagnosticVMOptions -XX:-BytecodeVerificationRemote</test.jit>
+    <test.jvm.args>-Xmx1g -Xms400m -XX:+UseSerialGC ${test.jit}</test.jvm.args>
     <test.forks>2</test.forks>
     <!-- Tests tagged "long" restart Kafka or its tools several times. They run in `./dev test long`, `./dev it` or by name. -->
     <test.excluded.tags>long</test.excluded.tags>

@@ -17,7 +17,7 @@
     <!-- These tests spend part of their time waiting for other processes. -->
     <test.forks>3</test.forks>
     <!-- The test JVM is only a client here, also in a long run. -->
-    <test.jit>-XX:TieredStopAtLevel=1</test.jit>
+    <test.jit>-XX:TieredStopAtLevel=1 -XX:+UnlockDiagnosticVMOptions -XX:-BytecodeVerificationRemote</test.jit>
   </properties>
   <dependencies>
     <dependency><groupId>io.tidelog</groupId><artifactId>tidelog-cli</artifactId><scope>test</scope></dependency>

@@ -2,6 +2,7 @@ package io.tidelog.cli;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import io.tidelog.testkit.ChildJvm;
 import java.io.BufferedReader;
 import java.io.IOException;
 import java.io.InputStreamReader;
@@ -24,13 +25,7 @@ class SignalsTest {
 
   private Process start(String... args) throws IOException {
     List<String> command = new ArrayList<>(withSignals());
-    command.addAll(
-        List.of(
-            Path.of(System.getProperty("java.home"), "bin", "java").toString(),
-            "-Xmx128m",
-            "-cp",
-            System.getProperty("java.class.path"),
-            "io.tidelog.cli.Tidelog"));
+    command.addAll(ChildJvm.command("-Xmx128m", "io.tidelog.cli.Tidelog"));
     command.addAll(List.of(args));
     Process process =
         new ProcessBuilder(command).redirectError(directory.resolve("err").toFile()).start();

@@ -1,5 +1,6 @@
 package io.tidelog.it;
 
+import io.tidelog.testkit.ChildJvm;
 import io.tidelog.testkit.Sample;
 import java.io.BufferedReader;
 import java.io.IOException;
@@ -49,18 +50,10 @@ public final class BrokerProcess implements AutoCloseable {
   /** Starts a broker and waits until it says that it is ready. */
   public static BrokerProcess start(Options options) throws IOException {
     List<String> command = new ArrayList<>();
-    command.add(Path.of(System.getProperty("java.home"), "bin", "java").toString());
+    command.add(ChildJvm.java().toString());
     command.addAll(options.jvm());
-    if (!Sample.isLongRun()) {
-      // The process ends before the optimizing compiler pays off.
-      command.add("-XX:TieredStopAtLevel=1");
-    }
-    command.addAll(
-        List.of(
-            "-XX:+UseSerialGC",
-            "-cp",
-            System.getProperty("java.class.path"),
-            "io.tidelog.cli.Tidelog"));
+    command.addAll(Sample.isLongRun() ? List.of("-XX:+UseSerialGC") : ChildJvm.QUICK_STARTUP);
+    command.addAll(List.of("-cp", System.getProperty("java.class.path"), "io.tidelog.cli.Tidelog"));
     command.addAll(
         List.of(
             "serve",

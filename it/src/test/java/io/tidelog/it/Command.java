@@ -1,5 +1,6 @@
 package io.tidelog.it;
 
+import io.tidelog.testkit.ChildJvm;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -25,16 +26,7 @@ final class Command {
   /** Runs a main class from this process's class path; its standard output goes to a file. */
   static void java(Path output, String mainClass, String... arguments)
       throws IOException, InterruptedException {
-    List<String> command =
-        new ArrayList<>(
-            List.of(
-                Path.of(System.getProperty("java.home"), "bin", "java").toString(),
-                "-Xmx512m",
-                "-XX:+UseSerialGC",
-                "-XX:TieredStopAtLevel=1",
-                "-cp",
-                System.getProperty("java.class.path"),
-                mainClass));
+    List<String> command = ChildJvm.command("-Xmx512m", mainClass);
     command.addAll(List.of(arguments));
     run(output, command);
   }

@@ -26,7 +26,7 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
-import org.junit.jupiter.params.provider.ValueSource;
+import org.junit.jupiter.params.provider.MethodSource;
 
 /**
  * Transactions of three producers that lie between each other, one of them aborted and one open,
@@ -132,8 +132,12 @@ class CommittedReadersIT {
     }
   }
 
+  static List<Integer> segmentSizes() {
+    return Sample.oneOf(List.of(SMALL_SEGMENT, LARGE_SEGMENT));
+  }
+
   @ParameterizedTest
-  @ValueSource(ints = {SMALL_SEGMENT, LARGE_SEGMENT})
+  @MethodSource("segmentSizes")
   void see_the_same_records_from_every_offset(int segmentBytes) throws Exception {
     String bootstrap = broker.bootstrap();
     createTopic(bootstrap, segmentBytes);

@@ -3,6 +3,7 @@ package io.tidelog.it;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.tidelog.testkit.Ports;
+import io.tidelog.testkit.Sample;
 import java.io.IOException;
 import java.io.UncheckedIOException;
 import java.nio.file.Files;
@@ -30,7 +31,7 @@ import org.junit.jupiter.api.Assumptions;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
-import org.junit.jupiter.params.provider.ValueSource;
+import org.junit.jupiter.params.provider.MethodSource;
 
 /**
  * A real file system is filled to its last byte under load; the process is killed there and started
@@ -64,11 +65,15 @@ class FullDiskIT {
     }
   }
 
+  static List<String> reserves() {
+    return Sample.oneOf(List.of("-1", "0"));
+  }
+
   /**
    * @param reservedBytes what the broker is to keep free; the rest is taken by somebody else
    */
   @ParameterizedTest
-  @ValueSource(strings = {"-1", "0"})
+  @MethodSource("reserves")
   void filled_to_the_last_byte_killed_and_started_there_it_loses_nothing_and_goes_on(
       String reservedBytes) throws Exception {
     BrokerProcess.Options options =

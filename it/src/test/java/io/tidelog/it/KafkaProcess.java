@@ -2,6 +2,7 @@ package io.tidelog.it;
 
 import static java.nio.charset.StandardCharsets.UTF_8;
 
+import io.tidelog.testkit.ChildJvm;
 import io.tidelog.testkit.KafkaNode;
 import io.tidelog.testkit.Ports;
 import java.io.ByteArrayOutputStream;
@@ -15,6 +16,7 @@ import java.util.Map;
 import java.util.concurrent.ExecutionException;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.TimeoutException;
+import java.util.stream.Stream;
 import kafka.tools.StorageTool;
 import org.apache.kafka.clients.admin.Admin;
 import org.apache.kafka.clients.admin.DescribeClusterOptions;
@@ -28,15 +30,13 @@ final class KafkaProcess implements AutoCloseable {
   private static final int STOP_SECONDS = 60;
   private static final int ASK_MS = 2_000;
   private static final List<String> JVM =
-      List.of(
-          "-Xmx512m",
-          "-XX:+UseSerialGC",
-          "-XX:TieredStopAtLevel=1",
-          // Verifying Kafka's classes takes a good part of its startup.
-          "-XX:+UnlockDiagnosticVMOptions",
-          "-XX:-BytecodeVerificationRemote",
-          "-Dorg.slf4j.simpleLogger.defaultLogLevel=warn",
-          "-Dorg.slf4j.simpleLogger.log.org.apache.kafka=warn");
+      Stream.concat(
+              ChildJvm.QUICK_STARTUP.stream(),
+              Stream.of(
+                  "-Xmx512m",
+                  "-Dorg.slf4j.simpleLogger.defaultLogLevel=warn",
+                  "-Dorg.slf4j.simpleLogger.log.org.apache.kafka=warn"))
+          .toList();
 
   private final Process process;
   private final Path log;
@@ -105,11 +105,7 @@ final class KafkaProcess implements AutoCloseable {
 
   private static KafkaNode node(Path data, int port, int controllerPort) {
     return KafkaNode.on(
-        Path.of(System.getProperty("java.home"), "bin", "java"),
-        System.getProperty("java.class.path"),
-        data,
-        port,
-        controllerPort);
+        ChildJvm.java(), System.getProperty("java.class.path"), data, port, controllerPort);
   }
 
   private void awaitReady() throws IOException, InterruptedException {

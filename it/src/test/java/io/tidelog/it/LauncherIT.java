@@ -12,6 +12,7 @@ import java.util.List;
 import java.util.Map;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.TimeUnit;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
@@ -103,7 +104,9 @@ class LauncherIT {
         .isEqualTo(3);
   }
 
+  /** Other options need other class archives, which take half a minute to create. */
   @Test
+  @Tag("long")
   void options_for_java_are_taken_from_the_environment() throws Exception {
     Process process =
         start(

@@ -55,7 +55,7 @@ class RealInputIT {
     List<String> topics = new ArrayList<>(List.of("java"));
     CODECS.forEach(codec -> topics.add("kcat-" + codec));
     // kcat reads every topic. The clients that need a JVM's startup read a sample of them.
-    Sample sample = Sample.oneIn(3).variant(run.hashCode());
+    Sample sample = Sample.oneIn(topics.size()).variant(run.hashCode());
     for (int i = 0; i < topics.size(); i++) {
       checkWithKcat(broker, input, topics.get(i), run);
       if (sample.includes(i)) {

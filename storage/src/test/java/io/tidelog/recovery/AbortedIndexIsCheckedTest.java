@@ -15,6 +15,7 @@ import io.tidelog.store.Damage;
 import io.tidelog.store.FullScan;
 import io.tidelog.store.Lab;
 import io.tidelog.store.Writers;
+import io.tidelog.testkit.Sample;
 import io.tidelog.testkit.SimClock;
 import io.tidelog.testkit.SimDisk;
 import io.tidelog.verify.FindingKind;
@@ -195,7 +196,7 @@ class AbortedIndexIsCheckedTest {
 
   private void eachFlippedBitIsFound(Path index) throws IOException {
     byte[] bytes = indexes.get(index);
-    for (int at = 0; at < bytes.length; at++) {
+    for (int at : Sample.oneIn(5).of(bytes.length).toArray()) {
       if (at % ENTRY_BYTES >= BEHIND_THE_VERSION) {
         int flipped = at;
         byte wrong = (byte) (bytes[at] ^ 1 << at % 8);

@@ -35,7 +35,7 @@ class WrongStatementsTest {
       VerifyOptions.batches().withThreads(1).withTopics(StatedStore.TOPICS);
 
   /** One harm in so many is tried after each stop, unless all are: that takes two minutes. */
-  private static final int SHARE = 8;
+  private static final int SHARE = 16;
 
   /** First offsets, where logs begin and end, and some that no log here has reached. */
   private static final long[] NUMBERS = {0, 4, 5, 10, 11, 1L << 31, Long.MAX_VALUE};

@@ -7,6 +7,7 @@ import io.tidelog.segment.SegmentFiles;
 import io.tidelog.store.HalfSwapped.Fresh;
 import io.tidelog.store.HalfSwapped.Old;
 import io.tidelog.testkit.CrashSweep;
+import io.tidelog.testkit.Sample;
 import io.tidelog.testkit.SimDisk;
 import io.tidelog.verify.Finding;
 import io.tidelog.verify.FindingKind;
@@ -53,8 +54,13 @@ class InterruptedSwapTest {
     check(disk, old, fresh, readable(disk));
   }
 
+  static Stream<Arguments> sampleOfStates() {
+    List<Arguments> states = states().toList();
+    return Sample.oneIn(4).of(states.size()).mapToObj(states::get);
+  }
+
   @ParameterizedTest
-  @MethodSource("states")
+  @MethodSource("sampleOfStates")
   void and_so_does_one_after_a_power_cut_at_any_call_of_the_first(Old old, Fresh fresh)
       throws Exception {
     SimDisk state = new SimDisk(1);

@@ -1,5 +1,6 @@
 package io.tidelog.testkit;
 
+import java.util.List;
 import java.util.SplittableRandom;
 import java.util.stream.IntStream;
 
@@ -28,6 +29,12 @@ public final class Sample {
   /** One case in so many, or all of them in a long run. */
   public static Sample oneIn(int cases) {
     return isLongRun() ? ALL : new Sample(cases, Long.getLong("sweep.seed", 1));
+  }
+
+  /** One of these cases, which are too slow to run all, or all of them in a long run. */
+  public static <T> List<T> oneOf(List<T> cases) {
+    Sample sample = oneIn(cases.size());
+    return IntStream.range(0, cases.size()).filter(sample::includes).mapToObj(cases::get).toList();
   }
 
   /** A sample of the same size with other cases, for another variant of the same sweep. */

@@ -18,7 +18,7 @@ import org.apache.kafka.clients.admin.Admin;
 import org.apache.kafka.clients.admin.NewTopic;
 import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
-import org.junit.jupiter.params.provider.ValueSource;
+import org.junit.jupiter.params.provider.MethodSource;
 
 /**
  * Workers copy a topic in transactions while broker and workers are killed with SIGKILL, round
@@ -33,8 +33,12 @@ class ExactlyOnceIT {
 
   @TempDir Path directory;
 
+  static List<String> groupProtocols() {
+    return Sample.oneOf(List.of("classic", "consumer"));
+  }
+
   @ParameterizedTest
-  @ValueSource(strings = {"classic", "consumer"})
+  @MethodSource("groupProtocols")
   void the_output_is_the_input_exactly_once_and_no_transaction_stays_open(String groupProtocol)
       throws Exception {
     System.out.printf("SOAK ./dev soak %d %d: %s groups%n", ROUNDS, SEED, groupProtocol);

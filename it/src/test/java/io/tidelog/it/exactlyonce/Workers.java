@@ -1,5 +1,6 @@
 package io.tidelog.it.exactlyonce;
 
+import io.tidelog.testkit.ChildJvm;
 import java.io.IOException;
 import java.nio.file.Path;
 import java.util.ArrayList;
@@ -36,18 +37,14 @@ final class Workers implements AutoCloseable {
   private Process start(int index) throws IOException {
     ProcessBuilder builder =
         new ProcessBuilder(
-            Path.of(System.getProperty("java.home"), "bin", "java").toString(),
-            "-Xmx128m",
-            "-XX:+UseSerialGC",
-            "-XX:TieredStopAtLevel=1",
-            "-Dorg.slf4j.simpleLogger.defaultLogLevel=warn",
-            "-cp",
-            System.getProperty("java.class.path"),
-            LoopWorker.class.getName(),
-            bootstrap,
-            "worker-" + index,
-            Long.toString(seed + started++),
-            groupProtocol);
+            ChildJvm.command(
+                "-Xmx128m",
+                "-Dorg.slf4j.simpleLogger.defaultLogLevel=warn",
+                LoopWorker.class.getName(),
+                bootstrap,
+                "worker-" + index,
+                Long.toString(seed + started++),
+                groupProtocol));
     Path said = folder.resolve("worker-" + index + ".log");
     return builder
         .redirectErrorStream(true)

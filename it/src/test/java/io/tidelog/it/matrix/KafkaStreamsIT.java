@@ -2,6 +2,7 @@ package io.tidelog.it.matrix;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import io.tidelog.testkit.ChildJvm;
 import io.tidelog.testkit.Sample;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -24,7 +25,7 @@ import org.apache.kafka.common.serialization.StringDeserializer;
 import org.apache.kafka.common.utils.internals.AppInfoParser;
 import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
-import org.junit.jupiter.params.provider.ValueSource;
+import org.junit.jupiter.params.provider.MethodSource;
 
 /**
  * Kafka Streams counts words, is killed again and again, and counts none twice and leaves none out.
@@ -45,8 +46,12 @@ class KafkaStreamsIT {
   private String groupProtocol;
   private Process counting;
 
+  static List<String> protocols() {
+    return Sample.oneOf(List.of("classic", "streams"));
+  }
+
   @ParameterizedTest
-  @ValueSource(strings = {"classic", "streams"})
+  @MethodSource("protocols")
   void a_word_count_that_is_killed_and_restarted_counts_every_word_exactly_once(String protocol)
       throws Exception {
     groupProtocol = protocol;
@@ -92,17 +97,13 @@ class KafkaStreamsIT {
 
   private Process start(JavaClient client) throws Exception {
     return new ProcessBuilder(
-            Path.of(System.getProperty("java.home"), "bin", "java").toString(),
-            "-Xmx256m",
-            "-XX:+UseSerialGC",
-            "-XX:TieredStopAtLevel=1",
-            "-Dorg.slf4j.simpleLogger.defaultLogLevel=warn",
-            "-cp",
-            System.getProperty("java.class.path"),
-            WordCount.class.getName(),
-            client.bootstrap(),
-            directory.resolve("state").toString(),
-            groupProtocol)
+            ChildJvm.command(
+                "-Xmx256m",
+                "-Dorg.slf4j.simpleLogger.defaultLogLevel=warn",
+                WordCount.class.getName(),
+                client.bootstrap(),
+                directory.resolve("state").toString(),
+                groupProtocol))
         .redirectErrorStream(true)
         .redirectOutput(ProcessBuilder.Redirect.appendTo(said().toFile()))
         .start();

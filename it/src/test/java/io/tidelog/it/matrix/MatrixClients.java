@@ -3,6 +3,7 @@ package io.tidelog.it.matrix;
 import io.tidelog.it.NodeClients;
 import io.tidelog.it.Prerequisite;
 import io.tidelog.it.matrix.ClientProgram.Records;
+import io.tidelog.testkit.ChildJvm;
 import java.io.File;
 import java.nio.file.Path;
 import java.util.ArrayList;
@@ -109,14 +110,7 @@ final class MatrixClients {
   }
 
   private static List<String> javaCommand(String classPath, Class<?> program) {
-    return List.of(
-        Path.of(System.getProperty("java.home"), "bin", "java").toString(),
-        "-Xmx384m",
-        "-XX:+UseSerialGC",
-        "-XX:TieredStopAtLevel=1",
-        "-cp",
-        classPath,
-        program.getName());
+    return ChildJvm.commandOn(classPath, "-Xmx384m", program.getName());
   }
 
   /** With the packages of Debian's Python, which need not be the one that is found first. */
