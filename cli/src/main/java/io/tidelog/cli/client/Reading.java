@@ -194,8 +194,9 @@ final class Reading {
     }
   }
 
+  /** With the consumer group protocol, a member's first assignment can be empty. */
   private boolean isAtEnd() {
-    return hasPartitions
+    return !consumer.assignment().isEmpty()
         && consumer.assignment().stream()
             .allMatch(p -> consumer.position(p) >= ends.getOrDefault(p, Long.MAX_VALUE));
   }
