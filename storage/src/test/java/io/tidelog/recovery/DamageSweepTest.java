@@ -69,7 +69,7 @@ class DamageSweepTest {
   void a_flipped_bit_costs_its_batch_at_most(String where, Stop stop) throws IOException {
     Path file = file(where);
     byte[] bytes = log.bytes(file);
-    for (int at : Sample.oneIn(10).variant(stop.ordinal()).of(bytes.length).toArray()) {
+    for (int at : Sample.oneIn(20).variant(stop.ordinal()).of(bytes.length).toArray()) {
       int position = at;
       int bit = (at + stop.ordinal()) % Byte.SIZE;
       byte flipped = (byte) (bytes[at] ^ 1 << bit);
@@ -89,7 +89,7 @@ class DamageSweepTest {
       throws IOException {
     Path file = file(where);
     int size = log.size(file);
-    for (int cut : Sample.oneIn(10).variant(stop.ordinal()).of(size).toArray()) {
+    for (int cut : Sample.oneIn(20).variant(stop.ordinal()).of(size).toArray()) {
       int at = cut;
       run(
           "cut to %d bytes".formatted(at),

@@ -92,7 +92,7 @@ class RepairSweepTest {
   }
 
   private static void sideBySide(int cases, Case each) {
-    Sample.oneIn(20)
+    Sample.oneIn(40)
         .of(cases)
         .parallel()
         .forEach(

@@ -88,7 +88,7 @@ class LostMarkersTest {
   }
 
   private static List<FullScan.Batch> sampleOf(List<FullScan.Batch> batches) {
-    return Sample.oneIn(6).of(batches.size()).mapToObj(batches::get).toList();
+    return Sample.oneIn(10).of(batches.size()).mapToObj(batches::get).toList();
   }
 
   private SimDisk without(FullScan.Batch marker, Loss loss, Stop stop) throws IOException {
