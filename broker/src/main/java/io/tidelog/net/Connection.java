@@ -2,6 +2,7 @@ package io.tidelog.net;
 
 import io.tidelog.net.PartQueue.Progress;
 import io.tidelog.protocol.BadRequestException;
+import io.tidelog.protocol.EventLoop.Timeout;
 import io.tidelog.protocol.FrameBuffer;
 import io.tidelog.protocol.Peer;
 import io.tidelog.protocol.Request;
@@ -10,6 +11,7 @@ import java.nio.ByteBuffer;
 import java.nio.channels.SelectionKey;
 import java.nio.channels.SocketChannel;
 import java.util.List;
+import java.util.concurrent.TimeUnit;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
@@ -49,6 +51,11 @@ final class Connection implements Loop.Selectable {
   private boolean inTurn;
   private boolean isQueued;
   private boolean isStarved;
+
+  /** Ends the time in which nothing is read or started; null unless the connection is muted. */
+  private Timeout unmute;
+
+  private long mutedUntilNanos;
 
   /**
    * Nothing more is read or started; the connection closes when what is under way has been sent.
@@ -98,6 +105,39 @@ final class Connection implements Loop.Selectable {
     }
   }
 
+  /** Reads and starts nothing for this long. Responses are still sent. */
+  void mute(long millis) {
+    long untilNanos = loop.nanoTime() + TimeUnit.MILLISECONDS.toNanos(millis);
+    if (!isOpen || (isMuted() && untilNanos - mutedUntilNanos <= 0)) {
+      return;
+    }
+    cancelMute();
+    mutedUntilNanos = untilNanos;
+    unmute = loop.schedule(this::endMute, millis);
+  }
+
+  private void endMute() {
+    unmute = null;
+    lastMoveNanos = loop.nanoTime();
+    pace.restart(lastMoveNanos);
+    queueTurn();
+  }
+
+  private void cancelMute() {
+    if (isMuted()) {
+      unmute.cancel();
+      unmute = null;
+    }
+  }
+
+  private boolean isMuted() {
+    return unmute != null;
+  }
+
+  Peer peer() {
+    return peer;
+  }
+
   /** Tries again to get memory to read into; returns whether that is settled. */
   boolean feed() {
     try {
@@ -125,7 +165,10 @@ final class Connection implements Loop.Selectable {
    * Whether nothing has moved for so long, and it is not this side that keeps the other waiting.
    */
   boolean isIdle(long nowNanos, long idleNanos) {
-    return responses.isPeersTurn() && !isStarved && nowNanos - lastMoveNanos > idleNanos;
+    return responses.isPeersTurn()
+        && !isStarved
+        && !isMuted()
+        && nowNanos - lastMoveNanos > idleNanos;
   }
 
   /**
@@ -133,7 +176,7 @@ final class Connection implements Loop.Selectable {
    * to wait for memory.
    */
   boolean isStalled(long nowNanos) {
-    return isInsideFrame() && pace.isTooSlow(nowNanos, reader.frameBytes());
+    return isInsideFrame() && !isMuted() && pace.isTooSlow(nowNanos, reader.frameBytes());
   }
 
   /** Closes a connection from which no more is expected. */
@@ -159,6 +202,7 @@ final class Connection implements Loop.Selectable {
       return;
     }
     isOpen = false;
+    cancelMute();
     key.cancel();
     try {
       channel.close();
@@ -194,7 +238,7 @@ final class Connection implements Loop.Selectable {
 
   /** Reads once; returns whether more may be waiting. */
   private boolean receive() throws IOException {
-    if (reader.hasNext() || isClosing) {
+    if (reader.hasNext() || isClosing || isMuted()) {
       return false;
     }
     if (!reader.makeRoom()) {
@@ -238,7 +282,7 @@ final class Connection implements Loop.Selectable {
   }
 
   private boolean canStart() {
-    return reader.hasNext() && !isClosing && responses.admits(reader.nextApiKey());
+    return reader.hasNext() && !isClosing && !isMuted() && responses.admits(reader.nextApiKey());
   }
 
   private void startNext() {
@@ -294,7 +338,7 @@ final class Connection implements Loop.Selectable {
 
   /** Says what the loop should wake this connection for. */
   private void declareInterest() {
-    boolean wantsBytes = !isClosing && !isStarved && !reader.hasNext();
+    boolean wantsBytes = !isClosing && !isStarved && !isMuted() && !reader.hasNext();
     boolean wantsRoom = responses.progress() == Progress.BLOCKED;
     int interest =
         (wantsBytes ? SelectionKey.OP_READ : 0) | (wantsRoom ? SelectionKey.OP_WRITE : 0);

@@ -103,6 +103,23 @@ final class InFlightRequest implements Responder, Runnable {
   }
 
   @Override
+  public void mute(long millis) {
+    if (millis <= 0) {
+      return;
+    }
+    if (request.loop().isCurrent()) {
+      connection.mute(millis);
+      return;
+    }
+    try {
+      // Tasks of one thread keep their order, so this runs before the response arrives.
+      request.loop().execute(() -> connection.mute(millis));
+    } catch (RejectedExecutionException e) {
+      LOG.debug("{} is not throttled because its listener has stopped", request);
+    }
+  }
+
+  @Override
   public void whenAbandoned(Runnable action) {
     abandonAction = action;
     if (abandoned) {

@@ -153,7 +153,7 @@ final class Loop implements EventLoop, Runnable {
   void forget(Connection connection) {
     connections.remove(connection);
     service.events().connectionClosed();
-    group.connectionClosed();
+    group.connectionClosed(connection.peer());
     endIfDrained();
   }
 

@@ -1,5 +1,6 @@
 package io.tidelog.net;
 
+import io.tidelog.protocol.Peer;
 import java.io.IOException;
 import java.util.ArrayList;
 import java.util.List;
@@ -20,7 +21,7 @@ final class LoopGroup {
   private final Service service;
   private final List<Loop> loops = new ArrayList<>();
   private final AtomicInteger openConnections = new AtomicInteger();
-  private Runnable whenOneCloses = () -> {};
+  private Consumer<Peer> whenOneCloses = peer -> {};
   private int nextLoop;
 
   private LoopGroup(Service service) {
@@ -61,7 +62,7 @@ final class LoopGroup {
    * Starts the threads; from then on, {@code whenOneCloses} runs on a loop whenever a connection
    * has closed.
    */
-  void start(Runnable whenOneCloses) {
+  void start(Consumer<Peer> whenOneCloses) {
     this.whenOneCloses = whenOneCloses;
     loops.forEach(Loop::start);
   }
@@ -74,9 +75,10 @@ final class LoopGroup {
     openConnections.incrementAndGet();
   }
 
-  void connectionClosed() {
+  /** Called exactly once for each call of {@link #connectionOpened}. */
+  void connectionClosed(Peer peer) {
     openConnections.decrementAndGet();
-    whenOneCloses.run();
+    whenOneCloses.accept(peer);
   }
 
   /** Has every loop close the connections that hold memory with a frame that does not go on. */

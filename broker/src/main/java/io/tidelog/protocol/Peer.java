@@ -6,21 +6,23 @@ import org.apache.kafka.common.security.auth.KafkaPrincipal;
 import org.apache.kafka.common.security.auth.SecurityProtocol;
 
 /**
- * Who is at the other end of a connection, and how it came in. Fixed while the connection lives,
- * but for its software. Internal: not part of the released API.
+ * The client of a connection, and the listener that accepted it. The principal is set before the
+ * first request other than ApiVersions is dispatched. Internal: not part of the released API.
  */
 public final class Peer {
   private final String connectionId;
   private final InetSocketAddress local;
   private final InetSocketAddress remote;
   private final String listenerName;
+  private volatile SecurityProtocol securityProtocol = SecurityProtocol.PLAINTEXT;
+  private volatile KafkaPrincipal principal = KafkaPrincipal.ANONYMOUS;
   private volatile ClientInformation software = ClientInformation.EMPTY;
 
   /**
    * @param connectionId unique in this process while the connection lives
    * @param local the address that the client connected to
    * @param remote the client's address
-   * @param listenerName the name of the plaintext listener that accepted it
+   * @param listenerName the name of the listener that accepted it
    */
   public Peer(
       String connectionId, InetSocketAddress local, InetSocketAddress remote, String listenerName) {
@@ -48,11 +50,20 @@ public final class Peer {
   }
 
   public SecurityProtocol securityProtocol() {
-    return SecurityProtocol.PLAINTEXT;
+    return securityProtocol;
   }
 
+  public void setSecurityProtocol(SecurityProtocol securityProtocol) {
+    this.securityProtocol = securityProtocol;
+  }
+
+  /** The authenticated client, or {@code User:ANONYMOUS}. */
   public KafkaPrincipal principal() {
-    return KafkaPrincipal.ANONYMOUS;
+    return principal;
+  }
+
+  public void setPrincipal(KafkaPrincipal principal) {
+    this.principal = principal;
   }
 
   /** Name and version of the client's software, once an ApiVersions request has reported them. */

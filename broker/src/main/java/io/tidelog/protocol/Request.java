@@ -25,6 +25,7 @@ public final class Request implements AuthorizableRequestContext {
   private final EventLoop loop;
   private final AtomicReference<FrameBuffer> buffer;
   private boolean keepsPlace;
+  private RequestQuota quota;
 
   /**
    * What a frame holds.
@@ -99,6 +100,16 @@ public final class Request implements AuthorizableRequestContext {
   /** Whether {@link #keepPlace} was called. */
   public boolean keepsPlace() {
     return keepsPlace;
+  }
+
+  /** The quota that applies to this request; null if there is none. */
+  public RequestQuota quota() {
+    return quota;
+  }
+
+  /** Only from the loop's thread, before the handler runs. */
+  public void setQuota(RequestQuota quota) {
+    this.quota = quota;
   }
 
   /** Whether the bytes of this request may still be needed. */

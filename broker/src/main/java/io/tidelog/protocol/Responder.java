@@ -57,6 +57,13 @@ public interface Responder {
   void closeConnection();
 
   /**
+   * Starts no further request of this connection for this long, which is how Kafka throttles a
+   * client. Responses are not delayed, and a later call never shortens the time. Call it from any
+   * thread before responding.
+   */
+  void mute(long millis);
+
+  /**
    * Runs the action on the event loop if the connection closes before the handler responds, so that
    * a delayed operation can cancel itself. A later response is dropped. Call this on the event
    * loop, at most once.

@@ -128,6 +128,11 @@ class ApiVersionsTest {
     }
 
     @Override
+    public void mute(long millis) {
+      throw new AssertionError("no quota is set");
+    }
+
+    @Override
     public void whenAbandoned(Runnable action) {}
   }
 

@@ -295,6 +295,11 @@ final class GroupServer implements AutoCloseable {
     }
 
     @Override
+    public void mute(long millis) {
+      throw new AssertionError("no quota is set");
+    }
+
+    @Override
     public void whenAbandoned(Runnable action) {}
   }
 

@@ -131,6 +131,11 @@ class AppendQueueTest {
     }
 
     @Override
+    public void mute(long millis) {
+      throw new AssertionError("no quota is set");
+    }
+
+    @Override
     public void whenAbandoned(Runnable action) {}
   }
 

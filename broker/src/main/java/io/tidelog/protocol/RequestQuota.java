@@ -1,0 +1,18 @@
+package io.tidelog.protocol;
+
+/**
+ * The part of quota enforcement that only a handler can do. Internal: not part of the released API.
+ */
+public interface RequestQuota {
+  /** Whether this fetch must get an empty response, because its client is over a quota. */
+  boolean rejectsFetch();
+
+  /**
+   * Counts partitions that the request is about to create or delete. A topic counts only once per
+   * request. Any thread may call this.
+   *
+   * @throws org.apache.kafka.common.errors.ThrottlingQuotaExceededException if the change must not
+   *     be made
+   */
+  void recordMutations(String topic, int partitions);
+}
