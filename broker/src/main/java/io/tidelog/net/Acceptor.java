@@ -73,7 +73,7 @@ final class Acceptor implements Loop.Selectable {
   }
 
   /** A connection has closed; called on its loop. */
-  void connectionClosed() {
+  void connectionClosed(Peer peer) {
     if (isFull) {
       try {
         group.first().execute(this::resume);
@@ -101,18 +101,18 @@ final class Acceptor implements Loop.Selectable {
   }
 
   private void welcome(SocketChannel client) {
+    Peer peer = peer(client);
     group.connectionOpened();
     Loop loop = group.next();
     try {
       setUp(client);
-      Peer peer = peer(client);
       if (loop.isCurrent()) {
         loop.adopt(client, peer);
       } else {
         loop.execute(() -> adopt(loop, client, peer));
       }
     } catch (IOException | RejectedExecutionException e) {
-      turnAway(client, e);
+      turnAway(client, peer, e);
     }
   }
 
@@ -120,18 +120,18 @@ final class Acceptor implements Loop.Selectable {
     try {
       loop.adopt(client, peer);
     } catch (IOException e) {
-      turnAway(client, e);
+      turnAway(client, peer, e);
     }
   }
 
-  private void turnAway(SocketChannel client, Exception cause) {
+  private void turnAway(SocketChannel client, Peer peer, Exception cause) {
     LOG.debug("Failed to set up a new connection", cause);
     try {
       client.close();
     } catch (IOException e) {
       LOG.debug("Failed to close a new connection", e);
     }
-    group.connectionClosed();
+    group.connectionClosed(peer);
   }
 
   private void setUp(SocketChannel client) throws IOException {
@@ -143,9 +143,9 @@ final class Acceptor implements Loop.Selectable {
     }
   }
 
-  private Peer peer(SocketChannel client) throws IOException {
-    InetSocketAddress local = (InetSocketAddress) client.getLocalAddress();
-    InetSocketAddress remote = (InetSocketAddress) client.getRemoteAddress();
+  private Peer peer(SocketChannel client) {
+    InetSocketAddress local = (InetSocketAddress) client.socket().getLocalSocketAddress();
+    InetSocketAddress remote = (InetSocketAddress) client.socket().getRemoteSocketAddress();
     String id = show(local) + "-" + show(remote) + "-" + accepted++;
     return new Peer(id, local, remote, settings.listenerName());
   }
