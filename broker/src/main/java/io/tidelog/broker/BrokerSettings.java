@@ -3,6 +3,8 @@ package io.tidelog.broker;
 import io.tidelog.checkpoint.TopicPartition;
 import io.tidelog.config.BrokerConfigDef;
 import io.tidelog.config.CleanerConfigs;
+import io.tidelog.config.ConfigProviders;
+import io.tidelog.config.IgnoredSettings;
 import io.tidelog.config.ServerSettings;
 import io.tidelog.config.Setting;
 import io.tidelog.config.SettingsFile;
@@ -50,14 +52,22 @@ public final class BrokerSettings {
   private final GroupSettings groups;
   private final TransactionSettings transactions;
   private final CleanerSettings cleaner;
+  private final Map<String, String> origins;
 
   private BrokerSettings(Map<String, String> given) {
+    this(given, Map.of());
+  }
+
+  private BrokerSettings(Map<String, String> given, Map<String, String> origins) {
+    this.origins = Map.copyOf(origins);
     Map<String, String> values = new TreeMap<>();
     for (Map.Entry<String, String> entry : given.entrySet()) {
       values.put(SettingsFile.withoutMark(entry.getKey()).trim(), entry.getValue().trim());
     }
+    resolveReferences(values);
     withoutEffect = validate(values);
     server = new ServerSettings(values);
+    checkClusterId(server.clusterId().orElse(null));
     dataDirectories = parseDirectories();
     Map<String, String> protocols =
         Listener.parseProtocols(PROTOCOL_MAP, server.text(PROTOCOL_MAP));
@@ -81,6 +91,25 @@ public final class BrokerSettings {
     }
   }
 
+  private static void resolveReferences(Map<String, String> values) {
+    try {
+      if (values.containsKey(ConfigProviders.SETTING)) {
+        values.putAll(ConfigProviders.resolve(values));
+      }
+    } catch (IllegalArgumentException invalid) {
+      throw new InvalidSettingException(StartupError.INVALID_SETTING, invalid.getMessage());
+    }
+  }
+
+  private static void checkClusterId(String id) {
+    if (id != null && !id.matches("[A-Za-z0-9_.+/=-]{1,255}")) {
+      throw InvalidSettingException.of(
+          "cluster.id",
+          id,
+          "expected up to 255 letters, digits and _.+/=-, such as MkU3OEVBNTcwNTJENDM2Qk");
+    }
+  }
+
   /** Validates each value against the table, and returns the names that have no effect. */
   private static List<String> validate(Map<String, String> values) {
     List<String> ignored = new ArrayList<>();
@@ -93,7 +122,8 @@ public final class BrokerSettings {
       } catch (IllegalArgumentException invalid) {
         throw InvalidSettingException.of(entry.getKey(), entry.getValue(), invalid.getMessage());
       }
-      if (!BrokerConfigDef.isHonored(entry.getKey(), entry.getValue())) {
+      if (!BrokerConfigDef.isHonored(entry.getKey(), entry.getValue())
+          && !entry.getKey().startsWith(ConfigProviders.SETTING + ".")) {
         ignored.add(entry.getKey());
       }
     }
@@ -113,6 +143,25 @@ public final class BrokerSettings {
    */
   public static BrokerSettings of(Map<String, String> values) {
     return new BrokerSettings(values);
+  }
+
+  /**
+   * Like {@link #of(Map)}. Errors and warnings say where a setting was given.
+   *
+   * @param origins by setting name, a text such as "server.properties line 3"
+   */
+  public static BrokerSettings of(Map<String, String> values, Map<String, String> origins) {
+    try {
+      return new BrokerSettings(values, origins);
+    } catch (InvalidSettingException e) {
+      // Kafka's own classes word some of the messages, so the setting is found by its name.
+      for (String word : e.getMessage().split("[^\\w.-]+", -1)) {
+        if (origins.containsKey(word)) {
+          throw new InvalidSettingException(e.error(), origins.get(word) + ": " + e.getMessage());
+        }
+      }
+      throw e;
+    }
   }
 
   /** Like {@link #of(Map)}, from the contents of a properties file. */
@@ -140,6 +189,15 @@ public final class BrokerSettings {
    */
   public List<String> withoutEffect() {
     return withoutEffect;
+  }
+
+  /** One line for each setting without effect. */
+  List<String> warnings() {
+    List<String> warnings = new ArrayList<>();
+    for (String name : withoutEffect) {
+      warnings.add(IgnoredSettings.warning(name, origins.get(name)));
+    }
+    return warnings;
   }
 
   /** The given settings by name, without defaults. */
@@ -263,18 +321,9 @@ public final class BrokerSettings {
   }
 
   private Map<String, InetSocketAddress> parseAdvertised(Map<String, String> protocols) {
-    if (explicit().getOrDefault(ADVERTISED, "").isEmpty()) {
-      return Map.of();
-    }
-    Map<String, InetSocketAddress> byName = new HashMap<>();
-    for (Listener listener : clientListeners(ADVERTISED, protocols)) {
-      if (listener.address().getHostString().isEmpty()) {
-        throw InvalidSettingException.of(
-            ADVERTISED, server.text(ADVERTISED), "expected a host in each listener");
-      }
-      byName.put(listener.name(), listener.address());
-    }
-    return Map.copyOf(byName);
+    String value = explicit().getOrDefault(ADVERTISED, "");
+    return AdvertisedListeners.resolve(
+        value, value.isEmpty() ? List.of() : clientListeners(ADVERTISED, protocols), listeners);
   }
 
   /**

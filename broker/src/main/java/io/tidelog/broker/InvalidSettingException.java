@@ -1,5 +1,7 @@
 package io.tidelog.broker;
 
+import io.tidelog.config.Printable;
+
 /**
  * A setting has an invalid value, or asks for something that is not supported. The message is one
  * line with the name, the value and what to do.
@@ -20,7 +22,7 @@ public final class InvalidSettingException extends IllegalArgumentException {
   static InvalidSettingException of(String name, String value, String problem) {
     return new InvalidSettingException(
         StartupError.INVALID_SETTING,
-        "Invalid value \"" + value + "\" for " + name + ": " + problem);
+        "Invalid value \"" + Printable.of(value) + "\" for " + name + ": " + problem);
   }
 
   /** The kind of error. Unlike the message, it is stable between releases. */

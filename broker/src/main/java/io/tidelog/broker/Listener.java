@@ -19,7 +19,7 @@ import java.util.regex.Pattern;
  */
 record Listener(String name, InetSocketAddress address) {
   private static final Pattern FORM =
-      Pattern.compile("([A-Za-z0-9_.-]+)://(\\[[0-9A-Fa-f:.%]+]|[^:/\\[\\]]*):([0-9]{1,5})");
+      Pattern.compile("([A-Za-z0-9_.-]+)://(\\[[\\w:.%-]*]|[\\w:.%-]*):([0-9]{1,5})");
 
   private static final String EXPECTED =
       "expected a list of NAME://host:port, such as PLAINTEXT://127.0.0.1:9092";

@@ -102,6 +102,19 @@ public final class BrokerConfigDef {
     return setting.effect() != Effect.NONE || value.equalsIgnoreCase(setting.defaultValue());
   }
 
+  /** Whether the broker behaves as this value of a topic config asks. */
+  public static boolean isTopicConfigHonored(String topicConfig, String value) {
+    List<Setting> settings = TABLE.byTopicConfig.get(topicConfig);
+    if (settings == null) {
+      return topicConfig.equals("internal.segment.bytes")
+          || value.isEmpty()
+          || value.equalsIgnoreCase("false");
+    }
+    return settings.get(0).section() == Section.SINGLE_NODE
+        ? value.equals(settings.get(0).defaultValue())
+        : isHonored(settings.get(0).name(), value);
+  }
+
   private void storage() {
     section = Section.STORAGE;
     define(
@@ -115,6 +128,16 @@ public final class BrokerConfigDef {
         MAX_INT,
         "The id of this node. If it is not set, the id in `meta.properties` is used, or 1 in a new directory.");
     number("broker.id", INT, null, -1, MAX_INT, "The older name of `node.id`; -1 means not set.");
+    define(
+        "cluster.id",
+        STRING,
+        null,
+        "The cluster id for new data directories; a random one if it is not set. Startup fails if a directory has another id. Kafka takes it from `kafka-storage.sh format`.");
+    define(
+        "config.providers",
+        LIST,
+        "",
+        "Names of [config providers](settings.md#values-from-other-places), which replace references such as `${env:NAME}` at startup.");
     number(
         "num.recovery.threads.per.data.dir",
         INT,

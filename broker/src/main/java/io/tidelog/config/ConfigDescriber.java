@@ -51,6 +51,7 @@ public final class ConfigDescriber {
   public List<DescribedConfig> thisBroker(ConfigurationsImage image) {
     Set<String> names = new TreeSet<>(ServerConfigs.publicNames());
     BrokerConfigDef.all().forEach(setting -> names.add(setting.name()));
+    names.remove("cluster.id"); // Kafka has no such config, so it is listed only if it is set.
     names.addAll(lookup.serverValues(lookup.altered(image)).keySet());
     return names.stream().map(name -> ofThisBroker(image, name)).toList();
   }

@@ -84,6 +84,11 @@ public final class ServerConfigs {
         .or(() -> AbstractKafkaConfig.configType(name));
   }
 
+  /** Whether a value must stay out of logs. As in Kafka, that includes any of unknown type. */
+  public static boolean isSensitive(String name) {
+    return typeOf(name).orElse(ConfigDef.Type.PASSWORD) == ConfigDef.Type.PASSWORD;
+  }
+
   /**
    * The names that DescribeConfigs lists as synonyms of a broker config, in order of precedence.
    */

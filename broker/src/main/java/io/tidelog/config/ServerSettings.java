@@ -2,6 +2,7 @@ package io.tidelog.config;
 
 import io.tidelog.log.LogSettings;
 import java.util.Map;
+import java.util.Optional;
 
 /**
  * Typed access to the settings given at startup, with the defaults of {@link BrokerConfigDef}.
@@ -41,6 +42,12 @@ public record ServerSettings(Map<String, String> explicit) {
       throw new IllegalArgumentException(
           name + " is \"" + text(name) + "\", expected a whole number", e);
     }
+  }
+
+  /** cluster.id; empty if the data directories decide. */
+  public Optional<String> clusterId() {
+    String id = text("cluster.id");
+    return id == null || id.isEmpty() ? Optional.empty() : Optional.of(id);
   }
 
   public int partitions() {

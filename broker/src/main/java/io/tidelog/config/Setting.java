@@ -72,21 +72,48 @@ public record Setting(
     }
     if (range != null && !isInRange(value)) {
       throw new IllegalArgumentException(
-          "expected %s%s from %d%s"
+          "expected %s%s from %d%s%s"
               .formatted(
                   range.allowsMinusOne ? "-1 or " : "",
                   type == ConfigDef.Type.DOUBLE ? "a number" : "a whole number",
                   range.min,
-                  range.max == Long.MAX_VALUE ? "" : " to " + range.max));
+                  range.max == Long.MAX_VALUE ? "" : " to " + range.max,
+                  hint(value)));
     }
     if (topicConfig != null && LogSettings.NAMES.containsKey(topicConfig)) {
-      try {
-        LogSettings.of(Map.of(topicConfig, toTopicValue(value)));
-      } catch (IllegalArgumentException e) {
-        // The caller names the setting and the value; the engine's message would repeat them.
-        throw new IllegalArgumentException(
-            e.getMessage().replaceFirst("^.*\", expected ", "expected "), e);
-      }
+      validateAsTopicValue(value);
+    } else if (isWholeNumber() && !hint(value).isEmpty()) {
+      throw new IllegalArgumentException("expected a whole number" + hint(value));
+    }
+  }
+
+  private void validateAsTopicValue(String value) {
+    try {
+      LogSettings.of(Map.of(topicConfig, toTopicValue(value)));
+    } catch (IllegalArgumentException e) {
+      String choices = AcceptedForm.choicesOf(topicConfig);
+      // The caller names the setting and the value; the engine's message would repeat them.
+      String expected =
+          e.getMessage().replaceFirst("(?s)^.*\", expected ", "").replace(" to " + Long.MAX_VALUE, "");
+      throw new IllegalArgumentException(
+          "expected " + (choices == null ? expected + hint(value) : choices), e);
+    }
+  }
+
+  private boolean isWholeNumber() {
+    return type == ConfigDef.Type.SHORT || type == ConfigDef.Type.INT || type == ConfigDef.Type.LONG;
+  }
+
+  /** Empty unless a whole number is expected and the value is none. */
+  private String hint(String value) {
+    if (!isWholeNumber()) {
+      return "";
+    }
+    try {
+      Long.parseLong(value);
+      return "";
+    } catch (NumberFormatException notANumber) {
+      return AcceptedForm.hintForNumber(name, value);
     }
   }
 

@@ -1,15 +1,16 @@
 package io.tidelog.config;
 
 import java.io.IOException;
+import java.io.InputStream;
 import java.io.StringReader;
 import java.nio.ByteBuffer;
 import java.nio.charset.CharacterCodingException;
 import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
 import java.nio.file.Path;
+import java.util.List;
 import java.util.Map;
 import java.util.Properties;
-import java.util.TreeMap;
 
 /**
  * Reads a {@code server.properties} in the encodings that editors write: UTF-8 with or without a
@@ -18,6 +19,7 @@ import java.util.TreeMap;
  * <p>Internal: not part of the released API.
  */
 public final class SettingsFile {
+  private static final int MAX_BYTES = 4 << 20;
   private static final String BYTE_ORDER_MARK = "\uFEFF";
 
   /** The bytes of a UTF-8 byte order mark, read as Latin-1. */
@@ -31,19 +33,96 @@ public final class SettingsFile {
    * @throws IllegalArgumentException if it is not a properties file in one of these encodings
    */
   public static Map<String, String> read(Path file) throws IOException {
-    String text = decode(Files.readAllBytes(file));
+    return parse(file).values();
+  }
+
+  /** Like {@link #read}, with the line of each setting and with warnings. */
+  public static GivenSettings parse(Path file) throws IOException {
+    List<String> lines = text(file).lines().toList();
+    GivenSettings settings = new GivenSettings();
+    int next = 0;
+    while (next < lines.size()) {
+      int first = next++;
+      if (isComment(lines.get(first))) {
+        continue;
+      }
+      while (continues(lines.get(next - 1)) && next < lines.size()) {
+        next++;
+      }
+      add(settings, file, first + 1, String.join("\n", lines.subList(first, next)));
+    }
+    return settings;
+  }
+
+  private static String text(Path file) throws IOException {
+    byte[] bytes;
+    try (InputStream in = Files.newInputStream(file)) {
+      bytes = in.readNBytes(MAX_BYTES + 1);
+    }
+    if (bytes.length > MAX_BYTES) {
+      throw new IllegalArgumentException("it is larger than 4 MiB");
+    }
+    String text = decode(bytes);
     if (text.indexOf('\0') >= 0) {
       // UTF-16 without a mark would otherwise parse as names that nothing recognizes.
       throw new IllegalArgumentException("it contains NUL characters; save it as UTF-8");
     }
-    Properties properties = new Properties();
     // Concatenated files have marks in the middle too.
-    properties.load(new StringReader(text.replace(BYTE_ORDER_MARK, "")));
-    Map<String, String> settings = new TreeMap<>();
-    for (String name : properties.stringPropertyNames()) {
-      settings.put(name, properties.getProperty(name));
+    return text.replace(BYTE_ORDER_MARK, "");
+  }
+
+  private static boolean isComment(String line) {
+    String text = line.trim();
+    return text.isEmpty() || text.charAt(0) == '#' || text.charAt(0) == '!';
+  }
+
+  /** An odd number of backslashes at the end joins a line to the next. */
+  private static boolean continues(String line) {
+    int end = line.length();
+    while (end > 0 && line.charAt(end - 1) == '\\') {
+      end--;
     }
-    return settings;
+    return (line.length() - end) % 2 == 1;
+  }
+
+  /** The JDK parses each entry, so that its syntax is exactly Kafka's. */
+  private static void add(GivenSettings settings, Path file, int line, String entry)
+      throws IOException {
+    Properties parsed = new Properties();
+    try {
+      parsed.load(new StringReader(entry));
+    } catch (IllegalArgumentException e) {
+      throw new IllegalArgumentException(
+          "line " + line + " has a malformed \\u escape; write a backslash as \\\\", e);
+    }
+    String origin = file + " line " + line;
+    for (String name : parsed.stringPropertyNames()) {
+      String earlier = settings.origins().get(name);
+      if (earlier != null) {
+        settings.warn(
+            origin, Printable.of(name) + " is set again. This value replaces that of " + earlier + ".");
+      }
+      if (entry.indexOf('\\') >= 0) {
+        checkBackslashes(settings, origin, name, entry);
+      }
+      settings.put(name, parsed.getProperty(name), origin);
+    }
+  }
+
+  private static void checkBackslashes(
+      GivenSettings settings, String origin, String name, String entry) {
+    String unpaired = entry.replace("\\\\", "");
+    if (unpaired.matches("(?s).*\\\\[ \\t]+")) {
+      settings.warn(
+          origin,
+          "A space follows the last backslash, so %s does not continue on the next line. Remove the space."
+              .formatted(Printable.of(name)));
+    } else if (name.matches(".*\\.(dirs?|location)") && unpaired.matches("(?s).*\\\\[^\\Wu].*")) {
+      settings.warn(
+          origin,
+          "A backslash in %s starts an escape and is not part of the path. Write / or \\\\."
+              .formatted(Printable.of(name)));
+    }
   }
 
   /**

@@ -1,12 +1,13 @@
 /**
- * Job: defines the broker settings and topic configs, validates them, and finds the value in
- * effect. This package is internal and may change.
+ * Job: defines the broker settings and topic configs, reads them from a file or the environment,
+ * validates them, and finds the value in effect. This package is internal and may change.
  *
  * <p>Start reading at: {@link io.tidelog.config.BrokerConfigDef}, the table of settings, then
  * {@link io.tidelog.config.ConfigLookup}.
  *
  * <p>Uses: store, log, Kafka's config definitions and metadata image.
  *
- * <p>Threads: everything here is immutable and may be used on any thread.
+ * <p>Threads: one thread fills a {@link io.tidelog.config.GivenSettings}. Everything else is
+ * immutable and may be used on any thread.
  */
 package io.tidelog.config;

@@ -87,10 +87,22 @@ public final class IdentityFiles {
    * @throws IOException if a file is malformed or from ZooKeeper mode, or if the ids disagree
    */
   public NodeIdentity readOrCreate(OptionalInt configuredNodeId) throws IOException {
+    return readOrCreate(configuredNodeId, Optional.empty());
+  }
+
+  /**
+   * Like {@link #readOrCreate(OptionalInt)}.
+   *
+   * @param newClusterId the cluster.id to use if no directory has one; empty for a random one
+   */
+  public NodeIdentity readOrCreate(OptionalInt configuredNodeId, Optional<String> newClusterId)
+      throws IOException {
     Map<Path, MetaProperties> found = find(disk, directories, configuredNodeId);
     Optional<MetaProperties> first = found.values().stream().findFirst();
     String clusterId =
-        first.map(MetaProperties::clusterId).orElseGet(() -> Ids.next(random).toString());
+        first.isPresent()
+            ? first.get().clusterId()
+            : newClusterId.orElseGet(() -> Ids.next(random).toString());
     int nodeId = first.map(MetaProperties::nodeId).orElse(configuredNodeId.orElse(FIRST_NODE_ID));
     Map<Path, Uuid> directoryIds = new LinkedHashMap<>();
     for (Path directory : directories) {
@@ -102,6 +114,19 @@ public final class IdentityFiles {
       directoryIds.put(directory, Ids.uuid(file.directoryId().orElseThrow()));
     }
     return new NodeIdentity(clusterId, nodeId, directoryIds);
+  }
+
+  /** Rejects directories that belong to another cluster than the settings name. */
+  static void requireClusterId(Optional<NodeIdentity> found, Optional<String> configured)
+      throws RejectedDirectoryException {
+    if (found.isPresent()
+        && configured.isPresent()
+        && !found.get().clusterId().equals(configured.get())) {
+      throw new RejectedDirectoryException(
+          Reason.IDENTITY_MISMATCH,
+          "%s has cluster.id=%s, but the settings have cluster.id=%s. Use the cluster.id of the file, or another data directory."
+              .formatted(found.get().file(), found.get().clusterId(), configured.get()));
+    }
   }
 
   private static void rejectZooKeeperDirectory(Disk disk, Path directory) throws IOException {

@@ -256,7 +256,7 @@ class BrokerSettingsTest {
         "listeners | '' | NAME://host:port",
         "delete.topic.enable | '' | true or false",
         "listeners | PLAINTEXT://a:1,PLAINTEXT://b:2 | name once",
-        "advertised.listeners | PLAINTEXT://:9092 | host",
+        "advertised.listeners | PLAINTEXT://0.0.0.0:9092 | host",
         "log.dirs | a,a | different directories",
         "log.dirs | , | different directories",
         "socket.request.max.bytes | 0 | whole number from 1",

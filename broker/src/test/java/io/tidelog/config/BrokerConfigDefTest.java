@@ -20,7 +20,9 @@ class BrokerConfigDefTest {
   private static final Map<String, ConfigKey> KAFKA = AbstractKafkaConfig.CONFIG_DEF.configKeys();
 
   private static List<Setting> kafkaSettings() {
-    return BrokerConfigDef.all().stream().filter(s -> !s.name().startsWith("tidelog.")).toList();
+    return BrokerConfigDef.all().stream()
+        .filter(s -> !s.name().startsWith("tidelog.") && !s.name().equals("cluster.id"))
+        .toList();
   }
 
   @Test

@@ -44,6 +44,22 @@ class ConfigurationDocTest {
     assertThat(generate()).contains(names.stream().map(ConfigurationDocTest::code).toList());
   }
 
+  @Test
+  void every_topic_config_has_an_effect_or_the_page_says_that_it_has_none() throws IOException {
+    String page = generate();
+    String withoutEffect = page.substring(page.indexOf("## Settings without effect"));
+    for (String name : TopicConfigs.keys().keySet()) {
+      if (name.equals("min.insync.replicas")) {
+        assertThat(page).containsPattern("higher `min.insync.replicas`.*no effect");
+      } else if (LogSettings.NAMES.containsKey(name) || name.equals("internal.segment.bytes")) {
+        assertThat(BrokerConfigDef.isTopicConfigHonored(name, "2")).as(name).isTrue();
+      } else {
+        assertThat(BrokerConfigDef.isTopicConfigHonored(name, "2")).as(name).isFalse();
+        assertThat(withoutEffect).contains(code(name));
+      }
+    }
+  }
+
   private static String generate() throws IOException {
     String page;
     try (InputStream in =

@@ -1,5 +1,6 @@
 package io.tidelog.cli;
 
+import io.tidelog.cli.terminal.CommandException;
 import io.tidelog.cli.terminal.StopRequest;
 import io.tidelog.cli.terminal.Streams;
 import java.util.LinkedHashMap;
@@ -7,6 +8,7 @@ import java.util.Map;
 import java.util.concurrent.Callable;
 import picocli.CommandLine.Command;
 import picocli.CommandLine.Option;
+import picocli.CommandLine.Parameters;
 
 /** {@code tidelog serve}: its options and help. */
 @Command(
@@ -15,18 +17,25 @@ import picocli.CommandLine.Option;
       "Run a broker in the foreground.",
       "",
       "It prints one line to standard output when it is ready. SIGTERM or SIGINT (Ctrl-C) shuts it"
-          + " down cleanly.",
+          + " down cleanly. Options override the environment, which overrides the file.",
       ""
     },
     footer = {
       "",
       "Examples:",
       "  tidelog serve --data /var/lib/tidelog --listen 127.0.0.1:9092",
-      "  tidelog serve --config server.properties --set log.retention.hours=24"
+      "  tidelog serve server.properties --set log.retention.hours=24",
+      "  KAFKA_NUM_PARTITIONS=3 tidelog serve --env --log-format json"
     })
 final class ServeCommand implements Callable<Integer> {
   private final Streams streams;
   private final StopRequest stop;
+
+  @Parameters(
+      arity = "0..1",
+      paramLabel = "FILE",
+      description = "A settings file in the format of Kafka's server.properties.")
+  private String file;
 
   @Option(
       names = "--data",
@@ -43,17 +52,38 @@ final class ServeCommand implements Callable<Integer> {
       })
   private String listen;
 
-  @Option(
-      names = "--config",
-      paramLabel = "FILE",
-      description = "A settings file in the format of Kafka's server.properties.")
+  @Option(names = "--config", paramLabel = "FILE", description = "The same as the argument FILE.")
   private String config;
+
+  @Option(
+      names = "--env",
+      description = "Read settings from KAFKA_* and CLUSTER_ID, as the apache/kafka image does.")
+  private boolean env;
 
   @Option(
       names = "--set",
       paramLabel = "NAME=VALUE",
-      description = "One setting. Overrides the file and the other options. Repeatable.")
+      description = "One setting. Overrides all other sources. Repeatable.")
   private Map<String, String> set = new LinkedHashMap<>();
+
+  @Option(
+      names = "--override",
+      paramLabel = "NAME=VALUE",
+      description = "The same as --set, under the name that kafka-server-start.sh uses.")
+  private Map<String, String> override = new LinkedHashMap<>();
+
+  @Option(
+      names = "--log-level",
+      paramLabel = "LEVEL",
+      description =
+          "off, error, warn, info (default), debug or trace. Add ,LOGGER=LEVEL for single loggers.")
+  private String logLevel;
+
+  @Option(
+      names = "--log-format",
+      paramLabel = "FORMAT",
+      description = "text (default), or json for one object per line.")
+  private String logFormat;
 
   ServeCommand(Streams streams, StopRequest stop) {
     this.streams = streams;
@@ -61,7 +91,14 @@ final class ServeCommand implements Callable<Integer> {
   }
 
   ServeOptions options() {
-    return new ServeOptions(data, listen, config, set);
+    if (file != null && config != null) {
+      throw CommandException.usage(
+          "Two settings files are given, " + file + " and --config " + config + "; expected one.");
+    }
+    Map<String, String> settings = new LinkedHashMap<>(override);
+    settings.putAll(set);
+    return new ServeOptions(
+        data, listen, file == null ? config : file, settings, env, logLevel, logFormat);
   }
 
   @Override

@@ -11,31 +11,59 @@ import java.util.Optional;
  * @param listen host and port, or null
  * @param config the settings file, or null
  * @param set settings by name
+ * @param env whether to read settings from the environment
+ * @param logLevel the log levels, or null
+ * @param logFormat text or json, or null
  */
-record ServeOptions(String data, String listen, String config, Map<String, String> set) {
+record ServeOptions(
+    String data,
+    String listen,
+    String config,
+    Map<String, String> set,
+    boolean env,
+    String logLevel,
+    String logFormat) {
   private static final String SERVE = "serve";
 
   /**
-   * Reads a command line that needs no parser: {@code serve}, then known options, each once, as
-   * {@code --name value}. Picocli takes longer to load than a broker takes to start, so it only
-   * gets the other command lines, including all invalid ones.
+   * Reads a command line that needs no parser: {@code serve}, then a file and known options, each
+   * once, as {@code --name value}. Picocli takes longer to load than a broker takes to start, so it
+   * only gets the other command lines, including all invalid ones.
    *
    * @return what the parser would find, or empty
    */
   static Optional<ServeOptions> ofPlain(String... args) {
-    if (args.length % 2 == 0 || !args[0].equals(SERVE)) {
+    if (args.length == 0 || !args[0].equals(SERVE)) {
       return Optional.empty();
     }
     Map<String, String> found = new LinkedHashMap<>();
     Map<String, String> set = new LinkedHashMap<>();
-    for (int i = 1; i < args.length; i += 2) {
-      String value = args[i + 1];
-      if (!isPlain(value) || !accept(args[i], value, found, set)) {
+    int next = 1;
+    while (next < args.length) {
+      String argument = args[next++];
+      boolean isAccepted;
+      if (argument.equals("--env")) {
+        isAccepted = found.put(argument, "") == null;
+      } else if (isPlain(argument)) {
+        isAccepted = accept("--config", argument, found, set);
+      } else {
+        isAccepted =
+            next < args.length && isPlain(args[next]) && accept(argument, args[next], found, set);
+        next++;
+      }
+      if (!isAccepted) {
         return Optional.empty();
       }
     }
     return Optional.of(
-        new ServeOptions(found.get("--data"), found.get("--listen"), found.get("--config"), set));
+        new ServeOptions(
+            found.get("--data"),
+            found.get("--listen"),
+            found.get("--config"),
+            set,
+            found.containsKey("--env"),
+            found.get("--log-level"),
+            found.get("--log-format")));
   }
 
   /** Whether no rule of the parser about quotes, options or files of arguments can apply. */
@@ -46,9 +74,9 @@ record ServeOptions(String data, String listen, String config, Map<String, Strin
   private static boolean accept(
       String option, String value, Map<String, String> found, Map<String, String> set) {
     switch (option) {
-      case "--data", "--listen", "--config":
+      case "--data", "--listen", "--config", "--log-level", "--log-format":
         return found.put(option, value) == null;
-      case "--set":
+      case "--set", "--override":
         int equals = value.indexOf('=');
         return equals > 0
             && set.put(value.substring(0, equals), value.substring(equals + 1)) == null;

@@ -7,8 +7,6 @@ import io.tidelog.cli.terminal.StopSignal;
 import io.tidelog.cli.terminal.Streams;
 import io.tidelog.cli.verify.VerifyCommand;
 import io.tidelog.disk.NioDisk;
-import java.time.LocalDateTime;
-import java.time.ZoneId;
 import java.util.Optional;
 import java.util.concurrent.Callable;
 
@@ -29,7 +27,7 @@ public final class Tidelog {
             Boolean.getBoolean(TERMINAL_PROPERTY)
                 ? Streams.ErrorOutput.TERMINAL
                 : Streams.ErrorOutput.REDIRECTED);
-    System.setErr(new StampedLog(System.err, () -> LocalDateTime.now(ZoneId.systemDefault())));
+    StampedLog.install();
     StopSignal stop = StopSignal.install();
     int exitCode = ExitCode.FAILED;
     try {

@@ -5,7 +5,7 @@
  * <p>Start reading at: {@link io.tidelog.cli.Tidelog}.
  *
  * <p>Uses: cli.client, cli.dump, cli.explain, cli.repair, cli.terminal, cli.verify, broker, config,
- * disk, picocli.
+ * disk, picocli, slf4j.
  *
  * <p>Threads: each command runs on the main thread. A signal is answered on a thread of the JVM.
  */

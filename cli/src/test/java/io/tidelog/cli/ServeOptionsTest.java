@@ -26,6 +26,10 @@ class ServeOptionsTest {
         "serve --config f.properties --set a=b --listen [::1]:9092 --set c.d=e=f,g --data x=y",
         "serve --set a='b' --set e=",
         "serve --data serve",
+        "serve server.properties",
+        "serve --env",
+        "serve --env server.properties --override a=b --set c=d",
+        "serve --log-format json server.properties --env --log-level warn,io.tidelog=debug",
         "serve --set x=\\t");
   }
 
@@ -53,6 +57,8 @@ class ServeOptionsTest {
         "serve --set \"a=1\"",
         "serve --data @file",
         "serve --unknown x",
+        "serve --env --env",
+        "serve a --config b",
         "serve data x"
       })
   void everything_else_is_left_to_the_parser(String line) {

@@ -3,32 +3,170 @@ package io.tidelog.cli.terminal;
 import java.io.OutputStream;
 import java.io.PrintStream;
 import java.nio.charset.StandardCharsets;
+import java.time.InstantSource;
 import java.time.LocalDateTime;
-import java.time.format.DateTimeFormatter;
-import java.util.Locale;
-import java.util.function.Supplier;
+import java.time.ZoneOffset;
+import java.util.ArrayList;
+import java.util.LinkedHashMap;
+import java.util.List;
+import java.util.Map;
 
 /**
- * Puts the local time before each event that the logger prints. The logger's own date format loads
- * the calendars of all countries, which took a sixth of a start.
+ * Formats the events that slf4j-simple prints, as text or JSON, with the time in UTC. The logger's
+ * own date format loads the calendars of all countries, which took a sixth of the startup time.
+ *
+ * <p>The logger prints {@code LEVEL name - message} as a string, then the lines of a stack trace as
+ * objects, and then flushes. Text from clients is escaped, so it cannot forge an event.
  */
 public final class StampedLog extends PrintStream {
-  private final Supplier<LocalDateTime> now;
+  private static final List<String> LEVELS = List.of("TRACE", "DEBUG", "INFO", "WARN", "ERROR");
+  private static final String SEPARATOR = " - ";
 
-  public StampedLog(OutputStream target, Supplier<LocalDateTime> now) {
+  private final InstantSource clock;
+  private boolean isJson;
+
+  /** The JSON event that waits for its stack trace, or null. */
+  private Map<String, Object> pending;
+
+  private final List<String> stackTrace = new ArrayList<>();
+  private Thread pendingThread;
+
+  public StampedLog(OutputStream target, InstantSource clock) {
     super(target, true, StandardCharsets.UTF_8);
-    this.now = now;
+    this.clock = clock;
   }
 
-  /** An event; the lines of a stack trace come as objects, and stay as they are. */
+  /** Replaces {@link System#err}. Call it before the first logger is created. */
+  public static void install() {
+    System.setProperty("org.slf4j.simpleLogger.showLogName", "true");
+    System.setErr(new StampedLog(System.err, InstantSource.system()));
+  }
+
+  /** From now on, prints one JSON object per line. */
+  public synchronized void useJson() {
+    isJson = true;
+  }
+
+  /** Starts an event. */
   @Override
-  public void println(String event) {
-    super.println(Stamp.FORMAT.format(now.get()) + event);
+  public synchronized void println(String line) {
+    printPending();
+    String text = String.valueOf(line);
+    int space = text.indexOf(' ');
+    int separator = text.indexOf(SEPARATOR);
+    if (space < 0 || !LEVELS.contains(text.substring(0, space))) {
+      printForeign(text);
+      return;
+    }
+    String level = text.substring(0, space);
+    boolean hasLogger = separator > space && text.indexOf(' ', space + 1) == separator;
+    String message = text.substring(hasLogger ? separator + SEPARATOR.length() : space + 1);
+    if (isJson) {
+      pending = event(level, hasLogger ? text.substring(space + 1, separator) : "", message);
+      pendingThread = Thread.currentThread();
+    } else {
+      printLine(time(' ') + " " + level + " " + escaped(message));
+    }
   }
 
-  /** Loaded with the first event. */
-  private static final class Stamp {
-    static final DateTimeFormatter FORMAT =
-        DateTimeFormatter.ofPattern("uuuu-MM-dd HH:mm:ss.SSS ", Locale.ROOT);
+  /** A line of a stack trace. */
+  @Override
+  public synchronized void println(Object line) {
+    String text = String.valueOf(line);
+    if (!isJson) {
+      printLine(escaped(text));
+    } else if (pending != null && Thread.currentThread().equals(pendingThread)) {
+      stackTrace.add(text);
+    } else {
+      printForeign(text);
+    }
+  }
+
+  /** The JVM prints the first words about an uncaught exception with this method. */
+  @Override
+  public synchronized void print(String text) {
+    if (isJson) {
+      printForeign(String.valueOf(text));
+    } else {
+      super.print(text);
+    }
+  }
+
+  /** Ends an event. */
+  @Override
+  public synchronized void flush() {
+    if (Thread.currentThread().equals(pendingThread)) {
+      printPending();
+    }
+    super.flush();
+  }
+
+  /** Text that does not come from a logger. */
+  private void printForeign(String text) {
+    printLine(isJson ? JsonLine.of(event("WARN", "stderr", text)) : time(' ') + " " + escaped(text));
+  }
+
+  private void printPending() {
+    if (pending != null) {
+      Map<String, Object> event = pending;
+      if (!stackTrace.isEmpty()) {
+        event.put("exception", String.join("\n", stackTrace));
+      }
+      pending = null;
+      pendingThread = null;
+      stackTrace.clear();
+      printLine(JsonLine.of(event));
+    }
+  }
+
+  private Map<String, Object> event(String level, String logger, String message) {
+    Map<String, Object> event = new LinkedHashMap<>();
+    event.put("time", time('T'));
+    event.put("level", level);
+    event.put("logger", logger);
+    event.put("thread", Thread.currentThread().getName());
+    event.put("message", message);
+    return event;
+  }
+
+  private void printLine(String line) {
+    byte[] bytes = (line + "\n").getBytes(StandardCharsets.UTF_8);
+    write(bytes, 0, bytes.length);
+  }
+
+  private static String escaped(String text) {
+    StringBuilder result = new StringBuilder(text.length());
+    for (int i = 0; i < text.length(); i++) {
+      char c = text.charAt(i);
+      if (c == '\n') {
+        result.append("\\n");
+      } else if ((c != '\t' && Character.isISOControl(c)) || c == 0x2028 || c == 0x2029) {
+        result.append("\\u%04x".formatted((int) c));
+      } else {
+        result.append(c);
+      }
+    }
+    return result.toString();
+  }
+
+  /** RFC 3339 with milliseconds. A DateTimeFormatter is slow to load. */
+  private String time(char separator) {
+    long millis = clock.millis();
+    LocalDateTime time =
+        LocalDateTime.ofEpochSecond(Math.floorDiv(millis, 1000), 0, ZoneOffset.UTC);
+    return time.toLocalDate().toString()
+        + separator
+        + padded(time.getHour(), 100)
+        + ":"
+        + padded(time.getMinute(), 100)
+        + ":"
+        + padded(time.getSecond(), 100)
+        + "."
+        + padded(Math.floorMod(millis, 1000), 1000)
+        + "Z";
+  }
+
+  private static String padded(int number, int powerOfTen) {
+    return Integer.toString(powerOfTen + number).substring(1);
   }
 }

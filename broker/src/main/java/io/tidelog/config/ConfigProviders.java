@@ -1,0 +1,48 @@
+package io.tidelog.config;
+
+import java.util.Map;
+import java.util.TreeMap;
+import org.apache.kafka.common.KafkaException;
+import org.apache.kafka.common.config.AbstractConfig;
+import org.apache.kafka.common.config.ConfigDef;
+
+/**
+ * Replaces references such as {@code ${env:NAME}} and {@code ${file:PATH:KEY}} with Kafka's config
+ * providers. Internal: not part of the released API.
+ */
+public final class ConfigProviders {
+  /** The setting that lists the providers. Their own settings start with it and a dot. */
+  public static final String SETTING = "config.providers";
+
+  private ConfigProviders() {}
+
+  /**
+   * The settings with all references replaced.
+   *
+   * @throws IllegalArgumentException if a provider fails or does not have a value
+   */
+  public static Map<String, String> resolve(Map<String, String> values) {
+    Map<String, String> resolved = new TreeMap<>();
+    try {
+      new AbstractConfig(new ConfigDef(), values, false)
+          .originals()
+          .forEach((name, value) -> resolved.put(name, value.toString().trim()));
+    } catch (KafkaException e) {
+      throw new IllegalArgumentException(
+          SETTING + " failed: " + Printable.of(String.valueOf(e.getMessage())), e);
+    }
+    // Kafka leaves such a reference in place, where it could become a password or a directory.
+    for (String provider : values.get(SETTING).split(",", -1)) {
+      String reference = "${" + provider.trim() + ":";
+      resolved.forEach(
+          (name, value) -> {
+            if (value.contains(reference)) {
+              throw new IllegalArgumentException(
+                  "%s refers to a value that config provider %s does not have. Check the reference and %s.%s.class."
+                      .formatted(name, provider.trim(), SETTING, provider.trim()));
+            }
+          });
+    }
+    return resolved;
+  }
+}

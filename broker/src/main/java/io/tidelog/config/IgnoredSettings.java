@@ -1,0 +1,130 @@
+package io.tidelog.config;
+
+import java.io.IOException;
+import java.io.InputStream;
+import java.io.UncheckedIOException;
+import java.nio.charset.StandardCharsets;
+import java.util.List;
+import java.util.Locale;
+import java.util.Set;
+import java.util.TreeSet;
+
+/**
+ * Explains why a setting has no effect: Tidelog does not implement it, Kafka removed it, or the
+ * name is wrong. Internal: not part of the released API.
+ */
+public final class IgnoredSettings {
+  private static final int MAX_EDITS = 3;
+  private static final int CHARS_PER_EDIT = 4;
+  private static final String LISTENER_PREFIX = "listener.name.";
+
+  /** Settings of Kafka 3.x and older that are still common in files. */
+  private static final Set<String> REMOVED =
+      Set.of(
+          "advertised.host.name",
+          "advertised.port",
+          "broker.id.generation.enable",
+          "control.plane.listener.name",
+          "host.name",
+          "inter.broker.protocol.version",
+          "log.message.downconversion.enable",
+          "log.message.format.version",
+          "log.message.timestamp.difference.max.ms",
+          "offsets.commit.required.acks",
+          "port",
+          "reserved.broker.max.id");
+
+  /** A list in a resource, because Kafka's own definitions are too slow to load at startup. */
+  static final Set<String> KAFKA_NAMES = readKafkaNames();
+
+  private IgnoredSettings() {}
+
+  /**
+   * The warning for a setting that has no effect.
+   *
+   * @param origin where it was given; null if that is not known
+   */
+  public static String warning(String name, String origin) {
+    String place = origin == null ? "" : origin + ": ";
+    String shown = Printable.of(name);
+    Setting setting = BrokerConfigDef.find(name).orElse(null);
+    if (setting != null) {
+      return place + "Setting " + shown + " has no effect. " + setting.doc().replace("`", "");
+    }
+    if (REMOVED.contains(name) || name.startsWith("zookeeper.")) {
+      return place + "Setting " + shown + " has no effect. Kafka 4 does not have it either.";
+    }
+    if (isKafkas(name)) {
+      return place + "Setting " + shown + " has no effect. Tidelog does not implement it.";
+    }
+    String meant = suggestion(name);
+    if (meant == null) {
+      return place + "Unknown setting " + shown + "; see docs/configuration.md for the names.";
+    }
+    boolean isVariable = ImageEnvironment.variableOf(name).equals(origin);
+    return "%sUnknown setting %s; did you mean %s?"
+        .formatted(place, shown, isVariable ? ImageEnvironment.variableOf(meant) : meant);
+  }
+
+  private static boolean isKafkas(String name) {
+    if (name.startsWith(LISTENER_PREFIX)) {
+      return KAFKA_NAMES.stream().anyMatch(known -> name.endsWith("." + known));
+    }
+    return KAFKA_NAMES.contains(name);
+  }
+
+  /** The known name that is closest to a wrong one; null if none is close. */
+  private static String suggestion(String name) {
+    String plain =
+        name.toLowerCase(Locale.ROOT)
+            .replaceAll("[_-]", ".")
+            .replaceFirst("^kafka\\.(cfg\\.)?|^cfg\\.", "");
+    List<String> brokerNames = BrokerConfigDef.synonymsOf(plain);
+    if (!brokerNames.isEmpty()) {
+      return brokerNames.get(0); // A topic config in the broker's settings.
+    }
+    Set<String> known = new TreeSet<>(KAFKA_NAMES);
+    BrokerConfigDef.all().forEach(setting -> known.add(setting.name()));
+    if (known.contains("log." + plain)) {
+      return "log." + plain;
+    }
+    String best = null;
+    int fewest = Math.min(MAX_EDITS, plain.length() / CHARS_PER_EDIT) + 1;
+    for (String candidate : known) {
+      if (Math.abs(candidate.length() - plain.length()) < fewest) {
+        int edits = edits(plain, candidate);
+        if (edits < fewest) {
+          fewest = edits;
+          best = candidate;
+        }
+      }
+    }
+    return best;
+  }
+
+  /** The Levenshtein distance. */
+  private static int edits(String from, String to) {
+    int[] row = new int[to.length() + 1];
+    for (int j = 0; j < row.length; j++) {
+      row[j] = j;
+    }
+    for (int i = 0; i < from.length(); i++) {
+      int diagonal = row[0];
+      row[0] = i + 1;
+      for (int j = 1; j < row.length; j++) {
+        int replace = diagonal + (from.charAt(i) == to.charAt(j - 1) ? 0 : 1);
+        diagonal = row[j];
+        row[j] = Math.min(replace, Math.min(row[j], row[j - 1]) + 1);
+      }
+    }
+    return row[to.length()];
+  }
+
+  private static Set<String> readKafkaNames() {
+    try (InputStream in = IgnoredSettings.class.getResourceAsStream("kafka-settings.txt")) {
+      return Set.copyOf(new String(in.readAllBytes(), StandardCharsets.UTF_8).lines().toList());
+    } catch (IOException e) {
+      throw new UncheckedIOException(e);
+    }
+  }
+}
