@@ -94,14 +94,18 @@ public record Setting(
       String choices = AcceptedForm.choicesOf(topicConfig);
       // The caller names the setting and the value; the engine's message would repeat them.
       String expected =
-          e.getMessage().replaceFirst("(?s)^.*\", expected ", "").replace(" to " + Long.MAX_VALUE, "");
+          e.getMessage()
+              .replaceFirst("(?s)^.*\", expected ", "")
+              .replace(" to " + Long.MAX_VALUE, "");
       throw new IllegalArgumentException(
           "expected " + (choices == null ? expected + hint(value) : choices), e);
     }
   }
 
   private boolean isWholeNumber() {
-    return type == ConfigDef.Type.SHORT || type == ConfigDef.Type.INT || type == ConfigDef.Type.LONG;
+    return type == ConfigDef.Type.SHORT
+        || type == ConfigDef.Type.INT
+        || type == ConfigDef.Type.LONG;
   }
 
   /** Empty unless a whole number is expected and the value is none. */

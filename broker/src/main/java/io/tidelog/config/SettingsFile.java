@@ -100,7 +100,8 @@ public final class SettingsFile {
       String earlier = settings.origins().get(name);
       if (earlier != null) {
         settings.warn(
-            origin, Printable.of(name) + " is set again. This value replaces that of " + earlier + ".");
+            origin,
+            Printable.of(name) + " is set again. This value replaces that of " + earlier + ".");
       }
       if (entry.indexOf('\\') >= 0) {
         checkBackslashes(settings, origin, name, entry);

@@ -45,13 +45,15 @@ class SettingFormsTest {
     Listener ours = BrokerSettings.of(Map.of("listeners", text)).listeners().get(0);
 
     assertThat(ours.name()).isEqualTo(kafkas.listener());
-    assertThat(ours.address().getHostString()).isEqualTo(kafkas.host() == null ? "" : kafkas.host());
+    assertThat(ours.address().getHostString())
+        .isEqualTo(kafkas.host() == null ? "" : kafkas.host());
     assertThat(ours.address().getPort()).isEqualTo(kafkas.port());
   }
 
   @Test
   void an_advertised_listener_without_a_host_has_the_name_of_this_machine() throws IOException {
-    BrokerSettings settings = BrokerSettings.of(Map.of("advertised.listeners", "PLAINTEXT://:9092"));
+    BrokerSettings settings =
+        BrokerSettings.of(Map.of("advertised.listeners", "PLAINTEXT://:9092"));
 
     assertThat(settings.advertised())
         .containsEntry(
@@ -102,9 +104,12 @@ class SettingFormsTest {
     BrokerSettings settings =
         BrokerSettings.of(
             Map.of(
-                "config.providers", "file",
-                "config.providers.file.class", FileConfigProvider.class.getName(),
-                "num.partitions", "${file:" + file + ":count}"));
+                "config.providers",
+                "file",
+                "config.providers.file.class",
+                FileConfigProvider.class.getName(),
+                "num.partitions",
+                "${file:" + file + ":count}"));
 
     assertThat(settings.server().partitions()).isEqualTo(12);
     assertThat(settings.withoutEffect()).isEmpty();

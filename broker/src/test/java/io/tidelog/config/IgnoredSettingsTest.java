@@ -14,7 +14,8 @@ import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
 
 class IgnoredSettingsTest {
-  private static final Path NAMES = Path.of("src/main/resources/io/tidelog/config/kafka-settings.txt");
+  private static final Path NAMES =
+      Path.of("src/main/resources/io/tidelog/config/kafka-settings.txt");
 
   @Test
   void the_list_of_names_is_kafkas() throws IOException {

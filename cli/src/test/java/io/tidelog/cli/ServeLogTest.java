@@ -75,12 +75,15 @@ class ServeLogTest {
 
     assertThat(events())
         .allSatisfy(
-            event -> assertThat(Instant.parse(event.get("time").asText())).isBetween(start, Instant.now()));
+            event ->
+                assertThat(Instant.parse(event.get("time").asText()))
+                    .isBetween(start, Instant.now()));
     assertThat(events())
         .filteredOn(event -> event.get("level").asText().equals("WARN"))
         .extracting(event -> event.get("message").asText())
         .containsExactly(
-            file + " line 4: Unknown setting log.retention.hour; did you mean log.retention.hours?");
+            file
+                + " line 4: Unknown setting log.retention.hour; did you mean log.retention.hours?");
     assertThat(events())
         .filteredOn(event -> event.get("level").asText().equals("INFO"))
         .extracting(event -> event.get("message").asText().replaceAll("id [\\w-]{22}", "id ID"))
@@ -101,14 +104,16 @@ class ServeLogTest {
     try (Admin admin = Admin.create(Map.of("bootstrap.servers", address))) {
       assertThat(admin.describeCluster().clusterId().get()).isEqualTo("MkU3OEVBNTcwNTJENDM2Qk");
       NewTopic topic =
-          new NewTopic("t", 1, (short) 1).configs(Map.of("retention.ms", "5", "preallocate", "true"));
+          new NewTopic("t", 1, (short) 1)
+              .configs(Map.of("retention.ms", "5", "preallocate", "true"));
       admin.createTopics(List.of(topic)).all().get();
       admin.createPartitions(Map.of("t", NewPartitions.increaseTo(2))).all().get();
       set(admin, "plugin.token", "hunter2");
       set(admin, "listener.name.other.ssl.key.password", "hunter2");
       set(admin, "log.retention.ms", "7");
       CommandRun consume =
-          CommandRun.of("consume", "t", "--group", "two\nlines", "--exit-at-end", "--bootstrap", address);
+          CommandRun.of(
+              "consume", "t", "--group", "two\nlines", "--exit-at-end", "--bootstrap", address);
       assertThat(consume.exitCode()).as(consume.err()).isZero();
       admin.deleteTopics(List.of("t")).all().get();
     }

@@ -40,7 +40,8 @@ class ServeSettingsTest {
                 "--set",
                 "num.partitions=3"))
         .isEqualTo(
-            Map.of("num.partitions", "3", "node.id", "2", "max.connections", "1", "cluster.id", "id"));
+            Map.of(
+                "num.partitions", "3", "node.id", "2", "max.connections", "1", "cluster.id", "id"));
   }
 
   @Test
@@ -48,7 +49,13 @@ class ServeSettingsTest {
     assertThat(
             resolve(
                 "log.dirs=file\nlog.retention.ms=1\nnode.id=1\nlog.flush.scheduler.interval.ms=5",
-                Map.of("KAFKA_LOG_DIR", "env", "KAFKA_LOG_RETENTION_MINUTES", "2", "KAFKA_BROKER_ID", "2"),
+                Map.of(
+                    "KAFKA_LOG_DIR",
+                    "env",
+                    "KAFKA_LOG_RETENTION_MINUTES",
+                    "2",
+                    "KAFKA_BROKER_ID",
+                    "2"),
                 "--env",
                 "--set",
                 "log.retention.hours=3",
@@ -120,8 +127,7 @@ class ServeSettingsTest {
         Map.of("KAFKA_LOG4J_ROOT_LOGLEVEL", "FATAL", "KAFKA_LOG4J_LOGGERS", "a.b=DEBUG");
     String prefix = "org.slf4j.simpleLogger.log.";
 
-    assertThat(logging(environment, "serve"))
-        .isEmpty();
+    assertThat(logging(environment, "serve")).isEmpty();
     assertThat(logging(environment, "serve", "--env"))
         .containsEntry(prefix + "io.tidelog", "error")
         .containsEntry(prefix + "a.b", "debug");

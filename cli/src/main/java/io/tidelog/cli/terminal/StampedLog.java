@@ -103,7 +103,8 @@ public final class StampedLog extends PrintStream {
 
   /** Text that does not come from a logger. */
   private void printForeign(String text) {
-    printLine(isJson ? JsonLine.of(event("WARN", "stderr", text)) : time(' ') + " " + escaped(text));
+    printLine(
+        isJson ? JsonLine.of(event("WARN", "stderr", text)) : time(' ') + " " + escaped(text));
   }
 
   private void printPending() {
