@@ -81,10 +81,8 @@ public final class Broker implements AutoCloseable {
    */
   public static Broker start(BrokerSettings settings, Surroundings around)
       throws BrokerStartException {
-    for (String name : settings.withoutEffect()) {
-      LOG.warn(
-          "Setting {} has no effect: it is unknown or not supported. See docs/configuration.md.",
-          name);
+    for (String warning : settings.warnings()) {
+      LOG.warn(warning);
     }
     Parts parts = new Parts();
     parts.add(around.scheduler());
@@ -114,8 +112,9 @@ public final class Broker implements AutoCloseable {
     store.scrub(server.number("tidelog.scrub.bytes.per.second"));
     NodeIdentity identity =
         new IdentityFiles(around.disk(), store.directories(), around.random())
-            .readOrCreate(settings.nodeId());
+            .readOrCreate(settings.nodeId(), server.clusterId());
     CombinedNode node = parts.add(CombinedNode.open(store, identity, server, around));
+    node.cache().addListener(new LoggedChanges());
     Transactions transactions = parts.add(Transactions.over(node, settings.transactions(), around));
     Groups groups = parts.add(Groups.over(node, settings.groups(), transactions, around));
     BrokerApis apis =

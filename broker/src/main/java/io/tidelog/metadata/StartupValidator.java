@@ -68,6 +68,7 @@ public final class StartupValidator {
       throws IOException {
     requireNotInUse();
     Optional<NodeIdentity> identity = IdentityFiles.read(disk, directories, configuredNodeId);
+    IdentityFiles.requireClusterId(identity, server.clusterId());
     Map<TopicPartition, Path> partitions = partitionDirectories(identity);
     Path metadata = partitions.remove(TopicPartition.METADATA);
     if (metadata == null) {

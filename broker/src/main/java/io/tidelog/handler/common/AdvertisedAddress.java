@@ -11,7 +11,7 @@ import java.util.Map;
  * its listener, or else the address that it has already connected to. Internal: not part of the
  * released API.
  *
- * @param byListener unresolved host and port, by listener name
+ * @param byListener unresolved host and port, by listener name; port 0 stands for the bound port
  */
 public record AdvertisedAddress(Map<String, InetSocketAddress> byListener) {
 
@@ -25,10 +25,12 @@ public record AdvertisedAddress(Map<String, InetSocketAddress> byListener) {
   /** The address for this client. Responses carry its host string. */
   public InetSocketAddress of(Peer peer) {
     InetSocketAddress named = byListener.get(peer.listenerName());
-    return named != null
-        ? named
-        : InetSocketAddress.createUnresolved(
-            textOf(peer.local().getAddress()), peer.local().getPort());
+    if (named != null && named.getPort() != 0) {
+      return named;
+    }
+    return InetSocketAddress.createUnresolved(
+        named != null ? named.getHostString() : textOf(peer.local().getAddress()),
+        peer.local().getPort());
   }
 
   /** Drops the IPv6 zone, which has a meaning only on this machine. */
