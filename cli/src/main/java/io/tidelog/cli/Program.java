@@ -1,12 +1,8 @@
 package io.tidelog.cli;
 
-import io.tidelog.cli.client.ConsumeCommand;
-import io.tidelog.cli.client.ProduceCommand;
-import io.tidelog.cli.client.TopicsCommand;
-import io.tidelog.cli.client.TopicsCreateCommand;
-import io.tidelog.cli.client.TopicsDeleteCommand;
-import io.tidelog.cli.client.TopicsDescribeCommand;
-import io.tidelog.cli.client.TopicsListCommand;
+import io.tidelog.cli.cluster.ClusterCommand;
+import io.tidelog.cli.cluster.HealthCommand;
+import io.tidelog.cli.configs.ConfigsCommand;
 import io.tidelog.cli.dump.DumpCommand;
 import io.tidelog.cli.explain.ExplainBytesCommand;
 import io.tidelog.cli.explain.ExplainCommand;
@@ -14,14 +10,24 @@ import io.tidelog.cli.explain.ExplainCompactionCommand;
 import io.tidelog.cli.explain.ExplainLsoCommand;
 import io.tidelog.cli.explain.ExplainOffsetCommand;
 import io.tidelog.cli.explain.ExplainRetentionCommand;
+import io.tidelog.cli.groups.GroupsCommand;
+import io.tidelog.cli.records.ConsumeCommand;
+import io.tidelog.cli.records.ProduceCommand;
 import io.tidelog.cli.repair.RepairCommand;
 import io.tidelog.cli.terminal.StopRequest;
 import io.tidelog.cli.terminal.Streams;
+import io.tidelog.cli.topics.TopicsCommand;
+import io.tidelog.cli.transactions.TransactionsCommand;
 import io.tidelog.cli.verify.VerifyCommand;
 import io.tidelog.disk.NioDisk;
 import java.io.PrintWriter;
 import java.nio.charset.StandardCharsets;
 import java.time.InstantSource;
+import java.util.Collection;
+import java.util.LinkedHashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.function.Supplier;
 import picocli.CommandLine;
 import picocli.CommandLine.Command;
 import picocli.CommandLine.Option;
@@ -66,17 +72,45 @@ final class Program {
 
   private Program() {}
 
-  /** The parser, and behind it the commands. */
+  /** The parser with all commands. */
   static CommandLine commandLine(Streams streams, StopRequest stop) {
-    return new CommandLine(new Program())
-        .addSubcommand(new ServeCommand(streams, stop))
-        .addSubcommand(topics(streams))
-        .addSubcommand(new ProduceCommand(streams))
-        .addSubcommand(new ConsumeCommand(streams, stop))
-        .addSubcommand(new DumpCommand(new NioDisk(), streams))
-        .addSubcommand(explain(streams))
-        .addSubcommand(new VerifyCommand(new NioDisk(), streams))
-        .addSubcommand(new RepairCommand(new NioDisk(), streams))
+    return parser(streams, commands(streams, stop).values());
+  }
+
+  /**
+   * Runs a command line. Picocli reflects on each command, so it gets only the one that is named.
+   */
+  static int execute(Streams streams, StopRequest stop, String... args) {
+    Map<String, Supplier<Object>> commands = commands(streams, stop);
+    boolean isNamed = args.length > 0 && commands.containsKey(args[0]) && !args[0].equals("help");
+    return parser(streams, isNamed ? List.of(commands.get(args[0])) : commands.values())
+        .execute(args);
+  }
+
+  private static Map<String, Supplier<Object>> commands(Streams streams, StopRequest stop) {
+    Map<String, Supplier<Object>> commands = new LinkedHashMap<>();
+    commands.put("serve", () -> new ServeCommand(streams, stop));
+    commands.put("topics", () -> TopicsCommand.commandLine(streams));
+    commands.put("produce", () -> new ProduceCommand(streams));
+    commands.put("consume", () -> new ConsumeCommand(streams, stop));
+    commands.put("groups", () -> GroupsCommand.commandLine(streams));
+    commands.put("configs", () -> ConfigsCommand.commandLine(streams));
+    commands.put("transactions", () -> TransactionsCommand.commandLine(streams));
+    commands.put("cluster", () -> ClusterCommand.commandLine(streams));
+    commands.put("health", () -> new HealthCommand(streams));
+    commands.put("dump", () -> new DumpCommand(new NioDisk(), streams));
+    commands.put("explain", () -> explain(streams));
+    commands.put("verify", () -> new VerifyCommand(new NioDisk(), streams));
+    commands.put("repair", () -> new RepairCommand(new NioDisk(), streams));
+    commands.put("help", HelpCommand::new);
+    return commands;
+  }
+
+  private static CommandLine parser(Streams streams, Collection<Supplier<Object>> commands) {
+    CommandLine program = new CommandLine(new Program());
+    commands.forEach(command -> program.addSubcommand(command.get()));
+    return program
+        .setParameterExceptionHandler((error, args) -> UsageErrors.report(error))
         .setOut(new PrintWriter(streams.out(), true, StandardCharsets.UTF_8))
         .setErr(new PrintWriter(streams.err(), true, StandardCharsets.UTF_8))
         .setUsageHelpWidth(HELP_COLUMNS)
@@ -95,13 +129,5 @@ final class Program {
         .addSubcommand(new ExplainLsoCommand(disk, streams))
         .addSubcommand(new ExplainOffsetCommand(disk, streams))
         .addSubcommand(new ExplainBytesCommand(disk, streams));
-  }
-
-  private static CommandLine topics(Streams streams) {
-    return new CommandLine(new TopicsCommand())
-        .addSubcommand(new TopicsListCommand(streams))
-        .addSubcommand(new TopicsCreateCommand(streams))
-        .addSubcommand(new TopicsDescribeCommand(streams))
-        .addSubcommand(new TopicsDeleteCommand(streams));
   }
 }

@@ -71,7 +71,7 @@ public final class LogProducers {
         .forEach(
             producer ->
                 repairs.accept(
-                    "%s: the transaction that producer %d began at offset %d is open, and its marker may be among the missing offsets. read_committed consumers stop there until the producer starts a new transaction or you abort this one with kafka-transactions.sh"
+                    "%s: the transaction that producer %d began at offset %d is open, and its marker may be among the missing offsets. read_committed consumers stop there until the producer starts a new transaction or you abort this one with `tidelog transactions abort`"
                         .formatted(
                             partition,
                             producer.producerId(),

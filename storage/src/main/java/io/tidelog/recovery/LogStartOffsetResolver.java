@@ -173,7 +173,7 @@ public final class LogStartOffsetResolver {
         0,
         ("%s begins at offset %d, expected %d, where %s begins: one of the two files is corrupt."
                 + " Restore it, or run `tidelog repair --apply` to use the lower offset and then"
-                + " repeat any record deletion (kafka-delete-records.sh)")
+                + " repeat any record deletion (`tidelog topics delete-records`)")
             .formatted(
                 folder.getFileName(),
                 Math.max(start.saved(), start.firstLog()),
@@ -213,7 +213,7 @@ public final class LogStartOffsetResolver {
           .formatted(start.deletedBelow(), start.start() - 1);
     }
     return start.mayShowDeleted()
-        ? ". If you deleted records after that offset, delete them again (kafka-delete-records.sh)"
+        ? ". If you deleted records after that offset, delete them again (`tidelog topics delete-records`)"
         : "";
   }
 }

@@ -40,7 +40,7 @@ final class LogStartRepair {
                     Kind.LOG_START.fileName(),
                     LeaderEpochCheckpoint.FILE_NAME,
                     heard.mayShowDeleted()
-                        ? "; deleted records may reappear, so delete them again (kafka-delete-records.sh)"
+                        ? "; deleted records may reappear, so delete them again (`tidelog topics delete-records`)"
                         : ""),
             heard.lacksLogs()
                 ? List.of(new OffsetRange(heard.missingFrom(), heard.firstLog()))

@@ -1,31 +1,44 @@
 package io.tidelog.cli.client;
 
 import io.tidelog.cli.terminal.CommandException;
-import java.io.IOException;
-import java.net.InetSocketAddress;
-import java.net.Socket;
+import java.nio.file.Path;
 import java.util.LinkedHashMap;
-import java.util.List;
 import java.util.Map;
+import java.util.Optional;
 import java.util.Properties;
 import java.util.concurrent.TimeUnit;
-import org.apache.kafka.clients.ClientUtils;
+import java.util.function.Function;
 import org.apache.kafka.clients.CommonClientConfigs;
-import org.apache.kafka.common.config.ConfigException;
-import org.apache.kafka.common.errors.DisconnectException;
-import org.apache.kafka.common.errors.TimeoutException;
+import org.apache.kafka.common.KafkaException;
 import picocli.CommandLine.Option;
 
-/** Which broker to talk to, and how: options of all commands that need one. */
+/**
+ * The options of every command that connects to a broker: address, timeout and client configs.
+ * Internal: not part of the released API.
+ */
 public final class BrokerOptions {
-  private static final int CONNECT_TIMEOUT_MS = 3_000;
+  static final String ADDRESS_VARIABLE = "TIDELOG_BOOTSTRAP_SERVER";
+  static final String FILE_VARIABLE = "TIDELOG_COMMAND_CONFIG";
+  private static final String DEFAULT_ADDRESS = "127.0.0.1:9092";
+  private static final String SERVERS = CommonClientConfigs.BOOTSTRAP_SERVERS_CONFIG;
+  private static final int MAX_TIMEOUT_SECONDS = 1_000_000;
 
   @Option(
-      names = "--bootstrap",
+      names = {"--bootstrap-server", "--bootstrap"},
       paramLabel = "HOST:PORT",
-      defaultValue = "127.0.0.1:9092",
-      description = "Comma-separated broker addresses (default: ${DEFAULT-VALUE}).")
+      description =
+          "Comma-separated broker addresses (default: "
+              + ADDRESS_VARIABLE
+              + ", or "
+              + DEFAULT_ADDRESS
+              + ").")
   private String bootstrap;
+
+  @Option(
+      names = "--command-config",
+      paramLabel = "FILE",
+      description = "A client properties file, for TLS and SASL (default: " + FILE_VARIABLE + ").")
+  private Path file;
 
   @Option(
       names = "--timeout",
@@ -40,69 +53,108 @@ public final class BrokerOptions {
       description = "A Kafka client config, such as group.protocol=consumer. Repeatable.")
   private Map<String, String> clientSettings = new LinkedHashMap<>();
 
+  private final Map<String, String> environment;
+  private final Secrets secrets = new Secrets();
+  private Map<String, String> fromFile;
+
+  /** Options whose defaults come from the environment of this process. */
+  public BrokerOptions() {
+    this(System.getenv());
+  }
+
+  BrokerOptions(Map<String, String> environment) {
+    this.environment = environment;
+  }
+
   /** How long to wait for a response. */
   public long timeoutMs() {
     return TimeUnit.SECONDS.toMillis(timeoutSeconds);
   }
 
-  /** The broker's address, as it was given. */
+  /** The broker's address. Whatever the command line names wins over the environment. */
   public String bootstrap() {
-    return bootstrap;
+    return Optional.ofNullable(clientSettings.getOrDefault(SERVERS, bootstrap))
+        .or(() -> file == null ? Optional.empty() : property(SERVERS))
+        .or(() -> variable(ADDRESS_VARIABLE))
+        .or(() -> property(SERVERS))
+        .orElse(DEFAULT_ADDRESS);
+  }
+
+  /** The value that {@code --client} or the properties file gives a client config. */
+  public Optional<String> property(String name) {
+    return Optional.ofNullable(clientSettings.getOrDefault(name, fromFile().get(name)))
+        .map(String::strip);
+  }
+
+  /** Keeps the values of those configs that hold secrets out of all later error messages. */
+  public void hideSecretsOf(Map<String, String> configs) {
+    secrets.addFrom(configs);
   }
 
   /**
-   * What a client of this broker is made from: these settings, over which those of the user go.
+   * Creates a Kafka client.
    *
-   * @throws CommandException if nobody listens there
+   * @param own the command's configs; they override the file, and {@code --client} overrides them
+   * @throws CommandException if the configs are invalid, or no broker listens at the address
    */
-  public Properties settings(Map<String, Object> own) {
-    if (timeoutSeconds <= 0) {
-      throw CommandException.usage("--timeout is " + timeoutSeconds + ", expected 1 or more");
+  public <T> T connect(Map<String, Object> own, Function<Properties, T> constructor) {
+    if (timeoutSeconds <= 0 || timeoutSeconds > MAX_TIMEOUT_SECONDS) {
+      throw CommandException.usage(
+          "--timeout is " + timeoutSeconds + ", expected 1 to " + MAX_TIMEOUT_SECONDS);
     }
-    requireListener();
+    secrets.addFrom(fromFile());
+    secrets.addFrom(clientSettings);
     Properties settings = new Properties();
-    settings.put(CommonClientConfigs.BOOTSTRAP_SERVERS_CONFIG, bootstrap);
+    settings.putAll(fromFile());
+    // An application's file may name its own group or transactional id, which a tool must not use.
+    settings.remove(CommonClientConfigs.GROUP_ID_CONFIG);
+    settings.remove(CommonClientConfigs.GROUP_INSTANCE_ID_CONFIG);
+    settings.remove("transactional.id");
+    settings.put(SERVERS, bootstrap());
     settings.put(CommonClientConfigs.REQUEST_TIMEOUT_MS_CONFIG, (int) timeoutMs());
     settings.put(CommonClientConfigs.DEFAULT_API_TIMEOUT_MS_CONFIG, (int) timeoutMs());
     settings.putAll(own);
     settings.putAll(clientSettings);
-    return settings;
-  }
-
-  /** Kafka's client goes on trying where nobody listens; a person should hear at once. */
-  private void requireListener() {
-    List<InetSocketAddress> addresses;
+    probe().requireBroker();
     try {
-      addresses =
-          ClientUtils.parseAndValidateAddresses(List.of(bootstrap.split(",")), "use_all_dns_ips");
-    } catch (ConfigException notAnAddress) {
-      throw CommandException.usage(
-          "--bootstrap is \"%s\": %s".formatted(bootstrap, notAnAddress.getMessage()));
+      return constructor.apply(settings);
+    } catch (KafkaException invalid) {
+      throw errors().invalidConfig(invalid);
     }
-    for (InetSocketAddress address : addresses) {
-      try (Socket socket = new Socket()) {
-        socket.connect(address, CONNECT_TIMEOUT_MS);
-        return;
-      } catch (IOException tryTheNext) {
-        // Said below, if none of them listens.
-      }
-    }
-    throw CommandException.unreachable(
-        "cannot connect to %s; start a broker with `tidelog serve`, or pass another address with --bootstrap"
-            .formatted(bootstrap));
   }
 
   /**
-   * What to tell a person about a failure.
+   * Translates a client's exception into one sentence and an exit code.
    *
    * @param what what was not done, as the first half of a sentence
    */
   public CommandException failure(String what, Throwable cause) {
-    if (cause instanceof TimeoutException || cause instanceof DisconnectException) {
-      return CommandException.unreachable(
-          "%s: no response from %s within %d s (%s)"
-              .formatted(what, bootstrap, timeoutSeconds, cause.getMessage()));
+    return errors().failure(what, cause);
+  }
+
+  private ListenerProbe probe() {
+    return new ListenerProbe(
+        bootstrap(),
+        property(CommonClientConfigs.SECURITY_PROTOCOL_CONFIG).orElse("PLAINTEXT"),
+        timeoutSeconds);
+  }
+
+  private ClientErrors errors() {
+    return new ClientErrors(bootstrap(), probe(), secrets);
+  }
+
+  private Map<String, String> fromFile() {
+    if (fromFile == null) {
+      fromFile =
+          Optional.ofNullable(file)
+              .or(() -> variable(FILE_VARIABLE).map(Path::of))
+              .map(ClientPropertiesFile::read)
+              .orElse(Map.of());
     }
-    return CommandException.failed(what + ": " + cause.getMessage());
+    return fromFile;
+  }
+
+  private Optional<String> variable(String name) {
+    return Optional.ofNullable(environment.get(name)).filter(value -> !value.isBlank());
   }
 }

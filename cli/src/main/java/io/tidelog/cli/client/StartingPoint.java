@@ -1,20 +1,26 @@
 package io.tidelog.cli.client;
 
+import io.tidelog.cli.terminal.CommandException;
 import java.time.DateTimeException;
 import java.time.Instant;
 import java.time.LocalDate;
 import java.time.LocalDateTime;
+import java.time.OffsetDateTime;
 import java.time.ZoneId;
+import java.util.regex.Pattern;
 
 /**
- * Where to begin to read: {@code beginning}, {@code end}, an offset, or a time.
+ * A position in a partition as a user writes it: {@code beginning}, {@code end}, an offset, or a
+ * time. Internal: not part of the released API.
  *
  * @param kind which of these
  * @param number the offset, or the time in milliseconds since the epoch
  */
-record StartingPoint(Kind kind, long number) {
+public record StartingPoint(Kind kind, long number) {
+  private static final Pattern WITH_ZONE = Pattern.compile(".*T.*(Z|[+-]\\d\\d:\\d\\d)");
 
-  enum Kind {
+  /** The forms of a position. */
+  public enum Kind {
     BEGINNING,
     END,
     OFFSET,
@@ -22,39 +28,35 @@ record StartingPoint(Kind kind, long number) {
   }
 
   /**
-   * Reads what the user wrote. A time without zone is one of the zone passed in.
+   * Parses the value of an option. A time without a zone is local time.
    *
-   * @throws IllegalArgumentException if it is nothing of the kind
+   * @throws CommandException if it has none of the forms
    */
-  static StartingPoint parse(String text, ZoneId zone) {
-    switch (text) {
-      case "beginning":
-        return new StartingPoint(Kind.BEGINNING, 0);
-      case "end":
-        return new StartingPoint(Kind.END, 0);
-      default:
-        return text.chars().allMatch(Character::isDigit)
-            ? new StartingPoint(Kind.OFFSET, Long.parseLong(text))
-            : new StartingPoint(Kind.TIME, timeMs(text, zone));
+  public static StartingPoint parse(String option, String text) {
+    try {
+      return switch (text) {
+        case "beginning", "earliest" -> new StartingPoint(Kind.BEGINNING, 0);
+        case "end", "latest" -> new StartingPoint(Kind.END, 0);
+        default ->
+            text.chars().allMatch(Character::isDigit)
+                ? new StartingPoint(Kind.OFFSET, Long.parseLong(text))
+                // ListOffsets gives negative timestamps other meanings.
+                : new StartingPoint(Kind.TIME, Math.max(0, time(text).toEpochMilli()));
+      };
+    } catch (DateTimeException | NumberFormatException | ArithmeticException invalid) {
+      throw CommandException.usage(
+          ("%s \"%s\" is invalid, expected beginning, end, an offset, or a time such as 2024-05-31,"
+                  + " 2024-05-31T12:00:00 or 2024-05-31T12:00:00Z")
+              .formatted(option, text));
     }
   }
 
-  private static long timeMs(String text, ZoneId zone) {
-    try {
-      if (text.endsWith("Z")) {
-        return Instant.parse(text).toEpochMilli();
-      }
-      return (text.contains("T") ? LocalDateTime.parse(text) : LocalDate.parse(text).atStartOfDay())
-          .atZone(zone)
-          .toInstant()
-          .toEpochMilli();
-    } catch (DateTimeException notATime) {
-      throw new IllegalArgumentException(
-          "\""
-              + text
-              + "\" is invalid, expected beginning, end, an offset, or a time such as 2024-05-31,"
-              + " 2024-05-31T12:00:00 or 2024-05-31T12:00:00Z",
-          notATime);
+  private static Instant time(String text) {
+    if (WITH_ZONE.matcher(text).matches()) {
+      return OffsetDateTime.parse(text).toInstant();
     }
+    return (text.contains("T") ? LocalDateTime.parse(text) : LocalDate.parse(text).atStartOfDay())
+        .atZone(ZoneId.systemDefault())
+        .toInstant();
   }
 }

@@ -1,12 +1,11 @@
 /**
- * Job: the commands that talk to a broker, Tidelog's or Kafka's, through Kafka's own client.
+ * Job: what the commands that connect to a broker share: options, the admin client, offset lookups
+ * and error messages. They use only Kafka's protocol, so they also work with Kafka.
  *
- * <p>Start reading at: {@link io.tidelog.cli.client.BrokerOptions}, then {@link
- * io.tidelog.cli.client.ProduceCommand}.
+ * <p>Start reading at: {@link io.tidelog.cli.client.BrokerOptions}.
  *
  * <p>Uses: cli.terminal, Kafka's clients, picocli.
  *
- * <p>Threads: the main thread, and those of Kafka's clients, which only report what became of a
- * record.
+ * <p>Threads: the main thread.
  */
 package io.tidelog.cli.client;

@@ -1,7 +1,7 @@
 package io.tidelog.cli.explain;
 
 import io.tidelog.checkpoint.TopicPartition;
-import io.tidelog.cli.client.TopicAdmin;
+import io.tidelog.cli.client.BrokerAdmin;
 import io.tidelog.cli.terminal.ExitCode;
 import io.tidelog.cli.terminal.Paragraph;
 import io.tidelog.cli.terminal.Row;
@@ -35,7 +35,7 @@ import picocli.CommandLine.Mixin;
     },
     footer = {"", "Example:", "  tidelog explain lso orders-0"})
 public final class ExplainLsoCommand implements Callable<Integer> {
-  private static final String ABORT_TOOL = "kafka-transactions.sh";
+  private static final String ABORT_TOOL = "tidelog transactions abort";
 
   private final Disk disk;
   private final Streams streams;
@@ -132,13 +132,13 @@ public final class ExplainLsoCommand implements Callable<Integer> {
   }
 
   private static String abort(String bootstrap, TopicPartition partition, long startOffset) {
-    return "%s --bootstrap-server %s abort --topic %s --partition %d --start-offset %d"
+    return "%s --bootstrap-server %s --topic %s --partition %d --start-offset %d --execute"
         .formatted(ABORT_TOOL, bootstrap, partition.topic(), partition.partition(), startOffset);
   }
 
   private void explainRunning(Rows rows) {
     TopicPartition partition = where.partition();
-    try (TopicAdmin admin = TopicAdmin.open(where.broker())) {
+    try (BrokerAdmin admin = BrokerAdmin.open(where.broker())) {
       RunningBroker broker = new RunningBroker(admin, where.broker());
       rows.row(
           logRow(

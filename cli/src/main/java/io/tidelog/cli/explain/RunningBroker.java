@@ -1,8 +1,8 @@
 package io.tidelog.cli.explain;
 
 import io.tidelog.checkpoint.TopicPartition;
+import io.tidelog.cli.client.BrokerAdmin;
 import io.tidelog.cli.client.BrokerOptions;
-import io.tidelog.cli.client.TopicAdmin;
 import io.tidelog.cli.terminal.CommandException;
 import java.nio.file.Path;
 import java.util.Comparator;
@@ -26,10 +26,10 @@ import org.apache.kafka.common.config.ConfigResource;
 
 /** What a broker that runs says about a partition. */
 final class RunningBroker {
-  private final TopicAdmin admin;
+  private final BrokerAdmin admin;
   private final BrokerOptions options;
 
-  RunningBroker(TopicAdmin admin, BrokerOptions options) {
+  RunningBroker(BrokerAdmin admin, BrokerOptions options) {
     this.admin = admin;
     this.options = options;
   }

@@ -1,6 +1,6 @@
 package io.tidelog.cli.explain;
 
-import io.tidelog.cli.client.TopicAdmin;
+import io.tidelog.cli.client.BrokerAdmin;
 import io.tidelog.cli.terminal.CommandException;
 import io.tidelog.config.CleanerConfigs;
 import io.tidelog.config.SettingsFile;
@@ -76,7 +76,7 @@ final class SettingOptions {
         Map<String, String> server = serverSettings();
         return metadata(where, disk, server).orElseGet(SavedConfigs::none).cleaner(server, whatIf);
       }
-      try (TopicAdmin admin = TopicAdmin.open(where.broker())) {
+      try (BrokerAdmin admin = BrokerAdmin.open(where.broker())) {
         Map<String, String> values =
             new RunningBroker(admin, where.broker()).leaderSettingsOf(where.partition());
         values.putAll(whatIf);
@@ -102,7 +102,7 @@ final class SettingOptions {
   }
 
   private Known ofBroker(Where where) {
-    try (TopicAdmin admin = TopicAdmin.open(where.broker())) {
+    try (BrokerAdmin admin = BrokerAdmin.open(where.broker())) {
       Map<String, String> values =
           new RunningBroker(admin, where.broker()).settingsOf(where.partition().topic());
       values.keySet().retainAll(LogSettings.NAMES.keySet());

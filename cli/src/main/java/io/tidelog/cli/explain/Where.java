@@ -3,8 +3,8 @@ package io.tidelog.cli.explain;
 import io.tidelog.checkpoint.MetaProperties;
 import io.tidelog.checkpoint.PartitionFolder;
 import io.tidelog.checkpoint.TopicPartition;
+import io.tidelog.cli.client.BrokerAdmin;
 import io.tidelog.cli.client.BrokerOptions;
-import io.tidelog.cli.client.TopicAdmin;
 import io.tidelog.cli.terminal.CommandException;
 import io.tidelog.disk.Disk;
 import io.tidelog.explain.PartitionOnDisk;
@@ -73,7 +73,7 @@ final class Where {
   }
 
   private Path directoryOfBroker(Disk disk, TopicPartition partition) throws IOException {
-    try (TopicAdmin admin = TopicAdmin.open(broker)) {
+    try (BrokerAdmin admin = BrokerAdmin.open(broker)) {
       RunningBroker running = new RunningBroker(admin, broker);
       String clusterId = running.clusterId();
       Path directory = running.directoryOf(partition);

@@ -37,8 +37,9 @@ public final class JsonRows implements Rows {
       Payload.putJson(object, name, (ByteBuffer) value);
     } else if (value instanceof Instant time) {
       object.put(name, time.toEpochMilli());
-    } else if (value instanceof List<?> rows) {
-      object.put(name, rows.stream().map(row -> object((Row) row)).toList());
+    } else if (value instanceof List<?> items) {
+      object.put(
+          name, items.stream().map(item -> item instanceof Row row ? object(row) : item).toList());
     } else {
       object.put(name, value);
     }

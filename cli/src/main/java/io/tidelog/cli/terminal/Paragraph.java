@@ -19,7 +19,7 @@ public final class Paragraph {
   /** Prints wrapped text after a prefix, and indents the following lines to the same column. */
   public static void print(PrintStream out, String prefix, String text) {
     String start = prefix;
-    for (String line : wrap(text, WIDTH - prefix.length())) {
+    for (String line : wrap(Printable.of(text), WIDTH - prefix.length())) {
       out.println(start + line);
       start = " ".repeat(prefix.length());
     }

@@ -7,7 +7,7 @@ import java.util.Map;
  * One thing to show: its kind, and its fields in the order in which they are to be shown. The names
  * are the same on lines for people and in JSON, so they are part of the program's API. A value is a
  * number, a text, a flag ({@code Boolean}), a time ({@code Instant}), bytes ({@code ByteBuffer},
- * perhaps null), a list of rows, or a map that is shown as a JSON object.
+ * perhaps null), a list of rows, texts or numbers, or a map that is shown as a JSON object.
  */
 public final class Row {
   private final String kind;

@@ -38,7 +38,7 @@ public final class Table {
         isNumeric[i] = true;
         row[i] = String.format(Locale.ROOT, "%,d", ((Number) cells[i]).longValue());
       } else {
-        row[i] = cells[i] == null ? "-" : cells[i].toString();
+        row[i] = cells[i] == null ? "-" : Printable.of(cells[i].toString());
       }
       widths[i] = Math.max(widths[i], row[i].length());
     }

@@ -12,9 +12,20 @@ import java.util.stream.Collectors;
  */
 public final class TextRows implements Rows {
   private final PrintStream out;
+  private final boolean isQuoting;
 
   public TextRows(PrintStream out) {
+    this(out, false);
+  }
+
+  private TextRows(PrintStream out, boolean isQuoting) {
     this.out = out;
+    this.isQuoting = isQuoting;
+  }
+
+  /** Rows in which a text that could pass for further fields is a JSON string. */
+  static TextRows quoting(PrintStream out) {
+    return new TextRows(out, true);
   }
 
   @Override
@@ -24,7 +35,7 @@ public final class TextRows implements Rows {
     out.println(line);
   }
 
-  private static void append(StringBuilder line, String name, Object value) {
+  private void append(StringBuilder line, String name, Object value) {
     if (value instanceof Boolean) {
       line.append(name);
     } else {
@@ -32,22 +43,32 @@ public final class TextRows implements Rows {
     }
   }
 
-  private static String text(Object value) {
+  private String text(Object value) {
     if (value == null || value instanceof ByteBuffer) {
       return Payload.forPeople((ByteBuffer) value);
     }
     if (value instanceof Map<?, ?>) {
       return JsonLine.of(value);
     }
+    if (value instanceof List<?> items && !items.stream().allMatch(Row.class::isInstance)) {
+      return items.stream().map(this::text).collect(Collectors.joining(",", "[", "]"));
+    }
     if (value instanceof List<?> rows) {
       return rows.stream()
           .map(row -> fieldsOf((Row) row))
           .collect(Collectors.joining(", ", "[", "]"));
     }
-    return value.toString();
+    String text = value.toString();
+    return isQuoting && needsQuotes(text) ? JsonLine.of(text) : Printable.of(text);
   }
 
-  private static String fieldsOf(Row row) {
+  private static boolean needsQuotes(String text) {
+    return text.isEmpty()
+        || text.equals("null")
+        || text.chars().anyMatch(c -> c == ' ' || c == '"' || Printable.isControl((char) c));
+  }
+
+  private String fieldsOf(Row row) {
     StringBuilder text = new StringBuilder();
     row.fields()
         .forEach((name, value) -> append(text.append(text.length() == 0 ? "" : " "), name, value));

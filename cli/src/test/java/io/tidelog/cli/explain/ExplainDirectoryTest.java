@@ -226,8 +226,8 @@ class ExplainDirectoryTest {
                 + " lastTimestamp=2023-11-14T22:13:20.005Z coordinatorEpoch=-1 toEnd=While a"
                 + " broker runs, the producer ends it, or the coordinator aborts it after"
                 + " transaction.timeout.ms. If it hangs, run:"
-                + " kafka-transactions.sh --bootstrap-server HOST:PORT abort --topic orders"
-                + " --partition 0 --start-offset 3");
+                + " tidelog transactions abort --bootstrap-server HOST:PORT --topic orders"
+                + " --partition 0 --start-offset 3 --execute");
   }
 
   @Test
@@ -316,8 +316,8 @@ class ExplainDirectoryTest {
     assertThat(onTerminal("explain", "lso", "orders-0", "--dir=" + data))
         .contains("Open transaction at offset 3", "  Producer      id 77, epoch 1")
         .endsWith(
-            "    kafka-transactions.sh --bootstrap-server HOST:PORT abort --topic orders"
-                + " --partition 0 --start-offset 3");
+            "    tidelog transactions abort --bootstrap-server HOST:PORT --topic orders"
+                + " --partition 0 --start-offset 3 --execute");
     assertThat(onTerminal("explain", "offset", "orders-0", "2", "--dir=" + data))
         .contains("Offset 2. All consumers receive this record.", "  Value         \"future\"");
     assertThat(onTerminal("explain", "bytes", log + "@69"))

@@ -83,9 +83,9 @@ class ExplainRunningBrokerTest {
         .contains(" firstOffset=2 ", " since=", " timeoutAt=")
         .contains("toEnd=The producer ends it, or the coordinator aborts it shortly after ")
         .endsWith(
-            ". To abort it now, run: kafka-transactions.sh --bootstrap-server "
+            ". To abort it now, run: tidelog transactions abort --bootstrap-server "
                 + bootstrap()
-                + " abort --topic paid --partition 0 --start-offset 2");
+                + " --topic paid --partition 0 --start-offset 2 --execute");
   }
 
   @Test

@@ -1,5 +1,7 @@
-package io.tidelog.cli.client;
+package io.tidelog.cli.records;
 
+import io.tidelog.cli.client.BrokerOptions;
+import io.tidelog.cli.client.StartingPoint;
 import io.tidelog.cli.terminal.CommandException;
 import io.tidelog.cli.terminal.Progress;
 import io.tidelog.cli.terminal.Streams;
@@ -70,6 +72,11 @@ final class Reading {
       case OFFSET -> seekToOffset(partitions, start.number());
       case TIME -> seekToTime(partitions, start.number());
     }
+  }
+
+  /** Moves each assigned partition to its last records. */
+  void seekToTail(int count) {
+    new Tail(consumer, broker.timeoutMs()).seek(ends, count);
   }
 
   private List<TopicPartition> partitionsOf(String topic, Integer partition) {

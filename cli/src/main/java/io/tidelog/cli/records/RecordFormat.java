@@ -1,4 +1,4 @@
-package io.tidelog.cli.client;
+package io.tidelog.cli.records;
 
 import io.tidelog.cli.terminal.JsonRows;
 import io.tidelog.cli.terminal.Row;

@@ -1,4 +1,4 @@
-package io.tidelog.cli.client;
+package io.tidelog.cli.records;
 
 import java.io.ByteArrayOutputStream;
 import java.io.IOException;

@@ -1,7 +1,10 @@
-package io.tidelog.cli.client;
+package io.tidelog.cli.topics;
 
+import io.tidelog.cli.client.BrokerAdmin;
+import io.tidelog.cli.client.BrokerOptions;
 import io.tidelog.cli.terminal.ExitCode;
 import io.tidelog.cli.terminal.JsonRows;
+import io.tidelog.cli.terminal.Printable;
 import io.tidelog.cli.terminal.Row;
 import io.tidelog.cli.terminal.Rows;
 import io.tidelog.cli.terminal.Streams;
@@ -19,7 +22,7 @@ import picocli.CommandLine.Option;
     name = "list",
     description = {"Print the topic names, one per line.", ""},
     footer = {"", "Example:", "  tidelog topics list --internal"})
-public final class TopicsListCommand implements Callable<Integer> {
+final class TopicsListCommand implements Callable<Integer> {
   private final Streams streams;
 
   @Option(names = "--internal", description = "Include internal topics such as __consumer_offsets.")
@@ -30,7 +33,7 @@ public final class TopicsListCommand implements Callable<Integer> {
 
   @Mixin private BrokerOptions broker;
 
-  public TopicsListCommand(Streams streams) {
+  TopicsListCommand(Streams streams) {
     this.streams = streams;
   }
 
@@ -48,11 +51,11 @@ public final class TopicsListCommand implements Callable<Integer> {
   }
 
   private void showName(Row topic) {
-    streams.out().println(topic.fields().get("name"));
+    streams.out().println(Printable.of(topic.fields().get("name").toString()));
   }
 
   private List<TopicListing> topics() {
-    try (TopicAdmin admin = TopicAdmin.open(broker)) {
+    try (BrokerAdmin admin = BrokerAdmin.open(broker)) {
       return admin
           .await(
               "topics could not be listed",

@@ -1,16 +1,18 @@
-package io.tidelog.cli.client;
+package io.tidelog.cli.records;
 
+import io.tidelog.cli.client.BrokerOptions;
+import io.tidelog.cli.client.StartingPoint;
 import io.tidelog.cli.terminal.CommandException;
 import io.tidelog.cli.terminal.ExitCode;
 import io.tidelog.cli.terminal.StopRequest;
 import io.tidelog.cli.terminal.Streams;
-import java.nio.charset.StandardCharsets;
-import java.time.ZoneId;
 import java.util.HashMap;
 import java.util.Map;
 import java.util.concurrent.Callable;
 import org.apache.kafka.clients.consumer.ConsumerConfig;
 import org.apache.kafka.clients.consumer.KafkaConsumer;
+import org.apache.kafka.common.KafkaException;
+import org.apache.kafka.common.errors.WakeupException;
 import org.apache.kafka.common.serialization.ByteArrayDeserializer;
 import picocli.CommandLine.Command;
 import picocli.CommandLine.Mixin;
@@ -25,9 +27,12 @@ import picocli.CommandLine.Parameters;
       "",
       "Examples:",
       "  tidelog consume orders --exit-at-end",
+      "  tidelog consume orders --tail 10 --exit-at-end",
       "  tidelog consume orders --group billing --format json"
     })
 public final class ConsumeCommand implements Callable<Integer> {
+  private static final int TAIL_FETCH_WAIT_MS = 100;
+
   private final Streams streams;
   private final StopRequest stop;
 
@@ -37,13 +42,18 @@ public final class ConsumeCommand implements Callable<Integer> {
   @Option(
       names = "--from",
       paramLabel = "WHERE",
-      defaultValue = "beginning",
       description = {
         "Where to start: beginning, end, an offset, or a time such as 2024-05-31T12:00:00 (default:"
-            + " ${DEFAULT-VALUE}). With --group only beginning and end are allowed, and they apply"
+            + " beginning). With --group only beginning and end are allowed, and they apply"
             + " to partitions without a committed offset."
       })
   private String from;
+
+  @Option(
+      names = "--tail",
+      paramLabel = "N",
+      description = "Start at the last N records of each partition, at most 1,000,000.")
+  private Integer tail;
 
   @Option(
       names = "--group",
@@ -65,18 +75,21 @@ public final class ConsumeCommand implements Callable<Integer> {
   @Option(
       names = "--format",
       paramLabel = "FORMAT",
-      defaultValue = "value",
       description = {
         "value prints the value, key-value prints key and value, text and json print all fields"
-            + " (default: ${DEFAULT-VALUE})."
+            + " (default: value)."
       })
   private String format;
+
+  @Option(names = "--json", description = "The same as --format json.")
+  private boolean json;
 
   @Option(
       names = "--key-separator",
       paramLabel = "TEXT",
       defaultValue = ":",
-      description = "The text between key and value (default: '${DEFAULT-VALUE}').")
+      description =
+          "The text between key and value, with the escapes of produce (default: '${DEFAULT-VALUE}').")
   private String keySeparator;
 
   @Option(
@@ -102,12 +115,19 @@ public final class ConsumeCommand implements Callable<Integer> {
       Reading reading = new Reading(consumer, broker, streams, recordFormat);
       if (group == null) {
         reading.assign(topic, partition, start);
+        if (tail != null) {
+          reading.seekToTail(tail);
+        }
       } else {
         reading.join(topic);
       }
       reading.run(
           count == null ? Long.MAX_VALUE : count,
           exitAtEnd ? Reading.AtEnd.STOP : Reading.AtEnd.WAIT_FOR_MORE);
+    } catch (WakeupException stopped) {
+      return ExitCode.OK;
+    } catch (KafkaException e) {
+      throw broker.failure(topic + " could not be read", e);
     }
     return ExitCode.OK;
   }
@@ -116,12 +136,16 @@ public final class ConsumeCommand implements Callable<Integer> {
     if (count != null && count < 0) {
       throw CommandException.usage("--count is " + count + ", expected 0 or more");
     }
-    StartingPoint start;
-    try {
-      start = StartingPoint.parse(from, ZoneId.systemDefault());
-    } catch (IllegalArgumentException e) {
-      throw CommandException.usage("--from " + e.getMessage());
+    if (json && format != null && !format.equals("json")) {
+      throw CommandException.usage("--json cannot be used with --format " + format);
     }
+    if (tail != null && (tail < 0 || tail > Tail.MAX_RECORDS)) {
+      throw CommandException.usage("--tail is " + tail + ", expected 0 to " + Tail.MAX_RECORDS);
+    }
+    if (tail != null && (from != null || group != null)) {
+      throw CommandException.usage("--tail cannot be used with --from or --group");
+    }
+    StartingPoint start = StartingPoint.parse("--from", from == null ? "beginning" : from);
     if (group != null && partition != null) {
       throw CommandException.usage(
           "--partition cannot be used with --group: the group assigns the partitions");
@@ -136,10 +160,9 @@ public final class ConsumeCommand implements Callable<Integer> {
 
   private RecordFormat recordFormat() {
     LineFormat line = LineFormat.of(null, nullText);
-    return switch (format) {
+    return switch (format != null ? format : json ? "json" : "value") {
       case "value" -> RecordFormat.value(streams.out(), line);
-      case "key-value" ->
-          RecordFormat.keyValue(streams.out(), line, keySeparator.getBytes(StandardCharsets.UTF_8));
+      case "key-value" -> RecordFormat.keyValue(streams.out(), line, Separator.bytes(keySeparator));
       case "text" -> RecordFormat.text(streams.out());
       case "json" -> RecordFormat.json(streams.out());
       default ->
@@ -164,6 +187,10 @@ public final class ConsumeCommand implements Callable<Integer> {
     if (group != null) {
       settings.put(ConsumerConfig.GROUP_ID_CONFIG, group);
     }
-    return new KafkaConsumer<>(broker.settings(settings));
+    if (tail != null) {
+      // Each step of the search first waits for the pending fetch at the end of the log.
+      settings.put(ConsumerConfig.FETCH_MAX_WAIT_MS_CONFIG, TAIL_FETCH_WAIT_MS);
+    }
+    return broker.connect(settings, properties -> new KafkaConsumer<>(properties));
   }
 }

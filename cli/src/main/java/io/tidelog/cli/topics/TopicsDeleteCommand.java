@@ -1,6 +1,10 @@
-package io.tidelog.cli.client;
+package io.tidelog.cli.topics;
 
+import io.tidelog.cli.client.BrokerAdmin;
+import io.tidelog.cli.client.BrokerOptions;
+import io.tidelog.cli.client.OutputOptions;
 import io.tidelog.cli.terminal.ExitCode;
+import io.tidelog.cli.terminal.Row;
 import io.tidelog.cli.terminal.Streams;
 import java.util.List;
 import java.util.concurrent.Callable;
@@ -13,25 +17,29 @@ import picocli.CommandLine.Parameters;
     name = "delete",
     description = {"Delete topics and all their records.", ""},
     footer = {"", "Example:", "  tidelog topics delete orders prices"})
-public final class TopicsDeleteCommand implements Callable<Integer> {
+final class TopicsDeleteCommand implements Callable<Integer> {
   private final Streams streams;
 
   @Parameters(arity = "1..*", paramLabel = "NAME", description = "The topics.")
   private List<String> names;
 
+  @Mixin private OutputOptions format;
   @Mixin private BrokerOptions broker;
 
-  public TopicsDeleteCommand(Streams streams) {
+  TopicsDeleteCommand(Streams streams) {
     this.streams = streams;
   }
 
   @Override
   public Integer call() {
-    try (TopicAdmin admin = TopicAdmin.open(broker)) {
+    try (BrokerAdmin admin = BrokerAdmin.open(broker)) {
       for (String name : names) {
         admin.await(
             name + " could not be deleted", admin.admin().deleteTopics(List.of(name)).all());
-        streams.out().println("Deleted " + name);
+        format
+            .open(streams)
+            .result(
+                Row.of("topic").with("name", name).with("status", "deleted"), "Deleted " + name);
       }
     }
     return ExitCode.OK;

@@ -1,8 +1,8 @@
-package io.tidelog.cli.client;
+package io.tidelog.cli.records;
 
 import java.nio.charset.StandardCharsets;
 import java.util.Arrays;
-import java.util.Optional;
+import java.util.List;
 
 /**
  * How a record stands on a line: its value alone or, with a separator, its key before the first
@@ -10,14 +10,13 @@ import java.util.Optional;
  * null.
  */
 final class LineFormat {
+  private final String separatorText;
   private final byte[] separator;
   private final byte[] nullText;
 
-  /** Key and value of a record, each perhaps null. */
-  record KeyValue(byte[] key, byte[] value) {}
-
-  private LineFormat(byte[] separator, byte[] nullText) {
-    this.separator = separator;
+  private LineFormat(String separator, byte[] nullText) {
+    this.separatorText = separator;
+    this.separator = separator == null ? null : Separator.bytes(separator);
     this.nullText = nullText;
   }
 
@@ -28,22 +27,34 @@ final class LineFormat {
    * @param nullText null if there is no such text
    */
   static LineFormat of(String separator, String nullText) {
-    return new LineFormat(utf8(separator), utf8(nullText));
+    return new LineFormat(separator, utf8(nullText));
   }
 
-  /** The record on a line; empty if there is no separator in it. */
-  Optional<KeyValue> parse(byte[] line) {
+  /** The record on a line. */
+  Input parse(byte[] line) throws InvalidLineException {
     if (separator == null) {
-      return Optional.of(new KeyValue(null, orNull(line)));
+      return new Input(null, orNull(line), List.of(), null, null);
     }
     int at = indexOf(line, separator);
     if (at < 0) {
-      return Optional.empty();
+      throw new InvalidLineException(
+          "has no \"%s\" between key and value".formatted(separatorText));
     }
-    return Optional.of(
-        new KeyValue(
-            orNull(Arrays.copyOf(line, at)),
-            orNull(Arrays.copyOfRange(line, at + separator.length, line.length))));
+    return new Input(
+        orNull(Arrays.copyOf(line, at)),
+        orNull(Arrays.copyOfRange(line, at + separator.length, line.length)),
+        List.of(),
+        null,
+        null);
+  }
+
+  /** Whether the value on a line is the text for null. */
+  boolean hasNullValue(byte[] line) {
+    try {
+      return nullText != null && parse(line).value() == null;
+    } catch (InvalidLineException noSeparator) {
+      return false;
+    }
   }
 
   private byte[] orNull(byte[] bytes) {

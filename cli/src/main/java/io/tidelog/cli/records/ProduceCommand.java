@@ -1,5 +1,8 @@
-package io.tidelog.cli.client;
+package io.tidelog.cli.records;
 
+import static java.nio.charset.StandardCharsets.UTF_8;
+
+import io.tidelog.cli.client.BrokerOptions;
 import io.tidelog.cli.terminal.CommandException;
 import io.tidelog.cli.terminal.ExitCode;
 import io.tidelog.cli.terminal.Progress;
@@ -9,12 +12,15 @@ import java.io.InputStream;
 import java.nio.file.Files;
 import java.nio.file.NoSuchFileException;
 import java.nio.file.Path;
+import java.util.ArrayList;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.concurrent.Callable;
 import org.apache.kafka.clients.producer.KafkaProducer;
 import org.apache.kafka.clients.producer.ProducerConfig;
+import org.apache.kafka.common.header.Header;
+import org.apache.kafka.common.header.internals.RecordHeader;
 import org.apache.kafka.common.serialization.ByteArraySerializer;
 import picocli.CommandLine.Command;
 import picocli.CommandLine.Mixin;
@@ -27,14 +33,15 @@ import picocli.CommandLine.Parameters;
     description = {
       "Send each input line as a record.",
       "",
-      "The line feed is removed. All other bytes are sent unchanged.",
+      "The line feed is removed. All other bytes are sent unchanged, unless --text is given. A line may have 16 MiB.",
       ""
     },
     footer = {
       "",
       "Examples:",
       "  echo hello | tidelog produce orders",
-      "  tidelog produce prices prices.txt --key-separator : --null NULL"
+      "  tidelog produce prices prices.txt --key-separator : --null NULL",
+      "  tidelog produce copy orders.jsonl --format json"
     })
 public final class ProduceCommand implements Callable<Integer> {
   static final int MAX_LINE_BYTES = 16 << 20;
@@ -55,9 +62,33 @@ public final class ProduceCommand implements Callable<Integer> {
   private List<Path> files = List.of(STANDARD_INPUT);
 
   @Option(
+      names = "--format",
+      paramLabel = "FORMAT",
+      description =
+          "value, key-value, or json as consume prints it, with key, value, headers, timestamp and"
+              + " partition (default: key-value with --key-separator, otherwise value).")
+  private String format;
+
+  @Option(names = "--json", description = "The same as --format json.")
+  private boolean json;
+
+  @Option(
+      names = "--text",
+      description =
+          "Read the input as text: remove a byte order mark and the CR of CRLF, and convert UTF-16 to UTF-8.")
+  private boolean isText;
+
+  @Option(
+      names = "--header",
+      paramLabel = "NAME=VALUE",
+      description = "Add a header to every record. NAME alone gives a null value. Repeatable.")
+  private List<String> headerOptions = new ArrayList<>();
+
+  @Option(
       names = "--key-separator",
       paramLabel = "TEXT",
-      description = "Split each line into key and value at the first occurrence of this text.")
+      description =
+          "Split each line into key and value at the first occurrence of this text. It may contain \\t, \\r, \\0, \\xHH and \\\\.")
   private String keySeparator;
 
   @Option(
@@ -72,18 +103,19 @@ public final class ProduceCommand implements Callable<Integer> {
       description = "Send to this partition (default: chosen by Kafka's partitioner).")
   private Integer partition;
 
+  @Option(names = "--repartition", description = "Ignore the partitions in JSON input.")
+  private boolean repartition;
+
   @Option(
       names = "--compression",
       paramLabel = "CODEC",
-      defaultValue = "none",
-      description = "none, gzip, snappy, lz4 or zstd (default: ${DEFAULT-VALUE}).")
+      description = "none, gzip, snappy, lz4 or zstd (default: none).")
   private String compression;
 
   @Option(
       names = "--acks",
       paramLabel = "0|1|all",
-      defaultValue = "all",
-      description = "The acknowledgements to wait for (default: ${DEFAULT-VALUE}).")
+      description = "The acknowledgements to wait for (default: all).")
   private String acks;
 
   @Mixin private BrokerOptions broker;
@@ -95,7 +127,7 @@ public final class ProduceCommand implements Callable<Integer> {
   @Override
   public Integer call() {
     check();
-    try (Sending sending = new Sending(topic, partition, broker, producer());
+    try (Sending sending = new Sending(topic, broker, producer());
         Progress progress = Progress.of(streams, "records")) {
       for (Path file : files) {
         send(file, sending, progress);
@@ -106,6 +138,30 @@ public final class ProduceCommand implements Callable<Integer> {
   }
 
   private void check() {
+    if (json && format != null && !format.equals("json")) {
+      throw CommandException.usage("--json cannot be used with --format " + format);
+    }
+    if (format == null) {
+      format = json ? "json" : keySeparator == null ? "value" : "key-value";
+    }
+    if (!List.of("value", "key-value", "json").contains(format)) {
+      throw CommandException.usage(
+          "--format is \"" + format + "\", expected value, key-value or json");
+    }
+    if (format.equals("key-value")) {
+      keySeparator = keySeparator == null ? ":" : keySeparator;
+    } else if (keySeparator != null) {
+      throw CommandException.usage("--key-separator cannot be used with --format " + format);
+    }
+    if (format.equals("json") && nullText != null) {
+      throw CommandException.usage("--null cannot be used with --format json, which has null");
+    }
+    if (compression == null) {
+      compression = broker.property(ProducerConfig.COMPRESSION_TYPE_CONFIG).orElse("none");
+    }
+    if (acks == null) {
+      acks = broker.property(ProducerConfig.ACKS_CONFIG).orElse("all");
+    }
     if (!List.of("none", "gzip", "snappy", "lz4", "zstd").contains(compression)) {
       throw CommandException.usage(
           "--compression is \"" + compression + "\", expected none, gzip, snappy, lz4 or zstd");
@@ -137,32 +193,41 @@ public final class ProduceCommand implements Callable<Integer> {
     settings.put(ProducerConfig.BUFFER_MEMORY_CONFIG, BUFFER_BYTES);
     settings.put(ProducerConfig.MAX_BLOCK_MS_CONFIG, broker.timeoutMs());
     settings.put(ProducerConfig.DELIVERY_TIMEOUT_MS_CONFIG, (int) (2 * broker.timeoutMs()));
-    return new KafkaProducer<>(broker.settings(settings));
+    return broker.connect(settings, properties -> new KafkaProducer<>(properties));
   }
 
   private void send(Path file, Sending sending, Progress progress) {
-    LineFormat format = LineFormat.of(keySeparator, nullText);
     String name = file.equals(STANDARD_INPUT) ? "standard input" : file.toString();
+    List<Header> headers = headerOptions.stream().map(ProduceCommand::header).toList();
     try (InputStream in = file.equals(STANDARD_INPUT) ? streams.in() : Files.newInputStream(file)) {
-      Lines lines = new Lines(in, MAX_LINE_BYTES);
-      for (byte[] line = lines.next(); line != null; line = lines.next()) {
-        String place = name + " line " + lines.number();
-        sending.send(
-            format
-                .parse(line)
-                .orElseThrow(
-                    () ->
-                        sending.stopped(
-                            "%s has no \"%s\" between key and value"
-                                .formatted(place, keySeparator))),
-            place);
+      RecordInput input =
+          new RecordInput(
+              name,
+              in,
+              isText,
+              format.equals("json") ? null : LineFormat.of(keySeparator, nullText),
+              streams.err());
+      for (Input record = input.next(); record != null; record = input.next()) {
+        sending.send(withOptions(record, headers), input.place());
         progress.at(sending.acknowledged());
       }
-    } catch (Lines.TooLongException tooLong) {
-      throw sending.stopped(name + " " + tooLong.getMessage());
+    } catch (InvalidLineException invalid) {
+      throw sending.stopped(invalid.getMessage());
     } catch (IOException e) {
       throw unreadable(file, e);
     }
+  }
+
+  private Input withOptions(Input record, List<Header> added) {
+    List<Header> headers = new ArrayList<>(record.headers());
+    headers.addAll(added);
+    Integer target = partition != null || repartition ? partition : record.partition();
+    return new Input(record.key(), record.value(), headers, target, record.timestamp());
+  }
+
+  private static Header header(String option) {
+    String[] parts = option.split("=", 2);
+    return new RecordHeader(parts[0], parts.length == 1 ? null : parts[1].getBytes(UTF_8));
   }
 
   private static CommandException unreadable(Path file, IOException e) {

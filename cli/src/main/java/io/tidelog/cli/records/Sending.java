@@ -1,5 +1,6 @@
-package io.tidelog.cli.client;
+package io.tidelog.cli.records;
 
+import io.tidelog.cli.client.BrokerOptions;
 import io.tidelog.cli.terminal.CommandException;
 import java.time.Duration;
 import java.util.concurrent.atomic.AtomicLong;
@@ -15,25 +16,17 @@ import org.apache.kafka.common.errors.InterruptException;
  */
 final class Sending implements AutoCloseable {
   private final String topic;
-  private final Integer partition;
   private final BrokerOptions broker;
   private final KafkaProducer<byte[], byte[]> producer;
+  private int partitionCount;
   private final AtomicLong acknowledged = new AtomicLong();
   private final AtomicReference<Failed> firstFailure = new AtomicReference<>();
 
   /** A record that was not stored, and why. */
   private record Failed(String place, Exception cause) {}
 
-  /**
-   * @param partition null to leave it to the producer
-   */
-  Sending(
-      String topic,
-      Integer partition,
-      BrokerOptions broker,
-      KafkaProducer<byte[], byte[]> producer) {
+  Sending(String topic, BrokerOptions broker, KafkaProducer<byte[], byte[]> producer) {
     this.topic = topic;
-    this.partition = partition;
     this.broker = broker;
     this.producer = producer;
   }
@@ -49,11 +42,20 @@ final class Sending implements AutoCloseable {
    * @param place where it comes from, for a message
    * @throws CommandException if this record, or an earlier one, could not be stored
    */
-  void send(LineFormat.KeyValue record, String place) {
+  void send(Input record, String place) {
     requireNoFailure();
     try {
+      if (record.partition() != null && record.partition() >= partitionCount) {
+        requirePartition(record.partition(), place);
+      }
       producer.send(
-          new ProducerRecord<>(topic, partition, record.key(), record.value()),
+          new ProducerRecord<>(
+              topic,
+              record.partition(),
+              record.timestamp(),
+              record.key(),
+              record.value(),
+              record.headers()),
           (metadata, e) -> {
             if (e == null) {
               acknowledged.incrementAndGet();
@@ -65,6 +67,16 @@ final class Sending implements AutoCloseable {
       throw e;
     } catch (KafkaException e) {
       firstFailure.compareAndSet(null, new Failed(place, e));
+    }
+  }
+
+  /** The producer would wait for a missing partition until its timeout. */
+  private void requirePartition(int partition, String place) {
+    partitionCount = producer.partitionsFor(topic).size();
+    if (partition >= partitionCount) {
+      throw stopped(
+          "%s is for partition %d, but the partition count of %s is %d (add partitions with `tidelog topics alter`, or use --repartition)"
+              .formatted(place, partition, topic, partitionCount));
     }
   }
 

@@ -1,0 +1,78 @@
+package io.tidelog.cli.client;
+
+import io.tidelog.cli.terminal.CommandException;
+import java.time.Duration;
+import java.util.Map;
+import java.util.Optional;
+import java.util.concurrent.ExecutionException;
+import org.apache.kafka.clients.admin.Admin;
+import org.apache.kafka.common.KafkaFuture;
+import org.apache.kafka.common.errors.AuthorizationException;
+
+/**
+ * Kafka's admin client, with its failures translated into one sentence. Internal: not part of the
+ * released API.
+ */
+public final class BrokerAdmin implements AutoCloseable {
+  private final Admin admin;
+  private final BrokerOptions broker;
+
+  private BrokerAdmin(Admin admin, BrokerOptions broker) {
+    this.admin = admin;
+    this.broker = broker;
+  }
+
+  /** Connects to the broker. */
+  public static BrokerAdmin open(BrokerOptions broker) {
+    return new BrokerAdmin(broker.connect(Map.of(), Admin::create), broker);
+  }
+
+  /** The client itself. */
+  public Admin admin() {
+    return admin;
+  }
+
+  /**
+   * Waits for a response.
+   *
+   * @param what what was not done if it fails, as the first half of a sentence
+   * @throws CommandException if the request failed
+   */
+  public <T> T await(String what, KafkaFuture<T> response) {
+    try {
+      return response.get();
+    } catch (ExecutionException e) {
+      throw broker.failure(what, e.getCause());
+    } catch (InterruptedException e) {
+      Thread.currentThread().interrupt();
+      throw broker.failure(what, e);
+    }
+  }
+
+  /** Like {@link #await}, but empty if the user is not authorized. */
+  public <T> Optional<T> awaitIfAuthorized(String what, KafkaFuture<T> response) {
+    return awaitUnless(AuthorizationException.class, what, response);
+  }
+
+  /** Like {@link #await}, but empty if the request fails with the tolerated exception. */
+  public <T> Optional<T> awaitUnless(
+      Class<? extends Exception> tolerated, String what, KafkaFuture<T> response) {
+    try {
+      return Optional.ofNullable(response.get());
+    } catch (ExecutionException e) {
+      if (tolerated.isInstance(e.getCause())) {
+        return Optional.empty();
+      }
+      throw broker.failure(what, e.getCause());
+    } catch (InterruptedException e) {
+      Thread.currentThread().interrupt();
+      throw broker.failure(what, e);
+    }
+  }
+
+  /** Does not wait: a request that is still pending belongs to a command that has failed. */
+  @Override
+  public void close() {
+    admin.close(Duration.ZERO);
+  }
+}

@@ -1,0 +1,111 @@
+package io.tidelog.cli.client;
+
+import io.tidelog.cli.terminal.CommandException;
+import java.nio.file.NoSuchFileException;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.regex.Pattern;
+import javax.security.auth.login.LoginException;
+import org.apache.kafka.common.errors.AuthenticationException;
+import org.apache.kafka.common.errors.AuthorizationException;
+import org.apache.kafka.common.errors.DisconnectException;
+import org.apache.kafka.common.errors.IllegalSaslStateException;
+import org.apache.kafka.common.errors.SslAuthenticationException;
+import org.apache.kafka.common.errors.TimeoutException;
+import org.apache.kafka.common.errors.UnknownTopicOrPartitionException;
+
+/** Translates the exceptions of Kafka's clients into one sentence without secrets. */
+final class ClientErrors {
+  private static final int MAX_CAUSES = 16;
+  private static final Pattern JAAS_SYNTAX = Pattern.compile("JAAS config|(?i)login module");
+  private static final Pattern WRAPPER =
+      Pattern.compile("Failed to (construct kafka|create new) .*|[a-z]+\\.[\\w.]+Exception\\b.*");
+
+  private final String bootstrap;
+  private final ListenerProbe probe;
+  private final Secrets secrets;
+
+  ClientErrors(String bootstrap, ListenerProbe probe, Secrets secrets) {
+    this.bootstrap = bootstrap;
+    this.probe = probe;
+    this.secrets = secrets;
+  }
+
+  CommandException failure(String what, Throwable thrown) {
+    for (Throwable cause : causes(thrown)) {
+      if (cause instanceof SslAuthenticationException) {
+        return CommandException.unreachable(handshakeFailure(cause));
+      } else if (cause instanceof IllegalSaslStateException) {
+        return CommandException.unreachable(
+            "the listener at %s does not use SASL; check security.protocol".formatted(bootstrap));
+      } else if (cause instanceof AuthenticationException) {
+        return CommandException.unreachable(
+            "the login at %s failed (%s); check sasl.mechanism and sasl.jaas.config"
+                .formatted(bootstrap, message(cause)));
+      } else if (cause instanceof AuthorizationException) {
+        return CommandException.failed("%s: not authorized (%s)".formatted(what, message(cause)));
+      }
+    }
+    if (thrown instanceof TimeoutException || thrown instanceof DisconnectException) {
+      return CommandException.unreachable(
+          "%s: %s".formatted(what, probe.explainTimeout(message(thrown))));
+    }
+    if (thrown instanceof UnknownTopicOrPartitionException) {
+      return CommandException.failed(what + ": the topic or partition does not exist");
+    }
+    return CommandException.failed(what + ": " + message(thrown));
+  }
+
+  private String handshakeFailure(Throwable thrown) {
+    List<Throwable> causes = causes(thrown);
+    String reason = message(causes.get(causes.size() - 1));
+    String advice = "check the ssl.truststore and ssl.keystore configs";
+    if (reason.contains("certification path") || reason.contains("trust anchors")) {
+      reason = "the broker's certificate is not trusted";
+      advice = "set ssl.truststore.location";
+    } else if (reason.contains("subject alternative") || reason.contains("No name matching")) {
+      advice = "connect to a name that is in the broker's certificate";
+    }
+    return "the TLS handshake with %s failed (%s); %s".formatted(bootstrap, reason, advice);
+  }
+
+  /** Explains why a client could not be constructed. */
+  CommandException invalidConfig(Throwable thrown) {
+    List<String> reasons = new ArrayList<>();
+    boolean isLogin = false;
+    for (Throwable cause : causes(thrown)) {
+      String message = message(cause);
+      if (cause instanceof IllegalArgumentException && JAAS_SYNTAX.matcher(message).find()) {
+        // The parser's own message quotes a word of the line, which may be part of the password.
+        return CommandException.usage(
+            "sasl.jaas.config is missing or invalid, expected: LOGIN_MODULE_CLASS required"
+                + " username=\"NAME\" password=\"PASSWORD\";");
+      }
+      isLogin |= cause instanceof LoginException;
+      if (cause instanceof NoSuchFileException) {
+        reasons.add("the file does not exist");
+      } else if (!WRAPPER.matcher(message).matches() && !reasons.contains(message)) {
+        reasons.add(message);
+      }
+    }
+    String reason = reasons.isEmpty() ? message(thrown) : String.join(": ", reasons);
+    return isLogin
+        ? CommandException.unreachable("the login failed: " + reason)
+        : CommandException.usage("invalid client config: " + reason);
+  }
+
+  private String message(Throwable thrown) {
+    String message = thrown.getMessage();
+    return message == null || message.isBlank()
+        ? thrown.getClass().getSimpleName()
+        : secrets.hideIn(message).strip().replace('\n', ' ');
+  }
+
+  private static List<Throwable> causes(Throwable thrown) {
+    List<Throwable> causes = new ArrayList<>();
+    for (Throwable at = thrown; at != null && causes.size() < MAX_CAUSES; at = at.getCause()) {
+      causes.add(at);
+    }
+    return causes;
+  }
+}

@@ -1,0 +1,152 @@
+package io.tidelog.cli.client;
+
+import io.tidelog.cli.terminal.CommandException;
+import java.io.DataInputStream;
+import java.io.IOException;
+import java.net.InetSocketAddress;
+import java.net.Socket;
+import java.net.SocketTimeoutException;
+import java.nio.ByteBuffer;
+import java.util.Arrays;
+import java.util.List;
+import java.util.Locale;
+import java.util.Optional;
+import org.apache.kafka.clients.ClientUtils;
+import org.apache.kafka.common.config.ConfigException;
+
+/**
+ * Finds out what listens at the bootstrap address. Kafka's client retries a closed port or the
+ * wrong security protocol until its timeout, and takes a TLS alert for a response of 350 MB.
+ */
+final class ListenerProbe {
+  private static final int CONNECT_TIMEOUT_MS = 3_000;
+  private static final int MAX_RESPONSE_BYTES = 1 << 20;
+  private static final int TLS_ALERT = 0x1503;
+  private static final short METADATA = 3;
+  private static final short API_VERSIONS = 18;
+  private static final String SET_PROTOCOL = "; set security.protocol=%s with --command-config";
+
+  private enum Reply {
+    KAFKA,
+    TLS,
+    CLOSED,
+    OTHER
+  }
+
+  private final String bootstrap;
+  private final String protocol;
+  private final int timeoutSeconds;
+
+  ListenerProbe(String bootstrap, String protocol, int timeoutSeconds) {
+    this.bootstrap = bootstrap;
+    this.protocol = protocol.toUpperCase(Locale.ROOT);
+    this.timeoutSeconds = timeoutSeconds;
+  }
+
+  /** Returns if one address accepts connections and, without TLS, responds like a broker. */
+  void requireBroker() {
+    String problem =
+        "cannot connect to %s; start a broker with `tidelog serve`, or pass another address with --bootstrap-server"
+            .formatted(bootstrap);
+    for (InetSocketAddress address : addresses()) {
+      try (Socket socket = new Socket()) {
+        socket.connect(address, CONNECT_TIMEOUT_MS);
+        Optional<String> mismatch =
+            protocol.endsWith("PLAINTEXT") ? mismatch(socket) : Optional.empty();
+        if (mismatch.isEmpty()) {
+          return;
+        }
+        problem = mismatch.get();
+      } catch (IOException tryTheNext) {
+        // Reported below if no address works.
+      }
+    }
+    throw CommandException.unreachable(problem);
+  }
+
+  private Optional<String> mismatch(Socket socket) throws IOException {
+    socket.setSoTimeout(timeoutSeconds * 1_000);
+    try {
+      String listener = "the listener at " + bootstrap;
+      return switch (ask(socket, API_VERSIONS)) {
+        case TLS ->
+            Optional.of(listener + " expects TLS" + SET_PROTOCOL.formatted("SSL or SASL_SSL"));
+        case CLOSED ->
+            Optional.of(
+                listener
+                    + " closed the connection; if it expects TLS, set security.protocol=SSL or"
+                    + " SASL_SSL with --command-config");
+        case OTHER -> Optional.of(listener + " does not use the Kafka protocol");
+        case KAFKA ->
+            protocol.equals("PLAINTEXT") && ask(socket, METADATA) == Reply.CLOSED
+                ? Optional.of(
+                    listener + " expects a SASL login" + SET_PROTOCOL.formatted("SASL_PLAINTEXT"))
+                : Optional.empty();
+      };
+    } catch (SocketTimeoutException silent) {
+      return Optional.of(noResponse());
+    }
+  }
+
+  /** Explains a timeout. Only now may a TLS listener get a plaintext request, which it logs. */
+  String explainTimeout(String detail) {
+    if (protocol.endsWith("SSL") && respondsToPlaintext()) {
+      return "the listener at %s does not use TLS; check security.protocol".formatted(bootstrap);
+    }
+    return "%s (%s)%s"
+        .formatted(
+            noResponse(),
+            detail,
+            protocol.equals("SSL")
+                ? "; if the listener expects a login, set security.protocol=SASL_SSL"
+                : "");
+  }
+
+  private boolean respondsToPlaintext() {
+    try (Socket socket = new Socket()) {
+      socket.connect(addresses().get(0), CONNECT_TIMEOUT_MS);
+      socket.setSoTimeout(CONNECT_TIMEOUT_MS);
+      return ask(socket, API_VERSIONS) == Reply.KAFKA;
+    } catch (IOException unknown) {
+      return false;
+    }
+  }
+
+  private String noResponse() {
+    return "no response from %s within %d s".formatted(bootstrap, timeoutSeconds);
+  }
+
+  /** Sends ApiVersions v0, or Metadata v1 for no topics; every broker supports both. */
+  private static Reply ask(Socket socket, short api) throws SocketTimeoutException {
+    int bodyBytes = api == METADATA ? Integer.BYTES : 0;
+    ByteBuffer request = ByteBuffer.allocate(14 + bodyBytes);
+    request.putInt(request.capacity() - Integer.BYTES);
+    // The correlation id, the client id and the topic count stay zero.
+    request.putShort(api).putShort((short) (api == METADATA ? 1 : 0));
+    try {
+      socket.getOutputStream().write(request.array());
+      DataInputStream in = new DataInputStream(socket.getInputStream());
+      int size = in.readInt();
+      if (size < Integer.BYTES || size > MAX_RESPONSE_BYTES) {
+        return size >>> 16 == TLS_ALERT ? Reply.TLS : Reply.OTHER;
+      }
+      in.readFully(new byte[size]);
+      return Reply.KAFKA;
+    } catch (SocketTimeoutException e) {
+      throw e;
+    } catch (IOException e) {
+      return Reply.CLOSED;
+    }
+  }
+
+  private List<InetSocketAddress> addresses() {
+    try {
+      return ClientUtils.parseAndValidateAddresses(
+          Arrays.stream(bootstrap.split(",")).map(String::strip).toList(), "use_all_dns_ips");
+    } catch (ConfigException notAnAddress) {
+      throw CommandException.usage(
+          "the broker address is \"%s\", expected HOST:PORT with a host that resolves"
+              .formatted(bootstrap));
+    }
+  }
+}

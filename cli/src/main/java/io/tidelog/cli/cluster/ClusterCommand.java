@@ -1,0 +1,20 @@
+package io.tidelog.cli.cluster;
+
+import io.tidelog.cli.terminal.Streams;
+import picocli.CommandLine;
+import picocli.CommandLine.Command;
+
+/** {@code tidelog cluster}. Internal: not part of the released API. */
+@Command(
+    name = "cluster",
+    synopsisSubcommandLabel = "COMMAND",
+    description = {"Show the brokers and their data directories.", ""},
+    footer = {"", "Example:", "  tidelog cluster describe"})
+public final class ClusterCommand {
+  private ClusterCommand() {}
+
+  /** This command with its subcommands. */
+  public static CommandLine commandLine(Streams streams) {
+    return new CommandLine(new ClusterCommand()).addSubcommand(new ClusterDescribeCommand(streams));
+  }
+}

@@ -1,0 +1,99 @@
+package io.tidelog.cli.cluster;
+
+import io.tidelog.cli.client.BrokerAdmin;
+import io.tidelog.cli.client.BrokerOptions;
+import io.tidelog.cli.client.OutputOptions;
+import io.tidelog.cli.terminal.ExitCode;
+import io.tidelog.cli.terminal.Output;
+import io.tidelog.cli.terminal.Row;
+import io.tidelog.cli.terminal.Streams;
+import java.util.List;
+import java.util.Optional;
+import java.util.TreeMap;
+import java.util.concurrent.Callable;
+import org.apache.kafka.clients.admin.FeatureMetadata;
+import org.apache.kafka.clients.admin.LogDirDescription;
+import org.apache.kafka.clients.admin.ReplicaInfo;
+import org.apache.kafka.common.Node;
+import picocli.CommandLine.Command;
+import picocli.CommandLine.Mixin;
+
+/** {@code tidelog cluster describe}. */
+@Command(
+    name = "describe",
+    description = {
+      "Print the cluster id, the brokers, their data directories and the feature levels.",
+      ""
+    },
+    footer = {"", "Example:", "  tidelog cluster describe --bootstrap-server localhost:9092"})
+final class ClusterDescribeCommand implements Callable<Integer> {
+  private final Streams streams;
+
+  @Mixin private OutputOptions format;
+  @Mixin private BrokerOptions broker;
+
+  ClusterDescribeCommand(Streams streams) {
+    this.streams = streams;
+  }
+
+  @Override
+  public Integer call() {
+    Output output = format.open(streams);
+    try (BrokerAdmin admin = BrokerAdmin.open(broker)) {
+      ClusterState cluster = ClusterState.read(admin);
+      output.table(
+          List.of(
+              Row.of("cluster")
+                  .with("clusterId", cluster.clusterId())
+                  .with(
+                      "controllerId",
+                      Optional.ofNullable(cluster.controller()).map(Node::id).orElse(null))
+                  .with("brokers", cluster.brokers().size())
+                  .with("topics", cluster.topics().size())
+                  .with("partitions", cluster.partitions(any -> true).size())));
+      output.table(cluster.brokers().stream().map(ClusterDescribeCommand::brokerRow).toList());
+      output.table(
+          cluster.directories().stream().map(ClusterDescribeCommand::directoryRow).toList());
+      if (cluster.directories().isEmpty()) {
+        output.note("Not authorized to describe the data directories.");
+      }
+      FeatureMetadata features =
+          admin.await(
+              "the features could not be described",
+              admin.admin().describeFeatures().featureMetadata());
+      output.table(
+          new TreeMap<>(features.finalizedFeatures())
+              .entrySet().stream()
+                  .map(
+                      feature ->
+                          Row.under("feature")
+                              .with("feature", feature.getKey())
+                              .with("level", (int) feature.getValue().maxVersionLevel()))
+                  .toList());
+    }
+    return ExitCode.OK;
+  }
+
+  private static Row brokerRow(Node node) {
+    return Row.under("broker")
+        .with("broker", node.id())
+        .with("host", node.host())
+        .with("port", node.port())
+        .with("rack", node.rack());
+  }
+
+  private static Row directoryRow(ClusterState.Directory directory) {
+    LogDirDescription description = directory.description();
+    Row row =
+        Row.under("directory")
+            .with("broker", directory.broker())
+            .with("path", directory.path())
+            .with("partitions", description.replicaInfos().size())
+            .with(
+                "sizeBytes",
+                description.replicaInfos().values().stream().mapToLong(ReplicaInfo::size).sum());
+    description.usableBytes().ifPresent(bytes -> row.with("freeBytes", bytes));
+    description.totalBytes().ifPresent(bytes -> row.with("totalBytes", bytes));
+    return row.with("offline", description.error() != null);
+  }
+}

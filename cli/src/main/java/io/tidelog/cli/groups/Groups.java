@@ -1,0 +1,214 @@
+package io.tidelog.cli.groups;
+
+import io.tidelog.cli.client.BrokerAdmin;
+import io.tidelog.cli.client.Partitions;
+import io.tidelog.cli.terminal.CommandException;
+import io.tidelog.cli.terminal.Row;
+import java.util.ArrayList;
+import java.util.Collection;
+import java.util.HashMap;
+import java.util.HashSet;
+import java.util.List;
+import java.util.Locale;
+import java.util.Map;
+import java.util.Set;
+import java.util.SortedMap;
+import java.util.TreeMap;
+import org.apache.kafka.clients.admin.Admin;
+import org.apache.kafka.clients.admin.GroupListing;
+import org.apache.kafka.clients.admin.ListConsumerGroupOffsetsResult;
+import org.apache.kafka.clients.admin.ListConsumerGroupOffsetsSpec;
+import org.apache.kafka.clients.admin.MemberDescription;
+import org.apache.kafka.clients.admin.ShareGroupDescription;
+import org.apache.kafka.clients.admin.StreamsGroupDescription;
+import org.apache.kafka.clients.admin.StreamsGroupMemberAssignment;
+import org.apache.kafka.clients.admin.StreamsGroupMemberDescription;
+import org.apache.kafka.clients.admin.StreamsGroupSubtopologyDescription;
+import org.apache.kafka.common.GroupState;
+import org.apache.kafka.common.GroupType;
+import org.apache.kafka.common.KafkaFuture;
+import org.apache.kafka.common.TopicPartition;
+import org.apache.kafka.common.errors.GroupIdNotFoundException;
+
+/** Reads groups of all protocols, their members and their committed offsets from the broker. */
+final class Groups {
+  /**
+   * A member of a group.
+   *
+   * @param instanceId null unless it is a static member
+   */
+  record Member(
+      String id, String instanceId, String clientId, String host, Set<TopicPartition> partitions) {}
+
+  private final BrokerAdmin admin;
+  private final SortedMap<String, GroupListing> listings = new TreeMap<>();
+
+  Groups(BrokerAdmin admin) {
+    this.admin = admin;
+    admin
+        .await("the groups could not be listed", admin.admin().listGroups().all())
+        .forEach(listing -> listings.put(listing.groupId(), listing));
+  }
+
+  /** The names of all groups, in order. */
+  Set<String> names() {
+    return listings.keySet();
+  }
+
+  void requireExisting(String group) {
+    if (!listings.containsKey(group)) {
+      throw CommandException.failed(
+          "group %s does not exist; `tidelog groups list` prints the groups".formatted(group));
+    }
+  }
+
+  /** The broker also rejects changes to an active group, but a dry run should already say so. */
+  void requireInactive(String group) {
+    if (listings.containsKey(group) && !members(List.of(group)).get(group).isEmpty()) {
+      throw CommandException.failed(
+          "group %s has active members; stop them first (`tidelog groups describe` lists them)"
+              .formatted(group));
+    }
+  }
+
+  /** Starts the row of a group that exists. */
+  Row row(String group) {
+    return Row.of("group")
+        .with("name", group)
+        .with("type", type(group).toString().toLowerCase(Locale.ROOT))
+        .with("state", listings.get(group).groupState().orElse(GroupState.UNKNOWN).toString());
+  }
+
+  private GroupType type(String group) {
+    return listings.get(group).type().orElse(GroupType.CLASSIC);
+  }
+
+  /** The committed offsets of each group. A group that does not exist has none. */
+  Map<String, Map<TopicPartition, Long>> committed(Collection<String> groups) {
+    Map<String, ListConsumerGroupOffsetsSpec> wanted = new HashMap<>();
+    Map<String, Map<TopicPartition, Long>> committed = new HashMap<>();
+    for (String group : groups) {
+      committed.put(group, new TreeMap<>(Partitions.ORDER));
+      if (listings.containsKey(group) && type(group) != GroupType.SHARE) {
+        wanted.put(group, new ListConsumerGroupOffsetsSpec());
+      }
+    }
+    ListConsumerGroupOffsetsResult result = admin.admin().listConsumerGroupOffsets(wanted);
+    for (String group : wanted.keySet()) {
+      admin
+          .awaitUnless(
+              GroupIdNotFoundException.class,
+              "the offsets of group " + group + " could not be listed",
+              result.partitionsToOffsetAndMetadata(group))
+          .orElse(Map.of())
+          .forEach(
+              (partition, offset) -> {
+                if (offset != null) {
+                  committed.get(group).put(partition, offset.offset());
+                }
+              });
+    }
+    return committed;
+  }
+
+  /** The members of groups that exist. */
+  Map<String, List<Member>> members(Collection<String> groups) {
+    Map<String, KafkaFuture<List<Member>>> pending = new HashMap<>();
+    groups.forEach(group -> pending.put(group, describe(group)));
+    Map<String, List<Member>> members = new HashMap<>();
+    pending.forEach(
+        (group, response) ->
+            members.put(
+                group,
+                admin
+                    .awaitUnless(
+                        GroupIdNotFoundException.class,
+                        "group " + group + " could not be described",
+                        response)
+                    .orElse(List.of())));
+    return members;
+  }
+
+  /** Each group protocol has its own API, and Connect's groups are classic but not consumers. */
+  private KafkaFuture<List<Member>> describe(String group) {
+    Admin client = admin.admin();
+    List<String> one = List.of(group);
+    String protocol = listings.get(group).protocol();
+    if (type(group) == GroupType.STREAMS) {
+      return client
+          .describeStreamsGroups(one)
+          .describedGroups()
+          .get(group)
+          .thenApply(Groups::streamsMembers);
+    } else if (type(group) == GroupType.SHARE) {
+      return client
+          .describeShareGroups(one)
+          .describedGroups()
+          .get(group)
+          .thenApply(Groups::shareMembers);
+    } else if (protocol.isEmpty() || protocol.equals("consumer")) {
+      return client
+          .describeConsumerGroups(one)
+          .describedGroups()
+          .get(group)
+          .thenApply(description -> consumers(description.members()));
+    }
+    return client
+        .describeClassicGroups(one)
+        .describedGroups()
+        .get(group)
+        .thenApply(description -> consumers(description.members()));
+  }
+
+  private static List<Member> consumers(Collection<MemberDescription> members) {
+    return members.stream()
+        .map(
+            member ->
+                new Member(
+                    member.consumerId(),
+                    member.groupInstanceId().orElse(null),
+                    member.clientId(),
+                    member.host(),
+                    member.assignment().topicPartitions()))
+        .toList();
+  }
+
+  private static List<Member> shareMembers(ShareGroupDescription group) {
+    return group.members().stream()
+        .map(
+            member ->
+                new Member(
+                    member.consumerId(),
+                    null,
+                    member.clientId(),
+                    member.host(),
+                    member.assignment().topicPartitions()))
+        .toList();
+  }
+
+  private static List<Member> streamsMembers(StreamsGroupDescription group) {
+    Map<String, List<String>> inputs = new HashMap<>();
+    for (StreamsGroupSubtopologyDescription subtopology : group.subtopologies()) {
+      List<String> topics = new ArrayList<>(subtopology.sourceTopics());
+      topics.addAll(subtopology.repartitionSourceTopics().keySet());
+      inputs.put(subtopology.subtopologyId(), topics);
+    }
+    List<Member> members = new ArrayList<>();
+    for (StreamsGroupMemberDescription member : group.members()) {
+      Set<TopicPartition> partitions = new HashSet<>();
+      for (StreamsGroupMemberAssignment.TaskIds tasks : member.assignment().activeTasks()) {
+        for (String topic : inputs.getOrDefault(tasks.subtopologyId(), List.of())) {
+          tasks.partitions().forEach(number -> partitions.add(new TopicPartition(topic, number)));
+        }
+      }
+      members.add(
+          new Member(
+              member.memberId(),
+              member.instanceId().orElse(null),
+              member.clientId(),
+              member.clientHost(),
+              partitions));
+    }
+    return members;
+  }
+}

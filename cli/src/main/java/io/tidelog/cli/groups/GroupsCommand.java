@@ -1,0 +1,24 @@
+package io.tidelog.cli.groups;
+
+import io.tidelog.cli.terminal.Streams;
+import picocli.CommandLine;
+import picocli.CommandLine.Command;
+
+/** {@code tidelog groups}. Internal: not part of the released API. */
+@Command(
+    name = "groups",
+    synopsisSubcommandLabel = "COMMAND",
+    description = {"Show consumer groups and their lag, reset their offsets, or delete them.", ""},
+    footer = {"", "Example:", "  tidelog groups describe billing"})
+public final class GroupsCommand {
+  private GroupsCommand() {}
+
+  /** This command with its subcommands. */
+  public static CommandLine commandLine(Streams streams) {
+    return new CommandLine(new GroupsCommand())
+        .addSubcommand(new GroupsListCommand(streams))
+        .addSubcommand(new GroupsDescribeCommand(streams))
+        .addSubcommand(new GroupsResetCommand(streams))
+        .addSubcommand(new GroupsDeleteCommand(streams));
+  }
+}

@@ -1,0 +1,112 @@
+package io.tidelog.cli.groups;
+
+import io.tidelog.cli.client.BrokerAdmin;
+import io.tidelog.cli.client.BrokerOptions;
+import io.tidelog.cli.client.OutputOptions;
+import io.tidelog.cli.client.Partitions;
+import io.tidelog.cli.terminal.ExitCode;
+import io.tidelog.cli.terminal.Output;
+import io.tidelog.cli.terminal.Row;
+import io.tidelog.cli.terminal.Streams;
+import java.util.Comparator;
+import java.util.HashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.Set;
+import java.util.SortedSet;
+import java.util.TreeSet;
+import java.util.concurrent.Callable;
+import org.apache.kafka.common.TopicPartition;
+import picocli.CommandLine.Command;
+import picocli.CommandLine.Mixin;
+import picocli.CommandLine.Parameters;
+
+/** {@code tidelog groups describe}. */
+@Command(
+    name = "describe",
+    description = {
+      "Print the committed offsets, the lag per partition and the members of groups.",
+      ""
+    },
+    footer = {"", "Example:", "  tidelog groups describe billing"})
+final class GroupsDescribeCommand implements Callable<Integer> {
+  private final Streams streams;
+
+  @Parameters(arity = "0..*", paramLabel = "NAME", description = "The groups (default: all).")
+  private List<String> names;
+
+  @Mixin private OutputOptions format;
+  @Mixin private BrokerOptions broker;
+
+  GroupsDescribeCommand(Streams streams) {
+    this.streams = streams;
+  }
+
+  @Override
+  public Integer call() {
+    Output output = format.open(streams);
+    try (BrokerAdmin admin = BrokerAdmin.open(broker)) {
+      Groups groups = new Groups(admin);
+      Set<String> wanted = names == null ? groups.names() : new TreeSet<>(names);
+      wanted.forEach(groups::requireExisting);
+      Map<String, List<Groups.Member>> members = groups.members(wanted);
+      Map<String, Map<TopicPartition, Long>> committed = groups.committed(wanted);
+      for (String group : wanted) {
+        Map<TopicPartition, Groups.Member> owners = new HashMap<>();
+        for (Groups.Member member : members.get(group)) {
+          member.partitions().forEach(partition -> owners.put(partition, member));
+        }
+        SortedSet<TopicPartition> partitions = new TreeSet<>(Partitions.ORDER);
+        partitions.addAll(owners.keySet());
+        partitions.addAll(committed.get(group).keySet());
+        Lag lag =
+            new Lag(committed.get(group), new Partitions(admin).availableEndOffsets(partitions));
+        output.table(
+            List.of(
+                groups
+                    .row(group)
+                    .with("members", members.get(group).size())
+                    .with("lag", lag.total())));
+        output.table(
+            partitions.stream().map(p -> partitionRow(group, p, lag, owners.get(p))).toList(),
+            "group",
+            "memberId");
+        output.table(
+            members.get(group).stream()
+                .sorted(Comparator.comparing(Groups.Member::id))
+                .map(member -> memberRow(group, member))
+                .toList(),
+            "group");
+      }
+      if (wanted.isEmpty()) {
+        output.noteIfEmpty(List.of(), "There are no groups.");
+      }
+    }
+    return ExitCode.OK;
+  }
+
+  private static Row partitionRow(
+      String group, TopicPartition partition, Lag lag, Groups.Member owner) {
+    Row row =
+        Row.under("partition")
+            .with("group", group)
+            .with("topic", partition.topic())
+            .with("partition", partition.partition())
+            .with("committedOffset", lag.committed().get(partition))
+            .with("endOffset", lag.ends().get(partition))
+            .with("lag", lag.of(partition));
+    return owner == null
+        ? row
+        : row.with("clientId", owner.clientId()).with("memberId", owner.id());
+  }
+
+  private static Row memberRow(String group, Groups.Member member) {
+    Row row = Row.under("member").with("group", group).with("memberId", member.id());
+    if (member.instanceId() != null) {
+      row.with("instanceId", member.instanceId());
+    }
+    return row.with("clientId", member.clientId())
+        .with("host", member.host())
+        .with("partitions", member.partitions().size());
+  }
+}

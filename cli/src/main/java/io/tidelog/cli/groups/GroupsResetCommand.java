@@ -1,0 +1,173 @@
+package io.tidelog.cli.groups;
+
+import io.tidelog.cli.client.BrokerAdmin;
+import io.tidelog.cli.client.BrokerOptions;
+import io.tidelog.cli.client.ExecuteOption;
+import io.tidelog.cli.client.OutputOptions;
+import io.tidelog.cli.client.Partitions;
+import io.tidelog.cli.client.StartingPoint;
+import io.tidelog.cli.terminal.CommandException;
+import io.tidelog.cli.terminal.ExitCode;
+import io.tidelog.cli.terminal.Output;
+import io.tidelog.cli.terminal.Row;
+import io.tidelog.cli.terminal.Streams;
+import java.util.ArrayList;
+import java.util.Arrays;
+import java.util.HashMap;
+import java.util.LinkedHashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.Set;
+import java.util.TreeSet;
+import java.util.concurrent.Callable;
+import org.apache.kafka.clients.admin.AlterConsumerGroupOffsetsResult;
+import org.apache.kafka.clients.admin.OffsetSpec;
+import org.apache.kafka.clients.consumer.OffsetAndMetadata;
+import org.apache.kafka.common.TopicPartition;
+import picocli.CommandLine.Command;
+import picocli.CommandLine.Mixin;
+import picocli.CommandLine.Option;
+import picocli.CommandLine.Parameters;
+
+/** {@code tidelog groups reset}. */
+@Command(
+    name = "reset",
+    description = {
+      "Set the committed offsets of a group that has no active members.",
+      "",
+      "Without --execute it only prints the plan. An offset outside a partition's log becomes its log start or end offset.",
+      ""
+    },
+    footer = {
+      "",
+      "Examples:",
+      "  tidelog groups reset billing --to beginning",
+      "  tidelog groups reset billing --topic orders:0,2 --shift-by -100 --execute"
+    })
+final class GroupsResetCommand implements Callable<Integer> {
+  private final Streams streams;
+
+  @Parameters(paramLabel = "NAME", description = "The group. It is created if it does not exist.")
+  private String group;
+
+  @Option(
+      names = "--to",
+      paramLabel = "WHERE",
+      description = "beginning, end, an offset, or a time such as 2024-05-31T12:00:00.")
+  private String to;
+
+  @Option(
+      names = "--shift-by",
+      paramLabel = "N",
+      description = "Add N to each committed offset. A negative N goes back.")
+  private Long shift;
+
+  @Option(
+      names = "--topic",
+      paramLabel = "TOPIC[:N,...]",
+      description =
+          "A topic, or some of its partitions (default: all with a committed offset). Repeatable.")
+  private List<String> topics = new ArrayList<>();
+
+  @Mixin private ExecuteOption execute;
+  @Mixin private OutputOptions format;
+  @Mixin private BrokerOptions broker;
+
+  GroupsResetCommand(Streams streams) {
+    this.streams = streams;
+  }
+
+  @Override
+  public Integer call() {
+    if ((to == null) == (shift == null)) {
+      throw CommandException.usage("expected either --to or --shift-by");
+    }
+    StartingPoint position = to == null ? null : StartingPoint.parse("--to", to);
+    for (String topic : topics) {
+      if (!topic.matches("[^:]+(:\\d{1,9}(,\\d{1,9})*+)?")) {
+        throw CommandException.usage(
+            "--topic is \"%s\", expected orders or orders:0,2".formatted(topic));
+      }
+    }
+    Output output = format.open(streams);
+    try (BrokerAdmin admin = BrokerAdmin.open(broker)) {
+      Groups groups = new Groups(admin);
+      if (topics.isEmpty()) {
+        groups.requireExisting(group);
+      }
+      groups.requireInactive(group);
+      Map<TopicPartition, Long> committed = groups.committed(List.of(group)).get(group);
+      Partitions lookup = new Partitions(admin);
+      Set<TopicPartition> partitions = selected(lookup, committed.keySet());
+      Map<TopicPartition, Long> wanted =
+          position == null ? shifted(partitions, committed) : lookup.resolve(partitions, position);
+      Map<TopicPartition, Long> starts = lookup.offsets(partitions, OffsetSpec.earliest());
+      Map<TopicPartition, Long> ends = lookup.offsets(partitions, OffsetSpec.latest());
+      Map<TopicPartition, Row> plan = new LinkedHashMap<>();
+      Map<TopicPartition, OffsetAndMetadata> offsets = new HashMap<>();
+      for (TopicPartition partition : partitions) {
+        long end = ends.get(partition);
+        long offset = Math.min(end, Math.max(starts.get(partition), wanted.get(partition)));
+        offsets.put(partition, new OffsetAndMetadata(offset));
+        plan.put(
+            partition,
+            Row.of("reset")
+                .with("group", group)
+                .with("topic", partition.topic())
+                .with("partition", partition.partition())
+                .with("committedOffset", committed.get(partition))
+                .with("newOffset", offset)
+                .with("newLag", end - offset)
+                .with("clamped", offset != wanted.get(partition)));
+      }
+      AlterConsumerGroupOffsetsResult result =
+          execute.isSet() ? admin.admin().alterConsumerGroupOffsets(group, offsets) : null;
+      execute.report(
+          output,
+          plan,
+          partition ->
+              admin.await(
+                  "the offset of group %s in %s could not be set".formatted(group, partition),
+                  result.partitionResult(partition)),
+          "commit these offsets");
+    }
+    return ExitCode.OK;
+  }
+
+  private Set<TopicPartition> selected(Partitions lookup, Set<TopicPartition> committed) {
+    Set<TopicPartition> partitions = new TreeSet<>(Partitions.ORDER);
+    if (topics.isEmpty()) {
+      partitions.addAll(committed);
+    }
+    for (String topic : topics) {
+      List<String> parts = List.of(topic.split(":", 2));
+      List<Integer> numbers =
+          parts.stream()
+              .skip(1)
+              .flatMap(list -> Arrays.stream(list.split(",")))
+              .map(Integer::valueOf)
+              .toList();
+      partitions.addAll(lookup.of(parts.get(0), numbers));
+    }
+    if (partitions.isEmpty()) {
+      throw CommandException.failed(
+          "group %s has no committed offsets; name a topic with --topic".formatted(group));
+    }
+    return partitions;
+  }
+
+  private Map<TopicPartition, Long> shifted(
+      Set<TopicPartition> partitions, Map<TopicPartition, Long> committed) {
+    Map<TopicPartition, Long> offsets = new HashMap<>();
+    for (TopicPartition partition : partitions) {
+      Long offset = committed.get(partition);
+      if (offset == null) {
+        throw CommandException.failed(
+            "group %s has no committed offset in %s to shift; use --to"
+                .formatted(group, partition));
+      }
+      offsets.put(partition, offset + Math.min(shift, Long.MAX_VALUE - offset));
+    }
+    return offsets;
+  }
+}

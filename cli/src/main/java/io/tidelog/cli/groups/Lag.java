@@ -1,0 +1,31 @@
+package io.tidelog.cli.groups;
+
+import java.util.Map;
+import java.util.Objects;
+import org.apache.kafka.common.TopicPartition;
+
+/**
+ * How far a group is behind: the end offset minus the committed offset, as in Kafka's tools.
+ *
+ * @param committed the group's offsets
+ * @param ends the end offsets that are known
+ */
+record Lag(Map<TopicPartition, Long> committed, Map<TopicPartition, Long> ends) {
+
+  /** The lag in a partition; null without a committed offset or an end offset. */
+  Long of(TopicPartition partition) {
+    return committed.containsKey(partition) && ends.containsKey(partition)
+        ? Long.valueOf(ends.get(partition) - committed.get(partition))
+        : null;
+  }
+
+  /** The sum over all partitions; null if the lag of none is known. */
+  Long total() {
+    return committed.keySet().stream()
+        .map(this::of)
+        .filter(Objects::nonNull)
+        .map(lag -> Math.max(0, lag))
+        .reduce(Long::sum)
+        .orElse(null);
+  }
+}

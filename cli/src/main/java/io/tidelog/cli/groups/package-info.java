@@ -1,0 +1,10 @@
+/**
+ * Job: {@code tidelog groups}: members, lag and committed offsets.
+ *
+ * <p>Start reading at: {@link io.tidelog.cli.groups.GroupsCommand}.
+ *
+ * <p>Uses: cli.client, cli.terminal, Kafka's clients, picocli.
+ *
+ * <p>Threads: the main thread.
+ */
+package io.tidelog.cli.groups;

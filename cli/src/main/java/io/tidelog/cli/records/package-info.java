@@ -1,0 +1,10 @@
+/**
+ * Job: {@code tidelog produce} and {@code tidelog consume}, and their record formats.
+ *
+ * <p>Start reading at: {@link io.tidelog.cli.records.ProduceCommand}.
+ *
+ * <p>Uses: cli.client, cli.terminal, Kafka's clients, picocli.
+ *
+ * <p>Threads: the main thread. The producer's thread reports acknowledgements.
+ */
+package io.tidelog.cli.records;

@@ -1,0 +1,110 @@
+package io.tidelog.cli.topics;
+
+import io.tidelog.cli.client.BrokerAdmin;
+import io.tidelog.cli.client.BrokerOptions;
+import io.tidelog.cli.client.OutputOptions;
+import io.tidelog.cli.client.Partitions;
+import io.tidelog.cli.terminal.ExitCode;
+import io.tidelog.cli.terminal.Output;
+import io.tidelog.cli.terminal.Row;
+import io.tidelog.cli.terminal.Streams;
+import java.util.ArrayList;
+import java.util.Collection;
+import java.util.List;
+import java.util.Map;
+import java.util.TreeSet;
+import java.util.concurrent.Callable;
+import org.apache.kafka.clients.admin.ConfigEntry;
+import org.apache.kafka.clients.admin.OffsetSpec;
+import org.apache.kafka.clients.admin.TopicDescription;
+import org.apache.kafka.common.TopicPartition;
+import org.apache.kafka.common.TopicPartitionInfo;
+import org.apache.kafka.common.config.ConfigResource;
+import picocli.CommandLine.Command;
+import picocli.CommandLine.Mixin;
+import picocli.CommandLine.Parameters;
+
+/** {@code tidelog topics describe}. */
+@Command(
+    name = "describe",
+    description = {"Print the partitions, offsets and non-default configs of topics.", ""},
+    footer = {"", "Example:", "  tidelog topics describe orders"})
+final class TopicsDescribeCommand implements Callable<Integer> {
+  private static final String WHAT = "topics could not be described";
+
+  private final Streams streams;
+
+  @Parameters(arity = "0..*", paramLabel = "NAME", description = "The topics (default: all).")
+  private List<String> names;
+
+  @Mixin private OutputOptions format;
+  @Mixin private BrokerOptions broker;
+
+  TopicsDescribeCommand(Streams streams) {
+    this.streams = streams;
+  }
+
+  @Override
+  public Integer call() {
+    Output output = format.open(streams);
+    try (BrokerAdmin admin = BrokerAdmin.open(broker)) {
+      Collection<String> wanted =
+          names == null ? admin.await(WHAT, admin.admin().listTopics().names()) : names;
+      for (String name : new TreeSet<>(wanted)) {
+        describe(admin, name, output);
+      }
+    }
+    return ExitCode.OK;
+  }
+
+  private static void describe(BrokerAdmin admin, String name, Output output) {
+    Partitions lookup = new Partitions(admin);
+    TopicDescription topic = lookup.describe(name);
+    output.table(
+        List.of(
+            Row.of("topic")
+                .with("name", name)
+                .with("topicId", topic.topicId().toString())
+                .with("partitions", topic.partitions().size())
+                .with("internal", topic.isInternal())));
+    List<TopicPartition> online =
+        topic.partitions().stream()
+            .filter(info -> info.leader() != null && !info.leader().isEmpty())
+            .map(info -> new TopicPartition(name, info.partition()))
+            .toList();
+    Map<TopicPartition, Long> first = lookup.offsets(online, OffsetSpec.earliest());
+    Map<TopicPartition, Long> next = lookup.offsets(online, OffsetSpec.latest());
+    List<Row> partitions = new ArrayList<>();
+    for (TopicPartitionInfo info : topic.partitions()) {
+      TopicPartition partition = new TopicPartition(name, info.partition());
+      partitions.add(
+          Row.under("partition")
+              .with("topic", name)
+              .with("partition", info.partition())
+              .with("leader", first.containsKey(partition) ? info.leader().id() : "none")
+              .with("firstOffset", first.get(partition))
+              .with("nextOffset", next.get(partition)));
+    }
+    output.table(partitions, "topic");
+    output.unquotedTable(
+        settings(admin, name).stream()
+            .map(
+                entry ->
+                    Row.under("setting")
+                        .with("topic", name)
+                        .with("name", entry.name())
+                        .with("value", entry.value()))
+            .toList(),
+        "topic");
+  }
+
+  private static List<ConfigEntry> settings(BrokerAdmin admin, String name) {
+    ConfigResource resource = new ConfigResource(ConfigResource.Type.TOPIC, name);
+    return admin
+        .await(WHAT, admin.admin().describeConfigs(List.of(resource)).values().get(resource))
+        .entries()
+        .stream()
+        .filter(entry -> entry.source() == ConfigEntry.ConfigSource.DYNAMIC_TOPIC_CONFIG)
+        .toList();
+  }
+}

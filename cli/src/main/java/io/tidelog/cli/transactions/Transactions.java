@@ -1,0 +1,144 @@
+package io.tidelog.cli.transactions;
+
+import io.tidelog.cli.client.BrokerAdmin;
+import io.tidelog.cli.client.Partitions;
+import io.tidelog.cli.terminal.Row;
+import java.time.Instant;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Map;
+import java.util.Optional;
+import java.util.Set;
+import java.util.SortedMap;
+import java.util.TreeMap;
+import org.apache.kafka.clients.admin.DescribeProducersResult;
+import org.apache.kafka.clients.admin.DescribeTransactionsResult;
+import org.apache.kafka.clients.admin.ListTransactionsOptions;
+import org.apache.kafka.clients.admin.ProducerState;
+import org.apache.kafka.clients.admin.TransactionDescription;
+import org.apache.kafka.clients.admin.TransactionListing;
+import org.apache.kafka.common.TopicPartition;
+import org.apache.kafka.common.errors.TransactionalIdNotFoundException;
+
+/** Reads transactions from the coordinators and the partitions, and compares the two views. */
+final class Transactions {
+  /** The first offset of an open transaction in one partition, and its producer. */
+  record Open(TopicPartition partition, long startOffset, ProducerState producer) {
+
+    boolean isSameAs(Open other) {
+      return partition.equals(other.partition) && startOffset == other.startOffset;
+    }
+  }
+
+  private final BrokerAdmin admin;
+  private int unauthorizedPartitions;
+
+  Transactions(BrokerAdmin admin) {
+    this.admin = admin;
+  }
+
+  /** Whether the transaction has begun and its markers are not all written. */
+  static boolean isOpen(TransactionDescription transaction) {
+    return switch (transaction.state()) {
+      case ONGOING, PREPARE_ABORT, PREPARE_COMMIT, PREPARE_EPOCH_FENCE -> true;
+      default -> false;
+    };
+  }
+
+  static Row row(String id, TransactionDescription transaction) {
+    Row row =
+        Row.of("transaction")
+            .with("transactionalId", id)
+            .with("producerId", transaction.producerId())
+            .with("producerEpoch", transaction.producerEpoch())
+            .with("state", transaction.state().toString());
+    if (isOpen(transaction)) {
+      transaction
+          .transactionStartTimeMs()
+          .ifPresent(startMs -> row.with("since", Instant.ofEpochMilli(startMs)));
+    }
+    return row.with("timeoutMs", transaction.transactionTimeoutMs())
+        .with(
+            "partitions",
+            transaction.topicPartitions().stream()
+                .sorted(Partitions.ORDER)
+                .map(TopicPartition::toString)
+                .toList());
+  }
+
+  static Row hangingRow(Open open) {
+    return Row.of("hanging")
+        .with("topic", open.partition().topic())
+        .with("partition", open.partition().partition())
+        .with("startOffset", open.startOffset())
+        .with("producerId", open.producer().producerId())
+        .with("producerEpoch", open.producer().producerEpoch())
+        .with("lastTimestamp", Instant.ofEpochMilli(open.producer().lastTimestamp()));
+  }
+
+  /** The transactional ids that the coordinators know: of these producers, or all if empty. */
+  SortedMap<String, TransactionDescription> known(Set<Long> producerIds) {
+    String what = "the transactions could not be listed";
+    ListTransactionsOptions filter = new ListTransactionsOptions().filterProducerIds(producerIds);
+    List<String> ids =
+        admin.await(what, admin.admin().listTransactions(filter).all()).stream()
+            .map(TransactionListing::transactionalId)
+            .toList();
+    DescribeTransactionsResult result = admin.admin().describeTransactions(ids);
+    SortedMap<String, TransactionDescription> known = new TreeMap<>();
+    for (String id : ids) {
+      admin
+          .awaitUnless(TransactionalIdNotFoundException.class, what, result.description(id))
+          .ifPresent(transaction -> known.put(id, transaction));
+    }
+    return known;
+  }
+
+  /** The open transactions in these partitions, as their leaders see them. */
+  List<Open> openIn(List<TopicPartition> partitions) {
+    DescribeProducersResult result = admin.admin().describeProducers(partitions);
+    List<Open> open = new ArrayList<>();
+    for (TopicPartition partition : partitions) {
+      Optional<DescribeProducersResult.PartitionProducerState> state =
+          admin.awaitIfAuthorized(
+              "the producers of " + partition + " could not be described",
+              result.partitionResult(partition));
+      unauthorizedPartitions += state.isEmpty() ? 1 : 0;
+      for (ProducerState producer : state.map(s -> s.activeProducers()).orElse(List.of())) {
+        producer
+            .currentTransactionStartOffset()
+            .ifPresent(start -> open.add(new Open(partition, start, producer)));
+      }
+    }
+    return open;
+  }
+
+  /** How many partitions {@link #openIn} had to skip. */
+  int unauthorizedPartitions() {
+    return unauthorizedPartitions;
+  }
+
+  /** The transactional id whose coordinator will end this transaction. */
+  static Optional<String> trackedBy(Open open, Map<String, TransactionDescription> known) {
+    return known.entrySet().stream()
+        .filter(
+            entry ->
+                entry.getValue().producerId() == open.producer().producerId()
+                    && isOpen(entry.getValue())
+                    && entry.getValue().topicPartitions().contains(open.partition()))
+        .map(Map.Entry::getKey)
+        .findFirst();
+  }
+
+  /**
+   * The transactions that no coordinator tracks. The partitions are read again, because a
+   * transaction that ended between the two views also looks untracked.
+   *
+   * @param open read before {@code known}
+   */
+  List<Open> hanging(List<Open> open, Map<String, TransactionDescription> known) {
+    List<Open> suspects = open.stream().filter(one -> trackedBy(one, known).isEmpty()).toList();
+    List<Open> still = openIn(suspects.stream().map(Open::partition).distinct().toList());
+    return suspects.stream().filter(one -> still.stream().anyMatch(one::isSameAs)).toList();
+  }
+}

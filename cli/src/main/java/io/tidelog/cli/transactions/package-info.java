@@ -1,0 +1,10 @@
+/**
+ * Job: {@code tidelog transactions}: find and abort open and hanging transactions.
+ *
+ * <p>Start reading at: {@link io.tidelog.cli.transactions.TransactionsCommand}.
+ *
+ * <p>Uses: cli.client, cli.terminal, Kafka's clients, picocli.
+ *
+ * <p>Threads: the main thread.
+ */
+package io.tidelog.cli.transactions;
