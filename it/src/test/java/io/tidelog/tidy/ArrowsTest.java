@@ -52,6 +52,8 @@ class ArrowsTest {
           Set.of("handler"),
           Set.of("broker", "cli.decode"),
           Set.of("cli.client", "cli.dump", "cli.verify"),
+          Set.of("cli.topics", "cli.records", "cli.groups", "cli.configs"),
+          Set.of("cli.transactions", "cli.cluster"),
           Set.of("cli.explain", "cli.repair"),
           Set.of("cli"));
 
