@@ -530,8 +530,8 @@ public final class PartitionLog {
     host.later(0, () -> flushAfterRoll(sealed));
   }
 
-  /** Rolls unless the active segment is empty. */
-  void rollIfNotEmpty() throws IOException {
+  /** Rolls unless the active segment is empty. Internal: not part of the released API. */
+  public void rollIfNotEmpty() throws IOException {
     exclusively(
         () -> {
           if (view.active().sizeBytes() > 0) {

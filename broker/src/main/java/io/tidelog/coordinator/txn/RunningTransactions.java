@@ -240,6 +240,13 @@ final class RunningTransactions implements LazyCoordinator.Hosted {
     return completing(shard.select(TransactionShard::isEnding), List.of(), null);
   }
 
+  /** Runs the periodic checks now. Completes when their changes are committed. */
+  CompletableFuture<?> expireNow() {
+    abortTimedOut();
+    forgetExpired();
+    return finish();
+  }
+
   private void abortTimedOut() {
 
     runtime

@@ -114,6 +114,15 @@ public final class Transactions implements TransactionAdmission, TopicsListener,
     return host.started().thenApply(running -> null);
   }
 
+  /**
+   * Aborts timed-out transactions and expires unused ids now, instead of at the next periodic check.
+   * Completes when the decisions are committed or have failed; their markers follow.
+   */
+  public CompletableFuture<?> expireNow() {
+    return existing(running -> running.expireNow().thenApply(done -> Errors.NONE))
+        .exceptionally(TransactionErrors::of);
+  }
+
   /** InitProducerId: returns the id and the next epoch of a transactional id. */
   public CompletableFuture<ProducerGrant> start(StartingProducer producer) {
     if (producer.transactionalId().isEmpty()) {

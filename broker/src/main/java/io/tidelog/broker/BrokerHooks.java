@@ -1,0 +1,39 @@
+package io.tidelog.broker;
+
+import io.tidelog.coordinator.group.Groups;
+import io.tidelog.coordinator.txn.Transactions;
+import io.tidelog.net.Server;
+import io.tidelog.protocol.Dispatcher;
+import io.tidelog.replica.CombinedNode;
+import io.tidelog.store.LogStore;
+import io.tidelog.store.StoreEvents;
+
+/**
+ * Gives the program that hosts a broker access to its components during startup. Internal: not part
+ * of the released API.
+ */
+public interface BrokerHooks {
+  /** Changes nothing. */
+  BrokerHooks NONE = new BrokerHooks() {};
+
+  /** The components of one broker. Internal: not part of the released API. */
+  record Components(LogStore store, CombinedNode node, Transactions transactions, Groups groups) {}
+
+  /**
+   * Called when the logs and the metadata are open, and no client can connect yet. An exception
+   * fails the startup.
+   *
+   * @return the dispatcher that the listeners use
+   */
+  default Dispatcher beforeListening(Components components, Dispatcher dispatcher) {
+    return dispatcher;
+  }
+
+  /** Called for each listener that has started. */
+  default void listening(Server server) {}
+
+  /** Logs the events of a store, as a broker does by default. */
+  static StoreEvents loggedEvents() {
+    return new LoggedEvents();
+  }
+}

@@ -1,0 +1,329 @@
+package io.tidelog.embedded;
+
+import io.tidelog.embedded.bridge.AclSpec;
+import io.tidelog.embedded.bridge.Node;
+import io.tidelog.embedded.bridge.NodeSpec;
+import io.tidelog.embedded.bridge.TopicSpec;
+import java.io.IOException;
+import java.io.UncheckedIOException;
+import java.nio.file.Path;
+import java.time.Duration;
+import java.time.Instant;
+import java.util.ArrayList;
+import java.util.HashMap;
+import java.util.LinkedHashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.Objects;
+
+/**
+ * A Kafka-compatible broker inside this JVM, for tests. It works beside any version of
+ * kafka-clients, because it runs in a class loader of its own.
+ *
+ * <pre>{@code
+ * try (EmbeddedTidelog broker = EmbeddedTidelog.builder().topic("orders", 3).start()) {
+ *   properties.put("bootstrap.servers", broker.bootstrapServers());
+ *   …
+ * }
+ * }</pre>
+ *
+ * <p>Thread-safe. An invalid argument throws {@link IllegalArgumentException}, and a call that needs
+ * a running broker throws {@link IllegalStateException} if it is stopped.
+ */
+public final class EmbeddedTidelog implements AutoCloseable {
+  private static final Duration MAX_ADVANCE = Duration.ofDays(36_500);
+
+  private final Node node;
+  private final Scratch scratch;
+  private final Path dataDirectory;
+  private final ListenerSecurity security;
+  private final Faults faults;
+
+  private EmbeddedTidelog(Node node, Scratch scratch, Path directory, ListenerSecurity security) {
+    this.node = node;
+    this.scratch = scratch;
+    this.dataDirectory = directory;
+    this.security = security;
+    this.faults = new Faults(node);
+  }
+
+  /**
+   * Starts a broker on a free loopback port, with a temporary directory that {@link #close}
+   * deletes. It is ready for clients when this returns.
+   */
+  public static EmbeddedTidelog start() {
+    return builder().start();
+  }
+
+  /** A builder with the defaults of {@link #start}. */
+  public static Builder builder() {
+    return new Builder();
+  }
+
+  /** The value for a client's {@code bootstrap.servers}. A restart does not change it. */
+  public String bootstrapServers() {
+    return node.address();
+  }
+
+  /** The port that the broker listens on. */
+  public int port() {
+    String address = node.address();
+    return Integer.parseInt(address.substring(address.lastIndexOf(':') + 1));
+  }
+
+  /** The cluster's id. */
+  public String clusterId() {
+    return node.clusterId();
+  }
+
+  /** The directory that holds the logs. */
+  public Path dataDirectory() {
+    return dataDirectory;
+  }
+
+  /**
+   * What a client needs to connect, in a new map that the caller may change: {@code
+   * bootstrap.servers}, the trust store with TLS, and the login of the first user if there is one.
+   * All values are strings.
+   */
+  public Map<String, Object> clientProperties() {
+    return security.clientProperties(bootstrapServers());
+  }
+
+  /** Like {@link #clientProperties()}, with the login of this user of the builder. */
+  public Map<String, Object> clientProperties(String user) {
+    return security.clientProperties(bootstrapServers(), user);
+  }
+
+  /** Creates a topic, unless it exists with this number of partitions. */
+  public void createTopic(String name, int partitions) {
+    createTopic(name, partitions, Map.of());
+  }
+
+  /** Creates a topic with these configs, unless it exists with this number of partitions. */
+  public void createTopic(String name, int partitions, Map<String, String> configs) {
+    node.createTopic(new TopicSpec(name, partitions, configs));
+  }
+
+  /** The time on the broker's clock: the system's time plus all advances. */
+  public Instant now() {
+    return Instant.ofEpochMilli(node.nowMs());
+  }
+
+  /**
+   * Moves the broker's clock forward. When this returns, the retention, compaction, session
+   * timeouts and transaction timeouts that are due at the new time have happened. The clocks of
+   * clients do not move.
+   *
+   * @param duration from zero to 100 years
+   */
+  public void advanceClock(Duration duration) {
+    if (duration.isNegative() || duration.compareTo(MAX_ADVANCE) > 0) {
+      throw new IllegalArgumentException(
+          "Cannot advance the clock by " + duration + ": expected zero to 100 years.");
+    }
+    node.advanceClock(duration.toMillis());
+  }
+
+  /** Injects errors, delays, lost responses, lost connections and a full disk. */
+  public Faults faults() {
+    return faults;
+  }
+
+  /** Whether the broker serves clients now. */
+  public boolean isRunning() {
+    return node.isRunning();
+  }
+
+  /** Shuts down cleanly and keeps the data for {@link #restart}. No effect if it is stopped. */
+  public void stop() {
+    node.stop();
+  }
+
+  /**
+   * Stops as {@code kill -9} would: no further response is sent and no further byte is written. The
+   * next {@link #restart} recovers the logs. No effect if the broker is stopped.
+   */
+  public void crash() {
+    node.crash();
+  }
+
+  /**
+   * Starts again on the same directory and port, after a clean shutdown if the broker is running.
+   * The clock and the pending faults carry over.
+   */
+  public void restart() {
+    node.restart();
+  }
+
+  /** Shuts down and deletes the temporary directory. A second call has no effect. */
+  @Override
+  public void close() {
+    try {
+      node.close();
+    } finally {
+      scratch.delete();
+    }
+  }
+
+  @Override
+  public String toString() {
+    return "EmbeddedTidelog at " + bootstrapServers();
+  }
+
+  /** Collects the options of a broker. One builder can start several. Not thread-safe. */
+  public static final class Builder {
+    private final Map<String, String> settings = new HashMap<>();
+    private final List<TopicSpec> topics = new ArrayList<>();
+    private final Map<String, String> passwords = new LinkedHashMap<>();
+    private final List<String> superUsers = new ArrayList<>();
+    private final List<AclSpec> acls = new ArrayList<>();
+    private ListenerSecurity.KeySource keys;
+    private Path dataDirectory;
+    private int port;
+
+    private Builder() {}
+
+    /** Listens on this loopback port. The default, 0, takes a free one. */
+    public Builder port(int port) {
+      if (port < 0 || port > 65_535) {
+        throw new IllegalArgumentException("Invalid port " + port + ": expected 0 to 65535.");
+      }
+      this.port = port;
+      return this;
+    }
+
+    /** Keeps the logs in this directory, which is created if necessary and never deleted. */
+    public Builder dataDirectory(Path directory) {
+      if (directory.toAbsolutePath().toString().contains(",")) {
+        throw new IllegalArgumentException(
+            "Invalid data directory " + directory + ": log.dirs cannot hold a path with a comma.");
+      }
+      this.dataDirectory = directory.toAbsolutePath();
+      return this;
+    }
+
+    /**
+     * Sets a broker setting, under its name in Kafka's {@code server.properties}. It wins over the
+     * defaults for tests. Use {@link #port} and {@link #dataDirectory} for those two.
+     */
+    public Builder setting(String name, String value) {
+      Objects.requireNonNull(value, name);
+      switch (name.trim()) {
+        case "log.dir", "log.dirs" ->
+            throw new IllegalArgumentException("Use dataDirectory() instead of " + name + ".");
+        case "listeners" ->
+            throw new IllegalArgumentException(
+                "Use port(), tls() and user() instead of listeners: an embedded broker has one"
+                    + " listener, on 127.0.0.1.");
+        default -> settings.put(name.trim(), value);
+      }
+      return this;
+    }
+
+    /** Calls {@link #setting} for each entry. */
+    public Builder settings(Map<String, String> values) {
+      values.forEach(this::setting);
+      return this;
+    }
+
+    /** Creates a topic with one partition before the first client can connect. */
+    public Builder topic(String name) {
+      return topic(name, 1);
+    }
+
+    /** Creates a topic before the first client can connect. */
+    public Builder topic(String name, int partitions) {
+      return topic(name, partitions, Map.of());
+    }
+
+    /** Creates a topic with these configs before the first client can connect. */
+    public Builder topic(String name, int partitions, Map<String, String> configs) {
+      topics.add(new TopicSpec(name, partitions, configs));
+      return this;
+    }
+
+    /** Requires TLS, with a self-signed certificate that the JDK's keytool generates. */
+    public Builder tls() {
+      keys = ListenerSecurity.KeySource.SELF_SIGNED;
+      return this;
+    }
+
+    /** Requires TLS, with the key in this PKCS12 or JKS file. It must be valid for 127.0.0.1. */
+    public Builder tls(Path keyStore, String password) {
+      keys = new ListenerSecurity.KeySource(keyStore.toAbsolutePath(), password.toCharArray());
+      return this;
+    }
+
+    /** Requires a login, and adds a user for SCRAM-SHA-256, SCRAM-SHA-512 and PLAIN. */
+    public Builder user(String name, String password) {
+      ListenerSecurity.checkLogin(name, password);
+      passwords.put(name, password);
+      return this;
+    }
+
+    /** Like {@link #user}, for a user whom no ACL restricts. Other users then need ACLs. */
+    public Builder superUser(String name, String password) {
+      user(name, password);
+      superUsers.add(name);
+      return this;
+    }
+
+    /**
+     * Adds an ACL, for example {@code allow("alice", "Read", "Topic", "orders")}. With any ACL, the
+     * broker denies all that no ACL allows.
+     *
+     * @param user a user's name, or {@code *}
+     * @param operation as in Kafka: Read, Write, Create, Describe, All and so on
+     * @param resourceType as in Kafka: Topic, Group, TransactionalId, Cluster and so on
+     * @param resource a name, a prefix followed by {@code *}, or {@code *}
+     */
+    public Builder allow(String user, String operation, String resourceType, String resource) {
+      acls.add(new AclSpec(true, user, operation, resourceType, resource));
+      return this;
+    }
+
+    /** Like {@link #allow}, for an ACL that denies. It wins over those that allow. */
+    public Builder deny(String user, String operation, String resourceType, String resource) {
+      acls.add(new AclSpec(false, user, operation, resourceType, resource));
+      return this;
+    }
+
+    /**
+     * Starts the broker. It is ready for clients when this returns.
+     *
+     * @throws IllegalArgumentException if a setting, topic or ACL is invalid
+     * @throws UncheckedIOException if the port is taken or the directory cannot be used
+     */
+    public EmbeddedTidelog start() {
+      Scratch scratch = new Scratch();
+      boolean isStarted = false;
+      try {
+        Path directory = dataDirectory == null ? scratch.directory().resolve("data") : dataDirectory;
+        ListenerSecurity security = ListenerSecurity.prepare(keys, passwords, scratch);
+        Map<String, String> all = security.brokerSettings(superUsers, !acls.isEmpty());
+        all.putAll(settings);
+        NodeSpec spec =
+            new NodeSpec(
+                directory,
+                dataDirectory == null,
+                security.protocol(),
+                port,
+                all,
+                List.copyOf(topics),
+                Map.copyOf(passwords),
+                List.copyOf(acls));
+        EmbeddedTidelog broker =
+            new EmbeddedTidelog(IsolatedLoader.start(spec), scratch, directory, security);
+        isStarted = true;
+        return broker;
+      } catch (IOException e) {
+        throw new UncheckedIOException("Cannot start the embedded broker: " + e, e);
+      } finally {
+        if (!isStarted) {
+          scratch.delete();
+        }
+      }
+    }
+  }
+}

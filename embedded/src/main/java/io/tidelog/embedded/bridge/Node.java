@@ -1,0 +1,47 @@
+package io.tidelog.embedded.bridge;
+
+/**
+ * A broker in the isolated class loader, across its restarts. The methods match those of {@code
+ * EmbeddedTidelog} and {@code Faults}, and throw only the JDK's exceptions. Internal: not part of
+ * the released API.
+ */
+public interface Node {
+  /** The listener's host and port. */
+  String address();
+
+  String clusterId();
+
+  void createTopic(TopicSpec topic);
+
+  long nowMs();
+
+  void advanceClock(long durationMs);
+
+  /**
+   * @param error a name or a numeric code
+   */
+  void failNext(String api, int count, String error);
+
+  void delayNext(String api, int count, long delayMs);
+
+  void dropNext(String api, int count);
+
+  long pendingFaults();
+
+  void clearFaults();
+
+  void closeConnections();
+
+  void setDiskFull(boolean isFull);
+
+  boolean isRunning();
+
+  void stop();
+
+  void crash();
+
+  void restart();
+
+  /** Stops for good. */
+  void close();
+}

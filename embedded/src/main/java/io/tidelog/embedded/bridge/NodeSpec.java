@@ -1,0 +1,30 @@
+package io.tidelog.embedded.bridge;
+
+import java.nio.file.Path;
+import java.util.List;
+import java.util.Map;
+
+/**
+ * What to start. Internal: not part of the released API.
+ *
+ * @param isTemporary whether the directory is deleted on close, so that it needs no fsync
+ * @param protocol the security protocol of the listener, which is also its name
+ * @param port 0 for a free one
+ * @param settings broker settings, which win over the defaults for tests
+ * @param passwords by user, to be stored as SCRAM credentials
+ */
+public record NodeSpec(
+    Path directory,
+    boolean isTemporary,
+    String protocol,
+    int port,
+    Map<String, String> settings,
+    List<TopicSpec> topics,
+    Map<String, String> passwords,
+    List<AclSpec> acls) {
+  /** Leaves out the settings and passwords, which hold secrets. */
+  @Override
+  public String toString() {
+    return protocol + " broker in " + directory;
+  }
+}

@@ -1,0 +1,250 @@
+package io.tidelog.embedded.isolated;
+
+import io.tidelog.broker.Broker;
+import io.tidelog.broker.BrokerHooks;
+import io.tidelog.broker.BrokerSettings;
+import io.tidelog.disk.NioDisk;
+import io.tidelog.embedded.bridge.Node;
+import io.tidelog.embedded.bridge.NodeSpec;
+import io.tidelog.embedded.bridge.TopicSpec;
+import io.tidelog.net.Server;
+import io.tidelog.protocol.Dispatcher;
+import io.tidelog.store.Surroundings;
+import java.io.IOException;
+import java.io.UncheckedIOException;
+import java.util.HashMap;
+import java.util.Map;
+import java.util.SplittableRandom;
+
+/**
+ * An embedded broker across its restarts: the clock, the disk and the faults outlive each run.
+ * Internal: not part of the released API.
+ */
+public final class IsolatedNode implements Node {
+  private static final String HOST = "127.0.0.1";
+
+  /** Fewer threads and files than a server needs, and no wait for more members of a new group. */
+  private static final Map<String, String> TEST_DEFAULTS =
+      Map.of(
+          "group.initial.rebalance.delay.ms", "0",
+          "group.streams.initial.rebalance.delay.ms", "0",
+          "group.coordinator.threads", "1",
+          "num.network.threads", "1",
+          "offsets.topic.num.partitions", "1",
+          "transaction.state.log.num.partitions", "1");
+
+  private final NodeSpec spec;
+  private final BrokerContext context = new BrokerContext();
+  private final MovableClock clock = new MovableClock();
+  private final RequestFaults faults = new RequestFaults();
+  private final FaultyDisk disk;
+  private volatile int port;
+  private volatile String clusterId;
+
+  /** Null while the broker is stopped. */
+  private volatile Run run;
+
+  private boolean isClosed;
+
+  /** One run of the broker, from startup to shutdown. */
+  private final class Run implements BrokerHooks {
+    final ClockScheduler scheduler = ClockScheduler.start(clock);
+    Components components;
+    Server server;
+    Broker broker;
+
+    @Override
+    public Dispatcher beforeListening(Components opened, Dispatcher dispatcher) {
+      components = opened;
+      if (clusterId == null) {
+        new Provisioning(opened.node()).apply(spec);
+      }
+      return faults.around(dispatcher);
+    }
+
+    @Override
+    public void listening(Server listener) {
+      server = listener;
+    }
+  }
+
+  private IsolatedNode(NodeSpec spec) {
+    this.spec = spec;
+    this.port = spec.port();
+    this.disk = new FaultyDisk(new NioDisk(), !spec.isTemporary());
+  }
+
+  /** Starts a broker. The user's class loader calls this by reflection. */
+  public static Node start(NodeSpec spec) {
+    IsolatedNode node = new IsolatedNode(spec);
+    node.restart();
+    return node;
+  }
+
+  @Override
+  public synchronized void restart() {
+    if (isClosed) {
+      throw new IllegalStateException("The embedded broker is closed. Use stop() to restart it.");
+    }
+    stop();
+    context.run(this::startRun);
+  }
+
+  private void startRun() {
+    LogBridge.readLevel();
+    Preloading.start();
+    if (spec.protocol().startsWith("SASL")) {
+      SaslIsolation.install();
+    }
+    BrokerSettings settings = settings();
+    Run next = new Run();
+    Surroundings around =
+        new Surroundings(
+            disk, clock, new SplittableRandom(), next.scheduler, BrokerHooks.loggedEvents());
+    try {
+      next.broker = Broker.start(settings, around, next);
+    } catch (IOException e) {
+      throw new UncheckedIOException(e.getMessage(), e);
+    }
+    port = next.broker.port();
+    clusterId = next.broker.clusterId();
+    run = next;
+  }
+
+  private BrokerSettings settings() {
+    Map<String, String> values = new HashMap<>(TEST_DEFAULTS);
+    values.putAll(spec.settings());
+    values.put("log.dirs", spec.directory().toString());
+    values.put("listeners", spec.protocol() + "://" + address());
+    return BrokerSettings.of(values);
+  }
+
+  private Run running() {
+    Run now = run;
+    if (now == null) {
+      throw new IllegalStateException(
+          isClosed
+              ? "The embedded broker is closed."
+              : "The embedded broker is stopped. Call restart() first.");
+    }
+    return now;
+  }
+
+  @Override
+  public String address() {
+    return HOST + ":" + port;
+  }
+
+  @Override
+  public String clusterId() {
+    return clusterId;
+  }
+
+  @Override
+  public boolean isRunning() {
+    return run != null;
+  }
+
+  @Override
+  public synchronized void createTopic(TopicSpec topic) {
+    context.run(() -> new Provisioning(running().components.node()).createTopic(topic));
+  }
+
+  @Override
+  public long nowMs() {
+    return clock.millis();
+  }
+
+  @Override
+  public synchronized void advanceClock(long durationMs) {
+    Run now = running();
+    context.run(() -> new ClockAdvance(clock, now.scheduler, disk, now.components).by(durationMs));
+  }
+
+  @Override
+  public void failNext(String api, int count, String error) {
+    faults.fail(api, count, error);
+  }
+
+  @Override
+  public void delayNext(String api, int count, long delayMs) {
+    faults.delay(api, count, delayMs);
+  }
+
+  @Override
+  public void dropNext(String api, int count) {
+    faults.drop(api, count);
+  }
+
+  @Override
+  public long pendingFaults() {
+    return faults.pending();
+  }
+
+  @Override
+  public void clearFaults() {
+    faults.clear();
+  }
+
+  @Override
+  public synchronized void closeConnections() {
+    Waiting.result("closing connections", running().server.closeConnections());
+  }
+
+  @Override
+  public synchronized void setDiskFull(boolean isFull) {
+    boolean isFreed = disk.isFull() && !isFull;
+    disk.setFull(isFull);
+    if (isFreed && run != null) {
+      // One of these tasks checks the free space, and lets produce continue.
+      run.scheduler.runPeriodicTasks();
+      Waiting.until("its background tasks", run.scheduler::isIdle);
+    }
+  }
+
+  @Override
+  public synchronized void stop() {
+    Run stopping = run;
+    run = null;
+    if (stopping != null) {
+      context.run(() -> shutDown(stopping));
+    }
+  }
+
+  private void shutDown(Run stopping) {
+    try {
+      stopping.broker.close();
+    } catch (IOException e) {
+      // After an injected fault, a shutdown cannot write. The next startup recovers the logs.
+      if (!disk.isFull() && !disk.isCrashed()) {
+        throw new UncheckedIOException("The embedded broker failed to shut down: " + e, e);
+      }
+    }
+  }
+
+  @Override
+  public synchronized void crash() {
+    if (run == null) {
+      return;
+    }
+    try {
+      // Clients first, so that none of them sees an error that a dead process could not send.
+      faults.setCrashed(true);
+      context.setMuted(true);
+      closeConnections();
+      disk.setCrashed(true);
+      stop();
+    } finally {
+      disk.setCrashed(false);
+      context.setMuted(false);
+      faults.setCrashed(false);
+    }
+  }
+
+  @Override
+  public synchronized void close() {
+    isClosed = true;
+    disk.setFull(false);
+    stop();
+  }
+}

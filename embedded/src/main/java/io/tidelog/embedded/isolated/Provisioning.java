@@ -1,0 +1,74 @@
+package io.tidelog.embedded.isolated;
+
+import io.tidelog.controller.Controller;
+import io.tidelog.controller.NewTopic;
+import io.tidelog.controller.Outcome;
+import io.tidelog.embedded.bridge.NodeSpec;
+import io.tidelog.embedded.bridge.TopicSpec;
+import io.tidelog.replica.CombinedNode;
+import io.tidelog.replica.Topic;
+import java.security.GeneralSecurityException;
+import java.util.List;
+import java.util.Optional;
+import org.apache.kafka.common.errors.TopicExistsException;
+import org.apache.kafka.common.message.AlterUserScramCredentialsRequestData;
+import org.apache.kafka.common.message.AlterUserScramCredentialsRequestData.ScramCredentialUpsertion;
+import org.apache.kafka.common.security.scram.internals.ScramFormatter;
+import org.apache.kafka.common.security.scram.internals.ScramMechanism;
+
+/** Creates the builder's topics, users and ACLs through the controller, without a client. */
+record Provisioning(CombinedNode node) {
+  void apply(NodeSpec spec) {
+    for (TopicSpec topic : spec.topics()) {
+      createTopic(topic);
+    }
+    for (String user : spec.passwords().keySet()) {
+      for (ScramMechanism mechanism : ScramMechanism.values()) {
+        storeCredential(user, spec.passwords().get(user), mechanism);
+      }
+    }
+  }
+
+  void createTopic(TopicSpec spec) {
+    NewTopic topic =
+        NewTopic.named(spec.name()).withPartitions(spec.partitions()).withConfigs(spec.configs());
+    String what = "creating topic " + spec.name();
+    Outcome<?> outcome =
+        Waiting.result(what, node.controller().createTopics(List.of(topic), Controller.Mode.APPLY))
+            .get(0);
+    Optional<Topic> existing = node.cache().find(spec.name());
+    if (!(outcome.error() instanceof TopicExistsException) || existing.isEmpty()) {
+      require(outcome, "create topic " + spec.name());
+    } else if (existing.get().partitionCount() != spec.partitions()) {
+      throw new IllegalArgumentException(
+          "Cannot create topic %s with %d partitions: it exists with %d."
+              .formatted(spec.name(), spec.partitions(), existing.get().partitionCount()));
+    }
+  }
+
+  private void storeCredential(String user, String password, ScramMechanism mechanism) {
+    ScramCredentialUpsertion upsertion =
+        new ScramCredentialUpsertion()
+            .setName(user)
+            .setMechanism(mechanism.type())
+            .setIterations(mechanism.minIterations());
+    try {
+      ScramFormatter formatter = new ScramFormatter(mechanism);
+      upsertion.setSalt(formatter.secureRandomBytes());
+      upsertion.setSaltedPassword(
+          formatter.saltedPassword(password, upsertion.salt(), upsertion.iterations()));
+    } catch (GeneralSecurityException e) {
+      throw new IllegalStateException("This JVM cannot compute " + mechanism.mechanismName(), e);
+    }
+    var request = new AlterUserScramCredentialsRequestData().setUpsertions(List.of(upsertion));
+    require(
+        Waiting.result("adding a user", node.controller().alterCredentials(request)).get(user),
+        "add user " + user);
+  }
+
+  private static void require(Outcome<?> outcome, String action) {
+    if (outcome.isRejected()) {
+      throw new IllegalArgumentException("Cannot " + action + ": " + outcome.error().getMessage());
+    }
+  }
+}

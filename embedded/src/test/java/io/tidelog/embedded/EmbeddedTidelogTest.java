@@ -1,0 +1,174 @@
+package io.tidelog.embedded;
+
+import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatIllegalArgumentException;
+import static org.assertj.core.api.Assertions.assertThatIllegalStateException;
+import static org.assertj.core.api.Assertions.assertThatThrownBy;
+
+import io.tidelog.testkit.Ports;
+import java.io.UncheckedIOException;
+import java.lang.management.ManagementFactory;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.nio.file.attribute.PosixFilePermissions;
+import java.time.Duration;
+import java.util.List;
+import java.util.Map;
+import java.util.concurrent.CopyOnWriteArrayList;
+import java.util.logging.Handler;
+import java.util.logging.LogRecord;
+import java.util.logging.Logger;
+import org.apache.kafka.clients.admin.Admin;
+import org.apache.kafka.clients.producer.ProducerRecord;
+import org.apache.kafka.common.config.ConfigResource;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.io.TempDir;
+
+class EmbeddedTidelogTest {
+  @Test
+  void the_builders_topics_exist_with_their_partitions_and_configs() throws Exception {
+    ClassLoader before = Thread.currentThread().getContextClassLoader();
+    var orders = new ConfigResource(ConfigResource.Type.TOPIC, "orders");
+    var node = new ConfigResource(ConfigResource.Type.BROKER, "1");
+    try (var broker =
+            EmbeddedTidelog.builder()
+                .setting("node.id", "1")
+                .topic("orders", 3, Map.of("retention.ms", "1234"))
+                .start();
+        Admin admin = Clients.admin(broker)) {
+      broker.createTopic("later", 2);
+      broker.createTopic("later", 2);
+
+      var topics = admin.describeTopics(List.of("orders", "later")).allTopicNames().get();
+      assertThat(topics.get("orders").partitions()).hasSize(3);
+      assertThat(topics.get("later").partitions()).hasSize(2);
+      // Describing a broker loads classes by name, through the context class loader.
+      var configs = admin.describeConfigs(List.of(orders, node)).all().get();
+      assertThat(configs.get(orders).get("retention.ms").value()).isEqualTo("1234");
+      assertThat(configs.get(node).get("group.initial.rebalance.delay.ms").value()).isEqualTo("0");
+      assertThat(admin.describeCluster().clusterId().get()).isEqualTo(broker.clusterId());
+      assertThatIllegalArgumentException()
+          .isThrownBy(() -> broker.createTopic("later", 5))
+          .withMessage("Cannot create topic later with 5 partitions: it exists with 2.");
+    }
+    assertThat(Thread.currentThread().getContextClassLoader()).isSameAs(before);
+  }
+
+  @Test
+  void the_temporary_directory_is_private_and_close_deletes_it() throws Exception {
+    EmbeddedTidelog broker = EmbeddedTidelog.start();
+    Path scratch = broker.dataDirectory().getParent();
+    assertThat(PosixFilePermissions.toString(Files.getPosixFilePermissions(scratch)))
+        .isEqualTo("rwx------");
+
+    broker.close();
+    broker.close();
+
+    assertThat(scratch).doesNotExist();
+    assertThatIllegalStateException().isThrownBy(broker::restart).withMessageContaining("closed");
+  }
+
+  @Test
+  void a_given_directory_and_port_serve_the_same_records_again(@TempDir Path directory)
+      throws Exception {
+    int port = Ports.free();
+    var builder = EmbeddedTidelog.builder().dataDirectory(directory).port(port).topic("kept");
+    try (var broker = builder.start()) {
+      assertThat(broker.bootstrapServers()).isEqualTo("127.0.0.1:" + port);
+      Clients.write(broker, "kept", "a");
+    }
+    try (var broker = builder.start()) {
+      assertThat(Clients.read(broker, "kept")).containsExactly("a");
+    }
+  }
+
+  @Test
+  void a_producer_continues_across_a_restart_and_a_crash() throws Exception {
+    try (var broker = EmbeddedTidelog.builder().topic("t").start();
+        var producer = Clients.producer(broker)) {
+      Path cleanShutdown = broker.dataDirectory().resolve(".kafka_cleanshutdown");
+      String address = broker.bootstrapServers();
+      producer.send(new ProducerRecord<>("t", "a")).get();
+
+      broker.stop();
+      assertThat(cleanShutdown).exists();
+      assertThatIllegalStateException()
+          .isThrownBy(() -> broker.advanceClock(Duration.ZERO))
+          .withMessageContaining("restart()");
+      broker.restart();
+      producer.send(new ProducerRecord<>("t", "b")).get();
+
+      broker.crash();
+      assertThat(broker.isRunning()).isFalse();
+      assertThat(cleanShutdown).doesNotExist();
+      broker.restart();
+
+      assertThat(producer.send(new ProducerRecord<>("t", "c")).get().offset()).isEqualTo(2);
+      assertThat(broker.bootstrapServers()).isEqualTo(address);
+      assertThat(Clients.read(broker, "t")).containsExactly("a", "b", "c");
+    }
+  }
+
+  @Test
+  void bad_options_are_rejected_with_their_cause(@TempDir Path directory) {
+    assertThatIllegalArgumentException()
+        .isThrownBy(EmbeddedTidelog.builder().setting("num.partitions", "many")::start)
+        .withMessageContainingAll("num.partitions", "many");
+    assertThatIllegalArgumentException()
+        .isThrownBy(() -> EmbeddedTidelog.builder().setting("listeners", "PLAINTEXT://:9092"))
+        .withMessageContaining("port()");
+    assertThatIllegalArgumentException()
+        .isThrownBy(EmbeddedTidelog.builder().dataDirectory(directory).topic("no spaces")::start)
+        .withMessageStartingWith("Cannot create topic no spaces: ");
+
+    // The failed startup has released the directory.
+    try (var first = EmbeddedTidelog.builder().dataDirectory(directory).start()) {
+      assertThatThrownBy(EmbeddedTidelog.builder().port(first.port())::start)
+          .isInstanceOf(UncheckedIOException.class)
+          .hasMessageContaining(Integer.toString(first.port()));
+      assertThatThrownBy(EmbeddedTidelog.builder().dataDirectory(directory)::start)
+          .isInstanceOf(UncheckedIOException.class)
+          .hasMessageContaining(directory.toString());
+    }
+  }
+
+  @Test
+  void warnings_reach_the_system_logger_but_the_noise_of_a_crash_does_not() throws Exception {
+    List<String> lines = new CopyOnWriteArrayList<>();
+    Handler collector =
+        new Handler() {
+          @Override
+          public void publish(LogRecord line) {
+            lines.add(line.getLevel() + " " + line.getMessage());
+          }
+
+          @Override
+          public void flush() {}
+
+          @Override
+          public void close() {}
+        };
+    Logger logger = Logger.getLogger("tidelog");
+    logger.addHandler(collector);
+    try (var broker = EmbeddedTidelog.builder().setting("no.such", "1").topic("t").start()) {
+      Clients.write(broker, "t", "a");
+      broker.crash();
+    } finally {
+      logger.removeHandler(collector);
+    }
+    assertThat(lines).singleElement().asString().startsWith("WARNING").contains("no.such");
+  }
+
+  @Test
+  void a_broker_with_both_coordinators_registers_no_mbean() throws Exception {
+    try (var broker = EmbeddedTidelog.builder().topic("t").start()) {
+      try (var producer = Clients.producer(broker, "transactional.id", "jmx");
+          Admin admin = Clients.admin(broker)) {
+        producer.initTransactions();
+        admin.listConsumerGroupOffsets("jmx").all().get();
+      }
+      assertThat(ManagementFactory.getPlatformMBeanServer().getDomains())
+          .noneMatch(domain -> domain.contains("kafka") || domain.contains("tidelog"));
+    }
+  }
+}

@@ -1,0 +1,2 @@
+/** The packaged tidelog-embedded in JVMs of their own, beside each release of kafka-clients. */
+package io.tidelog.it.embedded;
