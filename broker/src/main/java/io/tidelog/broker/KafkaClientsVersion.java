@@ -7,8 +7,8 @@ import java.util.Properties;
 import org.apache.kafka.common.config.ConfigException;
 
 /**
- * Checks the version of kafka-clients. The broker uses its internal classes, which change with every
- * minor release, so another version would fail later with a linkage error.
+ * Checks the version of kafka-clients. The broker uses its internal classes, which change with
+ * every minor release, so another version would fail later with a linkage error.
  */
 final class KafkaClientsVersion {
   static final String REQUIRED = "4.4.0";

@@ -17,8 +17,8 @@ import java.util.zip.ZipEntry;
 import java.util.zip.ZipFile;
 
 /**
- * The jars of the broker and its libraries, which this artifact carries. Each is copied to a private
- * directory, opened and deleted at once, so not even a killed JVM leaves them behind.
+ * The jars of the broker and its libraries, which this artifact carries. Each is copied to a
+ * private directory, opened and deleted at once, so not even a killed JVM leaves them behind.
  */
 final class BundledJars {
   private static final String ROOT = "META-INF/tidelog/";

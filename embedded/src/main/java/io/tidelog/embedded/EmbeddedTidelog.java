@@ -27,8 +27,8 @@ import java.util.Objects;
  * }
  * }</pre>
  *
- * <p>Thread-safe. An invalid argument throws {@link IllegalArgumentException}, and a call that needs
- * a running broker throws {@link IllegalStateException} if it is stopped.
+ * <p>Thread-safe. An invalid argument throws {@link IllegalArgumentException}, and a call that
+ * needs a running broker throws {@link IllegalStateException} if it is stopped.
  */
 public final class EmbeddedTidelog implements AutoCloseable {
   private static final Duration MAX_ADVANCE = Duration.ofDays(36_500);
@@ -299,7 +299,8 @@ public final class EmbeddedTidelog implements AutoCloseable {
       Scratch scratch = new Scratch();
       boolean isStarted = false;
       try {
-        Path directory = dataDirectory == null ? scratch.directory().resolve("data") : dataDirectory;
+        Path directory =
+            dataDirectory == null ? scratch.directory().resolve("data") : dataDirectory;
         ListenerSecurity security = ListenerSecurity.prepare(keys, passwords, scratch);
         Map<String, String> all = security.brokerSettings(superUsers, !acls.isEmpty());
         all.putAll(settings);

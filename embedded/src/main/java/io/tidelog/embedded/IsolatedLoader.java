@@ -19,7 +19,8 @@ final class IsolatedLoader extends ClassLoader {
   private static final String ISOLATED = "io.tidelog.embedded.isolated.";
 
   /** Under its real name, the user's SLF4J would find this service file too. */
-  private static final String SLF4J_SERVICE = "META-INF/services/org.slf4j.spi.SLF4JServiceProvider";
+  private static final String SLF4J_SERVICE =
+      "META-INF/services/org.slf4j.spi.SLF4JServiceProvider";
 
   private static final String OWN_SLF4J_SERVICE = "META-INF/tidelog/slf4j-provider";
 

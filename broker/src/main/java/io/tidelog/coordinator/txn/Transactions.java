@@ -115,8 +115,8 @@ public final class Transactions implements TransactionAdmission, TopicsListener,
   }
 
   /**
-   * Aborts timed-out transactions and expires unused ids now, instead of at the next periodic check.
-   * Completes when the decisions are committed or have failed; their markers follow.
+   * Aborts timed-out transactions and expires unused ids now, instead of at the next periodic
+   * check. Completes when the decisions are committed or have failed; their markers follow.
    */
   public CompletableFuture<?> expireNow() {
     return existing(running -> running.expireNow().thenApply(done -> Errors.NONE))

@@ -99,7 +99,9 @@ record ClockAdvance(
     Waiting.until(
         "the compaction of " + log.topicPartition(),
         () ->
-            outlook(log).filter(now -> now.progress() != CompactionOutlook.Progress.NONE).isEmpty());
+            outlook(log)
+                .filter(now -> now.progress() != CompactionOutlook.Progress.NONE)
+                .isEmpty());
   }
 
   private Optional<CompactionOutlook> outlook(PartitionLog log) {

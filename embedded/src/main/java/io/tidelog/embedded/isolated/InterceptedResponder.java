@@ -73,6 +73,11 @@ final class InterceptedResponder implements Responder {
   }
 
   @Override
+  public void mute(long millis) {
+    connection.mute(millis);
+  }
+
+  @Override
   public void whenAbandoned(Runnable action) {
     handlersAbandonAction = action;
     connection.whenAbandoned(this::abandoned);

@@ -42,6 +42,7 @@ final class SaslIsolation extends Provider {
   }
 
   /** Call it before the broker's Kafka first uses a login module. */
+  @SuppressWarnings("LockOnNonEnclosingClassLiteral")
   static synchronized void install() {
     if (isInstalled) {
       return;

@@ -23,7 +23,8 @@ public final class UserProgram {
       }
       consumeInGroup(broker, 5);
     }
-    for (String name : List.of("io.tidelog.broker.Broker", "org.apache.kafka.image.MetadataImage")) {
+    for (String name :
+        List.of("io.tidelog.broker.Broker", "org.apache.kafka.image.MetadataImage")) {
       String file = name.replace('.', '/') + ".class";
       System.out.println(name + " visible: " + (ClassLoader.getSystemResource(file) != null));
     }
