@@ -22,6 +22,7 @@
     <module>storage</module>
     <module>broker</module>
     <module>cli</module>
+    <module>embedded</module>
     <module>it</module>
   </modules>
 
@@ -64,6 +65,7 @@
       <dependency><groupId>io.tidelog</groupId><artifactId>tidelog-testkit</artifactId><version>${project.version}</version></dependency>
       <dependency><groupId>io.tidelog</groupId><artifactId>tidelog-broker</artifactId><version>${project.version}</version></dependency>
       <dependency><groupId>io.tidelog</groupId><artifactId>tidelog-cli</artifactId><version>${project.version}</version></dependency>
+      <dependency><groupId>io.tidelog</groupId><artifactId>tidelog-embedded</artifactId><version>${project.version}</version></dependency>
       <dependency><groupId>org.apache.kafka</groupId><artifactId>kafka-clients</artifactId><version>${kafka.version}</version></dependency>
       <dependency><groupId>org.apache.kafka</groupId><artifactId>kafka-storage</artifactId><version>${kafka.version}</version></dependency>
       <dependency><groupId>org.apache.kafka</groupId><artifactId>kafka-metadata</artifactId><version>${kafka.version}</version></dependency>

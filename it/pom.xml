@@ -21,6 +21,7 @@
   </properties>
   <dependencies>
     <dependency><groupId>io.tidelog</groupId><artifactId>tidelog-cli</artifactId><scope>test</scope></dependency>
+    <dependency><groupId>io.tidelog</groupId><artifactId>tidelog-embedded</artifactId><scope>test</scope></dependency>
     <dependency><groupId>io.tidelog</groupId><artifactId>tidelog-broker</artifactId><scope>test</scope></dependency>
     <dependency><groupId>io.tidelog</groupId><artifactId>tidelog-storage</artifactId><scope>test</scope></dependency>
     <dependency><groupId>io.tidelog</groupId><artifactId>tidelog-disk</artifactId><scope>test</scope></dependency>
@@ -65,6 +66,16 @@
             <artifactItem><groupId>org.xerial.snappy</groupId><artifactId>snappy-java</artifactId><version>1.1.8.1</version><outputDirectory>${clients}/java-2.8.2</outputDirectory></artifactItem>
             <artifactItem><groupId>com.github.luben</groupId><artifactId>zstd-jni</artifactId><version>1.4.9-1</version><outputDirectory>${clients}/java-2.8.2</outputDirectory></artifactItem>
             <artifactItem><groupId>org.slf4j</groupId><artifactId>slf4j-api</artifactId><version>1.7.30</version><outputDirectory>${clients}/java-2.8.2</outputDirectory></artifactItem>
+            <artifactItem><groupId>org.apache.kafka</groupId><artifactId>kafka-clients</artifactId><version>3.9.1</version><outputDirectory>${clients}/java-3.9.1</outputDirectory></artifactItem>
+            <artifactItem><groupId>org.lz4</groupId><artifactId>lz4-java</artifactId><version>1.8.0</version><outputDirectory>${clients}/java-3.9.1</outputDirectory></artifactItem>
+            <artifactItem><groupId>org.xerial.snappy</groupId><artifactId>snappy-java</artifactId><version>1.1.10.5</version><outputDirectory>${clients}/java-3.9.1</outputDirectory></artifactItem>
+            <artifactItem><groupId>com.github.luben</groupId><artifactId>zstd-jni</artifactId><version>1.5.6-4</version><outputDirectory>${clients}/java-3.9.1</outputDirectory></artifactItem>
+            <artifactItem><groupId>org.slf4j</groupId><artifactId>slf4j-api</artifactId><version>1.7.36</version><outputDirectory>${clients}/java-3.9.1</outputDirectory></artifactItem>
+            <artifactItem><groupId>org.apache.kafka</groupId><artifactId>kafka-clients</artifactId><version>4.1.2</version><outputDirectory>${clients}/java-4.1.2</outputDirectory></artifactItem>
+            <artifactItem><groupId>at.yawk.lz4</groupId><artifactId>lz4-java</artifactId><version>1.10.1</version><outputDirectory>${clients}/java-4.1.2</outputDirectory></artifactItem>
+            <artifactItem><groupId>org.xerial.snappy</groupId><artifactId>snappy-java</artifactId><version>1.1.10.7</version><outputDirectory>${clients}/java-4.1.2</outputDirectory></artifactItem>
+            <artifactItem><groupId>com.github.luben</groupId><artifactId>zstd-jni</artifactId><version>1.5.6-10</version><outputDirectory>${clients}/java-4.1.2</outputDirectory></artifactItem>
+            <artifactItem><groupId>org.slf4j</groupId><artifactId>slf4j-api</artifactId><version>1.7.36</version><outputDirectory>${clients}/java-4.1.2</outputDirectory></artifactItem>
             <artifactItem><groupId>org.apache.kafka</groupId><artifactId>kafka-clients</artifactId><version>${kafka.version}</version><outputDirectory>${clients}/java-${kafka.version}</outputDirectory></artifactItem>
             <artifactItem><groupId>at.yawk.lz4</groupId><artifactId>lz4-java</artifactId><version>${lz4.version}</version><outputDirectory>${clients}/java-${kafka.version}</outputDirectory></artifactItem>
             <artifactItem><groupId>org.xerial.snappy</groupId><artifactId>snappy-java</artifactId><version>${snappy.version}</version><outputDirectory>${clients}/java-${kafka.version}</outputDirectory></artifactItem>

@@ -50,6 +50,8 @@
             <root>${project.basedir}/../broker/src/test/java</root>
             <root>${project.basedir}/../cli/src/main/java</root>
             <root>${project.basedir}/../cli/src/test/java</root>
+            <root>${project.basedir}/../embedded/src/main/java</root>
+            <root>${project.basedir}/../embedded/src/test/java</root>
             <root>${project.basedir}/../it/src/test/java</root>
             <root>${project.basedir}/../bench/src/main/java</root>
             <root>${project.basedir}/../bench/src/test/java</root>

@@ -11,6 +11,7 @@ import io.tidelog.metadata.NodeIdentity;
 import io.tidelog.metadata.StartupValidator;
 import io.tidelog.net.NetEvents;
 import io.tidelog.net.Server;
+import io.tidelog.protocol.Dispatcher;
 import io.tidelog.replica.CombinedNode;
 import io.tidelog.replica.MetadataCache;
 import io.tidelog.store.LogStore;
@@ -81,6 +82,14 @@ public final class Broker implements AutoCloseable {
    */
   public static Broker start(BrokerSettings settings, Surroundings around)
       throws BrokerStartException {
+    return start(settings, around, BrokerHooks.NONE);
+  }
+
+  /**
+   * Starts a broker for a host that needs its components. Internal: not part of the released API.
+   */
+  public static Broker start(BrokerSettings settings, Surroundings around, BrokerHooks hooks)
+      throws BrokerStartException {
     for (String warning : settings.warnings()) {
       LOG.warn(warning);
     }
@@ -88,7 +97,7 @@ public final class Broker implements AutoCloseable {
     parts.add(around.scheduler());
     around.scheduler().execute(BrokerApis::preload);
     try {
-      return open(settings, around, parts);
+      return open(settings, around, hooks, parts);
     } catch (IOException e) {
       closeAfter(e, parts);
       throw BrokerStartException.because(e);
@@ -98,7 +107,8 @@ public final class Broker implements AutoCloseable {
     }
   }
 
-  private static Broker open(BrokerSettings settings, Surroundings around, Parts parts)
+  private static Broker open(
+      BrokerSettings settings, Surroundings around, BrokerHooks hooks, Parts parts)
       throws IOException {
     for (Listener listener : settings.listeners()) {
       Server.requireFree(settings.net(listener)); // Fail before recovery changes any file.
@@ -130,19 +140,24 @@ public final class Broker implements AutoCloseable {
                 settings.fetchSessionSlots(),
                 settings.fetchMaxBytes()));
     RemovedConfigs.warnings(node.cache().image().configs()).forEach(LOG::warn);
-    List<InetSocketAddress> addresses = listen(settings, apis, parts);
+    Dispatcher dispatcher =
+        hooks.beforeListening(
+            new BrokerHooks.Components(store, node, transactions, groups), apis.dispatcher());
+    List<InetSocketAddress> addresses = listen(settings, dispatcher, hooks, parts);
     transactions.resume();
     LOG.info("Node {} started with data directories {}", identity.nodeId(), store.directories());
     return new Broker(node, List.of(apis, transactions, groups), parts, addresses);
   }
 
   private static List<InetSocketAddress> listen(
-      BrokerSettings settings, BrokerApis apis, Parts parts) throws IOException {
+      BrokerSettings settings, Dispatcher dispatcher, BrokerHooks hooks, Parts parts)
+      throws IOException {
     List<InetSocketAddress> addresses = new ArrayList<>();
     for (Listener listener : settings.listeners()) {
       Server server =
-          Server.start(settings.net(listener), apis.dispatcher(), NetEvents.NONE, System::nanoTime);
+          Server.start(settings.net(listener), dispatcher, NetEvents.NONE, System::nanoTime);
       parts.add(server::close);
+      hooks.listening(server);
       addresses.add(server.address());
       InetSocketAddress advertised = settings.advertised().get(listener.name());
       LOG.info(

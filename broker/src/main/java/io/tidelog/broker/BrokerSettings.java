@@ -59,6 +59,7 @@ public final class BrokerSettings {
   }
 
   private BrokerSettings(Map<String, String> given, Map<String, String> origins) {
+    KafkaClientsVersion.require();
     this.origins = Map.copyOf(origins);
     Map<String, String> values = new TreeMap<>();
     for (Map.Entry<String, String> entry : given.entrySet()) {

@@ -168,6 +168,11 @@ final class Loop implements EventLoop, Runnable {
     starved.add(connection);
   }
 
+  /** Closes every connection, whatever it is doing. */
+  void closeConnections() {
+    List.copyOf(connections).forEach(Connection::close);
+  }
+
   /** Closes connections that hold memory with a frame that hardly goes on. */
   void closeStalled() {
     long now = nanoTime();

@@ -4,6 +4,7 @@ import io.tidelog.protocol.Peer;
 import java.io.IOException;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.RejectedExecutionException;
 import java.util.concurrent.atomic.AtomicInteger;
 import java.util.function.Consumer;
@@ -84,6 +85,14 @@ final class LoopGroup {
   /** Has every loop close the connections that hold memory with a frame that does not go on. */
   void closeStalled() {
     onEach(Loop::closeStalled);
+  }
+
+  /** Completes when every loop has closed its connections. */
+  CompletableFuture<Void> closeConnections() {
+    return CompletableFuture.allOf(
+        loops.stream()
+            .map(loop -> CompletableFuture.runAsync(loop::closeConnections, loop))
+            .toArray(CompletableFuture<?>[]::new));
   }
 
   /** Lets all loops drain and end, and waits for their threads. */

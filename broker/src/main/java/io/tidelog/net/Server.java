@@ -6,6 +6,7 @@ import java.net.InetSocketAddress;
 import java.net.StandardSocketOptions;
 import java.nio.channels.ServerSocketChannel;
 import java.nio.channels.SocketChannel;
+import java.util.concurrent.CompletableFuture;
 import java.util.function.LongSupplier;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
@@ -59,6 +60,11 @@ public final class Server implements AutoCloseable {
   /** Connections that are open now. */
   public int openConnections() {
     return group.openConnections();
+  }
+
+  /** Closes the open connections without sending their responses, and keeps listening. */
+  public CompletableFuture<Void> closeConnections() {
+    return group.closeConnections();
   }
 
   /** Bytes in receive buffers that are in use now. */

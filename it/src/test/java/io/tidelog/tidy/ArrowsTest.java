@@ -28,7 +28,7 @@ class ArrowsTest {
   /** The packages by level, the lowest first. A package may use those of lower levels. */
   private static final List<Set<String>> LEVELS =
       List.of(
-          Set.of("disk", "record", "cli.terminal", "testkit.fuzz"),
+          Set.of("disk", "record", "embedded.bridge", "cli.terminal", "testkit.fuzz"),
           Set.of("record.compress", "checkpoint"),
           Set.of("segment", "producer", "testkit"),
           Set.of("log"),
@@ -55,6 +55,7 @@ class ArrowsTest {
           Set.of("cli.topics", "cli.records", "cli.groups", "cli.configs"),
           Set.of("cli.transactions", "cli.cluster"),
           Set.of("cli.explain", "cli.repair"),
+          Set.of("embedded", "embedded.isolated"),
           Set.of("cli"));
 
   private static final String[] WITHOUT_KAFKA = {
@@ -72,6 +73,8 @@ class ArrowsTest {
     "io.tidelog.explain..",
     "io.tidelog.repair..",
     "io.tidelog.testkit..",
+    "io.tidelog.embedded",
+    "io.tidelog.embedded.bridge",
     "io.tidelog.cli",
     "io.tidelog.cli.dump..",
     "io.tidelog.cli.terminal..",
@@ -204,7 +207,10 @@ class ArrowsTest {
     noClasses()
         .that()
         .resideOutsideOfPackages(
-            "io.tidelog.disk..", "io.tidelog.cli..", "io.tidelog.testkit.fuzz..")
+            "io.tidelog.disk..",
+            "io.tidelog.cli..",
+            "io.tidelog.embedded",
+            "io.tidelog.testkit.fuzz..")
         .and()
         .doNotHaveFullyQualifiedName("io.tidelog.config.SettingsFile") // It is not data.
         .should()
@@ -232,6 +238,8 @@ class ArrowsTest {
         .doNotHaveFullyQualifiedName("io.tidelog.store.LogStore")
         .and()
         .doNotHaveFullyQualifiedName("io.tidelog.cli.Program")
+        .and()
+        .doNotHaveFullyQualifiedName("io.tidelog.embedded.isolated.MovableClock")
         .and()
         .doNotHaveFullyQualifiedName("io.tidelog.repair.Repair")
         .should()
