@@ -32,6 +32,10 @@ public final class BrokerStartException extends IOException {
     return new BrokerStartException(error, explain(error, cause), cause);
   }
 
+  static BrokerStartException because(InvalidSettingException cause) {
+    return new BrokerStartException(cause.error(), cause.getMessage(), cause);
+  }
+
   /** The kind of error. Unlike the message, it is stable between releases. */
   public StartupError error() {
     return error;

@@ -24,12 +24,16 @@ import java.util.function.Function;
 import java.util.random.RandomGenerator;
 import org.apache.kafka.common.DirectoryId;
 import org.apache.kafka.common.Uuid;
+import org.apache.kafka.common.acl.AclBinding;
+import org.apache.kafka.common.acl.AclBindingFilter;
 import org.apache.kafka.common.config.ConfigResource;
 import org.apache.kafka.common.errors.UnknownTopicIdException;
 import org.apache.kafka.common.message.AlterUserScramCredentialsRequestData;
 import org.apache.kafka.common.protocol.ApiMessage;
 import org.apache.kafka.image.MetadataImage;
 import org.apache.kafka.image.TopicImage;
+import org.apache.kafka.server.authorizer.AclCreateResult;
+import org.apache.kafka.server.authorizer.AclDeleteResult;
 import org.apache.kafka.server.common.ApiMessageAndVersion;
 
 /**
@@ -60,12 +64,13 @@ public final class Controller implements Closeable {
   private final CreatePartitions createPartitions;
   private final ConfigAlteration configAlteration;
   private final ProducerIds producerIds;
+  private final RandomGenerator random;
 
   /**
    * Creates a controller; call {@link #activate} before any change.
    *
    * @param image the result of replaying the log
-   * @param random generates topic ids; no other thread may use it
+   * @param random generates topic and ACL ids; no other thread may use it
    */
   public Controller(
       MetadataLog log,
@@ -84,6 +89,7 @@ public final class Controller implements Closeable {
     this.createPartitions = new CreatePartitions(placement);
     this.configAlteration = new ConfigAlteration(new ConfigRules(configs));
     this.producerIds = new ProducerIds(queue, nodeId);
+    this.random = random;
   }
 
   /**
@@ -243,6 +249,16 @@ public final class Controller implements Closeable {
   public CompletableFuture<Map<String, Outcome<ApiMessage>>> alterCredentials(
       AlterUserScramCredentialsRequestData request) {
     return queue.submit(image -> CredentialAlteration.decide(image, request));
+  }
+
+  /** Creates ACLs; returns a result for each. Fails if the request exceeds a limit. */
+  public CompletableFuture<List<AclCreateResult>> createAcls(List<AclBinding> acls) {
+    return queue.submit(image -> AclChanges.create(image, acls, random));
+  }
+
+  /** Deletes the ACLs that match; returns a result for each filter. */
+  public CompletableFuture<List<AclDeleteResult>> deleteAcls(List<AclBindingFilter> filters) {
+    return queue.submit(image -> AclChanges.delete(image, filters));
   }
 
   /**

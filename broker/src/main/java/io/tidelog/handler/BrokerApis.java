@@ -55,12 +55,19 @@ public final class BrokerApis implements Closeable {
     AdvertisedAddress address = new AdvertisedAddress(config.advertised());
     Executor background = around.scheduler()::execute;
     fetch =
-        new FetchApis(cache, address, config.fetchSessionSlots(), config.fetchMaxBytes(), around);
+        new FetchApis(
+            cache,
+            node.access(),
+            address,
+            config.fetchSessionSlots(),
+            config.fetchMaxBytes(),
+            around);
     dispatcher =
         new RequestDispatcher(
             facts,
+            node.access(),
             List.of(
-                ProduceApis.handlers(cache, transactions),
+                ProduceApis.handlers(cache, node.access(), transactions),
                 fetch.handlers(),
                 GroupApis.handlers(node, groups, transactions, config.groups(), address),
                 TransactionApis.handlers(node, transactions, groups),

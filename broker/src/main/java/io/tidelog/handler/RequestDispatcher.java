@@ -6,6 +6,10 @@ import io.tidelog.protocol.Request;
 import io.tidelog.protocol.RequestHandler;
 import io.tidelog.protocol.Responder;
 import io.tidelog.protocol.SupportedApis;
+import io.tidelog.security.acl.AccessControl;
+import io.tidelog.security.acl.AccessRule;
+import io.tidelog.security.acl.ApiRules;
+import io.tidelog.security.acl.RequestGate;
 import java.util.EnumMap;
 import java.util.List;
 import java.util.Map;
@@ -20,19 +24,28 @@ public final class RequestDispatcher implements Dispatcher {
   private final Map<ApiKeys, RequestHandler> handlers = new EnumMap<>(ApiKeys.class);
   private final SupportedApis supportedApis;
 
+  /** A dispatcher without an authorizer. */
+  public RequestDispatcher(BrokerFacts facts, List<Map<ApiKeys, RequestHandler>> families) {
+    this(facts, AccessControl.OPEN, families);
+  }
+
   /**
    * Supports ApiVersions and every stable version of the APIs that have a handler.
    *
    * @param families the handlers of each API family
-   * @throws IllegalArgumentException if an API has two handlers
+   * @throws IllegalArgumentException if an API has two handlers, or no rule in {@link ApiRules}
    */
-  public RequestDispatcher(BrokerFacts facts, List<Map<ApiKeys, RequestHandler>> families) {
+  public RequestDispatcher(
+      BrokerFacts facts, AccessControl access, List<Map<ApiKeys, RequestHandler>> families) {
     SupportedApis.Builder supported = SupportedApis.builder();
     for (Map<ApiKeys, RequestHandler> family : families) {
       for (ApiKeys api : family.keySet()) {
         supported.add(api);
+        AccessRule rule = ApiRules.of(api);
+        RequestHandler handler = family.get(api);
+        handlers.put(
+            api, access.isEnforced() ? RequestGate.before(handler, rule, access) : handler);
       }
-      handlers.putAll(family);
     }
     supportedApis = supported.build();
     handlers.put(ApiKeys.API_VERSIONS, new ApiVersionsHandler(supportedApis, facts));

@@ -1,42 +1,22 @@
 package io.tidelog.metadata;
 
-import java.util.ArrayList;
-import java.util.List;
-import java.util.Map;
+import io.tidelog.config.ServerSettings;
 import org.apache.kafka.image.MetadataImage;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
-/** Reports the metadata that the broker keeps for Kafka but does not enforce. */
+/** Warns of the metadata that the broker keeps but does not enforce with its settings. */
 final class UnenforcedMetadata {
   private static final Logger LOG = LoggerFactory.getLogger(UnenforcedMetadata.class);
 
   private UnenforcedMetadata() {}
 
-  static void log(MetadataImage image) {
+  static void log(MetadataImage image, ServerSettings settings) {
     int acls = image.acls().acls().size();
-    if (acls > 0) {
+    if (acls > 0 && settings.explicit().getOrDefault("authorizer.class.name", "").isBlank()) {
       LOG.warn(
-          "ACLs are not enforced: the metadata log holds {} ACL(s), but this broker has no authorizer. Every client that can connect can read, write and delete every topic. Restrict network access to the listeners, or serve this directory with Kafka.",
+          "ACLs are not enforced: the metadata log holds {} ACL(s), but this broker has no authorizer. Every client that can connect can read, write and delete every topic. Set authorizer.class.name=org.apache.kafka.metadata.authorizer.StandardAuthorizer to enforce them.",
           acls);
-    }
-    List<String> kinds = new ArrayList<>();
-    count(kinds, image.clientQuotas().entities().size(), "client quota(s)");
-    count(
-        kinds,
-        image.scram().mechanisms().values().stream().mapToInt(Map::size).sum(),
-        "SCRAM credential(s)");
-    count(kinds, image.delegationTokens().tokens().size(), "delegation token(s)");
-    if (!kinds.isEmpty()) {
-      LOG.info(
-          "The metadata log holds {}. This broker keeps them but does not use them.",
-          String.join(", ", kinds));
-    }
-  }
-
-  private static void count(List<String> kinds, int count, String kind) {
-    if (count > 0) {
-      kinds.add(count + " " + kind);
     }
   }
 }

@@ -4,6 +4,7 @@ import io.tidelog.config.ServerSettings;
 import io.tidelog.controller.Controller;
 import io.tidelog.metadata.MetadataLog;
 import io.tidelog.metadata.NodeIdentity;
+import io.tidelog.security.acl.AccessControl;
 import io.tidelog.store.LogStore;
 import io.tidelog.store.Surroundings;
 import java.io.Closeable;
@@ -21,22 +22,37 @@ public final class CombinedNode implements Closeable {
   private final Controller controller;
   private final AutoTopicCreator autoCreator;
   private final LogDirAssignments logDirs;
+  private final AccessControl access;
 
-  private CombinedNode(MetadataCache cache, Controller controller, LogDirAssignments logDirs) {
+  private CombinedNode(
+      MetadataCache cache, Controller controller, LogDirAssignments logDirs, AccessControl access) {
     this.cache = cache;
     this.controller = controller;
     this.autoCreator = new AutoTopicCreator(cache, controller);
     this.logDirs = logDirs;
+    this.access = access;
+  }
+
+  /** Opens a node without an authorizer. */
+  public static CombinedNode open(
+      LogStore store, NodeIdentity node, ServerSettings settings, Surroundings around)
+      throws IOException {
+    return open(store, node, settings, around, AccessControl.OPEN);
   }
 
   /**
    * Replays or creates the metadata log, opens the logs of its topics, and starts the controller.
    *
    * @param store an open store, which the caller closes after this node
+   * @param access its authorizer gets the stored ACLs and their changes
    * @throws IOException if the metadata log cannot be read or written, or a log cannot be created
    */
   public static CombinedNode open(
-      LogStore store, NodeIdentity node, ServerSettings settings, Surroundings around)
+      LogStore store,
+      NodeIdentity node,
+      ServerSettings settings,
+      Surroundings around,
+      AccessControl access)
       throws IOException {
     MetadataCache cache = new MetadataCache(node, settings);
     MetadataPublisher publisher = new MetadataPublisher(cache, store, around.disk());
@@ -50,13 +66,16 @@ public final class CombinedNode implements Closeable {
     LogDirAssignments logDirs = new LogDirAssignments(store, controller, node);
     boolean cleanShutdown = store.wasStoppedCleanly();
     try {
+      if (access.isEnforced()) {
+        AclFeed.connect(access.authorizer().orElseThrow(), cache, controller);
+      }
       // On a full disk the store defers this, and rejects appends until it has succeeded.
       store.space().payOrOwe(() -> controller.activate(cleanShutdown, logDirs::directoryIdOf));
-    } catch (IOException e) {
+    } catch (IOException | RuntimeException e) {
       controller.close();
       throw e;
     }
-    return new CombinedNode(cache, controller, logDirs);
+    return new CombinedNode(cache, controller, logDirs, access);
   }
 
   public MetadataCache cache() {
@@ -65,6 +84,10 @@ public final class CombinedNode implements Closeable {
 
   public Controller controller() {
     return controller;
+  }
+
+  public AccessControl access() {
+    return access;
   }
 
   public AutoTopicCreator autoCreator() {

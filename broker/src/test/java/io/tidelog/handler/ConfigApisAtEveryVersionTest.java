@@ -2,7 +2,7 @@ package io.tidelog.handler;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import io.tidelog.handler.common.AllOperations;
+import io.tidelog.security.acl.AllOperations;
 import java.util.List;
 import java.util.stream.Stream;
 import org.apache.kafka.common.config.ConfigResource;

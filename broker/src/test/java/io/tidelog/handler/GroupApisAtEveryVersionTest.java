@@ -3,8 +3,8 @@ package io.tidelog.handler;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.tuple;
 
-import io.tidelog.handler.common.AllOperations;
 import io.tidelog.replica.Topic;
+import io.tidelog.security.acl.AllOperations;
 import java.io.IOException;
 import java.nio.file.Path;
 import java.util.List;

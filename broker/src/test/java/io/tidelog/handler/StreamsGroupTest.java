@@ -2,7 +2,7 @@ package io.tidelog.handler;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import io.tidelog.handler.common.AllOperations;
+import io.tidelog.security.acl.AllOperations;
 import java.io.IOException;
 import java.nio.file.Path;
 import java.util.List;

@@ -83,7 +83,13 @@ final class KafkaProcess implements AutoCloseable {
 
   /** Starts Kafka on a data directory and waits until it answers. */
   static KafkaProcess start(Path data, Map<String, String> settings) throws Exception {
-    int port = Ports.free();
+    return start(data, settings, Ports.free());
+  }
+
+  /**
+   * The same with a given port for the PLAINTEXT listener, for settings that list the listeners.
+   */
+  static KafkaProcess start(Path data, Map<String, String> settings, int port) throws Exception {
     Path properties = data.resolveSibling("kafka.properties");
     KafkaNode node = node(data, port, Ports.free()).with(settings);
     Files.writeString(properties, node.properties());

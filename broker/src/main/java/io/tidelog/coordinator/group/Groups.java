@@ -91,7 +91,8 @@ public final class Groups implements TopicsListener, Closeable {
             OFFSETS_TOPIC,
             "tidelog-groups",
             (offsets, executor) ->
-                RunningGroups.start(offsets, topics, settings, admission, around, executor));
+                RunningGroups.start(
+                    offsets, topics, node.access(), settings, admission, around, executor));
   }
 
   /**

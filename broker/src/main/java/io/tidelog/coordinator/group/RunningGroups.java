@@ -11,6 +11,7 @@ import io.tidelog.coordinator.TransactionAdmission;
 import io.tidelog.replica.MetadataCache;
 import io.tidelog.replica.Partition;
 import io.tidelog.replica.Topic;
+import io.tidelog.security.acl.AccessControl;
 import io.tidelog.store.Surroundings;
 import java.util.Map;
 import java.util.Optional;
@@ -47,6 +48,7 @@ final class RunningGroups implements LazyCoordinator.Hosted {
 
   private RunningGroups(
       MetadataCache topics,
+      AccessControl access,
       GroupSettings settings,
       TransactionAdmission admission,
       Surroundings around,
@@ -69,7 +71,10 @@ final class RunningGroups implements LazyCoordinator.Hosted {
             .withGroupCoordinatorMetrics(new GroupCoordinatorMetrics(registry, metrics))
             .withGroupConfigManager(new GroupConfigManager(config, settings.shareConfig()))
             .withPersister(new NoOpStatePersister())
-            .withAuthorizerPlugin(Optional.empty())
+            .withAuthorizerPlugin(
+                access.isEnforced()
+                    ? Optional.of(access.authorizer().orElseThrow().plugin())
+                    : Optional.empty())
             .withPartitionMetadataClient(new NoShareGroups())
             .build();
     feed = new MetadataFeed(coordinator, executor);
@@ -79,11 +84,12 @@ final class RunningGroups implements LazyCoordinator.Hosted {
   static RunningGroups start(
       Topic offsets,
       MetadataCache topics,
+      AccessControl access,
       GroupSettings settings,
       TransactionAdmission admission,
       Surroundings around,
       Executor executor) {
-    RunningGroups groups = new RunningGroups(topics, settings, admission, around, executor);
+    RunningGroups groups = new RunningGroups(topics, access, settings, admission, around, executor);
     groups.coordinator.startup(offsets::partitionCount);
     return groups;
   }

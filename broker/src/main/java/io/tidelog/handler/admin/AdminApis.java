@@ -5,14 +5,18 @@ import io.tidelog.disk.Disk;
 import io.tidelog.handler.common.AdvertisedAddress;
 import io.tidelog.metadata.NodeIdentity;
 import io.tidelog.protocol.BrokerFacts;
+import io.tidelog.protocol.Request;
 import io.tidelog.protocol.RequestHandler;
+import io.tidelog.protocol.Responder;
 import io.tidelog.replica.CombinedNode;
 import io.tidelog.replica.MetadataCache;
+import io.tidelog.security.acl.AccessControl;
 import java.time.InstantSource;
 import java.util.EnumMap;
 import java.util.Map;
 import java.util.concurrent.Executor;
 import org.apache.kafka.common.protocol.ApiKeys;
+import org.apache.kafka.common.protocol.Errors;
 
 /** The entry point of this package. Internal: not part of the released API. */
 public final class AdminApis {
@@ -31,16 +35,18 @@ public final class AdminApis {
       Executor background) {
     MetadataCache cache = node.cache();
     Controller controller = node.controller();
+    AccessControl access = node.access();
     NodeIdentity identity = cache.node();
     RaftVoterHandlers voters = new RaftVoterHandlers(identity.clusterId());
     Map<ApiKeys, RequestHandler> handlers = new EnumMap<>(ApiKeys.class);
 
-    handlers.put(ApiKeys.METADATA, new MetadataHandler(cache, node.autoCreator(), address));
-    handlers.put(ApiKeys.DESCRIBE_TOPIC_PARTITIONS, new DescribeTopicPartitionsHandler(cache));
-    handlers.put(ApiKeys.CREATE_TOPICS, new CreateTopicsHandler(cache, controller));
-    handlers.put(ApiKeys.DELETE_TOPICS, new DeleteTopicsHandler(cache, controller));
-    handlers.put(ApiKeys.CREATE_PARTITIONS, new CreatePartitionsHandler(controller));
-    handlers.put(ApiKeys.DELETE_RECORDS, new DeleteRecordsHandler(cache, background));
+    handlers.put(ApiKeys.METADATA, new MetadataHandler(cache, node.autoCreator(), address, access));
+    handlers.put(
+        ApiKeys.DESCRIBE_TOPIC_PARTITIONS, new DescribeTopicPartitionsHandler(cache, access));
+    handlers.put(ApiKeys.CREATE_TOPICS, new CreateTopicsHandler(cache, controller, access));
+    handlers.put(ApiKeys.DELETE_TOPICS, new DeleteTopicsHandler(cache, controller, access));
+    handlers.put(ApiKeys.CREATE_PARTITIONS, new CreatePartitionsHandler(controller, access));
+    handlers.put(ApiKeys.DELETE_RECORDS, new DeleteRecordsHandler(cache, background, access));
 
     handlers.put(
         ApiKeys.DESCRIBE_LOG_DIRS,
@@ -49,7 +55,7 @@ public final class AdminApis {
         ApiKeys.ALTER_REPLICA_LOG_DIRS,
         new AlterReplicaLogDirsHandler(cache, node.logDirs(), background));
 
-    handlers.put(ApiKeys.DESCRIBE_CLUSTER, new DescribeClusterHandler(identity, address));
+    handlers.put(ApiKeys.DESCRIBE_CLUSTER, new DescribeClusterHandler(identity, address, access));
     handlers.put(ApiKeys.DESCRIBE_QUORUM, new DescribeQuorumHandler(cache, address, clock));
     handlers.put(ApiKeys.UPDATE_FEATURES, new UpdateFeaturesHandler(controller, facts));
     handlers.put(ApiKeys.ELECT_LEADERS, new ElectLeadersHandler(cache));
@@ -60,6 +66,19 @@ public final class AdminApis {
     handlers.put(ApiKeys.UNREGISTER_CONTROLLER, new UnregisterControllerHandler(identity.nodeId()));
     handlers.put(ApiKeys.ADD_RAFT_VOTER, voters.adding());
     handlers.put(ApiKeys.REMOVE_RAFT_VOTER, voters.removing());
+    RequestHandler acls =
+        access.isEnforced()
+            ? AclHandler.of(access, background)
+            : AdminApis::rejectWithoutAuthorizer;
+    handlers.put(ApiKeys.DESCRIBE_ACLS, acls);
+    handlers.put(ApiKeys.CREATE_ACLS, acls);
+    handlers.put(ApiKeys.DELETE_ACLS, acls);
     return handlers;
+  }
+
+  private static void rejectWithoutAuthorizer(Request request, Responder responder) {
+    responder.fail(
+        Errors.SECURITY_DISABLED.exception(
+            "No authorizer is configured on the broker. Set authorizer.class.name to use ACLs."));
   }
 }

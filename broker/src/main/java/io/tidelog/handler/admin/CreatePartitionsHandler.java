@@ -7,6 +7,8 @@ import io.tidelog.handler.common.Unique;
 import io.tidelog.protocol.Request;
 import io.tidelog.protocol.RequestHandler;
 import io.tidelog.protocol.Responder;
+import io.tidelog.security.acl.AccessControl;
+import io.tidelog.security.acl.Permission;
 import java.util.List;
 import java.util.Optional;
 import org.apache.kafka.common.message.CreatePartitionsRequestData;
@@ -24,9 +26,11 @@ import org.apache.kafka.common.requests.CreatePartitionsRequest;
  */
 final class CreatePartitionsHandler implements RequestHandler {
   private final Controller controller;
+  private final AccessControl access;
 
-  CreatePartitionsHandler(Controller controller) {
+  CreatePartitionsHandler(Controller controller, AccessControl access) {
     this.controller = controller;
+    this.access = access;
   }
 
   @Override
@@ -34,6 +38,11 @@ final class CreatePartitionsHandler implements RequestHandler {
     CreatePartitionsRequestData requested = request.body(CreatePartitionsRequest.class).data();
     Unique<String, CreatePartitionsTopic> unique =
         Unique.of(requested.topics(), CreatePartitionsTopic::name);
+    List<String> denied =
+        unique.parts().keySet().stream()
+            .filter(name -> !access.allows(request, Permission.ALTER_TOPIC, name))
+            .toList();
+    denied.forEach(unique.parts()::remove);
     List<MorePartitions> changes =
         unique.parts().values().stream().map(CreatePartitionsHandler::toChange).toList();
     ApiError duplicate = new ApiError(Errors.INVALID_REQUEST, "Duplicate topic name.");
@@ -45,6 +54,8 @@ final class CreatePartitionsHandler implements RequestHandler {
             body.results().add(result(changes.get(i).topic(), ApiErrors.of(outcomes.get(i))));
           }
           unique.duplicates().forEach(name -> body.results().add(result(name, duplicate)));
+          ApiError denial = new ApiError(Errors.TOPIC_AUTHORIZATION_FAILED, null);
+          denied.forEach(name -> body.results().add(result(name, denial)));
           return body;
         });
   }

@@ -10,9 +10,13 @@ import io.tidelog.protocol.Request;
 import io.tidelog.protocol.RequestHandler;
 import io.tidelog.protocol.Responder;
 import io.tidelog.replica.MetadataCache;
+import io.tidelog.security.acl.AccessControl;
+import io.tidelog.security.acl.Permission;
 import java.util.HashMap;
+import java.util.HashSet;
 import java.util.List;
 import java.util.Map;
+import java.util.Set;
 import org.apache.kafka.common.internals.Topic;
 import org.apache.kafka.common.message.CreateTopicsRequestData;
 import org.apache.kafka.common.message.CreateTopicsRequestData.CreatableTopic;
@@ -30,10 +34,12 @@ import org.apache.kafka.common.requests.CreateTopicsRequest;
 final class CreateTopicsHandler implements RequestHandler {
   private final MetadataCache cache;
   private final Controller controller;
+  private final AccessControl access;
 
-  CreateTopicsHandler(MetadataCache cache, Controller controller) {
+  CreateTopicsHandler(MetadataCache cache, Controller controller, AccessControl access) {
     this.cache = cache;
     this.controller = controller;
+    this.access = access;
   }
 
   @Override
@@ -41,6 +47,11 @@ final class CreateTopicsHandler implements RequestHandler {
     CreateTopicsRequestData requested = request.body(CreateTopicsRequest.class).data();
     Unique<String, CreatableTopic> unique = Unique.of(requested.topics(), CreatableTopic::name);
     boolean includesMetadataLog = unique.parts().remove(Topic.CLUSTER_METADATA_TOPIC_NAME) != null;
+    List<String> denied = denied(request, unique.parts().keySet());
+    denied.forEach(unique.parts()::remove);
+    Set<String> withoutConfigs = new HashSet<>(unique.parts().keySet());
+    withoutConfigs.removeIf(
+        name -> access.allowsQuietly(request, Permission.DESCRIBE_TOPIC_CONFIGS, name));
     List<CreatableTopic> wanted = List.copyOf(unique.parts().values());
     List<NewTopic> newTopics = wanted.stream().map(CreateTopicsHandler::toNewTopic).toList();
     responder.completeWhenDone(
@@ -48,8 +59,10 @@ final class CreateTopicsHandler implements RequestHandler {
         outcomes -> {
           CreateTopicsResponseData body = new CreateTopicsResponseData();
           for (int i = 0; i < wanted.size(); i++) {
-            body.topics().add(result(wanted.get(i).name(), outcomes.get(i)));
+            String name = wanted.get(i).name();
+            body.topics().add(result(name, outcomes.get(i), !withoutConfigs.contains(name)));
           }
+          denied.forEach(name -> body.topics().add(denial(name)));
           unique
               .duplicates()
               .forEach(name -> body.topics().add(invalid(name, "Duplicate topic name.")));
@@ -62,6 +75,14 @@ final class CreateTopicsHandler implements RequestHandler {
           }
           return body;
         });
+  }
+
+  private List<String> denied(Request request, Set<String> names) {
+    return access.allowsQuietly(request, Permission.CREATE_IN_CLUSTER)
+        ? List.of()
+        : names.stream()
+            .filter(name -> !access.allows(request, Permission.CREATE_TOPIC, name))
+            .toList();
   }
 
   private static NewTopic toNewTopic(CreatableTopic topic) {
@@ -77,16 +98,19 @@ final class CreateTopicsHandler implements RequestHandler {
         configs);
   }
 
-  private CreatableTopicResult result(String name, Outcome<CreatedTopic> outcome) {
+  private CreatableTopicResult result(
+      String name, Outcome<CreatedTopic> outcome, boolean mayDescribeConfigs) {
     CreatableTopicResult result = new CreatableTopicResult().setName(name);
     if (outcome.isRejected()) {
       ApiError error = ApiError.fromThrowable(outcome.error());
       return result.setErrorCode(error.error().code()).setErrorMessage(error.message());
     }
     CreatedTopic created = outcome.value();
+    result.setErrorMessage(null).setTopicId(created.id());
+    if (!mayDescribeConfigs) {
+      return result.setTopicConfigErrorCode(Errors.TOPIC_AUTHORIZATION_FAILED.code());
+    }
     return result
-        .setErrorMessage(null)
-        .setTopicId(created.id())
         .setNumPartitions(created.partitions())
         .setReplicationFactor(CreatedTopic.REPLICATION_FACTOR)
         .setConfigs(configs(created.configs()));
@@ -104,6 +128,13 @@ final class CreateTopicsHandler implements RequestHandler {
                         .setReadOnly(false)
                         .setIsSensitive(false))
             .toList();
+  }
+
+  private static CreatableTopicResult denial(String name) {
+    return new CreatableTopicResult()
+        .setName(name)
+        .setErrorCode(Errors.TOPIC_AUTHORIZATION_FAILED.code())
+        .setErrorMessage("Authorization failed.");
   }
 
   private static CreatableTopicResult invalid(String name, String message) {

@@ -8,6 +8,8 @@ import io.tidelog.protocol.Request;
 import io.tidelog.protocol.RequestHandler;
 import io.tidelog.protocol.Responder;
 import io.tidelog.replica.MetadataCache;
+import io.tidelog.security.acl.AccessControl;
+import io.tidelog.security.acl.Permission;
 import java.io.IOException;
 import java.util.concurrent.Executor;
 import org.apache.kafka.common.message.DeleteRecordsRequestData;
@@ -29,39 +31,46 @@ final class DeleteRecordsHandler implements RequestHandler {
   private final MetadataCache cache;
   private final LogErrors errors;
   private final Executor diskWork;
+  private final AccessControl access;
 
   /**
    * @param diskWork runs what waits for a disk
    */
-  DeleteRecordsHandler(MetadataCache cache, Executor diskWork) {
+  DeleteRecordsHandler(MetadataCache cache, Executor diskWork, AccessControl access) {
     this.cache = cache;
     this.errors = new LogErrors(cache);
     this.diskWork = diskWork;
+    this.access = access;
   }
 
   @Override
   public void handle(Request request, Responder responder) {
-    DeleteRecordsRequestData requested = request.body(DeleteRecordsRequest.class).data();
-    Background.run(diskWork, responder, () -> responder.complete(respond(requested)));
+    Background.run(diskWork, responder, () -> responder.complete(respond(request)));
   }
 
-  private DeleteRecordsResponseData respond(DeleteRecordsRequestData requested) {
+  private DeleteRecordsResponseData respond(Request request) {
+    DeleteRecordsRequestData requested = request.body(DeleteRecordsRequest.class).data();
     DeleteRecordsResponseData response = new DeleteRecordsResponseData();
     for (DeleteRecordsTopic topic : requested.topics()) {
       DeleteRecordsTopicResult results = new DeleteRecordsTopicResult().setName(topic.name());
       response.topics().add(results);
+      boolean isAllowed = access.allows(request, Permission.DELETE_TOPIC, topic.name());
       for (DeleteRecordsPartition partition : topic.partitions()) {
-        results.partitions().add(delete(topic.name(), partition));
+        results.partitions().add(delete(topic.name(), partition, isAllowed));
       }
     }
     return response;
   }
 
-  private DeleteRecordsPartitionResult delete(String topic, DeleteRecordsPartition partition) {
+  private DeleteRecordsPartitionResult delete(
+      String topic, DeleteRecordsPartition partition, boolean isAllowed) {
     DeleteRecordsPartitionResult result =
         new DeleteRecordsPartitionResult()
             .setPartitionIndex(partition.partitionIndex())
             .setLowWatermark(NO_LOW_WATERMARK);
+    if (!isAllowed) {
+      return result.setErrorCode(Errors.TOPIC_AUTHORIZATION_FAILED.code());
+    }
     PartitionLookup found = PartitionLookup.byName(cache, topic, partition.partitionIndex());
     if (!found.isUsable()) {
       return result.setErrorCode(found.error().code());

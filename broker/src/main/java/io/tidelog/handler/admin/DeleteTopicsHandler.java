@@ -8,6 +8,8 @@ import io.tidelog.protocol.RequestHandler;
 import io.tidelog.protocol.Responder;
 import io.tidelog.replica.MetadataCache;
 import io.tidelog.replica.Topic;
+import io.tidelog.security.acl.AccessControl;
+import io.tidelog.security.acl.Permission;
 import java.util.ArrayList;
 import java.util.HashSet;
 import java.util.List;
@@ -33,10 +35,12 @@ final class DeleteTopicsHandler implements RequestHandler {
 
   private final MetadataCache cache;
   private final Controller controller;
+  private final AccessControl access;
 
-  DeleteTopicsHandler(MetadataCache cache, Controller controller) {
+  DeleteTopicsHandler(MetadataCache cache, Controller controller, AccessControl access) {
     this.cache = cache;
     this.controller = controller;
+    this.access = access;
   }
 
   @Override
@@ -52,7 +56,7 @@ final class DeleteTopicsHandler implements RequestHandler {
     }
     List<DeletableTopicResult> rejected = new ArrayList<>();
     List<DeletableTopicResult> accepted = new ArrayList<>();
-    for (DeletableTopicResult named : named(request.body(DeleteTopicsRequest.class).data())) {
+    for (DeletableTopicResult named : named(request)) {
       (named.errorCode() == Errors.NONE.code() ? accepted : rejected).add(named);
     }
     delete(accepted, rejected, responder);
@@ -76,14 +80,37 @@ final class DeleteTopicsHandler implements RequestHandler {
   }
 
   /** One result per distinct topic in the request, whether it exists or not. */
-  private List<DeletableTopicResult> named(DeleteTopicsRequestData requested) {
+  private List<DeletableTopicResult> named(Request request) {
+    DeleteTopicsRequestData requested = request.body(DeleteTopicsRequest.class).data();
     List<DeletableTopicResult> results = new ArrayList<>();
     List<DeleteTopicState> states = new ArrayList<>(requested.topics());
     requested.topicNames().forEach(name -> states.add(new DeleteTopicState().setName(name)));
     Unique<DeleteTopicState, DeleteTopicState> unique = Unique.of(states, state -> state);
     unique.duplicates().forEach(state -> results.add(duplicate(state)));
-    unique.parts().keySet().forEach(state -> results.add(find(state)));
+    boolean mayDeleteAll = access.allowsQuietly(request, Permission.DELETE_IN_CLUSTER);
+    for (DeleteTopicState state : unique.parts().keySet()) {
+      results.add(mayDeleteAll ? find(state) : authorized(request, state, find(state)));
+    }
     return markSecondNames(results);
+  }
+
+  /** A client that may not describe a topic learns neither that it exists nor its name. */
+  private DeletableTopicResult authorized(
+      Request request, DeleteTopicState state, DeletableTopicResult found) {
+    boolean exists = found.errorCode() == Errors.NONE.code();
+    if (!exists && found.errorCode() != Errors.UNKNOWN_TOPIC_OR_PARTITION.code()) {
+      return found;
+    }
+    ApiError denial = new ApiError(Errors.TOPIC_AUTHORIZATION_FAILED);
+    boolean mayDescribe = access.allows(request, Permission.DESCRIBE_TOPIC, found.name());
+    if (state.name() == null) {
+      return access.allows(request, Permission.DELETE_TOPIC, found.name())
+          ? found
+          : with(mayDescribe ? found : blank(state), denial);
+    }
+    return mayDescribe && (!exists || access.allows(request, Permission.DELETE_TOPIC, found.name()))
+        ? found
+        : with(blank(state), denial);
   }
 
   private static DeletableTopicResult duplicate(DeleteTopicState state) {

@@ -1,11 +1,11 @@
 package io.tidelog.handler.admin;
 
 import io.tidelog.handler.common.AdvertisedAddress;
-import io.tidelog.handler.common.AllOperations;
 import io.tidelog.metadata.NodeIdentity;
 import io.tidelog.protocol.Request;
 import io.tidelog.protocol.RequestHandler;
 import io.tidelog.protocol.Responder;
+import io.tidelog.security.acl.AccessControl;
 import java.net.InetSocketAddress;
 import org.apache.kafka.clients.admin.EndpointType;
 import org.apache.kafka.common.message.DescribeClusterRequestData;
@@ -18,10 +18,12 @@ import org.apache.kafka.common.requests.DescribeClusterRequest;
 final class DescribeClusterHandler implements RequestHandler {
   private final NodeIdentity node;
   private final AdvertisedAddress address;
+  private final AccessControl access;
 
-  DescribeClusterHandler(NodeIdentity node, AdvertisedAddress address) {
+  DescribeClusterHandler(NodeIdentity node, AdvertisedAddress address, AccessControl access) {
     this.node = node;
     this.address = address;
+    this.access = access;
   }
 
   @Override
@@ -30,7 +32,7 @@ final class DescribeClusterHandler implements RequestHandler {
     EndpointType wanted = EndpointType.fromId(requested.endpointType());
     responder.complete(
         switch (wanted) {
-          case BROKER -> describe(requested, address.of(request.peer()));
+          case BROKER -> describe(request, requested);
           case CONTROLLER ->
               rejected(
                   Errors.MISMATCHED_ENDPOINT_TYPE,
@@ -43,7 +45,8 @@ final class DescribeClusterHandler implements RequestHandler {
   }
 
   private DescribeClusterResponseData describe(
-      DescribeClusterRequestData requested, InetSocketAddress advertised) {
+      Request request, DescribeClusterRequestData requested) {
+    InetSocketAddress advertised = address.of(request.peer());
     DescribeClusterResponseData body =
         new DescribeClusterResponseData()
             .setClusterId(node.clusterId())
@@ -55,7 +58,7 @@ final class DescribeClusterHandler implements RequestHandler {
                 .setHost(advertised.getHostString())
                 .setPort(advertised.getPort()));
     return requested.includeClusterAuthorizedOperations()
-        ? body.setClusterAuthorizedOperations(AllOperations.ON_CLUSTER)
+        ? body.setClusterAuthorizedOperations(access.clusterOperations(request))
         : body;
   }
 

@@ -1,12 +1,14 @@
 package io.tidelog.handler.admin;
 
-import io.tidelog.handler.common.AllOperations;
 import io.tidelog.protocol.Request;
 import io.tidelog.protocol.RequestHandler;
 import io.tidelog.protocol.Responder;
 import io.tidelog.replica.MetadataCache;
 import io.tidelog.replica.Partition;
 import io.tidelog.replica.Topic;
+import io.tidelog.security.acl.AccessControl;
+import io.tidelog.security.acl.Permission;
+import java.util.ArrayList;
 import java.util.Iterator;
 import java.util.List;
 import java.util.Optional;
@@ -19,7 +21,9 @@ import org.apache.kafka.common.message.DescribeTopicPartitionsResponseData;
 import org.apache.kafka.common.message.DescribeTopicPartitionsResponseData.Cursor;
 import org.apache.kafka.common.message.DescribeTopicPartitionsResponseData.DescribeTopicPartitionsResponsePartition;
 import org.apache.kafka.common.message.DescribeTopicPartitionsResponseData.DescribeTopicPartitionsResponseTopic;
+import org.apache.kafka.common.protocol.Errors;
 import org.apache.kafka.common.requests.DescribeTopicPartitionsRequest;
+import org.apache.kafka.common.resource.ResourceType;
 
 /**
  * DescribeTopicPartitions: returns one page of partitions, sorted by topic name, and a cursor for
@@ -30,9 +34,11 @@ final class DescribeTopicPartitionsHandler implements RequestHandler {
   private static final int MAX_PARTITIONS_PER_PAGE = 2000;
 
   private final MetadataCache cache;
+  private final AccessControl access;
 
-  DescribeTopicPartitionsHandler(MetadataCache cache) {
+  DescribeTopicPartitionsHandler(MetadataCache cache, AccessControl access) {
     this.cache = cache;
+    this.access = access;
   }
 
   @Override
@@ -50,7 +56,17 @@ final class DescribeTopicPartitionsHandler implements RequestHandler {
     Page page =
         new Page(
             Math.max(1, Math.min(requested.responsePartitionLimit(), MAX_PARTITIONS_PER_PAGE)));
-    Iterator<String> rest = names.tailSet(start.topic, true).iterator();
+    Set<String> visible = names.tailSet(start.topic, true);
+    List<String> denied = new ArrayList<>();
+    if (isAllTopics) {
+      visible.removeIf(name -> !access.allowsQuietly(request, Permission.DESCRIBE_TOPIC, name));
+    } else {
+      visible.stream()
+          .filter(name -> !access.allows(request, Permission.DESCRIBE_TOPIC, name))
+          .forEach(denied::add);
+      denied.forEach(visible::remove);
+    }
+    Iterator<String> rest = visible.iterator();
     while (rest.hasNext() && page.response.nextCursor() == null) {
       String name = rest.next();
       Optional<Topic> topic = cache.find(name);
@@ -59,6 +75,18 @@ final class DescribeTopicPartitionsHandler implements RequestHandler {
       } else if (!isAllTopics) {
         page.addMissing(name);
       }
+    }
+    for (DescribeTopicPartitionsResponseTopic topic : page.response.topics()) {
+      topic.setTopicAuthorizedOperations(
+          access.authorizedOperations(request, ResourceType.TOPIC, topic.name()));
+    }
+    for (String name : denied) {
+      page.response
+          .topics()
+          .add(
+              new DescribeTopicPartitionsResponseTopic()
+                  .setName(name)
+                  .setErrorCode(Errors.TOPIC_AUTHORIZATION_FAILED.code()));
     }
     responder.complete(page.response);
   }
@@ -107,7 +135,6 @@ final class DescribeTopicPartitionsHandler implements RequestHandler {
                   .setName(topic.name())
                   .setTopicId(topic.id())
                   .setIsInternal(topic.isInternal())
-                  .setTopicAuthorizedOperations(AllOperations.ON_TOPIC)
                   .setPartitions(
                       topic.partitions().subList(from, end).stream().map(this::describe).toList()));
       remaining -= end - from;
@@ -126,8 +153,7 @@ final class DescribeTopicPartitionsHandler implements RequestHandler {
           .add(
               new DescribeTopicPartitionsResponseTopic()
                   .setName(name)
-                  .setErrorCode(MetadataHandler.errorForMissing(name).code())
-                  .setTopicAuthorizedOperations(AllOperations.ON_TOPIC));
+                  .setErrorCode(MetadataHandler.errorForMissing(name).code()));
     }
 
     private DescribeTopicPartitionsResponsePartition describe(Partition partition) {

@@ -1,7 +1,6 @@
 package io.tidelog.handler.admin;
 
 import io.tidelog.handler.common.AdvertisedAddress;
-import io.tidelog.handler.common.AllOperations;
 import io.tidelog.metadata.NodeIdentity;
 import io.tidelog.protocol.Request;
 import io.tidelog.protocol.RequestHandler;
@@ -10,6 +9,8 @@ import io.tidelog.replica.AutoTopicCreator;
 import io.tidelog.replica.MetadataCache;
 import io.tidelog.replica.Partition;
 import io.tidelog.replica.Topic;
+import io.tidelog.security.acl.AccessControl;
+import io.tidelog.security.acl.Permission;
 import java.net.InetSocketAddress;
 import java.util.ArrayList;
 import java.util.LinkedHashSet;
@@ -26,6 +27,7 @@ import org.apache.kafka.common.message.MetadataResponseData.MetadataResponsePart
 import org.apache.kafka.common.message.MetadataResponseData.MetadataResponseTopic;
 import org.apache.kafka.common.protocol.Errors;
 import org.apache.kafka.common.requests.MetadataRequest;
+import org.apache.kafka.common.resource.ResourceType;
 
 /**
  * Metadata: describes this broker and the requested topics.
@@ -43,37 +45,47 @@ final class MetadataHandler implements RequestHandler {
   private final MetadataCache cache;
   private final AutoTopicCreator autoCreator;
   private final AdvertisedAddress address;
+  private final AccessControl access;
 
-  MetadataHandler(MetadataCache cache, AutoTopicCreator autoCreator, AdvertisedAddress address) {
+  MetadataHandler(
+      MetadataCache cache,
+      AutoTopicCreator autoCreator,
+      AdvertisedAddress address,
+      AccessControl access) {
     this.cache = cache;
     this.autoCreator = autoCreator;
     this.address = address;
+    this.access = access;
   }
 
   @Override
   public void handle(Request request, Responder responder) {
     MetadataRequest metadata = request.body(MetadataRequest.class);
-    List<CompletableFuture<MetadataResponseTopic>> topics = findTopics(metadata);
+    List<CompletableFuture<MetadataResponseTopic>> topics = findTopics(request, metadata);
     responder.completeWhenDone(
         CompletableFuture.allOf(topics.toArray(CompletableFuture[]::new)),
-        done -> response(metadata, address.of(request.peer()), topics));
+        done -> response(request, metadata, topics));
   }
 
-  private List<CompletableFuture<MetadataResponseTopic>> findTopics(MetadataRequest metadata) {
+  private List<CompletableFuture<MetadataResponseTopic>> findTopics(
+      Request request, MetadataRequest metadata) {
     if (metadata.isAllTopics()) {
-      return cache.all().stream().map(topic -> done(describe(topic))).toList();
+      return cache.all().stream()
+          .filter(topic -> access.allowsQuietly(request, Permission.DESCRIBE_TOPIC, topic.name()))
+          .map(topic -> done(describe(topic)))
+          .toList();
     }
     checkTopics(metadata);
     Set<Uuid> ids = new LinkedHashSet<>(metadata.topicIds());
     ids.remove(Uuid.ZERO_UUID);
     if (!ids.isEmpty()) {
-      return ids.stream().map(id -> done(byId(id))).toList();
+      return ids.stream().map(id -> done(byId(request, id))).toList();
     }
     // Read once: the creations of this request must not count as a busy controller.
     boolean isBusy = autoCreator.isBusy();
     List<CompletableFuture<MetadataResponseTopic>> topics = new ArrayList<>();
     for (String name : new LinkedHashSet<>(metadata.topics())) {
-      topics.add(byName(name, metadata.allowAutoTopicCreation(), isBusy));
+      topics.add(byName(request, name, metadata.allowAutoTopicCreation(), isBusy));
     }
     return topics;
   }
@@ -94,17 +106,24 @@ final class MetadataHandler implements RequestHandler {
     }
   }
 
-  private MetadataResponseTopic byId(Uuid id) {
+  private MetadataResponseTopic byId(Request request, Uuid id) {
     return cache
         .find(id)
-        .map(this::describe)
+        .map(
+            topic ->
+                access.allows(request, Permission.DESCRIBE_TOPIC, topic.name())
+                    ? describe(topic)
+                    : missing(null, Errors.TOPIC_AUTHORIZATION_FAILED).setTopicId(id))
         .orElseGet(() -> missing(null, Errors.UNKNOWN_TOPIC_ID).setTopicId(id));
   }
 
   private CompletableFuture<MetadataResponseTopic> byName(
-      String name, boolean mayCreate, boolean isBusy) {
+      Request request, String name, boolean mayCreate, boolean isBusy) {
     if (name == null) {
       return done(missing("", Errors.INVALID_TOPIC_EXCEPTION));
+    }
+    if (!access.allows(request, Permission.DESCRIBE_TOPIC, name)) {
+      return done(missing(name, Errors.TOPIC_AUTHORIZATION_FAILED));
     }
     Optional<Topic> existing = cache.find(name);
     if (existing.isPresent()) {
@@ -112,6 +131,16 @@ final class MetadataHandler implements RequestHandler {
     }
     if (!mayCreate) {
       return done(missing(name, errorForMissing(name)));
+    }
+    if (!access.allowsQuietly(request, Permission.CREATE_IN_CLUSTER)) {
+      if (!cache.settings().createsTopicsOnDemand()) {
+        return done(missing(name, errorForMissing(name)));
+      }
+      if (!access.allows(request, Permission.CREATE_TOPIC, name)) {
+        return done(
+            missing(name, Errors.TOPIC_AUTHORIZATION_FAILED)
+                .setIsInternal(org.apache.kafka.common.internals.Topic.isInternal(name)));
+      }
     }
     boolean mayWait = !isBusy && !cache.wasRecentlyDeleted(name);
     CompletableFuture<Topic> creation = autoCreator.findOrCreate(name);
@@ -133,9 +162,10 @@ final class MetadataHandler implements RequestHandler {
   }
 
   private MetadataResponseData response(
+      Request request,
       MetadataRequest metadata,
-      InetSocketAddress advertised,
       List<CompletableFuture<MetadataResponseTopic>> topics) {
+    InetSocketAddress advertised = address.of(request.peer());
     NodeIdentity node = cache.node();
     MetadataResponseData response =
         new MetadataResponseData().setClusterId(node.clusterId()).setControllerId(node.nodeId());
@@ -149,13 +179,17 @@ final class MetadataHandler implements RequestHandler {
     topics.forEach(topic -> response.topics().add(topic.join()));
     if (metadata.version() >= FIRST_VERSION_WITH_OPERATIONS) {
       if (metadata.data().includeTopicAuthorizedOperations()) {
-        response
-            .topics()
-            .forEach(topic -> topic.setTopicAuthorizedOperations(AllOperations.ON_TOPIC));
+        for (MetadataResponseTopic topic : response.topics()) {
+          if (topic.name() != null
+              && topic.errorCode() != Errors.TOPIC_AUTHORIZATION_FAILED.code()) {
+            topic.setTopicAuthorizedOperations(
+                access.authorizedOperations(request, ResourceType.TOPIC, topic.name()));
+          }
+        }
       }
       if (metadata.data().includeClusterAuthorizedOperations()
           && metadata.version() <= LAST_VERSION_WITH_CLUSTER_OPERATIONS) {
-        response.setClusterAuthorizedOperations(AllOperations.ON_CLUSTER);
+        response.setClusterAuthorizedOperations(access.clusterOperations(request));
       }
     }
     return response;

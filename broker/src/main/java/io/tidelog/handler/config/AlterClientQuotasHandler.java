@@ -20,7 +20,7 @@ import org.apache.kafka.common.requests.AlterClientQuotasRequest;
 import org.apache.kafka.common.requests.AlterClientQuotasResponse;
 import org.apache.kafka.common.requests.ApiError;
 
-/** AlterClientQuotas: sets and removes quotas per entity. They are stored but not enforced. */
+/** AlterClientQuotas: sets and removes quotas per entity. */
 final class AlterClientQuotasHandler implements RequestHandler {
   private final Controller controller;
   private final Executor background;

@@ -6,6 +6,7 @@ import io.tidelog.coordinator.group.GroupConfigs;
 import io.tidelog.protocol.Request;
 import io.tidelog.protocol.RequestHandler;
 import io.tidelog.protocol.Responder;
+import io.tidelog.security.acl.AccessControl;
 import java.util.Map;
 import java.util.TreeMap;
 import java.util.TreeSet;
@@ -23,10 +24,12 @@ import org.apache.kafka.common.requests.ApiError;
 final class AlterConfigsHandler implements RequestHandler {
   private final Controller controller;
   private final GroupConfigs groups;
+  private final AccessControl access;
 
-  AlterConfigsHandler(Controller controller, GroupConfigs groups) {
+  AlterConfigsHandler(Controller controller, GroupConfigs groups, AccessControl access) {
     this.controller = controller;
     this.groups = groups;
+    this.access = access;
   }
 
   @Override
@@ -34,7 +37,10 @@ final class AlterConfigsHandler implements RequestHandler {
     AlterConfigsRequestData requested = request.body(AlterConfigsRequest.class).data();
     responder.completeWhenDone(
         ConfigAlterations.of(
-                requested.resources(), AlterConfigsHandler::resource, AlterConfigsHandler::edit)
+                requested.resources(),
+                AlterConfigsHandler::resource,
+                AlterConfigsHandler::edit,
+                new ConfigAccess(access, request))
             .checkedBy(groups)
             .apply(controller, Controller.Mode.of(requested.validateOnly())),
         errors -> response(requested, errors));

@@ -11,10 +11,7 @@ import org.apache.kafka.common.message.AlterUserScramCredentialsResponseData.Alt
 import org.apache.kafka.common.requests.AlterUserScramCredentialsRequest;
 import org.apache.kafka.common.requests.ApiError;
 
-/**
- * AlterUserScramCredentials: sets and removes credentials per user. They are stored, but no
- * listener authenticates with them.
- */
+/** AlterUserScramCredentials: sets and removes credentials per user. */
 record AlterUserScramCredentialsHandler(Controller controller) implements RequestHandler {
 
   @Override

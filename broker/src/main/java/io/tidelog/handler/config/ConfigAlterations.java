@@ -28,12 +28,16 @@ record ConfigAlterations(
     Map<ConfigResource, ConfigEdit> edits, Map<ConfigResource, ApiError> rejected) {
 
   /**
-   * Parses the entries of a request. A resource that occurs twice is rejected.
+   * Parses the entries of a request. A resource that occurs twice, or that the client may not
+   * alter, is rejected.
    *
    * @param edit parses one entry; throws an API exception if it is invalid
    */
   static <T> ConfigAlterations of(
-      Collection<T> parts, Function<T, ConfigResource> resource, Function<T, ConfigEdit> edit) {
+      Collection<T> parts,
+      Function<T, ConfigResource> resource,
+      Function<T, ConfigEdit> edit,
+      ConfigAccess access) {
     Unique<ConfigResource, T> unique = Unique.of(parts, resource);
     Map<ConfigResource, ConfigEdit> edits = new LinkedHashMap<>();
     Map<ConfigResource, ApiError> rejected = new HashMap<>();
@@ -45,7 +49,9 @@ record ConfigAlterations(
         .forEach(
             (key, part) -> {
               try {
-                edits.put(key, edit.apply(part));
+                ConfigEdit parsed = edit.apply(part);
+                access.requireAlter(key);
+                edits.put(key, parsed);
               } catch (ApiException e) {
                 rejected.put(key, ApiError.fromThrowable(e));
               }

@@ -24,9 +24,10 @@ public final class ConfigApis {
     Controller controller = node.controller();
     GroupConfigs groups = new GroupConfigs(groupSettings);
     return Map.of(
-        ApiKeys.DESCRIBE_CONFIGS, new DescribeConfigsHandler(cache),
-        ApiKeys.ALTER_CONFIGS, new AlterConfigsHandler(controller, groups),
-        ApiKeys.INCREMENTAL_ALTER_CONFIGS, new IncrementalAlterConfigsHandler(controller, groups),
+        ApiKeys.DESCRIBE_CONFIGS, new DescribeConfigsHandler(cache, node.access()),
+        ApiKeys.ALTER_CONFIGS, new AlterConfigsHandler(controller, groups, node.access()),
+        ApiKeys.INCREMENTAL_ALTER_CONFIGS,
+            new IncrementalAlterConfigsHandler(controller, groups, node.access()),
         ApiKeys.LIST_CONFIG_RESOURCES, new ListConfigResourcesHandler(cache),
         ApiKeys.DESCRIBE_CLIENT_QUOTAS, new DescribeClientQuotasHandler(cache),
         ApiKeys.ALTER_CLIENT_QUOTAS, new AlterClientQuotasHandler(controller, background),

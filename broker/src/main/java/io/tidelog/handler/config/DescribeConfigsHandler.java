@@ -10,6 +10,7 @@ import io.tidelog.protocol.Request;
 import io.tidelog.protocol.RequestHandler;
 import io.tidelog.protocol.Responder;
 import io.tidelog.replica.MetadataCache;
+import io.tidelog.security.acl.AccessControl;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
@@ -33,10 +34,12 @@ import org.apache.kafka.image.MetadataImage;
 final class DescribeConfigsHandler implements RequestHandler {
   private final MetadataCache cache;
   private final ConfigDescriber describer;
+  private final AccessControl access;
 
-  DescribeConfigsHandler(MetadataCache cache) {
+  DescribeConfigsHandler(MetadataCache cache, AccessControl access) {
     this.cache = cache;
     this.describer = new ConfigDescriber(cache.configs());
+    this.access = access;
   }
 
   @Override
@@ -47,17 +50,24 @@ final class DescribeConfigsHandler implements RequestHandler {
         new DescribeConfigsResponseData()
             .setResults(
                 query.resources().stream()
-                    .map(resource -> describe(image, query, resource))
+                    .map(resource -> describe(request, image, query, resource))
                     .toList()));
   }
 
   private DescribeConfigsResult describe(
-      MetadataImage image, DescribeConfigsRequestData query, DescribeConfigsResource resource) {
+      Request request,
+      MetadataImage image,
+      DescribeConfigsRequestData query,
+      DescribeConfigsResource resource) {
     DescribeConfigsResult result =
         new DescribeConfigsResult()
             .setResourceType(resource.resourceType())
             .setResourceName(resource.resourceName());
     try {
+      new ConfigAccess(access, request)
+          .requireDescribe(
+              new ConfigResource(
+                  ConfigResource.Type.forId(resource.resourceType()), resource.resourceName()));
       List<String> names = resource.configurationKeys();
       return result.setConfigs(
           configsOf(image, resource).stream()

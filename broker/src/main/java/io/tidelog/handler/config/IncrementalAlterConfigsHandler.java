@@ -12,6 +12,7 @@ import io.tidelog.coordinator.group.GroupConfigs;
 import io.tidelog.protocol.Request;
 import io.tidelog.protocol.RequestHandler;
 import io.tidelog.protocol.Responder;
+import io.tidelog.security.acl.AccessControl;
 import java.util.Collection;
 import java.util.List;
 import java.util.Map;
@@ -32,10 +33,12 @@ import org.apache.kafka.common.requests.IncrementalAlterConfigsRequest;
 final class IncrementalAlterConfigsHandler implements RequestHandler {
   private final Controller controller;
   private final GroupConfigs groups;
+  private final AccessControl access;
 
-  IncrementalAlterConfigsHandler(Controller controller, GroupConfigs groups) {
+  IncrementalAlterConfigsHandler(Controller controller, GroupConfigs groups, AccessControl access) {
     this.controller = controller;
     this.groups = groups;
+    this.access = access;
   }
 
   @Override
@@ -46,7 +49,8 @@ final class IncrementalAlterConfigsHandler implements RequestHandler {
         ConfigAlterations.of(
                 requested.resources(),
                 IncrementalAlterConfigsHandler::resource,
-                IncrementalAlterConfigsHandler::edit)
+                IncrementalAlterConfigsHandler::edit,
+                new ConfigAccess(access, request))
             .checkedBy(groups)
             .apply(controller, Controller.Mode.of(requested.validateOnly())),
         errors -> response(requested, errors));

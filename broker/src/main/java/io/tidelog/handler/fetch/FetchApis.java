@@ -3,6 +3,7 @@ package io.tidelog.handler.fetch;
 import io.tidelog.handler.common.AdvertisedAddress;
 import io.tidelog.protocol.RequestHandler;
 import io.tidelog.replica.MetadataCache;
+import io.tidelog.security.acl.AccessControl;
 import io.tidelog.store.Surroundings;
 import java.io.Closeable;
 import java.util.Map;
@@ -20,6 +21,7 @@ public final class FetchApis implements Closeable {
    */
   public FetchApis(
       MetadataCache cache,
+      AccessControl access,
       AdvertisedAddress address,
       int sessionSlots,
       int maxBytes,
@@ -29,9 +31,10 @@ public final class FetchApis implements Closeable {
             sessionSlots, around.clock(), new SplittableRandom(around.random().nextLong()));
     handlers =
         Map.of(
-            ApiKeys.FETCH, new FetchHandler(cache, address, sessions, purgatory, maxBytes),
-            ApiKeys.LIST_OFFSETS, new ListOffsetsHandler(cache, around.scheduler()::execute),
-            ApiKeys.OFFSET_FOR_LEADER_EPOCH, new OffsetForLeaderEpochHandler(cache));
+            ApiKeys.FETCH, new FetchHandler(cache, address, sessions, purgatory, maxBytes, access),
+            ApiKeys.LIST_OFFSETS,
+                new ListOffsetsHandler(cache, around.scheduler()::execute, access),
+            ApiKeys.OFFSET_FOR_LEADER_EPOCH, new OffsetForLeaderEpochHandler(cache, access));
   }
 
   public Map<ApiKeys, RequestHandler> handlers() {

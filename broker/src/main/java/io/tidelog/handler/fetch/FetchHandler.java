@@ -6,6 +6,7 @@ import io.tidelog.protocol.Request;
 import io.tidelog.protocol.RequestHandler;
 import io.tidelog.protocol.Responder;
 import io.tidelog.replica.MetadataCache;
+import io.tidelog.security.acl.AccessControl;
 import org.apache.kafka.common.message.FetchResponseData;
 import org.apache.kafka.common.protocol.Errors;
 import org.apache.kafka.common.requests.FetchMetadata;
@@ -22,6 +23,7 @@ final class FetchHandler implements RequestHandler {
   private final DelayedFetch.Purgatory purgatory;
   private final int maxBytes;
   private final LogErrors errors;
+  private final AccessControl access;
 
   /**
    * @param maxBytes fetch.max.bytes; only the first batch of a response may exceed it
@@ -31,13 +33,15 @@ final class FetchHandler implements RequestHandler {
       AdvertisedAddress address,
       FetchSessions sessions,
       DelayedFetch.Purgatory purgatory,
-      int maxBytes) {
+      int maxBytes,
+      AccessControl access) {
     this.cache = cache;
     this.address = address;
     this.sessions = sessions;
     this.purgatory = purgatory;
     this.maxBytes = maxBytes;
     this.errors = new LogErrors(cache);
+    this.access = access;
   }
 
   @Override
@@ -91,7 +95,8 @@ final class FetchHandler implements RequestHandler {
             maxBytes,
             cache.node().nodeId(),
             address,
-            request.peer());
+            request.peer(),
+            access.isEnforced() ? new FetchAccess(access, request) : null);
     context.partitions().lookUp(cache, params.bound());
     FetchPass pass = context.newPass(params, errors).read();
     if (pass.isSatisfied() || params.maxWaitMs() <= 0 || context.partitions().count() == 0) {

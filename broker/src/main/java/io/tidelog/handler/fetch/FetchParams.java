@@ -11,9 +11,15 @@ import org.apache.kafka.common.requests.FetchRequest;
  *
  * @param brokerMaxBytes fetch.max.bytes
  * @param nodeId this broker, which a response may name as the current leader
+ * @param access null if there is no authorizer
  */
 record FetchParams(
-    FetchRequest request, int brokerMaxBytes, int nodeId, AdvertisedAddress address, Peer peer) {
+    FetchRequest request,
+    int brokerMaxBytes,
+    int nodeId,
+    AdvertisedAddress address,
+    Peer peer,
+    FetchAccess access) {
   static final short FIRST_VERSION_WITH_TOPIC_IDS = 13;
 
   /** The limit for records in the response. Even 0 allows the first batch. */
@@ -32,6 +38,10 @@ record FetchParams(
 
   ReadUpTo bound() {
     return Isolation.bound(request.data().isolationLevel());
+  }
+
+  boolean mayRead(FetchedPartition partition) {
+    return access == null || access.allows(partition);
   }
 
   boolean isFromFollower() {

@@ -84,6 +84,10 @@ final class FetchPass {
   }
 
   private void visit(FetchedPartition partition) {
+    if (!params.mayRead(partition)) {
+      addDenial(partition);
+      return;
+    }
     if (isIncremental && partition.isUnchanged()) {
       return;
     }
@@ -195,6 +199,16 @@ final class FetchPass {
                           .setFirstOffset(aborted.firstOffset()))
               .toList());
     }
+  }
+
+  /** The same whether or not the partition exists. */
+  private void addDenial(FetchedPartition partition) {
+    mustRespond = true;
+    partition.markChanged();
+    add(
+        partition,
+        FetchResponse.partitionResponse(
+            partition.requested().partition(), Errors.TOPIC_AUTHORIZATION_FAILED));
   }
 
   private void addError(FetchedPartition partition, Errors error) {

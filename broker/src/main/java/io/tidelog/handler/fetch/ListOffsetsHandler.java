@@ -10,6 +10,8 @@ import io.tidelog.protocol.Request;
 import io.tidelog.protocol.RequestHandler;
 import io.tidelog.protocol.Responder;
 import io.tidelog.replica.MetadataCache;
+import io.tidelog.security.acl.AccessControl;
+import io.tidelog.security.acl.Permission;
 import java.io.IOException;
 import java.util.HashSet;
 import java.util.Set;
@@ -34,14 +36,16 @@ final class ListOffsetsHandler implements RequestHandler {
   private final MetadataCache cache;
   private final LogErrors errors;
   private final Executor diskWork;
+  private final AccessControl access;
 
   /**
    * @param diskWork runs searches that may read a disk
    */
-  ListOffsetsHandler(MetadataCache cache, Executor diskWork) {
+  ListOffsetsHandler(MetadataCache cache, Executor diskWork, AccessControl access) {
     this.cache = cache;
     this.errors = new LogErrors(cache);
     this.diskWork = diskWork;
+    this.access = access;
   }
 
   @Override
@@ -49,9 +53,9 @@ final class ListOffsetsHandler implements RequestHandler {
     ListOffsetsRequest requested = request.body(ListOffsetsRequest.class);
     Isolation.check(requested.data().isolationLevel());
     if (searches(requested.data())) {
-      Background.run(diskWork, responder, () -> responder.complete(respond(requested)));
+      Background.run(diskWork, responder, () -> responder.complete(respond(request)));
     } else {
-      responder.complete(respond(requested));
+      responder.complete(respond(request));
     }
   }
 
@@ -67,15 +71,21 @@ final class ListOffsetsHandler implements RequestHandler {
     return false;
   }
 
-  private ListOffsetsResponseData respond(ListOffsetsRequest requested) {
+  private ListOffsetsResponseData respond(Request request) {
+    ListOffsetsRequest requested = request.body(ListOffsetsRequest.class);
     ListOffsetsResponseData response = new ListOffsetsResponseData();
     Set<TopicPartition> reported = new HashSet<>();
     for (ListOffsetsTopic topic : requested.data().topics()) {
       ListOffsetsTopicResponse results = new ListOffsetsTopicResponse().setName(topic.name());
       response.topics().add(results);
+      boolean isAllowed = access.allows(request, Permission.DESCRIBE_TOPIC, topic.name());
       for (ListOffsetsPartition partition : topic.partitions()) {
         TopicPartition name = new TopicPartition(topic.name(), partition.partitionIndex());
-        if (!requested.duplicatePartitions().contains(name)) {
+        if (!isAllowed) {
+          results
+              .partitions()
+              .add(unknown(partition).setErrorCode(Errors.TOPIC_AUTHORIZATION_FAILED.code()));
+        } else if (!requested.duplicatePartitions().contains(name)) {
           results.partitions().add(respond(requested, topic.name(), partition));
         } else if (reported.add(name)) {
           results.partitions().add(unknown(partition).setErrorCode(Errors.INVALID_REQUEST.code()));

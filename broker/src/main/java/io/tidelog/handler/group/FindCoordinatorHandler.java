@@ -6,10 +6,15 @@ import io.tidelog.handler.common.AdvertisedAddress;
 import io.tidelog.protocol.Request;
 import io.tidelog.protocol.RequestHandler;
 import io.tidelog.protocol.Responder;
+import io.tidelog.security.acl.AccessControl;
+import io.tidelog.security.acl.Permission;
 import java.net.InetSocketAddress;
+import java.util.HashSet;
 import java.util.List;
+import java.util.Set;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionException;
+import java.util.function.Function;
 import org.apache.kafka.common.message.FindCoordinatorRequestData;
 import org.apache.kafka.common.message.FindCoordinatorResponseData;
 import org.apache.kafka.common.message.FindCoordinatorResponseData.Coordinator;
@@ -32,31 +37,50 @@ final class FindCoordinatorHandler implements RequestHandler {
   private final Transactions transactions;
   private final int nodeId;
   private final AdvertisedAddress address;
+  private final AccessControl access;
 
   FindCoordinatorHandler(
-      Groups groups, Transactions transactions, int nodeId, AdvertisedAddress address) {
+      Groups groups,
+      Transactions transactions,
+      int nodeId,
+      AdvertisedAddress address,
+      AccessControl access) {
     this.groups = groups;
     this.transactions = transactions;
     this.nodeId = nodeId;
     this.address = address;
+    this.access = access;
   }
 
   @Override
   public void handle(Request request, Responder responder) {
     FindCoordinatorRequestData requested = request.body(FindCoordinatorRequest.class).data();
-    CompletableFuture<Void> ready;
-    if (requested.keyType() == CoordinatorType.GROUP.id()) {
-      ready = groups.ready();
-    } else if (requested.keyType() == CoordinatorType.TRANSACTION.id()) {
-      ready = transactions.ready();
-    } else {
-      responder.complete(response(request, rejection(requested.keyType())));
+    boolean isGroup = requested.keyType() == CoordinatorType.GROUP.id();
+    if (!isGroup && requested.keyType() != CoordinatorType.TRANSACTION.id()) {
+      responder.complete(response(request, key -> rejection(requested.keyType())));
       return;
     }
+    Permission permission =
+        isGroup ? Permission.DESCRIBE_GROUP : Permission.DESCRIBE_TRANSACTIONAL_ID;
+    Set<String> allowed =
+        new HashSet<>(
+            request.version() >= FIRST_VERSION_WITH_KEYS
+                ? requested.coordinatorKeys()
+                : List.of(requested.key()));
+    allowed.removeIf(key -> !access.allows(request, permission, key));
+    Coordinator denial = withoutNode(permission.error(), permission.error().message());
+    if (allowed.isEmpty()) {
+      // A client without permission must not cause the creation of the coordinator's topic.
+      responder.complete(response(request, key -> denial));
+      return;
+    }
+    CompletableFuture<Void> ready = isGroup ? groups.ready() : transactions.ready();
     CompletableFuture<Coordinator> found =
         ready.handle(
             (done, failure) -> failure == null ? thisBroker(request) : unavailable(failure));
-    responder.completeWhenDone(found, coordinator -> response(request, coordinator));
+    responder.completeWhenDone(
+        found,
+        coordinator -> response(request, key -> allowed.contains(key) ? coordinator : denial));
   }
 
   private Coordinator thisBroker(Request request) {
@@ -89,15 +113,17 @@ final class FindCoordinatorHandler implements RequestHandler {
         .setPort(NO_NODE);
   }
 
-  private static FindCoordinatorResponseData response(Request request, Coordinator coordinator) {
+  private static FindCoordinatorResponseData response(
+      Request request, Function<String, Coordinator> ofKey) {
     FindCoordinatorRequestData requested = request.body(FindCoordinatorRequest.class).data();
     if (request.version() >= FIRST_VERSION_WITH_KEYS) {
       List<Coordinator> all =
           requested.coordinatorKeys().stream()
-              .map(key -> coordinator.duplicate().setKey(key))
+              .map(key -> ofKey.apply(key).duplicate().setKey(key))
               .toList();
       return new FindCoordinatorResponseData().setCoordinators(all);
     }
+    Coordinator coordinator = ofKey.apply(requested.key());
     return new FindCoordinatorResponseData()
         .setErrorCode(coordinator.errorCode())
         .setErrorMessage(coordinator.errorMessage())

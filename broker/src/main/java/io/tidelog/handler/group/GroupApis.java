@@ -7,6 +7,7 @@ import io.tidelog.handler.common.AdvertisedAddress;
 import io.tidelog.protocol.RequestHandler;
 import io.tidelog.replica.CombinedNode;
 import io.tidelog.replica.MetadataCache;
+import io.tidelog.security.acl.AccessControl;
 import java.util.EnumMap;
 import java.util.Map;
 import org.apache.kafka.common.protocol.ApiKeys;
@@ -28,19 +29,20 @@ public final class GroupApis {
       GroupSettings settings,
       AdvertisedAddress address) {
     MetadataCache cache = node.cache();
-    GroupMembershipHandlers members = new GroupMembershipHandlers(groups);
-    GroupAdminHandlers admin = new GroupAdminHandlers(groups);
+    AccessControl access = node.access();
+    GroupMembershipHandlers members = new GroupMembershipHandlers(groups, access);
+    GroupAdminHandlers admin = new GroupAdminHandlers(groups, access);
     Map<ApiKeys, RequestHandler> handlers = new EnumMap<>(ApiKeys.class);
     handlers.put(
         ApiKeys.FIND_COORDINATOR,
-        new FindCoordinatorHandler(groups, transactions, cache.node().nodeId(), address));
+        new FindCoordinatorHandler(groups, transactions, cache.node().nodeId(), address, access));
     handlers.put(ApiKeys.JOIN_GROUP, members::join);
     handlers.put(ApiKeys.SYNC_GROUP, members::sync);
     handlers.put(ApiKeys.HEARTBEAT, members::heartbeat);
     handlers.put(ApiKeys.LEAVE_GROUP, members::leave);
-    handlers.put(ApiKeys.OFFSET_COMMIT, new OffsetCommitHandler(groups, cache));
-    handlers.put(ApiKeys.OFFSET_FETCH, new OffsetFetchHandler(groups, cache));
-    handlers.put(ApiKeys.OFFSET_DELETE, new OffsetDeleteHandler(groups, cache));
+    handlers.put(ApiKeys.OFFSET_COMMIT, new OffsetCommitHandler(groups, cache, access));
+    handlers.put(ApiKeys.OFFSET_FETCH, new OffsetFetchHandler(groups, cache, access));
+    handlers.put(ApiKeys.OFFSET_DELETE, new OffsetDeleteHandler(groups, cache, access));
     handlers.put(ApiKeys.DESCRIBE_GROUPS, admin::describeClassic);
     handlers.put(ApiKeys.LIST_GROUPS, admin::list);
     handlers.put(ApiKeys.DELETE_GROUPS, admin::delete);
@@ -51,7 +53,7 @@ public final class GroupApis {
     }
     if (settings.offersStreamsProtocol()) {
       FeatureGate gate = new FeatureGate(cache, StreamsVersion.FEATURE_NAME);
-      StreamsGroupHandlers streams = new StreamsGroupHandlers(groups, node.controller());
+      StreamsGroupHandlers streams = new StreamsGroupHandlers(groups, node.controller(), access);
       handlers.put(ApiKeys.STREAMS_GROUP_HEARTBEAT, gate.before(streams.heartbeat()));
       handlers.put(ApiKeys.STREAMS_GROUP_DESCRIBE, gate.before(streams.description()));
       handlers.put(

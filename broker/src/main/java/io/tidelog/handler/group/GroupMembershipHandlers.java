@@ -3,6 +3,9 @@ package io.tidelog.handler.group;
 import io.tidelog.coordinator.group.Groups;
 import io.tidelog.protocol.Request;
 import io.tidelog.protocol.Responder;
+import io.tidelog.security.acl.AccessControl;
+import org.apache.kafka.common.message.ConsumerGroupHeartbeatRequestData;
+import org.apache.kafka.common.message.ConsumerGroupHeartbeatResponseData;
 import org.apache.kafka.common.protocol.Errors;
 import org.apache.kafka.common.requests.ConsumerGroupHeartbeatRequest;
 import org.apache.kafka.common.requests.HeartbeatRequest;
@@ -18,9 +21,11 @@ import org.apache.kafka.common.requests.SyncGroupRequest;
  */
 final class GroupMembershipHandlers {
   private final Groups groups;
+  private final AccessControl access;
 
-  GroupMembershipHandlers(Groups groups) {
+  GroupMembershipHandlers(Groups groups, AccessControl access) {
     this.groups = groups;
+    this.access = access;
   }
 
   void join(Request request, Responder responder) {
@@ -51,8 +56,17 @@ final class GroupMembershipHandlers {
   }
 
   void consumerHeartbeat(Request request, Responder responder) {
-    responder.completeWhenDone(
-        groups.consumerHeartbeat(
-            request, request.body(ConsumerGroupHeartbeatRequest.class).data()));
+    ConsumerGroupHeartbeatRequestData requested =
+        request.body(ConsumerGroupHeartbeatRequest.class).data();
+    // The coordinator itself leaves such topics out of a regex subscription.
+    if (requested.subscribedTopicNames() != null
+        && !new GroupAccess(access, request)
+            .mayDescribeTopics(requested.subscribedTopicNames().stream())) {
+      responder.complete(
+          new ConsumerGroupHeartbeatResponseData()
+              .setErrorCode(Errors.TOPIC_AUTHORIZATION_FAILED.code()));
+      return;
+    }
+    responder.completeWhenDone(groups.consumerHeartbeat(request, requested));
   }
 }

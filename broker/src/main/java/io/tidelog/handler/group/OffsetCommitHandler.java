@@ -1,14 +1,17 @@
 package io.tidelog.handler.group;
 
 import io.tidelog.coordinator.group.Groups;
+import io.tidelog.handler.common.TopicLookup;
 import io.tidelog.protocol.Request;
 import io.tidelog.protocol.RequestHandler;
 import io.tidelog.protocol.Responder;
 import io.tidelog.replica.MetadataCache;
 import io.tidelog.replica.Topic;
+import io.tidelog.security.acl.AccessControl;
+import io.tidelog.security.acl.Permission;
 import java.util.ArrayList;
 import java.util.List;
-import java.util.Optional;
+import java.util.function.Predicate;
 import org.apache.kafka.common.message.OffsetCommitRequestData;
 import org.apache.kafka.common.message.OffsetCommitRequestData.OffsetCommitRequestPartition;
 import org.apache.kafka.common.message.OffsetCommitRequestData.OffsetCommitRequestTopic;
@@ -24,10 +27,12 @@ import org.apache.kafka.common.requests.OffsetCommitResponse;
 final class OffsetCommitHandler implements RequestHandler {
   private final Groups groups;
   private final MetadataCache cache;
+  private final AccessControl access;
 
-  OffsetCommitHandler(Groups groups, MetadataCache cache) {
+  OffsetCommitHandler(Groups groups, MetadataCache cache, AccessControl access) {
     this.groups = groups;
     this.cache = cache;
+    this.access = access;
   }
 
   @Override
@@ -36,17 +41,21 @@ final class OffsetCommitHandler implements RequestHandler {
     boolean byId = OffsetCommitResponse.useTopicIds(request.version());
     OffsetCommitResponse.Builder response = OffsetCommitResponse.newBuilder(byId);
     List<OffsetCommitRequestTopic> known = new ArrayList<>();
+    Predicate<String> mayRead = name -> access.allows(request, Permission.READ_TOPIC, name);
     for (OffsetCommitRequestTopic wanted : requested.topics()) {
-      Optional<Topic> topic = byId ? cache.find(wanted.topicId()) : cache.find(wanted.name());
-      if (topic.isEmpty()) {
+      TopicLookup found =
+          byId
+              ? TopicLookup.byId(cache, wanted.topicId(), mayRead)
+              : TopicLookup.byName(cache, wanted.name(), mayRead);
+      if (found.error() != Errors.NONE) {
         response.addPartitions(
             wanted.topicId(),
             wanted.name(),
             wanted.partitions(),
             OffsetCommitRequestPartition::partitionIndex,
-            byId ? Errors.UNKNOWN_TOPIC_ID : Errors.UNKNOWN_TOPIC_OR_PARTITION);
+            found.error());
       } else {
-        OffsetCommitRequestTopic existing = existing(wanted, topic.get(), response);
+        OffsetCommitRequestTopic existing = existing(wanted, found.topic(), response);
         if (!existing.partitions().isEmpty()) {
           known.add(existing);
         }

@@ -6,6 +6,8 @@ import io.tidelog.protocol.RequestHandler;
 import io.tidelog.protocol.Responder;
 import io.tidelog.replica.MetadataCache;
 import io.tidelog.replica.Topic;
+import io.tidelog.security.acl.AccessControl;
+import io.tidelog.security.acl.Permission;
 import java.util.Optional;
 import org.apache.kafka.common.message.OffsetDeleteRequestData;
 import org.apache.kafka.common.message.OffsetDeleteRequestData.OffsetDeleteRequestPartition;
@@ -22,10 +24,12 @@ import org.apache.kafka.common.requests.OffsetDeleteResponse;
 final class OffsetDeleteHandler implements RequestHandler {
   private final Groups groups;
   private final MetadataCache cache;
+  private final AccessControl access;
 
-  OffsetDeleteHandler(Groups groups, MetadataCache cache) {
+  OffsetDeleteHandler(Groups groups, MetadataCache cache, AccessControl access) {
     this.groups = groups;
     this.cache = cache;
+    this.access = access;
   }
 
   @Override
@@ -34,6 +38,14 @@ final class OffsetDeleteHandler implements RequestHandler {
     OffsetDeleteResponse.Builder response = new OffsetDeleteResponse.Builder();
     OffsetDeleteRequestTopicCollection known = new OffsetDeleteRequestTopicCollection();
     for (OffsetDeleteRequestTopic wanted : requested.topics()) {
+      if (!access.allows(request, Permission.READ_TOPIC, wanted.name())) {
+        response.addPartitions(
+            wanted.name(),
+            wanted.partitions(),
+            OffsetDeleteRequestPartition::partitionIndex,
+            Errors.TOPIC_AUTHORIZATION_FAILED);
+        continue;
+      }
       OffsetDeleteRequestTopic existing = existing(wanted, response);
       if (!existing.partitions().isEmpty()) {
         known.add(existing);

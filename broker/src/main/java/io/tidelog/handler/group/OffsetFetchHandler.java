@@ -2,15 +2,19 @@ package io.tidelog.handler.group;
 
 import io.tidelog.coordinator.group.Groups;
 import io.tidelog.coordinator.group.Groups.Stability;
+import io.tidelog.handler.common.TopicLookup;
 import io.tidelog.protocol.Request;
 import io.tidelog.protocol.RequestHandler;
 import io.tidelog.protocol.Responder;
 import io.tidelog.replica.MetadataCache;
 import io.tidelog.replica.Topic;
+import io.tidelog.security.acl.AccessControl;
+import io.tidelog.security.acl.Permission;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
+import java.util.function.Predicate;
 import org.apache.kafka.common.Uuid;
 import org.apache.kafka.common.message.OffsetFetchRequestData.OffsetFetchRequestGroup;
 import org.apache.kafka.common.message.OffsetFetchRequestData.OffsetFetchRequestTopics;
@@ -29,10 +33,12 @@ import org.apache.kafka.common.requests.OffsetFetchResponse;
 final class OffsetFetchHandler implements RequestHandler {
   private final Groups groups;
   private final MetadataCache cache;
+  private final AccessControl access;
 
-  OffsetFetchHandler(Groups groups, MetadataCache cache) {
+  OffsetFetchHandler(Groups groups, MetadataCache cache, AccessControl access) {
     this.groups = groups;
     this.cache = cache;
+    this.access = access;
   }
 
   @Override
@@ -56,6 +62,11 @@ final class OffsetFetchHandler implements RequestHandler {
 
   private CompletableFuture<OffsetFetchResponseGroup> fetch(
       Request request, OffsetFetchRequestGroup group) {
+    if (!access.allows(request, Permission.DESCRIBE_GROUP, group.groupId())) {
+      return CompletableFuture.completedFuture(
+          OffsetFetchResponse.groupError(
+              group, Errors.GROUP_AUTHORIZATION_FAILED, request.version()));
+    }
     Stability stability =
         request.body(OffsetFetchRequest.class).requireStable()
             ? Stability.STABLE_OR_ERROR
@@ -64,21 +75,33 @@ final class OffsetFetchHandler implements RequestHandler {
     if (OffsetFetchRequest.requestAllOffsets(group)) {
       return groups
           .fetchOffsets(request, group, stability)
+          .thenApply(fetched -> onlyVisible(request, fetched))
           .thenApply(fetched -> byId ? onlyWithIds(fetched) : fetched);
     }
     List<OffsetFetchRequestTopics> known = new ArrayList<>();
-    List<OffsetFetchResponseTopics> unknown = new ArrayList<>();
+    List<OffsetFetchResponseTopics> rejected = new ArrayList<>();
+    Predicate<String> mayDescribe = name -> access.allows(request, Permission.DESCRIBE_TOPIC, name);
     for (OffsetFetchRequestTopics wanted : group.topics()) {
-      Optional<Topic> topic = byId ? cache.find(wanted.topicId()) : cache.find(wanted.name());
-      if (byId && topic.isEmpty()) {
-        unknown.add(unknownId(wanted));
+      TopicLookup found =
+          byId
+              ? TopicLookup.byId(cache, wanted.topicId(), mayDescribe)
+              : TopicLookup.byName(cache, wanted.name(), mayDescribe);
+      if (found.error() == Errors.NONE || found.error() == Errors.UNKNOWN_TOPIC_OR_PARTITION) {
+        known.add(named(wanted, Optional.ofNullable(found.topic())));
       } else {
-        known.add(named(wanted, topic));
+        rejected.add(rejection(wanted, found.error()));
       }
     }
     return groups
         .fetchOffsets(request, group.duplicate().setTopics(known), stability)
-        .thenApply(fetched -> withUnknown(fetched, unknown));
+        .thenApply(fetched -> withRejected(fetched, rejected));
+  }
+
+  private OffsetFetchResponseGroup onlyVisible(Request request, OffsetFetchResponseGroup fetched) {
+    return fetched.setTopics(
+        fetched.topics().stream()
+            .filter(topic -> access.allowsQuietly(request, Permission.DESCRIBE_TOPIC, topic.name()))
+            .toList());
   }
 
   private static OffsetFetchRequestTopics named(
@@ -89,8 +112,10 @@ final class OffsetFetchHandler implements RequestHandler {
         .setPartitionIndexes(wanted.partitionIndexes());
   }
 
-  private static OffsetFetchResponseTopics unknownId(OffsetFetchRequestTopics wanted) {
+  private static OffsetFetchResponseTopics rejection(
+      OffsetFetchRequestTopics wanted, Errors error) {
     return new OffsetFetchResponseTopics()
+        .setName(wanted.name())
         .setTopicId(wanted.topicId())
         .setPartitions(
             wanted.partitionIndexes().stream()
@@ -98,16 +123,16 @@ final class OffsetFetchHandler implements RequestHandler {
                     index ->
                         new OffsetFetchResponsePartitions()
                             .setPartitionIndex(index)
-                            .setErrorCode(Errors.UNKNOWN_TOPIC_ID.code())
+                            .setErrorCode(error.code())
                             .setCommittedOffset(OffsetFetchResponse.INVALID_OFFSET)
                             .setMetadata(OffsetFetchResponse.NO_METADATA))
                 .toList());
   }
 
-  private static OffsetFetchResponseGroup withUnknown(
-      OffsetFetchResponseGroup fetched, List<OffsetFetchResponseTopics> unknown) {
+  private static OffsetFetchResponseGroup withRejected(
+      OffsetFetchResponseGroup fetched, List<OffsetFetchResponseTopics> rejected) {
     if (fetched.errorCode() == Errors.NONE.code()) {
-      fetched.topics().addAll(unknown);
+      fetched.topics().addAll(rejected);
     }
     return fetched;
   }

@@ -6,10 +6,11 @@ import io.tidelog.controller.NewTopic;
 import io.tidelog.controller.Outcome;
 import io.tidelog.coordinator.group.Groups;
 import io.tidelog.coordinator.group.StreamsHeartbeat;
-import io.tidelog.handler.common.AllOperations;
 import io.tidelog.protocol.Request;
 import io.tidelog.protocol.RequestHandler;
 import io.tidelog.protocol.Responder;
+import io.tidelog.security.acl.AccessControl;
+import io.tidelog.security.acl.Permission;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.concurrent.CompletableFuture;
@@ -20,6 +21,7 @@ import org.apache.kafka.common.errors.TopicExistsException;
 import org.apache.kafka.common.internals.Topic;
 import org.apache.kafka.common.message.StreamsGroupDescribeRequestData;
 import org.apache.kafka.common.message.StreamsGroupDescribeResponseData;
+import org.apache.kafka.common.message.StreamsGroupDescribeResponseData.DescribedGroup;
 import org.apache.kafka.common.message.StreamsGroupHeartbeatRequestData;
 import org.apache.kafka.common.message.StreamsGroupHeartbeatRequestData.Subtopology;
 import org.apache.kafka.common.message.StreamsGroupHeartbeatRequestData.TopicInfo;
@@ -38,10 +40,12 @@ import org.apache.kafka.common.requests.StreamsGroupTopologyDescriptionUpdateReq
 final class StreamsGroupHandlers {
   private final Groups groups;
   private final Controller controller;
+  private final AccessControl access;
 
-  StreamsGroupHandlers(Groups groups, Controller controller) {
+  StreamsGroupHandlers(Groups groups, Controller controller, AccessControl access) {
     this.groups = groups;
     this.controller = controller;
+    this.access = access;
   }
 
   RequestHandler heartbeat() {
@@ -71,8 +75,18 @@ final class StreamsGroupHandlers {
               .setErrorMessage(rejected.getMessage()));
       return;
     }
+    if (requested.topology() != null
+        && !new GroupAccess(access, request)
+            .mayDescribeTopics(
+                requested.topology().subtopologies().stream()
+                    .flatMap(StreamsGroupHandlers::topicsOf))) {
+      responder.complete(
+          new StreamsGroupHeartbeatResponseData()
+              .setErrorCode(Errors.TOPIC_AUTHORIZATION_FAILED.code()));
+      return;
+    }
     responder.completeWhenDone(
-        groups.streamsHeartbeat(request, requested).thenCompose(this::withTopics));
+        groups.streamsHeartbeat(request, requested).thenCompose(beat -> withTopics(request, beat)));
   }
 
   private static void checkTopics(StreamsGroupHeartbeatRequestData requested) {
@@ -107,9 +121,20 @@ final class StreamsGroupHandlers {
   }
 
   /** Creates the missing internal topics, and reports failures in the member's status. */
-  private CompletableFuture<StreamsGroupHeartbeatResponseData> withTopics(StreamsHeartbeat beat) {
+  private CompletableFuture<StreamsGroupHeartbeatResponseData> withTopics(
+      Request request, StreamsHeartbeat beat) {
     if (beat.missing().isEmpty()) {
       return CompletableFuture.completedFuture(beat.answer());
+    }
+    if (!access.allowsQuietly(request, Permission.CREATE_IN_CLUSTER)) {
+      List<String> denied =
+          beat.missing().stream()
+              .map(NewTopic::name)
+              .filter(name -> !access.allows(request, Permission.CREATE_TOPIC, name))
+              .toList();
+      if (!denied.isEmpty()) {
+        return CompletableFuture.completedFuture(withDenial(beat.answer(), denied));
+      }
     }
     return controller
         .createTopics(beat.missing(), Controller.Mode.APPLY)
@@ -120,6 +145,21 @@ final class StreamsGroupHandlers {
                     failure == null
                         ? failures(beat.missing(), outcomes)
                         : List.of(failure.getMessage())));
+  }
+
+  private static StreamsGroupHeartbeatResponseData withDenial(
+      StreamsGroupHeartbeatResponseData response, List<String> topics) {
+    String detail = "Unauthorized to CREATE on topics " + String.join(",", topics) + ".";
+    byte missing = StreamsGroupHeartbeatResponse.Status.MISSING_INTERNAL_TOPICS.code();
+    List<Status> statuses =
+        new ArrayList<>(response.status() == null ? List.of() : response.status());
+    statuses.stream()
+        .filter(status -> status.statusCode() == missing)
+        .findFirst()
+        .ifPresentOrElse(
+            status -> status.setStatusDetail(status.statusDetail() + "; " + detail),
+            () -> statuses.add(new Status().setStatusCode(missing).setStatusDetail(detail)));
+    return response.setStatus(statuses);
   }
 
   private static List<String> failures(
@@ -151,15 +191,48 @@ final class StreamsGroupHandlers {
   private void describe(Request request, Responder responder) {
     StreamsGroupDescribeRequestData requested =
         request.body(StreamsGroupDescribeRequest.class).data();
+    GroupAccess client = new GroupAccess(access, request);
+    GroupAccess.Split ids = client.split(Permission.DESCRIBE_GROUP, requested.groupIds());
     responder.completeWhenDone(
-        groups.describeStreams(request, requested),
+        groups.describeStreams(request, requested.duplicate().setGroupIds(ids.allowed())),
         described -> {
-          if (requested.includeAuthorizedOperations()) {
-            described.stream()
-                .filter(group -> group.errorCode() == Errors.NONE.code())
-                .forEach(group -> group.setAuthorizedOperations(AllOperations.ON_GROUP));
+          StreamsGroupDescribeResponseData body = new StreamsGroupDescribeResponseData();
+          for (String id : ids.denied()) {
+            body.groups().add(denial(id, Errors.GROUP_AUTHORIZATION_FAILED));
           }
-          return new StreamsGroupDescribeResponseData().setGroups(described);
+          for (DescribedGroup group : described) {
+            if (requested.includeAuthorizedOperations()
+                && group.errorCode() == Errors.NONE.code()) {
+              group.setAuthorizedOperations(client.authorizedOperations(group.groupId()));
+            }
+            body.groups()
+                .add(
+                    client.mayDescribeTopics(describedTopics(group))
+                        ? group
+                        : denial(group.groupId(), Errors.TOPIC_AUTHORIZATION_FAILED)
+                            .setErrorMessage(
+                                "The group uses a topic that the client may not describe."));
+          }
+          return body;
         });
+  }
+
+  private static Stream<String> describedTopics(DescribedGroup group) {
+    if (group.topology() == null || group.topology().subtopologies() == null) {
+      return Stream.empty();
+    }
+    return group.topology().subtopologies().stream()
+        .flatMap(
+            part ->
+                Stream.of(
+                    part.sourceTopics().stream(),
+                    part.repartitionSinkTopics().stream(),
+                    part.repartitionSourceTopics().stream().map(topic -> topic.name()),
+                    part.stateChangelogTopics().stream().map(topic -> topic.name())))
+        .flatMap(names -> names);
+  }
+
+  private static DescribedGroup denial(String groupId, Errors error) {
+    return new DescribedGroup().setGroupId(groupId).setErrorCode(error.code());
   }
 }

@@ -6,7 +6,7 @@
  * <p>Start reading at: {@link io.tidelog.handler.group.GroupApis}.
  *
  * <p>Uses: controller, coordinator.group, coordinator.txn, handler.common, metadata, protocol,
- * replica, Kafka's message and request classes.
+ * replica, security.acl, Kafka's message and request classes.
  *
  * <p>Threads: handlers are stateless and run on the event loops. The coordinator's threads complete
  * the responses.

@@ -3,6 +3,7 @@ package io.tidelog.handler.produce;
 import io.tidelog.coordinator.txn.Transactions;
 import io.tidelog.protocol.RequestHandler;
 import io.tidelog.replica.MetadataCache;
+import io.tidelog.security.acl.AccessControl;
 import java.util.Map;
 import org.apache.kafka.common.protocol.ApiKeys;
 
@@ -11,7 +12,7 @@ public final class ProduceApis {
   private ProduceApis() {}
 
   public static Map<ApiKeys, RequestHandler> handlers(
-      MetadataCache cache, Transactions transactions) {
-    return Map.of(ApiKeys.PRODUCE, new ProduceHandler(cache, transactions));
+      MetadataCache cache, AccessControl access, Transactions transactions) {
+    return Map.of(ApiKeys.PRODUCE, new ProduceHandler(cache, transactions, access));
   }
 }

@@ -8,6 +8,7 @@ import io.tidelog.protocol.Request;
 import io.tidelog.protocol.RequestHandler;
 import io.tidelog.protocol.Responder;
 import io.tidelog.replica.MetadataCache;
+import io.tidelog.security.acl.AccessControl;
 import java.util.Map;
 import java.util.concurrent.ConcurrentHashMap;
 import org.slf4j.Logger;
@@ -22,16 +23,19 @@ final class ProduceHandler implements RequestHandler {
   private final LogErrors errors;
   private final PeerFaults faults = new PeerFaults(LOG::info, System::nanoTime);
   private final Map<EventLoop, AppendQueue> queues = new ConcurrentHashMap<>();
+  private final AccessControl access;
 
-  ProduceHandler(MetadataCache cache, Transactions transactions) {
+  ProduceHandler(MetadataCache cache, Transactions transactions, AccessControl access) {
     this.cache = cache;
     this.transactions = transactions;
     this.errors = new LogErrors(cache);
+    this.access = access;
   }
 
   @Override
   public void handle(Request request, Responder responder) {
     AppendQueue queue = queues.computeIfAbsent(request.loop(), AppendQueue::new);
-    new ProduceOperation(request, responder, transactions, faults).start(cache, errors, queue);
+    new ProduceOperation(request, responder, transactions, faults, access)
+        .start(cache, errors, queue);
   }
 }

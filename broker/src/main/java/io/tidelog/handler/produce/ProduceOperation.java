@@ -8,6 +8,8 @@ import io.tidelog.protocol.Request;
 import io.tidelog.protocol.Responder;
 import io.tidelog.record.RecordBatch;
 import io.tidelog.replica.MetadataCache;
+import io.tidelog.security.acl.AccessControl;
+import io.tidelog.security.acl.Permission;
 import java.util.ArrayList;
 import java.util.List;
 import org.apache.kafka.common.errors.ApiException;
@@ -41,15 +43,21 @@ final class ProduceOperation implements AppendQueue.Entry {
   private final PeerFaults faults;
   private final ProduceResponseData response = new ProduceResponseData();
   private final List<PartitionAppend> appends = new ArrayList<>();
+  private final AccessControl access;
 
   ProduceOperation(
-      Request request, Responder responder, Transactions transactions, PeerFaults faults) {
+      Request request,
+      Responder responder,
+      Transactions transactions,
+      PeerFaults faults,
+      AccessControl access) {
     this.request = request;
     this.data = request.body(ProduceRequest.class).data();
     this.acks = data.acks();
     this.responder = responder;
     this.transactions = transactions;
     this.faults = faults;
+    this.access = access;
   }
 
   void start(MetadataCache cache, LogErrors errors, AppendQueue queue) {
@@ -117,11 +125,20 @@ final class ProduceOperation implements AppendQueue.Entry {
               .setTopicId(topic.topicId())
               .setPartitionResponses(new ArrayList<>(topic.partitionData().size()));
       response.responses().add(topicResponse);
+      Boolean mayWrite = null;
       for (PartitionProduceData partition : topic.partitionData()) {
         PartitionLookup found =
             request.version() < FIRST_VERSION_WITH_TOPIC_IDS
                 ? PartitionLookup.byName(cache, topic.name(), partition.index())
                 : PartitionLookup.byId(cache, topic.topicId(), partition.index());
+        // An unknown topic id has no name to authorize.
+        if (access.isEnforced() && found.error() != Errors.UNKNOWN_TOPIC_ID) {
+          if (mayWrite == null) {
+            String name = found.topic() == null ? topic.name() : found.topic().name();
+            mayWrite = access.allows(request, Permission.WRITE_TOPIC, name);
+          }
+          found = mayWrite ? found : found.withError(Errors.TOPIC_AUTHORIZATION_FAILED);
+        }
         PartitionAppend append = new PartitionAppend(found, partition, errors);
         appends.add(append);
         topicResponse.partitionResponses().add(append.response());
@@ -129,7 +146,10 @@ final class ProduceOperation implements AppendQueue.Entry {
     }
   }
 
-  /** Transactional batches need a transactional id, and must all come from one producer. */
+  /**
+   * Transactional batches need a transactional id that the client may use, and must all come from
+   * one producer.
+   */
   private void checkTransactionalBatches() {
     RecordBatch previous = null;
     for (PartitionAppend append : appends) {
@@ -139,6 +159,11 @@ final class ProduceOperation implements AppendQueue.Entry {
       if (data.transactionalId() == null) {
         throw new TransactionalIdAuthorizationException(
             "The request has a transactional batch but no transactional id.");
+      }
+      if (previous == null
+          && access.isEnforced()
+          && !access.allows(request, Permission.WRITE_TRANSACTIONAL_ID, data.transactionalId())) {
+        throw Errors.TRANSACTIONAL_ID_AUTHORIZATION_FAILED.exception();
       }
       RecordBatch header = append.batch().header();
       if (previous != null

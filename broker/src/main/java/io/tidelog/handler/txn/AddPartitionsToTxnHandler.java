@@ -6,6 +6,8 @@ import io.tidelog.protocol.Request;
 import io.tidelog.protocol.RequestHandler;
 import io.tidelog.protocol.Responder;
 import io.tidelog.replica.MetadataCache;
+import io.tidelog.security.acl.AccessControl;
+import io.tidelog.security.acl.Permission;
 import java.util.ArrayList;
 import java.util.HashMap;
 import java.util.List;
@@ -20,6 +22,7 @@ import org.apache.kafka.common.message.AddPartitionsToTxnResponseData.AddPartiti
 import org.apache.kafka.common.protocol.Errors;
 import org.apache.kafka.common.requests.AddPartitionsToTxnRequest;
 import org.apache.kafka.common.requests.AddPartitionsToTxnResponse;
+import org.apache.kafka.common.resource.Resource;
 import org.apache.kafka.server.common.TransactionVersion;
 
 /**
@@ -31,21 +34,31 @@ final class AddPartitionsToTxnHandler implements RequestHandler {
   private static final int FIRST_VERSION_OF_BROKERS = 4;
   private final Transactions transactions;
   private final MetadataCache cache;
+  private final AccessControl access;
 
-  AddPartitionsToTxnHandler(Transactions transactions, MetadataCache cache) {
+  AddPartitionsToTxnHandler(Transactions transactions, MetadataCache cache, AccessControl access) {
     this.transactions = transactions;
     this.cache = cache;
+    this.access = access;
   }
 
   @Override
   public void handle(Request request, Responder responder) {
     AddPartitionsToTxnRequest sent = request.body(AddPartitionsToTxnRequest.class);
     boolean isOfBroker = request.version() >= FIRST_VERSION_OF_BROKERS;
+    Permission permission =
+        isOfBroker ? Permission.CLUSTER_ACTION : Permission.WRITE_TRANSACTIONAL_ID;
+    String resource = isOfBroker ? Resource.CLUSTER_NAME : sent.data().v3AndBelowTransactionalId();
+    if (!access.allows(request, permission, resource)) {
+      responder.fail(permission.error().exception());
+      return;
+    }
     AddPartitionsToTxnRequest requested = isOfBroker ? sent : sent.normalizeRequest();
     List<CompletableFuture<AddPartitionsToTxnResult>> results = new ArrayList<>();
     Map<String, List<TopicPartition>> partitions = requested.partitionsByTransaction();
     for (AddPartitionsToTxnTransaction transaction : requested.data().transactions()) {
-      results.add(result(requested, transaction, partitions.get(transaction.transactionalId())));
+      results.add(
+          result(request, requested, transaction, partitions.get(transaction.transactionalId())));
     }
     responder.completeWhenDone(
         CompletableFuture.allOf(results.toArray(CompletableFuture<?>[]::new)),
@@ -63,11 +76,12 @@ final class AddPartitionsToTxnHandler implements RequestHandler {
   }
 
   private CompletableFuture<AddPartitionsToTxnResult> result(
+      Request request,
       AddPartitionsToTxnRequest requested,
       AddPartitionsToTxnTransaction transaction,
       List<TopicPartition> partitions) {
     String id = transaction.transactionalId();
-    Map<TopicPartition, Errors> rejected = rejected(partitions, requested.version());
+    Map<TopicPartition, Errors> rejected = rejected(request, partitions);
     if (!rejected.isEmpty()) {
       return CompletableFuture.completedFuture(
           AddPartitionsToTxnResponse.resultForTransaction(id, rejected));
@@ -91,10 +105,12 @@ final class AddPartitionsToTxnHandler implements RequestHandler {
   }
 
   /** Empty if all may be added, else an error for each. */
-  private Map<TopicPartition, Errors> rejected(List<TopicPartition> partitions, short version) {
+  private Map<TopicPartition, Errors> rejected(Request request, List<TopicPartition> partitions) {
     Map<TopicPartition, Errors> errors = new HashMap<>();
     for (TopicPartition partition : partitions) {
-      if (version < FIRST_VERSION_OF_BROKERS && Topic.isInternal(partition.topic())) {
+      if (request.version() < FIRST_VERSION_OF_BROKERS
+          && (Topic.isInternal(partition.topic())
+              || !access.allows(request, Permission.WRITE_TOPIC, partition.topic()))) {
         errors.put(partition, Errors.TOPIC_AUTHORIZATION_FAILED);
       } else if (!exists(partition)) {
         errors.put(partition, Errors.UNKNOWN_TOPIC_OR_PARTITION);

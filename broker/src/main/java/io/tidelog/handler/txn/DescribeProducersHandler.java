@@ -6,6 +6,8 @@ import io.tidelog.protocol.Request;
 import io.tidelog.protocol.RequestHandler;
 import io.tidelog.protocol.Responder;
 import io.tidelog.replica.MetadataCache;
+import io.tidelog.security.acl.AccessControl;
+import io.tidelog.security.acl.Permission;
 import org.apache.kafka.common.errors.InvalidTopicException;
 import org.apache.kafka.common.internals.Topic;
 import org.apache.kafka.common.message.DescribeProducersRequestData.TopicRequest;
@@ -22,9 +24,11 @@ final class DescribeProducersHandler implements RequestHandler {
   private static final long NO_OFFSET = -1;
 
   private final MetadataCache cache;
+  private final AccessControl access;
 
-  DescribeProducersHandler(MetadataCache cache) {
+  DescribeProducersHandler(MetadataCache cache, AccessControl access) {
     this.cache = cache;
+    this.access = access;
   }
 
   @Override
@@ -32,7 +36,7 @@ final class DescribeProducersHandler implements RequestHandler {
     DescribeProducersResponseData response = new DescribeProducersResponseData();
     for (TopicRequest requested : request.body(DescribeProducersRequest.class).data().topics()) {
       TopicResponse topic = new TopicResponse().setName(requested.name());
-      ApiError error = check(requested.name());
+      ApiError error = check(request, requested.name());
       requested
           .partitionIndexes()
           .forEach(index -> topic.partitions().add(partition(requested.name(), index, error)));
@@ -41,11 +45,14 @@ final class DescribeProducersHandler implements RequestHandler {
     responder.complete(response);
   }
 
-  private ApiError check(String topic) {
+  private ApiError check(Request request, String topic) {
     try {
       Topic.validate(topic);
     } catch (InvalidTopicException e) {
       return ApiError.fromThrowable(e);
+    }
+    if (!access.allows(request, Permission.READ_TOPIC, topic)) {
+      return new ApiError(Errors.TOPIC_AUTHORIZATION_FAILED);
     }
     return cache.find(topic).isPresent()
         ? ApiError.NONE

@@ -9,10 +9,13 @@ import io.tidelog.protocol.Request;
 import io.tidelog.protocol.RequestHandler;
 import io.tidelog.protocol.Responder;
 import io.tidelog.record.RecordBatch;
+import io.tidelog.security.acl.AccessControl;
+import io.tidelog.security.acl.Permission;
 import java.util.Optional;
 import org.apache.kafka.common.errors.InvalidRequestException;
 import org.apache.kafka.common.message.InitProducerIdRequestData;
 import org.apache.kafka.common.message.InitProducerIdResponseData;
+import org.apache.kafka.common.protocol.Errors;
 import org.apache.kafka.common.requests.InitProducerIdRequest;
 
 /**
@@ -24,16 +27,21 @@ final class InitProducerIdHandler implements RequestHandler {
 
   private final Controller controller;
   private final Transactions transactions;
+  private final AccessControl access;
 
-  InitProducerIdHandler(Controller controller, Transactions transactions) {
+  InitProducerIdHandler(Controller controller, Transactions transactions, AccessControl access) {
     this.controller = controller;
     this.transactions = transactions;
+    this.access = access;
   }
 
   @Override
   public void handle(Request request, Responder responder) {
     InitProducerIdRequestData requested = request.body(InitProducerIdRequest.class).data();
-    if ((requested.producerId() == RecordBatch.NO_PRODUCER_ID)
+    Errors denial = authorize(request, requested);
+    if (denial != Errors.NONE) {
+      responder.fail(denial.exception());
+    } else if ((requested.producerId() == RecordBatch.NO_PRODUCER_ID)
         != (requested.producerEpoch() == RecordBatch.NO_PRODUCER_EPOCH)) {
       responder.fail(
           new InvalidRequestException(
@@ -49,6 +57,20 @@ final class InitProducerIdHandler implements RequestHandler {
                   requested.transactionalId(), requested.transactionTimeoutMs(), known(requested))),
           grant -> body(request, grant));
     }
+  }
+
+  private Errors authorize(Request request, InitProducerIdRequestData requested) {
+    String id = requested.transactionalId();
+    if (id == null) {
+      boolean isAllowed =
+          access.allowsQuietly(request, Permission.IDEMPOTENT_WRITE)
+              || access.allowsAny(request, Permission.WRITE_TOPIC);
+      return isAllowed ? Errors.NONE : Errors.CLUSTER_AUTHORIZATION_FAILED;
+    }
+    boolean isAllowed =
+        access.allows(request, Permission.WRITE_TRANSACTIONAL_ID, id)
+            && (!requested.enable2Pc() || access.allows(request, Permission.TWO_PHASE_COMMIT, id));
+    return isAllowed ? Errors.NONE : Errors.TRANSACTIONAL_ID_AUTHORIZATION_FAILED;
   }
 
   private static Optional<ProducerClaim> known(InitProducerIdRequestData requested) {

@@ -5,6 +5,7 @@ import io.tidelog.coordinator.txn.Transactions;
 import io.tidelog.protocol.RequestHandler;
 import io.tidelog.replica.CombinedNode;
 import io.tidelog.replica.MetadataCache;
+import io.tidelog.security.acl.AccessControl;
 import java.util.Map;
 import org.apache.kafka.common.protocol.ApiKeys;
 
@@ -15,15 +16,17 @@ public final class TransactionApis {
   public static Map<ApiKeys, RequestHandler> handlers(
       CombinedNode node, Transactions transactions, Groups groups) {
     MetadataCache cache = node.cache();
+    AccessControl access = node.access();
     return Map.of(
-        ApiKeys.INIT_PRODUCER_ID, new InitProducerIdHandler(node.controller(), transactions),
-        ApiKeys.ADD_PARTITIONS_TO_TXN, new AddPartitionsToTxnHandler(transactions, cache),
+        ApiKeys.INIT_PRODUCER_ID,
+            new InitProducerIdHandler(node.controller(), transactions, access),
+        ApiKeys.ADD_PARTITIONS_TO_TXN, new AddPartitionsToTxnHandler(transactions, cache, access),
         ApiKeys.ADD_OFFSETS_TO_TXN, new AddOffsetsToTxnHandler(transactions, groups),
-        ApiKeys.TXN_OFFSET_COMMIT, new TxnOffsetCommitHandler(groups, cache),
+        ApiKeys.TXN_OFFSET_COMMIT, new TxnOffsetCommitHandler(groups, cache, access),
         ApiKeys.END_TXN, new EndTxnHandler(transactions),
-        ApiKeys.WRITE_TXN_MARKERS, new WriteTxnMarkersHandler(transactions),
-        ApiKeys.DESCRIBE_PRODUCERS, new DescribeProducersHandler(cache),
-        ApiKeys.DESCRIBE_TRANSACTIONS, new DescribeTransactionsHandler(transactions),
-        ApiKeys.LIST_TRANSACTIONS, new ListTransactionsHandler(transactions));
+        ApiKeys.WRITE_TXN_MARKERS, new WriteTxnMarkersHandler(transactions, access),
+        ApiKeys.DESCRIBE_PRODUCERS, new DescribeProducersHandler(cache, access),
+        ApiKeys.DESCRIBE_TRANSACTIONS, new DescribeTransactionsHandler(transactions, access),
+        ApiKeys.LIST_TRANSACTIONS, new ListTransactionsHandler(transactions, access));
   }
 }

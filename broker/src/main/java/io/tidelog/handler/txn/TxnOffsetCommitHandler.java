@@ -1,14 +1,17 @@
 package io.tidelog.handler.txn;
 
 import io.tidelog.coordinator.group.Groups;
+import io.tidelog.handler.common.TopicLookup;
 import io.tidelog.protocol.Request;
 import io.tidelog.protocol.RequestHandler;
 import io.tidelog.protocol.Responder;
 import io.tidelog.replica.MetadataCache;
 import io.tidelog.replica.Topic;
+import io.tidelog.security.acl.AccessControl;
+import io.tidelog.security.acl.Permission;
 import java.util.ArrayList;
 import java.util.List;
-import java.util.Optional;
+import java.util.function.Predicate;
 import org.apache.kafka.common.message.TxnOffsetCommitRequestData;
 import org.apache.kafka.common.message.TxnOffsetCommitRequestData.TxnOffsetCommitRequestPartition;
 import org.apache.kafka.common.message.TxnOffsetCommitRequestData.TxnOffsetCommitRequestTopic;
@@ -26,10 +29,12 @@ final class TxnOffsetCommitHandler implements RequestHandler {
 
   private final Groups groups;
   private final MetadataCache cache;
+  private final AccessControl access;
 
-  TxnOffsetCommitHandler(Groups groups, MetadataCache cache) {
+  TxnOffsetCommitHandler(Groups groups, MetadataCache cache, AccessControl access) {
     this.groups = groups;
     this.cache = cache;
+    this.access = access;
   }
 
   @Override
@@ -38,17 +43,21 @@ final class TxnOffsetCommitHandler implements RequestHandler {
     boolean byId = TxnOffsetCommitResponse.useTopicIds(request.version());
     TxnOffsetCommitResponse.Builder response = TxnOffsetCommitResponse.newBuilder(byId);
     List<TxnOffsetCommitRequestTopic> known = new ArrayList<>();
+    Predicate<String> mayRead = name -> access.allows(request, Permission.READ_TOPIC, name);
     for (TxnOffsetCommitRequestTopic wanted : requested.topics()) {
-      Optional<Topic> topic = byId ? cache.find(wanted.topicId()) : cache.find(wanted.name());
-      if (topic.isEmpty()) {
+      TopicLookup found =
+          byId
+              ? TopicLookup.byId(cache, wanted.topicId(), mayRead)
+              : TopicLookup.byName(cache, wanted.name(), mayRead);
+      if (found.error() != Errors.NONE) {
         response.addPartitions(
             wanted.topicId(),
             wanted.name(),
             wanted.partitions(),
             TxnOffsetCommitRequestPartition::partitionIndex,
-            byId ? Errors.UNKNOWN_TOPIC_ID : Errors.UNKNOWN_TOPIC_OR_PARTITION);
+            found.error());
       } else {
-        TxnOffsetCommitRequestTopic existing = existing(wanted, topic.get(), response);
+        TxnOffsetCommitRequestTopic existing = existing(wanted, found.topic(), response);
         if (!existing.partitions().isEmpty()) {
           known.add(existing);
         }

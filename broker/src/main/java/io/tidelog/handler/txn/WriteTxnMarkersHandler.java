@@ -7,6 +7,8 @@ import io.tidelog.producer.TransactionProtocol;
 import io.tidelog.protocol.Request;
 import io.tidelog.protocol.RequestHandler;
 import io.tidelog.protocol.Responder;
+import io.tidelog.security.acl.AccessControl;
+import io.tidelog.security.acl.Permission;
 import java.util.ArrayList;
 import java.util.HashMap;
 import java.util.List;
@@ -31,9 +33,11 @@ final class WriteTxnMarkersHandler implements RequestHandler {
   private static final long TIMEOUT_MS = 30_000;
 
   private final Transactions transactions;
+  private final AccessControl access;
 
-  WriteTxnMarkersHandler(Transactions transactions) {
+  WriteTxnMarkersHandler(Transactions transactions, AccessControl access) {
     this.transactions = transactions;
+    this.access = access;
   }
 
   private record Write(
@@ -41,6 +45,11 @@ final class WriteTxnMarkersHandler implements RequestHandler {
 
   @Override
   public void handle(Request request, Responder responder) {
+    if (!access.allowsQuietly(request, Permission.ALTER_CLUSTER)
+        && !access.allows(request, Permission.CLUSTER_ACTION)) {
+      responder.fail(Errors.CLUSTER_AUTHORIZATION_FAILED.exception());
+      return;
+    }
     List<Write> writes = new ArrayList<>();
     for (TxnMarkerEntry entry : request.body(WriteTxnMarkersRequest.class).markers()) {
       for (TopicPartition partition : entry.partitions()) {

@@ -13,6 +13,7 @@ import io.tidelog.metadata.IdentityFiles;
 import io.tidelog.replica.CombinedNode;
 import io.tidelog.replica.Partition;
 import io.tidelog.replica.Topic;
+import io.tidelog.security.acl.AccessControl;
 import io.tidelog.store.LogStore;
 import io.tidelog.store.StoreEvents;
 import io.tidelog.store.StoreSettings;
@@ -85,6 +86,7 @@ class RunningGroupsTest {
         RunningGroups.start(
             offsets,
             topics.cache(),
+            AccessControl.OPEN,
             GroupSettings.of(Map.of()),
             OffsetsLog.ADMITS_ALL,
             around,

@@ -1,7 +1,8 @@
-package io.tidelog.handler.common;
+package io.tidelog.security.acl;
 
 import java.util.List;
 import org.apache.kafka.common.acl.AclOperation;
+import org.apache.kafka.common.resource.ResourceType;
 
 /**
  * The authorized operations without an authorizer: all of them, as the protocol's bit sets.
@@ -42,6 +43,15 @@ public final class AllOperations {
               AclOperation.ALTER_CONFIGS));
 
   private AllOperations() {}
+
+  static int on(ResourceType type) {
+    return switch (type) {
+      case TOPIC -> ON_TOPIC;
+      case GROUP -> ON_GROUP;
+      case CLUSTER -> ON_CLUSTER;
+      default -> throw new IllegalArgumentException("No response lists operations on " + type);
+    };
+  }
 
   private static int bits(List<AclOperation> operations) {
     return operations.stream().mapToInt(operation -> 1 << operation.code()).sum();

@@ -1,0 +1,126 @@
+package io.tidelog.broker;
+
+import io.tidelog.metadata.NodeIdentity;
+import io.tidelog.security.acl.AccessControl;
+import io.tidelog.security.acl.ConfiguredAuthorizer;
+import java.lang.reflect.InvocationTargetException;
+import java.util.ArrayList;
+import java.util.Collection;
+import java.util.List;
+import java.util.Map;
+import java.util.concurrent.TimeUnit;
+import java.util.concurrent.TimeoutException;
+import org.apache.kafka.common.ClusterResource;
+import org.apache.kafka.common.Endpoint;
+import org.apache.kafka.common.protocol.Errors;
+import org.apache.kafka.common.security.auth.SecurityProtocol;
+import org.apache.kafka.server.authorizer.AuthorizerServerInfo;
+
+/** Creates and starts the authorizer that the settings name. */
+final class Authorization {
+  private static final String CLASS_NAME = "authorizer.class.name";
+  private static final String STANDARD = "org.apache.kafka.metadata.authorizer.StandardAuthorizer";
+  private static final String PROTOCOL_MAP = "listener.security.protocol.map";
+  private static final int START_TIMEOUT_S = 60;
+
+  private Authorization() {}
+
+  /**
+   * Creates and configures the authorizer, if there is one, and adds it to the parts.
+   *
+   * @throws InvalidSettingException if it cannot be created or rejects its settings
+   */
+  static AccessControl open(BrokerSettings settings, Parts parts) {
+    String className = settings.explicit().getOrDefault(CLASS_NAME, "");
+    if (className.isEmpty()) {
+      return AccessControl.OPEN;
+    }
+    checkSuperUsers(settings.explicit().getOrDefault("super.users", ""));
+    try {
+      return parts.add(ConfiguredAuthorizer.create(className, settings.explicit()));
+    } catch (ClassNotFoundException e) {
+      throw invalid(
+          settings, "the class is not on the class path. Kafka's authorizer is " + STANDARD);
+    } catch (ReflectiveOperationException | RuntimeException | LinkageError e) {
+      Throwable cause = e instanceof InvocationTargetException ? e.getCause() : e;
+      throw invalid(
+          settings,
+          "expected a class that implements Kafka's Authorizer and accepts the settings, but got "
+              + cause);
+    }
+  }
+
+  private static void checkSuperUsers(String value) {
+    for (String user : value.split(";", -1)) {
+      if (!user.isBlank() && !user.contains(":")) {
+        throw InvalidSettingException.of(
+            "super.users",
+            value,
+            "expected principals separated by semicolons, such as User:admin;User:ops");
+      }
+    }
+  }
+
+  /** Starts the authorizer, if there is one, and waits until it is ready for all listeners. */
+  static void start(AccessControl access, BrokerSettings settings, NodeIdentity node) {
+    if (!access.isEnforced()) {
+      return;
+    }
+    try {
+      access
+          .authorizer()
+          .orElseThrow()
+          .start(ServerInfo.of(settings, node))
+          .orTimeout(START_TIMEOUT_S, TimeUnit.SECONDS)
+          .join();
+    } catch (RuntimeException | LinkageError e) {
+      Throwable cause = Errors.maybeUnwrapException(e);
+      throw invalid(
+          settings,
+          cause instanceof TimeoutException
+              ? "the authorizer was not ready after " + START_TIMEOUT_S + " seconds"
+              : "the authorizer did not start: " + cause);
+    }
+  }
+
+  private static InvalidSettingException invalid(BrokerSettings settings, String problem) {
+    return InvalidSettingException.of(CLASS_NAME, settings.explicit().get(CLASS_NAME), problem);
+  }
+
+  /** The listeners are not bound yet, so the endpoints have the configured ports. */
+  private record ServerInfo(
+      ClusterResource clusterResource,
+      int brokerId,
+      List<Endpoint> endpoints,
+      Endpoint interBrokerEndpoint)
+      implements AuthorizerServerInfo {
+    static AuthorizerServerInfo of(BrokerSettings settings, NodeIdentity node) {
+      Map<String, String> protocols =
+          Listener.parseProtocols(PROTOCOL_MAP, settings.server().text(PROTOCOL_MAP));
+      List<Endpoint> endpoints = new ArrayList<>();
+      for (Listener listener : settings.listeners()) {
+        String name = listener.name();
+        endpoints.add(
+            new Endpoint(
+                name,
+                SecurityProtocol.forName(protocols.getOrDefault(name, name)),
+                listener.address().getHostString(),
+                listener.address().getPort()));
+      }
+      String interBroker = settings.explicit().get("inter.broker.listener.name");
+      return new ServerInfo(
+          new ClusterResource(node.clusterId()),
+          node.nodeId(),
+          List.copyOf(endpoints),
+          endpoints.stream()
+              .filter(endpoint -> endpoint.listener().equalsIgnoreCase(interBroker))
+              .findFirst()
+              .orElse(endpoints.get(0)));
+    }
+
+    @Override
+    public Collection<String> earlyStartListeners() {
+      return List.of();
+    }
+  }
+}

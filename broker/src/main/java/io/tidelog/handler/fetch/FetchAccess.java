@@ -1,0 +1,51 @@
+package io.tidelog.handler.fetch;
+
+import io.tidelog.protocol.Request;
+import io.tidelog.replica.Topic;
+import io.tidelog.security.acl.AccessControl;
+import io.tidelog.security.acl.Permission;
+import java.util.HashMap;
+import java.util.Map;
+import org.apache.kafka.common.requests.FetchRequest;
+import org.apache.kafka.common.resource.Resource;
+
+/**
+ * Which partitions the client of one Fetch request may read. It belongs to the request and not to
+ * the session, because any client can name a session, and ACLs change while a session lives. A
+ * delayed fetch asks again after a change of the ACLs. Confined to the request's event loop.
+ */
+final class FetchAccess {
+  private final AccessControl access;
+  private final Request request;
+  private final boolean isFromFollower;
+  private final Map<String, Boolean> decisions = new HashMap<>();
+  private long aclVersion;
+
+  FetchAccess(AccessControl access, Request request) {
+    this.access = access;
+    this.request = request;
+    this.isFromFollower = request.body(FetchRequest.class).isFromFollower();
+  }
+
+  boolean allows(FetchedPartition partition) {
+    if (isFromFollower) {
+      return allows(Permission.CLUSTER_ACTION, Resource.CLUSTER_NAME);
+    }
+    Topic topic = partition.found().topic();
+    if (topic != null) {
+      return allows(Permission.READ_TOPIC, topic.name());
+    }
+    // An unknown topic id has no name to authorize, and gets its own error.
+    return request.version() >= FetchParams.FIRST_VERSION_WITH_TOPIC_IDS
+        || allows(Permission.READ_TOPIC, partition.key().topic());
+  }
+
+  private boolean allows(Permission permission, String resource) {
+    long current = access.aclVersion();
+    if (current != aclVersion) {
+      aclVersion = current;
+      decisions.clear();
+    }
+    return decisions.computeIfAbsent(resource, name -> access.allows(request, permission, name));
+  }
+}

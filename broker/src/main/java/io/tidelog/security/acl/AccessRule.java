@@ -1,0 +1,27 @@
+package io.tidelog.security.acl;
+
+import java.util.List;
+
+/**
+ * The permissions that one API depends on. Internal: not part of the released API.
+ *
+ * @param required what {@link RequestGate} checks, in this order, before the handler runs
+ * @param inHandler what the handler checks, for example for each topic of the request
+ */
+public record AccessRule(List<Permission> required, List<Permission> inHandler) {
+  static AccessRule requires(Permission... required) {
+    return new AccessRule(List.of(required), List.of());
+  }
+
+  static AccessRule handlerChecks(Permission... inHandler) {
+    return new AccessRule(List.of(), List.of(inHandler));
+  }
+
+  AccessRule andHandlerChecks(Permission... permissions) {
+    return new AccessRule(required, List.of(permissions));
+  }
+
+  boolean declares(Permission permission) {
+    return required.contains(permission) || inHandler.contains(permission);
+  }
+}

@@ -1,0 +1,79 @@
+package io.tidelog.security.acl;
+
+import io.tidelog.protocol.Request;
+import org.apache.kafka.common.resource.ResourceType;
+import org.apache.kafka.common.security.auth.KafkaPrincipal;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+
+/**
+ * Writes decisions to Kafka's audit logger, in the format of Kafka's lines: denials at INFO and
+ * grants at DEBUG. Unlike Kafka, it escapes the names that clients choose.
+ */
+final class AuditLog {
+  private static final Logger LOG = LoggerFactory.getLogger("kafka.authorizer.logger");
+  private static final int MAX_NAME_CHARS = 500;
+
+  private AuditLog() {}
+
+  static void denied(Request request, Permission permission, String resource) {
+    if (LOG.isInfoEnabled()) {
+      LOG.info(line(request, "Denied", permission, resource));
+    }
+  }
+
+  static void allowed(Request request, Permission permission, String resource) {
+    if (LOG.isDebugEnabled()) {
+      LOG.debug(line(request, "Allowed", permission, resource));
+    }
+  }
+
+  private static String line(
+      Request request, String result, Permission permission, String resource) {
+    KafkaPrincipal principal = request.principal();
+    return "Principal = %s is %s operation = %s from host = %s on resource = %s:LITERAL:%s for request = %s"
+        .formatted(
+            escape(principal.getPrincipalType() + ":" + principal.getName()),
+            result,
+            permission.operation(),
+            request.clientAddress().getHostAddress(),
+            typeName(permission.resourceType()),
+            escape(resource),
+            request.apiKey().name);
+  }
+
+  private static String typeName(ResourceType type) {
+    return switch (type) {
+      case TOPIC -> "Topic";
+      case GROUP -> "Group";
+      case CLUSTER -> "Cluster";
+      case TRANSACTIONAL_ID -> "TransactionalId";
+      case DELEGATION_TOKEN -> "DelegationToken";
+      case USER -> "User";
+      default -> type.name();
+    };
+  }
+
+  /** Escapes what could end the line, control a terminal, or pass for another field of the line. */
+  static String escape(String name) {
+    StringBuilder text = new StringBuilder();
+    for (int i = 0; i < Math.min(name.length(), MAX_NAME_CHARS); i++) {
+      char c = name.charAt(i);
+      boolean looksLikeField = c == '=' && (i == 0 || name.charAt(i - 1) == ' ');
+      if (c == '\\' || looksLikeField || isInvisible(c)) {
+        text.append("\\u%04x".formatted((int) c));
+      } else {
+        text.append(c);
+      }
+    }
+    return name.length() > MAX_NAME_CHARS ? text + "..." : text.toString();
+  }
+
+  private static boolean isInvisible(char c) {
+    int type = Character.getType(c);
+    return type == Character.CONTROL
+        || type == Character.FORMAT
+        || type == Character.LINE_SEPARATOR
+        || type == Character.PARAGRAPH_SEPARATOR;
+  }
+}

@@ -1,0 +1,274 @@
+package io.tidelog.security.acl;
+
+import io.tidelog.protocol.Request;
+import java.io.Closeable;
+import java.util.ArrayList;
+import java.util.HashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.Objects;
+import java.util.Optional;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.CompletionStage;
+import java.util.concurrent.atomic.AtomicLong;
+import org.apache.kafka.common.acl.AclBinding;
+import org.apache.kafka.common.acl.AclBindingFilter;
+import org.apache.kafka.common.acl.AclOperation;
+import org.apache.kafka.common.internals.Plugin;
+import org.apache.kafka.common.metrics.Metrics;
+import org.apache.kafka.common.resource.PatternType;
+import org.apache.kafka.common.resource.ResourcePattern;
+import org.apache.kafka.common.resource.ResourceType;
+import org.apache.kafka.common.utils.Utils;
+import org.apache.kafka.image.AclsDelta;
+import org.apache.kafka.image.AclsImage;
+import org.apache.kafka.metadata.authorizer.AclMutator;
+import org.apache.kafka.metadata.authorizer.ClusterMetadataAuthorizer;
+import org.apache.kafka.metadata.authorizer.StandardAuthorizer;
+import org.apache.kafka.server.authorizer.AclCreateResult;
+import org.apache.kafka.server.authorizer.AclDeleteResult;
+import org.apache.kafka.server.authorizer.Action;
+import org.apache.kafka.server.authorizer.AuthorizationResult;
+import org.apache.kafka.server.authorizer.Authorizer;
+import org.apache.kafka.server.authorizer.AuthorizerServerInfo;
+
+/**
+ * The authorizer that {@code authorizer.class.name} names, from its creation to its close. Its life
+ * is {@link #create}, {@link #load}, {@link #start}, then any number of {@link #apply}. Internal:
+ * not part of the released API.
+ */
+public final class ConfiguredAuthorizer implements AccessControl, Closeable {
+  private final Authorizer authorizer;
+  private final Metrics metrics;
+  private final Plugin<Authorizer> plugin;
+
+  /** A subclass or another authorizer may decide by anything, such as the time of day. */
+  private final boolean isCacheable;
+
+  /** StandardAuthorizer would write its own audit lines, with unescaped names. */
+  private final boolean mayLog;
+
+  private final AtomicLong aclVersion = new AtomicLong();
+  private volatile DecisionCache cache = new DecisionCache();
+
+  private ConfiguredAuthorizer(Authorizer authorizer) {
+    this.authorizer = authorizer;
+    this.metrics = new Metrics();
+    this.plugin = Plugin.wrapInstance(authorizer, metrics, "authorizer.class.name");
+    this.isCacheable = authorizer.getClass() == StandardAuthorizer.class;
+    this.mayLog = !(authorizer instanceof StandardAuthorizer);
+  }
+
+  /**
+   * Creates and configures an authorizer.
+   *
+   * @param settings all settings of the broker
+   * @throws ClassCastException if the class is not an authorizer
+   * @throws RuntimeException whatever the authorizer throws for its settings
+   */
+  public static ConfiguredAuthorizer create(String className, Map<String, String> settings)
+      throws ReflectiveOperationException {
+    Authorizer authorizer =
+        Utils.loadClass(className, Authorizer.class).getConstructor().newInstance();
+    try {
+      authorizer.configure(new HashMap<>(settings));
+      return new ConfiguredAuthorizer(authorizer);
+    } catch (RuntimeException e) {
+      Utils.closeQuietly(authorizer, "authorizer");
+      throw e;
+    }
+  }
+
+  /** Whether the authorizer keeps its ACLs in the metadata log. */
+  public boolean usesMetadataLog() {
+    return authorizer instanceof ClusterMetadataAuthorizer;
+  }
+
+  /**
+   * Passes the stored ACLs to an authorizer that keeps them in the metadata log.
+   *
+   * @param mutator writes that authorizer's changes to the metadata log
+   */
+  public void load(AclsImage acls, AclMutator mutator) {
+    if (authorizer instanceof ClusterMetadataAuthorizer fed) {
+      fed.setAclMutator(mutator);
+      fed.loadSnapshot(acls.acls());
+      fed.completeInitialLoad();
+    }
+  }
+
+  /** Starts the authorizer. The future completes when it is ready for all listeners. */
+  public CompletableFuture<Void> start(AuthorizerServerInfo server) {
+    return CompletableFuture.allOf(
+        authorizer.start(server).values().stream()
+            .map(CompletionStage::toCompletableFuture)
+            .toArray(CompletableFuture<?>[]::new));
+  }
+
+  /** Applies a durable change of the metadata log. It is in effect when this returns. */
+  public void apply(AclsDelta delta) {
+    if (authorizer instanceof ClusterMetadataAuthorizer fed) {
+      try {
+        delta
+            .changes()
+            .forEach(
+                (id, acl) -> {
+                  if (acl.isPresent()) {
+                    fed.addAcl(id, acl.get());
+                  } else {
+                    fed.removeAcl(id);
+                  }
+                });
+      } finally {
+        aclsChanged();
+      }
+    }
+  }
+
+  private void aclsChanged() {
+    cache = new DecisionCache();
+    aclVersion.incrementAndGet();
+  }
+
+  /** The ACLs that match. It may block. */
+  public Iterable<AclBinding> acls(AclBindingFilter filter) {
+    return authorizer.acls(filter);
+  }
+
+  /** Creates ACLs, and returns their results in order. It may block. */
+  public CompletableFuture<List<AclCreateResult>> createAcls(
+      Request request, List<AclBinding> acls) {
+    return afterChange(authorizer.createAcls(request, acls));
+  }
+
+  /** Deletes ACLs, and returns the results of the filters in order. It may block. */
+  public CompletableFuture<List<AclDeleteResult>> deleteAcls(
+      Request request, List<AclBindingFilter> filters) {
+    return afterChange(authorizer.deleteAcls(request, filters));
+  }
+
+  private <T> CompletableFuture<List<T>> afterChange(List<? extends CompletionStage<T>> stages) {
+    List<CompletableFuture<T>> results = new ArrayList<>();
+    stages.forEach(stage -> results.add(stage.toCompletableFuture()));
+    return CompletableFuture.allOf(results.toArray(CompletableFuture<?>[]::new))
+        // An authorizer with its own storage never gets a call of apply.
+        .whenComplete((done, failure) -> aclsChanged())
+        .thenApply(done -> results.stream().map(CompletableFuture::join).toList());
+  }
+
+  /** For the group coordinator, which filters the topics of regex subscriptions itself. */
+  public Plugin<Authorizer> plugin() {
+    return plugin;
+  }
+
+  @Override
+  public boolean isEnforced() {
+    return true;
+  }
+
+  @Override
+  public boolean allows(Request request, Permission permission, String resource) {
+    return audited(
+        request,
+        permission,
+        resource,
+        decide(request, permission, Objects.requireNonNull(resource), true));
+  }
+
+  @Override
+  public boolean allowsQuietly(Request request, Permission permission, String resource) {
+    boolean isAllowed = decide(request, permission, Objects.requireNonNull(resource), false);
+    if (isAllowed) {
+      AuditLog.allowed(request, permission, resource);
+    }
+    return isAllowed;
+  }
+
+  @Override
+  public boolean allowsAny(Request request, Permission permission) {
+    return audited(
+        request,
+        permission,
+        ResourcePattern.WILDCARD_RESOURCE,
+        decide(request, permission, null, true));
+  }
+
+  private static boolean audited(
+      Request request, Permission permission, String resource, boolean isAllowed) {
+    if (isAllowed) {
+      AuditLog.allowed(request, permission, resource);
+    } else {
+      AuditLog.denied(request, permission, resource);
+    }
+    return isAllowed;
+  }
+
+  /**
+   * @param resource null for any resource of the permission's type
+   */
+  private boolean decide(
+      Request request, Permission permission, String resource, boolean logsDenial) {
+    assert ApiRules.of(request.apiKey()).declares(permission)
+        : "ApiRules does not declare " + permission + " for " + request.apiKey();
+    if (!isCacheable) {
+      return ask(request, permission, resource, logsDenial);
+    }
+    // Read before asking: a decision under old ACLs must not reach the cache of the new ones.
+    DecisionCache current = cache;
+    DecisionCache.Key key = DecisionCache.Key.of(request, permission, resource);
+    Boolean cached = current.get(key);
+    if (cached != null) {
+      return cached;
+    }
+    boolean isAllowed = ask(request, permission, resource, logsDenial);
+    current.put(key, isAllowed);
+    return isAllowed;
+  }
+
+  private boolean ask(Request request, Permission permission, String resource, boolean logsDenial) {
+    if (resource == null) {
+      return authorizer.authorizeByResourceType(
+              request, permission.operation(), permission.resourceType())
+          == AuthorizationResult.ALLOWED;
+    }
+    ResourcePattern pattern =
+        new ResourcePattern(permission.resourceType(), resource, PatternType.LITERAL);
+    Action action = new Action(permission.operation(), pattern, 1, mayLog, mayLog && logsDenial);
+    return authorizer.authorize(request, List.of(action)).get(0) == AuthorizationResult.ALLOWED;
+  }
+
+  @Override
+  public int authorizedOperations(Request request, ResourceType type, String resource) {
+    ResourcePattern pattern = new ResourcePattern(type, resource, PatternType.LITERAL);
+    List<Action> actions = new ArrayList<>();
+    for (AclOperation operation : AclOperation.values()) {
+      if ((AllOperations.on(type) & (1 << operation.code())) != 0) {
+        actions.add(new Action(operation, pattern, 1, false, false));
+      }
+    }
+    List<AuthorizationResult> results = authorizer.authorize(request, actions);
+    int allowed = 0;
+    for (int i = 0; i < actions.size(); i++) {
+      if (results.get(i) == AuthorizationResult.ALLOWED) {
+        allowed |= 1 << actions.get(i).operation().code();
+      }
+    }
+    return allowed;
+  }
+
+  @Override
+  public long aclVersion() {
+    return aclVersion.get();
+  }
+
+  @Override
+  public Optional<ConfiguredAuthorizer> authorizer() {
+    return Optional.of(this);
+  }
+
+  @Override
+  public void close() {
+    Utils.closeQuietly(plugin, "authorizer");
+    metrics.close();
+  }
+}

@@ -1,0 +1,60 @@
+package io.tidelog.security.acl;
+
+import io.tidelog.protocol.Request;
+import java.net.InetAddress;
+import java.util.Map;
+import java.util.concurrent.ConcurrentHashMap;
+import org.apache.kafka.common.security.auth.KafkaPrincipal;
+
+/**
+ * The decisions of {@code StandardAuthorizer} under one state of the ACLs. They depend only on the
+ * principal, the client's address, the operation and the resource. A change of the ACLs replaces
+ * the whole cache, so a decision that was made during the change cannot outlive it. Thread-safe.
+ */
+final class DecisionCache {
+  static final int MAX_DECISIONS = 20_000;
+
+  /** Longer than any topic name. Clients choose names, so their size must be bounded too. */
+  private static final int MAX_NAME_CHARS = 256;
+
+  private final Map<Key, Boolean> decisions = new ConcurrentHashMap<>();
+
+  /**
+   * @param resource null for "any resource of the permission's type"
+   */
+  record Key(
+      String principalType,
+      String principal,
+      InetAddress address,
+      Permission permission,
+      String resource) {
+    static Key of(Request request, Permission permission, String resource) {
+      KafkaPrincipal principal = request.principal();
+      return new Key(
+          principal.getPrincipalType(),
+          principal.getName(),
+          request.clientAddress(),
+          permission,
+          resource);
+    }
+  }
+
+  /** Null if the decision is not cached. */
+  Boolean get(Key key) {
+    return decisions.get(key);
+  }
+
+  void put(Key key, boolean isAllowed) {
+    if (key.resource != null && key.resource.length() > MAX_NAME_CHARS) {
+      return;
+    }
+    // ACLs match the address as text, which includes the scope; InetAddress.equals ignores it.
+    if (key.address.isLinkLocalAddress()) {
+      return;
+    }
+    if (decisions.size() >= MAX_DECISIONS) {
+      decisions.clear();
+    }
+    decisions.put(key, isAllowed);
+  }
+}
