@@ -14,6 +14,7 @@ import io.tidelog.net.Server;
 import io.tidelog.protocol.Dispatcher;
 import io.tidelog.replica.CombinedNode;
 import io.tidelog.replica.MetadataCache;
+import io.tidelog.security.acl.AccessControl;
 import io.tidelog.store.LogStore;
 import io.tidelog.store.StoreSettings;
 import io.tidelog.store.Surroundings;
@@ -101,6 +102,9 @@ public final class Broker implements AutoCloseable {
     } catch (IOException e) {
       closeAfter(e, parts);
       throw BrokerStartException.because(e);
+    } catch (InvalidSettingException e) {
+      closeAfter(e, parts);
+      throw BrokerStartException.because(e);
     } catch (RuntimeException e) {
       closeAfter(e, parts);
       throw e;
@@ -113,6 +117,7 @@ public final class Broker implements AutoCloseable {
     for (Listener listener : settings.listeners()) {
       Server.requireFree(settings.net(listener)); // Fail before recovery changes any file.
     }
+    AccessControl access = Authorization.open(settings, parts);
     ServerSettings server = settings.server();
     StartupValidator validator =
         new StartupValidator(around.disk(), settings.dataDirectories(), server);
@@ -123,7 +128,8 @@ public final class Broker implements AutoCloseable {
     NodeIdentity identity =
         new IdentityFiles(around.disk(), store.directories(), around.random())
             .readOrCreate(settings.nodeId(), server.clusterId());
-    CombinedNode node = parts.add(CombinedNode.open(store, identity, server, around));
+    CombinedNode node = parts.add(CombinedNode.open(store, identity, server, around, access));
+    Authorization.start(access, settings, identity);
     node.cache().addListener(new LoggedChanges());
     Transactions transactions = parts.add(Transactions.over(node, settings.transactions(), around));
     Groups groups = parts.add(Groups.over(node, settings.groups(), transactions, around));

@@ -43,10 +43,6 @@ final class UnsupportedSettings {
    * @param listeners the listeners that will be opened
    */
   static void checkSecurity(Map<String, String> values, List<Listener> listeners) {
-    requireEmpty(
-        values,
-        "authorizer.class.name",
-        "ACLs are not enforced, so every client could do everything");
     requireEmpty(values, "create.topic.policy.class.name", "the policy would not be enforced");
     requireEmpty(values, "alter.config.policy.class.name", "the policy would not be enforced");
     requireValue(values, "security.inter.broker.protocol", "PLAINTEXT", NO_TLS_OR_SASL);

@@ -46,6 +46,7 @@ public final class BrokerConfigDef {
   private BrokerConfigDef() {
     storage();
     listeners();
+    authorization();
     topics();
     topicDefaults();
     cleaner();
@@ -262,6 +263,25 @@ public final class BrokerConfigDef {
         0,
         MAX_INT,
         "The most incremental fetch sessions.");
+  }
+
+  private void authorization() {
+    section = Section.LISTENERS;
+    define(
+        "authorizer.class.name",
+        STRING,
+        "",
+        "The class that [authorizes](authorization.md) requests. Without one, every client may do everything.");
+    define(
+        "super.users",
+        STRING,
+        null,
+        "Principals that the authorizer allows everything, separated by semicolons.");
+    define(
+        "allow.everyone.if.no.acl.found",
+        BOOLEAN,
+        "false",
+        "Whether the authorizer allows everyone to use a resource that no ACL matches.");
   }
 
   private void topics() {

@@ -51,7 +51,8 @@ public final class ConfigDescriber {
   public List<DescribedConfig> thisBroker(ConfigurationsImage image) {
     Set<String> names = new TreeSet<>(ServerConfigs.publicNames());
     BrokerConfigDef.all().forEach(setting -> names.add(setting.name()));
-    names.remove("cluster.id"); // Kafka has no such config, so it is listed only if it is set.
+    // Kafka does not define these, so they are listed only if they are set.
+    names.removeAll(Set.of("cluster.id", "super.users", "allow.everyone.if.no.acl.found"));
     names.addAll(lookup.serverValues(lookup.altered(image)).keySet());
     return names.stream().map(name -> ofThisBroker(image, name)).toList();
   }

@@ -98,6 +98,8 @@ public record ServerSettings(Map<String, String> explicit) {
                 "-1",
                 "retention.bytes",
                 "-1",
+                "max.message.bytes",
+                "8388608", // The largest batch that Kafka reads from a metadata log.
                 "segment.bytes",
                 text("metadata.log.segment.bytes"),
                 "segment.ms",

@@ -92,7 +92,7 @@ public final class StartupValidator {
       checkMessageFormat(partition);
     }
     validated = image;
-    UnenforcedMetadata.log(image);
+    UnenforcedMetadata.log(image, server);
     return logSettings(configs, image.configs());
   }
 

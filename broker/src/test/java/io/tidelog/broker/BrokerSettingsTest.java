@@ -94,7 +94,6 @@ class BrokerSettingsTest {
   @CsvSource(
       delimiter = '|',
       value = {
-        "authorizer.class.name | org.apache.kafka.metadata.authorizer.StandardAuthorizer",
         "create.topic.policy.class.name | com.example.Policy",
         "alter.config.policy.class.name | com.example.Policy",
         "listeners | SASL_SSL://127.0.0.1:9093",

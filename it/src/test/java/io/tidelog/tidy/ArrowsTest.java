@@ -35,7 +35,7 @@ class ArrowsTest {
           Set.of("recovery", "retention", "compaction"),
           Set.of("store", "explain", "verify"),
           Set.of("repair", "protocol", "config"),
-          Set.of("metadata", "net"),
+          Set.of("metadata", "net", "security.acl"),
           Set.of("controller", "metadata.repair"),
           Set.of("replica"),
           Set.of("coordinator"),

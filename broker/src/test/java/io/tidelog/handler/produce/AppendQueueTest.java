@@ -9,6 +9,7 @@ import io.tidelog.protocol.EventLoop;
 import io.tidelog.protocol.Frames;
 import io.tidelog.protocol.RequestDecoder;
 import io.tidelog.protocol.Responder;
+import io.tidelog.security.acl.AccessControl;
 import io.tidelog.testkit.SimDisk;
 import java.io.IOException;
 import java.nio.ByteBuffer;
@@ -26,6 +27,7 @@ import org.apache.kafka.common.record.internal.SimpleRecord;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.Timeout;
 
 /** What waits for the end of a loop's round is bounded, whatever clients send. */
 class AppendQueueTest {
@@ -42,7 +44,7 @@ class AppendQueueTest {
   void start() throws IOException {
     topics = TestTopics.start(new SimDisk(1), Map.of());
     topics.create(NewTopic.named("orders").withPartitions(1));
-    handler = new ProduceHandler(topics.cache(), null);
+    handler = new ProduceHandler(topics.cache(), null, AccessControl.OPEN);
   }
 
   @AfterEach
