@@ -1,6 +1,6 @@
 # shellcheck shell=bash disable=SC2034 # what it sets is for those that source it
-# Finds Java, for ./tidelog and ./dev, which source this file. Starts no Java to do so: the file
-# "release" of a Java home says what it is.
+# Finds Java for ./tidelog, ./dev and a package's bin/tidelog. It reads the file "release" of each
+# Java home, which is much faster than starting a JVM.
 
 oldest_java=17
 
@@ -51,9 +51,13 @@ find_jdk() {
   case $on_path in */bin/java) consider "${on_path%/bin/java}" ;; esac
   for home in /usr/lib/jvm/* /Library/Java/JavaVirtualMachines/*/Contents/Home \
     /opt/homebrew/opt/openjdk*/libexec/openjdk.jdk/Contents/Home \
-    /usr/local/opt/openjdk*/libexec/openjdk.jdk/Contents/Home "$HOME"/.sdkman/candidates/java/*; do
+    /usr/local/opt/openjdk*/libexec/openjdk.jdk/Contents/Home "${HOME:-}"/.sdkman/candidates/java/*; do
     if [ -d "$home" ] && [ ! -L "$home" ]; then consider "$home"; fi
   done
+  if [ -z "$java" ] && [ -n "$on_path" ]; then
+    # A version manager's shim is a script, so only the JVM knows its home.
+    consider "$("$on_path" -XshowSettings:properties -version 2>&1 | sed -n 's/^ *java\.home = //p')"
+  fi
   [ -n "$java" ]
 }
 

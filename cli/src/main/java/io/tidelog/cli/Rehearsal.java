@@ -5,6 +5,8 @@ import io.tidelog.cli.terminal.StopSignal;
 import io.tidelog.cli.terminal.Streams;
 import java.io.ByteArrayInputStream;
 import java.io.ByteArrayOutputStream;
+import java.io.IOException;
+import java.io.OutputStream;
 import java.io.PrintStream;
 import java.nio.charset.StandardCharsets;
 import java.util.List;
@@ -28,6 +30,7 @@ public final class Rehearsal {
    */
   public static void main(String[] args) {
     if (args[0].equals("serve")) {
+      new LauncherWatch().start();
       Tidelog.run(silent(), Runnable::run, args); // stops at once: the next start finds a directory
       Tidelog.main(args);
       return;
@@ -43,6 +46,24 @@ public final class Rehearsal {
       perform("--version");
     }
     stop.exit(ExitCode.OK);
+  }
+
+  /** The launcher holds standard input open. If it is killed, the broker must not stay behind. */
+  private static final class LauncherWatch extends Thread {
+    LauncherWatch() {
+      super("launcher-watch");
+      setDaemon(true);
+    }
+
+    @Override
+    public void run() {
+      try {
+        System.in.transferTo(OutputStream.nullOutputStream());
+      } catch (IOException e) {
+        System.err.println("Cannot read from the launcher: " + e.getMessage());
+      }
+      Runtime.getRuntime().halt(ExitCode.FAILED);
+    }
   }
 
   private static String partition(String data) {

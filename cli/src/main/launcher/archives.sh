@@ -1,0 +1,96 @@
+# shellcheck shell=bash disable=SC2034,SC2154 # the launcher's files share their variables
+# Names and creates the class archives that make startup fast. Needs set_options to have run.
+
+archive_mode=${TIDELOG_CLASS_ARCHIVES:-create}
+case $archive_mode in
+  create | use | off) ;;
+  *)
+    say "TIDELOG_CLASS_ARCHIVES is \"$archive_mode\", expected create, use or off"
+    exit 2
+    ;;
+esac
+serve_archive='' verify_archive='' tools_archive=''
+
+# name_archives DIRECTORY IDENTITY: an archive fits one set of jars, one Java and some of its options.
+# There are three, since the JVM loads every class in one: for serve, for verify, and for the rest.
+name_archives() {
+  local key=${java_build//[^A-Za-z0-9.]/_} sum kind=jsa
+  read -r sum _ < <(echo "$2$archive_options" | cksum)
+  use_archive=-XX:SharedArchiveFile= make_archive=-XX:ArchiveClassesAtExit=
+  if [ "$java_version" -ge 24 ]; then
+    use_archive=-XX:AOTCache= make_archive=-XX:AOTConfiguration= kind=aot
+  fi
+  serve_archive=$1/serve-$key-$sum.$kind
+  verify_archive=$1/verify-$key-$sum.$kind
+  tools_archive=$1/tools-$key-$sum.$kind
+}
+
+# The same for a package. The JVM rejects an archive if the modification time of a jar has changed.
+name_package_archives() {
+  local build
+  read -r build <"$app/build-id"
+  name_archives "$1" "$build $(date -r "$app/tidelog.jar" +%s) $2"
+  # Cached machine code could use instructions that another machine's processor lacks.
+  if [ "$java_version" -ge 25 ]; then
+    training_options+=(-XX:+UnlockDiagnosticVMOptions -XX:-AOTAdapterCaching)
+  fi
+}
+
+# create_archives DIRECTORY: a broker runs, the other commands use it, and verify checks its data.
+# The caller holds the directory's lock. The archive for serve appears last and marks the set complete.
+create_archives() {
+  [ ! -e "$serve_archive" ] || return 0
+  local log=$1/rehearsal.log scene broker ready='' name
+  say "creating class archives for faster startup (once per build) ..."
+  # The user's settings and credentials are not meant for this broker.
+  unset JAVA_TOOL_OPTIONS JDK_JAVA_OPTIONS _JAVA_OPTIONS CLUSTER_ID "${!KAFKA_@}" "${!TIDELOG_@}"
+  # Left by a launcher that was killed.
+  rm -rf "$1"/rehearsal-*
+  scene=$(mktemp -d "$1/rehearsal-XXXXXX")
+  : >"$log"
+  : >"$scene/ready"
+
+  # The broker ends when its standard input does, so it cannot outlive this shell.
+  mkfifo "$scene/alive"
+  train serve --data "$scene/data" --listen 127.0.0.1:0 --set group.initial.rebalance.delay.ms=0 \
+    <"$scene/alive" >"$scene/ready" 2>>"$log" &
+  broker=$!
+  exec 8>"$scene/alive"
+  while [ -z "$ready" ] && kill -0 "$broker" 2>/dev/null; do
+    sleep 0.1
+    read -r ready <"$scene/ready" || true
+  done
+  ready=${ready#*ready at }
+  (train tools "${ready%%,*}" "$scene/data") >>"$log" 2>&1 || rm -f "$scene/tools"
+  kill "$broker" 2>/dev/null || true
+  wait "$broker" 2>/dev/null || rm -f "$scene/serve"
+  exec 8>&-
+  (train verify "$scene/data") >>"$log" 2>&1 || rm -f "$scene/verify"
+
+  for name in tools verify serve; do keep_archive $name >>"$log" 2>&1; done
+  rm -rf "$scene"
+  [ -s "$serve_archive" ] || say "could not create the class archives (log: $log); Tidelog works, but starts more slowly"
+}
+
+# train NAME ARGUMENT...: becomes a JVM that records the classes it loads in $scene/NAME.
+train() {
+  local how=("${training_options[@]}" "$make_archive$scene/$1")
+  if [ "$java_version" -ge 24 ]; then how+=(-XX:AOTMode=record); fi
+  # Profiles of so short a run make each start compile early what it hardly needs.
+  if [ "$java_version" -eq 25 ]; then how+=(-XX:+UnlockDiagnosticVMOptions -XX:-AOTRecordTraining); fi
+  exec "$java" "${how[@]}" -cp "$app/tidelog.jar" io.tidelog.cli.Rehearsal "$@"
+}
+
+# Moves a recording into place, after making an AOT cache from it where the JVM has those.
+# An archive that cannot be made becomes an empty file, so that it is not tried at every start.
+keep_archive() {
+  local made=$scene/$1 target=$1_archive
+  if [ "$java_version" -ge 24 ]; then
+    made=$made.aot
+    "$java" "${training_options[@]}" -XX:AOTMode=create "-XX:AOTConfiguration=$scene/$1" "-XX:AOTCache=$made" \
+      -cp "$app/tidelog.jar" || rm -f "$made"
+  fi
+  # The JVM does not verify an archive's contents, so a power cut must not leave half of one.
+  sync "$made" || true
+  mv -f "$made" "${!target}" || : >"${!target}"
+}

@@ -1,0 +1,89 @@
+# shellcheck shell=bash disable=SC2034,SC2154 # the launcher's files share their variables
+# Chooses the JVM's options and starts it. Needs app, java and java_version.
+
+# Sets options for this start, and training_options for the runs that create class archives.
+# archive_options are those training options that an archive does not work without.
+set_options() {
+  local users=" ${JAVA_TOOL_OPTIONS:-} ${JDK_JAVA_OPTIONS:-} ${TIDELOG_JAVA_OPTS:-} ${_JAVA_OPTIONS:-}"
+  local option collector=''
+  case $app in *:*) give_up "$app contains a colon, which Java does not accept in a class path; move Tidelog elsewhere" ;; esac
+  # Receive buffers have a limit of their own; what a long frame has outgrown counts until it is collected.
+  options=(-XX:MaxDirectMemorySize=512m -XX:+ExitOnOutOfMemoryError -Dfile.encoding=UTF-8
+    -Xlog:disable -Xlog:all=error:stderr)
+  # Spares a first start the names of all time zones, for a comment that meta.properties does not keep.
+  options+=(-Djava.properties.date=-)
+  if [ "$java_version" -ge 24 ]; then
+    options+=(--enable-native-access=ALL-UNNAMED --sun-misc-unsafe-memory-access=allow)
+    # Else the first map of a file, which the JDK makes by reflection, generates code for 30 ms.
+    options+=(-Djdk.reflect.useNativeAccessorOnly=true)
+  fi
+  # Most garbage dies young, so a small young generation keeps the rest of the heap untouched.
+  if [ "$(getconf _NPROCESSORS_ONLN 2>/dev/null || echo 4)" -le 2 ]; then
+    collector='-XX:+UseSerialGC -XX:NewRatio=9'
+  fi
+
+  # Options are separated by spaces, and are not file patterns.
+  set -f
+  # Training leaves out the user's other options: an agent or a JMX port must not start three more times.
+  archive_options=''
+  for option in $users; do
+    case $option in
+      -XX:+UseZGC) archive_options+=" $option" collector='' ;;
+      -XX:[+-]UseCompressed* | -XX:[+-]UseCompactObjectHeaders | -XX:ObjectAlignmentInBytes=* | \
+        -XX:+UnlockExperimentalVMOptions | --add-opens=* | --add-exports=* | --add-modules=*)
+        archive_options+=" $option"
+        ;;
+    esac
+  done
+  # shellcheck disable=SC2206
+  training_options=(-Xmx256m "${options[@]}" $collector $archive_options)
+
+  # The JVM does not start with two collectors, and a file of options may name one.
+  case $users in *GC* | *[[:space:]]@* | *-XX:Flags=* | *-XX:VMOptionsFile=*) collector='' ;; esac
+  set_heap "$users"
+  # An archive that does not fit, for example beside an agent, only makes startup slower.
+  options+=('-Xlog:cds*=off:stderr')
+  if [ "$java_version" -ge 25 ]; then options+=('-Xlog:aot*=off:stderr'); fi
+  # shellcheck disable=SC2206
+  options+=($collector ${TIDELOG_JAVA_OPTS:-})
+  set +f
+}
+
+# TIDELOG_HEAP, or the default unless the given options size the heap.
+set_heap() {
+  case ${TIDELOG_HEAP:-} in
+    '')
+      case $1 in
+        *-Xm[xs]* | *-XX:MaxHeapSize=* | *-XX:MaxRAM*) ;;
+        *) options+=(-Xmx256m) ;;
+      esac
+      ;;
+    *[!0-9]*[!0-9]* | [!0-9]* | *[!0-9kKmMgG])
+      say "TIDELOG_HEAP is \"$TIDELOG_HEAP\", expected a size such as 256m or 1g"
+      exit 2
+      ;;
+    *) options+=("-Xmx$TIDELOG_HEAP") ;;
+  esac
+}
+
+# start_java MORE_CLASS_PATH ARGUMENT...: replaces this process with the JVM, which keeps its id.
+start_java() {
+  local more_class_path=$1 archive=$tools_archive
+  shift
+  case ${1:-} in
+    serve)
+      archive=$serve_archive
+      # What only a start runs, once for each partition, is not worth the optimising compiler.
+      options=(-XX:Tier4InvocationThreshold=20000 -XX:Tier4MinInvocationThreshold=5000
+        -XX:Tier4CompileThreshold=100000 -XX:Tier4BackEdgeThreshold=200000 "${options[@]}")
+      ;;
+    # A check is over in a second or so: less inlining gets it compiled code sooner.
+    verify) archive=$verify_archive options+=(-XX:FreqInlineSize=60) ;;
+  esac
+  if [ -s "$archive" ]; then options+=("$use_archive$archive"); fi
+  if [ -t 2 ]; then options+=(-Dtidelog.terminal=true); fi
+  if [ -t 1 ]; then options+=(-Dtidelog.stdout.terminal=true); fi
+  if [ -z "$more_class_path" ]; then exec "$java" "${options[@]}" -jar "$app/tidelog.jar" "$@"; fi
+  # Tidelog's jars come first: they win over a plugin's copy of Kafka, and the archive still fits.
+  exec "$java" "${options[@]}" -cp "$app/tidelog.jar:$more_class_path" io.tidelog.cli.Tidelog "$@"
+}
