@@ -16,15 +16,22 @@ final class JavaClients {
 
   static KafkaProducer<byte[], byte[]> producer(Topic topic, Map<String, Object> settings) {
     Map<String, Object> all = new HashMap<>(settings);
-    all.put("bootstrap.servers", "127.0.0.1:" + topic.port());
+    all.putIfAbsent("bootstrap.servers", "127.0.0.1:" + topic.port());
     return new KafkaProducer<>(all, new ByteArraySerializer(), new ByteArraySerializer());
   }
 
   /** A consumer of the topic's first partition, from its beginning. */
   static KafkaConsumer<byte[], byte[]> consumer(Topic topic) {
+    return consumer(topic, Map.of());
+  }
+
+  /** The same, with settings. */
+  static KafkaConsumer<byte[], byte[]> consumer(Topic topic, Map<String, Object> settings) {
+    Map<String, Object> all = new HashMap<>(settings);
+    all.putIfAbsent("bootstrap.servers", "127.0.0.1:" + topic.port());
     KafkaConsumer<byte[], byte[]> consumer =
         new KafkaConsumer<>(
-            Map.of("bootstrap.servers", "127.0.0.1:" + topic.port()),
+            all,
             new ByteArrayDeserializer(),
             new ByteArrayDeserializer());
     List<TopicPartition> partitions = List.of(new TopicPartition(topic.name(), 0));

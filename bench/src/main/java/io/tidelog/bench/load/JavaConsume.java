@@ -9,6 +9,8 @@ import io.tidelog.bench.server.RunningServer;
 import java.io.IOException;
 import java.time.Duration;
 import java.util.List;
+import java.util.Map;
+import java.util.function.Function;
 import org.apache.kafka.clients.consumer.ConsumerRecord;
 import org.apache.kafka.clients.consumer.KafkaConsumer;
 
@@ -17,6 +19,18 @@ public final class JavaConsume implements Load.OfRequests {
   private static final Duration POLL = Duration.ofSeconds(10);
   private static final long FILL_BYTES = 1L << 28;
   private static final double MIB = 1 << 20;
+
+  private final Function<RunningServer, Map<String, Object>> clientSettings;
+
+  /** On the plaintext listener. */
+  public JavaConsume() {
+    this(server -> Map.of());
+  }
+
+  /** With client settings for each server, which may name another listener. */
+  public JavaConsume(Function<RunningServer, Map<String, Object>> clientSettings) {
+    this.clientSettings = clientSettings;
+  }
 
   @Override
   public String name() {
@@ -34,7 +48,7 @@ public final class JavaConsume implements Load.OfRequests {
     return new Running(serving, Written.fill(serving, FILL_BYTES));
   }
 
-  private static final class Running extends ServedSubject {
+  private final class Running extends ServedSubject {
     private final Written written;
 
     Running(Serving serving, Written written) {
@@ -66,7 +80,7 @@ public final class JavaConsume implements Load.OfRequests {
     private long readAll() throws IOException {
       long next = 0;
       long bytes = 0;
-      try (KafkaConsumer<byte[], byte[]> consumer = JavaClients.consumer(written.topic())) {
+      try (KafkaConsumer<byte[], byte[]> consumer = JavaClients.consumer(written.topic(), clientSettings.apply(serving.server()))) {
         while (next < written.records()) {
           long before = next;
           for (ConsumerRecord<byte[], byte[]> each : consumer.poll(POLL)) {

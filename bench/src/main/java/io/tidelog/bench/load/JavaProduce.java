@@ -13,6 +13,7 @@ import java.time.Duration;
 import java.util.List;
 import java.util.Map;
 import java.util.Random;
+import java.util.function.Function;
 import org.apache.kafka.clients.producer.KafkaProducer;
 import org.apache.kafka.clients.producer.ProducerRecord;
 
@@ -20,6 +21,18 @@ import org.apache.kafka.clients.producer.ProducerRecord;
 public final class JavaProduce implements Load.OfRequests {
   static final Figure RATE = Figure.of("throughput", "MiB/s").atLeast(1);
   private static final double MIB = 1 << 20;
+
+  private final Function<RunningServer, Map<String, Object>> clientSettings;
+
+  /** On the plaintext listener. */
+  public JavaProduce() {
+    this(server -> Map.of());
+  }
+
+  /** With client settings for each server, which may name another listener. */
+  public JavaProduce(Function<RunningServer, Map<String, Object>> clientSettings) {
+    this.clientSettings = clientSettings;
+  }
 
   @Override
   public String name() {
@@ -36,7 +49,7 @@ public final class JavaProduce implements Load.OfRequests {
     return new Running(Serving.of(server, plan));
   }
 
-  private static final class Running extends ServedSubject {
+  private final class Running extends ServedSubject {
     Running(Serving serving) {
       super(serving);
     }
@@ -50,7 +63,7 @@ public final class JavaProduce implements Load.OfRequests {
       long end;
       long begun;
       double before;
-      try (KafkaProducer<byte[], byte[]> producer = JavaClients.producer(topic, Map.of())) {
+      try (KafkaProducer<byte[], byte[]> producer = JavaClients.producer(topic, clientSettings.apply(serving.server()))) {
         producer.partitionsFor(topic.name());
         pageCache.touch();
         before = serving.cpuSeconds();

@@ -8,6 +8,7 @@ import java.nio.file.Path;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
+import java.util.function.UnaryOperator;
 import java.util.stream.Stream;
 
 /**
@@ -22,7 +23,7 @@ public final class KafkaServer implements Server {
 
   private final Path java;
   private final String classPath;
-  private final String moreSettings;
+  private final UnaryOperator<KafkaNode> configure;
 
   /** The files that Kafka's tool has written, by name: it takes seconds, so it is run once. */
   private final Map<Path, byte[]> formatted = new HashMap<>();
@@ -32,19 +33,20 @@ public final class KafkaServer implements Server {
    * @param classPath Kafka and all that it needs
    */
   public KafkaServer(Path java, String classPath) {
-    this(java, classPath, "");
+    this(java, classPath, UnaryOperator.identity());
   }
 
-  private KafkaServer(Path java, String classPath, String moreSettings) {
+  /** The same, with changed settings. */
+  public KafkaServer(Path java, String classPath, UnaryOperator<KafkaNode> configure) {
     this.java = java;
     this.classPath = classPath;
-    this.moreSettings = moreSettings;
+    this.configure = configure;
   }
 
   @Override
   public Server withShortSession() {
-    return new KafkaServer(
-        java, classPath, "\nbroker.session.timeout.ms=2000\nbroker.heartbeat.interval.ms=500\n");
+    Map<String, String> shortSession = Map.of("broker.session.timeout.ms", "2000", "broker.heartbeat.interval.ms", "500");
+    return new KafkaServer(java, classPath, node -> configure.apply(node).with(shortSession));
   }
 
   @Override
@@ -55,7 +57,7 @@ public final class KafkaServer implements Server {
   @Override
   public void prepare(Path directory, int port) throws IOException, InterruptedException {
     KafkaNode node = KafkaNode.on(java, classPath, directory.resolve("data"), port, Ports.free());
-    Files.writeString(settings(directory), node.properties() + moreSettings);
+    Files.writeString(settings(directory), configure.apply(node).properties());
     if (formatted.isEmpty()) {
       format(node, directory);
     }
