@@ -37,7 +37,8 @@ public final class PackageBench {
       Path launcher = Path.of(argument);
       boolean hasRuntime = Files.exists(launcher.getParent().resolveSibling("runtime"));
       String name = hasRuntime ? "start-runtime" : "start-archive";
-      for (Comparison row : new Pairs(PLAN).run(new Start(), new TidelogServer(launcher), checkout)) {
+      for (Comparison row :
+          new Pairs(PLAN).run(new Start(), new TidelogServer(launcher), checkout)) {
         Figure figure = row.figure().besideBaseline().atMost(MAX_RATIO);
         report.add(new Comparison(name, figure, row.ours(), row.theirs()));
       }

@@ -105,7 +105,8 @@ public final class SecurityBench {
   /** Plaintext produce on Tidelog with an authorizer, beside Tidelog without one. */
   private void measureAuthorizer() throws Exception {
     Plan plan = isTrial ? Plan.TRY : AUTHORIZER_PLAN;
-    // A super user would skip the ACL lookup. This one may create ACLs because the cluster has none.
+    // A super user would skip the ACL lookup. This one may create ACLs because the cluster has
+    // none.
     Server guarded =
         new ConfiguredTidelog(
             launcher, node -> withAuthorizer(node, "allow.everyone.if.no.acl.found", "true"));
@@ -151,7 +152,8 @@ public final class SecurityBench {
     for (Comparison row : new Pairs(our.plan()).run(load, our.server(), their.server())) {
       Figure figure = Figure.of(row.figure().name(), row.figure().unit());
       boolean isCpu = figure.equals(RawFigures.PER_GIB);
-      report.add(new Comparison(name, isCpu ? figure.atMost(0.5) : figure, row.ours(), row.theirs()));
+      report.add(
+          new Comparison(name, isCpu ? figure.atMost(0.5) : figure, row.ours(), row.theirs()));
     }
   }
 
@@ -170,7 +172,8 @@ public final class SecurityBench {
 
   private void addQuotaRows(String name, double our, double their) {
     report.add(new Comparison(name, RATE, List.of(our / 1e6), List.of(their / 1e6)));
-    report.add(new Comparison(name, DEVIATION, List.of(percentOff(our)), List.of(percentOff(their))));
+    report.add(
+        new Comparison(name, DEVIATION, List.of(percentOff(our)), List.of(percentOff(their))));
   }
 
   private static double percentOff(double bytesPerSecond) {
@@ -188,8 +191,10 @@ public final class SecurityBench {
       admin.alterClientQuotas(List.of(quotas)).all().get();
     }
     return isTrial
-        ? new ThrottledClients(serving, listener.clientSettings(), Duration.ZERO, Duration.ofSeconds(5))
-        : new ThrottledClients(serving, listener.clientSettings(), QUOTA_SETTLE, Duration.ofMinutes(1));
+        ? new ThrottledClients(
+            serving, listener.clientSettings(), Duration.ZERO, Duration.ofSeconds(5))
+        : new ThrottledClients(
+            serving, listener.clientSettings(), QUOTA_SETTLE, Duration.ofMinutes(1));
   }
 
   /** Setup and Kafka's controller use plaintext listeners. The measured user needs the ACLs. */

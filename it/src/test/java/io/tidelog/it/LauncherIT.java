@@ -12,7 +12,6 @@ import java.util.List;
 import java.util.Map;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.TimeUnit;
-import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
@@ -104,9 +103,23 @@ class LauncherIT {
         .isEqualTo(3);
   }
 
-  /** Other options need other class archives, which take half a minute to create. */
   @Test
-  @Tag("long")
+  void every_library_that_the_program_runs_with_has_a_license_entry() throws Exception {
+    assertThat(start(Map.of(), script("tidelog").toString(), "--version").waitFor()).isZero();
+    List<String> listed =
+        Files.readAllLines(script("dist/licenses/THIRD-PARTY.txt")).stream()
+            .map(line -> line.replaceFirst(" .*", ""))
+            .toList();
+
+    assertThat(Files.readString(script("cli/target/tidelog.built")).strip().split(":"))
+        .extracting(jar -> jar.replaceFirst("lib/(.*?)-\\d.*", "$1"))
+        .filteredOn(artifact -> !artifact.startsWith("tidelog-"))
+        .as("artifacts, which dist/licenses/THIRD-PARTY.txt must list")
+        .isNotEmpty()
+        .isSubsetOf(listed);
+  }
+
+  @Test
   void options_for_java_are_taken_from_the_environment() throws Exception {
     Process process =
         start(
@@ -129,6 +142,9 @@ class LauncherIT {
         Files.readString(script("cli/src/main/launcher/jdk.sh"))
             .replaceAll("for home in (?s).*?; do", "for home in; do");
     Files.writeString(elsewhere.resolve("jdk.sh"), java);
+    for (String shared : List.of("jobs.sh", "options.sh", "archives.sh")) {
+      Files.copy(script("cli/src/main/launcher/" + shared), elsewhere.resolve(shared));
+    }
     Path copy = Files.copy(script(name), directory.resolve("project/" + name));
     Path bin = Files.createDirectories(directory.resolve("bin"));
     for (String command : List.of("dirname", "cat", "apt-cache", "apt-get", "readlink")) {

@@ -30,10 +30,7 @@ final class JavaClients {
     Map<String, Object> all = new HashMap<>(settings);
     all.putIfAbsent("bootstrap.servers", "127.0.0.1:" + topic.port());
     KafkaConsumer<byte[], byte[]> consumer =
-        new KafkaConsumer<>(
-            all,
-            new ByteArrayDeserializer(),
-            new ByteArrayDeserializer());
+        new KafkaConsumer<>(all, new ByteArrayDeserializer(), new ByteArrayDeserializer());
     List<TopicPartition> partitions = List.of(new TopicPartition(topic.name(), 0));
     consumer.assign(partitions);
     consumer.seekToBeginning(partitions);

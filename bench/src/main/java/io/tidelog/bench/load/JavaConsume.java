@@ -80,7 +80,8 @@ public final class JavaConsume implements Load.OfRequests {
     private long readAll() throws IOException {
       long next = 0;
       long bytes = 0;
-      try (KafkaConsumer<byte[], byte[]> consumer = JavaClients.consumer(written.topic(), clientSettings.apply(serving.server()))) {
+      try (KafkaConsumer<byte[], byte[]> consumer =
+          JavaClients.consumer(written.topic(), clientSettings.apply(serving.server()))) {
         while (next < written.records()) {
           long before = next;
           for (ConsumerRecord<byte[], byte[]> each : consumer.poll(POLL)) {

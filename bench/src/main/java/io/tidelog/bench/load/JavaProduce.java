@@ -63,7 +63,8 @@ public final class JavaProduce implements Load.OfRequests {
       long end;
       long begun;
       double before;
-      try (KafkaProducer<byte[], byte[]> producer = JavaClients.producer(topic, clientSettings.apply(serving.server()))) {
+      try (KafkaProducer<byte[], byte[]> producer =
+          JavaClients.producer(topic, clientSettings.apply(serving.server()))) {
         producer.partitionsFor(topic.name());
         pageCache.touch();
         before = serving.cpuSeconds();

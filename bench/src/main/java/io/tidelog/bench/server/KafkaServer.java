@@ -45,7 +45,8 @@ public final class KafkaServer implements Server {
 
   @Override
   public Server withShortSession() {
-    Map<String, String> shortSession = Map.of("broker.session.timeout.ms", "2000", "broker.heartbeat.interval.ms", "500");
+    Map<String, String> shortSession =
+        Map.of("broker.session.timeout.ms", "2000", "broker.heartbeat.interval.ms", "500");
     return new KafkaServer(java, classPath, node -> configure.apply(node).with(shortSession));
   }
 

@@ -27,8 +27,18 @@ public record SecureListener(Path keystore, int port) {
     String keytool = Path.of(System.getProperty("java.home"), "bin", "keytool").toString();
     Process process =
         new ProcessBuilder(
-                keytool, "-genkeypair", "-keyalg", "EC", "-dname", "CN=bench", "-ext",
-                "san=ip:127.0.0.1", "-keystore", keystore.toString(), "-storepass", PASSWORD)
+                keytool,
+                "-genkeypair",
+                "-keyalg",
+                "EC",
+                "-dname",
+                "CN=bench",
+                "-ext",
+                "san=ip:127.0.0.1",
+                "-keystore",
+                keystore.toString(),
+                "-storepass",
+                PASSWORD)
             .redirectErrorStream(true)
             .start();
     String output = new String(process.getInputStream().readAllBytes(), StandardCharsets.UTF_8);
@@ -59,13 +69,20 @@ public record SecureListener(Path keystore, int port) {
   /** The settings of a Java client that uses this listener. */
   public Map<String, Object> clientSettings() {
     return Map.of(
-        "bootstrap.servers", address(),
-        "security.protocol", "SASL_SSL",
-        "ssl.truststore.type", "PKCS12",
-        "ssl.truststore.location", keystore.toString(),
-        "ssl.truststore.password", PASSWORD,
-        "sasl.mechanism", "PLAIN",
-        "sasl.jaas.config", MODULE + "username=\"" + USER + "\" password=\"" + PASSWORD + "\";");
+        "bootstrap.servers",
+        address(),
+        "security.protocol",
+        "SASL_SSL",
+        "ssl.truststore.type",
+        "PKCS12",
+        "ssl.truststore.location",
+        keystore.toString(),
+        "ssl.truststore.password",
+        PASSWORD,
+        "sasl.mechanism",
+        "PLAIN",
+        "sasl.jaas.config",
+        MODULE + "username=\"" + USER + "\" password=\"" + PASSWORD + "\";");
   }
 
   private String address() {
