@@ -13,5 +13,9 @@
   <description>What tests need: a disk that can crash, clocks, models</description>
   <dependencies>
     <dependency><groupId>io.tidelog</groupId><artifactId>tidelog-disk</artifactId></dependency>
+    <!-- Only for the package testkit.security. -->
+    <dependency><groupId>org.bitbucket.b_c</groupId><artifactId>jose4j</artifactId><optional>true</optional></dependency>
+    <dependency><groupId>org.bouncycastle</groupId><artifactId>bcpkix-jdk18on</artifactId><optional>true</optional></dependency>
+    <dependency><groupId>org.apache.kerby</groupId><artifactId>kerb-simplekdc</artifactId><optional>true</optional></dependency>
   </dependencies>
 </project>

@@ -9,6 +9,7 @@ import java.util.List;
 import java.util.Map;
 import java.util.Objects;
 import java.util.TreeSet;
+import java.util.function.Consumer;
 import org.apache.kafka.common.config.ConfigResource;
 import org.apache.kafka.common.errors.InvalidConfigurationException;
 import org.apache.kafka.image.MetadataImage;
@@ -20,9 +21,14 @@ final class ConfigAlteration {
   private static final int MAX_VALUE_LENGTH = Short.MAX_VALUE;
 
   private final ConfigRules rules;
+  private volatile Consumer<Map<String, String>> brokerCheck;
 
   ConfigAlteration(ConfigRules rules) {
     this.rules = rules;
+  }
+
+  void checkBrokerConfigsWith(Consumer<Map<String, String>> check) {
+    brokerCheck = check;
   }
 
   ControllerResult<Map<ConfigResource, Outcome<Void>>> decide(
@@ -47,6 +53,11 @@ final class ConfigAlteration {
     Map<String, String> wanted = edit.apply(current);
     wanted.values().forEach(ConfigAlteration::checkLength);
     rules.check(image, resource, wanted);
+    if (brokerCheck != null
+        && resource.type() == ConfigResource.Type.BROKER
+        && !resource.isDefault()) {
+      brokerCheck.accept(wanted);
+    }
     TreeSet<String> names = new TreeSet<>(current.keySet());
     names.addAll(wanted.keySet());
     List<ApiMessageAndVersion> records = new ArrayList<>();

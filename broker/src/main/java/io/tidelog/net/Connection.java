@@ -12,6 +12,7 @@ import java.nio.channels.SelectionKey;
 import java.nio.channels.SocketChannel;
 import java.util.List;
 import java.util.concurrent.TimeUnit;
+import org.apache.kafka.common.security.auth.SecurityProtocol;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
@@ -40,11 +41,16 @@ final class Connection implements Loop.Selectable {
 
   private final Loop loop;
   private final Service service;
-  private final SocketChannel channel;
+  private final Transport transport;
   private final SelectionKey key;
   private final Peer peer;
   private final FrameReader reader;
+  private final Outbox outbox;
   private final ResponseQueue responses;
+
+  /** Null on a listener that authenticates nobody. */
+  private final Login login;
+
   private final FramePace pace;
   private long lastMoveNanos;
   private int futileWrites;
@@ -67,13 +73,20 @@ final class Connection implements Loop.Selectable {
   Connection(Loop loop, SocketChannel channel, SelectionKey key, Peer peer) {
     this.loop = loop;
     this.service = loop.service();
-    this.channel = channel;
     this.key = key;
     this.peer = peer;
-    this.reader = new FrameReader(service.pool(), service.limits().maxFrameBytes());
-    this.responses = new ResponseQueue(loop, service.events(), new Outbox(loop.scratch()));
+    ListenerSecurity security = service.security();
+    SecurityProtocol protocol = security == null ? SecurityProtocol.PLAINTEXT : security.protocol();
+    this.reader = new FrameReader(service.pool(), service.limits().maxFrameBytes(), protocol);
+    this.login = security == null ? null : new Login(loop, this, reader, security);
+    this.transport = login == null ? new SocketTransport(channel) : login.newTransport(channel);
+    this.outbox = new Outbox(loop.scratch(), transport);
+    this.responses = new ResponseQueue(loop, service.events(), outbox);
     this.lastMoveNanos = loop.nanoTime();
     this.pace = new FramePace(lastMoveNanos);
+    if (login != null) {
+      login.start();
+    }
   }
 
   /** The socket has bytes for us, or room for ours. */
@@ -103,6 +116,11 @@ final class Connection implements Loop.Selectable {
     if (!inTurn) {
       queueTurn();
     }
+  }
+
+  /** Queues a response of the login, which has waited until all earlier responses were sent. */
+  void sendFrame(ByteBuffer frame) {
+    outbox.addFrame(frame);
   }
 
   /** Reads and starts nothing for this long. Responses are still sent. */
@@ -203,9 +221,12 @@ final class Connection implements Loop.Selectable {
     }
     isOpen = false;
     cancelMute();
+    if (login != null) {
+      login.close();
+    }
     key.cancel();
     try {
-      channel.close();
+      transport.close();
     } catch (IOException e) {
       LOG.debug("Closing the connection from {} failed", peer, e);
     }
@@ -217,7 +238,7 @@ final class Connection implements Loop.Selectable {
   private void takeTurn(boolean isReadable) {
     inTurn = true;
     try {
-      boolean mayHaveMore = isReadable;
+      boolean mayHaveMore = isReadable || (transport.hasUnread() && !isStarved);
       for (int reads = 0; isOpen && reads < READS_PER_TURN; reads++) {
         mayHaveMore = mayHaveMore && receive();
         work();
@@ -248,7 +269,7 @@ final class Connection implements Loop.Selectable {
       return false;
     }
     boolean beginsFrame = !reader.isInsideFrame();
-    int read = reader.read(channel);
+    int read = reader.read(transport);
     if (read < 0) {
       ended();
       return false;
@@ -282,13 +303,23 @@ final class Connection implements Loop.Selectable {
   }
 
   private boolean canStart() {
-    return reader.hasNext() && !isClosing && !isMuted() && responses.admits(reader.nextApiKey());
+    if (!reader.hasNext() || isClosing || isMuted()) {
+      return false;
+    }
+    short apiKey = reader.nextApiKey();
+    return login == null || login.passes(apiKey)
+        ? responses.admits(apiKey)
+        : login.isReady() && responses.isEmpty();
   }
 
   private void startNext() {
     pace.restart(lastMoveNanos);
     try {
-      start(decode(reader.next()));
+      short apiKey = reader.nextApiKey();
+      ByteBuffer frame = reader.next();
+      if (login == null || !login.intercept(apiKey, frame)) {
+        start(decode(frame));
+      }
     } catch (BadFrameException | BadRequestException e) {
       LOG.warn("Closed the connection from {}: {}", peer, e.getMessage());
       service.events().badInput();
@@ -324,11 +355,11 @@ final class Connection implements Loop.Selectable {
     if (!isOpen) {
       return;
     }
-    if (responses.send(channel) > 0) {
+    if (responses.send() > 0) {
       lastMoveNanos = loop.nanoTime();
       futileWrites = 0;
     } else if (futileWrites > MAX_FUTILE_WRITES) {
-      throw new IOException("a segment file is shorter than the slice that the response refers to");
+      throw new IOException(Part.SHORT_FILE);
     }
     isClosing |= responses.endsHere();
     if (isClosing && responses.isEmpty()) {
@@ -338,26 +369,28 @@ final class Connection implements Loop.Selectable {
 
   /** Says what the loop should wake this connection for. */
   private void declareInterest() {
-    boolean wantsBytes = !isClosing && !isStarved && !isMuted() && !reader.hasNext();
+    boolean wantsBytes =
+        !isClosing && !isStarved && !isMuted() && !reader.hasNext() && !transport.isPaused();
     boolean wantsRoom = responses.progress() == Progress.BLOCKED;
     int interest =
         (wantsBytes ? SelectionKey.OP_READ : 0) | (wantsRoom ? SelectionKey.OP_WRITE : 0);
     if (key.interestOps() != interest) {
       key.interestOps(interest);
     }
-    if (responses.progress() == Progress.TURN_OVER) {
+    if (responses.progress() == Progress.TURN_OVER || (wantsBytes && transport.hasUnread())) {
       queueTurn();
     }
   }
 
-  private void queueTurn() {
+  void queueTurn() {
     if (isOpen && !isQueued) {
       isQueued = true;
       loop.queue(this);
     }
   }
 
-  private void lost(IOException cause) {
+  /** Closes at once, with one log line. */
+  void lost(IOException cause) {
     String reason = String.valueOf(cause.getMessage());
     if (PEER_GONE.stream().anyMatch(reason::startsWith)) {
       closeSilent("the connection was lost (" + reason + ")");

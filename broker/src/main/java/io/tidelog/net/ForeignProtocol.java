@@ -17,8 +17,7 @@ final class ForeignProtocol {
 
   /** "an HTTP request" or the like; null if the bytes say nothing. */
   static String guess(int firstFourBytes) {
-    if (firstFourBytes >>> 24 == TLS_HANDSHAKE
-        && (firstFourBytes >>> 16 & 0xff) == TLS_MAJOR_VERSION) {
+    if (isTls(firstFourBytes)) {
       return "a TLS handshake";
     }
     String text = text(firstFourBytes);
@@ -26,6 +25,11 @@ final class ForeignProtocol {
       return "an HTTP request (\"" + text.trim() + "\")";
     }
     return text.equals("SSH-") ? "an SSH greeting" : null;
+  }
+
+  static boolean isTls(int firstFourBytes) {
+    return firstFourBytes >>> 24 == TLS_HANDSHAKE
+        && (firstFourBytes >>> 16 & 0xff) == TLS_MAJOR_VERSION;
   }
 
   private static String text(int bytes) {

@@ -4,6 +4,7 @@ import io.tidelog.protocol.FrameBuffer;
 import java.io.IOException;
 import java.nio.ByteBuffer;
 import java.nio.channels.ReadableByteChannel;
+import org.apache.kafka.common.security.auth.SecurityProtocol;
 
 /**
  * Cuts what one connection sends into frames (a length of four bytes, then that many bytes), in
@@ -33,7 +34,10 @@ final class FrameReader {
   private static final int LONG_FRAME_BYTES = 96 << 10;
 
   private final BufferPool pool;
-  private final int maxFrameBytes;
+  private final int maxRequestBytes;
+  private final SecurityProtocol protocol;
+  private int minFrameBytes = 1;
+  private int maxFrameBytes;
   private ReceiveBuffer buffer;
   private int frameStart;
   private int usualBytes = BufferPool.SMALLEST_BYTES;
@@ -41,8 +45,28 @@ final class FrameReader {
   private boolean filled;
 
   FrameReader(BufferPool pool, int maxFrameBytes) {
+    this(pool, maxFrameBytes, SecurityProtocol.PLAINTEXT);
+  }
+
+  /**
+   * @param protocol the listener's, for messages
+   */
+  FrameReader(BufferPool pool, int maxFrameBytes, SecurityProtocol protocol) {
     this.pool = pool;
+    this.maxRequestBytes = maxFrameBytes;
     this.maxFrameBytes = maxFrameBytes;
+    this.protocol = protocol;
+  }
+
+  /** Allows only small frames, and also empty ones, since a SASL token may be empty. */
+  void beginLogin(int maxBytes) {
+    minFrameBytes = 0;
+    maxFrameBytes = Math.min(maxBytes, maxRequestBytes);
+  }
+
+  void endLogin() {
+    minFrameBytes = 1;
+    maxFrameBytes = maxRequestBytes;
   }
 
   /**
@@ -162,7 +186,7 @@ final class FrameReader {
   }
 
   private boolean isAllowed(int length) {
-    return length > 0 && length <= maxFrameBytes;
+    return length >= minFrameBytes && length <= maxFrameBytes;
   }
 
   /**
@@ -228,13 +252,19 @@ final class FrameReader {
     String guess = ForeignProtocol.guess(length);
     if (guess != null) {
       return new BadFrameException(
-          "received " + guess + ", but this listener expects the Kafka protocol (PLAINTEXT)");
+          "received "
+              + guess
+              + ", but this listener expects the Kafka protocol ("
+              + protocol
+              + ")");
     }
     return new BadFrameException(
         "the request size is "
             + length
             + " bytes, but it must be 1 to "
             + maxFrameBytes
-            + " (socket.request.max.bytes)");
+            + (maxFrameBytes < maxRequestBytes
+                ? " before authentication (sasl.server.max.receive.size)"
+                : " (socket.request.max.bytes)"));
   }
 }

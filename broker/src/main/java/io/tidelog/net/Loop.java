@@ -53,6 +53,7 @@ final class Loop implements EventLoop, Runnable {
   private final Set<Connection> connections = new HashSet<>();
   private final Deque<Connection> queued = new ArrayDeque<>();
   private final StarvedConnections starved;
+  private TlsBuffers tlsBuffers;
   private boolean isDraining;
   private volatile boolean hasEnded;
 
@@ -84,6 +85,14 @@ final class Loop implements EventLoop, Runnable {
   /** Where the connection whose turn it is writes its responses. */
   ByteBuffer scratch() {
     return scratch;
+  }
+
+  /** Allocated for the first TLS connection. */
+  TlsBuffers tlsBuffers() {
+    if (tlsBuffers == null) {
+      tlsBuffers = TlsBuffers.allocate();
+    }
+    return tlsBuffers;
   }
 
   @Override

@@ -10,19 +10,31 @@ import java.net.InetSocketAddress;
  * @param loops how many event loops serve it
  * @param limits what connections may use
  * @param sockets how sockets are set up
+ * @param security null for PLAINTEXT without a principal builder
  */
 public record NetSettings(
     InetSocketAddress listen,
     String listenerName,
     int loops,
     NetLimits limits,
-    SocketTuning sockets) {
+    SocketTuning sockets,
+    ListenerSecurity security) {
 
   public NetSettings {
     if (loops < 1) {
       throw new IllegalArgumentException(
           "A listener needs at least one network thread, but has " + loops);
     }
+  }
+
+  /** A listener without encryption and authentication. */
+  public NetSettings(
+      InetSocketAddress listen,
+      String listenerName,
+      int loops,
+      NetLimits limits,
+      SocketTuning sockets) {
+    this(listen, listenerName, loops, limits, sockets, null);
   }
 
   /** Defaults for everything but the address: one loop for each two processors, from 1 to 16. */
@@ -33,10 +45,14 @@ public record NetSettings(
   }
 
   public NetSettings withLoops(int loops) {
-    return new NetSettings(listen, listenerName, loops, limits, sockets);
+    return new NetSettings(listen, listenerName, loops, limits, sockets, security);
   }
 
   public NetSettings withLimits(NetLimits limits) {
-    return new NetSettings(listen, listenerName, loops, limits, sockets);
+    return new NetSettings(listen, listenerName, loops, limits, sockets, security);
+  }
+
+  public NetSettings withSecurity(ListenerSecurity security) {
+    return new NetSettings(listen, listenerName, loops, limits, sockets, security);
   }
 }

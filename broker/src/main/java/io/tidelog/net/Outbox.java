@@ -7,7 +7,6 @@ import io.tidelog.protocol.ResponseSink;
 import io.tidelog.protocol.SliceRecords;
 import java.io.IOException;
 import java.nio.ByteBuffer;
-import java.nio.channels.SocketChannel;
 import java.util.ArrayList;
 import java.util.List;
 import org.apache.kafka.common.protocol.ApiMessage;
@@ -27,6 +26,7 @@ final class Outbox implements ResponseSink {
   private static final int MAX_COPIED_BYTES = 32 << 10;
 
   private final ByteBuffer scratch;
+  private final Transport transport;
   private final PartQueue parts = new PartQueue();
 
   /** Slices of this batch that lie in the loop's buffer, in their order. */
@@ -42,12 +42,13 @@ final class Outbox implements ResponseSink {
    * @param scratch the loop's direct buffer; free for this connection's use from {@link #begin} to
    *     {@link #keep}
    */
-  Outbox(ByteBuffer scratch) {
+  Outbox(ByteBuffer scratch, Transport transport) {
+    this.transport = transport;
     this.scratch = scratch;
   }
 
   boolean isEmpty() {
-    return parts.isEmpty();
+    return parts.isEmpty() && !transport.hasUnsent();
   }
 
   /** Starts a batch of responses; everything before must have been sent. */
@@ -82,6 +83,13 @@ final class Outbox implements ResponseSink {
       cutFrom = cutFromBefore;
       throw e;
     }
+  }
+
+  /** Adds a frame that is already encoded, outside of a batch. */
+  void addFrame(ByteBuffer frame) {
+    int length = frame.remaining();
+    parts.add(
+        Part.of(ByteBuffer.allocate(Integer.BYTES + length).putInt(length).put(frame).flip()));
   }
 
   /** Ends the batch: it is ready to be sent. */
@@ -126,8 +134,8 @@ final class Outbox implements ResponseSink {
   }
 
   /** Sends what the socket takes. */
-  Progress send(SocketChannel channel) throws IOException {
-    Progress progress = parts.send(channel);
+  Progress send() throws IOException {
+    Progress progress = transport.send(parts);
     if (progress == Progress.DONE) {
       releaseCopies(copies.size());
     }

@@ -7,6 +7,9 @@ import java.nio.channels.SocketChannel;
 
 /** A piece of what is to be sent: bytes, or a slice and how much of it has been sent. */
 final class Part {
+  static final String SHORT_FILE =
+      "a segment file is shorter than the slice that the response refers to";
+
   private static final int NOT_BORROWED = -1;
 
   /**
@@ -66,6 +69,26 @@ final class Part {
   /** Sends what the socket takes; returns how much that was. */
   long send(SocketChannel channel) throws IOException {
     return isSlice() ? sendSlice(channel) : sendBytes(channel);
+  }
+
+  /** Moves as much as fits into the buffer, which has space. It then counts as sent. */
+  void drainTo(ByteBuffer target) throws IOException {
+    if (!isSlice()) {
+      copy(bytes, target);
+      return;
+    }
+    int read = slice.read(target, sliceSentBytes);
+    if (read <= 0) {
+      throw new IOException(SHORT_FILE);
+    }
+    sliceSentBytes += read;
+  }
+
+  /** Moves as many bytes as fit. */
+  static void copy(ByteBuffer source, ByteBuffer target) {
+    int limit = source.limit();
+    target.put(source.limit(source.position() + Math.min(source.remaining(), target.remaining())));
+    source.limit(limit);
   }
 
   boolean isSent() {

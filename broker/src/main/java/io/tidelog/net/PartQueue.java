@@ -75,6 +75,22 @@ final class PartQueue {
     return Progress.DONE;
   }
 
+  /** Moves parts into the buffer until it is full or none is left. */
+  void drainTo(ByteBuffer target) throws IOException {
+    while (target.hasRemaining() && !parts.isEmpty()) {
+      Part first = parts.peek();
+      first.drainTo(target);
+      if (first.isSent()) {
+        parts.remove().release();
+      }
+    }
+  }
+
+  /** Counts bytes that a transport has written to the socket itself. */
+  void countSent(long bytes) {
+    sentBytes += bytes;
+  }
+
   /** Bytes sent since this was last asked. */
   long takeSentBytes() {
     long sent = sentBytes;

@@ -4,7 +4,6 @@ import io.tidelog.net.InFlightRequest.Outcome;
 import io.tidelog.net.PartQueue.Progress;
 import io.tidelog.protocol.EventLoop;
 import java.io.IOException;
-import java.nio.channels.SocketChannel;
 import java.util.ArrayDeque;
 import java.util.Deque;
 import org.apache.kafka.common.protocol.ApiKeys;
@@ -84,15 +83,15 @@ final class ResponseQueue {
    *
    * @return the number of bytes sent
    */
-  long send(SocketChannel channel) throws IOException {
-    push(channel);
+  long send() throws IOException {
+    push();
     while (outbox.isEmpty() && isNextCompleted()) {
       outbox.begin();
       while (isNextCompleted() && !outbox.isBatchFull()) {
         write(requests.remove());
       }
       outbox.end();
-      push(channel);
+      push();
     }
     long sent = outbox.takeSentBytes();
     if (sent > 0) {
@@ -107,8 +106,8 @@ final class ResponseQueue {
     abandonAll();
   }
 
-  private void push(SocketChannel channel) throws IOException {
-    progress = outbox.send(channel);
+  private void push() throws IOException {
+    progress = outbox.send();
     if (progress != Progress.DONE) {
       outbox.keep();
     }

@@ -12,8 +12,8 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * A plaintext listener. From {@link #start} until {@link #close} it runs one thread per event loop.
- * Internal: not part of the released API.
+ * A listener. From {@link #start} until {@link #close} it runs one thread per event loop. Internal:
+ * not part of the released API.
  */
 public final class Server implements AutoCloseable {
   private static final Logger LOG = LoggerFactory.getLogger(Server.class);
@@ -40,8 +40,7 @@ public final class Server implements AutoCloseable {
     ServerSocketChannel channel = bind(settings);
     try {
       LoopGroup group =
-          LoopGroup.open(
-              Service.of(dispatcher, settings.limits(), events), settings.loops(), nanoClock);
+          LoopGroup.open(Service.of(dispatcher, settings, events), settings.loops(), nanoClock);
       Acceptor acceptor = new Acceptor(settings, channel, group);
       acceptor.open();
       group.start(acceptor::connectionClosed);

@@ -3,20 +3,27 @@ package io.tidelog.net;
 import io.tidelog.protocol.Dispatcher;
 import io.tidelog.protocol.RequestDecoder;
 
-/** What all connections of a server share. */
+/**
+ * What all connections of a server share.
+ *
+ * @param security null if the listener authenticates nobody
+ */
 record Service(
     Dispatcher dispatcher,
     RequestDecoder decoder,
     BufferPool pool,
     NetLimits limits,
-    NetEvents events) {
+    NetEvents events,
+    ListenerSecurity security) {
 
-  static Service of(Dispatcher dispatcher, NetLimits limits, NetEvents events) {
+  static Service of(Dispatcher dispatcher, NetSettings settings, NetEvents events) {
+    NetLimits limits = settings.limits();
     return new Service(
         dispatcher,
         new RequestDecoder(dispatcher.supportedApis()),
         new BufferPool(limits.receiveMemoryBytes()),
         limits,
-        events);
+        events,
+        settings.security());
   }
 }

@@ -1,8 +1,8 @@
 /**
- * Job: plaintext listeners on event loops. Accepts connections, splits their input into frames,
- * passes each request to the {@link io.tidelog.protocol.Dispatcher} on the loop that read it, and
- * sends the responses in request order. Large file slices go straight from the file to the socket.
- * This package is internal and may change.
+ * Job: listeners on event loops. Accepts connections, splits their input into frames, passes each
+ * request to the {@link io.tidelog.protocol.Dispatcher} on the loop that read it, and sends the
+ * responses in request order. Large file slices go straight from the file to the socket, unless the
+ * listener uses TLS. This package is internal and may change.
  *
  * <p>Start reading at: {@link io.tidelog.net.Server}, then {@link io.tidelog.net.Connection}.
  *
@@ -11,7 +11,13 @@
  * <p>Threads: each loop is one thread that owns its selector, connections and timers. It never
  * hands a request to another thread, and a connection stays on one loop. Any thread may respond or
  * release a buffer; a response from another thread is queued, and wakes the loop only if it sleeps.
- * All loops share the buffer pool behind a lock.
+ * All loops share the buffer pool behind a lock. TLS handshakes and SASL steps run on the workers
+ * of a {@link io.tidelog.net.ListenerSecurity}, one at a time per connection.
+ *
+ * <h2>Authentication</h2>
+ *
+ * On a secured listener, {@link io.tidelog.net.Login} sees every frame first. Until the client is
+ * authenticated, only ApiVersions reaches the dispatcher.
  *
  * <h2>Request order</h2>
  *

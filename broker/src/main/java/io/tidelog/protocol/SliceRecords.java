@@ -73,6 +73,14 @@ public final class SliceRecords implements BaseRecords {
     return isWhole;
   }
 
+  /** Reads from {@code position} until the buffer is full or the slice ends; returns the count. */
+  public int read(ByteBuffer target, long position) throws IOException {
+    int count = (int) Math.min(target.remaining(), slice.sizeBytes() - position);
+    int read = Math.max(0, slice.read(target.slice(target.position(), count), position));
+    target.position(target.position() + read);
+    return read;
+  }
+
   /** For listeners that send through Kafka's channel layer. */
   @Override
   public SliceSend toSend() {

@@ -6,20 +6,20 @@ import java.nio.charset.StandardCharsets;
 import java.util.List;
 
 /** Keeps what is logged while it is open; the tests' logger writes to standard error. */
-final class CapturedLog implements AutoCloseable {
+public final class CapturedLog implements AutoCloseable {
   private final PrintStream before = System.err;
   private final ByteArrayOutputStream bytes = new ByteArrayOutputStream();
 
   private CapturedLog() {}
 
-  static CapturedLog start() {
+  public static CapturedLog start() {
     CapturedLog log = new CapturedLog();
     System.setErr(new PrintStream(log.bytes, true, StandardCharsets.UTF_8));
     return log;
   }
 
   /** The lines logged so far that hold this text. */
-  List<String> linesWith(String text) {
+  public List<String> linesWith(String text) {
     return bytes
         .toString(StandardCharsets.UTF_8)
         .lines()
@@ -28,7 +28,7 @@ final class CapturedLog implements AutoCloseable {
   }
 
   /** The lines logged so far about this client. */
-  List<String> linesAbout(RawClient client) {
+  public List<String> linesAbout(RawClient client) {
     return linesWith("127.0.0.1:" + client.localPort());
   }
 

@@ -11,6 +11,9 @@ import java.net.SocketException;
 import java.nio.ByteBuffer;
 import java.util.ArrayDeque;
 import java.util.Deque;
+import javax.net.ssl.SSLContext;
+import javax.net.ssl.SSLException;
+import javax.net.ssl.SSLSocket;
 import org.apache.kafka.common.protocol.ApiKeys;
 import org.apache.kafka.common.requests.AbstractRequest;
 import org.apache.kafka.common.requests.AbstractResponse;
@@ -52,6 +55,28 @@ public final class RawClient implements Closeable {
     socket.setSoTimeout(TIMEOUT_MS);
     socket.connect(address, TIMEOUT_MS);
     return new RawClient(socket);
+  }
+
+  /** Completes a TLS handshake on this connection; the result replaces this client. */
+  public RawClient startTls(SSLContext context, String... protocols) throws IOException {
+    SSLSocket tls =
+        (SSLSocket)
+            context.getSocketFactory().createSocket(socket, "localhost", socket.getPort(), true);
+    if (protocols.length > 0) {
+      tls.setEnabledProtocols(protocols);
+    }
+    try {
+      tls.startHandshake();
+    } catch (IOException e) {
+      tls.close();
+      throw e;
+    }
+    return new RawClient(tls);
+  }
+
+  /** Only after {@link #startTls}. */
+  public SSLSocket tls() {
+    return (SSLSocket) socket;
   }
 
   /** The client id of requests to come; may be null. */
@@ -121,6 +146,11 @@ public final class RawClient implements Closeable {
     return ByteBuffer.wrap(frame);
   }
 
+  /** The bytes that have arrived and are not read yet. */
+  public int available() throws IOException {
+    return in.available();
+  }
+
   /** Receives this many bytes as they are. */
   public byte[] receiveBytes(int count) throws IOException {
     byte[] bytes = new byte[count];
@@ -132,7 +162,7 @@ public final class RawClient implements Closeable {
   public boolean isClosedByBroker() throws IOException {
     try {
       return in.read() < 0;
-    } catch (EOFException | SocketException e) {
+    } catch (EOFException | SocketException | SSLException e) {
       return true;
     }
   }

@@ -1,0 +1,157 @@
+package io.tidelog.broker;
+
+import io.tidelog.security.auth.Authentication;
+import java.util.ArrayList;
+import java.util.LinkedHashMap;
+import java.util.List;
+import java.util.Locale;
+import java.util.Map;
+import java.util.Set;
+import java.util.TreeSet;
+import org.apache.kafka.common.security.auth.SecurityProtocol;
+
+/** The security protocol of each listener that is opened, and the settings that depend on it. */
+final class ListenerProtocols {
+  static final Set<String> NAMES = Set.of("PLAINTEXT", "SSL", "SASL_PLAINTEXT", "SASL_SSL");
+
+  private static final String PLAINTEXT = "PLAINTEXT";
+  private static final String CLIENT_AUTH = "ssl.client.auth";
+  private static final String PRINCIPAL_BUILDER = "principal.builder.class";
+
+  private final Map<String, String> protocolMap;
+  private final Map<String, String> values;
+  private final Map<String, String> byListener = new LinkedHashMap<>();
+
+  /**
+   * @param protocolMap listener.security.protocol.map
+   * @throws InvalidSettingException if a setting asks for TLS or SASL where no listener has it
+   */
+  ListenerProtocols(
+      List<Listener> listeners, Map<String, String> protocolMap, Map<String, String> values) {
+    this.protocolMap = protocolMap;
+    this.values = values;
+    for (Listener listener : listeners) {
+      byListener.put(listener.name(), protocolOf(listener.name()));
+    }
+    checkNamedListeners();
+    checkClientAuth();
+  }
+
+  String protocolOf(String listener) {
+    return protocolMap.getOrDefault(listener, listener);
+  }
+
+  /** The listeners that use TLS, SASL or a principal builder. */
+  Map<String, SecurityProtocol> secured() {
+    Map<String, SecurityProtocol> secured = new LinkedHashMap<>();
+    for (Map.Entry<String, String> listener : byListener.entrySet()) {
+      if (isSecured(listener.getKey())) {
+        secured.put(listener.getKey(), SecurityProtocol.forName(listener.getValue()));
+      }
+    }
+    return secured;
+  }
+
+  /**
+   * Corrects the settings that the table finds without effect. A TLS or SASL setting has an effect
+   * exactly if some listener uses it, whether or not it has a row.
+   */
+  List<String> withoutEffect(List<String> byTable) {
+    Set<String> names = new TreeSet<>(byTable);
+    for (Map.Entry<String, String> setting : values.entrySet()) {
+      String name = setting.getKey();
+      if (isUsed(name)) {
+        names.remove(name);
+      } else if ((name.startsWith("ssl.") || name.startsWith("sasl."))
+          && !setting.getValue().isEmpty()
+          && !name.equals(CLIENT_AUTH)) {
+        names.add(name);
+      }
+    }
+    return List.copyOf(names);
+  }
+
+  private boolean isUsed(String setting) {
+    for (Map.Entry<String, String> listener : byListener.entrySet()) {
+      String prefix = prefixOf(listener.getKey());
+      String name = setting.startsWith(prefix) ? setting.substring(prefix.length()) : setting;
+      // Only an override for a listener may name a mechanism.
+      boolean isSasl =
+          name.startsWith("sasl.") || (setting.startsWith(prefix) && name.contains(".sasl."));
+      boolean fitsProtocol =
+          isSasl
+              ? listener.getValue().startsWith("SASL")
+              : name.startsWith("ssl.")
+                  ? listener.getValue().endsWith("SSL")
+                  : !name.contains(".sasl.")
+                      && !name.contains(".ssl.")
+                      && isSecured(listener.getKey());
+      if (fitsProtocol && Authentication.isSecuritySetting(name)) {
+        return true;
+      }
+    }
+    return false;
+  }
+
+  private boolean isSecured(String listener) {
+    String builder =
+        values.getOrDefault(
+            prefixOf(listener) + PRINCIPAL_BUILDER, values.getOrDefault(PRINCIPAL_BUILDER, ""));
+    return !byListener.get(listener).equals(PLAINTEXT) || !builder.isEmpty();
+  }
+
+  /** Whoever names a secure listener that is not opened believes in protection that is missing. */
+  private void checkNamedListeners() {
+    List<String> controllers = Listener.names(values.getOrDefault("controller.listener.names", ""));
+    for (String setting : List.of("advertised.listeners", "inter.broker.listener.name")) {
+      for (String listener : Listener.names(values.getOrDefault(setting, ""))) {
+        String protocol = protocolOf(listener);
+        if (NAMES.contains(protocol)
+            && !protocol.equals(PLAINTEXT)
+            && !byListener.containsKey(listener)
+            && !controllers.contains(listener)) {
+          throw unprotected(setting, "listeners has no listener " + listener);
+        }
+      }
+    }
+    String setting = "security.inter.broker.protocol";
+    String protocol = values.getOrDefault(setting, "").toUpperCase(Locale.ROOT);
+    if (!protocol.isEmpty() && !protocol.equals(PLAINTEXT) && !byListener.containsValue(protocol)) {
+      throw unprotected(setting, "no listener uses " + protocol);
+    }
+  }
+
+  private void checkClientAuth() {
+    List<String> withoutTls = new ArrayList<>();
+    for (Map.Entry<String, String> listener : byListener.entrySet()) {
+      if (!listener.getValue().endsWith("SSL")) {
+        withoutTls.add(listener.getKey());
+      }
+    }
+    if (withoutTls.size() == byListener.size() && asksForCertificates(CLIENT_AUTH)) {
+      throw unprotected(CLIENT_AUTH, "no listener uses TLS");
+    }
+    for (String listener : withoutTls) {
+      if (asksForCertificates(prefixOf(listener) + CLIENT_AUTH)) {
+        throw unprotected(
+            prefixOf(listener) + CLIENT_AUTH, "listener " + listener + " does not use TLS");
+      }
+    }
+  }
+
+  private boolean asksForCertificates(String setting) {
+    String value = values.getOrDefault(setting, "");
+    return !value.isEmpty() && !value.equalsIgnoreCase("none");
+  }
+
+  private InvalidSettingException unprotected(String setting, String reason) {
+    return new InvalidSettingException(
+        StartupError.UNSUPPORTED_SECURITY,
+        "%s=%s cannot be honored: %s. Correct listeners, or remove the setting."
+            .formatted(setting, values.get(setting), reason));
+  }
+
+  private static String prefixOf(String listener) {
+    return "listener.name." + listener.toLowerCase(Locale.ROOT) + ".";
+  }
+}

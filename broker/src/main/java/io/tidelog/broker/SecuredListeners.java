@@ -1,0 +1,57 @@
+package io.tidelog.broker;
+
+import io.tidelog.net.NetSettings;
+import io.tidelog.replica.CombinedNode;
+import io.tidelog.security.auth.Authentication;
+import java.io.Closeable;
+import java.io.IOException;
+import java.time.InstantSource;
+import java.util.Map;
+import org.apache.kafka.common.security.auth.SecurityProtocol;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+
+/** Gives each listener its TLS and SASL. It loads no security class unless a listener needs one. */
+final class SecuredListeners implements Closeable {
+  private static final Logger LOG = LoggerFactory.getLogger(SecuredListeners.class);
+
+  private final Map<String, SecurityProtocol> protocols;
+
+  /** Null if all listeners are plain. */
+  private final Authentication authentication;
+
+  /** Loads the stores and JAAS configurations. Call it before any data directory changes. */
+  SecuredListeners(BrokerSettings settings, InstantSource clock) throws IOException {
+    protocols = settings.protocols().secured();
+    authentication =
+        protocols.isEmpty() ? null : Authentication.open(protocols, settings.explicit(), clock);
+  }
+
+  /** Takes credentials and dynamic configs from the node's metadata. */
+  void follow(CombinedNode node) throws IOException {
+    if (authentication != null) {
+      authentication.follow(node.cache());
+      node.controller().checkBrokerConfigsWith(authentication::validate);
+    }
+  }
+
+  /** Adds the listener's security, and warns if other hosts can use it without authentication. */
+  NetSettings secure(NetSettings plain) {
+    String name = plain.listenerName();
+    boolean isSecured = protocols.containsKey(name);
+    if (!plain.listen().getAddress().isLoopbackAddress()
+        && !(isSecured && authentication.authenticatesClients(name))) {
+      LOG.warn(
+          "Listener {} accepts clients from other hosts without authentication. Use SASL or client certificates, or listen on 127.0.0.1. See docs/authentication.md.",
+          name);
+    }
+    return isSecured ? plain.withSecurity(authentication.of(name)) : plain;
+  }
+
+  @Override
+  public void close() {
+    if (authentication != null) {
+      authentication.close();
+    }
+  }
+}

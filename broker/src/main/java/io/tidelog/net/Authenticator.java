@@ -1,0 +1,36 @@
+package io.tidelog.net;
+
+import java.nio.ByteBuffer;
+import org.apache.kafka.common.security.auth.KafkaPrincipal;
+
+/**
+ * The SASL exchange of one connection, from its SaslHandshake request on. It sees whole frames
+ * without their length, one at a time, on a worker thread. After a success it expects the handshake
+ * of a re-authentication. Internal: not part of the released API.
+ */
+public interface Authenticator {
+  Step evaluate(ByteBuffer frame);
+
+  /** The result of one frame. */
+  sealed interface Step {
+    /** The frame to send, without its length; null if there is none. */
+    ByteBuffer response();
+  }
+
+  /** The exchange continues. */
+  record Challenge(ByteBuffer response) implements Step {}
+
+  /**
+   * The client is authenticated.
+   *
+   * @param sessionMs when it must have re-authenticated; 0 if never
+   */
+  record Success(ByteBuffer response, KafkaPrincipal principal, long sessionMs) implements Step {}
+
+  /**
+   * The connection must close.
+   *
+   * @param reason one line for the log, without secrets
+   */
+  record Failure(ByteBuffer response, String reason) implements Step {}
+}

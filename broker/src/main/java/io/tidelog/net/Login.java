@@ -1,0 +1,307 @@
+package io.tidelog.net;
+
+import io.tidelog.net.Authenticator.Failure;
+import io.tidelog.net.Authenticator.Step;
+import io.tidelog.net.Authenticator.Success;
+import io.tidelog.protocol.EventLoop.Timeout;
+import io.tidelog.protocol.OneLine;
+import io.tidelog.protocol.Peer;
+import java.io.IOException;
+import java.nio.ByteBuffer;
+import java.nio.channels.SocketChannel;
+import java.util.concurrent.Callable;
+import java.util.concurrent.Executor;
+import java.util.concurrent.RejectedExecutionException;
+import java.util.concurrent.TimeUnit;
+import javax.net.ssl.SSLEngine;
+import javax.net.ssl.SSLSession;
+import org.apache.kafka.common.protocol.ApiKeys;
+import org.apache.kafka.common.security.auth.KafkaPrincipal;
+import org.apache.kafka.common.security.auth.SecurityProtocol;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+
+/**
+ * Authenticates one connection, and decides which of its frames may reach the dispatcher. It keeps
+ * the time limits and hands all slow work to worker threads, one task at a time. Only the loop's
+ * thread calls it.
+ */
+final class Login {
+  private static final Logger LOG = LoggerFactory.getLogger(Login.class);
+
+  /** As in Kafka. */
+  private static final long MIN_REAUTHENTICATION_INTERVAL_NANOS = TimeUnit.SECONDS.toNanos(1);
+
+  private enum State {
+    /** No frame starts: TLS or a worker is busy, or the login has failed. */
+    WAITING,
+    /** ApiVersions is dispatched; any other frame starts the SASL exchange. */
+    BEFORE_SASL,
+    /** Every frame belongs to the SASL exchange. */
+    IN_SASL,
+    AUTHENTICATED
+  }
+
+  /** Continues on the loop with the result of a worker. */
+  interface Continuation<T> {
+    void accept(T result) throws IOException;
+  }
+
+  private final Loop loop;
+  private final Connection connection;
+  private final FrameReader reader;
+  private final Peer peer;
+  private final ListenerSecurity security;
+  private State state = State.WAITING;
+  private Authenticator authenticator;
+
+  /** Ends a login that takes too long, or the delay after a failure. */
+  private Timeout timer;
+
+  /** 0 if the session does not expire. */
+  private long sessionNanos;
+
+  private long authenticatedAtNanos;
+  private boolean hasReauthenticated;
+  private long reauthenticatedAtNanos;
+  private volatile boolean isClosed;
+
+  Login(Loop loop, Connection connection, FrameReader reader, ListenerSecurity security) {
+    this.loop = loop;
+    this.connection = connection;
+    this.reader = reader;
+    this.peer = connection.peer();
+    this.security = security;
+    peer.setSecurityProtocol(security.protocol());
+  }
+
+  SecurityProtocol protocol() {
+    return security.protocol();
+  }
+
+  Transport newTransport(SocketChannel socket) {
+    return usesTls()
+        ? new TlsTransport(socket, loop.tlsBuffers(), this)
+        : new SocketTransport(socket);
+  }
+
+  /** The connection is set up. */
+  void start() {
+    imposeLimits();
+    if (!usesTls()) {
+      begin(null);
+    }
+  }
+
+  /** The transport is ready; {@code tls} is null if it is the bare socket. */
+  void begin(SSLSession tls) {
+    if (protocol() == SecurityProtocol.SASL_PLAINTEXT || protocol() == SecurityProtocol.SASL_SSL) {
+      authenticator = security.newAuthenticator(peer, tls);
+      state = State.BEFORE_SASL;
+    } else {
+      offload(
+          security.loginWorkers(),
+          () -> security.principal(peer, tls),
+          principal -> authenticated(principal, 0));
+    }
+  }
+
+  /** Whether a frame of this API is an ordinary request, which need not wait for the login. */
+  boolean passes(short apiKey) {
+    return state == State.AUTHENTICATED
+        ? apiKey != ApiKeys.SASL_HANDSHAKE.id
+        : state == State.BEFORE_SASL && apiKey == ApiKeys.API_VERSIONS.id;
+  }
+
+  /** Whether {@link #intercept} may be called. */
+  boolean isReady() {
+    return state != State.WAITING;
+  }
+
+  /**
+   * Takes the frame unless it may be dispatched. A frame that does not {@linkplain #passes pass}
+   * must wait until all earlier responses are sent.
+   *
+   * @return whether it took the frame
+   */
+  boolean intercept(short apiKey, ByteBuffer frame) {
+    if (state == State.AUTHENTICATED) {
+      return sessionNanos != 0 && interceptInSession(apiKey, frame);
+    }
+    if (passes(apiKey)) {
+      return false;
+    }
+    evaluate(frame);
+    return true;
+  }
+
+  void newEngine(Continuation<SSLEngine> then) {
+    offload(
+        security.handshakeWorkers(),
+        () -> {
+          SSLEngine engine = security.newEngine(peer);
+          engine.beginHandshake();
+          return engine;
+        },
+        then);
+  }
+
+  void runHandshakeTasks(SSLEngine engine, Continuation<Void> then) {
+    offload(
+        security.handshakeWorkers(),
+        () -> {
+          Runnable task;
+          while ((task = engine.getDelegatedTask()) != null) {
+            task.run();
+          }
+          return null;
+        },
+        then);
+  }
+
+  void close() {
+    isClosed = true;
+    cancelTimer();
+  }
+
+  private boolean usesTls() {
+    return protocol() == SecurityProtocol.SSL || protocol() == SecurityProtocol.SASL_SSL;
+  }
+
+  private boolean interceptInSession(short apiKey, ByteBuffer frame) {
+    long now = loop.nanoTime();
+    boolean isTooSoon =
+        hasReauthenticated && now - reauthenticatedAtNanos < MIN_REAUTHENTICATION_INTERVAL_NANOS;
+    if (apiKey == ApiKeys.SASL_HANDSHAKE.id && !isTooSoon) {
+      hasReauthenticated = true;
+      reauthenticatedAtNanos = now;
+      imposeLimits();
+      evaluate(frame);
+      return true;
+    }
+    if (now - authenticatedAtNanos < sessionNanos) {
+      return false;
+    }
+    LOG.info(
+        "Closed the connection from {}: the session of {} expired, and the client did not re-authenticate",
+        peer,
+        OneLine.of(peer.principal().toString()));
+    state = State.WAITING;
+    connection.drain();
+    return true;
+  }
+
+  private void imposeLimits() {
+    long timeoutMs = security.limits().timeoutMs();
+    reader.beginLogin(security.limits().maxFrameBytes());
+    timer =
+        loop.schedule(
+            () ->
+                connection.lost(
+                    new IOException(
+                        "the client did not complete the %s login within %d ms (tidelog.login.timeout.ms)"
+                            .formatted(protocol(), timeoutMs))),
+            timeoutMs);
+  }
+
+  private void evaluate(ByteBuffer frame) {
+    // The receive buffer is reused before the worker runs.
+    ByteBuffer copy = ByteBuffer.allocate(frame.remaining()).put(frame).flip();
+    state = State.WAITING;
+    offload(security.loginWorkers(), () -> authenticator.evaluate(copy), this::apply);
+  }
+
+  private void apply(Step step) {
+    if (step instanceof Failure failure) {
+      LOG.warn("Closed the connection from {}: {}", peer, failure.reason());
+      cancelTimer();
+      timer =
+          loop.schedule(
+              () -> {
+                send(failure);
+                connection.drain();
+              },
+              security.limits().failureDelayMs());
+      return;
+    }
+    send(step);
+    if (step instanceof Success success) {
+      authenticated(success.principal(), success.sessionMs());
+    } else {
+      state = State.IN_SASL;
+    }
+  }
+
+  private void send(Step step) {
+    if (step.response() != null) {
+      connection.sendFrame(step.response());
+    }
+  }
+
+  private void authenticated(KafkaPrincipal principal, long sessionMs) {
+    cancelTimer();
+    reader.endLogin();
+    peer.setPrincipal(principal);
+    sessionNanos = TimeUnit.MILLISECONDS.toNanos(sessionMs);
+    authenticatedAtNanos = loop.nanoTime();
+    state = State.AUTHENTICATED;
+  }
+
+  private void cancelTimer() {
+    if (timer != null) {
+      timer.cancel();
+      timer = null;
+    }
+  }
+
+  private <T> void offload(Executor workers, Callable<T> work, Continuation<T> then) {
+    try {
+      workers.execute(
+          () -> {
+            if (!isClosed) {
+              runOnWorker(work, then);
+            }
+          });
+    } catch (RejectedExecutionException e) {
+      failLater("too many logins are waiting for a worker thread");
+    }
+  }
+
+  private <T> void runOnWorker(Callable<T> work, Continuation<T> then) {
+    try {
+      T result = work.call();
+      continueOnLoop(result, then);
+    } catch (Throwable e) {
+      failLater("authentication failed: " + OneLine.of(e.toString()));
+    }
+  }
+
+  private void failLater(String reason) {
+    continueOnLoop(
+        reason,
+        message -> {
+          throw new IOException(message);
+        });
+  }
+
+  private <T> void continueOnLoop(T result, Continuation<T> then) {
+    try {
+      loop.execute(
+          () -> {
+            if (isClosed) {
+              return;
+            }
+            try {
+              then.accept(result);
+              connection.queueTurn();
+            } catch (IOException e) {
+              connection.lost(e);
+            } catch (RuntimeException e) {
+              connection.failed(e);
+            }
+          });
+    } catch (RejectedExecutionException e) {
+      LOG.debug("The login of {} ended because its listener has stopped", peer);
+    }
+  }
+}

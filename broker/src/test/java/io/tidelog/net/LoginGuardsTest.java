@@ -1,0 +1,339 @@
+package io.tidelog.net;
+
+import static io.tidelog.net.SaslRequests.authenticate;
+import static io.tidelog.net.SaslRequests.begin;
+import static io.tidelog.net.SaslRequests.handshake;
+import static io.tidelog.net.SaslRequests.logIn;
+import static io.tidelog.net.SaslRequests.plainToken;
+import static io.tidelog.net.SecureServer.principalOf;
+import static io.tidelog.net.TestServer.ask;
+import static java.nio.charset.StandardCharsets.UTF_8;
+import static org.apache.kafka.common.security.auth.SecurityProtocol.SASL_PLAINTEXT;
+import static org.apache.kafka.common.security.auth.SecurityProtocol.SASL_SSL;
+import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatThrownBy;
+
+import java.io.ByteArrayOutputStream;
+import java.io.IOException;
+import java.nio.ByteBuffer;
+import java.util.List;
+import java.util.Map;
+import java.util.concurrent.Semaphore;
+import javax.security.auth.callback.Callback;
+import javax.security.auth.callback.NameCallback;
+import javax.security.auth.login.AppConfigurationEntry;
+import org.apache.kafka.common.protocol.ApiKeys;
+import org.apache.kafka.common.protocol.Errors;
+import org.apache.kafka.common.requests.AbstractRequest;
+import org.apache.kafka.common.requests.ApiVersionsRequest;
+import org.apache.kafka.common.requests.ApiVersionsResponse;
+import org.apache.kafka.common.requests.SaslAuthenticateResponse;
+import org.apache.kafka.common.requests.SaslHandshakeResponse;
+import org.apache.kafka.common.security.auth.AuthenticateCallbackHandler;
+import org.apache.kafka.common.security.auth.SecurityProtocol;
+import org.apache.kafka.common.security.plain.PlainAuthenticateCallback;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.EnumSource;
+
+/** What a client can do on a SASL listener before, during and after its login. */
+class LoginGuardsTest {
+  private static final long MINUTE_MS = 60_000;
+  private static final Map<String, String> SESSIONS =
+      Map.of("connections.max.reauth.ms", Long.toString(2 * MINUTE_MS));
+
+  @Test
+  void before_login_every_api_but_api_versions_and_the_handshake_closes_the_connection()
+      throws Exception {
+    try (SecureServer server = new SecureServer(SASL_PLAINTEXT, Map.of());
+        CapturedLog log = CapturedLog.start()) {
+      for (ApiKeys api : ApiKeys.values()) {
+        if (api == ApiKeys.API_VERSIONS || api == ApiKeys.SASL_HANDSHAKE) {
+          continue;
+        }
+        try (RawClient client = server.connect()) {
+          assertThat(apiVersions(client)).isEqualTo(Errors.NONE);
+          client.sendFrame(ByteBuffer.allocate(32).putShort(0, api.id).putShort(2, (short) 1));
+
+          assertThat(client.isClosedByBroker()).as(api.name).isTrue();
+          assertThat(log.linesAbout(client))
+              .last()
+              .asString()
+              .contains(
+                  "received " + api.name + " before authentication", "SASL_PLAINTEXT with PLAIN");
+        }
+      }
+      assertThat(server.served()).isEmpty();
+    }
+  }
+
+  @ParameterizedTest
+  @EnumSource(names = {"SASL_PLAINTEXT", "SASL_SSL"})
+  void requests_pipelined_behind_a_login_run_as_its_user(SecurityProtocol protocol)
+      throws Exception {
+    try (SecureServer server =
+            new SecureServer(protocol, Map.of("sasl.server.max.receive.size", "100"));
+        RawClient client = server.connect()) {
+      sendTogether(
+          client,
+          handshake("PLAIN", 1),
+          authenticate(plainToken("alice", "alice-secret")),
+          ask("larger than the limit before login ".repeat(200)));
+
+      assertThat(client.receive().errorCounts()).containsOnlyKeys(Errors.NONE);
+      assertThat(client.receive().errorCounts()).containsOnlyKeys(Errors.NONE);
+      assertThat(TestServer.echoed(client.receive())).isEqualTo("User:alice");
+    }
+  }
+
+  @ParameterizedTest
+  @EnumSource(names = {"SASL_PLAINTEXT", "SASL_SSL"})
+  void nothing_pipelined_behind_a_failed_login_runs(SecurityProtocol protocol) throws Exception {
+    try (SecureServer server = new SecureServer(protocol, Map.of());
+        CapturedLog log = CapturedLog.start();
+        RawClient client = server.connect()) {
+      sendTogether(
+          client,
+          handshake("PLAIN", 1),
+          authenticate(plainToken("alice", "guess-1")),
+          authenticate(plainToken("alice", "alice-secret")),
+          ask("topic"));
+
+      assertThat(client.receive().errorCounts()).containsOnlyKeys(Errors.NONE);
+      assertThat(client.receive().errorCounts())
+          .containsOnlyKeys(Errors.SASL_AUTHENTICATION_FAILED);
+      assertThat(client.isClosedByBroker()).isTrue();
+      assertThat(server.served()).isEmpty();
+      assertThat(log.linesAbout(client))
+          .singleElement()
+          .asString()
+          .contains("PLAIN authentication failed");
+      assertThat(log.linesWith("guess-1")).isEmpty();
+    }
+  }
+
+  @Test
+  void a_request_between_the_handshake_and_the_token_closes_the_connection() throws Exception {
+    try (SecureServer server = new SecureServer(SASL_PLAINTEXT, Map.of());
+        RawClient client = server.connect()) {
+      client.call(handshake("PLAIN", 1));
+      client.send(ask("topic"));
+
+      assertThat(client.isClosedByBroker()).isTrue();
+      assertThat(server.served()).isEmpty();
+    }
+  }
+
+  @Test
+  void a_large_frame_before_login_is_rejected_by_its_length() throws Exception {
+    try (SecureServer server = new SecureServer(SASL_PLAINTEXT, Map.of());
+        CapturedLog log = CapturedLog.start();
+        RawClient client = server.connect()) {
+      client.sendBytes(ByteBuffer.allocate(4).putInt(524_289).array());
+
+      assertThat(client.isClosedByBroker()).isTrue();
+      assertThat(log.linesAbout(client))
+          .singleElement()
+          .asString()
+          .contains("524288", "sasl.server.max.receive.size");
+    }
+  }
+
+  @ParameterizedTest
+  @EnumSource(names = {"SASL_PLAINTEXT", "SASL_SSL"})
+  void only_a_client_that_has_not_logged_in_is_closed_after_the_time_limit(
+      SecurityProtocol protocol) throws Exception {
+    try (SecureServer server =
+            new SecureServer(protocol, Map.of("tidelog.login.timeout.ms", "120000"));
+        CapturedLog log = CapturedLog.start();
+        RawClient silent = server.connectWithoutTls(0);
+        RawClient busy = server.connect();
+        RawClient user = server.connect()) {
+      logIn(user, "alice");
+      server.advanceMs(MINUTE_MS);
+      assertThat(apiVersions(busy)).as("it does not extend the limit").isEqualTo(Errors.NONE);
+      server.advanceMs(MINUTE_MS);
+
+      assertThat(silent.isClosedByBroker()).isTrue();
+      assertThat(busy.isClosedByBroker()).isTrue();
+      assertThat(log.linesAbout(busy))
+          .singleElement()
+          .asString()
+          .contains("tidelog.login.timeout.ms");
+      assertThat(principalOf(user)).isEqualTo("User:alice");
+    }
+  }
+
+  @Test
+  void a_failed_login_is_answered_only_after_the_delay() throws Exception {
+    Map<String, String> slow = Map.of("connection.failed.authentication.delay.ms", "300000");
+    try (SecureServer server = new SecureServer(SASL_PLAINTEXT, slow);
+        CapturedLog log = CapturedLog.start();
+        RawClient client = server.connect();
+        RawClient other = server.connect()) {
+      client.call(handshake("PLAIN", 1));
+      client.send(authenticate(plainToken("alice", "wrong")));
+      logIn(other, "bob");
+      while (log.linesAbout(client).isEmpty()) {
+        principalOf(other);
+      }
+      principalOf(other);
+      principalOf(other);
+      assertThat(client.available()).isZero();
+
+      server.advanceMs(5 * MINUTE_MS);
+      assertThat(client.receive().errorCounts())
+          .containsOnlyKeys(Errors.SASL_AUTHENTICATION_FAILED);
+      assertThat(client.isClosedByBroker()).isTrue();
+    }
+  }
+
+  @Test
+  void an_unknown_mechanism_gets_the_list_of_enabled_ones() throws Exception {
+    try (SecureServer server = new SecureServer(SASL_PLAINTEXT, Map.of());
+        CapturedLog log = CapturedLog.start();
+        RawClient client = server.connect()) {
+      SaslHandshakeResponse response =
+          client.call(handshake("GSS\nAPI", 1), SaslHandshakeResponse.class);
+
+      assertThat(response.error()).isEqualTo(Errors.UNSUPPORTED_SASL_MECHANISM);
+      assertThat(response.enabledMechanisms()).containsExactly("PLAIN");
+      assertThat(client.isClosedByBroker()).isTrue();
+      assertThat(log.linesAbout(client))
+          .singleElement()
+          .asString()
+          .contains("GSS?API", "expects PLAIN");
+    }
+  }
+
+  @Test
+  void after_handshake_version_0_the_tokens_are_bare_frames() throws Exception {
+    try (SecureServer server = new SecureServer(SASL_PLAINTEXT, Map.of());
+        RawClient client = server.connect()) {
+      client.call(handshake("PLAIN", 0));
+      client.sendFrame(ByteBuffer.wrap(plainToken("bob", "bob-secret").getBytes(UTF_8)));
+
+      assertThat(client.receiveFrame().remaining()).isZero();
+      assertThat(principalOf(client)).isEqualTo("User:bob");
+    }
+  }
+
+  @ParameterizedTest
+  @EnumSource(names = {"SASL_PLAINTEXT", "SASL_SSL"})
+  void a_session_ends_unless_the_client_reauthenticates(SecurityProtocol protocol)
+      throws Exception {
+    try (SecureServer server = new SecureServer(protocol, SESSIONS);
+        RawClient renewing = server.connect();
+        RawClient expiring = server.connect()) {
+      assertThat(logIn(renewing, "alice").sessionLifetimeMs()).isEqualTo(2 * MINUTE_MS);
+      logIn(expiring, "bob");
+      server.advanceMs(2 * MINUTE_MS);
+
+      assertThat(logIn(renewing, "alice").error()).isEqualTo(Errors.NONE);
+      assertThat(principalOf(renewing)).isEqualTo("User:alice");
+      expiring.send(ask("topic"));
+      assertThat(expiring.isClosedByBroker()).isTrue();
+      assertThat(server.served()).containsExactly("User:alice");
+    }
+  }
+
+  @Test
+  void reauthentication_cannot_change_the_user() throws Exception {
+    try (SecureServer server = new SecureServer(SASL_PLAINTEXT, SESSIONS);
+        RawClient client = server.connect()) {
+      logIn(client, "alice");
+
+      assertThat(logIn(client, "bob").error()).isEqualTo(Errors.SASL_AUTHENTICATION_FAILED);
+      assertThat(client.isClosedByBroker()).isTrue();
+    }
+  }
+
+  @Test
+  void reauthentication_waits_for_the_responses_to_earlier_requests() throws Exception {
+    HeldRequests held = new HeldRequests();
+    try (SecureServer server = new SecureServer(SASL_SSL, SESSIONS, Map.of(ApiKeys.FETCH, held));
+        RawClient client = server.connect();
+        RawClient other = server.connect()) {
+      logIn(client, "alice");
+      sendTogether(client, TestSlice.fetch(), handshake("PLAIN", 1));
+      var fetch = held.take();
+      logIn(other, "bob");
+      fetch.answer().complete(TestSlice.answer());
+
+      assertThat(client.receive().apiKey()).isEqualTo(ApiKeys.FETCH);
+      assertThat(client.receive().errorCounts()).containsOnlyKeys(Errors.NONE);
+    }
+  }
+
+  @Test
+  void a_password_check_that_blocks_stalls_no_other_connection() throws Exception {
+    Map<String, String> custom =
+        Map.of(
+            SecureServer.PREFIX + "plain.sasl.server.callback.handler.class",
+            SlowDirectory.class.getName());
+    try (SecureServer server = new SecureServer(SASL_SSL, custom);
+        RawClient slow = server.connect()) {
+      slow.call(handshake("PLAIN", 1));
+      slow.send(authenticate(plainToken("slow", "any")));
+      SlowDirectory.ENTERED.acquire();
+
+      try (RawClient other = server.connect()) {
+        begin(other, "PLAIN", plainToken("carol", "any"));
+        assertThat(principalOf(other)).isEqualTo("User:carol");
+      } finally {
+        SlowDirectory.RELEASED.release();
+      }
+      assertThat(((SaslAuthenticateResponse) slow.receive()).error()).isEqualTo(Errors.NONE);
+    }
+  }
+
+  @Test
+  void a_tls_client_on_a_listener_without_tls_gets_one_log_line() throws Exception {
+    try (SecureServer server = new SecureServer(SASL_PLAINTEXT, Map.of());
+        CapturedLog log = CapturedLog.start();
+        RawClient client = server.connect()) {
+      assertThatThrownBy(() -> client.startTls(SecureServer.AUTHORITY.clientContext(null)))
+          .isInstanceOf(IOException.class);
+
+      assertThat(log.linesAbout(client))
+          .singleElement()
+          .asString()
+          .contains("received a TLS handshake", "SASL_PLAINTEXT");
+    }
+  }
+
+  private static Errors apiVersions(RawClient client) throws IOException {
+    ApiVersionsRequest request = new ApiVersionsRequest.Builder().build((short) 3);
+    return Errors.forCode(client.call(request, ApiVersionsResponse.class).data().errorCode());
+  }
+
+  private static void sendTogether(RawClient client, AbstractRequest... requests)
+      throws IOException {
+    ByteArrayOutputStream bytes = new ByteArrayOutputStream();
+    for (AbstractRequest request : requests) {
+      bytes.write(client.frame(request));
+    }
+    client.sendBytes(bytes.toByteArray());
+  }
+
+  /** Accepts every password, but makes the user "slow" wait. */
+  public static final class SlowDirectory implements AuthenticateCallbackHandler {
+    static final Semaphore ENTERED = new Semaphore(0);
+    static final Semaphore RELEASED = new Semaphore(0);
+
+    @Override
+    public void handle(Callback[] callbacks) {
+      if (((NameCallback) callbacks[0]).getDefaultName().equals("slow")) {
+        ENTERED.release();
+        RELEASED.acquireUninterruptibly();
+      }
+      ((PlainAuthenticateCallback) callbacks[1]).authenticated(true);
+    }
+
+    @Override
+    public void configure(Map<String, ?> configs, String name, List<AppConfigurationEntry> jaas) {}
+
+    @Override
+    public void close() {}
+  }
+}
