@@ -117,6 +117,7 @@ public final class Broker implements AutoCloseable {
     for (Listener listener : settings.listeners()) {
       Server.requireFree(settings.net(listener)); // Fail before recovery changes any file.
     }
+    SecuredListeners security = parts.add(new SecuredListeners(settings, around.clock()));
     AccessControl access = Authorization.open(settings, parts);
     ServerSettings server = settings.server();
     StartupValidator validator =
@@ -131,6 +132,7 @@ public final class Broker implements AutoCloseable {
     CombinedNode node = parts.add(CombinedNode.open(store, identity, server, around, access));
     Authorization.start(access, settings, identity);
     node.cache().addListener(new LoggedChanges());
+    security.follow(node);
     Transactions transactions = parts.add(Transactions.over(node, settings.transactions(), around));
     Groups groups = parts.add(Groups.over(node, settings.groups(), transactions, around));
     BrokerApis apis =
@@ -149,19 +151,27 @@ public final class Broker implements AutoCloseable {
     Dispatcher dispatcher =
         hooks.beforeListening(
             new BrokerHooks.Components(store, node, transactions, groups), apis.dispatcher());
-    List<InetSocketAddress> addresses = listen(settings, dispatcher, hooks, parts);
+    List<InetSocketAddress> addresses = listen(settings, security, dispatcher, hooks, parts);
     transactions.resume();
     LOG.info("Node {} started with data directories {}", identity.nodeId(), store.directories());
     return new Broker(node, List.of(apis, transactions, groups), parts, addresses);
   }
 
   private static List<InetSocketAddress> listen(
-      BrokerSettings settings, Dispatcher dispatcher, BrokerHooks hooks, Parts parts)
+      BrokerSettings settings,
+      SecuredListeners security,
+      Dispatcher dispatcher,
+      BrokerHooks hooks,
+      Parts parts)
       throws IOException {
     List<InetSocketAddress> addresses = new ArrayList<>();
     for (Listener listener : settings.listeners()) {
       Server server =
-          Server.start(settings.net(listener), dispatcher, NetEvents.NONE, System::nanoTime);
+          Server.start(
+              security.secure(settings.net(listener)),
+              dispatcher,
+              NetEvents.NONE,
+              System::nanoTime);
       parts.add(server::close);
       hooks.listening(server);
       addresses.add(server.address());

@@ -48,6 +48,7 @@ public final class BrokerSettings {
   private final List<String> withoutEffect;
   private final List<Path> dataDirectories;
   private final List<Listener> listeners;
+  private final ListenerProtocols listenerProtocols;
   private final Map<String, InetSocketAddress> advertised;
   private final GroupSettings groups;
   private final TransactionSettings transactions;
@@ -66,22 +67,17 @@ public final class BrokerSettings {
       values.put(SettingsFile.withoutMark(entry.getKey()).trim(), entry.getValue().trim());
     }
     resolveReferences(values);
-    withoutEffect = validate(values);
+    List<String> ignored = validate(values);
     server = new ServerSettings(values);
     checkClusterId(server.clusterId().orElse(null));
     dataDirectories = parseDirectories();
     Map<String, String> protocols =
         Listener.parseProtocols(PROTOCOL_MAP, server.text(PROTOCOL_MAP));
     listeners = parseListeners(protocols);
-    advertised = parseAdvertised(protocols);
-    String interBroker =
-        values.getOrDefault("inter.broker.listener.name", "").toUpperCase(Locale.ROOT);
-    UnsupportedSettings.checkProtocol(
-        "inter.broker.listener.name",
-        interBroker,
-        interBroker,
-        protocols.getOrDefault(interBroker, interBroker));
-    UnsupportedSettings.checkSecurity(values, listeners);
+    listenerProtocols = new ListenerProtocols(listeners, protocols, values);
+    withoutEffect = listenerProtocols.withoutEffect(ignored);
+    advertised = parseAdvertised();
+    UnsupportedSettings.checkSecurity(values);
     UnsupportedSettings.checkReplication(server, nodeId());
     try {
       groups = GroupSettings.of(values);
@@ -227,6 +223,10 @@ public final class BrokerSettings {
     return listeners;
   }
 
+  ListenerProtocols protocols() {
+    return listenerProtocols;
+  }
+
   /** The advertised address of each listener that has one, by listener name. */
   Map<String, InetSocketAddress> advertised() {
     return advertised;
@@ -302,13 +302,14 @@ public final class BrokerSettings {
   }
 
   private List<Listener> parseListeners(Map<String, String> protocols) {
-    List<Listener> all = clientListeners("listeners", protocols);
+    List<Listener> all = clientListeners("listeners");
     for (Listener listener : all) {
-      if (!protocols.getOrDefault(listener.name(), listener.name()).equals("PLAINTEXT")) {
+      if (!ListenerProtocols.NAMES.contains(
+          protocols.getOrDefault(listener.name(), listener.name()))) {
         throw InvalidSettingException.of(
             "listeners",
             server.text("listeners"),
-            "listener %s has no known security protocol; add %s:PLAINTEXT to %s"
+            "listener %s has no known security protocol; add %s:PLAINTEXT (or SSL, SASL_PLAINTEXT, SASL_SSL) to %s"
                 .formatted(listener.name(), listener.name(), PROTOCOL_MAP));
       }
     }
@@ -321,26 +322,19 @@ public final class BrokerSettings {
     return List.copyOf(all);
   }
 
-  private Map<String, InetSocketAddress> parseAdvertised(Map<String, String> protocols) {
+  private Map<String, InetSocketAddress> parseAdvertised() {
     String value = explicit().getOrDefault(ADVERTISED, "");
     return AdvertisedListeners.resolve(
-        value, value.isEmpty() ? List.of() : clientListeners(ADVERTISED, protocols), listeners);
+        value, value.isEmpty() ? List.of() : clientListeners(ADVERTISED), listeners);
   }
 
   /**
    * The listeners in a setting, without controller listeners: a single node does not open those.
    */
-  private List<Listener> clientListeners(String name, Map<String, String> protocols) {
+  private List<Listener> clientListeners(String name) {
     Set<String> controllers = new HashSet<>();
     for (String controller : server.text("controller.listener.names").split(",", -1)) {
       controllers.add(controller.trim().toUpperCase(Locale.ROOT));
-    }
-    // Before the addresses, so that a malformed address cannot hide a request for TLS or SASL.
-    for (String listener : Listener.names(server.text(name))) {
-      if (!controllers.contains(listener)) {
-        String protocol = protocols.getOrDefault(listener, listener);
-        UnsupportedSettings.checkProtocol(name, server.text(name), listener, protocol);
-      }
     }
     return Listener.parse(name, server.text(name)).stream()
         .filter(listener -> !controllers.contains(listener.name()))

@@ -5,6 +5,7 @@ import io.tidelog.disk.DiskLockedException;
 import io.tidelog.disk.NotAFileException;
 import io.tidelog.metadata.RejectedDirectoryException;
 import io.tidelog.net.ListenException;
+import io.tidelog.security.auth.SecuritySettingException;
 import io.tidelog.verify.LostMetadataException;
 import java.io.IOException;
 import java.nio.file.AccessDeniedException;
@@ -56,6 +57,9 @@ public final class BrokerStartException extends IOException {
         case UNSUPPORTED_TOPIC_CONFIG -> StartupError.UNSUPPORTED_TOPIC_CONFIG;
         case UNREADABLE_METADATA_LOG -> StartupError.UNREADABLE_METADATA_LOG;
       };
+    }
+    if (cause instanceof SecuritySettingException) {
+      return StartupError.INVALID_SETTING;
     }
     if (cause instanceof ListenException) {
       return StartupError.LISTEN_FAILED;

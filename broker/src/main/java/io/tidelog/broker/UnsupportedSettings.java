@@ -3,17 +3,14 @@ package io.tidelog.broker;
 import io.tidelog.config.ServerSettings;
 import java.util.ArrayList;
 import java.util.List;
-import java.util.Locale;
 import java.util.Map;
 import java.util.OptionalInt;
-import java.util.Set;
 
 /**
  * Rejects settings that ask for security or replication that this broker does not provide. Ignoring
  * one would leave data unprotected while its owner believes otherwise.
  */
 final class UnsupportedSettings {
-  private static final Set<String> SECURE_PROTOCOLS = Set.of("SSL", "SASL_PLAINTEXT", "SASL_SSL");
   private static final List<String> REPLICA_COUNTS =
       List.of(
           "default.replication.factor",
@@ -21,48 +18,18 @@ final class UnsupportedSettings {
           "transaction.state.log.replication.factor",
           "min.insync.replicas",
           "transaction.state.log.min.isr");
-  private static final String NO_TLS_OR_SASL = "TLS and SASL are not implemented";
 
   private UnsupportedSettings() {}
 
-  /**
-   * Rejects a listener that uses TLS or SASL.
-   *
-   * @param name the setting that names the listener
-   */
-  static void checkProtocol(String name, String value, String listener, String protocol) {
-    if (SECURE_PROTOCOLS.contains(protocol)) {
-      throw new InvalidSettingException(
-          StartupError.UNSUPPORTED_SECURITY,
-          "Listener %s in %s=%s: security protocol %s is not supported. Only PLAINTEXT is supported; it has no encryption or authentication."
-              .formatted(listener, name, value, protocol));
-    }
-  }
-
-  /**
-   * @param listeners the listeners that will be opened
-   */
-  static void checkSecurity(Map<String, String> values, List<Listener> listeners) {
+  static void checkSecurity(Map<String, String> values) {
     requireEmpty(values, "create.topic.policy.class.name", "the policy would not be enforced");
     requireEmpty(values, "alter.config.policy.class.name", "the policy would not be enforced");
-    requireValue(values, "security.inter.broker.protocol", "PLAINTEXT", NO_TLS_OR_SASL);
-    requireValue(values, "ssl.client.auth", "none", NO_TLS_OR_SASL);
     for (Map.Entry<String, String> setting : values.entrySet()) {
       String name = setting.getKey();
-      if (name.endsWith(".ssl.client.auth") && overridesOneOf(name, listeners)) {
-        requireValue(values, name, "none", NO_TLS_OR_SASL);
-      }
       if (blocksAddresses(name, setting.getValue())) {
         throw security(values, name, "connections are not filtered by address");
       }
     }
-  }
-
-  private static boolean overridesOneOf(String name, List<Listener> listeners) {
-    return listeners.stream()
-        .anyMatch(
-            listener ->
-                name.startsWith("listener.name." + listener.name().toLowerCase(Locale.ROOT) + "."));
   }
 
   /** A per-address limit of 0 is how Kafka users write an allow list or a deny list. */

@@ -5,6 +5,7 @@ import static org.apache.kafka.common.config.ConfigDef.Type.DOUBLE;
 import static org.apache.kafka.common.config.ConfigDef.Type.INT;
 import static org.apache.kafka.common.config.ConfigDef.Type.LIST;
 import static org.apache.kafka.common.config.ConfigDef.Type.LONG;
+import static org.apache.kafka.common.config.ConfigDef.Type.PASSWORD;
 import static org.apache.kafka.common.config.ConfigDef.Type.SHORT;
 import static org.apache.kafka.common.config.ConfigDef.Type.STRING;
 
@@ -47,6 +48,7 @@ public final class BrokerConfigDef {
     storage();
     listeners();
     authorization();
+    authentication();
     topics();
     topicDefaults();
     cleaner();
@@ -193,7 +195,7 @@ public final class BrokerConfigDef {
         "listener.security.protocol.map",
         STRING,
         "PLAINTEXT:PLAINTEXT",
-        "The security protocol of each listener, as `NAME:PROTOCOL`. Client listeners must use PLAINTEXT.");
+        "The security protocol of each listener, as `NAME:PROTOCOL`. The protocols are PLAINTEXT, SSL, SASL_PLAINTEXT and SASL_SSL.");
     define(
         "controller.listener.names",
         LIST,
@@ -282,6 +284,80 @@ public final class BrokerConfigDef {
         BOOLEAN,
         "false",
         "Whether the authorizer allows everyone to use a resource that no ACL matches.");
+  }
+
+  /** The common ones. Kafka's other ssl.* and sasl.* settings work without a row. */
+  private void authentication() {
+    section = Section.AUTHENTICATION;
+    define("ssl.keystore.type", STRING, "JKS", "`PKCS12`, `JKS` or `PEM`.");
+    define(
+        "ssl.keystore.location",
+        STRING,
+        null,
+        "The file with the broker's private key and certificate. It is reloaded when it changes.");
+    define("ssl.keystore.password", PASSWORD, null, "The password of that file. Not for PEM.");
+    define(
+        "ssl.key.password", PASSWORD, null, "The password of the private key, if it has its own.");
+    define("ssl.truststore.type", STRING, "JKS", "`PKCS12`, `JKS` or `PEM`.");
+    define(
+        "ssl.truststore.location",
+        STRING,
+        null,
+        "The file with the authorities of client certificates. It is reloaded when it changes.");
+    define("ssl.truststore.password", PASSWORD, null, "The password of that file. Not for PEM.");
+    define(
+        "ssl.client.auth",
+        STRING,
+        "none",
+        "Client certificates are `required`, `requested` or `none`. SASL_SSL needs the listener prefix.");
+    define(
+        "ssl.principal.mapping.rules",
+        STRING,
+        "DEFAULT",
+        "Turns a certificate's subject into a user name.");
+    define(
+        "sasl.enabled.mechanisms",
+        LIST,
+        "GSSAPI",
+        "Any of PLAIN, SCRAM-SHA-256, SCRAM-SHA-512, OAUTHBEARER and GSSAPI.");
+    define(
+        "sasl.oauthbearer.jwks.endpoint.url",
+        STRING,
+        null,
+        "The keys that sign OAUTHBEARER tokens.");
+    define(
+        "delegation.token.secret.key",
+        PASSWORD,
+        null,
+        "Enables delegation tokens. Changing it invalidates all of them.");
+    number(
+        "connections.max.reauth.ms",
+        LONG,
+        "0",
+        0,
+        MAX_LONG,
+        "A SASL client must re-authenticate within this time. 0 means never.");
+    number(
+        "connection.failed.authentication.delay.ms",
+        INT,
+        "100",
+        0,
+        MAX_INT,
+        "The delay before a failed SASL login is answered.");
+    number(
+        "sasl.server.max.receive.size",
+        INT,
+        "524288",
+        1,
+        MAX_INT,
+        "The largest request before authentication.");
+    number(
+        "tidelog.login.timeout.ms",
+        LONG,
+        "30000",
+        1,
+        MAX_LONG,
+        "The time that a client has for the TLS handshake and the SASL exchange.");
   }
 
   private void topics() {
@@ -789,8 +865,16 @@ public final class BrokerConfigDef {
         "At most one voter. If `node.id` is set, the voter must have that id. Its address is not used.");
     define("controller.quorum.bootstrap.servers", LIST, "", "At most one address. It is not used.");
     define("controller.quorum.auto.join.enable", BOOLEAN, "false", "Must be `false`.");
-    define("inter.broker.listener.name", STRING, null, "Must not name a TLS or SASL listener.");
-    define("security.inter.broker.protocol", STRING, "PLAINTEXT", "Must be PLAINTEXT.");
+    define(
+        "inter.broker.listener.name",
+        STRING,
+        null,
+        "A TLS or SASL listener must be in `listeners`. It is not used.");
+    define(
+        "security.inter.broker.protocol",
+        STRING,
+        "PLAINTEXT",
+        "PLAINTEXT, or the protocol of a listener. It is not used.");
     number("default.replication.factor", INT, "1", 1, MAX_INT, "Must be 1.");
     number("offsets.topic.replication.factor", SHORT, "1", 1, Short.MAX_VALUE, "Must be 1.");
     number(

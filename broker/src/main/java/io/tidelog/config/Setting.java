@@ -28,6 +28,7 @@ public record Setting(
   public enum Section {
     STORAGE,
     LISTENERS,
+    AUTHENTICATION,
     TOPICS,
     TOPIC_DEFAULTS,
     CLEANER,

@@ -20,6 +20,7 @@ import java.util.Optional;
 import java.util.Set;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionException;
+import java.util.function.Consumer;
 import java.util.function.Function;
 import java.util.random.RandomGenerator;
 import org.apache.kafka.common.DirectoryId;
@@ -226,6 +227,11 @@ public final class Controller implements Closeable {
   public CompletableFuture<Map<ConfigResource, Outcome<Void>>> alterConfigs(
       Map<ConfigResource, ConfigEdit> edits, Mode mode) {
     return submit(mode, 0, image -> configAlteration.decide(image, edits));
+  }
+
+  /** Passes the dynamic configs that this broker would have to a check that may reject them. */
+  public void checkBrokerConfigsWith(Consumer<Map<String, String>> check) {
+    configAlteration.checkBrokerConfigsWith(check);
   }
 
   /** Changes all feature levels or none; fails with InvalidUpdateVersionException. */

@@ -69,6 +69,7 @@ public final class BrokerApis implements Closeable {
             List.of(
                 ProduceApis.handlers(cache, node.access(), transactions),
                 fetch.handlers(),
+                SaslApis.handlers(),
                 GroupApis.handlers(node, groups, transactions, config.groups(), address),
                 TransactionApis.handlers(node, transactions, groups),
                 ConfigApis.handlers(node, config.groups(), background),

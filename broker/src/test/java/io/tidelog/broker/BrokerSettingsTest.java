@@ -96,8 +96,6 @@ class BrokerSettingsTest {
       value = {
         "create.topic.policy.class.name | com.example.Policy",
         "alter.config.policy.class.name | com.example.Policy",
-        "listeners | SASL_SSL://127.0.0.1:9093",
-        "listeners | PLAINTEXT://127.0.0.1:9092,SASL_PLAINTEXT://127.0.0.1:9093",
         "advertised.listeners | SSL://localhost:9093",
         "inter.broker.listener.name | SSL",
         "security.inter.broker.protocol | SASL_SSL",
@@ -111,11 +109,11 @@ class BrokerSettingsTest {
   }
 
   @Test
-  void a_listener_named_plaintext_is_rejected_if_it_is_mapped_to_tls() {
-    assertRejected(
-        Map.of("listener.security.protocol.map", "PLAINTEXT:SSL"),
-        StartupError.UNSUPPORTED_SECURITY,
-        "security protocol SSL");
+  void a_listener_named_plaintext_uses_tls_if_it_is_mapped_to_tls() {
+    BrokerSettings settings =
+        BrokerSettings.of(Map.of("listener.security.protocol.map", "PLAINTEXT:SSL"));
+
+    assertThat(settings.protocols().secured()).hasToString("{PLAINTEXT=SSL}");
   }
 
   private static void assertRejected(Map<String, String> values, StartupError error, String text) {
@@ -248,7 +246,6 @@ class BrokerSettingsTest {
         "compression.type | zip | compression.type",
         "listeners | 127.0.0.1:9092 | PLAINTEXT://127.0.0.1:9092",
         "listeners | PLAINTEXT://127.0.0.1:99999 | PLAINTEXT://127.0.0.1:9092",
-        "listeners | SSL://127.0.0.1:9093 | Only PLAINTEXT is supported",
         "listeners | INSIDE://127.0.0.1:9093 | add INSIDE:PLAINTEXT",
         "log.retention.ms | '' | whole number",
         "log.dirs | '' | one or more",
