@@ -1,5 +1,6 @@
 package io.tidelog.controller;
 
+import io.tidelog.checkpoint.PendingTopics;
 import io.tidelog.config.ConfigLookup;
 import io.tidelog.config.TopicNames;
 import io.tidelog.metadata.Ids;
@@ -54,6 +55,18 @@ final class TopicCreation {
       outcomes.add(outcome);
     }
     return new ControllerResult<>(records, outcomes);
+  }
+
+  /** The records of topics whose single partition the library API has already created. */
+  List<ApiMessageAndVersion> adopt(MetadataImage image, Map<String, Uuid> topics) {
+    List<ApiMessageAndVersion> records = new ArrayList<>();
+    topics.forEach(
+        (name, id) -> {
+          if (image.topics().getTopic(name) == null) {
+            record(image, name, new CreatedTopic(id, 1, PendingTopics.KEEP_ALL), records);
+          }
+        });
+    return records;
   }
 
   private void checkTotal(List<NewTopic> requests) {

@@ -4,6 +4,7 @@ import io.tidelog.checkpoint.CleanShutdownMarker;
 import io.tidelog.checkpoint.MalformedFileException;
 import io.tidelog.checkpoint.OffsetCheckpoint;
 import io.tidelog.checkpoint.PartitionMetadata;
+import io.tidelog.checkpoint.PendingTopics;
 import io.tidelog.checkpoint.TopicId;
 import io.tidelog.checkpoint.TopicPartition;
 import io.tidelog.disk.Disk;
@@ -17,7 +18,9 @@ import io.tidelog.verify.LostMetadataException;
 import java.io.IOException;
 import java.nio.file.Path;
 import java.util.Collection;
+import java.util.LinkedHashSet;
 import java.util.Optional;
+import java.util.Set;
 import org.apache.kafka.image.MetadataImage;
 
 /**
@@ -50,8 +53,11 @@ public final class MetadataLoader {
   public static MetadataReplay read(Disk disk, Path logDirectory, Collection<Path> partitions)
       throws IOException {
     MetadataDirectory files = new MetadataDirectory(disk, logDirectory);
-    if (!files.hasLog() && !partitions.isEmpty()) {
-      throw new LostMetadataException(logDirectory, partitionsWithoutLog(partitions));
+    if (!files.hasLog()) {
+      Collection<Path> recorded = withoutPending(disk, partitions);
+      if (!recorded.isEmpty()) {
+        throw new LostMetadataException(logDirectory, partitionsWithoutLog(recorded));
+      }
     }
     MetadataReplay replay = files.read();
     Optional<String> loss = new MetadataLoader(disk, logDirectory, replay).loss(partitions);
@@ -78,6 +84,18 @@ public final class MetadataLoader {
             "%s is missing, but its recovery point is offset %d".formatted(logDirectory, end));
       }
     }
+  }
+
+  /** The logs that the library API created were never in the metadata, so they prove no loss. */
+  private static Collection<Path> withoutPending(Disk disk, Collection<Path> partitions)
+      throws IOException {
+    Set<Path> others = new LinkedHashSet<>(partitions);
+    for (Path directory : partitions.stream().map(Path::getParent).distinct().toList()) {
+      for (TopicPartition pending : new PendingTopics(disk, directory).read().keySet()) {
+        others.remove(directory.resolve(pending.folderName()));
+      }
+    }
+    return others;
   }
 
   static String partitionsWithoutLog(Collection<Path> partitions) {
@@ -107,7 +125,7 @@ public final class MetadataLoader {
               .formatted(logDirectory, replay.end(), end));
     }
     return damage.isPresent() || replay.end() == 0
-        ? orphanedPartition(partitions)
+        ? orphanedPartition(withoutPending(disk, partitions))
             .map(
                 partition ->
                     "%s; %s holds records, but its topic is not in the metadata"

@@ -1,6 +1,7 @@
 package io.tidelog.metadata;
 
 import io.tidelog.checkpoint.PartitionFolder;
+import io.tidelog.checkpoint.PendingTopics;
 import io.tidelog.checkpoint.TopicId;
 import io.tidelog.checkpoint.TopicPartition;
 import io.tidelog.config.ConfigLookup;
@@ -17,10 +18,12 @@ import java.io.IOException;
 import java.nio.ByteBuffer;
 import java.nio.file.Path;
 import java.util.Collection;
+import java.util.HashSet;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 import java.util.OptionalInt;
+import java.util.Set;
 import java.util.TreeMap;
 import java.util.TreeSet;
 import java.util.concurrent.ConcurrentHashMap;
@@ -43,6 +46,10 @@ public final class StartupValidator {
   private final Disk disk;
   private final List<Path> directories;
   private final ServerSettings server;
+
+  /** The logs that the library API created, which need neither an identity nor metadata yet. */
+  private final Map<TopicPartition, TopicId> pending = new TreeMap<>();
+
   private MetadataImage validated = MetadataImage.EMPTY;
 
   /**
@@ -72,11 +79,17 @@ public final class StartupValidator {
     Map<TopicPartition, Path> partitions = partitionDirectories(identity);
     Path metadata = partitions.remove(TopicPartition.METADATA);
     if (metadata == null) {
-      requireNoPartitions(partitions);
+      Map<TopicPartition, Path> others = new TreeMap<>(partitions);
+      others.keySet().removeAll(pending.keySet());
+      requireNoPartitions(others);
+      if (!pending.isEmpty()) {
+        MetadataLoader.requireNoRecoveryPoint(disk, directories);
+      }
       for (Path directory : directories) {
         MetadataDirectory.in(disk, directory).readBootstrapFile();
       }
-      return logSettings(new ConfigLookup(server.explicit(), 0), ConfigurationsImage.EMPTY);
+      return logSettings(
+          new ConfigLookup(server.explicit(), 0), MetadataImage.EMPTY, partitions.keySet());
     }
     NodeIdentity node = identity.orElseThrow();
     ConfigLookup configs = new ConfigLookup(server.explicit(), node.nodeId());
@@ -93,10 +106,10 @@ public final class StartupValidator {
     }
     validated = image;
     UnenforcedMetadata.log(image, server);
-    return logSettings(configs, image.configs());
+    return logSettings(configs, image, partitions.keySet());
   }
 
-  /** After {@link #admit}: the topic id that the metadata has for each partition. */
+  /** After {@link #admit}: the topic id that the metadata or the library has for a partition. */
   public Function<TopicPartition, TopicId> topicIds() {
     MetadataImage image = validated;
     return partition -> {
@@ -104,9 +117,12 @@ public final class StartupValidator {
         return TopicId.METADATA;
       }
       TopicImage topic = image.topics().getTopic(partition.topic());
-      return topic == null || !topic.partitions().containsKey(partition.partition())
-          ? TopicId.ZERO
-          : Ids.topicId(topic.id());
+      if (topic == null) {
+        return pending.getOrDefault(partition, TopicId.ZERO);
+      }
+      return topic.partitions().containsKey(partition.partition())
+          ? Ids.topicId(topic.id())
+          : TopicId.ZERO;
     };
   }
 
@@ -120,12 +136,24 @@ public final class StartupValidator {
     }
   }
 
+  /** A log without a topic keeps its records: the broker's default retention is not its own. */
   private Function<TopicPartition, LogSettings> logSettings(
-      ConfigLookup lookup, ConfigurationsImage configs) {
+      ConfigLookup lookup, MetadataImage image, Set<TopicPartition> found) {
+    ConfigurationsImage configs = image.configs();
+    Set<String> unknown = new HashSet<>();
+    for (TopicPartition partition : found) {
+      if (image.topics().getTopic(partition.topic()) == null) {
+        unknown.add(partition.topic());
+      }
+    }
     Map<String, LogSettings> byTopic = new ConcurrentHashMap<>();
     Function<String, LogSettings> ofTopic =
         topic ->
-            lookup.logSettings(configs, configs.configMapForResource(ConfigLookup.topic(topic)));
+            lookup.logSettings(
+                configs,
+                unknown.contains(topic)
+                    ? PendingTopics.KEEP_ALL
+                    : configs.configMapForResource(ConfigLookup.topic(topic)));
     return partition ->
         partition.equals(TopicPartition.METADATA)
             ? server.metadataLog()
@@ -136,9 +164,13 @@ public final class StartupValidator {
       throws IOException {
     Map<TopicPartition, Path> partitions = new TreeMap<>();
     for (Path directory : directories) {
+      Map<TopicPartition, TopicId> listed = new PendingTopics(disk, directory).read();
+      pending.putAll(listed);
+      boolean hasIdentity =
+          identity.isPresent() && identity.get().directoryIds().containsKey(directory);
       for (Map.Entry<TopicPartition, Path> found :
           PartitionFolder.live(disk, directory).entrySet()) {
-        if (identity.isEmpty() || !identity.get().directoryIds().containsKey(directory)) {
+        if (!hasIdentity && !listed.containsKey(found.getKey())) {
           throw IdentityFiles.missing(directory);
         }
         Path other = partitions.put(found.getKey(), found.getValue());

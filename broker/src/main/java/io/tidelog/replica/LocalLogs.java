@@ -1,5 +1,6 @@
 package io.tidelog.replica;
 
+import io.tidelog.checkpoint.PendingTopics;
 import io.tidelog.checkpoint.TopicId;
 import io.tidelog.checkpoint.TopicPartition;
 import io.tidelog.disk.Disk;
@@ -12,6 +13,7 @@ import io.tidelog.store.NewPartition;
 import java.io.IOException;
 import java.nio.file.Path;
 import java.util.ArrayList;
+import java.util.HashSet;
 import java.util.List;
 import java.util.Optional;
 import java.util.Set;
@@ -38,6 +40,9 @@ final class LocalLogs {
 
   private final LogStore store;
   private final Disk disk;
+
+  /** The topic ids of the library's logs that had no topic at startup. */
+  private final Set<TopicId> pending = new HashSet<>();
 
   LocalLogs(LogStore store, Disk disk) {
     this.store = store;
@@ -66,6 +71,10 @@ final class LocalLogs {
   }
 
   private void moveOutOfTheWay(PartitionLog log, TopicId expected) throws IOException {
+    if (pending.contains(log.topicId())) {
+      // A full disk has postponed its adoption.
+      throw new IOException(log.directory() + " is a log of the library that is not adopted yet");
+    }
     if (isUnused(log)) {
       LOG.info("Recreating {}, which an interrupted topic creation left empty", log.directory());
       store.delete(log.topicPartition());
@@ -147,11 +156,18 @@ final class LocalLogs {
     }
   }
 
-  /** Warns of logs that belong to no topic and keeps them, unless they were never used. */
+  /**
+   * Warns of logs that belong to no topic and keeps them, unless they were never used. The logs
+   * that {@link TopicAdoption} is about to record are no strays.
+   */
   void reportStrays(MetadataImage image) throws IOException {
+    for (Path directory : store.directories()) {
+      pending.addAll(new PendingTopics(disk, directory).read().values());
+    }
     for (PartitionLog log : List.copyOf(store.partitions())) {
       if (image.topics().getTopic(Ids.uuid(log.topicId())) != null
-          || log.topicPartition().equals(TopicPartition.METADATA)) {
+          || log.topicPartition().equals(TopicPartition.METADATA)
+          || pending.contains(log.topicId())) {
         continue;
       }
       if (isUnused(log)) {

@@ -6,6 +6,7 @@ import io.tidelog.checkpoint.MetaProperties;
 import io.tidelog.checkpoint.OffsetCheckpoint;
 import io.tidelog.checkpoint.OffsetCheckpoint.Kind;
 import io.tidelog.checkpoint.PartitionFolder;
+import io.tidelog.checkpoint.PendingTopics;
 import io.tidelog.checkpoint.TopicPartition;
 import io.tidelog.disk.Disk;
 import java.io.IOException;
@@ -20,7 +21,11 @@ import java.util.TreeMap;
 /** Checks a data directory's own files and lists its partitions. */
 final class DirectoryCheck {
   private static final Set<String> NAMES =
-      Set.of(MetaProperties.FILE_NAME, CleanShutdownMarker.FILE_NAME, ".lock");
+      Set.of(
+          MetaProperties.FILE_NAME,
+          CleanShutdownMarker.FILE_NAME,
+          PendingTopics.FILE_NAME,
+          ".lock");
 
   /** Written by kafka-storage.sh for the first startup. */
   private static final String BOOTSTRAP = "bootstrap.checkpoint";
@@ -57,6 +62,7 @@ final class DirectoryCheck {
     }
     checkIdentity();
     checkMarker();
+    checkPendingTopics();
     for (Kind kind : Kind.values()) {
       checkOffsets(kind);
     }
@@ -135,6 +141,16 @@ final class DirectoryCheck {
   /** The engine alone, as a library, needs no identity. */
   private boolean isBrokers() {
     return folders.keySet().stream().anyMatch(TopicPartition.METADATA::equals);
+  }
+
+  private void checkPendingTopics() {
+    try {
+      new PendingTopics(disk, directory).read();
+    } catch (MalformedFileException damage) {
+      findings.add(Malformed.finding(FindingKind.PENDING_TOPICS_UNREADABLE, damage));
+    } catch (IOException unreadable) {
+      findings.add(Unreadable.finding(directory.resolve(PendingTopics.FILE_NAME), unreadable));
+    }
   }
 
   private void checkMarker() {

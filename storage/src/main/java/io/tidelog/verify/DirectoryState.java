@@ -3,6 +3,7 @@ package io.tidelog.verify;
 import io.tidelog.checkpoint.CleanShutdownMarker;
 import io.tidelog.checkpoint.MetaProperties;
 import io.tidelog.checkpoint.OffsetCheckpoint.Kind;
+import io.tidelog.checkpoint.PendingTopics;
 import io.tidelog.checkpoint.TopicPartition;
 import io.tidelog.disk.Disk;
 import io.tidelog.disk.DiskLockedException;
@@ -12,6 +13,7 @@ import io.tidelog.recovery.SavedOffsets;
 import java.io.IOException;
 import java.nio.file.Path;
 import java.util.Optional;
+import java.util.Set;
 
 /**
  * What the side files of a data directory say of its partitions.
@@ -19,13 +21,19 @@ import java.util.Optional;
  * @param stop how it was left
  * @param saved what its checkpoints say; empty where there are none
  * @param topics what the cluster's metadata say; empty if that is not known
+ * @param pending the logs that the library API created and the metadata does not have yet
  */
-record DirectoryState(Stop stop, Optional<SavedOffsets> saved, Optional<TopicCatalog> topics) {
+record DirectoryState(
+    Stop stop,
+    Optional<SavedOffsets> saved,
+    Optional<TopicCatalog> topics,
+    Set<TopicPartition> pending) {
   private static final String LOCK = ".lock";
 
   /** Whether a directory has a file that only data directories have. */
   static boolean isDataDirectory(Disk disk, Path directory) {
     if (disk.exists(directory.resolve(MetaProperties.FILE_NAME))
+        || disk.exists(directory.resolve(PendingTopics.FILE_NAME))
         || disk.exists(directory.resolve(CleanShutdownMarker.FILE_NAME))) {
       return true;
     }
@@ -41,7 +49,16 @@ record DirectoryState(Stop stop, Optional<SavedOffsets> saved, Optional<TopicCat
   static DirectoryState read(Disk disk, Path directory, Optional<TopicCatalog> topics)
       throws IOException {
     SavedOffsets saved = SavedOffsets.read(disk, directory, (kind, toldByDirectoryCheck) -> {});
-    return new DirectoryState(stop(disk, directory), Optional.of(saved), topics);
+    return new DirectoryState(
+        stop(disk, directory), Optional.of(saved), topics, pending(disk, directory));
+  }
+
+  private static Set<TopicPartition> pending(Disk disk, Path directory) {
+    try {
+      return new PendingTopics(disk, directory).read().keySet();
+    } catch (IOException reportedByDirectoryCheck) {
+      return Set.of();
+    }
   }
 
   /** Of the directory that a partition directory lies in. */
@@ -50,7 +67,7 @@ record DirectoryState(Stop stop, Optional<SavedOffsets> saved, Optional<TopicCat
     Path directory = folder.toAbsolutePath().normalize().getParent();
     return directory != null && isDataDirectory(disk, directory)
         ? read(disk, directory, topics)
-        : new DirectoryState(Stop.UNKNOWN, Optional.empty(), topics);
+        : new DirectoryState(Stop.UNKNOWN, Optional.empty(), topics, Set.of());
   }
 
   private static Stop stop(Disk disk, Path directory) {

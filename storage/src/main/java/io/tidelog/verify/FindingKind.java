@@ -317,7 +317,11 @@ public enum FindingKind {
   TOPIC_ID_ABSENT(
       Severity.NOTE,
       "a partition has no partition.metadata, which is normal for a broker in ZooKeeper mode",
-      "verify the whole data directory to find out which mode wrote it");
+      "verify the whole data directory to find out which mode wrote it"),
+  PENDING_TOPICS_UNREADABLE(
+      Severity.DAMAGE,
+      "pending-topics is corrupt, so the broker cannot adopt the logs that the library created",
+      "restore or correct the file; each log's partition.metadata has its topic id");
 
   private final Severity severity;
   private final String meaning;

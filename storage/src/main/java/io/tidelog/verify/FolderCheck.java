@@ -129,6 +129,9 @@ final class FolderCheck {
     if (topics.isEmpty() || context.state().stop() == Stop.RUNNING) {
       return;
     }
+    if (context.facts().isEmpty() && context.state().pending().contains(context.partition())) {
+      return; // The next startup adopts it.
+    }
     if (id.filter(topics.get()::wasDeleted).isPresent()) {
       report(
           FindingKind.LEFTOVER,

@@ -1,0 +1,250 @@
+package io.tidelog.it;
+
+import static java.nio.charset.StandardCharsets.UTF_8;
+import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatThrownBy;
+import static org.awaitility.Awaitility.await;
+
+import io.tidelog.broker.Broker;
+import io.tidelog.broker.BrokerSettings;
+import io.tidelog.disk.Disk;
+import io.tidelog.library.Log;
+import io.tidelog.library.LogDirectory;
+import io.tidelog.library.LogRecord;
+import io.tidelog.library.NewRecord;
+import io.tidelog.record.RecordBatch;
+import io.tidelog.testkit.ChildJvm;
+import java.io.File;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.time.Duration;
+import java.util.ArrayList;
+import java.util.HashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.regex.Matcher;
+import java.util.regex.Pattern;
+import javax.tools.ToolProvider;
+import org.apache.kafka.clients.admin.Admin;
+import org.apache.kafka.clients.admin.Config;
+import org.apache.kafka.clients.admin.NewTopic;
+import org.apache.kafka.clients.consumer.ConsumerRecord;
+import org.apache.kafka.clients.consumer.KafkaConsumer;
+import org.apache.kafka.clients.producer.KafkaProducer;
+import org.apache.kafka.clients.producer.ProducerRecord;
+import org.apache.kafka.common.TopicPartition;
+import org.apache.kafka.common.config.ConfigResource;
+import org.apache.kafka.common.serialization.StringDeserializer;
+import org.apache.kafka.common.serialization.StringSerializer;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.io.TempDir;
+
+/** The library API beside the broker, Kafka's Java client and the offline tools. */
+class LibraryIT {
+  private static final List<String> CODECS = List.of("gzip", "snappy", "lz4", "zstd");
+  private static final String TRANSACTION_PARTITIONS = "transaction.state.log.num.partitions";
+
+  @TempDir Path work;
+
+  @Test
+  void the_example_of_the_manual_runs_twice_without_a_kafka_jar() throws Exception {
+    String manual = Files.readString(Path.of("../docs/library.md"));
+    Matcher block = Pattern.compile("(?s)```java\n(.*?)```").matcher(manual);
+    assertThat(block.find()).isTrue();
+    String example = block.group(1);
+    assertThat(example.lines()).hasSizeLessThan(10);
+    Path source = Files.writeString(work.resolve("Orders.java"), example);
+    List<String> entries = new ArrayList<>(List.of(work.toString()));
+    for (Class<?> type : List.of(LogDirectory.class, RecordBatch.class, Disk.class)) {
+      entries.add(
+          Path.of(type.getProtectionDomain().getCodeSource().getLocation().toURI()).toString());
+    }
+    String classPath = String.join(File.pathSeparator, entries);
+    assertThat(
+            ToolProvider.getSystemJavaCompiler()
+                .run(null, null, null, "-proc:none", "-cp", classPath, source.toString()))
+        .isZero();
+
+    assertThat(runExample(classPath)).isEqualTo("0: order-1=2 books\n");
+    String second = runExample(classPath);
+    assertThat(second).isEqualTo("0: order-1=2 books\n1: order-1=2 books\n");
+    assertThat(manual).contains(second);
+  }
+
+  private String runExample(String classPath) throws Exception {
+    Process process =
+        new ProcessBuilder(ChildJvm.commandOn(classPath, "Orders"))
+            .directory(work.toFile())
+            .redirectErrorStream(true)
+            .start();
+    String output = new String(process.getInputStream().readAllBytes(), UTF_8);
+    assertThat(process.waitFor()).as(output).isZero();
+    return output;
+  }
+
+  @Test
+  void the_library_and_kafka_clients_read_each_others_records() throws Exception {
+    try (LogDirectory directory = LogDirectory.open(work)) {
+      directory.log("orders").append(NewRecord.of("k", "library").withHeader("source", "shop"));
+    }
+    assertVerified();
+
+    List<String> expected = new ArrayList<>(List.of("library"));
+    try (BrokerProcess broker =
+        BrokerProcess.start(
+            BrokerProcess.Options.of(work)
+                .with("log.cleanup.policy=compact", TRANSACTION_PARTITIONS + "=1"))) {
+      ConsumerRecord<String, String> first = consume(broker.bootstrap(), "orders").get(0);
+      assertThat(first.key()).isEqualTo("k");
+      assertThat(first.headers().lastHeader("source").value()).asString(UTF_8).isEqualTo("shop");
+      assertKeepsAllRecords(broker.bootstrap(), "orders");
+      for (String codec : CODECS) {
+        try (var producer = producer(broker.bootstrap(), "id", codec)) {
+          producer.initTransactions();
+          producer.beginTransaction();
+          producer.send(new ProducerRecord<>("orders", "k", "aborted")).get();
+          producer.abortTransaction();
+          producer.beginTransaction();
+          producer.send(new ProducerRecord<>("orders", "k", codec));
+          producer.commitTransaction();
+        }
+        expected.add(codec);
+      }
+      await()
+          .atMost(Duration.ofMinutes(1))
+          .until(() -> values(broker.bootstrap(), "orders").equals(expected));
+      assertThat(broker.stop()).isZero();
+    }
+
+    try (LogDirectory directory = LogDirectory.open(work)) {
+      assertThat(directory.logs()).extracting(Log::name).containsExactly("orders");
+      directory.log("orders").append("k", "again");
+      expected.add("again");
+      assertThat(directory.log("orders").readFrom(0))
+          .extracting(LogRecord::valueAsString)
+          .containsExactlyElementsOf(expected);
+      directory.log("later").append("k", "new log");
+    }
+    assertVerified();
+
+    try (Broker broker = Broker.start(BrokerSettings.embedded(work))) {
+      assertThat(values(address(broker), "orders")).isEqualTo(expected);
+      assertThat(values(address(broker), "later")).containsExactly("new log");
+      assertKeepsAllRecords(address(broker), "later");
+    }
+    assertVerified();
+  }
+
+  @Test
+  void an_open_transaction_is_not_read_and_rejects_appends() throws Exception {
+    KafkaProducer<String, String> producer;
+    try (Broker broker =
+            Broker.start(BrokerSettings.embedded(work).with(TRANSACTION_PARTITIONS, "1"));
+        Admin admin = Admin.create(Map.of("bootstrap.servers", address(broker)))) {
+      admin.createTopics(List.of(new NewTopic("orders", 2, (short) 1))).all().get();
+      producer = producer(address(broker), "id", "none");
+      producer.initTransactions();
+      producer.beginTransaction();
+      producer.send(new ProducerRecord<>("orders", 1, "k", "undecided")).get();
+    }
+    producer.close(Duration.ZERO);
+    try (LogDirectory directory = LogDirectory.open(work)) {
+      Log log = directory.find("orders", 1).orElseThrow();
+      assertThat(log.readFrom(0)).isEmpty();
+      assertThatThrownBy(() -> log.append("k", "v"))
+          .hasMessageContaining("transaction open at offset 0");
+      assertThat(directory.log("orders").append("k", "v")).isZero();
+    }
+    assertVerified();
+  }
+
+  @Test
+  void the_library_reads_a_compacted_topic_across_its_gaps() throws Exception {
+    BrokerSettings settings = BrokerSettings.embedded(work).with("log.cleaner.backoff.ms", "10");
+    List<String> compacted;
+    try (Broker broker = Broker.start(settings);
+        Admin admin = Admin.create(Map.of("bootstrap.servers", address(broker)));
+        var producer = producer(address(broker), null, "lz4")) {
+      Map<String, String> configs =
+          Map.of("cleanup.policy", "compact", "segment.ms", "1", "min.cleanable.dirty.ratio", "0");
+      admin.createTopics(List.of(new NewTopic("state", 1, (short) 1).configs(configs))).all().get();
+      List<String> keys = List.of("kept", "k", "k", "k", "last");
+      for (int i = 0; i < keys.size(); i++) {
+        producer.send(new ProducerRecord<>("state", 0, 1000L * i + 1, keys.get(i), "v" + i)).get();
+      }
+      compacted = List.of("v0", "v3", "v4");
+      await()
+          .atMost(Duration.ofMinutes(1))
+          .until(() -> values(address(broker), "state").equals(compacted));
+    }
+    try (LogDirectory directory = LogDirectory.open(work)) {
+      Log log = directory.log("state");
+      assertThat(log.readFrom(0))
+          .extracting(LogRecord::valueAsString)
+          .containsExactlyElementsOf(compacted);
+      assertThat(log.readFrom(1)).extracting(LogRecord::offset).containsExactly(3L, 4L);
+    }
+    assertVerified();
+  }
+
+  @Test
+  void verify_names_a_corrupt_list_of_logs() throws Exception {
+    try (LogDirectory directory = LogDirectory.open(work)) {
+      directory.log("orders");
+    }
+    Files.writeString(work.resolve("pending-topics"), "0\n1\norders\n");
+    assertThat(Told.by(work)).extracting(Told::code).containsExactly("pending-topics-unreadable");
+  }
+
+  private void assertVerified() {
+    assertThat(Told.by(work, "--deep")).isEmpty();
+    assertThat(Told.run("verify", work.toString()).code()).isZero();
+  }
+
+  private static void assertKeepsAllRecords(String address, String topic) throws Exception {
+    try (Admin admin = Admin.create(Map.of("bootstrap.servers", address))) {
+      ConfigResource resource = new ConfigResource(ConfigResource.Type.TOPIC, topic);
+      Config config = admin.describeConfigs(List.of(resource)).all().get().get(resource);
+      assertThat(config.get("retention.ms").value()).isEqualTo("-1");
+      assertThat(config.get("retention.bytes").value()).isEqualTo("-1");
+      assertThat(config.get("cleanup.policy").value()).isEqualTo("delete");
+    }
+  }
+
+  private static String address(Broker broker) {
+    return "127.0.0.1:" + broker.port();
+  }
+
+  private static KafkaProducer<String, String> producer(
+      String address, String transactionalId, String codec) {
+    Map<String, Object> properties =
+        new HashMap<>(Map.of("bootstrap.servers", address, "compression.type", codec));
+    properties.put("transactional.id", transactionalId);
+    return new KafkaProducer<>(properties, new StringSerializer(), new StringSerializer());
+  }
+
+  private static List<String> values(String address, String topic) {
+    return consume(address, topic).stream().map(ConsumerRecord::value).toList();
+  }
+
+  private static List<ConsumerRecord<String, String>> consume(String address, String topic) {
+    Map<String, Object> properties =
+        Map.of(
+            "bootstrap.servers", address,
+            "isolation.level", "read_committed",
+            "allow.auto.create.topics", "false",
+            "fetch.max.wait.ms", "10",
+            "auto.offset.reset", "earliest");
+    try (var consumer =
+        new KafkaConsumer<>(properties, new StringDeserializer(), new StringDeserializer())) {
+      TopicPartition partition = new TopicPartition(topic, 0);
+      consumer.assign(List.of(partition));
+      long end = consumer.endOffsets(List.of(partition)).get(partition);
+      List<ConsumerRecord<String, String>> records = new ArrayList<>();
+      while (consumer.position(partition) < end) {
+        consumer.poll(Duration.ofMillis(50)).forEach(records::add);
+      }
+      return records;
+    }
+  }
+}

@@ -1,0 +1,124 @@
+package io.tidelog.checkpoint;
+
+import io.tidelog.disk.Disk;
+import java.io.IOException;
+import java.nio.charset.StandardCharsets;
+import java.nio.file.Path;
+import java.util.List;
+import java.util.Map;
+import java.util.SortedMap;
+import java.util.TreeMap;
+
+/**
+ * The file {@code pending-topics} of a data directory: the logs that the library API created and
+ * that the metadata log does not have yet. Each is partition 0 of a topic. The library lists a log
+ * before it creates the directory. The broker records the topics at startup and then removes the
+ * file, so the file also shows that the library used the directory last.
+ *
+ * <pre>
+ *  line  field    meaning
+ *     1  version  0
+ *     2  count    the number of entries
+ *    3…  entry    topic name, one space, topic id
+ * </pre>
+ *
+ * <p>Internal: not part of the released API.
+ */
+public final class PendingTopics {
+  public static final String FILE_NAME = "pending-topics";
+  public static final int MAX_TOPICS = 10_000;
+
+  /** The topic configs that keep every record, whatever the broker's defaults are. */
+  public static final Map<String, String> KEEP_ALL =
+      Map.of("cleanup.policy", "delete", "retention.ms", "-1", "retention.bytes", "-1");
+
+  private static final int MAX_BYTES = 4 << 20;
+  private static final int HEADER_LINES = 2;
+
+  private final Disk disk;
+  private final Path directory;
+  private final StateFile file;
+
+  public PendingTopics(Disk disk, Path dataDirectory) {
+    this.disk = disk;
+    this.directory = dataDirectory;
+    this.file = new StateFile(disk, dataDirectory.resolve(FILE_NAME), MAX_BYTES);
+  }
+
+  public boolean exists() {
+    return file.exists();
+  }
+
+  /**
+   * The listed logs that exist, with their topic ids. An entry does not cover a directory of the
+   * same name that has another topic id.
+   *
+   * @throws MalformedFileException if the file breaks its format
+   */
+  public SortedMap<TopicPartition, TopicId> read() throws IOException {
+    SortedMap<TopicPartition, TopicId> found = new TreeMap<>();
+    if (!exists()) {
+      return found;
+    }
+    List<String> lines = StandardCharsets.UTF_8.decode(file.read()).toString().lines().toList();
+    require(lines, 1, "0");
+    require(lines, 2, Integer.toString(Math.max(0, lines.size() - HEADER_LINES)));
+    for (int i = HEADER_LINES; i < lines.size(); i++) {
+      String line = lines.get(i);
+      int space = line.indexOf(' ');
+      try {
+        TopicPartition partition = new TopicPartition(line.substring(0, Math.max(0, space)), 0);
+        TopicId id = TopicId.parse(line.substring(space + 1));
+        if (hasDirectory(partition, id)) {
+          found.put(partition, id);
+        }
+      } catch (IllegalArgumentException invalid) {
+        throw malformed(i + 1, line, "a topic name, a space and a topic id");
+      }
+    }
+    return found;
+  }
+
+  /** The store restores a missing or corrupt partition.metadata from the listed id. */
+  private boolean hasDirectory(TopicPartition partition, TopicId id) throws IOException {
+    Path path = directory.resolve(partition.folderName());
+    if (!disk.isDirectory(path)) {
+      return false;
+    }
+    try {
+      TopicId stored = new PartitionMetadata(disk, path).read().orElse(id);
+      return stored.equals(id) || stored.isAlmost(id);
+    } catch (MalformedFileException restoredWhenOpened) {
+      return true;
+    }
+  }
+
+  private void require(List<String> lines, int line, String expected)
+      throws MalformedFileException {
+    String found = lines.size() < line ? "" : lines.get(line - 1);
+    if (!found.equals(expected)) {
+      throw malformed(line, found, expected);
+    }
+  }
+
+  private MalformedFileException malformed(int line, String found, String expected) {
+    return new MalformedFileException(
+        file.path(),
+        line,
+        found,
+        expected,
+        "Restore or correct the file: each log's partition.metadata has its topic id.");
+  }
+
+  /** Replaces the file, durably. */
+  public void write(SortedMap<TopicPartition, TopicId> logs) throws IOException {
+    StringBuilder text = new StringBuilder("0\n").append(logs.size()).append('\n');
+    logs.forEach((log, id) -> text.append(log.topic()).append(' ').append(id).append('\n'));
+    file.replace(StandardCharsets.UTF_8.encode(text.toString()));
+  }
+
+  /** Removes the file, durably; no error if it is missing. */
+  public void remove() throws IOException {
+    file.remove();
+  }
+}

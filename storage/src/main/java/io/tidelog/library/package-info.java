@@ -1,0 +1,13 @@
+/**
+ * Job: the simple API over the engine: a directory of named logs, with append, read and wait. It
+ * needs no Kafka jar, and the broker can serve its directories.
+ *
+ * <p>Start reading at: {@link io.tidelog.library.LogDirectory}, then {@link
+ * io.tidelog.library.Log}.
+ *
+ * <p>Uses: checkpoint, disk, log, record, record.compress, segment, store.
+ *
+ * <p>Threads: any thread may use a directory and its logs. A reader belongs to one thread at a
+ * time. The store's daemon threads do the fsyncs of appends and write the checkpoints.
+ */
+package io.tidelog.library;
