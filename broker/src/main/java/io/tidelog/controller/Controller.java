@@ -108,6 +108,11 @@ public final class Controller implements Closeable {
     write(image -> staleAssignments(image, directoryOf));
   }
 
+  /** Records topics whose single partition already exists under these ids, and waits for that. */
+  public void adoptTopics(Map<String, Uuid> topics) throws IOException {
+    write(image -> topicCreation.adopt(image, topics));
+  }
+
   private void write(Function<MetadataImage, List<ApiMessageAndVersion>> records)
       throws IOException {
     try {

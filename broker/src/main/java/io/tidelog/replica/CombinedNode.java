@@ -70,7 +70,13 @@ public final class CombinedNode implements Closeable {
         AclFeed.connect(access.authorizer().orElseThrow(), cache, controller);
       }
       // On a full disk the store defers this, and rejects appends until it has succeeded.
-      store.space().payOrOwe(() -> controller.activate(cleanShutdown, logDirs::directoryIdOf));
+      store
+          .space()
+          .payOrOwe(
+              () -> {
+                controller.activate(cleanShutdown, logDirs::directoryIdOf);
+                TopicAdoption.run(store, around.disk(), cache, controller);
+              });
     } catch (IOException | RuntimeException e) {
       controller.close();
       throw e;

@@ -34,7 +34,7 @@ class ArrowsTest {
           Set.of("log", "testkit.security"),
           Set.of("recovery", "retention", "compaction"),
           Set.of("store", "explain", "verify"),
-          Set.of("repair", "protocol", "config"),
+          Set.of("repair", "library", "protocol", "config"),
           Set.of("metadata", "net", "security.acl"),
           Set.of("controller", "metadata.repair"),
           Set.of("replica"),
@@ -70,6 +70,7 @@ class ArrowsTest {
     "io.tidelog.verify..",
     "io.tidelog.compaction..",
     "io.tidelog.store..",
+    "io.tidelog.library..",
     "io.tidelog.explain..",
     "io.tidelog.repair..",
     "io.tidelog.testkit..",
@@ -236,6 +237,8 @@ class ArrowsTest {
         .doNotHaveFullyQualifiedName("io.tidelog.broker.Broker")
         .and()
         .doNotHaveFullyQualifiedName("io.tidelog.store.LogStore")
+        .and()
+        .doNotHaveFullyQualifiedName("io.tidelog.library.LogDirectory")
         .and()
         .doNotHaveFullyQualifiedName("io.tidelog.cli.Program")
         .and()
