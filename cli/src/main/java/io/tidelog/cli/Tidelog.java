@@ -49,7 +49,7 @@ public final class Tidelog {
     int exitCode =
         plain.isPresent()
             ? call(streams, "tidelog " + args[0], plain.get())
-            : Program.commandLine(streams, stop).execute(args);
+            : Program.execute(streams, stop, args);
     streams.out().flush();
     return exitCode;
   }

@@ -1,0 +1,12 @@
+/**
+ * Job: the commands that set up security: {@code init}, {@code users}, {@code acls} and {@code
+ * quotas}. This package is internal and may change.
+ *
+ * <p>Start reading at: {@link io.tidelog.cli.security.InitCommand}, then {@link
+ * io.tidelog.cli.security.UsersCommand}.
+ *
+ * <p>Uses: cli.client, cli.terminal, broker, config, disk, Kafka's admin client, picocli.
+ *
+ * <p>Threads: each command runs on the main thread. The admin client has one of its own.
+ */
+package io.tidelog.cli.security;

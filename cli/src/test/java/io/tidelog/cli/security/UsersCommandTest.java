@@ -1,0 +1,120 @@
+package io.tidelog.cli.security;
+
+import static java.nio.charset.StandardCharsets.UTF_8;
+import static org.assertj.core.api.Assertions.assertThat;
+
+import io.tidelog.broker.Broker;
+import io.tidelog.broker.BrokerSettings;
+import io.tidelog.cli.CommandRun;
+import io.tidelog.cli.terminal.ExitCode;
+import java.io.IOException;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.io.TempDir;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.CsvSource;
+
+/** Adding a user without a running broker. SecurityCommandsIT covers the Admin API. */
+class UsersCommandTest {
+  @TempDir Path directory;
+
+  private Path data() {
+    return directory.resolve("data");
+  }
+
+  private CommandRun add(String name) {
+    return CommandRun.withInput(
+        "secret\n".getBytes(UTF_8), "users", "add", name, "--data", data().toString());
+  }
+
+  private static String address(Broker broker) {
+    return "127.0.0.1:" + broker.port();
+  }
+
+  @Test
+  void an_empty_directory_is_formatted_with_the_ids_of_the_settings_file() throws IOException {
+    Path file =
+        Files.writeString(
+            directory.resolve("server.properties"),
+            "node.id=7\ncluster.id=abc\nlog.dirs=" + data());
+
+    CommandRun run =
+        CommandRun.of(
+            "users", "add", "admin", "--password", "x", "--server-config", file.toString());
+
+    assertThat(run.out())
+        .isEqualTo("Set the password of admin for SCRAM-SHA-256 and SCRAM-SHA-512\n");
+    try (Broker broker = Broker.start(BrokerSettings.embedded(data()).with("node.id", "7"))) {
+      assertThat(broker.clusterId()).isEqualTo("abc");
+      assertThat(CommandRun.of("users", "list", "--bootstrap", address(broker)).lines())
+          .containsExactly(
+              "user name=admin mechanism=SCRAM-SHA-256 iterations=4096",
+              "user name=admin mechanism=SCRAM-SHA-512 iterations=4096");
+    }
+  }
+
+  @Test
+  void a_directory_in_use_is_rejected_and_a_stopped_one_keeps_its_records() throws IOException {
+    try (Broker broker = Broker.start(BrokerSettings.embedded(data()))) {
+      CommandRun.withInput(
+          "kept\n".getBytes(UTF_8), "produce", "t", "--bootstrap", address(broker));
+
+      CommandRun early = add("early");
+
+      assertThat(early.exitCode()).isEqualTo(ExitCode.UNREACHABLE);
+      assertThat(early.err()).contains("[directory-locked]", "--bootstrap-server");
+    }
+
+    assertThat(add("late").exitCode()).isZero();
+
+    assertThat(data().resolve(".kafka_cleanshutdown")).exists();
+    assertThat(CommandRun.of("verify", data().toString()).exitCode()).isZero();
+    try (Broker broker = Broker.start(BrokerSettings.embedded(data()))) {
+      assertThat(CommandRun.of("users", "list", "--bootstrap", address(broker)).out())
+          .contains("name=late")
+          .doesNotContain("early");
+      assertThat(
+              CommandRun.of("consume", "t", "--exit-at-end", "--bootstrap", address(broker)).out())
+          .isEqualTo("kept\n");
+    }
+  }
+
+  @Test
+  void a_directory_that_needs_recovery_is_left_to_the_broker() throws IOException {
+    try (Broker broker = Broker.start(BrokerSettings.embedded(data()))) {
+      CommandRun.of("topics", "create", "t", "--bootstrap", address(broker));
+    }
+    Files.delete(data().resolve(".kafka_cleanshutdown"));
+
+    assertThat(add("admin").err()).contains("was not shut down cleanly");
+    assertThat(data().resolve(".kafka_cleanshutdown")).doesNotExist();
+  }
+
+  @ParameterizedTest
+  @CsvSource(
+      delimiter = '|',
+      value = {
+        "alice | '' | standard input is empty",
+        "alice | hunter2;more | several lines",
+        "User:alice | hunter2 | without User:",
+        "alice --iterations 5 | hunter2 | expected 4096 to 16384",
+        "alice --mechanism PLAIN | hunter2 | expected SCRAM-SHA-256 or SCRAM-SHA-512",
+        "alice --password hunter2 --password-file - | hunter2 | not both",
+      })
+  void bad_input_is_one_line_without_the_password_and_creates_nothing(
+      String arguments, String input, String message) {
+    String line = "users add " + arguments + " --data " + data();
+
+    CommandRun run =
+        CommandRun.withInput(input.replace(';', '\n').getBytes(UTF_8), line.split(" "));
+
+    assertThat(run.exitCode()).isEqualTo(ExitCode.USAGE);
+    assertThat(run.err().lines())
+        .singleElement()
+        .asString()
+        .contains(message)
+        .doesNotContain("hunter2");
+    assertThat(data()).doesNotExist();
+  }
+}
