@@ -14,6 +14,10 @@ import io.tidelog.cli.groups.GroupsCommand;
 import io.tidelog.cli.records.ConsumeCommand;
 import io.tidelog.cli.records.ProduceCommand;
 import io.tidelog.cli.repair.RepairCommand;
+import io.tidelog.cli.security.AclsCommand;
+import io.tidelog.cli.security.InitCommand;
+import io.tidelog.cli.security.QuotasCommand;
+import io.tidelog.cli.security.UsersCommand;
 import io.tidelog.cli.terminal.StopRequest;
 import io.tidelog.cli.terminal.Streams;
 import io.tidelog.cli.topics.TopicsCommand;
@@ -89,6 +93,7 @@ final class Program {
 
   private static Map<String, Supplier<Object>> commands(Streams streams, StopRequest stop) {
     Map<String, Supplier<Object>> commands = new LinkedHashMap<>();
+    commands.put("init", () -> new InitCommand(streams));
     commands.put("serve", () -> new ServeCommand(streams, stop));
     commands.put("topics", () -> TopicsCommand.commandLine(streams));
     commands.put("produce", () -> new ProduceCommand(streams));
@@ -96,6 +101,9 @@ final class Program {
     commands.put("groups", () -> GroupsCommand.commandLine(streams));
     commands.put("configs", () -> ConfigsCommand.commandLine(streams));
     commands.put("transactions", () -> TransactionsCommand.commandLine(streams));
+    commands.put("users", () -> UsersCommand.commandLine(streams));
+    commands.put("acls", () -> AclsCommand.commandLine(streams));
+    commands.put("quotas", () -> QuotasCommand.commandLine(streams));
     commands.put("cluster", () -> ClusterCommand.commandLine(streams));
     commands.put("health", () -> new HealthCommand(streams));
     commands.put("dump", () -> new DumpCommand(new NioDisk(), streams));

@@ -53,7 +53,7 @@ class ArrowsTest {
           Set.of("broker", "cli.decode"),
           Set.of("cli.client", "cli.dump", "cli.verify"),
           Set.of("cli.topics", "cli.records", "cli.groups", "cli.configs"),
-          Set.of("cli.transactions", "cli.cluster"),
+          Set.of("cli.transactions", "cli.cluster", "cli.security"),
           Set.of("cli.explain", "cli.repair"),
           Set.of("embedded", "embedded.isolated"),
           Set.of("cli"));
