@@ -9,7 +9,7 @@ case $archive_mode in
     exit 2
     ;;
 esac
-serve_archive='' verify_archive='' tools_archive=''
+serve_archive='' verify_archive='' tools_archive='' training_app=''
 
 # name_archives DIRECTORY IDENTITY: an archive fits one set of jars, one Java and some of its options.
 # There are three, since the JVM loads every class in one: for serve, for verify, and for the rest.
@@ -33,6 +33,17 @@ name_package_archives() {
   # Cached machine code could use instructions that another machine's processor lacks.
   if [ "$java_version" -ge 25 ]; then
     training_options+=(-XX:+UnlockDiagnosticVMOptions -XX:-AOTAdapterCaching)
+  fi
+}
+
+# The same for the archives that a package brings along, which were created at another path.
+name_bundled_archives() {
+  name_package_archives "$app" bundled
+  # The JVM resolves a jar's path from training again for every class if that path no longer exists.
+  # This path leads to the jars wherever the package is.
+  if [ -d /proc/self/fd ]; then
+    exec 7<"$app"
+    training_app=/proc/self/fd/7
   fi
 }
 
@@ -78,7 +89,7 @@ train() {
   if [ "$java_version" -ge 24 ]; then how+=(-XX:AOTMode=record); fi
   # Profiles of so short a run make each start compile early what it hardly needs.
   if [ "$java_version" -eq 25 ]; then how+=(-XX:+UnlockDiagnosticVMOptions -XX:-AOTRecordTraining); fi
-  exec "$java" "${how[@]}" -cp "$app/tidelog.jar" io.tidelog.cli.Rehearsal "$@"
+  exec "$java" "${how[@]}" -cp "${training_app:-$app}/tidelog.jar" io.tidelog.cli.Rehearsal "$@"
 }
 
 # Moves a recording into place, after making an AOT cache from it where the JVM has those.
@@ -88,7 +99,7 @@ keep_archive() {
   if [ "$java_version" -ge 24 ]; then
     made=$made.aot
     "$java" "${training_options[@]}" -XX:AOTMode=create "-XX:AOTConfiguration=$scene/$1" "-XX:AOTCache=$made" \
-      -cp "$app/tidelog.jar" || rm -f "$made"
+      -cp "${training_app:-$app}/tidelog.jar" || rm -f "$made"
   fi
   # The JVM does not verify an archive's contents, so a power cut must not leave half of one.
   sync "$made" || true
