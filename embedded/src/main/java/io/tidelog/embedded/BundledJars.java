@@ -1,5 +1,7 @@
 package io.tidelog.embedded;
 
+import java.io.File;
+import java.io.FileOutputStream;
 import java.io.IOException;
 import java.io.InputStream;
 import java.io.OutputStream;
@@ -8,65 +10,94 @@ import java.net.URL;
 import java.net.URLConnection;
 import java.net.URLStreamHandler;
 import java.nio.charset.StandardCharsets;
-import java.nio.file.Files;
 import java.nio.file.NoSuchFileException;
 import java.nio.file.Path;
 import java.util.ArrayList;
+import java.util.LinkedHashSet;
 import java.util.List;
+import java.util.Set;
+import java.util.concurrent.CopyOnWriteArrayList;
 import java.util.zip.ZipEntry;
 import java.util.zip.ZipFile;
 
 /**
- * The jars of the broker and its libraries, which this artifact carries. Each is copied to a
- * private directory, opened and deleted at once, so not even a killed JVM leaves them behind.
+ * The jars of the broker and its libraries, which this artifact carries. When a lookup first
+ * reaches a jar, it is copied to a private directory, opened and deleted. Not even a killed JVM
+ * leaves the open jars behind. Thread-safe.
  */
 final class BundledJars {
   private static final String ROOT = "META-INF/tidelog/";
-  private static final int COPY_BYTES = 256 << 10;
+  private static final int COPY_BYTES = 64 << 10;
 
-  private final List<ZipFile> jars;
+  /** Searched first, so that a startup does not copy the codecs and other libraries. */
+  private static final List<String> FOR_STARTUP =
+      List.of("lib/tidelog-", "lib/kafka-", "lib/slf4j-", "lib/pcollections-");
 
-  private BundledJars(List<ZipFile> jars) {
-    this.jars = jars;
+  private final ClassLoader artifact;
+  private final List<String> names;
+
+  /** The open jars, for the first of the names. */
+  private final List<ZipFile> jars = new CopyOnWriteArrayList<>();
+
+  private BundledJars(ClassLoader artifact, List<String> names) {
+    this.artifact = artifact;
+    this.names = names;
   }
 
   /** Returns null if the classes were not packaged, as in an IDE. */
-  static BundledJars open(ClassLoader artifact) throws IOException {
-    String names;
+  static BundledJars of(ClassLoader artifact) throws IOException {
+    List<String> all;
     try (InputStream list = artifact.getResourceAsStream(ROOT + "classpath")) {
       if (list == null) {
         return null;
       }
-      names = new String(list.readAllBytes(), StandardCharsets.UTF_8).trim();
+      all = List.of(new String(list.readAllBytes(), StandardCharsets.UTF_8).trim().split(",", -1));
     }
-    List<ZipFile> jars = new ArrayList<>();
-    Scratch scratch = new Scratch();
-    byte[] buffer = new byte[COPY_BYTES];
-    try {
-      for (String name : names.split(",", -1)) {
-        Path copy = scratch.directory().resolve(name.substring(name.lastIndexOf('/') + 1));
-        copy(artifact, ROOT + name, copy, buffer);
-        jars.add(new ZipFile(copy.toFile(), ZipFile.OPEN_READ | ZipFile.OPEN_DELETE));
+    Set<String> ordered = new LinkedHashSet<>();
+    for (String prefix : FOR_STARTUP) {
+      for (String name : all) {
+        if (name.startsWith(prefix)) {
+          ordered.add(name);
+        }
       }
-    } catch (IOException e) {
-      for (ZipFile jar : jars) {
-        jar.close();
-      }
-      scratch.delete();
-      throw e;
     }
-    // Windows keeps an open file's name, and the directory with it, until the JVM exits.
-    boolean unused = scratch.directory().toFile().delete();
-    return new BundledJars(jars);
+    ordered.addAll(all);
+    BundledJars jars = new BundledJars(artifact, List.copyOf(ordered));
+    jars.jar(0); // An unusable temporary directory fails here, and not as a missing class.
+    return jars;
   }
 
-  private static void copy(ClassLoader artifact, String resource, Path target, byte[] buffer)
-      throws IOException {
+  private ZipFile jar(int index) throws IOException {
+    if (index >= jars.size()) {
+      synchronized (this) {
+        while (index >= jars.size()) {
+          jars.add(open(names.get(jars.size())));
+        }
+      }
+    }
+    return jars.get(index);
+  }
+
+  private ZipFile open(String name) throws IOException {
+    File directory = new Scratch().directory().toFile();
+    File copy = new File(directory, name.substring(name.lastIndexOf('/') + 1));
+    try {
+      copy(ROOT + name, copy);
+      return new ZipFile(copy, ZipFile.OPEN_READ | ZipFile.OPEN_DELETE);
+    } finally {
+      // Windows keeps an open file's name, and the directory with it, until the JVM exits.
+      copy.delete();
+      directory.delete();
+    }
+  }
+
+  private void copy(String resource, File target) throws IOException {
     try (InputStream in = artifact.getResourceAsStream(resource);
-        OutputStream out = Files.newOutputStream(target)) {
+        OutputStream out = new FileOutputStream(target)) {
       if (in == null) {
         throw new NoSuchFileException(resource, null, "missing from tidelog-embedded");
       }
+      byte[] buffer = new byte[COPY_BYTES];
       for (int count = in.read(buffer); count >= 0; count = in.read(buffer)) {
         out.write(buffer, 0, count);
       }
@@ -75,11 +106,12 @@ final class BundledJars {
 
   /** The contents of the first entry with this name, or null. */
   byte[] read(String name) throws IOException {
-    for (int i = 0; i < jars.size(); i++) {
-      ZipEntry entry = jars.get(i).getEntry(name);
+    for (int i = 0; i < names.size(); i++) {
+      ZipFile jar = jar(i);
+      ZipEntry entry = jar.getEntry(name);
       if (entry != null) {
         byte[] bytes = new byte[Math.toIntExact(entry.getSize())];
-        try (InputStream in = jars.get(i).getInputStream(entry)) {
+        try (InputStream in = jar.getInputStream(entry)) {
           in.readNBytes(bytes, 0, bytes.length);
         }
         return bytes;
@@ -88,10 +120,11 @@ final class BundledJars {
     return null;
   }
 
-  /** A URL for each entry with this name. */
-  List<URL> find(String name) {
+  /** A URL for each entry with this name, up to the limit. */
+  List<URL> find(String name, int limit) throws IOException {
     List<URL> found = new ArrayList<>();
-    for (ZipFile jar : jars) {
+    for (int i = 0; i < names.size() && found.size() < limit; i++) {
+      ZipFile jar = jar(i);
       ZipEntry entry = jar.getEntry(name);
       if (entry != null) {
         found.add(new EntryHandler(jar, entry).url());

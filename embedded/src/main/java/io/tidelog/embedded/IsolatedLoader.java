@@ -4,6 +4,7 @@ import io.tidelog.embedded.bridge.Node;
 import io.tidelog.embedded.bridge.NodeSpec;
 import java.io.IOException;
 import java.io.InputStream;
+import java.io.UncheckedIOException;
 import java.lang.reflect.InvocationTargetException;
 import java.net.URL;
 import java.util.Collections;
@@ -17,6 +18,10 @@ import java.util.List;
 final class IsolatedLoader extends ClassLoader {
   private static final String BRIDGE = "io.tidelog.embedded.bridge.";
   private static final String ISOLATED = "io.tidelog.embedded.isolated.";
+
+  private static final String[] JDK_PACKAGES = {
+    "java.", "javax.", "jdk.", "sun.", "com.sun.", "org.ietf.", "org.w3c.", "org.xml."
+  };
 
   /** Under its real name, the user's SLF4J would find this service file too. */
   private static final String SLF4J_SERVICE =
@@ -44,7 +49,8 @@ final class IsolatedLoader extends ClassLoader {
   private static synchronized IsolatedLoader instance() throws IOException {
     if (instance == null) {
       ClassLoader artifact = IsolatedLoader.class.getClassLoader();
-      BundledJars jars = BundledJars.open(artifact);
+      JdkWarmUp.start();
+      BundledJars jars = BundledJars.of(artifact);
       if (jars == null && artifact.getResource("io/tidelog/broker/Broker.class") == null) {
         throw new IllegalStateException(
             "This copy of tidelog-embedded lacks META-INF/tidelog, which holds the broker. Use the"
@@ -72,11 +78,13 @@ final class IsolatedLoader extends ClassLoader {
     }
   }
 
-  /** Asks the parent last, because its exception for each of our classes would slow startup. */
+  /** Does not ask the parent first: its exception for each of our classes would slow startup. */
   @Override
   protected Class<?> loadClass(String name, boolean resolve) throws ClassNotFoundException {
-    if (name.startsWith("java.") || name.startsWith("javax.")) {
-      return getParent().loadClass(name);
+    for (String prefix : JDK_PACKAGES) {
+      if (name.startsWith(prefix)) {
+        return getParent().loadClass(name);
+      }
     }
     if (name.startsWith(BRIDGE)) {
       return artifact.loadClass(name);
@@ -93,19 +101,15 @@ final class IsolatedLoader extends ClassLoader {
     }
   }
 
-  /** Null if the class is the JDK's or does not exist. */
+  /** Null if the class does not exist. */
   private byte[] read(String className) throws ClassNotFoundException {
     String path = className.replace('.', '/').concat(".class");
     try {
       if (jars != null && !className.startsWith(ISOLATED)) {
         return jars.read(path);
       }
-      URL url = artifact.getResource(path);
-      if (url == null || url.getProtocol().equals("jrt")) {
-        return null;
-      }
-      try (InputStream in = url.openStream()) {
-        return in.readAllBytes();
+      try (InputStream in = artifact.getResourceAsStream(path)) {
+        return in == null ? null : in.readAllBytes();
       }
     } catch (IOException e) {
       throw new ClassNotFoundException(className, e);
@@ -117,15 +121,22 @@ final class IsolatedLoader extends ClassLoader {
     if (jars == null) {
       return artifact.getResource(name);
     }
-    List<URL> found = jars.find(name);
-    return found.isEmpty() ? null : found.get(0);
+    try {
+      List<URL> found = jars.find(name, 1);
+      return found.isEmpty() ? null : found.get(0);
+    } catch (IOException e) {
+      throw new UncheckedIOException(e);
+    }
   }
 
   @Override
   protected Enumeration<URL> findResources(String name) throws IOException {
     if (name.equals(SLF4J_SERVICE)) {
-      return artifact.getResources(OWN_SLF4J_SERVICE);
+      // Not getResources, which would open every jar of the user's class path.
+      return Collections.enumeration(List.of(artifact.getResource(OWN_SLF4J_SERVICE)));
     }
-    return jars == null ? artifact.getResources(name) : Collections.enumeration(jars.find(name));
+    return jars == null
+        ? artifact.getResources(name)
+        : Collections.enumeration(jars.find(name, Integer.MAX_VALUE));
   }
 }

@@ -2,6 +2,7 @@ package io.tidelog.embedded.isolated;
 
 import io.tidelog.handler.BrokerApis;
 import java.util.concurrent.atomic.AtomicBoolean;
+import org.apache.kafka.common.requests.AbstractRequest;
 
 /**
  * Loads Kafka's message classes on a second thread, while the first startup of a JVM reads its
@@ -23,5 +24,7 @@ final class Preloading implements Runnable {
   @Override
   public void run() {
     BrokerApis.preload();
+    // Verifying this class loads every request class, which the first request would wait for.
+    int unused = AbstractRequest.class.getDeclaredConstructors().length;
   }
 }

@@ -3,16 +3,27 @@ package io.tidelog.embedded.isolated;
 import io.tidelog.controller.Controller;
 import io.tidelog.controller.NewTopic;
 import io.tidelog.controller.Outcome;
+import io.tidelog.embedded.bridge.AclSpec;
 import io.tidelog.embedded.bridge.NodeSpec;
 import io.tidelog.embedded.bridge.TopicSpec;
 import io.tidelog.replica.CombinedNode;
 import io.tidelog.replica.Topic;
 import java.security.GeneralSecurityException;
+import java.util.EnumSet;
 import java.util.List;
 import java.util.Optional;
+import org.apache.kafka.common.acl.AccessControlEntry;
+import org.apache.kafka.common.acl.AclBinding;
+import org.apache.kafka.common.acl.AclOperation;
+import org.apache.kafka.common.acl.AclPermissionType;
+import org.apache.kafka.common.errors.ApiException;
 import org.apache.kafka.common.errors.TopicExistsException;
 import org.apache.kafka.common.message.AlterUserScramCredentialsRequestData;
 import org.apache.kafka.common.message.AlterUserScramCredentialsRequestData.ScramCredentialUpsertion;
+import org.apache.kafka.common.resource.PatternType;
+import org.apache.kafka.common.resource.Resource;
+import org.apache.kafka.common.resource.ResourcePattern;
+import org.apache.kafka.common.resource.ResourceType;
 import org.apache.kafka.common.security.scram.internals.ScramFormatter;
 import org.apache.kafka.common.security.scram.internals.ScramMechanism;
 
@@ -26,6 +37,9 @@ record Provisioning(CombinedNode node) {
       for (ScramMechanism mechanism : ScramMechanism.values()) {
         storeCredential(user, spec.passwords().get(user), mechanism);
       }
+    }
+    for (AclSpec acl : spec.acls()) {
+      createAcl(binding(acl));
     }
   }
 
@@ -64,6 +78,40 @@ record Provisioning(CombinedNode node) {
     require(
         Waiting.result("adding a user", node.controller().alterCredentials(request)).get(user),
         "add user " + user);
+  }
+
+  private static AclBinding binding(AclSpec acl) {
+    AclOperation operation =
+        Names.find(
+            "operation",
+            acl.operation(),
+            EnumSet.complementOf(EnumSet.of(AclOperation.UNKNOWN, AclOperation.ANY)));
+    ResourceType type =
+        Names.find(
+            "resource type",
+            acl.resourceType(),
+            EnumSet.complementOf(EnumSet.of(ResourceType.UNKNOWN, ResourceType.ANY)));
+    String name = acl.resource();
+    ResourcePattern pattern;
+    if (type == ResourceType.CLUSTER && name.equals("*")) {
+      pattern = new ResourcePattern(type, Resource.CLUSTER_NAME, PatternType.LITERAL);
+    } else if (name.length() > 1 && name.endsWith("*")) {
+      pattern =
+          new ResourcePattern(type, name.substring(0, name.length() - 1), PatternType.PREFIXED);
+    } else {
+      pattern = new ResourcePattern(type, name, PatternType.LITERAL);
+    }
+    AclPermissionType permission = acl.allows() ? AclPermissionType.ALLOW : AclPermissionType.DENY;
+    return new AclBinding(
+        pattern, new AccessControlEntry("User:" + acl.user(), "*", operation, permission));
+  }
+
+  private void createAcl(AclBinding acl) {
+    Optional<ApiException> error =
+        Waiting.result("creating an ACL", node.controller().createAcls(List.of(acl)))
+            .get(0)
+            .exception();
+    require(new Outcome<>(null, error.orElse(null)), "create the ACL " + acl);
   }
 
   private static void require(Outcome<?> outcome, String action) {
