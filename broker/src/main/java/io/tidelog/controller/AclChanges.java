@@ -118,13 +118,21 @@ final class AclChanges {
     }
   }
 
+  private static InvalidRequestException tooManyDeletions() {
+    return new InvalidRequestException("One request can have at most %d filters and delete as many ACLs. Use fewer or narrower filters.".formatted(MAX_ACLS_PER_REQUEST));
+  }
+
   /** An ACL that matches several filters is in the result of each. */
   static ControllerResult<List<AclDeleteResult>> delete(
       MetadataImage image, List<AclBindingFilter> filters) {
+    if (filters.size() > MAX_ACLS_PER_REQUEST) {
+      throw tooManyDeletions();
+    }
     Map<Uuid, AclBinding> existing = new HashMap<>();
     image.acls().acls().forEach((id, acl) -> existing.put(id, acl.toBinding()));
     Set<Uuid> deleted = new LinkedHashSet<>();
     List<AclDeleteResult> results = new ArrayList<>();
+    int listed = 0;
     for (AclBindingFilter filter : filters) {
       if (filter.isUnknown()) {
         results.add(
@@ -141,10 +149,9 @@ final class AclChanges {
               matches.add(new AclBindingDeleteResult(acl));
             }
           });
-      if (deleted.size() > MAX_ACLS_PER_REQUEST) {
-        throw new InvalidRequestException(
-            "One request can delete at most %d ACLs. Use narrower filters."
-                .formatted(MAX_ACLS_PER_REQUEST));
+      listed += matches.size();
+      if (deleted.size() > MAX_ACLS_PER_REQUEST || listed > MAX_ACLS) {
+        throw tooManyDeletions();
       }
       results.add(new AclDeleteResult(matches));
     }

@@ -44,6 +44,7 @@ import org.apache.kafka.common.resource.ResourcePattern;
 import org.apache.kafka.common.resource.ResourceType;
 import org.apache.kafka.common.serialization.ByteArrayDeserializer;
 import org.apache.kafka.metadata.authorizer.StandardAuthorizer;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
@@ -284,6 +285,7 @@ class AclsTest {
   }
 
   @Test
+  @Tag("long")
   void the_number_of_acls_is_limited() throws Exception {
     try (TestBroker broker = TestBroker.start(directory)) {
       assertThatThrownBy(() -> grant(broker, many("a", 10_001)))

@@ -6,8 +6,11 @@ import io.tidelog.security.acl.AccessControl;
 import io.tidelog.security.acl.Permission;
 import java.util.HashMap;
 import java.util.Map;
+import org.apache.kafka.common.protocol.Errors;
 import org.apache.kafka.common.requests.FetchRequest;
 import org.apache.kafka.common.resource.Resource;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
 
 /**
  * Which partitions the client of one Fetch request may read. It belongs to the request and not to
@@ -15,10 +18,12 @@ import org.apache.kafka.common.resource.Resource;
  * delayed fetch asks again after a change of the ACLs. Confined to the request's event loop.
  */
 final class FetchAccess {
+  private static final Logger LOG = LoggerFactory.getLogger(FetchAccess.class);
+
   private final AccessControl access;
   private final Request request;
   private final boolean isFromFollower;
-  private final Map<String, Boolean> decisions = new HashMap<>();
+  private final Map<String, Errors> decisions = new HashMap<>();
   private long aclVersion;
 
   FetchAccess(AccessControl access, Request request) {
@@ -27,25 +32,36 @@ final class FetchAccess {
     this.isFromFollower = request.body(FetchRequest.class).isFromFollower();
   }
 
-  boolean allows(FetchedPartition partition) {
+  /** NONE if the client may read the partition. */
+  Errors check(FetchedPartition partition) {
     if (isFromFollower) {
-      return allows(Permission.CLUSTER_ACTION, Resource.CLUSTER_NAME);
+      return check(Permission.CLUSTER_ACTION, Resource.CLUSTER_NAME);
     }
     Topic topic = partition.found().topic();
     if (topic != null) {
-      return allows(Permission.READ_TOPIC, topic.name());
+      return check(Permission.READ_TOPIC, topic.name());
     }
     // An unknown topic id has no name to authorize, and gets its own error.
     return request.version() >= FetchParams.FIRST_VERSION_WITH_TOPIC_IDS
-        || allows(Permission.READ_TOPIC, partition.key().topic());
+        ? Errors.NONE : check(Permission.READ_TOPIC, partition.key().topic());
   }
 
-  private boolean allows(Permission permission, String resource) {
+  private Errors check(Permission permission, String resource) {
     long current = access.aclVersion();
     if (current != aclVersion) {
       aclVersion = current;
       decisions.clear();
     }
-    return decisions.computeIfAbsent(resource, name -> access.allows(request, permission, name));
+    return decisions.computeIfAbsent(resource, name -> ask(permission, name));
+  }
+
+  /** An exception must not leave the pass, which may already hold slices of other partitions. */
+  private Errors ask(Permission permission, String resource) {
+    try {
+      return access.allows(request, permission, resource) ? Errors.NONE : Errors.TOPIC_AUTHORIZATION_FAILED;
+    } catch (RuntimeException thrown) {
+      LOG.error("The authorizer failed for {}", request, thrown);
+      return Errors.UNKNOWN_SERVER_ERROR;
+    }
   }
 }

@@ -4,6 +4,7 @@ import io.tidelog.handler.common.AdvertisedAddress;
 import io.tidelog.log.ReadUpTo;
 import io.tidelog.protocol.Peer;
 import java.net.InetSocketAddress;
+import org.apache.kafka.common.protocol.Errors;
 import org.apache.kafka.common.requests.FetchRequest;
 
 /**
@@ -40,8 +41,9 @@ record FetchParams(
     return Isolation.bound(request.data().isolationLevel());
   }
 
-  boolean mayRead(FetchedPartition partition) {
-    return access == null || access.allows(partition);
+  /** NONE if the client may read the partition. */
+  Errors authorize(FetchedPartition partition) {
+ return access == null ? Errors.NONE : access.check(partition);
   }
 
   boolean isFromFollower() {

@@ -84,8 +84,9 @@ final class FetchPass {
   }
 
   private void visit(FetchedPartition partition) {
-    if (!params.mayRead(partition)) {
-      addDenial(partition);
+    Errors denial = params.authorize(partition);
+    if (denial != Errors.NONE) {
+ addDenial(partition, denial);
       return;
     }
     if (isIncremental && partition.isUnchanged()) {
@@ -202,13 +203,13 @@ final class FetchPass {
   }
 
   /** The same whether or not the partition exists. */
-  private void addDenial(FetchedPartition partition) {
+  private void addDenial(FetchedPartition partition, Errors error) {
     mustRespond = true;
     partition.markChanged();
     add(
         partition,
         FetchResponse.partitionResponse(
-            partition.requested().partition(), Errors.TOPIC_AUTHORIZATION_FAILED));
+            partition.requested().partition(), error));
   }
 
   private void addError(FetchedPartition partition, Errors error) {

@@ -11,7 +11,7 @@
  * io.tidelog.handler.fetch.FetchPass}.
  *
  * <p>Uses: handler.common, log, metadata, protocol, replica, security.acl, segment, store, Kafka's
- * message and request classes.
+ * message and request classes, slf4j.
  *
  * <p>Threads: a fetch stays on its event loop. A session outlives connections and may move between
  * loops, so sessions and their partitions have locks. Timestamp lookups run on a background thread.
