@@ -201,7 +201,7 @@
 - api: AlterConfigs
   request:
     validateOnly: true
-    resources: [{resourceType: 4, resourceName: "", configs: []}, {resourceType: 16, resourceName: metrics, configs: []}]
+    resources: [{resourceType: 4, resourceName: "1", configs: []}, {resourceType: 16, resourceName: metrics, configs: []}]
 - api: IncrementalAlterConfigs
   request:
     validateOnly: true

@@ -119,7 +119,9 @@ final class AclChanges {
   }
 
   private static InvalidRequestException tooManyDeletions() {
-    return new InvalidRequestException("One request can have at most %d filters and delete as many ACLs. Use fewer or narrower filters.".formatted(MAX_ACLS_PER_REQUEST));
+    return new InvalidRequestException(
+        "One request can have at most %d filters and delete as many ACLs. Use fewer or narrower filters."
+            .formatted(MAX_ACLS_PER_REQUEST));
   }
 
   /** An ACL that matches several filters is in the result of each. */

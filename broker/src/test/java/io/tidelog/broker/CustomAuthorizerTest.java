@@ -168,8 +168,7 @@ class CustomAuthorizerTest {
       assertThat(data.produce(topic, 0, records).errorCode())
           .isEqualTo(Errors.UNKNOWN_SERVER_ERROR.code());
       assertThat(broker.log(topic, 0).view().end()).isZero();
-      assertThat(data.fetch(topic, 0, 0).errorCode())
-          .isEqualTo(Errors.UNKNOWN_SERVER_ERROR.code());
+      assertThat(data.fetch(topic, 0, 0).errorCode()).isEqualTo(Errors.UNKNOWN_SERVER_ERROR.code());
     }
   }
 

@@ -10,6 +10,7 @@ import io.tidelog.testkit.Sample;
 import java.io.IOException;
 import java.nio.file.Path;
 import java.util.ArrayList;
+import java.util.EnumMap;
 import java.util.EnumSet;
 import java.util.List;
 import java.util.Map;
@@ -59,6 +60,14 @@ class AuthorizationAsKafkaIT {
   private static Broker tidelogBroker;
   private static AuthorizingBroker kafka;
   private static AuthorizingBroker tidelog;
+
+  /** What Kafka showed the user without rights and the super user, at the newest version. */
+  private final Map<String, Map<ApiKeys, List<String>>> shown =
+      Map.of(
+          "nobody",
+          new EnumMap<>(ApiKeys.class),
+          AuthorizedUsers.SUPER_USER,
+          new EnumMap<>(ApiKeys.class));
 
   private int names;
 
@@ -139,6 +148,14 @@ class AuthorizationAsKafkaIT {
       }
     }
     assertThat(String.join("\n", differences)).isEmpty();
+
+    // Equal responses prove nothing about a request that fails before it is authorized.
+    Map<ApiKeys, List<String>> withoutRights = shown.get("nobody");
+    assertThat(withoutRights.keySet())
+        .filteredOn(
+            api -> withoutRights.get(api).equals(shown.get(AuthorizedUsers.SUPER_USER).get(api)))
+        .as("APIs whose cases do not depend on the user")
+        .containsExactly(ApiKeys.API_VERSIONS);
   }
 
   private Optional<String> compare(
@@ -172,6 +189,12 @@ class AuthorizationAsKafkaIT {
                 .formatted(broker == kafka ? "Kafka" : "Tidelog", user, version, request),
             e);
       }
+    }
+    if (shown.containsKey(user) && version == one.newestVersion()) {
+      shown
+          .get(user)
+          .computeIfAbsent(one.api(), api -> new ArrayList<>())
+          .add(responses.get(0).replace(fresh, ""));
     }
     return responses.get(0).equals(responses.get(1))
         ? Optional.empty()

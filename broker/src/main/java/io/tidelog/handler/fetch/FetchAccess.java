@@ -43,7 +43,8 @@ final class FetchAccess {
     }
     // An unknown topic id has no name to authorize, and gets its own error.
     return request.version() >= FetchParams.FIRST_VERSION_WITH_TOPIC_IDS
-        ? Errors.NONE : check(Permission.READ_TOPIC, partition.key().topic());
+        ? Errors.NONE
+        : check(Permission.READ_TOPIC, partition.key().topic());
   }
 
   private Errors check(Permission permission, String resource) {
@@ -58,7 +59,9 @@ final class FetchAccess {
   /** An exception must not leave the pass, which may already hold slices of other partitions. */
   private Errors ask(Permission permission, String resource) {
     try {
-      return access.allows(request, permission, resource) ? Errors.NONE : Errors.TOPIC_AUTHORIZATION_FAILED;
+      return access.allows(request, permission, resource)
+          ? Errors.NONE
+          : Errors.TOPIC_AUTHORIZATION_FAILED;
     } catch (RuntimeException thrown) {
       LOG.error("The authorizer failed for {}", request, thrown);
       return Errors.UNKNOWN_SERVER_ERROR;

@@ -43,7 +43,7 @@ record FetchParams(
 
   /** NONE if the client may read the partition. */
   Errors authorize(FetchedPartition partition) {
- return access == null ? Errors.NONE : access.check(partition);
+    return access == null ? Errors.NONE : access.check(partition);
   }
 
   boolean isFromFollower() {

@@ -86,7 +86,7 @@ final class FetchPass {
   private void visit(FetchedPartition partition) {
     Errors denial = params.authorize(partition);
     if (denial != Errors.NONE) {
- addDenial(partition, denial);
+      addDenial(partition, denial);
       return;
     }
     if (isIncremental && partition.isUnchanged()) {
@@ -206,10 +206,7 @@ final class FetchPass {
   private void addDenial(FetchedPartition partition, Errors error) {
     mustRespond = true;
     partition.markChanged();
-    add(
-        partition,
-        FetchResponse.partitionResponse(
-            partition.requested().partition(), error));
+    add(partition, FetchResponse.partitionResponse(partition.requested().partition(), error));
   }
 
   private void addError(FetchedPartition partition, Errors error) {
