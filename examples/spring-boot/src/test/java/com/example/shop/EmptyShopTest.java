@@ -1,0 +1,27 @@
+package com.example.shop;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import io.tidelog.junit.TidelogTest;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.Timeout;
+import org.springframework.beans.factory.annotation.Autowired;
+import org.springframework.boot.test.context.SpringBootTest;
+import org.springframework.kafka.core.KafkaTemplate;
+
+/** A second class with the same configuration gets a new broker and a new context. */
+@TidelogTest(topics = "orders")
+@SpringBootTest
+@Timeout(120)
+class EmptyShopTest {
+  @Autowired Shop shop;
+  @Autowired KafkaTemplate<String, String> template;
+
+  @Test
+  void the_first_order_has_offset_zero() throws Exception {
+    var result = template.executeInTransaction(kafka -> kafka.send("orders", "first")).get();
+
+    assertThat(result.getRecordMetadata().offset()).isZero();
+    assertThat(shop.nextShipment()).isEqualTo("first");
+  }
+}

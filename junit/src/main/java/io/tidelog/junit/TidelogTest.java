@@ -1,0 +1,52 @@
+package io.tidelog.junit;
+
+import java.lang.annotation.Documented;
+import java.lang.annotation.ElementType;
+import java.lang.annotation.Inherited;
+import java.lang.annotation.Retention;
+import java.lang.annotation.RetentionPolicy;
+import java.lang.annotation.Target;
+import org.junit.jupiter.api.extension.ExtendWith;
+
+/**
+ * Runs an embedded broker for a test class and its nested classes.
+ *
+ * <pre>{@code
+ * @TidelogTest(topics = "orders")
+ * class OrdersTest {
+ *   @Test
+ *   void sends(EmbeddedTidelog broker) { … }
+ * }
+ * }</pre>
+ *
+ * <p>Parameters and fields of type {@link io.tidelog.embedded.EmbeddedTidelog} get the broker, and
+ * strings with {@link BootstrapServers} get its address. In a Spring test it also sets {@code
+ * spring.kafka.bootstrap-servers}. After each test, pending faults are cleared and a stopped broker
+ * is restarted. Records and the clock carry over.
+ */
+@Documented
+@Inherited
+@Retention(RetentionPolicy.RUNTIME)
+@Target(ElementType.TYPE)
+@ExtendWith(TidelogExtension.class)
+public @interface TidelogTest {
+  /** Topics that exist before the first test, each as {@code name} or {@code name:partitions}. */
+  String[] topics() default {};
+
+  /** The partition count of the {@link #topics} that state none. */
+  int partitions() default 1;
+
+  /** Broker settings, each as {@code name=value}. */
+  String[] settings() default {};
+
+  /** Which tests share the broker. */
+  Scope scope() default Scope.CLASS;
+
+  /** The lifetime of a broker. */
+  enum Scope {
+    /** The class gets a new broker, which stops after its last test. */
+    CLASS,
+    /** All classes with this scope and equal settings share a broker until the run ends. */
+    RUN
+  }
+}

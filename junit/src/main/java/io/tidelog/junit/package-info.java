@@ -1,0 +1,11 @@
+/**
+ * Job: runs an embedded broker for JUnit 5 tests and injects it. If Spring's test framework is
+ * present, it also gives the broker to the application context.
+ *
+ * <p>Start reading at: {@link io.tidelog.junit.TidelogTest}, then {@code SharedBroker}.
+ *
+ * <p>Uses: embedded, JUnit Jupiter, optionally Spring's test framework.
+ *
+ * <p>Threads: none of its own. Test classes may run in parallel.
+ */
+package io.tidelog.junit;
