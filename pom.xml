@@ -23,6 +23,7 @@
     <module>broker</module>
     <module>cli</module>
     <module>embedded</module>
+    <module>junit</module>
     <module>it</module>
   </modules>
 
@@ -38,6 +39,7 @@
     <snappy.version>1.1.10.7</snappy.version>
     <errorprone.version>2.42.0</errorprone.version>
     <googleformat.version>1.28.0</googleformat.version>
+    <spring.version>6.2.19</spring.version>
     <jackson.version>2.21.7</jackson.version>
     <!-- A short run is quicker without the optimizing compiler and the verifier. `./dev test long` has both. -->
     <test.jit>-XX:TieredStopAtLevel=1 -XX:+UnlockDiagnosticVMOptions -XX:-BytecodeVerificationRemote</test.jit>
@@ -66,6 +68,9 @@
       <dependency><groupId>io.tidelog</groupId><artifactId>tidelog-broker</artifactId><version>${project.version}</version></dependency>
       <dependency><groupId>io.tidelog</groupId><artifactId>tidelog-cli</artifactId><version>${project.version}</version></dependency>
       <dependency><groupId>io.tidelog</groupId><artifactId>tidelog-embedded</artifactId><version>${project.version}</version></dependency>
+      <dependency><groupId>io.tidelog</groupId><artifactId>tidelog-junit</artifactId><version>${project.version}</version></dependency>
+      <dependency><groupId>org.springframework</groupId><artifactId>spring-test</artifactId><version>${spring.version}</version></dependency>
+      <dependency><groupId>org.springframework</groupId><artifactId>spring-context</artifactId><version>${spring.version}</version></dependency>
       <dependency><groupId>org.apache.kafka</groupId><artifactId>kafka-clients</artifactId><version>${kafka.version}</version></dependency>
       <dependency><groupId>org.apache.kafka</groupId><artifactId>kafka-storage</artifactId><version>${kafka.version}</version></dependency>
       <dependency><groupId>org.apache.kafka</groupId><artifactId>kafka-metadata</artifactId><version>${kafka.version}</version></dependency>
@@ -188,6 +193,10 @@
           <version>3.11.0</version>
           <configuration>
             <java>
+              <includes>
+                <include>src/*/java/**/*.java</include>
+                <include>examples/*/src/*/java/**/*.java</include>
+              </includes>
               <googleJavaFormat>
                 <version>${googleformat.version}</version>
               </googleJavaFormat>

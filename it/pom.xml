@@ -22,6 +22,7 @@
   <dependencies>
     <dependency><groupId>io.tidelog</groupId><artifactId>tidelog-cli</artifactId><scope>test</scope></dependency>
     <dependency><groupId>io.tidelog</groupId><artifactId>tidelog-embedded</artifactId><scope>test</scope></dependency>
+    <dependency><groupId>io.tidelog</groupId><artifactId>tidelog-junit</artifactId><scope>test</scope></dependency>
     <dependency><groupId>io.tidelog</groupId><artifactId>tidelog-broker</artifactId><scope>test</scope></dependency>
     <dependency><groupId>io.tidelog</groupId><artifactId>tidelog-storage</artifactId><scope>test</scope></dependency>
     <dependency><groupId>io.tidelog</groupId><artifactId>tidelog-disk</artifactId><scope>test</scope></dependency>

@@ -32,6 +32,9 @@
     <dependency><groupId>com.tngtech.archunit</groupId><artifactId>archunit-junit5</artifactId></dependency>
     <dependency><groupId>org.hdrhistogram</groupId><artifactId>HdrHistogram</artifactId><version>2.2.2</version></dependency>
     <dependency><groupId>org.openjdk.jmh</groupId><artifactId>jmh-core</artifactId><version>1.37</version></dependency>
+    <dependency><groupId>org.springframework</groupId><artifactId>spring-test</artifactId></dependency>
+    <dependency><groupId>org.springframework</groupId><artifactId>spring-context</artifactId></dependency>
+    <dependency><groupId>org.junit.platform</groupId><artifactId>junit-platform-launcher</artifactId></dependency>
   </dependencies>
 
   <build>
@@ -55,6 +58,11 @@
             <root>${project.basedir}/../cli/src/test/java</root>
             <root>${project.basedir}/../embedded/src/main/java</root>
             <root>${project.basedir}/../embedded/src/test/java</root>
+            <root>${project.basedir}/../junit/src/main/java</root>
+            <root>${project.basedir}/../junit/src/test/java</root>
+            <root>${project.basedir}/../examples/junit/src/test/java</root>
+            <root>${project.basedir}/../examples/library/src/main/java</root>
+            <root>${project.basedir}/../examples/library/src/test/java</root>
             <root>${project.basedir}/../it/src/test/java</root>
             <root>${project.basedir}/../bench/src/main/java</root>
             <root>${project.basedir}/../bench/src/test/java</root>

@@ -56,6 +56,7 @@ class ArrowsTest {
           Set.of("cli.transactions", "cli.cluster", "cli.security"),
           Set.of("cli.explain", "cli.repair"),
           Set.of("embedded", "embedded.isolated"),
+          Set.of("junit"),
           Set.of("cli"));
 
   private static final String[] WITHOUT_KAFKA = {
@@ -76,6 +77,7 @@ class ArrowsTest {
     "io.tidelog.testkit..",
     "io.tidelog.embedded",
     "io.tidelog.embedded.bridge",
+    "io.tidelog.junit",
     "io.tidelog.cli",
     "io.tidelog.cli.dump..",
     "io.tidelog.cli.terminal..",
