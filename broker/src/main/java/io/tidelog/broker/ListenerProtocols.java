@@ -72,25 +72,24 @@ final class ListenerProtocols {
   }
 
   private boolean isUsed(String setting) {
-    for (Map.Entry<String, String> listener : byListener.entrySet()) {
-      String prefix = prefixOf(listener.getKey());
-      String name = setting.startsWith(prefix) ? setting.substring(prefix.length()) : setting;
-      // Only an override for a listener may name a mechanism.
-      boolean isSasl =
-          name.startsWith("sasl.") || (setting.startsWith(prefix) && name.contains(".sasl."));
-      boolean fitsProtocol =
-          isSasl
-              ? listener.getValue().startsWith("SASL")
-              : name.startsWith("ssl.")
-                  ? listener.getValue().endsWith("SSL")
-                  : !name.contains(".sasl.")
-                      && !name.contains(".ssl.")
-                      && isSecured(listener.getKey());
-      if (fitsProtocol && Authentication.isSecuritySetting(name)) {
+    for (String listener : byListener.keySet()) {
+      String prefix = prefixOf(listener);
+      boolean isOverride = setting.startsWith(prefix);
+      String name = isOverride ? setting.substring(prefix.length()) : setting;
+      if (isSecured(listener)
+          && fitsProtocol(name, byListener.get(listener))
+          && Authentication.isSecuritySetting(name, isOverride)) {
         return true;
       }
     }
     return false;
+  }
+
+  private static boolean fitsProtocol(String name, String protocol) {
+    if (name.startsWith("sasl.") || name.contains(".sasl.")) {
+      return protocol.startsWith("SASL");
+    }
+    return !name.startsWith("ssl.") || protocol.endsWith("SSL");
   }
 
   private boolean isSecured(String listener) {

@@ -8,6 +8,7 @@ import java.util.HashMap;
 import java.util.LinkedHashMap;
 import java.util.Map;
 import java.util.Objects;
+import java.util.Set;
 import java.util.function.Supplier;
 import org.apache.kafka.common.errors.InvalidRequestException;
 import org.apache.kafka.common.security.auth.SecurityProtocol;
@@ -64,14 +65,16 @@ public final class Authentication implements Closeable {
   }
 
   /**
-   * Whether this is one of the TLS or SASL settings, or one with a mechanism's prefix.
+   * Whether this is one of the TLS or SASL settings.
    *
    * @param name without a listener's prefix
+   * @param isOverride whether it had that prefix, after which a mechanism's prefix may follow
    */
-  public static boolean isSecuritySetting(String name) {
+  public static boolean isSecuritySetting(String name, boolean isOverride) {
+    Set<String> names = ListenerConfig.DEFINITION.names();
     String withoutMechanism = name.substring(name.indexOf('.') + 1);
-    return ListenerConfig.DEFINITION.names().contains(name)
-        || ListenerConfig.DEFINITION.names().contains(withoutMechanism);
+    return names.contains(name)
+        || (isOverride && !withoutMechanism.startsWith("ssl.") && names.contains(withoutMechanism));
   }
 
   /**
@@ -151,7 +154,8 @@ public final class Authentication implements Closeable {
     Map<String, String> merged = new HashMap<>(settings);
     dynamic.forEach(
         (name, value) -> {
-          if (isSecuritySetting(name.startsWith(prefix) ? name.substring(prefix.length()) : name)) {
+          boolean isOverride = name.startsWith(prefix);
+          if (isSecuritySetting(isOverride ? name.substring(prefix.length()) : name, isOverride)) {
             merged.put(name, value);
           }
         });

@@ -120,7 +120,7 @@ final class SecureListener implements ListenerSecurity, AutoCloseable {
     names.removeIf(
         name ->
             Objects.equals(before.get(name), after.get(name))
-                || !Authentication.isSecuritySetting(name));
+                || !Authentication.isSecuritySetting(name, true));
     return names;
   }
 
