@@ -2,6 +2,7 @@ package io.tidelog.controller;
 
 import java.util.ArrayList;
 import java.util.List;
+import java.util.function.ObjIntConsumer;
 import org.apache.kafka.common.errors.InvalidPartitionsException;
 import org.apache.kafka.common.errors.InvalidReplicaAssignmentException;
 import org.apache.kafka.common.errors.InvalidRequestException;
@@ -24,14 +25,17 @@ final class CreatePartitions {
   /**
    * @throws PolicyViolationException if the requests add too many partitions in total
    */
-  ControllerResult<List<Outcome<Void>>> decide(MetadataImage image, List<MorePartitions> requests) {
+  ControllerResult<List<Outcome<Void>>> decide(
+      MetadataImage image, List<MorePartitions> requests, ObjIntConsumer<String> quota) {
     List<ApiMessageAndVersion> records = new ArrayList<>();
     List<Outcome<Void>> outcomes = new ArrayList<>();
     for (MorePartitions request : requests) {
       outcomes.add(
           Outcome.from(
               () -> {
-                records.addAll(grow(image, request));
+                List<ApiMessageAndVersion> added = grow(image, request);
+                quota.accept(request.topic(), added.size());
+                records.addAll(added);
                 return null;
               }));
     }

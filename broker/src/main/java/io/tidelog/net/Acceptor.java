@@ -8,13 +8,16 @@ import java.nio.channels.ClosedChannelException;
 import java.nio.channels.SelectionKey;
 import java.nio.channels.ServerSocketChannel;
 import java.nio.channels.SocketChannel;
+import java.util.Set;
+import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.RejectedExecutionException;
+import java.util.concurrent.atomic.AtomicInteger;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Accepts connections on the first loop and deals them out to all. Its thread alone calls, where
- * not said.
+ * Accepts connections on the first loop, asks the {@link ConnectionGate} about each, and spreads
+ * the admitted ones over all loops. Only the first loop calls it, unless a method says otherwise.
  */
 final class Acceptor implements Loop.Selectable {
   private static final Logger LOG = LoggerFactory.getLogger(Acceptor.class);
@@ -22,27 +25,36 @@ final class Acceptor implements Loop.Selectable {
   /** How long to wait when the system cannot accept, most often for want of file descriptors. */
   private static final long RETRY_MS = 1_000;
 
+  /** Each delayed rejection holds a file descriptor. */
+  private static final int MAX_DELAYED_REJECTIONS = 1_000;
+
   private final NetSettings settings;
   private final ServerSocketChannel channel;
   private final LoopGroup group;
+  private final ConnectionGate gate;
+  private final Set<SocketChannel> delayedRejections = ConcurrentHashMap.newKeySet();
   private SelectionKey key;
+  private boolean isPaused;
   private volatile boolean isFull;
   private long accepted;
 
-  Acceptor(NetSettings settings, ServerSocketChannel channel, LoopGroup group) {
+  Acceptor(
+      NetSettings settings, ServerSocketChannel channel, LoopGroup group, ConnectionGate gate) {
     this.settings = settings;
     this.channel = channel;
     this.group = group;
+    this.gate = gate;
   }
 
   /** Starts to accept. */
   void open() throws IOException {
     key = channel.register(group.first().selector(), SelectionKey.OP_ACCEPT, this);
+    gate.whenSlotFrees(this::slotFreed);
   }
 
   @Override
   public void selected() {
-    while (hasRoom()) {
+    while (gate.hasSlot()) {
       SocketChannel client;
       try {
         client = channel.accept();
@@ -50,14 +62,23 @@ final class Acceptor implements Loop.Selectable {
         return;
       } catch (IOException e) {
         LOG.error("Cannot accept connections: {}. Retrying in {} ms", e.getMessage(), RETRY_MS);
-        pause();
-        group.first().schedule(this::resume, RETRY_MS);
+        pauseFor(RETRY_MS);
         return;
       }
       if (client == null) {
         return;
       }
-      welcome(client);
+      Peer peer = peer(client);
+      ConnectionGate.Verdict verdict = gate.admit(peer);
+      if (!verdict.isAdmitted()) {
+        reject(client, verdict.delayMs());
+        return; // A client that reconnects at once must not keep this loop from its connections.
+      }
+      welcome(client, peer);
+      if (verdict.delayMs() > 0) {
+        pauseFor(verdict.delayMs());
+        return;
+      }
     }
     LOG.warn(
         "Reached max.connections ({}). New connections wait until one closes.",
@@ -74,6 +95,16 @@ final class Acceptor implements Loop.Selectable {
 
   /** A connection has closed; called on its loop. */
   void connectionClosed(Peer peer) {
+    gate.closed(peer);
+  }
+
+  /** Closes the connections that wait for their rejection. Call it after the loops have ended. */
+  void close() {
+    delayedRejections.forEach(Acceptor::close);
+  }
+
+  /** Any thread may call this. */
+  private void slotFreed() {
     if (isFull) {
       try {
         group.first().execute(this::resume);
@@ -84,7 +115,7 @@ final class Acceptor implements Loop.Selectable {
   }
 
   private void resume() {
-    if (key.isValid() && hasRoom()) {
+    if (key.isValid() && !isPaused && gate.hasSlot()) {
       isFull = false;
       key.interestOps(SelectionKey.OP_ACCEPT);
     }
@@ -96,12 +127,39 @@ final class Acceptor implements Loop.Selectable {
     }
   }
 
-  private boolean hasRoom() {
-    return group.openConnections() < settings.limits().maxConnections();
+  private void pauseFor(long delayMs) {
+    isPaused = true;
+    pause();
+    group
+        .first()
+        .schedule(
+            () -> {
+              isPaused = false;
+              if (key.isValid()) {
+                key.interestOps(SelectionKey.OP_ACCEPT);
+              }
+            },
+            delayMs);
   }
 
-  private void welcome(SocketChannel client) {
-    Peer peer = peer(client);
+  /** The delay slows down a client that would otherwise reconnect at once. */
+  private void reject(SocketChannel client, long delayMs) {
+    if (delayMs == 0 || delayedRejections.size() >= MAX_DELAYED_REJECTIONS) {
+      close(client);
+      return;
+    }
+    delayedRejections.add(client);
+    group
+        .first()
+        .schedule(
+            () -> {
+              delayedRejections.remove(client);
+              close(client);
+            },
+            delayMs);
+  }
+
+  private void welcome(SocketChannel client, Peer peer) {
     group.connectionOpened();
     Loop loop = group.next();
     try {
@@ -126,12 +184,16 @@ final class Acceptor implements Loop.Selectable {
 
   private void turnAway(SocketChannel client, Peer peer, Exception cause) {
     LOG.debug("Failed to set up a new connection", cause);
+    close(client);
+    group.connectionClosed(peer);
+  }
+
+  private static void close(SocketChannel client) {
     try {
       client.close();
     } catch (IOException e) {
       LOG.debug("Failed to close a new connection", e);
     }
-    group.connectionClosed(peer);
   }
 
   private void setUp(SocketChannel client) throws IOException {
@@ -152,5 +214,37 @@ final class Acceptor implements Loop.Selectable {
 
   private static String show(InetSocketAddress address) {
     return address.getAddress().getHostAddress() + ":" + address.getPort();
+  }
+
+  /** The gate of a listener that shares no limits with others: a maximum of open connections. */
+  static final class FixedLimit implements ConnectionGate {
+    private final AtomicInteger freeSlots;
+    private volatile Runnable slotFreed;
+
+    FixedLimit(int maxConnections) {
+      this.freeSlots = new AtomicInteger(maxConnections);
+    }
+
+    @Override
+    public boolean hasSlot() {
+      return freeSlots.get() > 0;
+    }
+
+    @Override
+    public void whenSlotFrees(Runnable action) {
+      slotFreed = action;
+    }
+
+    @Override
+    public Verdict admit(Peer peer) {
+      freeSlots.decrementAndGet();
+      return new Verdict(true, 0);
+    }
+
+    @Override
+    public void closed(Peer peer) {
+      freeSlots.incrementAndGet();
+      slotFreed.run();
+    }
   }
 }

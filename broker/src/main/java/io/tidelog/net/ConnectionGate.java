@@ -1,0 +1,29 @@
+package io.tidelog.net;
+
+import io.tidelog.protocol.Peer;
+
+/**
+ * Decides which connections a listener accepts. Implementations are thread-safe. Internal: not part
+ * of the released API.
+ */
+public interface ConnectionGate {
+  /**
+   * The decision about a new connection.
+   *
+   * @param delayMs if admitted, how long the listener pauses before it accepts the next connection;
+   *     otherwise, how long it waits before it closes this one
+   */
+  record Verdict(boolean isAdmitted, long delayMs) {}
+
+  /** Whether another connection may be opened. If not, new ones wait in the listen backlog. */
+  boolean hasSlot();
+
+  /** Sets the action to run, on any thread, whenever {@link #hasSlot} may have become true. */
+  void whenSlotFrees(Runnable action);
+
+  /** Judges a connection that was just accepted, and counts it if it is admitted. */
+  Verdict admit(Peer peer);
+
+  /** An admitted connection has closed. */
+  void closed(Peer peer);
+}

@@ -1,0 +1,84 @@
+package io.tidelog.quota;
+
+import io.tidelog.protocol.Request;
+import java.time.InstantSource;
+import org.apache.kafka.image.ClientQuotasImage;
+
+/** One kind of quota, such as producer_byte_rate: its rules and the usage so far. Thread-safe. */
+final class ClientQuota {
+  private final String name;
+  private final InstantSource clock;
+
+  /** Guarded by this. */
+  private final TokenBuckets<QuotaRules.Group> buckets;
+
+  private volatile QuotaRules rules;
+
+  ClientQuota(String name, TokenBucket.Policy policy, InstantSource clock) {
+    this.name = name;
+    this.clock = clock;
+    this.buckets = new TokenBuckets<>(policy);
+    this.rules = new QuotaRules(ClientQuotasImage.EMPTY, name);
+  }
+
+  /** Replaces the rules. Clients keep their credit or debt. */
+  void update(ClientQuotasImage image) {
+    rules = new QuotaRules(image, name);
+    if (rules.isEmpty()) {
+      synchronized (this) {
+        buckets.clear();
+      }
+    }
+  }
+
+  /** Null if the request's client has no such quota. */
+  Account of(Request request) {
+    QuotaRules.Limit limit = rules.find(request.principal().getName(), request.clientId());
+    return limit == null ? null : new Account(limit);
+  }
+
+  /** One client's access to its bucket. */
+  final class Account {
+    private final QuotaRules.Limit limit;
+
+    private Account(QuotaRules.Limit limit) {
+      this.limit = limit;
+    }
+
+    /** Records usage, and returns the throttle time in ms. */
+    int record(double amount) {
+      synchronized (ClientQuota.this) {
+        return bucket().take(amount);
+      }
+    }
+
+    /**
+     * Records usage and returns 0, unless the client is in debt: then returns its throttle time.
+     */
+    int recordUnlessThrottled(double amount) {
+      synchronized (ClientQuota.this) {
+        TokenBucket bucket = bucket();
+        int throttleMs = bucket.delayMs();
+        if (throttleMs == 0) {
+          bucket.take(amount);
+        }
+        return throttleMs;
+      }
+    }
+
+    int throttleMs() {
+      return record(0);
+    }
+
+    /** What one request may use: the credit, but at least the quota of one second. */
+    double allowance() {
+      synchronized (ClientQuota.this) {
+        return Math.max(bucket().credit(), limit.rate());
+      }
+    }
+
+    private TokenBucket bucket() {
+      return buckets.get(limit.group(), limit.rate(), clock.millis());
+    }
+  }
+}

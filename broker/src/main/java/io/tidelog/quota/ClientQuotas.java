@@ -1,0 +1,59 @@
+package io.tidelog.quota;
+
+import io.tidelog.config.ServerSettings;
+import io.tidelog.protocol.Dispatcher;
+import io.tidelog.protocol.Request;
+import io.tidelog.protocol.Responder;
+import java.time.InstantSource;
+import java.util.List;
+import org.apache.kafka.image.ClientQuotasImage;
+
+/** The four quotas of users and client ids. Thread-safe. */
+final class ClientQuotas {
+  private final ClientQuota produce;
+  private final ClientQuota fetch;
+  private final ClientQuota requestTime;
+  private final ClientQuota mutations;
+
+  ClientQuotas(ServerSettings settings, InstantSource clock) {
+    int windows = settings.integer("quota.window.num");
+    int seconds = settings.integer("quota.window.size.seconds");
+    TokenBucket.Policy bytes = TokenBucket.Policy.ofBytes(windows, seconds);
+    produce = new ClientQuota("producer_byte_rate", bytes, clock);
+    fetch = new ClientQuota("consumer_byte_rate", bytes, clock);
+    requestTime =
+        new ClientQuota(
+            "request_percentage", TokenBucket.Policy.withShortDelays(windows, seconds), clock);
+    mutations =
+        new ClientQuota(
+            "controller_mutation_rate",
+            TokenBucket.Policy.ofMutations(
+                settings.integer("controller.quota.window.num"),
+                settings.integer("controller.quota.window.size.seconds")),
+            clock);
+  }
+
+  void update(ClientQuotasImage image) {
+    for (ClientQuota quota : List.of(produce, fetch, requestTime, mutations)) {
+      quota.update(image);
+    }
+  }
+
+  /** Passes the request on, and meters it if a quota applies to it. */
+  void dispatch(Request request, Responder responder, Dispatcher next) {
+    ClientQuota.Account usage =
+        switch (request.apiKey()) {
+          case PRODUCE -> produce.of(request);
+          case FETCH -> fetch.of(request);
+          case CREATE_TOPICS, CREATE_PARTITIONS, DELETE_TOPICS, METADATA -> mutations.of(request);
+          default -> null;
+        };
+    ClientQuota.Account time =
+        MeteredRequest.isTimeExempt(request) ? null : requestTime.of(request);
+    if (usage == null && time == null) {
+      next.dispatch(request, responder);
+    } else {
+      new MeteredRequest(request, responder, usage, time).dispatchTo(next);
+    }
+  }
+}

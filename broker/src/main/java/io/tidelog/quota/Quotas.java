@@ -1,0 +1,92 @@
+package io.tidelog.quota;
+
+import io.tidelog.net.ConnectionGate;
+import io.tidelog.protocol.Dispatcher;
+import io.tidelog.protocol.Request;
+import io.tidelog.protocol.Responder;
+import io.tidelog.protocol.SupportedApis;
+import io.tidelog.replica.MetadataCache;
+import io.tidelog.replica.TopicsListener;
+import java.time.InstantSource;
+import org.apache.kafka.image.ClientQuotasImage;
+import org.apache.kafka.image.MetadataDelta;
+import org.apache.kafka.image.MetadataImage;
+
+/**
+ * The dispatcher that enforces quotas, in front of the one that routes requests. While no quota is
+ * set, it costs a request one volatile read. Internal: not part of the released API.
+ */
+public final class Quotas implements Dispatcher, TopicsListener {
+  private final MetadataCache cache;
+  private final InstantSource clock;
+  private final Dispatcher next;
+  private final ConnectionQuotas connections;
+
+  /** Null while no quota is set. */
+  private volatile ClientQuotas clients;
+
+  private Quotas(MetadataCache cache, InstantSource clock, Dispatcher next) {
+    this.cache = cache;
+    this.clock = clock;
+    this.next = next;
+    this.connections = new ConnectionQuotas(cache.settings(), clock);
+  }
+
+  /**
+   * Enforces the quotas of the cache's image, and follows their changes. Call it before any
+   * listener opens.
+   */
+  public static Quotas over(MetadataCache cache, InstantSource clock, Dispatcher next) {
+    Quotas quotas = new Quotas(cache, clock, next);
+    quotas.updateLimits(cache.image());
+    quotas.updateQuotas(cache.image().clientQuotas());
+    cache.addListener(quotas);
+    return quotas;
+  }
+
+  /** The connection limits of a listener. Call it once for each. */
+  public ConnectionGate gate(String listenerName) {
+    return connections.addListener(listenerName);
+  }
+
+  @Override
+  public SupportedApis supportedApis() {
+    return next.supportedApis();
+  }
+
+  @Override
+  public void dispatch(Request request, Responder responder) {
+    ClientQuotas current = clients;
+    if (current == null) {
+      next.dispatch(request, responder);
+    } else {
+      current.dispatch(request, responder, next);
+    }
+  }
+
+  @Override
+  public void changed(MetadataDelta delta, MetadataImage image) {
+    if (delta.configsDelta() != null) {
+      updateLimits(image);
+    }
+    if (delta.clientQuotasDelta() != null) {
+      updateQuotas(image.clientQuotas());
+    }
+  }
+
+  private void updateLimits(MetadataImage image) {
+    connections.updateLimits(
+        cache.configs().serverValues(cache.configs().altered(image.configs())));
+  }
+
+  private void updateQuotas(ClientQuotasImage image) {
+    connections.updateAddressRates(image);
+    if (image.isEmpty()) {
+      clients = null;
+      return;
+    }
+    ClientQuotas updated = clients == null ? new ClientQuotas(cache.settings(), clock) : clients;
+    updated.update(image);
+    clients = updated;
+  }
+}

@@ -1,0 +1,126 @@
+package io.tidelog.quota;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import io.tidelog.config.ServerSettings;
+import io.tidelog.net.ConnectionGate;
+import io.tidelog.net.ConnectionGate.Verdict;
+import io.tidelog.protocol.Peer;
+import io.tidelog.testkit.SimClock;
+import java.net.InetSocketAddress;
+import java.util.Map;
+import java.util.concurrent.atomic.AtomicInteger;
+import org.junit.jupiter.api.Test;
+
+class ConnectionQuotasTest {
+  private static final Verdict ADMITTED = new Verdict(true, 0);
+  private static final Verdict REJECTED = new Verdict(false, 0);
+  private static final Peer FIRST = peer("127.0.0.1");
+  private static final Peer SECOND = peer("127.0.0.2");
+
+  private final SimClock clock = new SimClock();
+  private final ConnectionQuotas quotas =
+      new ConnectionQuotas(new ServerSettings(Map.of("quota.window.num", "2")), clock);
+  private final ConnectionGate outside = quotas.addListener("OUTSIDE");
+  private final ConnectionGate other = quotas.addListener("OTHER");
+  private final ConnectionGate interBroker = quotas.addListener("PLAINTEXT");
+
+  @Test
+  void an_address_is_limited_over_all_listeners_including_connections_from_before_the_limit() {
+    assertThat(outside.admit(FIRST)).isEqualTo(ADMITTED);
+    quotas.updateLimits(Map.of("max.connections.per.ip", "2"));
+    assertThat(other.admit(FIRST)).isEqualTo(ADMITTED);
+    assertThat(interBroker.admit(FIRST)).isEqualTo(REJECTED);
+    assertThat(outside.admit(SECOND)).isEqualTo(ADMITTED);
+    outside.closed(FIRST);
+    assertThat(interBroker.admit(FIRST)).isEqualTo(ADMITTED);
+  }
+
+  @Test
+  void a_limit_of_zero_makes_a_deny_list_or_an_allow_list() {
+    quotas.updateLimits(Map.of("max.connections.per.ip.overrides", "127.0.0.1:0, [::1]:0"));
+    assertThat(outside.admit(FIRST)).isEqualTo(REJECTED);
+    assertThat(outside.admit(peer("::1"))).isEqualTo(REJECTED);
+    assertThat(outside.admit(SECOND)).isEqualTo(ADMITTED);
+
+    quotas.updateLimits(
+        Map.of("max.connections.per.ip", "0", "max.connections.per.ip.overrides", "127.0.0.1:9"));
+    assertThat(outside.admit(FIRST)).isEqualTo(ADMITTED);
+    assertThat(outside.admit(SECOND)).isEqualTo(REJECTED);
+  }
+
+  @Test
+  void max_connections_covers_all_listeners_but_the_inter_broker_one() {
+    quotas.updateLimits(Map.of("max.connections", "2", "listener.name.other.max.connections", "1"));
+    other.admit(FIRST);
+    assertThat(other.hasSlot()).isFalse();
+    assertThat(outside.hasSlot()).isTrue();
+    outside.admit(FIRST);
+    assertThat(outside.hasSlot()).isFalse();
+    assertThat(interBroker.hasSlot()).isTrue();
+
+    AtomicInteger wakeUps = new AtomicInteger();
+    outside.whenSlotFrees(wakeUps::incrementAndGet);
+    other.closed(FIRST);
+    assertThat(wakeUps).hasValue(1);
+    assertThat(outside.hasSlot()).isTrue();
+  }
+
+  @Test
+  void a_listener_over_its_rate_pauses_for_one_window_at_most() {
+    quotas.updateLimits(Map.of("listener.name.outside.max.connection.creation.rate", "2"));
+    for (int burst = 0; burst < 4; burst++) {
+      assertThat(outside.admit(FIRST)).isEqualTo(ADMITTED);
+    }
+    assertThat(outside.admit(FIRST)).isEqualTo(new Verdict(true, 500));
+    assertThat(outside.admit(FIRST)).isEqualTo(new Verdict(true, 1_000));
+    assertThat(outside.admit(FIRST)).isEqualTo(new Verdict(true, 1_000));
+    assertThat(other.admit(FIRST)).isEqualTo(ADMITTED);
+  }
+
+  @Test
+  void listeners_share_the_rate_of_the_broker() {
+    quotas.updateLimits(Map.of("max.connection.creation.rate", "1"));
+    assertThat(outside.admit(FIRST)).isEqualTo(ADMITTED);
+    assertThat(outside.admit(FIRST)).isEqualTo(ADMITTED);
+    assertThat(other.admit(FIRST)).isEqualTo(new Verdict(true, 1_000));
+    assertThat(interBroker.admit(FIRST)).isEqualTo(ADMITTED);
+  }
+
+  @Test
+  void a_rate_of_zero_still_accepts_one_connection_per_window() {
+    quotas.updateLimits(Map.of("max.connection.creation.rate", "0"));
+    assertThat(outside.admit(FIRST)).isEqualTo(new Verdict(true, 1_000));
+  }
+
+  @Test
+  void an_address_over_its_rate_is_rejected_after_a_delay_and_the_attempt_is_not_counted() {
+    quotas.updateAddressRates(
+        QuotaImages.of("connection_creation_rate", Map.of("ip=*", 1.0, "ip=127.0.0.2", 100.0)));
+    assertThat(outside.admit(FIRST)).isEqualTo(ADMITTED);
+    assertThat(other.admit(FIRST)).isEqualTo(ADMITTED);
+    clock.advanceMs(300);
+    for (int attempt = 0; attempt < 5; attempt++) {
+      assertThat(outside.admit(FIRST)).isEqualTo(new Verdict(false, 700));
+      assertThat(outside.admit(SECOND)).isEqualTo(ADMITTED);
+    }
+    clock.advanceMs(700);
+    assertThat(outside.admit(FIRST)).isEqualTo(ADMITTED);
+  }
+
+  @Test
+  void an_invalid_stored_limit_does_not_disable_the_others() {
+    quotas.updateLimits(
+        Map.of(
+            "max.connections", "many",
+            "max.connections.per.ip.overrides", "nonsense,[::zz]:0,127.0.0.2:0"));
+    assertThat(outside.hasSlot()).isTrue();
+    assertThat(outside.admit(FIRST)).isEqualTo(ADMITTED);
+    assertThat(outside.admit(SECOND)).isEqualTo(REJECTED);
+  }
+
+  private static Peer peer(String address) {
+    InetSocketAddress socket = new InetSocketAddress(address, 50_000);
+    return new Peer("id", socket, socket, "OUTSIDE");
+  }
+}
