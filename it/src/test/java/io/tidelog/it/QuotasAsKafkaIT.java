@@ -184,7 +184,7 @@ class QuotasAsKafkaIT {
       socket.setSoTimeout(30_000);
       DataOutputStream out = new DataOutputStream(socket.getOutputStream());
       out.writeInt(frame.remaining());
-      out.write(frame.array(), frame.position(), frame.remaining());
+      out.write(frame.array(), frame.arrayOffset() + frame.position(), frame.remaining());
       DataInputStream in = new DataInputStream(socket.getInputStream());
       return AbstractResponse.parseResponse(ByteBuffer.wrap(in.readNBytes(in.readInt())), header);
     }
