@@ -12,6 +12,7 @@ import io.tidelog.metadata.StartupValidator;
 import io.tidelog.net.NetEvents;
 import io.tidelog.net.Server;
 import io.tidelog.protocol.Dispatcher;
+import io.tidelog.quota.Quotas;
 import io.tidelog.replica.CombinedNode;
 import io.tidelog.replica.MetadataCache;
 import io.tidelog.security.acl.AccessControl;
@@ -151,7 +152,8 @@ public final class Broker implements AutoCloseable {
     Dispatcher dispatcher =
         hooks.beforeListening(
             new BrokerHooks.Components(store, node, transactions, groups), apis.dispatcher());
-    List<InetSocketAddress> addresses = listen(settings, security, dispatcher, hooks, parts);
+    Quotas quotas = Quotas.over(node.cache(), around.clock(), dispatcher);
+    List<InetSocketAddress> addresses = listen(settings, security, quotas, hooks, parts);
     transactions.resume();
     LOG.info("Node {} started with data directories {}", identity.nodeId(), store.directories());
     return new Broker(node, List.of(apis, transactions, groups), parts, addresses);
@@ -160,7 +162,7 @@ public final class Broker implements AutoCloseable {
   private static List<InetSocketAddress> listen(
       BrokerSettings settings,
       SecuredListeners security,
-      Dispatcher dispatcher,
+      Quotas quotas,
       BrokerHooks hooks,
       Parts parts)
       throws IOException {
@@ -169,9 +171,10 @@ public final class Broker implements AutoCloseable {
       Server server =
           Server.start(
               security.secure(settings.net(listener)),
-              dispatcher,
+              quotas,
               NetEvents.NONE,
-              System::nanoTime);
+              System::nanoTime,
+              quotas.gate(listener.name()));
       parts.add(server::close);
       hooks.listening(server);
       addresses.add(server.address());

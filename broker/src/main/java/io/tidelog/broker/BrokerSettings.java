@@ -4,6 +4,7 @@ import io.tidelog.checkpoint.TopicPartition;
 import io.tidelog.config.BrokerConfigDef;
 import io.tidelog.config.CleanerConfigs;
 import io.tidelog.config.ConfigProviders;
+import io.tidelog.config.ConnectionLimits;
 import io.tidelog.config.IgnoredSettings;
 import io.tidelog.config.ServerSettings;
 import io.tidelog.config.Setting;
@@ -83,6 +84,7 @@ public final class BrokerSettings {
       groups = GroupSettings.of(values);
       transactions = TransactionSettings.of(values);
       cleaner = CleanerConfigs.settings(values);
+      new ConnectionLimits(values).check();
     } catch (IllegalArgumentException invalid) {
       throw new InvalidSettingException(StartupError.INVALID_SETTING, invalid.getMessage());
     }
@@ -120,6 +122,7 @@ public final class BrokerSettings {
         throw InvalidSettingException.of(entry.getKey(), entry.getValue(), invalid.getMessage());
       }
       if (!BrokerConfigDef.isHonored(entry.getKey(), entry.getValue())
+          && !ConnectionLimits.isListenerOverride(entry.getKey())
           && !entry.getKey().startsWith(ConfigProviders.SETTING + ".")) {
         ignored.add(entry.getKey());
       }

@@ -23,20 +23,8 @@ final class UnsupportedSettings {
 
   static void checkSecurity(Map<String, String> values) {
     requireEmpty(values, "create.topic.policy.class.name", "the policy would not be enforced");
+    requireEmpty(values, "client.quota.callback.class", "its quotas would not be enforced");
     requireEmpty(values, "alter.config.policy.class.name", "the policy would not be enforced");
-    for (Map.Entry<String, String> setting : values.entrySet()) {
-      String name = setting.getKey();
-      if (blocksAddresses(name, setting.getValue())) {
-        throw security(values, name, "connections are not filtered by address");
-      }
-    }
-  }
-
-  /** A per-address limit of 0 is how Kafka users write an allow list or a deny list. */
-  private static boolean blocksAddresses(String name, String value) {
-    return (name.equals("max.connections.per.ip") && value.matches("0+"))
-        || (name.equals("max.connections.per.ip.overrides")
-            && value.matches("(?s).*:\\s*0+\\s*(,.*)?"));
   }
 
   /** Expects values that the table of settings has validated. */

@@ -237,13 +237,43 @@ public final class BrokerConfigDef {
         new Range(65_536, MAX_LONG, true),
         Effect.STATIC,
         "Memory per listener for requests that are being received. -1 means a quarter of the heap, between 8 and 256 MiB.");
+    connectionLimit(
+        "max.connections", "The most open connections. Further connections wait to be accepted.");
+    connectionLimit(
+        "max.connection.creation.rate",
+        "The most new connections per second. Further connections wait to be accepted.");
+    connectionLimit(
+        "max.connections.per.ip",
+        "The most open connections of one address. Further connections are closed.");
+    add(
+        "max.connections.per.ip.overrides",
+        STRING,
+        "",
+        null,
+        Effect.DYNAMIC,
+        "Other limits for single hosts, as `host:count`. 0 blocks a host.");
     number(
-        "max.connections",
+        "quota.window.num",
         INT,
-        "2147483647",
-        0,
+        "11",
+        1,
         MAX_INT,
-        "The most open connections per listener. Further connections wait to be accepted.");
+        "The windows for which a client may save up its [quota](quotas.md).");
+    number("quota.window.size.seconds", INT, "1", 1, MAX_INT, "The length of a quota window.");
+    number(
+        "controller.quota.window.num",
+        INT,
+        "11",
+        1,
+        MAX_INT,
+        "`quota.window.num` for `controller_mutation_rate`.");
+    number(
+        "controller.quota.window.size.seconds",
+        INT,
+        "1",
+        1,
+        MAX_INT,
+        "`quota.window.size.seconds` for `controller_mutation_rate`.");
     number(
         "connections.max.idle.ms",
         LONG,
@@ -330,6 +360,27 @@ public final class BrokerConfigDef {
         PASSWORD,
         null,
         "Enables delegation tokens. Changing it invalidates all of them.");
+    number(
+        "delegation.token.expiry.time.ms",
+        LONG,
+        "86400000",
+        1,
+        MAX_LONG,
+        "A [delegation token](delegation-tokens.md) must be renewed within this time.");
+    number(
+        "delegation.token.max.lifetime.ms",
+        LONG,
+        "604800000",
+        1,
+        MAX_LONG,
+        "A token cannot be renewed beyond this age.");
+    number(
+        "delegation.token.expiry.check.interval.ms",
+        LONG,
+        "3600000",
+        1,
+        MAX_LONG,
+        "How often expired tokens are removed.");
     number(
         "connections.max.reauth.ms",
         LONG,
@@ -933,6 +984,10 @@ public final class BrokerConfigDef {
   private void number(
       String name, ConfigDef.Type type, String defaultValue, long min, long max, String doc) {
     add(name, type, defaultValue, new Range(min, max, false), Effect.STATIC, doc);
+  }
+
+  private void connectionLimit(String name, String doc) {
+    add(name, INT, "2147483647", new Range(0, MAX_INT, false), Effect.DYNAMIC, doc);
   }
 
   private void cleaner(

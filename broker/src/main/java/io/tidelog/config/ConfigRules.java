@@ -100,6 +100,10 @@ public final class ConfigRules {
           .anyMatch(name -> differs(name, before, after))) {
         checkCleaner(CleanerConfigs.settings(after));
       }
+      ConnectionLimits limits = new ConnectionLimits(after);
+      if (!limits.isSameAs(new ConnectionLimits(before))) {
+        limits.check();
+      }
       lookup.check(altered, Map.of(), Map.of());
     } catch (ConfigException | IllegalArgumentException | InvalidConfigurationException e) {
       throw new InvalidRequestException(e.getMessage(), e);

@@ -11,6 +11,7 @@ import io.tidelog.metadata.MetadataRecords;
 import io.tidelog.metadata.NodeIdentity;
 import java.io.Closeable;
 import java.io.IOException;
+import java.time.InstantSource;
 import java.util.ArrayList;
 import java.util.Arrays;
 import java.util.HashSet;
@@ -22,6 +23,7 @@ import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionException;
 import java.util.function.Consumer;
 import java.util.function.Function;
+import java.util.function.ObjIntConsumer;
 import java.util.random.RandomGenerator;
 import org.apache.kafka.common.DirectoryId;
 import org.apache.kafka.common.Uuid;
@@ -180,6 +182,15 @@ public final class Controller implements Closeable {
 
   public CompletableFuture<List<Outcome<CreatedTopic>>> createTopics(
       List<NewTopic> topics, Mode mode) {
+    return createTopics(topics, mode, (topic, partitions) -> {});
+  }
+
+  /**
+   * @param quota receives the name and partition count of each valid topic, and may reject it with
+   *     an API exception
+   */
+  public CompletableFuture<List<Outcome<CreatedTopic>>> createTopics(
+      List<NewTopic> topics, Mode mode, ObjIntConsumer<String> quota) {
     long partitions = 0;
     for (NewTopic topic : topics) {
       partitions +=
@@ -187,25 +198,39 @@ public final class Controller implements Closeable {
               topic.assignments().size(),
               topic.partitions() > 0 ? topic.partitions() : defaultPartitions);
     }
-    return submit(mode, partitions, image -> topicCreation.decide(image, topics));
+    return submit(mode, partitions, image -> topicCreation.decide(image, topics, quota));
   }
 
   public CompletableFuture<List<Outcome<Void>>> createPartitions(
       List<MorePartitions> requests, Mode mode) {
+    return createPartitions(requests, mode, (topic, partitions) -> {});
+  }
+
+  /**
+   * Like {@link #createTopics(List, Mode, ObjIntConsumer)}; the quota gets the added partitions.
+   */
+  public CompletableFuture<List<Outcome<Void>>> createPartitions(
+      List<MorePartitions> requests, Mode mode, ObjIntConsumer<String> quota) {
     long partitions = 0;
     for (MorePartitions request : requests) {
       TopicImage topic = queue.latestImage().topics().getTopic(request.topic());
       partitions += Math.max(0, (long) request.partitions() - partitionCount(topic));
     }
-    return submit(mode, partitions, image -> createPartitions.decide(image, requests));
+    return submit(mode, partitions, image -> createPartitions.decide(image, requests, quota));
   }
 
   public CompletableFuture<List<Outcome<Void>>> deleteTopics(List<Uuid> ids) {
+    return deleteTopics(ids, (topic, partitions) -> {});
+  }
+
+  /** The quota may reject a topic, as in {@link #createTopics(List, Mode, ObjIntConsumer)}. */
+  public CompletableFuture<List<Outcome<Void>>> deleteTopics(
+      List<Uuid> ids, ObjIntConsumer<String> quota) {
     long partitions =
         ids.stream()
             .mapToLong(id -> partitionCount(queue.latestImage().topics().getTopic(id)))
             .sum();
-    return queue.submit(partitions, image -> deletions(image, ids));
+    return queue.submit(partitions, image -> deletions(image, ids, quota));
   }
 
   private static int partitionCount(TopicImage topic) {
@@ -213,7 +238,7 @@ public final class Controller implements Closeable {
   }
 
   private static ControllerResult<List<Outcome<Void>>> deletions(
-      MetadataImage image, List<Uuid> ids) {
+      MetadataImage image, List<Uuid> ids, ObjIntConsumer<String> quota) {
     List<ApiMessageAndVersion> records = new ArrayList<>();
     List<Outcome<Void>> outcomes = new ArrayList<>();
     Set<Uuid> deleted = new HashSet<>();
@@ -222,8 +247,14 @@ public final class Controller implements Closeable {
         outcomes.add(
             Outcome.rejected(new UnknownTopicIdException("There is no topic with id " + id + ".")));
       } else {
-        records.add(MetadataRecords.removeTopic(id));
-        outcomes.add(Outcome.of(null));
+        TopicImage topic = image.topics().getTopic(id);
+        outcomes.add(
+            Outcome.from(
+                () -> {
+                  quota.accept(topic.name(), partitionCount(topic));
+                  records.add(MetadataRecords.removeTopic(id));
+                  return null;
+                }));
       }
     }
     return new ControllerResult<>(records, outcomes);
@@ -270,6 +301,11 @@ public final class Controller implements Closeable {
   /** Deletes the ACLs that match; returns a result for each filter. */
   public CompletableFuture<List<AclDeleteResult>> deleteAcls(List<AclBindingFilter> filters) {
     return queue.submit(image -> AclChanges.delete(image, filters));
+  }
+
+  /** The operations on delegation tokens. The settings must have a secret key. */
+  public DelegationTokens delegationTokens(ServerSettings settings, InstantSource clock) {
+    return new DelegationTokens(queue, settings, clock);
   }
 
   /**

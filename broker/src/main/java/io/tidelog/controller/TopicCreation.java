@@ -11,6 +11,7 @@ import java.util.List;
 import java.util.Map;
 import java.util.Set;
 import java.util.TreeMap;
+import java.util.function.ObjIntConsumer;
 import java.util.random.RandomGenerator;
 import org.apache.kafka.common.Uuid;
 import org.apache.kafka.common.errors.InvalidConfigurationException;
@@ -41,13 +42,19 @@ final class TopicCreation {
    * @throws PolicyViolationException if the topics have too many partitions in total
    */
   ControllerResult<List<Outcome<CreatedTopic>>> decide(
-      MetadataImage image, List<NewTopic> requests) {
+      MetadataImage image, List<NewTopic> requests, ObjIntConsumer<String> quota) {
     checkTotal(requests);
     List<ApiMessageAndVersion> records = new ArrayList<>();
     List<Outcome<CreatedTopic>> outcomes = new ArrayList<>();
     Set<String> taken = new HashSet<>();
     for (NewTopic request : requests) {
-      Outcome<CreatedTopic> outcome = Outcome.from(() -> check(image, request, taken));
+      Outcome<CreatedTopic> outcome =
+          Outcome.from(
+              () -> {
+                CreatedTopic topic = check(image, request, taken);
+                quota.accept(request.name(), topic.partitions());
+                return topic;
+              });
       if (!outcome.isRejected()) {
         taken.add(request.name());
         record(image, request.name(), outcome.value(), records);

@@ -9,6 +9,7 @@ import io.tidelog.handler.config.ConfigApis;
 import io.tidelog.handler.fetch.FetchApis;
 import io.tidelog.handler.group.GroupApis;
 import io.tidelog.handler.produce.ProduceApis;
+import io.tidelog.handler.token.TokenApis;
 import io.tidelog.handler.txn.TransactionApis;
 import io.tidelog.protocol.BrokerFacts;
 import io.tidelog.protocol.Dispatcher;
@@ -70,6 +71,7 @@ public final class BrokerApis implements Closeable {
                 ProduceApis.handlers(cache, node.access(), transactions),
                 fetch.handlers(),
                 SaslApis.handlers(),
+                TokenApis.handlers(node, around),
                 GroupApis.handlers(node, groups, transactions, config.groups(), address),
                 TransactionApis.handlers(node, transactions, groups),
                 ConfigApis.handlers(node, config.groups(), background),

@@ -21,11 +21,14 @@ public final class Server implements AutoCloseable {
   private final ServerSocketChannel channel;
   private final InetSocketAddress address;
   private final LoopGroup group;
+  private final Acceptor acceptor;
 
-  private Server(ServerSocketChannel channel, InetSocketAddress address, LoopGroup group) {
+  private Server(
+      ServerSocketChannel channel, InetSocketAddress address, LoopGroup group, Acceptor acceptor) {
     this.channel = channel;
     this.address = address;
     this.group = group;
+    this.acceptor = acceptor;
   }
 
   /**
@@ -37,14 +40,30 @@ public final class Server implements AutoCloseable {
   public static Server start(
       NetSettings settings, Dispatcher dispatcher, NetEvents events, LongSupplier nanoClock)
       throws IOException {
+    return start(
+        settings,
+        dispatcher,
+        events,
+        nanoClock,
+        new Acceptor.FixedLimit(settings.limits().maxConnections()));
+  }
+
+  /** The same with a gate, which replaces {@link NetLimits#maxConnections}. */
+  public static Server start(
+      NetSettings settings,
+      Dispatcher dispatcher,
+      NetEvents events,
+      LongSupplier nanoClock,
+      ConnectionGate gate)
+      throws IOException {
     ServerSocketChannel channel = bind(settings);
     try {
       LoopGroup group =
           LoopGroup.open(Service.of(dispatcher, settings, events), settings.loops(), nanoClock);
-      Acceptor acceptor = new Acceptor(settings, channel, group);
+      Acceptor acceptor = new Acceptor(settings, channel, group, gate);
       acceptor.open();
       group.start(acceptor::connectionClosed);
-      return new Server(channel, (InetSocketAddress) channel.getLocalAddress(), group);
+      return new Server(channel, (InetSocketAddress) channel.getLocalAddress(), group, acceptor);
     } catch (IOException e) {
       channel.close();
       throw e;
@@ -83,6 +102,7 @@ public final class Server implements AutoCloseable {
       LOG.warn("Failed to close the listener on {}", address, e);
     }
     group.close();
+    acceptor.close();
   }
 
   /**

@@ -1,5 +1,7 @@
 package io.tidelog.protocol;
 
+import java.util.function.ObjIntConsumer;
+
 /**
  * The part of quota enforcement that only a handler can do. Internal: not part of the released API.
  */
@@ -15,4 +17,9 @@ public interface RequestQuota {
    *     be made
    */
   void recordMutations(String topic, int partitions);
+
+  /** {@link #recordMutations} of the request's quota; does nothing if it has none. */
+  static ObjIntConsumer<String> mutationsOf(Request request) {
+    return request.quota() == null ? (topic, partitions) -> {} : request.quota()::recordMutations;
+  }
 }

@@ -15,7 +15,9 @@ import java.util.Map;
 import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ConcurrentHashMap;
+import java.util.function.ObjIntConsumer;
 import org.apache.kafka.common.errors.ApiException;
+import org.apache.kafka.common.errors.ThrottlingQuotaExceededException;
 import org.apache.kafka.common.errors.TopicExistsException;
 import org.apache.kafka.common.errors.UnknownTopicOrPartitionException;
 
@@ -46,12 +48,23 @@ public final class AutoTopicCreator {
    * InvalidTopicException if the name is invalid.
    */
   public CompletableFuture<Topic> findOrCreate(String name) {
+    return findOrCreate(name, (topic, partitions) -> {});
+  }
+
+  /** Like {@link #findOrCreate(String)}. A topic that the mutation quota rejects stays unknown. */
+  public CompletableFuture<Topic> findOrCreate(String name, ObjIntConsumer<String> quota) {
     Optional<Topic> found = cache.find(name);
     if (found.isPresent()) {
       return CompletableFuture.completedFuture(found.get());
     }
     try {
-      return create(request(name)).copy();
+      NewTopic request = request(name);
+      if (!isInternal(name) && !inFlight.containsKey(name)) {
+        quota.accept(name, cache.settings().partitions());
+      }
+      return create(request).copy();
+    } catch (ThrottlingQuotaExceededException e) {
+      return CompletableFuture.failedFuture(new UnknownTopicOrPartitionException(e.getMessage()));
     } catch (ApiException e) {
       return CompletableFuture.failedFuture(e);
     }

@@ -101,8 +101,7 @@ class BrokerSettingsTest {
         "security.inter.broker.protocol | SASL_SSL",
         "ssl.client.auth | required",
         "listener.name.plaintext.ssl.client.auth | required",
-        "max.connections.per.ip | 0",
-        "max.connections.per.ip.overrides | a:5,b:0,c:7",
+        "client.quota.callback.class | com.example.Quotas",
       })
   void a_setting_that_asks_for_protection_is_rejected(String name, String value) {
     assertRejected(Map.of(name, value), StartupError.UNSUPPORTED_SECURITY, name);
@@ -129,7 +128,7 @@ class BrokerSettingsTest {
     "log.preallocate, true",
     "super.users, User:admin",
     "ssl.keystore.location, /etc/keystore.jks",
-    "max.connections.per.ip.overrides, a:10",
+    "replication.quota.window.num, 5",
   })
   void a_harmless_unsupported_setting_is_only_listed(String name, String value) {
     assertThat(BrokerSettings.of(Map.of(name, value)).withoutEffect()).containsExactly(name);

@@ -6,6 +6,7 @@ import io.tidelog.handler.common.ApiErrors;
 import io.tidelog.handler.common.Unique;
 import io.tidelog.protocol.Request;
 import io.tidelog.protocol.RequestHandler;
+import io.tidelog.protocol.RequestQuota;
 import io.tidelog.protocol.Responder;
 import io.tidelog.security.acl.AccessControl;
 import io.tidelog.security.acl.Permission;
@@ -47,7 +48,10 @@ final class CreatePartitionsHandler implements RequestHandler {
         unique.parts().values().stream().map(CreatePartitionsHandler::toChange).toList();
     ApiError duplicate = new ApiError(Errors.INVALID_REQUEST, "Duplicate topic name.");
     responder.completeWhenDone(
-        controller.createPartitions(changes, Controller.Mode.of(requested.validateOnly())),
+        controller.createPartitions(
+            changes,
+            Controller.Mode.of(requested.validateOnly()),
+            RequestQuota.mutationsOf(request)),
         outcomes -> {
           CreatePartitionsResponseData body = new CreatePartitionsResponseData();
           for (int i = 0; i < changes.size(); i++) {

@@ -8,6 +8,7 @@ import io.tidelog.controller.Outcome;
 import io.tidelog.handler.common.Unique;
 import io.tidelog.protocol.Request;
 import io.tidelog.protocol.RequestHandler;
+import io.tidelog.protocol.RequestQuota;
 import io.tidelog.protocol.Responder;
 import io.tidelog.replica.MetadataCache;
 import io.tidelog.security.acl.AccessControl;
@@ -55,7 +56,10 @@ final class CreateTopicsHandler implements RequestHandler {
     List<CreatableTopic> wanted = List.copyOf(unique.parts().values());
     List<NewTopic> newTopics = wanted.stream().map(CreateTopicsHandler::toNewTopic).toList();
     responder.completeWhenDone(
-        controller.createTopics(newTopics, Controller.Mode.of(requested.validateOnly())),
+        controller.createTopics(
+            newTopics,
+            Controller.Mode.of(requested.validateOnly()),
+            RequestQuota.mutationsOf(request)),
         outcomes -> {
           CreateTopicsResponseData body = new CreateTopicsResponseData();
           for (int i = 0; i < wanted.size(); i++) {

@@ -5,6 +5,7 @@ import io.tidelog.handler.common.ApiErrors;
 import io.tidelog.handler.common.Unique;
 import io.tidelog.protocol.Request;
 import io.tidelog.protocol.RequestHandler;
+import io.tidelog.protocol.RequestQuota;
 import io.tidelog.protocol.Responder;
 import io.tidelog.replica.MetadataCache;
 import io.tidelog.replica.Topic;
@@ -59,16 +60,17 @@ final class DeleteTopicsHandler implements RequestHandler {
     for (DeletableTopicResult named : named(request)) {
       (named.errorCode() == Errors.NONE.code() ? accepted : rejected).add(named);
     }
-    delete(accepted, rejected, responder);
+    delete(request, accepted, rejected, responder);
   }
 
   private void delete(
+      Request request,
       List<DeletableTopicResult> accepted,
       List<DeletableTopicResult> rejected,
       Responder responder) {
     List<Uuid> ids = accepted.stream().map(DeletableTopicResult::topicId).toList();
     responder.completeWhenDone(
-        controller.deleteTopics(ids),
+        controller.deleteTopics(ids, RequestQuota.mutationsOf(request)),
         outcomes -> {
           DeleteTopicsResponseData body = new DeleteTopicsResponseData();
           for (int i = 0; i < accepted.size(); i++) {

@@ -4,6 +4,7 @@ import io.tidelog.handler.common.AdvertisedAddress;
 import io.tidelog.metadata.NodeIdentity;
 import io.tidelog.protocol.Request;
 import io.tidelog.protocol.RequestHandler;
+import io.tidelog.protocol.RequestQuota;
 import io.tidelog.protocol.Responder;
 import io.tidelog.replica.AutoTopicCreator;
 import io.tidelog.replica.MetadataCache;
@@ -143,7 +144,8 @@ final class MetadataHandler implements RequestHandler {
       }
     }
     boolean mayWait = !isBusy && !cache.wasRecentlyDeleted(name);
-    CompletableFuture<Topic> creation = autoCreator.findOrCreate(name);
+    CompletableFuture<Topic> creation =
+        autoCreator.findOrCreate(name, RequestQuota.mutationsOf(request));
     if (!mayWait && !creation.isCompletedExceptionally()) {
       return done(missing(name, Errors.UNKNOWN_TOPIC_OR_PARTITION));
     }

@@ -89,6 +89,15 @@ final class FetchHandler implements RequestHandler {
   }
 
   private void serve(Request request, Responder responder, FetchContext context) {
+    if (request.quota() != null && request.quota().rejectsFetch()) {
+      // An existing session has taken the request's changes. A new one is not opened.
+      int sessionId =
+          context.isIncremental()
+              ? request.body(FetchRequest.class).metadata().sessionId()
+              : FetchSessions.NONE;
+      responder.complete(new FetchResponseData().setSessionId(sessionId));
+      return;
+    }
     FetchParams params =
         new FetchParams(
             request.body(FetchRequest.class),
