@@ -17,6 +17,7 @@ import io.tidelog.cli.repair.RepairCommand;
 import io.tidelog.cli.security.AclsCommand;
 import io.tidelog.cli.security.InitCommand;
 import io.tidelog.cli.security.QuotasCommand;
+import io.tidelog.cli.security.TokensCommand;
 import io.tidelog.cli.security.UsersCommand;
 import io.tidelog.cli.terminal.StopRequest;
 import io.tidelog.cli.terminal.Streams;
@@ -104,6 +105,7 @@ final class Program {
     commands.put("users", () -> UsersCommand.commandLine(streams));
     commands.put("acls", () -> AclsCommand.commandLine(streams));
     commands.put("quotas", () -> QuotasCommand.commandLine(streams));
+    commands.put("tokens", () -> TokensCommand.commandLine(streams));
     commands.put("cluster", () -> ClusterCommand.commandLine(streams));
     commands.put("health", () -> new HealthCommand(streams));
     commands.put("dump", () -> new DumpCommand(new NioDisk(), streams));

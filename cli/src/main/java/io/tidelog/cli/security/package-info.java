@@ -1,6 +1,6 @@
 /**
- * Job: the commands that set up security: {@code init}, {@code users}, {@code acls} and {@code
- * quotas}. This package is internal and may change.
+ * Job: the commands that set up security: {@code init}, {@code users}, {@code acls}, {@code quotas}
+ * and {@code tokens}. This package is internal and may change.
  *
  * <p>Start reading at: {@link io.tidelog.cli.security.InitCommand}, then {@link
  * io.tidelog.cli.security.UsersCommand}.
