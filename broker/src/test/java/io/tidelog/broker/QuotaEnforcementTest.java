@@ -203,6 +203,17 @@ class QuotaEnforcementTest {
   }
 
   @Test
+  void a_deny_list_may_have_thousands_of_addresses() throws IOException {
+    StringBuilder list = new StringBuilder("127.0.0.1:0");
+    for (int host = 0; host < 2_000; host++) {
+      list.append(",127.1.").append(host / 100).append('.').append(host % 100).append(":0");
+    }
+    assertThat(alter(connect("admin"), "max.connections.per.ip.overrides", list.toString()))
+        .isEqualTo(Errors.NONE);
+    assertThat(connect("app").isClosedByBroker()).isTrue();
+  }
+
+  @Test
   void a_waiting_connection_is_served_when_the_limit_rises_or_another_closes() throws IOException {
     RawClient admin = connect("admin");
     alter(admin, "listener.name.plaintext.max.connections", "1");
