@@ -120,8 +120,12 @@ public final class ServerConfigs {
           }
         });
     checkForm(configs, "log.retention.ms", "-\\d+|\\d*[1-9]\\d*", "-1 or at least 1");
-    checkForm(
-        configs, "max.connections.per.ip.overrides", "([^,]+:\\d+,?)*", "a list of host:count");
+    String overrides = configs.getOrDefault(ConnectionLimits.OVERRIDES, "");
+    List<String> problems =
+        new ConnectionLimits(Map.of(ConnectionLimits.OVERRIDES, overrides)).problems();
+    if (!problems.isEmpty()) {
+      throw new ConfigException(problems.get(0));
+    }
   }
 
   /** Kafka makes these checks outside of its ConfigDef. */
