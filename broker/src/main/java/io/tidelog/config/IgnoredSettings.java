@@ -10,8 +10,8 @@ import java.util.Set;
 import java.util.TreeSet;
 
 /**
- * Explains why a setting has no effect: Tidelog does not implement it, Kafka removed it, or the
- * name is wrong. Internal: not part of the released API.
+ * Explains why a setting has no effect: no listener uses it, Tidelog does not implement it, Kafka
+ * removed it, or the name is wrong. Internal: not part of the released API.
  */
 public final class IgnoredSettings {
   private static final int MAX_EDITS = 3;
@@ -48,6 +48,9 @@ public final class IgnoredSettings {
     String place = origin == null ? "" : origin + ": ";
     String shown = Printable.of(name);
     Setting setting = BrokerConfigDef.find(name).orElse(null);
+    if (isKafkas(name) && name.matches("(listener\\.name\\..*\\.)?(ssl|sasl)\\..*")) {
+      return place + "Setting " + shown + " has no effect. No listener with TLS or SASL uses it.";
+    }
     if (setting != null) {
       return place + "Setting " + shown + " has no effect. " + setting.doc().replace("`", "");
     }

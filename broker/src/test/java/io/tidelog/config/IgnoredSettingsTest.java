@@ -57,6 +57,8 @@ class IgnoredSettingsTest {
   @CsvSource({
     "replica.fetch.max.bytes, Tidelog does not implement it.",
     "listener.name.inside.replica.fetch.max.bytes, Tidelog does not implement it.",
+    "ssl.keystore.location, No listener with TLS or SASL uses it.",
+    "listener.name.other.plain.sasl.jaas.config, No listener with TLS or SASL uses it.",
     "log.preallocate, Segments are not preallocated.",
     "zookeeper.connect, Kafka 4 does not have it either.",
   })

@@ -15,6 +15,7 @@ record InitFiles(Path directory, String host, int port, boolean isLocal) {
   static final String KEYSTORE = "keystore.p12";
   static final String CERTIFICATE = "certificate.pem";
   static final String DATA = "data";
+  static final String AUTHORIZER = "org.apache.kafka.metadata.authorizer.StandardAuthorizer";
 
   private static final String SCRAM_MODULE =
       "org.apache.kafka.common.security.scram.ScramLoginModule required";
@@ -57,10 +58,11 @@ record InitFiles(Path directory, String host, int port, boolean isLocal) {
         listener.name.sasl_ssl.scram-sha-256.sasl.jaas.config=%s;
 
         # Any other user may do only what an ACL allows. Add ACLs with: tidelog acls add
-        authorizer.class.name=org.apache.kafka.metadata.authorizer.StandardAuthorizer
+        authorizer.class.name=%s
         super.users=User:%s
         """
-            .formatted(path(KEYSTORE), keystorePassword, SCRAM_MODULE, SCRAM_MODULE, admin);
+            .formatted(
+                path(KEYSTORE), keystorePassword, SCRAM_MODULE, SCRAM_MODULE, AUTHORIZER, admin);
   }
 
   /** It holds the certificate itself, so that it works when it is copied to another machine. */
