@@ -179,6 +179,11 @@ public final class Broker implements AutoCloseable {
       hooks.listening(server);
       addresses.add(server.address());
       InetSocketAddress advertised = settings.advertised().get(listener.name());
+      if (advertised != null && advertised.getPort() == 0) {
+        advertised =
+            InetSocketAddress.createUnresolved(
+                advertised.getHostString(), server.address().getPort());
+      }
       LOG.info(
           "Listener {} is bound to {} and advertises {}",
           listener.name(),
