@@ -127,8 +127,6 @@ final class ListenerSecurity {
       String listener = "listener.name." + protocol().toLowerCase(Locale.ROOT);
       settings.put("sasl.enabled.mechanisms", "SCRAM-SHA-256,SCRAM-SHA-512,PLAIN");
       settings.put(listener + ".plain.sasl.jaas.config", plain + ";");
-      settings.put(listener + ".scram-sha-256.sasl.jaas.config", SCRAM + " required;");
-      settings.put(listener + ".scram-sha-512.sasl.jaas.config", SCRAM + " required;");
     }
     if (hasAcls || !superUsers.isEmpty()) {
       settings.put(

@@ -93,9 +93,6 @@ public final class IsolatedNode implements Node {
   private void startRun() {
     LogBridge.readLevel();
     Preloading.start();
-    if (spec.protocol().startsWith("SASL")) {
-      SaslIsolation.install();
-    }
     BrokerSettings settings = settings();
     Run next = new Run();
     Surroundings around =

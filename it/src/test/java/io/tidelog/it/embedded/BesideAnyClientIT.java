@@ -17,6 +17,7 @@ import java.util.zip.ZipFile;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.Arguments;
 import org.junit.jupiter.params.provider.MethodSource;
 
 class BesideAnyClientIT {
@@ -28,6 +29,16 @@ class BesideAnyClientIT {
 
   static List<String> otherVersions() {
     return Sample.oneOf(List.of("2.8.2", "3.9.1", "4.1.2"));
+  }
+
+  /** Without 2.8.2, whose SASL client does not run on Java 23 or later. */
+  static List<Arguments> loadOrders() {
+    return Sample.oneOf(
+        List.of(
+            Arguments.of("3.9.1", "broker"),
+            Arguments.of("3.9.1", "client"),
+            Arguments.of("4.4.0", "broker"),
+            Arguments.of("4.4.0", "client")));
   }
 
   @ParameterizedTest
@@ -43,6 +54,14 @@ class BesideAnyClientIT {
     try (Stream<Path> left = Files.list(directory.resolve("tmp"))) {
       assertThat(left).noneMatch(file -> file.getFileName().toString().startsWith("tidelog"));
     }
+  }
+
+  /** Security providers are JVM-wide, so the copy of Kafka that loads first could serve both. */
+  @ParameterizedTest
+  @MethodSource("loadOrders")
+  void a_client_logs_in_whichever_side_loads_first(String version, String first) throws Exception {
+    assertThat(run(userClassPath(version), LoginProgram.class, first))
+        .containsExactly("SCRAM-SHA-256 sees [orders]", "PLAIN sees [orders]", "own client: true");
   }
 
   @Test
