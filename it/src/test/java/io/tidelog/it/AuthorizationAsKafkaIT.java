@@ -1,5 +1,6 @@
 package io.tidelog.it;
 
+import static java.nio.charset.StandardCharsets.UTF_8;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import com.fasterxml.jackson.databind.JsonNode;
@@ -7,11 +8,14 @@ import io.tidelog.broker.Broker;
 import io.tidelog.broker.BrokerSettings;
 import io.tidelog.testkit.Ports;
 import io.tidelog.testkit.Sample;
+import java.io.ByteArrayOutputStream;
 import java.io.IOException;
+import java.io.PrintStream;
 import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.EnumMap;
 import java.util.EnumSet;
+import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
@@ -29,7 +33,9 @@ import org.apache.kafka.common.resource.ResourcePattern;
 import org.apache.kafka.common.resource.ResourceType;
 import org.apache.kafka.common.utils.Utils;
 import org.junit.jupiter.api.AfterAll;
+import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeAll;
+import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.MethodOrderer;
 import org.junit.jupiter.api.Order;
 import org.junit.jupiter.api.Test;
@@ -45,9 +51,10 @@ import org.junit.jupiter.api.io.TempDir;
 class AuthorizationAsKafkaIT {
   private static final AuthorizedUsers USERS = new AuthorizedUsers();
 
-  /** All users get the newest version. These also get the older ones, and all do in a long run. */
-  private static final Set<String> AT_EVERY_VERSION =
-      Set.of("nobody", "prefixed", "TOPIC-DESCRIBE");
+  /**
+   * All users get the newest version. This one also gets the older ones, and all do in a long run.
+   */
+  private static final String AT_EVERY_VERSION = "prefixed";
 
   private static final List<Resources> RESOURCES =
       List.of(
@@ -61,14 +68,11 @@ class AuthorizationAsKafkaIT {
   private static AuthorizingBroker kafka;
   private static AuthorizingBroker tidelog;
 
-  /** What Kafka showed the user without rights and the super user, at the newest version. */
-  private final Map<String, Map<ApiKeys, List<String>>> shown =
-      Map.of(
-          "nobody",
-          new EnumMap<>(ApiKeys.class),
-          AuthorizedUsers.SUPER_USER,
-          new EnumMap<>(ApiKeys.class));
+  /** What Kafka showed each user at the newest version. */
+  private final Map<ApiKeys, Map<String, List<String>>> shown = new EnumMap<>(ApiKeys.class);
 
+  private final PrintStream standardError = System.err;
+  private final ByteArrayOutputStream log = new ByteArrayOutputStream();
   private int names;
 
   private record Resources(String topic, String group, String txn) {}
@@ -107,6 +111,21 @@ class AuthorizationAsKafkaIT {
     }
   }
 
+  /** Keeps thousands of audit lines out of the build's output. */
+  @BeforeEach
+  void captureLog() {
+    System.setErr(new PrintStream(log, true, UTF_8));
+  }
+
+  @AfterEach
+  void printLogWithoutAuditLines() {
+    System.setErr(standardError);
+    log.toString(UTF_8)
+        .lines()
+        .filter(line -> !line.contains(" is Denied "))
+        .forEach(standardError::println);
+  }
+
   @Test
   void every_served_api_has_a_case() throws IOException {
     // Every connection of this test logs in with these two.
@@ -132,7 +151,7 @@ class AuthorizationAsKafkaIT {
       for (short version = one.newestVersion(); version >= one.oldestVersion(); version--) {
         for (String user : USERS.names()) {
           if (version == one.newestVersion()
-              || AT_EVERY_VERSION.contains(user)
+              || user.equals(AT_EVERY_VERSION)
               || Sample.isLongRun()) {
             for (Resources resources :
                 one.uses("topic|id|group|txn") ? RESOURCES : RESOURCES.subList(0, 1)) {
@@ -150,10 +169,8 @@ class AuthorizationAsKafkaIT {
     assertThat(String.join("\n", differences)).isEmpty();
 
     // Equal responses prove nothing about a request that fails before it is authorized.
-    Map<ApiKeys, List<String>> withoutRights = shown.get("nobody");
-    assertThat(withoutRights.keySet())
-        .filteredOn(
-            api -> withoutRights.get(api).equals(shown.get(AuthorizedUsers.SUPER_USER).get(api)))
+    assertThat(shown.keySet())
+        .filteredOn(api -> Set.copyOf(shown.get(api).values()).size() == 1)
         .as("APIs whose cases do not depend on the user")
         .containsExactly(ApiKeys.API_VERSIONS);
   }
@@ -190,10 +207,10 @@ class AuthorizationAsKafkaIT {
             e);
       }
     }
-    if (shown.containsKey(user) && version == one.newestVersion()) {
+    if (version == one.newestVersion()) {
       shown
-          .get(user)
-          .computeIfAbsent(one.api(), api -> new ArrayList<>())
+          .computeIfAbsent(one.api(), api -> new HashMap<>())
+          .computeIfAbsent(user, name -> new ArrayList<>())
           .add(responses.get(0).replace(fresh, ""));
     }
     return responses.get(0).equals(responses.get(1))

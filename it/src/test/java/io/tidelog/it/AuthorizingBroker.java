@@ -32,6 +32,7 @@ import org.awaitility.Awaitility;
  */
 final class AuthorizingBroker implements Closeable {
   private static final Uuid UNKNOWN_ID = new Uuid(7, 7);
+  private static final int ID_CHARS = 22;
   private static final String LONG_TIMEOUT_MS = "900000";
 
   private final int port;
@@ -128,6 +129,9 @@ final class AuthorizingBroker implements Closeable {
 
   /** The name of the topic with this id, or the text itself. */
   String withoutId(String text) {
+    if (text.length() != ID_CHARS) {
+      return text;
+    }
     return topicIds.entrySet().stream()
         .filter(topic -> topic.getValue().equals(text))
         .map(topic -> "id of " + topic.getKey())

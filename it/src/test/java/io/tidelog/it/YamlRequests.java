@@ -35,6 +35,7 @@ final class YamlRequests {
   private static final JsonMapper JSON =
       JsonMapper.builder().enable(JsonReadFeature.ALLOW_JAVA_COMMENTS).build();
   private static final Map<ApiKeys, JsonNode> DEFINITIONS = new ConcurrentHashMap<>();
+  private static final Map<Class<?>, Method[]> METHODS = new ConcurrentHashMap<>();
   private static final long TIMESTAMP_MS = System.currentTimeMillis();
 
   private final JsonNode definition;
@@ -84,9 +85,10 @@ final class YamlRequests {
     for (Map.Entry<String, JsonNode> given : fields.properties()) {
       JsonNode field = named(struct.get("fields"), given.getKey());
       if (hasVersion(field.get("versions").asText())) {
+        String name = "set" + given.getKey();
         Method setter =
-            Arrays.stream(message.getClass().getMethods())
-                .filter(method -> method.getName().equalsIgnoreCase("set" + given.getKey()))
+            Arrays.stream(METHODS.computeIfAbsent(message.getClass(), Class::getMethods))
+                .filter(method -> method.getName().equalsIgnoreCase(name))
                 .findFirst()
                 .orElseThrow();
         setter.invoke(
