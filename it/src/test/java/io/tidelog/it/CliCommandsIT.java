@@ -213,7 +213,7 @@ class CliCommandsIT {
     cli.ok(alter + "--unset retention.ms");
     eventually(() -> assertThat(cli.json("topics describe cli-alter").rows("setting")).isEmpty());
     assertThat(cli.fails(FAILED, "topics create cli-wide --replication-factor 3"))
-        .containsIgnoringCase("replication factor");
+        .contains("Unable to replicate the partition 3 time(s)");
     assertThat(cli.json("topics delete cli-alter").rows("topic", "name", "status"))
         .containsExactly("cli-alter deleted");
   }
