@@ -22,6 +22,8 @@ public final class BrokerOptions {
   private static final String DEFAULT_ADDRESS = "127.0.0.1:9092";
   private static final String SERVERS = CommonClientConfigs.BOOTSTRAP_SERVERS_CONFIG;
   private static final int MAX_TIMEOUT_SECONDS = 1_000_000;
+  private static final String URL_LIST_PROPERTY = "org.apache.kafka.sasl.oauthbearer.allowed.urls";
+  private static final boolean HAS_URL_LIST = System.getProperty(URL_LIST_PROPERTY) != null;
 
   @Option(
       names = {"--bootstrap-server", "--bootstrap"},
@@ -115,6 +117,7 @@ public final class BrokerOptions {
     settings.put(CommonClientConfigs.DEFAULT_API_TIMEOUT_MS_CONFIG, (int) timeoutMs());
     settings.putAll(own);
     settings.putAll(clientSettings);
+    property("sasl.oauthbearer.token.endpoint.url").ifPresent(BrokerOptions::allowTokenUrl);
     probe().requireBroker();
     try {
       return constructor.apply(settings);
@@ -130,6 +133,16 @@ public final class BrokerOptions {
    */
   public CommandException failure(String what, Throwable cause) {
     return errors().failure(what, cause);
+  }
+
+  /**
+   * Kafka's client fetches tokens only from listed URLs, to protect services that run the configs of
+   * others. Here the config is the user's own, so it is listed unless the user has set the list.
+   */
+  private static void allowTokenUrl(String url) {
+    if (!HAS_URL_LIST) {
+      System.setProperty(URL_LIST_PROPERTY, url);
+    }
   }
 
   private ListenerProbe probe() {
