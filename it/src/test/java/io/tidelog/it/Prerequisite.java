@@ -18,6 +18,11 @@ public enum Prerequisite {
       "the Python clients",
       Stream.of("confluent_kafka", "kafka", "lz4", "snappy", "zstandard")
           .allMatch(module -> Files.exists(Path.of("/usr/lib/python3/dist-packages", module)))),
+  KERBEROS(
+      "the Kerberos modules of librdkafka and Python",
+      Stream.of(
+              "/usr/share/doc/libsasl2-modules-gssapi-mit", "/usr/lib/python3/dist-packages/gssapi")
+          .allMatch(path -> Files.exists(Path.of(path)))),
   NODE("the Node clients", Files.exists(NodeClients.DIRECTORY.resolve("installed.json")));
 
   private final String description;

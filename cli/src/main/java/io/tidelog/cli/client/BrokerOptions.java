@@ -136,8 +136,8 @@ public final class BrokerOptions {
   }
 
   /**
-   * Kafka's client fetches tokens only from listed URLs, to protect services that run the configs of
-   * others. Here the config is the user's own, so it is listed unless the user has set the list.
+   * Kafka's client fetches tokens only from listed URLs, to protect services that run the configs
+   * of others. Here the config is the user's own, so it is listed unless the user has set the list.
    */
   private static void allowTokenUrl(String url) {
     if (!HAS_URL_LIST) {
