@@ -5,6 +5,7 @@ import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import org.apache.kerby.kerberos.kerb.KrbException;
+import org.apache.kerby.kerberos.kerb.server.KdcConfigKey;
 import org.apache.kerby.kerberos.kerb.server.SimpleKdcServer;
 
 /**
@@ -33,6 +34,8 @@ public final class TestKdc implements AutoCloseable {
       kdc.setKdcHost("127.0.0.1");
       kdc.setAllowUdp(false);
       kdc.setKdcTcpPort(port);
+      // MIT's client library fails Kerby's pre-authentication when it uses a keytab.
+      kdc.getKdcConfig().setBoolean(KdcConfigKey.PREAUTH_REQUIRED, false);
       kdc.init();
       kdc.start();
     } catch (KrbException e) {
