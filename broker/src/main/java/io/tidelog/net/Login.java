@@ -35,7 +35,7 @@ final class Login {
   private enum State {
     /** No frame starts: TLS or a worker is busy, or the login has failed. */
     WAITING,
-    /** ApiVersions is dispatched; any other frame starts the SASL exchange. */
+    /** ApiVersions is dispatched until one succeeds; any other frame starts the SASL exchange. */
     BEFORE_SASL,
     /** Every frame belongs to the SASL exchange. */
     IN_SASL,
@@ -110,7 +110,9 @@ final class Login {
   boolean passes(short apiKey) {
     return state == State.AUTHENTICATED
         ? apiKey != ApiKeys.SASL_HANDSHAKE.id
-        : state == State.BEFORE_SASL && apiKey == ApiKeys.API_VERSIONS.id;
+        : state == State.BEFORE_SASL
+            && apiKey == ApiKeys.API_VERSIONS.id
+            && !peer.knowsApiVersions();
   }
 
   /** Whether {@link #intercept} may be called. */

@@ -125,6 +125,7 @@ final class TlsTransport implements Transport {
         if (unsent != null) {
           socket.write(unsent);
         }
+        engine.closeInbound(); // A native engine frees its memory here.
       }
     } catch (RuntimeException e) {
       throw failure(e);
@@ -226,6 +227,14 @@ final class TlsTransport implements Transport {
 
   /** Does what the engine asks for, until it needs more input. */
   private void advance(HandshakeStatus first) throws SSLException {
+    if (isEstablished
+        && (first == HandshakeStatus.NOT_HANDSHAKING || first == HandshakeStatus.FINISHED)) {
+      return;
+    }
+    // TLS 1.3 has no renegotiation, but its key updates need a reply.
+    if (isEstablished && !engine.getSession().getProtocol().equals("TLSv1.3")) {
+      throw new SSLException("renegotiation is not supported");
+    }
     HandshakeStatus status = first;
     while (status == HandshakeStatus.NEED_WRAP) {
       SSLEngineResult result = wrapControlRecord();
@@ -236,17 +245,16 @@ final class TlsTransport implements Transport {
     }
     if (status == HandshakeStatus.NEED_TASK) {
       if (isEstablished) {
-        throw new SSLException("renegotiation is not supported");
+        // The loop must be able to encrypt responses at any time.
+        throw new SSLException("authentication after the handshake is not supported");
       }
       isPaused = true;
       login.runHandshakeTasks(engine, done -> resume());
-    } else if (!isEstablished
-        && (status == HandshakeStatus.FINISHED || status == HandshakeStatus.NOT_HANDSHAKING)) {
-      if (engine.isInboundDone()) {
-        throw new SSLException("the session was closed");
-      }
+    } else if (!isEstablished && status == HandshakeStatus.FINISHED) {
       isEstablished = true;
       login.begin(engine.getSession());
+    } else if (!isEstablished && status == HandshakeStatus.NOT_HANDSHAKING) {
+      throw new SSLException("it ended without finishing");
     }
   }
 

@@ -16,7 +16,7 @@ public final class Peer {
   private final String listenerName;
   private volatile SecurityProtocol securityProtocol = SecurityProtocol.PLAINTEXT;
   private volatile KafkaPrincipal principal = KafkaPrincipal.ANONYMOUS;
-  private volatile ClientInformation software = ClientInformation.EMPTY;
+  private volatile ClientInformation software;
 
   /**
    * @param connectionId unique in this process while the connection lives
@@ -68,7 +68,13 @@ public final class Peer {
 
   /** Name and version of the client's software, once an ApiVersions request has reported them. */
   public ClientInformation software() {
-    return software;
+    ClientInformation reported = software;
+    return reported == null ? ClientInformation.EMPTY : reported;
+  }
+
+  /** Whether an ApiVersions request has succeeded. */
+  public boolean knowsApiVersions() {
+    return software != null;
   }
 
   public void setSoftware(ClientInformation software) {

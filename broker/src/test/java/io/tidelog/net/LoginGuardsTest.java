@@ -22,6 +22,7 @@ import java.util.concurrent.Semaphore;
 import javax.security.auth.callback.Callback;
 import javax.security.auth.callback.NameCallback;
 import javax.security.auth.login.AppConfigurationEntry;
+import org.apache.kafka.common.message.ApiVersionsRequestData;
 import org.apache.kafka.common.protocol.ApiKeys;
 import org.apache.kafka.common.protocol.Errors;
 import org.apache.kafka.common.requests.AbstractRequest;
@@ -121,6 +122,28 @@ class LoginGuardsTest {
 
       assertThat(client.isClosedByBroker()).isTrue();
       assertThat(server.served()).isEmpty();
+    }
+  }
+
+  @Test
+  void before_login_api_versions_may_be_repeated_only_until_it_succeeds() throws Exception {
+    try (SecureServer server = new SecureServer(SASL_PLAINTEXT, Map.of());
+        RawClient client = server.connect()) {
+      ApiVersionsRequestData invalid = new ApiVersionsRequestData().setClientSoftwareName("a b");
+      assertThat(client.call(new ApiVersionsRequest(invalid, (short) 3)).errorCounts())
+          .containsOnlyKeys(Errors.INVALID_REQUEST);
+      assertThat(apiVersions(client)).isEqualTo(Errors.NONE);
+
+      assertThatThrownBy(() -> apiVersions(client)).isInstanceOf(IOException.class);
+    }
+  }
+
+  @Test
+  void a_user_cannot_ask_to_act_as_another() throws Exception {
+    try (SecureServer server = new SecureServer(SASL_PLAINTEXT, Map.of());
+        RawClient client = server.connect()) {
+      assertThat(begin(client, "PLAIN", "alice" + plainToken("bob", "bob-secret")).error())
+          .isEqualTo(Errors.SASL_AUTHENTICATION_FAILED);
     }
   }
 
@@ -244,6 +267,24 @@ class LoginGuardsTest {
       logIn(client, "alice");
 
       assertThat(logIn(client, "bob").error()).isEqualTo(Errors.SASL_AUTHENTICATION_FAILED);
+      assertThat(client.isClosedByBroker()).isTrue();
+    }
+  }
+
+  @Test
+  void reauthentication_cannot_change_the_mechanism() throws Exception {
+    Map<String, String> settings =
+        Map.of(
+            "connections.max.reauth.ms",
+            "600000",
+            "sasl.enabled.mechanisms",
+            "PLAIN,SCRAM-SHA-256");
+    try (SecureServer server = new SecureServer(SASL_PLAINTEXT, settings);
+        RawClient client = server.connect()) {
+      logIn(client, "alice");
+
+      assertThat(client.call(handshake("SCRAM-SHA-256", 1)).errorCounts())
+          .containsOnlyKeys(Errors.UNSUPPORTED_SASL_MECHANISM);
       assertThat(client.isClosedByBroker()).isTrue();
     }
   }

@@ -249,6 +249,22 @@ class TlsTransportTest {
     }
   }
 
+  @ParameterizedTest
+  @ValueSource(strings = {"TLSv1.2", "TLSv1.3"})
+  void a_resumed_session_keeps_its_principal(String version) throws Exception {
+    SSLContext context = AUTHORITY.clientContext(AUTHORITY.issue("CN=alice"));
+    List<Long> created = new ArrayList<>();
+    try (SecureServer server = new SecureServer(SSL, REQUIRED)) {
+      for (int i = 0; i < 2; i++) {
+        try (RawClient client = server.connectWithoutTls(0).startTls(context, version)) {
+          assertThat(principalOf(client)).isEqualTo("User:CN=alice");
+          created.add(client.tls().getSession().getCreationTime());
+        }
+      }
+    }
+    assertThat(created.get(1)).as("it is the same session").isEqualTo(created.get(0));
+  }
+
   @Test
   void a_client_without_tls_gets_one_log_line_that_names_the_protocol() throws Exception {
     try (SecureServer server = new SecureServer(SASL_SSL, Map.of());

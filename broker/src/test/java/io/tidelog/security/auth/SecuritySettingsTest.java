@@ -94,6 +94,18 @@ class SecuritySettingsTest {
   }
 
   @Test
+  void a_key_server_that_is_down_stops_startup() throws Exception {
+    Map<String, String> values =
+        new HashMap<>(settings("sasl.enabled.mechanisms=OAUTHBEARER").explicit());
+    try (KeyServer stopped = new KeyServer()) {
+      values.putAll(stopped.brokerSettings());
+    }
+    values.put("sasl.oauthbearer.jwks.endpoint.retry.backoff.max.ms", "100");
+
+    assertStops(BrokerSettings.of(values), SignedTokens.JWKS_URL, "refused");
+  }
+
+  @Test
   void users_may_come_from_a_jaas_file_whose_syntax_errors_show_no_secret() throws Exception {
     Path file = directory.resolve("jaas.conf");
     BrokerSettings settings =
