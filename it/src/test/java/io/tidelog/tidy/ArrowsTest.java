@@ -214,6 +214,8 @@ class ArrowsTest {
             "io.tidelog.disk..",
             "io.tidelog.cli..",
             "io.tidelog.embedded",
+            "io.tidelog.testkit.security..",
+            "io.tidelog.security.auth", // Key stores and key sets are not data.
             "io.tidelog.testkit.fuzz..")
         .and()
         .doNotHaveFullyQualifiedName("io.tidelog.config.SettingsFile") // It is not data.
@@ -246,6 +248,11 @@ class ArrowsTest {
         .doNotHaveFullyQualifiedName("io.tidelog.cli.Program")
         .and()
         .doNotHaveFullyQualifiedName("io.tidelog.embedded.isolated.MovableClock")
+        .and()
+        // Other servers date certificates and OAuth tokens by the real time.
+        .doNotHaveFullyQualifiedName("io.tidelog.security.auth.SaslMechanism")
+        .and()
+        .resideOutsideOfPackage("io.tidelog.testkit.security")
         .and()
         .doNotHaveFullyQualifiedName("io.tidelog.repair.Repair")
         .should()
