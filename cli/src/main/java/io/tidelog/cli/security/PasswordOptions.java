@@ -3,6 +3,7 @@ package io.tidelog.cli.security;
 import io.tidelog.cli.terminal.CommandException;
 import io.tidelog.cli.terminal.Payload;
 import io.tidelog.cli.terminal.Streams;
+import java.io.BufferedInputStream;
 import java.io.Console;
 import java.io.FileInputStream;
 import java.io.IOException;
@@ -45,7 +46,8 @@ final class PasswordOptions {
     String source = isStandardInput ? "standard input" : "password file " + file;
     try {
       if (isStandardInput) {
-        return read(source, streams.in());
+        // On some JDKs FileInputStream.readNBytes seeks, which fails on a pipe.
+        return read(source, new BufferedInputStream(streams.in()));
       }
       try (InputStream in = Files.newInputStream(Path.of(file))) {
         return read(source, in);

@@ -7,9 +7,12 @@ import io.tidelog.broker.Broker;
 import io.tidelog.broker.BrokerSettings;
 import io.tidelog.cli.CommandRun;
 import io.tidelog.cli.terminal.ExitCode;
+import io.tidelog.testkit.ChildJvm;
 import java.io.IOException;
+import java.io.OutputStream;
 import java.nio.file.Files;
 import java.nio.file.Path;
+import java.util.List;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
@@ -77,6 +80,25 @@ class UsersCommandTest {
       assertThat(
               CommandRun.of("consume", "t", "--exit-at-end", "--bootstrap", address(broker)).out())
           .isEqualTo("kept\n");
+    }
+  }
+
+  @Test
+  void a_password_is_read_from_a_real_pipe() throws Exception {
+    List<String> command =
+        ChildJvm.command(
+            "io.tidelog.cli.Tidelog", "users", "add", "a", "--data", data().toString());
+    Process process = new ProcessBuilder(command).redirectErrorStream(true).start();
+    try {
+      try (OutputStream in = process.getOutputStream()) {
+        in.write("secret\n".getBytes(UTF_8));
+      }
+
+      assertThat(process.getInputStream())
+          .hasContent("Set the password of a for SCRAM-SHA-256 and SCRAM-SHA-512");
+      assertThat(process.waitFor()).isZero();
+    } finally {
+      process.destroyForcibly();
     }
   }
 
