@@ -102,6 +102,7 @@ class DelegationTokensTest {
     assertFails(renew(alice, brief, -1), Errors.DELEGATION_TOKEN_EXPIRED);
     assertFails(expire(alice, brief, 1), Errors.DELEGATION_TOKEN_EXPIRED);
     expiryCheck.run();
+    renew(alice, lasting, -1).get(); // Changes are published in order, so this awaits the removal.
     assertFails(renew(alice, brief, -1), Errors.DELEGATION_TOKEN_NOT_FOUND);
     assertThat(visibleTo(alice, null)).containsExactly(id(lasting));
   }
