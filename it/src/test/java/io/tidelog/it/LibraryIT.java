@@ -196,6 +196,27 @@ class LibraryIT {
     assertThat(Told.by(work)).extracting(Told::code).containsExactly("pending-topics-unreadable");
   }
 
+  @Test
+  void a_repaired_log_is_still_adopted() throws Exception {
+    Path data = work.resolve("data");
+    try (LogDirectory directory = LogDirectory.open(data)) {
+      for (String value : List.of("a", "b", "c")) {
+        directory.log("orders").append("k", value);
+      }
+    }
+    Path segment = data.resolve("orders-0/00000000000000000000.log");
+    assertThat(Told.run("dump", segment.toString()).code()).isZero();
+    byte[] bytes = Files.readAllBytes(segment);
+    bytes[bytes.length / 3 * 2 - 2] ^= 1;
+    Files.write(segment, bytes);
+    assertThat(Told.by(data)).anyMatch(Told::isHarmful);
+    Told.run("repair", "--apply", data.toString());
+    assertThat(Told.by(data)).noneMatch(Told::isHarmful);
+    try (Broker broker = Broker.start(BrokerSettings.embedded(data))) {
+      assertThat(values(address(broker), "orders")).containsExactly("a", "c");
+    }
+  }
+
   private void assertVerified() {
     assertThat(Told.by(work, "--deep")).isEmpty();
     assertThat(Told.run("verify", work.toString()).code()).isZero();

@@ -184,6 +184,27 @@ class LogDirectoryTest {
   }
 
   @Test
+  void a_full_disk_rejects_appends_until_there_is_space_again() throws IOException {
+    SimClock clock = new SimClock();
+    SimDisk disk = new SimDisk(1, clock);
+    ManualScheduler scheduler = new ManualScheduler(clock);
+    try (LogDirectory directory =
+        LogDirectory.open(SIMULATED, Durability.PAGE_CACHE, around(disk, clock, scheduler))) {
+      Log log = directory.log("orders");
+      log.append("k", "before");
+      disk.limitSpace(0);
+      assertThatThrownBy(() -> log.append("k", "x".repeat(100_000)))
+          .isInstanceOf(IOException.class);
+      assertThatThrownBy(() -> directory.log("other")).isInstanceOf(IOException.class);
+      assertThat(values(log.readFrom(0))).containsExactly("before");
+      disk.limitSpace(1L << 40);
+      scheduler.advanceMs(Duration.ofMinutes(1).toMillis());
+      assertThat(log.append("k", "after")).isEqualTo(1);
+      assertThat(directory.log("other").append("k", "v")).isZero();
+    }
+  }
+
+  @Test
   void bad_input_is_rejected_and_changes_nothing() throws IOException {
     try (LogDirectory directory = LogDirectory.open(data)) {
       Log log = directory.log("a.b");
