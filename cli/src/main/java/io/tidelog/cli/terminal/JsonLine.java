@@ -76,7 +76,7 @@ public final class JsonLine {
                 && (at + 1 == text.length() || !Character.isLowSurrogate(text.charAt(at + 1)))
             || Character.isLowSurrogate(c)
                 && (at == 0 || !Character.isHighSurrogate(text.charAt(at - 1)));
-    if (Printable.isControl(c) || isLone) {
+    if (Character.isISOControl(c) || isLone) {
       line.append(String.format("\\u%04x", (int) c));
     } else {
       line.append(c);

@@ -59,7 +59,7 @@ public final class TextRows implements Rows {
           .collect(Collectors.joining(", ", "[", "]"));
     }
     String text = value.toString();
-    return isQuoting && needsQuotes(text) ? JsonLine.of(text) : Printable.of(text);
+    return Printable.of(isQuoting && needsQuotes(text) ? JsonLine.of(text) : text);
   }
 
   private static boolean needsQuotes(String text) {
