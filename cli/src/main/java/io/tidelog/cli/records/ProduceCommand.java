@@ -208,6 +208,9 @@ public final class ProduceCommand implements Callable<Integer> {
               format.equals("json") ? null : LineFormat.of(keySeparator, nullText),
               streams.err());
       for (Input record = input.next(); record != null; record = input.next()) {
+        if (record.partition() != null && partition == null && !repartition) {
+          sending.requirePartition(record.partition(), input.place());
+        }
         sending.send(withOptions(record, headers), input.place());
         progress.at(sending.acknowledged());
       }

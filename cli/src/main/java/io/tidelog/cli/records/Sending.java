@@ -45,9 +45,6 @@ final class Sending implements AutoCloseable {
   void send(Input record, String place) {
     requireNoFailure();
     try {
-      if (record.partition() != null && record.partition() >= partitionCount) {
-        requirePartition(record.partition(), place);
-      }
       producer.send(
           new ProducerRecord<>(
               topic,
@@ -71,8 +68,16 @@ final class Sending implements AutoCloseable {
   }
 
   /** The producer would wait for a missing partition until its timeout. */
-  private void requirePartition(int partition, String place) {
-    partitionCount = producer.partitionsFor(topic).size();
+  void requirePartition(int partition, String place) {
+    if (partition < partitionCount) {
+      return;
+    }
+    try {
+      partitionCount = producer.partitionsFor(topic).size();
+    } catch (KafkaException e) {
+      firstFailure.compareAndSet(null, new Failed(place, e));
+      requireNoFailure();
+    }
     if (partition >= partitionCount) {
       throw stopped(
           "%s is for partition %d, but the partition count of %s is %d (add partitions with `tidelog topics alter`, or use --repartition)"
