@@ -40,7 +40,7 @@ class CliDocTest {
 
       | standard output | format |
       | --- | --- |
-      | a terminal | `explain` and `repair` print tables and paragraphs. The layout may change. |
+      | a terminal | Most commands print tables and paragraphs. The layout may change. |
       | a pipe or file | One line per item: its kind, then `key=value` fields. A flag is a name without a value. |
       | with `--json` | One JSON object per line, with the same names. Times are milliseconds since the epoch. Bytes that are not UTF-8 appear as `keyBase64` or `valueBase64`. |
 
@@ -51,6 +51,8 @@ class CliDocTest {
 
       | variable | meaning |
       | --- | --- |
+      | `TIDELOG_BOOTSTRAP_SERVER` | The default of `--bootstrap-server`. |
+      | `TIDELOG_COMMAND_CONFIG` | The default of `--command-config`. |
       | `TIDELOG_HEAP` | The maximum heap size, as for `-Xmx` (default: `256m`). |
       | `TIDELOG_JAVA_OPTS` | Extra JVM options, separated by spaces. |
       | `JAVA_HOME` | The Java to use (default: the newest installed JDK, version 17 or later). |

@@ -3,14 +3,17 @@ package io.tidelog.cli;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.tidelog.cli.terminal.ExitCode;
+import io.tidelog.cli.terminal.Streams;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.stream.Stream;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
-import org.junit.jupiter.params.provider.ValueSource;
+import org.junit.jupiter.params.provider.MethodSource;
+import picocli.CommandLine;
 
 /**
  * What {@code --help} says, command by command, in {@code src/test/resources/help}. A change of a
@@ -19,28 +22,19 @@ import org.junit.jupiter.params.provider.ValueSource;
  */
 class HelpTest {
 
+  static Stream<String> commands() {
+    return names(
+        Program.commandLine(Streams.ofProcess(Streams.ErrorOutput.REDIRECTED), action -> {}));
+  }
+
+  private static Stream<String> names(CommandLine command) {
+    return Stream.concat(
+        Stream.of(command.getCommandSpec().qualifiedName()),
+        command.getSubcommands().values().stream().flatMap(HelpTest::names));
+  }
+
   @ParameterizedTest
-  @ValueSource(
-      strings = {
-        "tidelog",
-        "tidelog serve",
-        "tidelog topics",
-        "tidelog topics list",
-        "tidelog topics create",
-        "tidelog topics describe",
-        "tidelog topics delete",
-        "tidelog produce",
-        "tidelog consume",
-        "tidelog dump",
-        "tidelog explain",
-        "tidelog explain retention",
-        "tidelog explain compaction",
-        "tidelog explain lso",
-        "tidelog explain offset",
-        "tidelog explain bytes",
-        "tidelog repair",
-        "tidelog verify"
-      })
+  @MethodSource("commands")
   void every_command_explains_itself(String command) throws IOException {
     List<String> args = new ArrayList<>(List.of(command.split(" ")));
     args.remove(0);

@@ -18,6 +18,7 @@ import java.util.Arrays;
 import java.util.Comparator;
 import java.util.List;
 import java.util.Map;
+import java.util.Properties;
 import java.util.SplittableRandom;
 import java.util.function.Supplier;
 import org.apache.kafka.clients.admin.Admin;
@@ -29,8 +30,14 @@ import org.apache.kafka.common.KafkaException;
 import org.apache.kafka.common.TopicPartition;
 import org.apache.kafka.common.header.Header;
 import org.apache.kafka.common.header.internals.RecordHeader;
+import org.apache.kafka.common.serialization.Serdes;
+import org.apache.kafka.streams.CloseOptions;
+import org.apache.kafka.streams.KafkaStreams;
+import org.apache.kafka.streams.StreamsBuilder;
+import org.apache.kafka.streams.kstream.Consumed;
 import org.junit.jupiter.api.AfterAll;
 import org.junit.jupiter.api.BeforeAll;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedClass;
@@ -139,6 +146,39 @@ class CliCommandsIT {
       assertThat(cli.fails(FAILED, "groups delete " + name + " --execute"))
           .contains("has active members");
     }
+  }
+
+  @Test
+  @Tag("long")
+  void a_streams_group_shows_its_tasks_as_partitions(@TempDir Path state) throws Exception {
+    String name = "cli-streams";
+    fill(name);
+    StreamsBuilder topology = new StreamsBuilder();
+    topology.stream(name, Consumed.with(Serdes.ByteArray(), Serdes.ByteArray()))
+        .foreach((key, value) -> {});
+    Properties configs = new Properties();
+    configs.put("application.id", name);
+    configs.put("bootstrap.servers", cli.bootstrap());
+    configs.put("group.protocol", "streams");
+    configs.put("commit.interval.ms", "100");
+    configs.put("state.dir", state.toString());
+    try (KafkaStreams streams = new KafkaStreams(topology.build(), configs)) {
+      streams.start();
+      eventually(
+          () -> {
+            CliTarget.Result group = cli.json("groups describe " + name);
+            assertThat(group.rows("group", "type", "members", "lag"))
+                .containsExactly("streams 1 0");
+            assertThat(group.rows("member", "partitions")).containsExactly("2");
+            assertThat(group.rows("partition", "committedOffset")).containsExactly("5", "3");
+          });
+      streams.close(
+          CloseOptions.groupMembershipOperation(CloseOptions.GroupMembershipOperation.LEAVE_GROUP));
+    }
+    eventually(() -> cli.ok("groups reset " + name + " --to 1 --execute"));
+    assertThat(committed(name)).containsExactly(1L, 1L);
+    cli.ok("groups delete " + name + " --execute");
+    assertThat(cli.json("groups list").rows("group", "name")).doesNotContain(name);
   }
 
   @Test
