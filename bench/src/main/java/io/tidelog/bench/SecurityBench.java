@@ -47,7 +47,7 @@ public final class SecurityBench {
   private static final int OTHER_ACLS = 1000;
   private static final double QUOTA_BYTES_PER_SECOND = 1e6;
 
-  /** A new client may send a whole quota window, 11 s, at once. The minute starts after that. */
+  /** Kafka lets a new client send about 10 s of its quota at once. The minute starts after that. */
   private static final Duration QUOTA_SETTLE = Duration.ofSeconds(12);
 
   private static final Figure RATE = Figure.of("rate", "MB/s");
