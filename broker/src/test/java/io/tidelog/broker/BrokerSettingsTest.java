@@ -126,7 +126,7 @@ class BrokerSettingsTest {
   @CsvSource({
     "unclean.leader.election.enable, true",
     "log.preallocate, true",
-    "super.users, User:admin",
+    "num.replica.fetchers, 4",
     "ssl.keystore.location, /etc/keystore.jks",
     "replication.quota.window.num, 5",
   })
