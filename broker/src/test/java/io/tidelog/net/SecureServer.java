@@ -58,7 +58,13 @@ final class SecureServer implements Closeable {
     this.protocol = protocol;
     authentication =
         Authentication.open(Map.of(LISTENER, protocol), settings, InstantSource.system());
-    server = TestServer.start(handlers, net -> net.withSecurity(authentication.of(LISTENER)));
+    // A fixed send buffer, so that little data fills the socket.
+    SocketTuning sockets = new SocketTuning(50, 64 << 10, SocketTuning.SYSTEM_DEFAULT);
+    ListenerSecurity security = authentication.of(LISTENER);
+    server =
+        TestServer.start(
+            handlers,
+            net -> new NetSettings(net.listen(), LISTENER, 1, net.limits(), sockets, security));
   }
 
   /** Connects, with TLS if the listener has it. */

@@ -60,7 +60,7 @@ class TlsTransportTest {
     random.nextBytes(contents);
     try (FileChannel file = FileChannel.open(Files.write(directory.resolve("log"), contents))) {
       List<TestSlice[]> responses = new ArrayList<>();
-      for (int i = 0; i < 30; i++) {
+      for (int i = 0; i < 8; i++) {
         responses.add(
             new TestSlice[] {
               new TestSlice(file, i, 1 + random.nextInt(32_000)),
@@ -105,8 +105,8 @@ class TlsTransportTest {
         RawClient client = server.connectWithoutTls(0).startTls(anonymous(), version)) {
       List<String> expected = new ArrayList<>();
       ByteArrayOutputStream stream = new ByteArrayOutputStream();
-      for (int i = 0; i < 300; i++) {
-        MetadataRequest request = requestOf(i % 30 == 0 ? random.nextInt(600) : i % 3, random);
+      for (int i = 0; i < 150; i++) {
+        MetadataRequest request = requestOf(i % 30 == 0 ? random.nextInt(400) : i % 3, random);
         expected.add(hashOf(request));
         stream.write(client.frame(request));
       }
