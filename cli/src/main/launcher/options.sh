@@ -76,6 +76,9 @@ start_java() {
       # What only a start runs, once for each partition, is not worth the optimising compiler.
       options=(-XX:Tier4InvocationThreshold=20000 -XX:Tier4MinInvocationThreshold=5000
         -XX:Tier4CompileThreshold=100000 -XX:Tier4BackEdgeThreshold=200000 "${options[@]}")
+      # Only that compiler uses the CPU's AES-GCM instructions. TLS would wait 160 MB or more for it.
+      options=(-XX:CompileCommand=quiet
+        '-XX:CompileCommand=CompileThresholdScaling,com.sun.crypto.provider.*::*,0.05' "${options[@]}")
       ;;
     # A check is over in a second or so: less inlining gets it compiled code sooner.
     verify) archive=$verify_archive options+=(-XX:FreqInlineSize=60) ;;
