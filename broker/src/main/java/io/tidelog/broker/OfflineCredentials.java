@@ -45,11 +45,13 @@ public final class OfflineCredentials {
    * @throws org.apache.kafka.common.errors.ApiException if a credential is rejected
    */
   public static void store(
-      Disk disk, BrokerSettings settings, Iterable<ScramCredentialUpsertion> credentials)
+      Disk disk,
+      InstantSource clock,
+      BrokerSettings settings,
+      Iterable<ScramCredentialUpsertion> credentials)
       throws BrokerStartException {
     Surroundings around =
-        new Surroundings(
-            disk, InstantSource.system(), new SplittableRandom(), new Idle(), new LoggedEvents());
+        new Surroundings(disk, clock, new SplittableRandom(), new Idle(), new LoggedEvents());
     try (Parts parts = new Parts()) {
       Controller controller = open(settings, around, parts);
       for (ScramCredentialUpsertion credential : credentials) {

@@ -1,9 +1,6 @@
 package io.tidelog.config;
 
 import java.io.IOException;
-import java.io.InputStream;
-import java.nio.charset.StandardCharsets;
-import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.Collections;
@@ -21,7 +18,6 @@ public final class ImageEnvironment {
   private static final String ADVERTISED = "KAFKA_ADVERTISED_LISTENERS";
   private static final String SECRETS_VARIABLE = "TIDELOG_SECRETS_DIR";
   private static final String DEFAULT_SECRETS = "/etc/kafka/secrets";
-  private static final int MAX_PASSWORD_BYTES = 64 * 1024;
 
   /** These configure Kafka's scripts, its JVM or its logging. */
   private static final String NOT_A_SETTING =
@@ -116,22 +112,12 @@ public final class ImageEnvironment {
   /** The path of a store, or the password in a credentials file. */
   private static String secret(Path secrets, String variable, String fileName) throws IOException {
     Path file = Path.of(secrets.toString(), fileName);
-    if (!Files.isRegularFile(file) || !Files.isReadable(file)) {
+    if (!SettingsFile.isReadable(file)) {
       // The value stays out of the message: it may be the password itself, given by mistake.
       throw new IOException(
           "%s: expected the name of a readable file in %s. Mount the file there, or set %s."
               .formatted(variable, secrets, SECRETS_VARIABLE));
     }
-    if (variable.endsWith("_FILENAME")) {
-      return file.toString();
-    }
-    try (InputStream in = Files.newInputStream(file)) {
-      byte[] bytes = in.readNBytes(MAX_PASSWORD_BYTES + 1);
-      if (bytes.length > MAX_PASSWORD_BYTES) {
-        throw new IOException(
-            variable + ": " + file + " is larger than 64 KiB, expected a file with one password.");
-      }
-      return SettingsFile.withoutMark(new String(bytes, StandardCharsets.UTF_8)).trim();
-    }
+    return variable.endsWith("_FILENAME") ? file.toString() : SettingsFile.readPassword(file);
   }
 }

@@ -54,6 +54,19 @@ public final class SettingsFile {
     return settings;
   }
 
+  static boolean isReadable(Path file) {
+    return Files.isRegularFile(file) && Files.isReadable(file);
+  }
+
+  /** The contents of a file that holds one password, in the same encodings. */
+  static String readPassword(Path file) throws IOException {
+    try {
+      return text(file).trim();
+    } catch (IllegalArgumentException e) {
+      throw new IOException(file + " is not a password file: " + e.getMessage(), e);
+    }
+  }
+
   private static String text(Path file) throws IOException {
     byte[] bytes;
     try (InputStream in = Files.newInputStream(file)) {

@@ -7,6 +7,7 @@ import io.tidelog.cli.terminal.StopSignal;
 import io.tidelog.cli.terminal.Streams;
 import io.tidelog.cli.verify.VerifyCommand;
 import io.tidelog.disk.NioDisk;
+import java.time.InstantSource;
 import java.util.Optional;
 import java.util.concurrent.Callable;
 
@@ -27,7 +28,7 @@ public final class Tidelog {
             Boolean.getBoolean(TERMINAL_PROPERTY)
                 ? Streams.ErrorOutput.TERMINAL
                 : Streams.ErrorOutput.REDIRECTED);
-    StampedLog.install();
+    StampedLog.install(InstantSource.system());
     StopSignal stop = StopSignal.install();
     int exitCode = ExitCode.FAILED;
     try {

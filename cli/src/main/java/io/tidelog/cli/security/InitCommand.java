@@ -23,6 +23,7 @@ import java.nio.file.Path;
 import java.nio.file.StandardOpenOption;
 import java.nio.file.attribute.PosixFilePermissions;
 import java.security.SecureRandom;
+import java.time.InstantSource;
 import java.util.ArrayList;
 import java.util.Comparator;
 import java.util.HexFormat;
@@ -60,6 +61,7 @@ public final class InitCommand implements Callable<Integer> {
       LABEL + "(\\." + LABEL + "){0,20}|[0-9A-Fa-f]*:[0-9A-Fa-f]*:[0-9A-Fa-f:.]+";
   private static final List<String> LOOPBACK = List.of("localhost", "127.0.0.1", "::1");
 
+  private final InstantSource clock;
   private final Streams streams;
 
   @Parameters(
@@ -91,7 +93,8 @@ public final class InitCommand implements Callable<Integer> {
 
   @Mixin private OutputOptions format;
 
-  public InitCommand(Streams streams) {
+  public InitCommand(InstantSource clock, Streams streams) {
+    this.clock = clock;
     this.streams = streams;
   }
 
@@ -185,7 +188,10 @@ public final class InitCommand implements Callable<Integer> {
     Files.writeString(staging.resolve(SERVER), files.secureServer(keystorePassword, admin));
     Files.writeString(staging.resolve(CLIENT), files.client(admin, adminPassword, certificate));
     StoppedBroker.of(null, staging.resolve(DATA).toString())
-        .add(new NewUser(admin, NewUser.ALL_MECHANISMS, NewUser.MIN_ITERATIONS), adminPassword);
+        .add(
+            new NewUser(admin, NewUser.ALL_MECHANISMS, NewUser.MIN_ITERATIONS),
+            adminPassword,
+            clock);
     for (String name : List.of(KEYSTORE, SERVER, CLIENT, DATA)) {
       Files.setPosixFilePermissions(
           staging.resolve(name),

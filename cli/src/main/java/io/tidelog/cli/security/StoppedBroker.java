@@ -13,6 +13,7 @@ import java.nio.file.Files;
 import java.nio.file.NoSuchFileException;
 import java.nio.file.Path;
 import java.security.GeneralSecurityException;
+import java.time.InstantSource;
 import java.util.List;
 import org.apache.kafka.common.errors.ApiException;
 import org.apache.kafka.common.message.AlterUserScramCredentialsRequestData.ScramCredentialUpsertion;
@@ -47,14 +48,14 @@ record StoppedBroker(BrokerSettings settings) {
     }
   }
 
-  void add(NewUser user, String password) {
+  void add(NewUser user, String password, InstantSource clock) {
     settings.dataDirectories().forEach(StoppedBroker::requireOwner);
     List<ScramCredentialUpsertion> credentials =
         user.mechanisms().stream()
             .map(mechanism -> credential(user, mechanism.mechanismName(), password))
             .toList();
     try {
-      OfflineCredentials.store(new NioDisk(), settings, credentials);
+      OfflineCredentials.store(new NioDisk(), clock, settings, credentials);
     } catch (BrokerStartException e) {
       String advice =
           e.error() == StartupError.DIRECTORY_LOCKED

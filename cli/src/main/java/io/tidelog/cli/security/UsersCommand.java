@@ -11,6 +11,7 @@ import io.tidelog.cli.terminal.Printable;
 import io.tidelog.cli.terminal.Row;
 import io.tidelog.cli.terminal.Streams;
 import java.nio.file.Path;
+import java.time.InstantSource;
 import java.util.ArrayList;
 import java.util.Comparator;
 import java.util.List;
@@ -38,10 +39,10 @@ public final class UsersCommand {
   private UsersCommand() {}
 
   /** The command with its subcommands. */
-  public static CommandLine commandLine(Streams streams) {
+  public static CommandLine commandLine(InstantSource clock, Streams streams) {
     return new CommandLine(new UsersCommand())
         .addSubcommand(new ListUsers(streams))
-        .addSubcommand(new Add(streams))
+        .addSubcommand(new Add(clock, streams))
         .addSubcommand(new Delete(streams));
   }
 
@@ -114,6 +115,7 @@ public final class UsersCommand {
         "  tidelog users add admin --data /var/lib/tidelog --password-file admin.password"
       })
   static final class Add implements Callable<Integer> {
+    private final InstantSource clock;
     private final Streams streams;
 
     @Parameters(paramLabel = "NAME", description = "The user name.")
@@ -149,7 +151,8 @@ public final class UsersCommand {
     @Mixin private OutputOptions format;
     @Mixin private BrokerOptions broker;
 
-    Add(Streams streams) {
+    Add(InstantSource clock, Streams streams) {
+      this.clock = clock;
       this.streams = streams;
     }
 
@@ -160,7 +163,7 @@ public final class UsersCommand {
       if (data == null && serverConfig == null) {
         addToRunningBroker(user, out);
       } else {
-        StoppedBroker.of(serverConfig, data).add(user, password.read(streams, name));
+        StoppedBroker.of(serverConfig, data).add(user, password.read(streams, name), clock);
       }
       List<String> names = user.mechanisms().stream().map(ScramMechanism::mechanismName).toList();
       out.result(

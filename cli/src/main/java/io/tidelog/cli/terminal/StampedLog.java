@@ -37,9 +37,9 @@ public final class StampedLog extends PrintStream {
   }
 
   /** Replaces {@link System#err}. Call it before the first logger is created. */
-  public static void install() {
+  public static void install(InstantSource clock) {
     System.setProperty("org.slf4j.simpleLogger.showLogName", "true");
-    System.setErr(new StampedLog(System.err, InstantSource.system()));
+    System.setErr(new StampedLog(System.err, clock));
   }
 
   /** From now on, prints one JSON object per line. */
