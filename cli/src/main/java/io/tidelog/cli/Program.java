@@ -94,7 +94,7 @@ final class Program {
 
   private static Map<String, Supplier<Object>> commands(Streams streams, StopRequest stop) {
     Map<String, Supplier<Object>> commands = new LinkedHashMap<>();
-    commands.put("init", () -> new InitCommand(streams));
+    commands.put("init", () -> new InitCommand(InstantSource.system(), streams));
     commands.put("serve", () -> new ServeCommand(streams, stop));
     commands.put("topics", () -> TopicsCommand.commandLine(streams));
     commands.put("produce", () -> new ProduceCommand(streams));
@@ -102,7 +102,7 @@ final class Program {
     commands.put("groups", () -> GroupsCommand.commandLine(streams));
     commands.put("configs", () -> ConfigsCommand.commandLine(streams));
     commands.put("transactions", () -> TransactionsCommand.commandLine(streams));
-    commands.put("users", () -> UsersCommand.commandLine(streams));
+    commands.put("users", () -> UsersCommand.commandLine(InstantSource.system(), streams));
     commands.put("acls", () -> AclsCommand.commandLine(streams));
     commands.put("quotas", () -> QuotasCommand.commandLine(streams));
     commands.put("tokens", () -> TokensCommand.commandLine(streams));

@@ -247,6 +247,8 @@ class ArrowsTest {
         .and()
         .doNotHaveFullyQualifiedName("io.tidelog.cli.Program")
         .and()
+        .doNotHaveFullyQualifiedName("io.tidelog.cli.Tidelog")
+        .and()
         .doNotHaveFullyQualifiedName("io.tidelog.embedded.isolated.MovableClock")
         .and()
         // Other servers date certificates and OAuth tokens by the real time.
