@@ -125,7 +125,7 @@ public final class TokensCommand {
   @Command(
       name = "list",
       description = {"Print the tokens that you may see, without their HMACs.", ""},
-      footer = {"", "Example:", "  tidelog tokens list"})
+      footer = {"", "Example:", "  tidelog tokens list --command-config admin.properties"})
   static final class ListTokens extends Subcommand {
     ListTokens(Streams streams) {
       super(streams);
