@@ -25,6 +25,9 @@ public interface ListenerSecurity {
 
   Limits limits();
 
+  /** Shared by all listeners of the broker. */
+  PendingLogins pendingLogins();
+
   /** Runs the computations of TLS handshakes. */
   Executor handshakeWorkers();
 

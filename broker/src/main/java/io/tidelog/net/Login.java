@@ -1,5 +1,6 @@
 package io.tidelog.net;
 
+import java.util.concurrent.atomic.AtomicReference;
 import io.tidelog.net.Authenticator.Failure;
 import io.tidelog.net.Authenticator.Step;
 import io.tidelog.net.Authenticator.Success;
@@ -26,7 +27,7 @@ import org.slf4j.LoggerFactory;
  * the time limits and hands all slow work to worker threads, one task at a time. Only the loop's
  * thread calls it.
  */
-final class Login {
+final class Login implements PendingLogins.Pending {
   private static final Logger LOG = LoggerFactory.getLogger(Login.class);
 
   /** As in Kafka. */
@@ -52,6 +53,10 @@ final class Login {
   private final FrameReader reader;
   private final Peer peer;
   private final ListenerSecurity security;
+
+  /** What waits for a worker. Closing clears it, so that the workers' queue holds no memory. */
+  private final AtomicReference<Runnable> task = new AtomicReference<>();
+
   private State state = State.WAITING;
   private Authenticator authenticator;
 
@@ -64,7 +69,7 @@ final class Login {
   private long authenticatedAtNanos;
   private boolean hasReauthenticated;
   private long reauthenticatedAtNanos;
-  private volatile boolean isClosed;
+  private boolean isClosed;
 
   Login(Loop loop, Connection connection, FrameReader reader, ListenerSecurity security) {
     this.loop = loop;
@@ -163,7 +168,14 @@ final class Login {
 
   void close() {
     isClosed = true;
+    task.set(null);
     cancelTimer();
+    security.pendingLogins().remove(this);
+  }
+
+  @Override
+  public void evict(String reason) {
+    failLater(reason);
   }
 
   private boolean usesTls() {
@@ -195,6 +207,7 @@ final class Login {
 
   private void imposeLimits() {
     long timeoutMs = security.limits().timeoutMs();
+    security.pendingLogins().add(this);
     reader.beginLogin(security.limits().maxFrameBytes());
     timer =
         loop.schedule(
@@ -207,6 +220,7 @@ final class Login {
   }
 
   private void evaluate(ByteBuffer frame) {
+    security.pendingLogins().received(this, frame.remaining());
     // The receive buffer is reused before the worker runs.
     ByteBuffer copy = ByteBuffer.allocate(frame.remaining()).put(frame).flip();
     state = State.WAITING;
@@ -242,6 +256,7 @@ final class Login {
 
   private void authenticated(KafkaPrincipal principal, long sessionMs) {
     cancelTimer();
+    security.pendingLogins().remove(this);
     reader.endLogin();
     peer.setPrincipal(principal);
     sessionNanos = TimeUnit.MILLISECONDS.toNanos(sessionMs);
@@ -258,15 +273,20 @@ final class Login {
 
   private <T> void offload(Executor workers, Callable<T> work, Continuation<T> then) {
     try {
-      workers.execute(
-          () -> {
-            if (!isClosed) {
-              runOnWorker(work, then);
-            }
-          });
+      task.set(() -> runOnWorker(work, then));
+      workers.execute(unlessCleared(task));
     } catch (RejectedExecutionException e) {
       failLater("too many logins are waiting for a worker thread");
     }
+  }
+
+  private static Runnable unlessCleared(AtomicReference<Runnable> task) {
+    return () -> {
+      Runnable waiting = task.getAndSet(null);
+      if (waiting != null) {
+        waiting.run();
+      }
+    };
   }
 
   private <T> void runOnWorker(Callable<T> work, Continuation<T> then) {

@@ -29,6 +29,11 @@ final class TlsTransport implements Transport {
   /** Only a client that requests key updates and never reads can exceed this. */
   private static final int MAX_UNSENT_BYTES = 2 * TlsBuffers.CHUNK_BYTES;
 
+  /** A key update costs the loop far more than its sender, so data has to pay for it. */
+  private static final int CREDIT_PER_EMPTY_RECORD = 1 << 10;
+
+  private static final int MAX_CREDIT = 32 * CREDIT_PER_EMPTY_RECORD;
+
   private final SocketChannel socket;
   private final TlsBuffers buffers;
   private final Login login;
@@ -41,6 +46,7 @@ final class TlsTransport implements Transport {
   private ByteBuffer unreadPlaintext;
   private ByteBuffer unsent;
 
+  private int credit = MAX_CREDIT;
   private boolean needsBytes = true;
   private boolean isPaused;
   private boolean isEstablished;
@@ -191,13 +197,25 @@ final class TlsTransport implements Transport {
       SSLEngineResult result = engine.unwrap(records, new ByteBuffer[] {target, overflow});
       unreadPlaintext = join(null, overflow.flip());
       switch (result.getStatus()) {
-        case OK -> advance(result.getHandshakeStatus());
+        case OK -> {
+          countRecord(result.bytesProduced());
+          advance(result.getHandshakeStatus());
+        }
         case BUFFER_UNDERFLOW -> needsBytes = true;
         case CLOSED -> hasEnded = true;
         case BUFFER_OVERFLOW -> throw new SSLException("a record is too large");
       }
     } catch (SSLException | RuntimeException e) {
       throw failure(e);
+    }
+  }
+
+  private void countRecord(int dataBytes) throws SSLException {
+    if (isEstablished) {
+      credit = Math.min(MAX_CREDIT, credit + (dataBytes > 0 ? dataBytes : -CREDIT_PER_EMPTY_RECORD));
+      if (credit < 0) {
+        throw new SSLException("the client sent too many records without data, such as key updates");
+      }
     }
   }
 

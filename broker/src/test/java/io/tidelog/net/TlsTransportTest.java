@@ -232,6 +232,23 @@ class TlsTransportTest {
   }
 
   @Test
+  void a_flood_of_key_updates_closes_the_connection() throws Exception {
+    try (SecureServer server = new SecureServer(SSL, Map.of());
+        RawClient client = server.connectWithoutTls(0).startTls(anonymous(), "TLSv1.3")) {
+      assertThat(principalOf(client)).isEqualTo("User:ANONYMOUS");
+
+      assertThatThrownBy(
+              () -> {
+                for (int i = 0; i < 40; i++) {
+                  client.tls().startHandshake();
+                }
+                principalOf(client);
+              })
+          .isInstanceOf(IOException.class);
+    }
+  }
+
+  @Test
   void a_key_update_works_and_renegotiation_is_rejected() throws Exception {
     try (SecureServer server = new SecureServer(SSL, Map.of());
         RawClient current = server.connectWithoutTls(0).startTls(anonymous(), "TLSv1.3");

@@ -39,6 +39,9 @@ final class SaslAuthenticator implements Authenticator {
   /** GSSAPI needs three. OAUTHBEARER would otherwise let a client try tokens without a delay. */
   private static final int MAX_TOKENS = 10;
 
+  /** A SCRAM server keeps several copies of the client's nonce, before any password is checked. */
+  private static final int MAX_SCRAM_BYTES = 8 << 10;
+
   private static final RequestDecoder DECODER =
       new RequestDecoder(
           SupportedApis.builder()
@@ -141,6 +144,9 @@ final class SaslAuthenticator implements Authenticator {
     try {
       if (++tokens > MAX_TOKENS) {
         throw new SaslException("the exchange has more than " + MAX_TOKENS + " steps");
+      }
+      if (token.length > MAX_SCRAM_BYTES && ScramMechanism.isScram(mechanism.name())) {
+        throw new SaslException("the message is too long; the limit is " + MAX_SCRAM_BYTES + " bytes");
       }
       byte[] challenge = server.evaluateResponse(token);
       return server.isComplete()

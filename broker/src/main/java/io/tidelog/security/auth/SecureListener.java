@@ -1,5 +1,6 @@
 package io.tidelog.security.auth;
 
+import io.tidelog.net.PendingLogins;
 import io.tidelog.net.Authenticator;
 import io.tidelog.net.ListenerSecurity;
 import io.tidelog.protocol.Peer;
@@ -155,6 +156,11 @@ final class SecureListener implements ListenerSecurity, AutoCloseable {
   @Override
   public Limits limits() {
     return limits;
+  }
+
+  @Override
+  public PendingLogins pendingLogins() {
+    return workers.pendingLogins();
   }
 
   @Override

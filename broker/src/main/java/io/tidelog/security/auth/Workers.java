@@ -1,5 +1,6 @@
 package io.tidelog.security.auth;
 
+import io.tidelog.net.PendingLogins;
 import java.util.concurrent.Executor;
 import java.util.concurrent.LinkedBlockingQueue;
 import java.util.concurrent.ThreadPoolExecutor;
@@ -18,9 +19,14 @@ final class Workers implements AutoCloseable {
   private static final long IDLE_SECONDS = 60;
   private static final long SHUTDOWN_SECONDS = 2;
 
+  private final PendingLogins pendingLogins = new PendingLogins();
   private final ThreadPoolExecutor handshakes =
       pool("tidelog-tls-", Math.max(2, Runtime.getRuntime().availableProcessors() / 2));
   private final ThreadPoolExecutor logins = pool("tidelog-login-", LOGIN_THREADS);
+
+  PendingLogins pendingLogins() {
+    return pendingLogins;
+  }
 
   Executor handshakes() {
     return handshakes;
