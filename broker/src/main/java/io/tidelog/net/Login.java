@@ -1,6 +1,5 @@
 package io.tidelog.net;
 
-import java.util.concurrent.atomic.AtomicReference;
 import io.tidelog.net.Authenticator.Failure;
 import io.tidelog.net.Authenticator.Step;
 import io.tidelog.net.Authenticator.Success;
@@ -14,6 +13,7 @@ import java.util.concurrent.Callable;
 import java.util.concurrent.Executor;
 import java.util.concurrent.RejectedExecutionException;
 import java.util.concurrent.TimeUnit;
+import java.util.concurrent.atomic.AtomicReference;
 import javax.net.ssl.SSLEngine;
 import javax.net.ssl.SSLSession;
 import org.apache.kafka.common.protocol.ApiKeys;

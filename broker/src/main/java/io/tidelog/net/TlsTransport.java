@@ -212,9 +212,11 @@ final class TlsTransport implements Transport {
 
   private void countRecord(int dataBytes) throws SSLException {
     if (isEstablished) {
-      credit = Math.min(MAX_CREDIT, credit + (dataBytes > 0 ? dataBytes : -CREDIT_PER_EMPTY_RECORD));
+      credit =
+          Math.min(MAX_CREDIT, credit + (dataBytes > 0 ? dataBytes : -CREDIT_PER_EMPTY_RECORD));
       if (credit < 0) {
-        throw new SSLException("the client sent too many records without data, such as key updates");
+        throw new SSLException(
+            "the client sent too many records without data, such as key updates");
       }
     }
   }

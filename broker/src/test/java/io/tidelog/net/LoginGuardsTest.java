@@ -1,6 +1,5 @@
 package io.tidelog.net;
 
-import java.util.ArrayList;
 import static io.tidelog.net.SaslRequests.authenticate;
 import static io.tidelog.net.SaslRequests.begin;
 import static io.tidelog.net.SaslRequests.handshake;
@@ -17,6 +16,7 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import java.io.ByteArrayOutputStream;
 import java.io.IOException;
 import java.nio.ByteBuffer;
+import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
 import java.util.concurrent.Semaphore;

@@ -146,7 +146,8 @@ final class SaslAuthenticator implements Authenticator {
         throw new SaslException("the exchange has more than " + MAX_TOKENS + " steps");
       }
       if (token.length > MAX_SCRAM_BYTES && ScramMechanism.isScram(mechanism.name())) {
-        throw new SaslException("the message is too long; the limit is " + MAX_SCRAM_BYTES + " bytes");
+        throw new SaslException(
+            "the message is too long; the limit is " + MAX_SCRAM_BYTES + " bytes");
       }
       byte[] challenge = server.evaluateResponse(token);
       return server.isComplete()

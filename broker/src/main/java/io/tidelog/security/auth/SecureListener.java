@@ -1,8 +1,8 @@
 package io.tidelog.security.auth;
 
-import io.tidelog.net.PendingLogins;
 import io.tidelog.net.Authenticator;
 import io.tidelog.net.ListenerSecurity;
+import io.tidelog.net.PendingLogins;
 import io.tidelog.protocol.Peer;
 import java.net.InetAddress;
 import java.time.InstantSource;
