@@ -1,5 +1,7 @@
 package io.tidelog.broker;
 
+import io.tidelog.config.ConfigProviders;
+import io.tidelog.config.Printable;
 import io.tidelog.metadata.NodeIdentity;
 import io.tidelog.security.acl.AccessControl;
 import io.tidelog.security.acl.ConfiguredAuthorizer;
@@ -15,9 +17,13 @@ import org.apache.kafka.common.Endpoint;
 import org.apache.kafka.common.protocol.Errors;
 import org.apache.kafka.common.security.auth.SecurityProtocol;
 import org.apache.kafka.server.authorizer.AuthorizerServerInfo;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
 
 /** Creates and starts the authorizer that the settings name. */
 final class Authorization {
+  private static final Logger LOG = LoggerFactory.getLogger(Authorization.class);
+
   private static final String CLASS_NAME = "authorizer.class.name";
   private static final String STANDARD = "org.apache.kafka.metadata.authorizer.StandardAuthorizer";
   private static final String PROTOCOL_MAP = "listener.security.protocol.map";
@@ -51,7 +57,18 @@ final class Authorization {
   }
 
   private static void checkSuperUsers(String value) {
+    if (ConfigProviders.hasReference(value)) {
+      throw new InvalidSettingException(
+          StartupError.INVALID_SETTING,
+          "super.users holds a reference that no config provider resolves. Check the reference and config.providers.");
+    }
     for (String user : value.split(";", -1)) {
+      // Only a warning: the name in a certificate may contain commas.
+      if (user.matches(".*,\\s*User:.*")) {
+        LOG.warn(
+            "super.users: {} is read as one principal. The separator is a semicolon, as in User:admin;User:ops.",
+            Printable.of(user));
+      }
       if (!user.isBlank() && !user.contains(":")) {
         throw InvalidSettingException.of(
             "super.users",

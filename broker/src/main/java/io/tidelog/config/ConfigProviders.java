@@ -2,6 +2,7 @@ package io.tidelog.config;
 
 import java.util.Map;
 import java.util.TreeMap;
+import java.util.regex.Pattern;
 import org.apache.kafka.common.KafkaException;
 import org.apache.kafka.common.config.AbstractConfig;
 import org.apache.kafka.common.config.ConfigDef;
@@ -14,7 +15,14 @@ public final class ConfigProviders {
   /** The setting that lists the providers. Their own settings start with it and a dot. */
   public static final String SETTING = "config.providers";
 
+  private static final Pattern REFERENCE = Pattern.compile("\\$\\{[^${}:]*+:[^}]*+}");
+
   private ConfigProviders() {}
+
+  /** Whether the value holds a reference, to a provider that is configured or not. */
+  public static boolean hasReference(String value) {
+    return REFERENCE.matcher(value).find();
+  }
 
   /**
    * The settings with all references replaced.

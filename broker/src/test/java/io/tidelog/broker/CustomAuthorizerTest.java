@@ -179,6 +179,7 @@ class CustomAuthorizerTest {
         "authorizer.class.name | kafka.security.authorizer.AclAuthorizer | not on the class path",
         "authorizer.class.name | java.lang.String | implements Kafka's Authorizer",
         "super.users | admin | User:admin",
+        "super.users | User:${env:ADMIN} | no config provider",
         "own.fail.configure | true | bad own setting"
       },
       quoteCharacter = '"')

@@ -1,15 +1,20 @@
 package io.tidelog.security.auth;
 
+import io.tidelog.config.ConfigProviders;
+import io.tidelog.config.Printable;
 import io.tidelog.net.ListenerSecurity;
 import io.tidelog.replica.MetadataCache;
 import java.io.Closeable;
 import java.time.InstantSource;
+import java.util.ArrayList;
 import java.util.HashMap;
 import java.util.LinkedHashMap;
+import java.util.List;
 import java.util.Map;
 import java.util.Objects;
 import java.util.Set;
 import java.util.function.Supplier;
+import org.apache.kafka.common.config.SslConfigs;
 import org.apache.kafka.common.errors.InvalidRequestException;
 import org.apache.kafka.common.security.auth.SecurityProtocol;
 import org.apache.kafka.image.MetadataImage;
@@ -28,7 +33,13 @@ public final class Authentication implements Closeable {
   private final InstantSource clock;
   private final Workers workers = new Workers();
   private final Map<String, SecureListener> listeners = new LinkedHashMap<>();
+
+  /** The dynamic configs that startup applied and that only a restart can change, by name. */
+  private final Map<String, Stored> untilRestart = new HashMap<>();
+
   private volatile Supplier<MetadataImage> image = () -> MetadataImage.EMPTY;
+
+  private record Stored(String text, String resolved) {}
 
   private Authentication(Map<String, String> settings, InstantSource clock) {
     this.settings = settings;
@@ -86,14 +97,7 @@ public final class Authentication implements Closeable {
     Map<String, String> stored = dynamicConfigs(cache);
     if (!stored.isEmpty()) {
       for (SecureListener listener : listeners.values().toArray(SecureListener[]::new)) {
-        ListenerConfig next = configWith(listener, stored);
-        if (!listener.changedIn(next).isEmpty()) {
-          LOG.info(
-              "Listener {} takes {} from the dynamic broker config",
-              next.listener(),
-              String.join(", ", listener.changedIn(next)));
-          open(next);
-        }
+        apply(listener, stored, next -> reopen(listener, next, stored));
       }
     }
     cache.addListener(
@@ -105,6 +109,25 @@ public final class Authentication implements Closeable {
         });
   }
 
+  private void reopen(SecureListener listener, ListenerConfig next, Map<String, String> stored)
+      throws SecuritySettingException {
+    stored.forEach(
+        (name, text) -> {
+          if (next.uses(name)
+              && SslConfigs.RECONFIGURABLE_CONFIGS.stream().noneMatch(name::endsWith)) {
+            untilRestart.put(name, new Stored(text, next.brokerWide(name)));
+          }
+        });
+    Set<String> changed = listener.changedIn(next);
+    if (!changed.isEmpty()) {
+      LOG.info(
+          "Listener {} takes {} from the dynamic broker config",
+          next.listener(),
+          String.join(", ", changed));
+      open(next);
+    }
+  }
+
   /**
    * Checks the dynamic configs that this broker would have.
    *
@@ -113,7 +136,7 @@ public final class Authentication implements Closeable {
   public void validate(Map<String, String> dynamic) {
     try {
       for (SecureListener listener : listeners.values()) {
-        listener.validate(configWith(listener, dynamic));
+        apply(listener, dynamic, listener::validate);
       }
     } catch (SecuritySettingException e) {
       throw new InvalidRequestException(e.getMessage(), e);
@@ -138,28 +161,79 @@ public final class Authentication implements Closeable {
   }
 
   private void reconfigure(Map<String, String> dynamic) {
+    for (String name : untilRestart.keySet()) {
+      if (!dynamic.containsKey(name)) {
+        LOG.warn(
+            "{} was removed from the dynamic broker config. Its value stays in use until the next restart.",
+            Printable.of(name));
+      }
+    }
     for (SecureListener listener : listeners.values()) {
       try {
-        listener.reconfigure(configWith(listener, dynamic));
+        apply(listener, dynamic, listener::reconfigure);
       } catch (SecuritySettingException e) {
         LOG.error("The previous security settings stay in use. {}", e.getMessage());
       }
     }
   }
 
-  private ListenerConfig configWith(SecureListener listener, Map<String, String> dynamic)
+  private interface ConfigAction {
+    void accept(ListenerConfig next) throws SecuritySettingException;
+  }
+
+  /** Runs the action on the config that the listener has with these dynamic configs. */
+  private void apply(SecureListener listener, Map<String, String> dynamic, ConfigAction action)
       throws SecuritySettingException {
     ListenerConfig current = listener.config();
-    String prefix = current.prefixed("");
     Map<String, String> merged = new HashMap<>(settings);
-    dynamic.forEach(
-        (name, value) -> {
-          boolean isOverride = name.startsWith(prefix);
-          if (isSecuritySetting(isOverride ? name.substring(prefix.length()) : name, isOverride)) {
-            merged.put(name, value);
-          }
-        });
-    return new ListenerConfig(current.listener(), current.protocol(), merged);
+    untilRestart.forEach((name, stored) -> merged.put(name, stored.resolved()));
+    List<String> references = new ArrayList<>();
+    for (Map.Entry<String, String> config : dynamic.entrySet()) {
+      String name = config.getKey();
+      String value = config.getValue();
+      Stored atStartup = untilRestart.get(name);
+      if (!current.uses(name) || (atStartup != null && atStartup.text().equals(value))) {
+        continue;
+      }
+      if (ConfigProviders.hasReference(value)) {
+        references.add(name);
+        value = resolve(current, name, value);
+      }
+      merged.put(name, value);
+    }
+    try {
+      action.accept(new ListenerConfig(current.listener(), current.protocol(), merged));
+    } catch (SecuritySettingException e) {
+      if (references.isEmpty()) {
+        throw e;
+      }
+      // The cause may quote a resolved value, which would let a client read the broker's files.
+      throw current.invalid(
+          "the dynamic broker config",
+          "a value is invalid or needs a restart. The cause is not shown, because it could reveal the value of "
+              + String.join(", ", references));
+    }
+  }
+
+  /** Only the settings file can name providers. */
+  private String resolve(ListenerConfig config, String name, String text)
+      throws SecuritySettingException {
+    if (!settings.containsKey(ConfigProviders.SETTING)) {
+      throw config.unresolved(name);
+    }
+    Map<String, String> values = new HashMap<>(settings);
+    values.keySet().removeIf(setting -> !setting.startsWith(ConfigProviders.SETTING));
+    values.put(name, text);
+    String resolved;
+    try {
+      resolved = ConfigProviders.resolve(values).get(name);
+    } catch (IllegalArgumentException mayQuoteSecrets) {
+      throw config.unresolved(name);
+    }
+    if (ConfigProviders.hasReference(resolved)) {
+      throw config.unresolved(name);
+    }
+    return resolved;
   }
 
   private static Map<String, String> dynamicConfigs(MetadataCache cache) {

@@ -1,5 +1,6 @@
 package io.tidelog.security.auth;
 
+import io.tidelog.config.ConfigProviders;
 import java.util.HashMap;
 import java.util.Locale;
 import java.util.Map;
@@ -44,6 +45,12 @@ final class ListenerConfig {
     this.protocol = protocol;
     this.prefix = new ListenerName(listener).configPrefix();
     this.settings = Map.copyOf(settings);
+    for (Map.Entry<String, String> setting : settings.entrySet()) {
+      // As text, a reference would be a password that anyone can guess.
+      if (uses(setting.getKey()) && ConfigProviders.hasReference(setting.getValue())) {
+        throw unresolved(setting.getKey());
+      }
+    }
     AbstractConfig parsed;
     try {
       Map<String, String> resolved = new HashMap<>(settings);
@@ -67,6 +74,19 @@ final class ListenerConfig {
     if (!isKafkas && !values.containsKey(name)) {
       values.put(name, value);
     }
+  }
+
+  /** Whether this is a security setting without a prefix or with this listener's. */
+  boolean uses(String name) {
+    boolean isOverride = name.startsWith(prefix);
+    return Authentication.isSecuritySetting(
+        isOverride ? name.substring(prefix.length()) : name, isOverride);
+  }
+
+  SecuritySettingException unresolved(String setting) {
+    return invalid(
+        setting,
+        "it holds a reference that no config provider resolves. Check the reference, and config.providers in the settings file.");
   }
 
   String listener() {

@@ -2,6 +2,7 @@ package io.tidelog.security.auth;
 
 import io.tidelog.protocol.Peer;
 import java.time.InstantSource;
+import java.util.Locale;
 import java.util.Map;
 import java.util.Set;
 import java.util.concurrent.Callable;
@@ -91,6 +92,12 @@ final class SaslMechanism implements AutoCloseable {
   static SaslMechanism open(
       String name, ListenerConfig config, Supplier<MetadataImage> image, InstantSource clock)
       throws SecuritySettingException {
+    String upper = name.toUpperCase(Locale.ROOT);
+    if (!upper.equals(name)
+        && (ScramMechanism.isScram(upper) || Set.of(PLAIN, OAUTHBEARER, GSSAPI).contains(upper))) {
+      throw config.invalid(
+          config.nameOf(ENABLED), "mechanism names are upper case. Write " + upper + ".");
+    }
     SaslMechanism mechanism = new SaslMechanism(name, config, clock);
     try {
       Jaas jaas = Jaas.load(config, name);

@@ -1,6 +1,10 @@
 package io.tidelog.security.auth;
 
+import io.tidelog.config.Printable;
 import java.io.IOException;
+import java.nio.file.Files;
+import java.nio.file.InvalidPathException;
+import java.nio.file.Path;
 import java.security.GeneralSecurityException;
 import java.security.KeyStore;
 import java.security.PrivateKey;
@@ -46,6 +50,10 @@ final class TlsLoader {
   }
 
   SslFactory load() throws SecuritySettingException {
+    if (!isSet(ENGINE_FACTORY)) {
+      checkReadable(KEYSTORE);
+      checkReadable(TRUSTSTORE);
+    }
     SslFactory factory;
     try {
       factory = configure(config.values());
@@ -61,6 +69,19 @@ final class TlsLoader {
     } catch (SecuritySettingException e) {
       factory.close();
       throw e;
+    }
+  }
+
+  /** Kafka's loader logs a stack trace for a missing file. */
+  private void checkReadable(String setting) throws SecuritySettingException {
+    String location = config.get(setting, String.class);
+    try {
+      if (location != null && !Files.isReadable(Path.of(location))) {
+        throw config.invalid(
+            config.nameOf(setting), Printable.of(location) + " does not exist or is not readable");
+      }
+    } catch (InvalidPathException e) {
+      throw config.invalid(config.nameOf(setting), e);
     }
   }
 

@@ -74,6 +74,8 @@ class SecuritySettingsTest {
         "ssl.principal.mapping.rules=RULE:broken | ssl.principal.mapping.rules | Invalid rule",
         "principal.builder.class=com.example.Missing | principal.builder.class | com.example.Missing",
         "principal.builder.class=java.lang.String | principal.builder.class | KafkaPrincipalBuilder",
+        "sasl.enabled.mechanisms=scram-sha-512 | sasl.enabled.mechanisms | Write SCRAM-SHA-512",
+        "~plain.sasl.jaas.config=a.Module required user_a=\"${env:hunter2}\"; | ~plain.sasl.jaas.config | no config provider",
         "sasl.enabled.mechanisms= | sasl.enabled.mechanisms | no mechanism",
         "sasl.enabled.mechanisms | ~gssapi.sasl.jaas.config | GSSAPI",
         "sasl.enabled.mechanisms=plain2 | sasl.enabled.mechanisms | SCRAM-SHA-256",
@@ -91,6 +93,27 @@ class SecuritySettingsTest {
   void a_wrong_setting_stops_startup_before_any_file_is_written(
       String changes, String setting, String cause) {
     assertStops(settings(changes), setting.replace("~", PREFIX), cause);
+  }
+
+  @Test
+  void a_missing_store_logs_no_stack_trace() {
+    try (CapturedLog log = CapturedLog.start()) {
+      assertThatThrownBy(() -> Broker.start(settings("ssl.keystore.location=@missing")).close())
+          .hasMessageContaining("does not exist or is not readable");
+      assertThat(log.linesWith("NoSuchFileException")).isEmpty();
+    }
+  }
+
+  @Test
+  void super_users_separated_by_commas_cause_a_warning() throws Exception {
+    BrokerSettings settings =
+        settings(
+            "authorizer.class.name=org.apache.kafka.metadata.authorizer.StandardAuthorizer"
+                + " & super.users=User:admin,User:ops;User:CN=a,OU=b");
+    try (CapturedLog log = CapturedLog.start()) {
+      Broker.start(settings).close();
+      assertThat(log.linesWith("separator is a semicolon")).hasSize(1);
+    }
   }
 
   @Test

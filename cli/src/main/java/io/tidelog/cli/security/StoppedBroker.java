@@ -12,6 +12,7 @@ import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.NoSuchFileException;
 import java.nio.file.Path;
+import java.nio.file.attribute.PosixFilePermissions;
 import java.security.GeneralSecurityException;
 import java.time.InstantSource;
 import java.util.List;
@@ -54,6 +55,7 @@ record StoppedBroker(BrokerSettings settings) {
         user.mechanisms().stream()
             .map(mechanism -> credential(user, mechanism.mechanismName(), password))
             .toList();
+    settings.dataDirectories().forEach(StoppedBroker::createPrivate);
     try {
       OfflineCredentials.store(new NioDisk(), clock, settings, credentials);
     } catch (BrokerStartException e) {
@@ -64,6 +66,22 @@ record StoppedBroker(BrokerSettings settings) {
       throw CommandException.unreachable("[" + e.error().code() + "] " + e.getMessage() + advice);
     } catch (ApiException e) {
       throw CommandException.failed("user " + user.name() + " was not added: " + e.getMessage());
+    }
+  }
+
+  /** The directory will hold SCRAM keys. One that exists keeps its mode. */
+  private static void createPrivate(Path directory) {
+    if (Files.exists(directory)
+        || !directory.getFileSystem().supportedFileAttributeViews().contains("posix")) {
+      return;
+    }
+    try {
+      Files.createDirectories(directory.toAbsolutePath().getParent());
+      Files.createDirectories(
+          directory,
+          PosixFilePermissions.asFileAttribute(PosixFilePermissions.fromString("rwx------")));
+    } catch (IOException e) {
+      throw CommandException.unreachable(directory + " cannot be created: " + e);
     }
   }
 

@@ -12,6 +12,7 @@ import java.io.IOException;
 import java.io.OutputStream;
 import java.nio.file.Files;
 import java.nio.file.Path;
+import java.nio.file.attribute.PosixFilePermissions;
 import java.util.List;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
@@ -55,6 +56,14 @@ class UsersCommandTest {
               "user name=admin mechanism=SCRAM-SHA-256 iterations=4096",
               "user name=admin mechanism=SCRAM-SHA-512 iterations=4096");
     }
+  }
+
+  @Test
+  void a_new_directory_is_private() throws IOException {
+    assertThat(add("admin").exitCode()).isZero();
+
+    assertThat(Files.getPosixFilePermissions(data()))
+        .isEqualTo(PosixFilePermissions.fromString("rwx------"));
   }
 
   @Test
