@@ -77,22 +77,29 @@ public final class SecurityBench {
    * Measures.
    *
    * @param args the launcher, the Java for Kafka, the directory for results, and optionally {@code
-   *     try} for a short run that measures nothing
+   *     try} for a short run that measures nothing, or {@code warm} for only the SASL_SSL loads
+   *     after a minute of warm-up
    */
   public static void main(String[] args) throws Exception {
     RunningServer.killAllAtExit();
     List<String> options = List.of(args).subList(OPTIONS_FROM, args.length);
     boolean isTrial = options.equals(List.of("try"));
-    if (!isTrial && !options.isEmpty()) {
-      System.err.println("unknown arguments " + options + "; the only one is: try");
+    boolean isWarm = options.equals(List.of("warm"));
+    if (!isTrial && !isWarm && !options.isEmpty()) {
+      System.err.println("unknown arguments " + options + "; expected try or warm");
       System.exit(2);
     }
     Path java = Path.of(args[1]);
-    Report report = Report.begin(java, isTrial ? "security, try" : "security");
+    Report report =
+        Report.begin(java, options.isEmpty() ? "security" : "security, " + options.get(0));
     SecurityBench bench = new SecurityBench(Path.of(args[0]), java, isTrial, report);
     try {
-      bench.measureAuthorizer();
-      bench.measureBesideKafka();
+      if (isWarm) {
+        bench.measureBesideKafka(Plan.WARM);
+      } else {
+        bench.measureAuthorizer();
+        bench.measureBesideKafka(isTrial ? Plan.TRY : Plan.FULL);
+      }
     } catch (Exception e) {
       report.failed("the run", e);
     }
@@ -124,8 +131,7 @@ public final class SecurityBench {
     }
   }
 
-  private void measureBesideKafka() throws Exception {
-    Plan plan = isTrial ? Plan.TRY : Plan.FULL;
+  private void measureBesideKafka(Plan plan) throws Exception {
     try (Scratch scratch = new Scratch()) {
       Path keystore = SecureListener.createKeystore(scratch.folder("keys"));
       SecureListener ours = new SecureListener(keystore, Ports.free());
@@ -142,7 +148,9 @@ public final class SecurityBench {
             server -> (server.equals(our.server()) ? ours : theirs).clientSettings();
         measureCpu("sasl-ssl-produce", new JavaProduce(settings), our, their);
         measureCpu("sasl-ssl-fetch", new JavaConsume(settings), our, their);
-        measureQuota(throttled(our, ours), throttled(their, theirs));
+        if (!plan.equals(Plan.WARM)) {
+          measureQuota(throttled(our, ours), throttled(their, theirs));
+        }
       }
     }
   }
