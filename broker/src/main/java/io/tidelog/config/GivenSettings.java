@@ -2,8 +2,10 @@ package io.tidelog.config;
 
 import java.util.ArrayList;
 import java.util.Collections;
+import java.util.HashSet;
 import java.util.List;
 import java.util.Map;
+import java.util.Set;
 import java.util.TreeMap;
 
 /**
@@ -14,8 +16,11 @@ public final class GivenSettings {
   /** Gives {@code flush.ms} its default, but also has a job of its own. */
   private static final String FLUSH_SCHEDULER = "log.flush.scheduler.interval.ms";
 
+  private static final String LISTENERS = "listeners";
+
   private final Map<String, String> values = new TreeMap<>();
   private final Map<String, String> origins = new TreeMap<>();
+  private final Set<String> derived = new HashSet<>();
   private final List<String> warnings = new ArrayList<>();
 
   /** Adds or replaces a setting, and warns if the value is probably not what was meant. */
@@ -52,6 +57,7 @@ public final class GivenSettings {
   void putDerived(String name, String value, String origin) {
     values.put(name, value);
     origins.put(name, origin);
+    derived.add(name);
   }
 
   void warn(String origin, String warning) {
@@ -64,15 +70,25 @@ public final class GivenSettings {
   }
 
   /**
-   * Applies a source of higher precedence. It also replaces synonyms: otherwise a file's {@code
-   * log.retention.ms} would win over a flag that sets {@code log.retention.hours}.
+   * Applies a source of higher precedence. Synonyms with different units are all kept, so that
+   * Kafka's order decides: another order could delete records that Kafka keeps.
    */
   public void overrideWith(GivenSettings higher) {
+    if (higher.derived.contains(LISTENERS)
+        && values.containsKey(LISTENERS)
+        && !values.get(LISTENERS).equals(higher.values.get(LISTENERS))) {
+      warn(
+          higher.origins.get(LISTENERS),
+          "The broker listens on all interfaces (%s), not on the listeners of %s. Set KAFKA_LISTENERS to choose the addresses."
+              .formatted(Printable.of(higher.values.get(LISTENERS)), origins.get(LISTENERS)));
+    }
     for (String name : higher.values.keySet()) {
-      for (String synonym : synonymsOf(name)) {
-        if (!synonym.equals(FLUSH_SCHEDULER)) {
-          remove(synonym);
-        }
+      switch (name) {
+        case "log.dir" -> remove("log.dirs");
+        case "log.dirs" -> remove("log.dir");
+        case "node.id" -> remove("broker.id");
+        case "broker.id" -> remove("node.id");
+        default -> warnIfSynonymWins(name, higher);
       }
     }
     values.putAll(higher.values);
@@ -80,18 +96,23 @@ public final class GivenSettings {
     warnings.addAll(higher.warnings);
   }
 
-  private static List<String> synonymsOf(String name) {
-    return switch (name) {
-      case "log.dir", "log.dirs" -> List.of("log.dir", "log.dirs");
-      case "node.id", "broker.id" -> List.of("node.id", "broker.id");
-      case FLUSH_SCHEDULER -> List.of();
-      default -> {
-        Setting setting = BrokerConfigDef.find(name).orElse(null);
-        yield setting == null || setting.topicConfig() == null
-            ? List.of()
-            : BrokerConfigDef.synonymsOf(setting.topicConfig());
+  private void warnIfSynonymWins(String name, GivenSettings higher) {
+    Setting setting = BrokerConfigDef.find(name).orElse(null);
+    if (setting == null || setting.topicConfig() == null || name.equals(FLUSH_SCHEDULER)) {
+      return;
+    }
+    for (String synonym : BrokerConfigDef.synonymsOf(setting.topicConfig())) {
+      if (higher.values.containsKey(synonym)) {
+        return;
       }
-    };
+      if (values.containsKey(synonym)) {
+        warn(
+            higher.origins.get(name),
+            "Setting %s has no effect, because %s (%s) takes precedence. Set %s instead."
+                .formatted(name, synonym, origins.get(synonym), synonym));
+        return;
+      }
+    }
   }
 
   /** The values by name. */
@@ -106,6 +127,26 @@ public final class GivenSettings {
 
   /** One line for each thing that is valid but probably a mistake. */
   public List<String> warnings() {
-    return Collections.unmodifiableList(warnings);
+    List<String> all = new ArrayList<>(warnings);
+    // Checked last, because config.providers may come from any source.
+    for (String name : List.of("log.dirs", "log.dir", "metadata.log.dir")) {
+      String doubt = doubtAboutDirectories(values.getOrDefault(name, ""));
+      if (doubt != null) {
+        all.add(origins.get(name) + ": The value of " + name + " " + doubt);
+      }
+    }
+    return Collections.unmodifiableList(all);
+  }
+
+  private String doubtAboutDirectories(String list) {
+    if (list.contains("${") && values.getOrDefault("config.providers", "").isBlank()) {
+      return "includes ${, which becomes part of the directory's name. Set config.providers to replace references.";
+    }
+    for (String directory : list.split(",", -1)) {
+      if (directory.trim().startsWith("~")) {
+        return "has a path that starts with ~, which is not expanded to the home directory. Write the full path.";
+      }
+    }
+    return null;
   }
 }

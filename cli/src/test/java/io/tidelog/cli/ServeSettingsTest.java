@@ -45,7 +45,7 @@ class ServeSettingsTest {
   }
 
   @Test
-  void a_higher_source_also_wins_under_a_synonym() throws IOException {
+  void a_higher_source_replaces_the_directory_and_node_id_but_no_other_unit() throws IOException {
     assertThat(
             resolve(
                 "log.dirs=file\nlog.retention.ms=1\nnode.id=1\nlog.flush.scheduler.interval.ms=5",
@@ -64,6 +64,8 @@ class ServeSettingsTest {
         .isEqualTo(
             Map.of(
                 "log.dir", "env",
+                "log.retention.ms", "1",
+                "log.retention.minutes", "2",
                 "log.retention.hours", "3",
                 "broker.id", "2",
                 "log.flush.scheduler.interval.ms", "5",

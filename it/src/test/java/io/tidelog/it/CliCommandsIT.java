@@ -280,6 +280,33 @@ class CliCommandsIT {
   }
 
   @Test
+  void deleting_records_of_a_compacted_topic_names_the_policy() {
+    cli.ok("topics create cli-compacted --config cleanup.policy=compact");
+    eventually(
+        () ->
+            assertThat(
+                    cli.fails(FAILED, "topics delete-records cli-compacted --before end --execute"))
+                .contains("cleanup.policy=compact"));
+  }
+
+  @Test
+  void a_record_that_is_too_large_names_the_limit_although_a_small_one_follows(@TempDir Path files)
+      throws Exception {
+    cli.createTopic("cli-large", 1);
+    Path file = Files.writeString(files.resolve("lines"), "x".repeat(1_100_000) + "\ny\n");
+    assertThat(cli.fails(FAILED, "produce cli-large " + file))
+        .contains("line 1", "max.message.bytes");
+  }
+
+  @Test
+  void a_reset_to_epoch_milliseconds_shows_the_form_of_a_time() {
+    cli.createTopic("cli-epoch", 1);
+    String reset = "groups reset cli-epoch --topic cli-epoch --to ";
+    assertThat(cli.ok(reset + "1717156800000").err()).contains("--to 2024-05-31T12:00:00Z");
+    assertThat(cli.ok(reset + "2024-05-31T12:00:00Z").err()).doesNotContain("For a time");
+  }
+
+  @Test
   void configs_of_topics_and_groups_are_set_described_and_unset() {
     cli.createTopic("cli-configs", 1);
     setAndUnset("--topic cli-configs", "cleanup.policy", "compact,delete", "dynamic-topic");

@@ -71,7 +71,11 @@ public final class LogDirectory implements Closeable {
                 defaults.retentionCheckIntervalMs(),
                 defaults.checkpointIntervalMs(),
                 defaults.recoveryThreads())
-            .withTopicIds(partition -> listed.getOrDefault(partition, TopicId.ZERO));
+            .withTopicIds(
+                partition ->
+                    partition.equals(TopicPartition.METADATA)
+                        ? TopicId.METADATA
+                        : listed.getOrDefault(partition, TopicId.ZERO));
     this.store = LogStore.open(List.of(path), storeSettings, around);
   }
 

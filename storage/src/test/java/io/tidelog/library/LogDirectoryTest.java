@@ -4,7 +4,9 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import io.tidelog.checkpoint.MalformedFileException;
+import io.tidelog.checkpoint.TopicId;
 import io.tidelog.disk.DiskLockedException;
+import io.tidelog.disk.NioDisk;
 import io.tidelog.log.Durability;
 import io.tidelog.store.ManualScheduler;
 import io.tidelog.store.StoreEvents;
@@ -17,6 +19,7 @@ import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.time.Instant;
+import java.time.InstantSource;
 import java.util.ArrayList;
 import java.util.Collections;
 import java.util.List;
@@ -52,6 +55,25 @@ class LogDirectoryTest {
     }
     assertThat(task).isNotDone();
     return task;
+  }
+
+  @Test
+  void the_metadata_log_of_a_broker_causes_no_warning() throws IOException {
+    Path metadata = Files.createDirectory(data.resolve("__cluster_metadata-0"));
+    Files.writeString(
+        metadata.resolve("partition.metadata"), "version: 0\ntopic_id: " + TopicId.METADATA);
+    List<String> events = new ArrayList<>();
+    Surroundings around =
+        new Surroundings(
+            new NioDisk(),
+            InstantSource.system(),
+            new SplittableRandom(1),
+            new ManualScheduler(new SimClock()),
+            (kind, message) -> events.add(message));
+    LogDirectory.open(data, Durability.FSYNC, around).close();
+    assertThat(events)
+        .noneMatch(
+            message -> message.contains("partition.metadata") || message.contains("topic id"));
   }
 
   @Test

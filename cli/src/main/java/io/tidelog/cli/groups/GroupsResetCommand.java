@@ -11,6 +11,7 @@ import io.tidelog.cli.terminal.ExitCode;
 import io.tidelog.cli.terminal.Output;
 import io.tidelog.cli.terminal.Row;
 import io.tidelog.cli.terminal.Streams;
+import java.time.Instant;
 import java.util.ArrayList;
 import java.util.Arrays;
 import java.util.HashMap;
@@ -45,6 +46,9 @@ import picocli.CommandLine.Parameters;
       "  tidelog groups reset billing --topic orders:0,2 --shift-by -100 --execute"
     })
 final class GroupsResetCommand implements Callable<Integer> {
+  /** September 2001 in epoch milliseconds. Few logs reach such an offset. */
+  private static final long LIKELY_TIMESTAMP = 1_000_000_000_000L;
+
   private final Streams streams;
 
   @Parameters(paramLabel = "NAME", description = "The group. It is created if it does not exist.")
@@ -119,6 +123,16 @@ final class GroupsResetCommand implements Callable<Integer> {
                 .with("newOffset", offset)
                 .with("newLag", end - offset)
                 .with("clamped", offset != wanted.get(partition)));
+      }
+      if (position != null
+          && position.kind() == StartingPoint.Kind.OFFSET
+          && position.number() >= LIKELY_TIMESTAMP
+          && ends.values().stream().anyMatch(end -> end < position.number())) {
+        streams
+            .err()
+            .println(
+                "Note: --to %d is an offset beyond the end of the log. For a time, write --to %s."
+                    .formatted(position.number(), Instant.ofEpochMilli(position.number())));
       }
       AlterConsumerGroupOffsetsResult result =
           execute.isSet() ? admin.admin().alterConsumerGroupOffsets(group, offsets) : null;

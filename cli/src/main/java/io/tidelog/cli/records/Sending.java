@@ -9,16 +9,22 @@ import org.apache.kafka.clients.producer.KafkaProducer;
 import org.apache.kafka.clients.producer.ProducerRecord;
 import org.apache.kafka.common.KafkaException;
 import org.apache.kafka.common.errors.InterruptException;
+import org.apache.kafka.common.errors.RecordTooLargeException;
+import org.apache.kafka.common.header.Header;
 
 /**
  * Sends records one after another and stops at the first that fails. Acknowledgements come on the
  * producer's thread; all else is for one thread.
  */
 final class Sending implements AutoCloseable {
+  /** The default of batch.size. */
+  private static final int BATCH_BYTES = 16_384;
+
   private final String topic;
   private final BrokerOptions broker;
   private final KafkaProducer<byte[], byte[]> producer;
   private int partitionCount;
+  private boolean wasLarge;
   private final AtomicLong acknowledged = new AtomicLong();
   private final AtomicReference<Failed> firstFailure = new AtomicReference<>();
 
@@ -43,6 +49,13 @@ final class Sending implements AutoCloseable {
    * @throws CommandException if this record, or an earlier one, could not be stored
    */
   void send(Input record, String place) {
+    // A small record can join the batch of a large one. If the broker rejects that batch as too
+    // large, the producer splits it into the same batch again until its timeout.
+    boolean isLarge = sizeOf(record) > BATCH_BYTES;
+    if (wasLarge && !isLarge) {
+      producer.flush();
+    }
+    wasLarge = isLarge;
     requireNoFailure();
     try {
       producer.send(
@@ -65,6 +78,18 @@ final class Sending implements AutoCloseable {
     } catch (KafkaException e) {
       firstFailure.compareAndSet(null, new Failed(place, e));
     }
+  }
+
+  private static long sizeOf(Input record) {
+    long size = lengthOf(record.key()) + lengthOf(record.value());
+    for (Header header : record.headers()) {
+      size += header.key().length() + lengthOf(header.value());
+    }
+    return size;
+  }
+
+  private static long lengthOf(byte[] bytes) {
+    return bytes == null ? 0 : bytes.length;
   }
 
   /** The producer would wait for a missing partition until its timeout. */
@@ -102,10 +127,18 @@ final class Sending implements AutoCloseable {
     Failed failed = firstFailure.get();
     if (failed != null) {
       producer.flush();
-      throw broker.failure(
-          "%s could not be sent to %s (records sent: %,d)"
-              .formatted(failed.place(), topic, acknowledged()),
-          failed.cause());
+      CommandException failure =
+          broker.failure(
+              "%s could not be sent to %s (records sent: %,d)"
+                  .formatted(failed.place(), topic, acknowledged()),
+              failed.cause());
+      // The producer's own limits are named in its message; the broker's limit is not.
+      if (failed.cause() instanceof RecordTooLargeException
+          && !failure.getMessage().contains("configuration")) {
+        throw CommandException.failed(
+            failure.getMessage() + " Raise the topic's max.message.bytes.");
+      }
+      throw failure;
     }
   }
 

@@ -22,6 +22,7 @@ import org.apache.kafka.clients.admin.OffsetSpec;
 import org.apache.kafka.clients.admin.RecordsToDelete;
 import org.apache.kafka.common.KafkaFuture;
 import org.apache.kafka.common.TopicPartition;
+import org.apache.kafka.common.errors.PolicyViolationException;
 import picocli.CommandLine.Command;
 import picocli.CommandLine.Mixin;
 import picocli.CommandLine.Option;
@@ -115,9 +116,16 @@ final class TopicsDeleteRecordsCommand implements Callable<Integer> {
       execute.report(
           output,
           plan,
-          partition ->
-              admin.await(
-                  "the records of " + partition + " could not be deleted", results.get(partition)),
+          partition -> {
+            String what = "the records of " + partition + " could not be deleted";
+            if (admin
+                .awaitUnless(PolicyViolationException.class, what, results.get(partition))
+                .isEmpty()) {
+              throw CommandException.failed(
+                  what
+                      + ": the topic's cleanup.policy must include delete (change cleanup.policy=compact to compact,delete, which also applies retention)");
+            }
+          },
           "delete these records");
     }
     return ExitCode.OK;
