@@ -14,7 +14,6 @@ import java.util.concurrent.Executor;
 import java.util.concurrent.RejectedExecutionException;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicReference;
-import javax.net.ssl.SSLEngine;
 import javax.net.ssl.SSLSession;
 import org.apache.kafka.common.protocol.ApiKeys;
 import org.apache.kafka.common.security.auth.KafkaPrincipal;
@@ -142,28 +141,14 @@ final class Login implements PendingLogins.Pending {
     return true;
   }
 
-  void newEngine(Continuation<SSLEngine> then) {
-    offload(
-        security.handshakeWorkers(),
-        () -> {
-          SSLEngine engine = security.newEngine(peer);
-          engine.beginHandshake();
-          return engine;
-        },
-        then);
+  /** Runs a step of the TLS handshake on a worker. */
+  <T> void runHandshake(Callable<T> step, Continuation<T> then) {
+    offload(security.handshakeWorkers(), step, then);
   }
 
-  void runHandshakeTasks(SSLEngine engine, Continuation<Void> then) {
-    offload(
-        security.handshakeWorkers(),
-        () -> {
-          Runnable task;
-          while ((task = engine.getDelegatedTask()) != null) {
-            task.run();
-          }
-          return null;
-        },
-        then);
+  /** Called on a handshake worker, since it may reload the certificates. */
+  TlsSession newTlsSession() throws IOException {
+    return new TlsSession(security.newEngine(peer), peer);
   }
 
   void close() {

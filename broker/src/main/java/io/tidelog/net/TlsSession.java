@@ -1,0 +1,220 @@
+package io.tidelog.net;
+
+import io.tidelog.protocol.OneLine;
+import io.tidelog.protocol.Peer;
+import java.io.EOFException;
+import java.io.IOException;
+import java.nio.ByteBuffer;
+import javax.net.ssl.SSLEngine;
+import javax.net.ssl.SSLEngineResult.HandshakeStatus;
+import javax.net.ssl.SSLException;
+import javax.net.ssl.SSLSession;
+import org.apache.kafka.common.errors.SslAuthenticationException;
+import org.apache.kafka.common.network.SslTransportLayer;
+
+/**
+ * Kafka's {@link SslTransportLayer} between buffers. It gets one record at a time, so that records
+ * without data can be limited and its own buffers never need compacting. One thread at a time may
+ * use this: a worker during the handshake, then the loop.
+ */
+final class TlsSession {
+  /** Content type (1 byte), version (2) and length (2). */
+  private static final int HEADER_BYTES = 5;
+
+  private static final int LENGTH_AT = 3;
+  private static final byte HANDSHAKE_RECORD = 0x16;
+
+  /** A key update costs the loop far more than its sender, so data has to pay for it. */
+  private static final int CREDIT_PER_EMPTY_RECORD = 1 << 10;
+
+  private static final int MAX_CREDIT = 32 * CREDIT_PER_EMPTY_RECORD;
+
+  /** The engine keeps its replies to key updates until the next response is encrypted. */
+  private static final int MAX_QUEUED_REPLIES = 64;
+
+  private final SSLEngine engine;
+  private final MemoryChannel channel;
+  private final SslTransportLayer layer;
+
+  /** What the layer has not yet got of the current record; 0 between records. */
+  private int recordBytesLeft;
+
+  private int credit = MAX_CREDIT;
+  private int queuedReplies;
+  private boolean isEstablished;
+  private boolean hasPlaintext;
+
+  TlsSession(SSLEngine engine, Peer peer) throws IOException {
+    this.engine = engine;
+    this.channel = new MemoryChannel(peer);
+    this.layer =
+        SslTransportLayer.create(
+            peer.connectionId(), channel.key(), engine, MemoryChannel.NO_REGISTRY);
+  }
+
+  boolean isEstablished() {
+    return isEstablished;
+  }
+
+  SSLSession session() {
+    return layer.sslSession();
+  }
+
+  /** Whether these bytes are enough to make progress with. */
+  boolean accepts(ByteBuffer records) {
+    return records.remaining() >= (recordBytesLeft > 0 ? 1 : HEADER_BYTES);
+  }
+
+  /** Whether the layer may hold plaintext for which the last target had no space. */
+  boolean hasPlaintext() {
+    return hasPlaintext;
+  }
+
+  /**
+   * Continues the handshake until it is complete or needs more than these bytes.
+   *
+   * @return the records to send
+   * @throws EOFException if the client has closed the session
+   */
+  ByteBuffer handshake(ByteBuffer records) throws IOException {
+    try {
+      while (!layer.ready()) {
+        if (engine.getHandshakeStatus() != HandshakeStatus.NEED_UNWRAP) {
+          layer.handshake();
+        } else if (accepts(records)) {
+          int limit = records.limit();
+          int start = offer(records);
+          try {
+            layer.handshake();
+          } finally {
+            withdraw(records, start, limit);
+          }
+        } else {
+          break;
+        }
+      }
+    } catch (EOFException e) {
+      throw e;
+    } catch (IOException | RuntimeException e) {
+      throw failure(e);
+    }
+    isEstablished = layer.ready();
+    return channel.takeOutput();
+  }
+
+  /** Moves the plaintext that the layer holds to the target. */
+  void drainTo(ByteBuffer target) throws IOException {
+    read(target);
+  }
+
+  /**
+   * Consumes at most one record. The layer must hold no plaintext, and the target must have space.
+   *
+   * @throws EOFException if the client has closed the session
+   */
+  void decrypt(ByteBuffer records, ByteBuffer target) throws IOException {
+    // Kafka's layer rejects this too, but logs an error of its own. TLS 1.3 encrypts the type.
+    if (recordBytesLeft == 0 && records.get(records.position()) == HANDSHAKE_RECORD) {
+      throw failure(new SSLException("renegotiation is not supported"));
+    }
+    int limit = records.limit();
+    int start = offer(records);
+    int dataBytes;
+    try {
+      dataBytes = read(target);
+    } finally {
+      withdraw(records, start, limit);
+    }
+    if (dataBytes == 0 && recordBytesLeft == 0) {
+      countEmptyRecord();
+    }
+  }
+
+  /**
+   * Encrypts all of the plaintext.
+   *
+   * @param space where the records go if they fit
+   * @return the records
+   */
+  ByteBuffer encrypt(ByteBuffer plaintext, ByteBuffer space) throws IOException {
+    channel.writeTo(space);
+    try {
+      layer.write(plaintext);
+    } catch (EOFException closed) {
+      // The plaintext remains.
+    } catch (IOException | RuntimeException e) {
+      channel.takeOutput();
+      throw failure(e);
+    }
+    ByteBuffer records = channel.takeOutput();
+    if (plaintext.hasRemaining()) {
+      throw new IOException("Broken pipe: the TLS session is closed");
+    }
+    queuedReplies = 0;
+    return records;
+  }
+
+  /** Returns close_notify, or the alert of a failed handshake. */
+  ByteBuffer close() throws IOException {
+    try {
+      layer.close();
+    } catch (RuntimeException e) {
+      throw failure(e);
+    }
+    return channel.takeOutput();
+  }
+
+  private int read(ByteBuffer target) throws IOException {
+    int read;
+    try {
+      read = layer.read(target);
+    } catch (SSLException | RuntimeException e) {
+      throw failure(e);
+    }
+    hasPlaintext = !target.hasRemaining() && layer.hasBytesBuffered();
+    credit = Math.min(MAX_CREDIT, credit + read);
+    return read;
+  }
+
+  /** Lets the layer read to the end of the current record. Returns the position. */
+  private int offer(ByteBuffer records) {
+    int start = records.position();
+    if (recordBytesLeft == 0) {
+      recordBytesLeft = HEADER_BYTES + Short.toUnsignedInt(records.getShort(start + LENGTH_AT));
+    }
+    channel.readFrom(records.limit(Math.min(records.limit(), start + recordBytesLeft)));
+    return start;
+  }
+
+  private void withdraw(ByteBuffer records, int start, int limit) {
+    channel.endInput();
+    recordBytesLeft -= records.position() - start;
+    records.limit(limit);
+  }
+
+  private void countEmptyRecord() throws IOException {
+    credit -= CREDIT_PER_EMPTY_RECORD;
+    HandshakeStatus status = engine.getHandshakeStatus();
+    String problem = null;
+    if (credit < 0) {
+      problem = "the client sent too many records without data, such as key updates";
+    } else if (status == HandshakeStatus.NEED_TASK) {
+      // Kafka's layer runs no task after the handshake, and would spin on the next record.
+      problem = "authentication after the handshake is not supported";
+    } else if (status == HandshakeStatus.NEED_WRAP && ++queuedReplies > MAX_QUEUED_REPLIES) {
+      problem = "the client requests key updates but does not read them";
+    }
+    if (problem != null) {
+      throw failure(new SSLException(problem));
+    }
+  }
+
+  private IOException failure(Exception thrown) {
+    Throwable cause =
+        thrown instanceof SslAuthenticationException && thrown.getCause() != null
+            ? thrown.getCause()
+            : thrown;
+    String what = isEstablished ? "TLS failed: " : "the TLS handshake failed: ";
+    return new IOException(what + OneLine.of(String.valueOf(cause.getMessage())), cause);
+  }
+}
