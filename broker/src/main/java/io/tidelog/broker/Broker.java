@@ -9,7 +9,7 @@ import io.tidelog.handler.BrokerApis;
 import io.tidelog.metadata.IdentityFiles;
 import io.tidelog.metadata.NodeIdentity;
 import io.tidelog.metadata.StartupValidator;
-import io.tidelog.net.NetEvents;
+import io.tidelog.metrics.BrokerMetrics;
 import io.tidelog.net.Server;
 import io.tidelog.protocol.Dispatcher;
 import io.tidelog.quota.Quotas;
@@ -113,8 +113,10 @@ public final class Broker implements AutoCloseable {
   }
 
   private static Broker open(
-      BrokerSettings settings, Surroundings around, BrokerHooks hooks, Parts parts)
+      BrokerSettings settings, Surroundings given, BrokerHooks hooks, Parts parts)
       throws IOException {
+    BrokerMetrics metrics = new BrokerMetrics(given, System::nanoTime);
+    Surroundings around = metrics.surroundings();
     for (Listener listener : settings.listeners()) {
       Server.requireFree(settings.net(listener)); // Fail before recovery changes any file.
     }
@@ -151,18 +153,21 @@ public final class Broker implements AutoCloseable {
     RemovedConfigs.warnings(node.cache().image().configs()).forEach(LOG::warn);
     Dispatcher dispatcher =
         hooks.beforeListening(
-            new BrokerHooks.Components(store, node, transactions, groups), apis.dispatcher());
+            new BrokerHooks.Components(store, node, transactions, groups, metrics),
+            apis.dispatcher());
     Quotas quotas = Quotas.over(node.cache(), around.clock(), dispatcher);
-    List<InetSocketAddress> addresses = listen(settings, security, quotas, hooks, parts);
+    List<InetSocketAddress> addresses = listen(settings, security, quotas, metrics, hooks, parts);
     transactions.resume();
+    metrics.started();
     LOG.info("Node {} started with data directories {}", identity.nodeId(), store.directories());
-    return new Broker(node, List.of(apis, transactions, groups), parts, addresses);
+    return new Broker(node, List.of(metrics, apis, transactions, groups), parts, addresses);
   }
 
   private static List<InetSocketAddress> listen(
       BrokerSettings settings,
       SecuredListeners security,
       Quotas quotas,
+      BrokerMetrics metrics,
       BrokerHooks hooks,
       Parts parts)
       throws IOException {
@@ -172,10 +177,11 @@ public final class Broker implements AutoCloseable {
           Server.start(
               security.secure(settings.net(listener)),
               quotas,
-              NetEvents.NONE,
-              System::nanoTime,
+              metrics.newListener(listener.name()),
+              metrics.nanoClock(),
               quotas.gate(listener.name()));
       parts.add(server::close);
+      metrics.listening(listener.name(), server);
       hooks.listening(server);
       addresses.add(server.address());
       InetSocketAddress advertised = settings.advertised().get(listener.name());

@@ -2,6 +2,8 @@ package io.tidelog.broker;
 
 import io.tidelog.coordinator.group.Groups;
 import io.tidelog.coordinator.txn.Transactions;
+import io.tidelog.metrics.BrokerMetrics;
+import io.tidelog.metrics.snapshot.BrokerMonitor;
 import io.tidelog.net.Server;
 import io.tidelog.protocol.Dispatcher;
 import io.tidelog.replica.CombinedNode;
@@ -17,7 +19,18 @@ public interface BrokerHooks {
   BrokerHooks NONE = new BrokerHooks() {};
 
   /** The components of one broker. Internal: not part of the released API. */
-  record Components(LogStore store, CombinedNode node, Transactions transactions, Groups groups) {}
+  record Components(
+      LogStore store,
+      CombinedNode node,
+      Transactions transactions,
+      Groups groups,
+      BrokerMetrics metrics) {
+
+    /** Reads the broker's metrics and health. */
+    public BrokerMonitor monitor() {
+      return new BrokerMonitor(store, node, transactions, groups, metrics);
+    }
+  }
 
   /**
    * Called when the logs and the metadata are open, and no client can connect yet. An exception

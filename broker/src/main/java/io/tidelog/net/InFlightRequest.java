@@ -34,6 +34,7 @@ final class InFlightRequest implements Responder, Runnable {
   private final AtomicBoolean hasResponded = new AtomicBoolean();
   private Outcome outcome;
   private ApiMessage body;
+  private long throttleMs;
   private boolean completed;
   private boolean abandoned;
   private Runnable abandonAction;
@@ -74,6 +75,11 @@ final class InFlightRequest implements Responder, Runnable {
     return body;
   }
 
+  /** The longest time for which this request has muted its connection. */
+  long throttleMs() {
+    return throttleMs;
+  }
+
   @Override
   public void complete(ApiMessage response) {
     if (!respond(Outcome.SEND, response)) {
@@ -107,6 +113,7 @@ final class InFlightRequest implements Responder, Runnable {
     if (millis <= 0) {
       return;
     }
+    throttleMs = Math.max(throttleMs, millis);
     if (request.loop().isCurrent()) {
       connection.mute(millis);
       return;

@@ -59,7 +59,7 @@ final class Loop implements EventLoop, Runnable {
 
   private Loop(LoopGroup group, Selector selector, LongSupplier nanoClock, int number) {
     this.group = group;
-    this.service = group.service();
+    this.service = group.service().onLoop(number);
     this.selector = selector;
     this.nanoClock = nanoClock;
     this.starved = new StarvedConnections(this, group);
@@ -211,7 +211,9 @@ final class Loop implements EventLoop, Runnable {
   private void select() throws IOException {
     Thread.interrupted(); // an interrupt left by somebody's task would close every channel that is
     // touched next
-    long waitNanos = queued.isEmpty() ? timers.delayNanos(nanoTime()) : 0;
+    long nowNanos = nanoTime();
+    long waitNanos = queued.isEmpty() ? timers.delayNanos(nowNanos) : 0;
+    service.events().selecting(nowNanos);
     isAsleep.set(true);
     boolean mustNotWait = waitNanos == 0 || !tasks.isEmpty() || hasEnded;
     if (mustNotWait) {
@@ -222,9 +224,11 @@ final class Loop implements EventLoop, Runnable {
       selector.select(this::serve, waitMs);
       isAsleep.set(false);
     }
+    service.events().selected();
   }
 
   private void serve(SelectionKey key) {
+    service.events().selected();
     if (!key.isValid()) {
       return;
     }

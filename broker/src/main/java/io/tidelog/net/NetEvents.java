@@ -1,11 +1,23 @@
 package io.tidelog.net;
 
 import org.apache.kafka.common.protocol.ApiKeys;
+import org.apache.kafka.common.protocol.ApiMessage;
 
 /** Events of a listener, for metrics. They are called on its event loops and must be quick. */
 public interface NetEvents {
   /** Listens to nothing. */
   NetEvents NONE = new NetEvents() {};
+
+  /** The events of one loop. Called once for each loop, before its thread starts. */
+  default NetEvents onLoop(int number) {
+    return this;
+  }
+
+  /** The loop has finished a round and enters its selector. */
+  default void selecting(long nowNanos) {}
+
+  /** The loop has work again. It may be called several times in a round. */
+  default void selected() {}
 
   default void connectionOpened() {}
 
@@ -17,6 +29,18 @@ public interface NetEvents {
 
   /** A response was written, this long after its request was read. */
   default void completed(ApiKeys api, short version, long elapsedNanos) {}
+
+  /** This response is being sent. Its file slices must not be read. */
+  default void responded(ApiKeys api, ApiMessage response) {}
+
+  /** A quota muted the connection of a request for this long. */
+  default void throttled(ApiKeys api, long delayMs) {}
+
+  /** A client has authenticated. */
+  default void loginSucceeded(boolean isReauthentication) {}
+
+  /** A SASL login or a TLS handshake has failed. */
+  default void loginFailed(boolean isReauthentication) {}
 
   /** A client sent a malformed or unsupported request; its connection is being closed. */
   default void badInput() {}

@@ -125,8 +125,18 @@ final class ResponseQueue {
       endsHere = true;
       abandonAll();
     }
-    long elapsedNanos = loop.nanoTime() - inFlight.startedNanos();
-    events.completed(inFlight.request().apiKey(), inFlight.request().version(), elapsedNanos);
+    count(inFlight);
+  }
+
+  private void count(InFlightRequest inFlight) {
+    ApiKeys api = inFlight.request().apiKey();
+    events.completed(api, inFlight.request().version(), loop.nanoTime() - inFlight.startedNanos());
+    if (inFlight.outcome() == Outcome.SEND) {
+      events.responded(api, inFlight.body());
+    }
+    if (inFlight.throttleMs() > 0) {
+      events.throttled(api, inFlight.throttleMs());
+    }
   }
 
   private void writeBody(InFlightRequest inFlight) {

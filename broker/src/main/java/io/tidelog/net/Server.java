@@ -90,6 +90,11 @@ public final class Server implements AutoCloseable {
     return group.service().pool().usedBytes();
   }
 
+  /** The capacity for receive buffers. */
+  public long receiveMemoryLimitBytes() {
+    return group.service().limits().receiveMemoryBytes();
+  }
+
   /**
    * Stops listening and reading, sends the responses that complete within the drain time, and ends
    * its threads. Waits for that, unless it is called on one of them.

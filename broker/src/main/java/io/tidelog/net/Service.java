@@ -26,4 +26,9 @@ record Service(
         events,
         settings.security());
   }
+
+  /** The same with the events of one loop. */
+  Service onLoop(int number) {
+    return new Service(dispatcher, decoder, pool, limits, events.onLoop(number), security);
+  }
 }

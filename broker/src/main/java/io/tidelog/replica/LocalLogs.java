@@ -7,6 +7,7 @@ import io.tidelog.disk.Disk;
 import io.tidelog.log.LogSettings;
 import io.tidelog.log.PartitionLog;
 import io.tidelog.metadata.Ids;
+import io.tidelog.metrics.TopicTraffic;
 import io.tidelog.segment.SegmentFiles;
 import io.tidelog.store.LogStore;
 import io.tidelog.store.NewPartition;
@@ -115,7 +116,7 @@ final class LocalLogs {
    *
    * @throws IOException if a log cannot be created; then none is
    */
-  Topic open(TopicImage topic, LogSettings settings) throws IOException {
+  Topic open(TopicImage topic, LogSettings settings, TopicTraffic traffic) throws IOException {
     create(missing(topic, settings));
     List<Partition> partitions = new ArrayList<>();
     for (int index = 0; index < topic.partitions().size(); index++) {
@@ -125,7 +126,7 @@ final class LocalLogs {
       int leaderEpoch = Math.max(topic.partitions().get(index).leaderEpoch, log.latestEpoch());
       partitions.add(new Partition(index, leaderEpoch, log));
     }
-    return new Topic(topic.name(), topic.id(), partitions);
+    return new Topic(topic.name(), topic.id(), partitions, traffic);
   }
 
   /**

@@ -3,6 +3,7 @@ package io.tidelog.replica;
 import io.tidelog.config.ConfigLookup;
 import io.tidelog.config.ServerSettings;
 import io.tidelog.metadata.NodeIdentity;
+import io.tidelog.metrics.TopicTraffic;
 import java.util.Collection;
 import java.util.LinkedHashSet;
 import java.util.List;
@@ -29,6 +30,7 @@ public final class MetadataCache {
   private final Map<String, Topic> byName = new ConcurrentHashMap<>();
   private final Map<Uuid, Topic> byId = new ConcurrentHashMap<>();
   private final List<TopicsListener> listeners = new CopyOnWriteArrayList<>();
+  private final TopicTraffic totalTraffic = new TopicTraffic();
 
   /** Oldest first. Guarded by this. */
   private final Set<String> deletedNames = new LinkedHashSet<>();
@@ -74,6 +76,17 @@ public final class MetadataCache {
 
   public ConfigLookup configs() {
     return configs;
+  }
+
+  /** The traffic of all topics, including deleted ones. */
+  public TopicTraffic totalTraffic() {
+    return totalTraffic;
+  }
+
+  /** The counters of a known topic, or new ones. */
+  TopicTraffic trafficOf(Uuid id) {
+    Topic known = byId.get(id);
+    return known == null ? new TopicTraffic(totalTraffic) : known.traffic();
   }
 
   /** Notifies the listener of every later change. */

@@ -44,7 +44,7 @@ final class MetadataPublisher implements ChangePublisher {
     logs.finishDeletions(deleted);
     for (TopicImage topic : image.topics().topicsById().values()) {
       try {
-        cache.put(logs.open(topic, logSettings(image, topic.name())));
+        open(topic, image);
       } catch (IllegalArgumentException e) {
         throw new IOException("Topic " + topic.name() + " cannot be served: " + e.getMessage(), e);
       }
@@ -76,7 +76,7 @@ final class MetadataPublisher implements ChangePublisher {
   @Override
   public void publish(MetadataDelta delta, MetadataImage next) throws IOException {
     for (TopicImage topic : changedTopics(delta, next)) {
-      cache.put(logs.open(topic, logSettings(next, topic.name())));
+      open(topic, next);
     }
     applyConfigs(delta, next);
     cache.setImage(next);
@@ -85,6 +85,10 @@ final class MetadataPublisher implements ChangePublisher {
       logs.delete(deleted);
     }
     cache.notifyListeners(delta, deleted);
+  }
+
+  private void open(TopicImage topic, MetadataImage image) throws IOException {
+    cache.put(logs.open(topic, logSettings(image, topic.name()), cache.trafficOf(topic.id())));
   }
 
   private void applyConfigs(MetadataDelta delta, MetadataImage next) {

@@ -1,5 +1,6 @@
 package io.tidelog.replica;
 
+import io.tidelog.metrics.TopicTraffic;
 import java.util.List;
 import java.util.Optional;
 import org.apache.kafka.common.Uuid;
@@ -10,10 +11,16 @@ import org.apache.kafka.common.Uuid;
  * @param name 1 to 249 characters
  * @param id never reused
  * @param partitions ordered by index, from 0 without gaps
+ * @param traffic its counters, which all views of the topic share
  */
-public record Topic(String name, Uuid id, List<Partition> partitions) {
+public record Topic(String name, Uuid id, List<Partition> partitions, TopicTraffic traffic) {
   public Topic {
     partitions = List.copyOf(partitions);
+  }
+
+  /** A topic whose traffic is not part of a broker's total. */
+  public Topic(String name, Uuid id, List<Partition> partitions) {
+    this(name, id, partitions, new TopicTraffic());
   }
 
   public int partitionCount() {

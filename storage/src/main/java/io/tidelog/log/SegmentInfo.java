@@ -38,6 +38,14 @@ public final class SegmentInfo implements TimedSegment {
     return segment.modifiedMs();
   }
 
+  /**
+   * The number of corrupt ranges that reads have found since the segment was opened. Internal: not
+   * part of the released API.
+   */
+  public int knownCorruptRanges() {
+    return segment.batches().damage().size();
+  }
+
   /** The segment's file with this suffix, such as {@code .log}. */
   public Path path(String suffix) {
     return segment.path(suffix);

@@ -67,6 +67,10 @@ final class DiskReserve {
     return folder.getNameCount() == directory.getNameCount() + 1 && folder.startsWith(directory);
   }
 
+  boolean isShortIn(Path dataDirectory) {
+    return shortage != null && directory.equals(dataDirectory);
+  }
+
   /**
    * Accounts for a batch.
    *

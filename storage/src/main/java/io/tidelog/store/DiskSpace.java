@@ -64,6 +64,15 @@ public final class DiskSpace {
   }
 
   /**
+   * Whether produce to a data directory is rejected for lack of space. Internal: not part of the
+   * released API.
+   */
+  public boolean isFull(Path dataDirectory) {
+    return !debts.isEmpty()
+        || reserves.stream().anyMatch(reserve -> reserve.isShortIn(dataDirectory));
+  }
+
+  /**
    * Takes room for a batch.
    *
    * @param folder of a partition

@@ -30,6 +30,7 @@ import org.apache.kafka.common.message.ListTransactionsResponseData;
 import org.apache.kafka.common.protocol.Errors;
 import org.apache.kafka.common.requests.TransactionResult;
 import org.apache.kafka.coordinator.transaction.TransactionMetadata;
+import org.apache.kafka.coordinator.transaction.TransactionState;
 import org.apache.kafka.image.MetadataDelta;
 import org.apache.kafka.image.MetadataImage;
 import org.apache.kafka.server.common.TransactionVersion;
@@ -308,6 +309,34 @@ public final class Transactions implements TransactionAdmission, TopicsListener,
             failure ->
                 new ListTransactionsResponseData()
                     .setErrorCode(TransactionErrors.of(failure).code()));
+  }
+
+  /**
+   * The start times of the transactions that have begun and are not complete, in epoch
+   * milliseconds. It does not start the coordinator, which runs whenever there may be any.
+   */
+  public CompletableFuture<List<Long>> openSinceMs() {
+    RunningTransactions running = host.current();
+    List<CompletableFuture<List<TransactionMetadata>>> found =
+        running == null
+            ? List.of()
+            : running
+                .readAll(
+                    "open", (shard, committed) -> shard.select(Transactions::isOpen, committed))
+                .stream()
+                .map(some -> some.exceptionally(Transactions::unlessNotServed))
+                .toList();
+    return CompletableFuture.allOf(found.toArray(CompletableFuture<?>[]::new))
+        .thenApply(
+            done ->
+                found.stream()
+                    .flatMap(some -> some.join().stream())
+                    .map(TransactionMetadata::txnStartTimestamp)
+                    .toList());
+  }
+
+  private static boolean isOpen(TransactionMetadata state) {
+    return state.state() == TransactionState.ONGOING || TransactionShard.isEnding(state);
   }
 
   private static CompletableFuture<ListTransactionsResponseData> gather(

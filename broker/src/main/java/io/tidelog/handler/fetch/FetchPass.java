@@ -75,7 +75,15 @@ final class FetchPass {
   /** Returns the response, and records that the client has seen its offsets. */
   FetchResponseData commit() {
     partitions.markSent(included);
+    included.forEach(FetchPass::count);
     return response;
+  }
+
+  private static void count(FetchedPartition partition, PartitionData data) {
+    if (partition.found().topic() != null) {
+      boolean hasError = data.errorCode() != Errors.NONE.code();
+      partition.found().topic().traffic().fetched(data.records().sizeInBytes(), hasError);
+    }
   }
 
   /** Releases the file slices of a response that will not be sent. */

@@ -10,8 +10,8 @@
  * <p>Start reading at: {@link io.tidelog.handler.fetch.FetchHandler}, then {@link
  * io.tidelog.handler.fetch.FetchPass}.
  *
- * <p>Uses: handler.common, log, metadata, protocol, replica, security.acl, segment, store, Kafka's
- * message and request classes, slf4j.
+ * <p>Uses: handler.common, log, metadata, metrics, protocol, replica, security.acl, segment, store,
+ * Kafka's message and request classes, slf4j.
  *
  * <p>Threads: a fetch stays on its event loop. A session outlives connections and may move between
  * loops, so sessions and their partitions have locks. Timestamp lookups run on a background thread.

@@ -147,6 +147,8 @@ final class PartitionAppend {
           .setBaseOffset(appended.baseOffset())
           .setLogAppendTimeMs(appended.logAppendTimeMs())
           .setLogStartOffset(appended.logStartOffset());
+      long records = appended.duplicate() ? 0 : lastOffset - appended.baseOffset() + 1;
+      found.topic().traffic().produced(records == 0 ? 0 : batch.sizeBytes(), records);
     } catch (IOException | RuntimeException rejected) {
       reject(rejected);
     }
@@ -174,6 +176,7 @@ final class PartitionAppend {
   /** Puts the error for this exception into the response. */
   void reject(Exception cause) {
     guard = null;
+    found.topic().traffic().produceFailed(batch.sizeBytes());
     if (cause instanceof InvalidBatchException invalid) {
       response
           .setErrorCode(errorFor(invalid).code())

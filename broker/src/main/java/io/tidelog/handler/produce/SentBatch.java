@@ -47,6 +47,10 @@ final class SentBatch {
     return bytes;
   }
 
+  int sizeBytes() {
+    return bytes == null ? 0 : bytes.remaining();
+  }
+
   boolean isTransactional() {
     return header != null && header.isTransactional();
   }

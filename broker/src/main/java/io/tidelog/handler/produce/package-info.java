@@ -6,8 +6,8 @@
  * <p>Start reading at: {@link io.tidelog.handler.produce.ProduceOperation}, then {@link
  * io.tidelog.handler.produce.PartitionAppend}.
  *
- * <p>Uses: coordinator, coordinator.txn, handler.common, log, producer, protocol, record, replica,
- * security.acl, Kafka's message and request classes, slf4j.
+ * <p>Uses: coordinator, coordinator.txn, handler.common, log, metrics, producer, protocol, record,
+ * replica, security.acl, Kafka's message and request classes, slf4j.
  *
  * <p>Threads: a request stays on its event loop, and each loop has its own {@link
  * io.tidelog.handler.produce.AppendQueue}. Callbacks from the transaction coordinator and from the

@@ -1,0 +1,24 @@
+package io.tidelog.metrics;
+
+import java.util.List;
+
+/**
+ * The counters of one listener since startup. Internal: not part of the released API.
+ *
+ * @param connections open now
+ * @param badRequests malformed or unsupported requests, each of which closed its connection
+ * @param memoryWaits how often a connection was paused because the receive memory was exhausted
+ */
+public record ListenerStats(
+    String name,
+    long connections,
+    long connectionsOpened,
+    long bytesReceived,
+    long bytesSent,
+    long badRequests,
+    long logins,
+    long failedLogins,
+    long reauthentications,
+    long failedReauthentications,
+    long memoryWaits,
+    List<LoopStats> loops) {}

@@ -1,0 +1,149 @@
+package io.tidelog.metrics;
+
+import io.tidelog.net.NetEvents;
+import java.util.Map;
+import java.util.concurrent.atomic.AtomicLongArray;
+import java.util.concurrent.atomic.AtomicReferenceArray;
+import java.util.function.LongSupplier;
+import org.apache.kafka.common.protocol.ApiKeys;
+import org.apache.kafka.common.protocol.ApiMessage;
+
+/** The counters of one event loop. Only its thread writes them. */
+final class LoopMetrics implements NetEvents {
+  static final int OPENED = 0;
+  static final int CLOSED = 1;
+  static final int BYTES_RECEIVED = 2;
+  static final int BYTES_SENT = 3;
+  static final int BAD_REQUESTS = 4;
+  static final int LOGINS = 5;
+  static final int FAILED_LOGINS = 6;
+  static final int RELOGINS = 7;
+  static final int FAILED_RELOGINS = 8;
+  static final int MEMORY_WAITS = 9;
+  private static final int BUSY_NANOS = 10;
+
+  /** When the current round began, in nanoseconds since the loop was created; or IDLE. */
+  private static final int BUSY_SINCE = 11;
+
+  private static final int CELLS = 12;
+  private static final long IDLE = -1;
+
+  /** More than Kafka has. */
+  private static final int API_KEYS = 256;
+
+  private final int number;
+  private final LongSupplier nanoClock;
+  private final long createdNanos;
+  private final AtomicLongArray cells = new AtomicLongArray(CELLS);
+  private final AtomicReferenceArray<ApiCounters> apis = new AtomicReferenceArray<>(API_KEYS);
+
+  LoopMetrics(int number, LongSupplier nanoClock) {
+    this.number = number;
+    this.nanoClock = nanoClock;
+    this.createdNanos = nanoClock.getAsLong();
+  }
+
+  @Override
+  public void selecting(long nowNanos) {
+    long since = cells.get(BUSY_SINCE);
+    if (since != IDLE) {
+      cells.lazySet(BUSY_SINCE, IDLE);
+      Histogram.add(cells, BUSY_NANOS, nowNanos - createdNanos - since);
+    }
+  }
+
+  @Override
+  public void selected() {
+    if (cells.get(BUSY_SINCE) == IDLE) {
+      cells.lazySet(BUSY_SINCE, nanoClock.getAsLong() - createdNanos);
+    }
+  }
+
+  @Override
+  public void connectionOpened() {
+    Histogram.add(cells, OPENED, 1);
+  }
+
+  @Override
+  public void connectionClosed() {
+    Histogram.add(cells, CLOSED, 1);
+  }
+
+  @Override
+  public void received(long bytes) {
+    Histogram.add(cells, BYTES_RECEIVED, bytes);
+  }
+
+  @Override
+  public void sent(long bytes) {
+    Histogram.add(cells, BYTES_SENT, bytes);
+  }
+
+  @Override
+  public void completed(ApiKeys api, short version, long elapsedNanos) {
+    countersOf(api).completed(version, elapsedNanos);
+  }
+
+  @Override
+  public void responded(ApiKeys api, ApiMessage response) {
+    countersOf(api).responded(response);
+  }
+
+  @Override
+  public void throttled(ApiKeys api, long delayMs) {
+    countersOf(api).throttled(delayMs);
+  }
+
+  @Override
+  public void badInput() {
+    Histogram.add(cells, BAD_REQUESTS, 1);
+  }
+
+  @Override
+  public void loginSucceeded(boolean isReauthentication) {
+    Histogram.add(cells, isReauthentication ? RELOGINS : LOGINS, 1);
+  }
+
+  @Override
+  public void loginFailed(boolean isReauthentication) {
+    Histogram.add(cells, isReauthentication ? FAILED_RELOGINS : FAILED_LOGINS, 1);
+  }
+
+  @Override
+  public void receiveMemorySpent() {
+    Histogram.add(cells, MEMORY_WAITS, 1);
+  }
+
+  private ApiCounters countersOf(ApiKeys api) {
+    ApiCounters counters = apis.get(api.id);
+    if (counters == null) {
+      counters = new ApiCounters(api);
+      apis.set(api.id, counters);
+    }
+    return counters;
+  }
+
+  long get(int cell) {
+    return cells.get(cell);
+  }
+
+  /** The busy time counts completed rounds only, so that it never decreases. */
+  LoopStats read() {
+    long busyNanos = cells.get(BUSY_NANOS);
+    long since = cells.get(BUSY_SINCE);
+    long ageNanos = nanoClock.getAsLong() - createdNanos;
+    long roundNanos = since == IDLE ? 0 : ageNanos - since;
+    return new LoopStats(
+        number, busyNanos, Math.max(0, ageNanos - busyNanos - roundNanos), roundNanos);
+  }
+
+  void addApisTo(Map<ApiKeys, ApiStats> sums) {
+    for (int id = 0; id < API_KEYS; id++) {
+      ApiCounters counters = apis.get(id);
+      if (counters != null) {
+        ApiStats stats = counters.read();
+        sums.merge(stats.api(), stats, ApiStats::plus);
+      }
+    }
+  }
+}

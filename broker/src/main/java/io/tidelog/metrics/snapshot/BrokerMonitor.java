@@ -1,0 +1,181 @@
+package io.tidelog.metrics.snapshot;
+
+import io.tidelog.checkpoint.TopicPartition;
+import io.tidelog.coordinator.group.Groups;
+import io.tidelog.coordinator.txn.Transactions;
+import io.tidelog.disk.Disk;
+import io.tidelog.log.PartitionLog;
+import io.tidelog.metrics.ApiStats;
+import io.tidelog.metrics.BrokerMetrics;
+import io.tidelog.metrics.Distribution;
+import io.tidelog.metrics.ListenerStats;
+import io.tidelog.metrics.Traffic;
+import io.tidelog.replica.CombinedNode;
+import io.tidelog.replica.MetadataCache;
+import io.tidelog.replica.Partition;
+import io.tidelog.replica.Topic;
+import io.tidelog.store.LogStore;
+import java.io.IOException;
+import java.nio.file.Path;
+import java.time.Duration;
+import java.util.ArrayList;
+import java.util.Comparator;
+import java.util.List;
+import java.util.Optional;
+import java.util.concurrent.ExecutionException;
+import java.util.concurrent.TimeUnit;
+import java.util.concurrent.TimeoutException;
+
+/**
+ * Reads the current state of a broker. It keeps no state and applies no ACLs. Counters count from
+ * startup. Thread-safe, but not for event loops. Internal: not part of the released API.
+ */
+public final class BrokerMonitor {
+  private final LogStore store;
+  private final MetadataCache cache;
+  private final Transactions transactions;
+  private final Groups groups;
+  private final BrokerMetrics metrics;
+
+  public BrokerMonitor(
+      LogStore store,
+      CombinedNode node,
+      Transactions transactions,
+      Groups groups,
+      BrokerMetrics metrics) {
+    this.store = store;
+    this.cache = node.cache();
+    this.transactions = transactions;
+    this.groups = groups;
+    this.metrics = metrics;
+  }
+
+  /** The traffic of all topics, including deleted ones. */
+  public Traffic totalTraffic() {
+    return cache.totalTraffic().read();
+  }
+
+  /** All topics by name, including the internal ones. */
+  public List<TopicStats> topics() {
+    return cache.all().stream()
+        .sorted(Comparator.comparing(Topic::name))
+        .map(this::statsOf)
+        .toList();
+  }
+
+  private TopicStats statsOf(Topic topic) {
+    return new TopicStats(
+        topic.name(),
+        topic.traffic().read(),
+        topic.partitions().stream()
+            .map(partition -> PartitionStats.of(partition, isOffline(topic, partition)))
+            .toList());
+  }
+
+  /** Deletion and shutdown close logs too, so both are ruled out afterwards. */
+  private boolean isOffline(Topic topic, Partition partition) {
+    return partition.log().isClosed() && cache.find(topic.id()).isPresent() && !isShuttingDown();
+  }
+
+  private boolean isShuttingDown() {
+    return metrics.phase() == BrokerMetrics.Phase.SHUTTING_DOWN;
+  }
+
+  /** The APIs that clients have used. */
+  public List<ApiStats> apis() {
+    return metrics.apis();
+  }
+
+  public List<ListenerStats> listeners() {
+    return metrics.listeners();
+  }
+
+  public Distribution fsyncs() {
+    return metrics.fsyncs();
+  }
+
+  /**
+   * The lag of all groups, as far as the coordinator reports it in time. This starts the
+   * coordinator only if {@code __consumer_offsets} has records.
+   */
+  public GroupLags groups(Duration wait) {
+    return new LagReader(groups, cache, metrics.nanoClock(), wait.toNanos()).read();
+  }
+
+  /** Empty if the transaction coordinator is still loading, or does not respond in time. */
+  public Optional<OpenTransactions> transactions(Duration wait) {
+    try {
+      List<Long> startsMs = transactions.openSinceMs().get(wait.toNanos(), TimeUnit.NANOSECONDS);
+      long nowMs = metrics.clock().millis();
+      long oldestMs = startsMs.stream().reduce(nowMs, Math::min);
+      return Optional.of(new OpenTransactions(startsMs.size(), nowMs - oldestMs));
+    } catch (ExecutionException | TimeoutException unavailable) {
+      return Optional.empty();
+    } catch (InterruptedException e) {
+      Thread.currentThread().interrupt();
+      return Optional.empty();
+    }
+  }
+
+  /** The data directories, in the order of the settings. */
+  public List<DirectoryStats> directories() {
+    List<PartitionLog> failed = failedLogs();
+    return store.directories().stream().map(path -> statsOf(path, failed)).toList();
+  }
+
+  private DirectoryStats statsOf(Path path, List<PartitionLog> failed) {
+    int offline =
+        (int) failed.stream().filter(log -> path.equals(log.directory().getParent())).count();
+    boolean isFull = store.space().isFull(path);
+    Disk disk = metrics.surroundings().disk();
+    try {
+      if (disk.isDirectory(path)) {
+        String failure =
+            offline == 0
+                ? null
+                : "a disk failure has closed " + offline + (offline == 1 ? " log" : " logs");
+        return new DirectoryStats(
+            path, disk.totalBytes(path), disk.usableBytes(path), isFull, offline, failure);
+      }
+    } catch (IOException unreadable) {
+      // Reported below, like a missing directory.
+    }
+    return new DirectoryStats(
+        path, 0, 0, isFull, offline, "the directory is missing or cannot be read");
+  }
+
+  private List<PartitionLog> failedLogs() {
+    List<PartitionLog> failed = new ArrayList<>();
+    for (Topic topic : cache.all()) {
+      for (Partition partition : topic.partitions()) {
+        if (isOffline(topic, partition)) {
+          failed.add(partition.log());
+        }
+      }
+    }
+    store
+        .find(TopicPartition.METADATA)
+        .filter(log -> log.isClosed() && !isShuttingDown())
+        .ifPresent(failed::add);
+    return failed;
+  }
+
+  public CompactionBacklog compaction() {
+    return CompactionBacklog.of(store);
+  }
+
+  /** The use of each budget and limit. */
+  public List<BudgetUse> budgets() {
+    return Budgets.of(metrics);
+  }
+
+  /** Whether the broker can go on without a restart. It waits for no other thread. */
+  public Health liveness() {
+    return Health.liveness(metrics.phase(), listeners(), directories());
+  }
+
+  /** Whether the broker serves clients. It waits for no other thread. */
+  public Health readiness() {
+    return Health.readiness(metrics.phase(), listeners(), directories());
+  }
+}

@@ -1,0 +1,29 @@
+package io.tidelog.metrics.snapshot;
+
+import io.tidelog.metrics.BrokerMetrics;
+import io.tidelog.metrics.ListenerStats;
+import io.tidelog.net.Server;
+import java.util.ArrayList;
+import java.util.Collection;
+import java.util.List;
+
+/** Collects the budgets and limits of a broker's components in one list. */
+final class Budgets {
+  private Budgets() {}
+
+  static List<BudgetUse> of(BrokerMetrics metrics) {
+    List<BudgetUse> all = new ArrayList<>();
+    all.add(receiveMemory(metrics));
+    return List.copyOf(all);
+  }
+
+  /** Each listener has the same budget, so the fullest one is reported. */
+  private static BudgetUse receiveMemory(BrokerMetrics metrics) {
+    Collection<Server> servers = metrics.servers().values();
+    return new BudgetUse(
+        "receive_memory_bytes",
+        servers.stream().mapToLong(Server::receiveMemoryUsedBytes).max().orElse(0),
+        servers.stream().mapToLong(Server::receiveMemoryLimitBytes).max().orElse(0),
+        metrics.listeners().stream().mapToLong(ListenerStats::memoryWaits).sum());
+  }
+}

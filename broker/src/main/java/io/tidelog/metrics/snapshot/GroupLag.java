@@ -1,0 +1,14 @@
+package io.tidelog.metrics.snapshot;
+
+import java.util.List;
+
+/**
+ * The lag of one group. Internal: not part of the released API.
+ *
+ * @param topics the existing topics for which it has a committed offset, by name
+ */
+public record GroupLag(String groupId, String state, int members, List<TopicLag> topics) {
+  public long lag() {
+    return topics.stream().mapToLong(TopicLag::lag).sum();
+  }
+}

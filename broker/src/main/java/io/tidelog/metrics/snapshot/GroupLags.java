@@ -1,0 +1,12 @@
+package io.tidelog.metrics.snapshot;
+
+import java.util.List;
+
+/**
+ * The lag of all groups. Internal: not part of the released API.
+ *
+ * @param groups by group id
+ * @param isComplete false if the coordinator is still loading, did not respond in time, or has more
+ *     groups or partitions than are reported
+ */
+public record GroupLags(List<GroupLag> groups, boolean isComplete) {}

@@ -1,0 +1,8 @@
+package io.tidelog.metrics.snapshot;
+
+/**
+ * The transactions that have begun and are not complete. Internal: not part of the released API.
+ *
+ * @param oldestAgeMs 0 if there is none
+ */
+public record OpenTransactions(int count, long oldestAgeMs) {}
