@@ -5,8 +5,6 @@ import java.nio.file.AccessDeniedException;
 import java.nio.file.Files;
 import java.nio.file.NoSuchFileException;
 import java.nio.file.Path;
-import java.util.List;
-import java.util.Locale;
 
 /**
  * Failures of the real disk, in words. The JDK tells a full disk only in the words of the operating
@@ -14,8 +12,6 @@ import java.util.Locale;
  * file.
  */
 final class Explained {
-  private static final List<String> NO_SPACE =
-      List.of("no space left", "quota exceeded", "not enough space", "disk is full");
   private static final String DENIED =
       "permission denied; give this user read and write access to the file and its directory";
 
@@ -47,9 +43,6 @@ final class Explained {
       Path named = Path.of(missing.getFile());
       return Files.isSymbolicLink(named) ? NotAFileException.link(named) : failure;
     }
-    String message = String.valueOf(failure.getMessage()).toLowerCase(Locale.ROOT);
-    return NO_SPACE.stream().anyMatch(message::contains)
-        ? new DiskFullException(file, failure)
-        : failure;
+    return NoSpace.isCauseOf(failure, file) ? new DiskFullException(file, failure) : failure;
   }
 }

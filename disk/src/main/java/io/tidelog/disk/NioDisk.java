@@ -2,12 +2,14 @@ package io.tidelog.disk;
 
 import java.io.File;
 import java.io.IOException;
+import java.nio.channels.AsynchronousFileChannel;
 import java.nio.file.FileStore;
 import java.nio.file.Files;
 import java.nio.file.LinkOption;
 import java.nio.file.NoSuchFileException;
 import java.nio.file.Path;
 import java.nio.file.StandardCopyOption;
+import java.nio.file.StandardOpenOption;
 import java.nio.file.attribute.FileTime;
 import java.util.Arrays;
 import java.util.List;
@@ -109,8 +111,13 @@ public final class NioDisk implements Disk {
       throw new NoSuchFileException(
           directory.toString(), null, "cannot sync a directory that does not exist");
     }
-    try (DiskFile opened = Explained.call(directory, () -> NioFile.openDirectory(directory))) {
-      opened.sync();
+    // Unlike a FileChannel, this kind is not closed by an interrupt. It syncs on the calling
+    // thread.
+    try (AsynchronousFileChannel opened =
+        AsynchronousFileChannel.open(directory, StandardOpenOption.READ)) {
+      opened.force(true);
+    } catch (IOException e) {
+      throw Explained.orSame(directory, e);
     }
   }
 

@@ -5,6 +5,7 @@ import static java.nio.file.StandardOpenOption.WRITE;
 
 import java.io.IOException;
 import java.nio.ByteBuffer;
+import java.nio.channels.AsynchronousFileChannel;
 import java.nio.channels.ClosedChannelException;
 import java.nio.channels.FileChannel;
 import java.nio.channels.WritableByteChannel;
@@ -26,9 +27,11 @@ import java.util.Set;
  *   <li>An interrupt that is already pending is held back during a call and set again after it.
  *   <li>If one arrives during a call and closes the channel, the file is opened again and the call
  *       repeated; positional reads and writes can be repeated safely.
- *   <li>Two calls are not repeated, they throw, though the file stays usable: {@link #sync},
- *       because an error that the first attempt met is not reported again, and {@link #transferTo},
- *       because the target may have taken bytes.
+ *   <li>{@link #sync} is not repeated on the new channel, which would not report an error that the
+ *       first attempt met. It is repeated on a second descriptor that was opened before the first
+ *       attempt and that interrupts cannot close.
+ *   <li>{@link #transferTo} is not repeated, because the target may have taken bytes. It throws,
+ *       and the file stays usable.
  *   <li>A file that was renamed or deleted since it was opened cannot be opened again. It then
  *       fails with the {@link ClosedChannelException}.
  * </ul>
@@ -83,12 +86,6 @@ final class NioFile implements DiskFile {
   static NioFile openReadOnly(Path path) throws IOException {
     Object fileKey = requireFile(path).fileKey();
     return new NioFile(path, new OpenOption[] {READ}, FileChannel.open(path, READ), fileKey);
-  }
-
-  /** Opens a directory, whose names can be synced. */
-  static NioFile openDirectory(Path path) throws IOException {
-    return new NioFile(
-        path, new OpenOption[] {READ}, FileChannel.open(path, READ), attributes(path).fileKey());
   }
 
   private static NioFile wrap(Path path, FileChannel channel) throws IOException {
@@ -185,11 +182,31 @@ final class NioFile implements DiskFile {
 
   @Override
   public void sync() throws IOException {
-    try {
-      once(NioFile::force, null, 0);
+    try (AsynchronousFileChannel spare = openSpare()) {
+      try {
+        once(NioFile::force, null, 0);
+      } catch (ClosedChannelException interrupted) {
+        if (closed || spare == null || !isAtPath()) {
+          throw interrupted;
+        }
+        spare.force(true);
+      }
     } catch (IOException e) {
       throw Explained.orSame(path, e);
     }
+  }
+
+  /** Returns null if the file was renamed or descriptors have run out. A sync works without. */
+  private AsynchronousFileChannel openSpare() {
+    try {
+      return AsynchronousFileChannel.open(path, options);
+    } catch (IOException onlyAnInterruptNeedsIt) {
+      return null;
+    }
+  }
+
+  private boolean isAtPath() throws IOException {
+    return Files.exists(path) && Objects.equals(fileKey, fileKey(path));
   }
 
   @Override
@@ -246,13 +263,12 @@ final class NioFile implements DiskFile {
 
   private long once(Call call, ByteBuffer buffer, long position) throws IOException {
     boolean interrupted = Thread.interrupted();
-    FileChannel used = channel;
     try {
-      return call.on(used, buffer, position);
-    } catch (ClosedChannelException e) {
-      interrupted |= Thread.interrupted();
-      reopen(used, e);
-      throw e;
+      FileChannel used = channel;
+      if (!used.isOpen()) {
+        reopen(used, new ClosedChannelException());
+      }
+      return call.on(channel, buffer, position);
     } finally {
       if (interrupted) {
         Thread.currentThread().interrupt();
@@ -268,7 +284,7 @@ final class NioFile implements DiskFile {
     if (channel != failed) {
       return;
     }
-    if (failed.isOpen() || !Files.exists(path) || !Objects.equals(fileKey, fileKey(path))) {
+    if (failed.isOpen() || !isAtPath()) {
       throw cause;
     }
     channel = FileChannel.open(path, options);

@@ -2,7 +2,6 @@ package io.tidelog.disk;
 
 import java.io.IOException;
 import java.nio.channels.FileChannel;
-import java.nio.channels.FileLock;
 import java.nio.channels.OverlappingFileLockException;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -15,18 +14,24 @@ import java.util.concurrent.ConcurrentHashMap;
  * #close}.
  *
  * <p>POSIX drops a process's locks on a file when the process closes <em>any</em> descriptor of it.
- * A second attempt in this process must therefore not even open the file: the set of held files,
- * which is the process's and not a disk's, is asked first.
+ * A second attempt in this process must therefore not even open the file. Two guards come first:
+ *
+ * <ul>
+ *   <li>A set of the files that are held through this class loader.
+ *   <li>For other class loaders, a shared lock on one byte of the parent directory. It keeps no
+ *       process out, but the JVM rejects overlapping locks whichever class loader asks.
+ * </ul>
  */
 final class NioLock implements DiskLock {
   private static final Set<Path> HELD = ConcurrentHashMap.newKeySet();
 
   private final Path key;
-  private final FileChannel channel;
+  private FileChannel guard;
+  private FileChannel channel;
+  private boolean isClosed;
 
-  private NioLock(Path key, FileChannel channel) {
+  private NioLock(Path key) {
     this.key = key;
-    this.channel = channel;
   }
 
   static NioLock take(Path file) throws IOException {
@@ -35,41 +40,61 @@ final class NioLock implements DiskLock {
     if (!HELD.add(key)) {
       throw new DiskLockedException(file);
     }
-    FileChannel channel = null;
-    FileLock lock = null;
+    NioLock lock = new NioLock(key);
+    boolean isTaken = false;
     try {
-      if (Files.exists(key)) {
-        NioFile.requireFile(key);
-      }
-      channel = FileChannel.open(key, StandardOpenOption.CREATE, StandardOpenOption.WRITE);
-      lock = channel.tryLock();
-      if (lock == null) {
-        throw new DiskLockedException(file);
-      }
-      return new NioLock(key, channel);
-    } catch (OverlappingFileLockException e) {
-      throw new DiskLockedException(file);
+      lock.takeGuard();
+      isTaken = lock.takeFile();
+    } catch (OverlappingFileLockException heldByAnotherClassLoader) {
+      // Rejected below.
     } finally {
-      if (lock == null) {
-        release(key, channel);
+      if (!isTaken) {
+        lock.close();
       }
+    }
+    if (!isTaken) {
+      throw new DiskLockedException(file);
+    }
+    return lock;
+  }
+
+  private void takeGuard() {
+    try {
+      guard = FileChannel.open(key.getParent(), StandardOpenOption.READ);
+      guard.tryLock(key.getFileName().toString().hashCode() & Integer.MAX_VALUE, 1, true);
+    } catch (IOException unsupported) {
+      // Windows cannot open a directory and needs no guard: its locks belong to one handle.
     }
   }
 
-  private static void release(Path key, FileChannel channel) throws IOException {
-    try {
-      if (channel != null) {
-        channel.close();
-      }
-    } finally {
-      HELD.remove(key);
+  private boolean takeFile() throws IOException {
+    if (Files.exists(key)) {
+      NioFile.requireFile(key);
     }
+    channel = FileChannel.open(key, StandardOpenOption.CREATE, StandardOpenOption.WRITE);
+    return channel.tryLock() != null;
   }
 
   @Override
-  public void close() throws IOException {
-    if (channel.isOpen()) {
-      release(key, channel);
+  public synchronized void close() throws IOException {
+    if (isClosed) {
+      return;
+    }
+    isClosed = true;
+    try {
+      closeIfOpen(channel);
+    } finally {
+      try {
+        closeIfOpen(guard);
+      } finally {
+        HELD.remove(key);
+      }
+    }
+  }
+
+  private static void closeIfOpen(FileChannel opened) throws IOException {
+    if (opened != null) {
+      opened.close();
     }
   }
 }

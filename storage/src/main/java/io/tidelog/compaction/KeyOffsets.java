@@ -25,6 +25,7 @@ public final class KeyOffsets {
   public static final long NONE = -1;
 
   private static final int PIECE_BYTES = 1 << 16;
+  private static final int LEAST_REDUCED_BYTES = 1 << 20;
   private static final int HIGH_AT = 0;
   private static final int LOW_AT = 8;
   private static final int OFFSET_AT = 16;
@@ -68,16 +69,30 @@ public final class KeyOffsets {
 
   /** Forgets all keys, and takes no more memory than so many keys need. */
   public void clear(Room room, long keys) {
-    int allowed = room.slots();
     long wanted = (long) (keys / room.load()) + 2;
-    slots = (int) Math.min(allowed, wanted);
-    most = wanted <= allowed ? Integer.MAX_VALUE : (int) (slots * room.load());
+    slots = (int) Math.min(room.slots(), wanted);
     size = 0;
-    int bytes = slots * ENTRY_BYTES;
-    if (table.capacity() < bytes) {
-      table = ByteBuffer.allocateDirect(bytes);
+    if (table.capacity() < slots * ENTRY_BYTES) {
+      allocate();
     } else {
-      zero(bytes);
+      zero(slots * ENTRY_BYTES);
+    }
+    most = wanted <= slots ? Integer.MAX_VALUE : (int) (slots * room.load());
+  }
+
+  /** Takes a smaller table if direct memory is short. Compaction then needs more passes. */
+  private void allocate() {
+    table = ByteBuffer.allocate(0);
+    while (true) {
+      try {
+        table = ByteBuffer.allocateDirect(slots * ENTRY_BYTES);
+        return;
+      } catch (OutOfMemoryError e) {
+        if (slots * ENTRY_BYTES <= LEAST_REDUCED_BYTES) {
+          throw e;
+        }
+        slots /= 4; // Not the largest table that fits: connections need direct memory too.
+      }
     }
   }
 

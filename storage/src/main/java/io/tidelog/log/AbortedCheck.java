@@ -33,8 +33,8 @@ final class AbortedCheck {
 
   /** Checks the index of a segment, and rebuilds it if it is wrong. */
   void check(Segment segment, Consumer<String> repairs) throws IOException {
-    int index = List.of(view.segments()).indexOf(segment);
-    if (index < 0 || segment.aborted().isChecked()) {
+    int index = view.floor(segment.baseOffset());
+    if (view.segment(index) != segment || segment.aborted().isChecked()) {
       return;
     }
     List<AbortedTransaction> found = found(segment);
@@ -88,7 +88,7 @@ final class AbortedCheck {
   private List<AbortedTransaction> replay(int index) throws IOException {
     Segment segment = view.segment(index);
     long end = view.endOf(index);
-    List<Segment> earlier = List.of(view.segments()).subList(0, index);
+    List<Segment> earlier = view.segmentList().subList(0, index);
     List<AbortedTransaction> aborted = new ArrayList<>();
     producers.before(segment.baseOffset(), earlier).replay(segment, end, end, aborted::add);
     return aborted;

@@ -4,6 +4,7 @@ import io.tidelog.disk.Disk;
 import io.tidelog.disk.DiskFullException;
 import io.tidelog.segment.Segment;
 import java.io.IOException;
+import java.nio.file.FileSystemException;
 import java.time.InstantSource;
 import java.util.List;
 import java.util.function.LongConsumer;
@@ -77,7 +78,7 @@ final class Flusher {
    */
   long flush(LogView view) throws IOException {
     missing = null;
-    unlessFull(() -> orFail(epochs::save));
+    unlessFull(epochs::save); // A retry writes a whole new file, so no failure is fatal.
     unlessFull(() -> orFail(producers::syncSnapshots));
     for (int i = view.floor(Math.min(recoveryPoint, indexesSyncedTo));
         i < view.segmentCount();
@@ -125,26 +126,20 @@ final class Flusher {
 
   private void sync(LogView view, int index) throws IOException {
     Segment segment = view.segment(index);
-    if (!segment.pin()) {
-      return;
+    // No pin is needed: the flush lock keeps the segments in the log.
+    if (view.endOf(index) > recoveryPoint) {
+      syncLog(segment);
     }
-    try {
-      if (view.endOf(index) > recoveryPoint) {
-        syncLog(segment);
-      }
-      if (index < view.segmentCount() - 1 && segment.baseOffset() >= indexesSyncedTo) {
-        unlessFull(segment::syncIndexes);
-      }
-    } finally {
-      segment.unpin();
+    if (index < view.segmentCount() - 1 && segment.baseOffset() >= indexesSyncedTo) {
+      unlessFull(segment::syncIndexes);
     }
   }
 
   /** An fsync that hits a full disk is fatal too: what it wrote is unknown. */
-  private static void syncLog(Segment segment) throws SyncFailedException {
+  private static void syncLog(Segment segment) throws IOException {
     try {
       segment.syncLog();
-    } catch (IOException e) {
+    } catch (java.io.SyncFailedException e) {
       throw new SyncFailedException(e);
     }
   }
@@ -166,8 +161,8 @@ final class Flusher {
   private static void orFail(Sync sync) throws IOException {
     try {
       sync.run();
-    } catch (DiskFullException full) {
-      throw full;
+    } catch (DiskFullException | FileSystemException retriable) {
+      throw retriable; // The latter is a failed open, as when descriptors run out.
     } catch (IOException e) {
       throw new SyncFailedException(e);
     }

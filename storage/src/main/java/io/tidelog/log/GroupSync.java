@@ -66,6 +66,7 @@ public final class GroupSync implements Commitment {
     executor.execute(this::run);
   }
 
+  /** Must not end early: no log would be committed again. */
   private void run() {
     RuntimeException failure = null;
     for (Set<PartitionLog> round = takeRound(); !round.isEmpty(); round = takeRound()) {
@@ -77,6 +78,8 @@ public final class GroupSync implements Commitment {
           log.notifyListeners();
         } catch (RuntimeException e) {
           failure = e;
+        } catch (VirtualMachineError | LinkageError e) {
+          log.retryCommit(e);
         }
       }
     }

@@ -1,7 +1,9 @@
 package io.tidelog.log;
 
+import io.tidelog.segment.FileCache;
 import java.io.IOException;
 import java.nio.file.Path;
+import java.util.Optional;
 
 /** What a log needs from its store. */
 public interface LogHost {
@@ -40,6 +42,14 @@ public interface LogHost {
 
   /** Reports a failure. */
   void noticed(String sentence);
+
+  /**
+   * The cache that the segments of all logs share, or empty for small separate ones. Internal: not
+   * part of the released API.
+   */
+  default Optional<FileCache> fileCache() {
+    return Optional.empty();
+  }
 
   /** What moves the high watermark of logs with this durability. */
   Commitment commitment(Durability durability);

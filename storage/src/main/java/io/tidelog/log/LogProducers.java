@@ -248,7 +248,7 @@ public final class LogProducers {
 
   /** Whether {@link #before} has all that came before an offset. */
   boolean knowsBefore(long offset) {
-    return offset == 0 || snapshots.offsets().contains(offset);
+    return offset == 0 || snapshots.has(offset);
   }
 
   /** The state. */
@@ -270,11 +270,9 @@ public final class LogProducers {
 
   /** Makes the snapshots durable that were written since the last time. */
   void syncSnapshots() throws IOException {
-    for (long offset : snapshots.offsets()) {
-      if (offset > syncedTo) {
-        snapshots.sync(offset);
-        syncedTo = offset;
-      }
+    for (long offset : snapshots.offsetsAfter(syncedTo)) {
+      snapshots.sync(offset);
+      syncedTo = offset;
     }
   }
 

@@ -10,8 +10,8 @@ import java.util.List;
 import java.util.Objects;
 
 /**
- * Whole batches that lie one after the other in one segment file. The segment stays open, even if
- * the log drops it, until the slice is released. For one thread at a time.
+ * Whole batches that lie one after the other in one segment file. The segment stays readable, even
+ * if the log drops it, until the slice is released. For one thread at a time.
  */
 public final class LogSlice {
   /** No batches; needs no release. */

@@ -1,6 +1,7 @@
 package io.tidelog.log;
 
 import io.tidelog.disk.Disk;
+import io.tidelog.segment.FileCache;
 import io.tidelog.segment.Segment;
 import java.nio.file.Path;
 import java.time.InstantSource;
@@ -21,6 +22,11 @@ public record LogSurroundings(
   /** What a segment in this folder takes from its log. */
   public Segment.Setting segmentSetting(Path directory, LogSettings settings) {
     return new Segment.Setting(
-        disk, directory, settings.indexIntervalBytes(), clock.millis(), host::repaired);
+        disk,
+        directory,
+        settings.indexIntervalBytes(),
+        clock.millis(),
+        host::repaired,
+        host.fileCache().orElseGet(FileCache::forTool));
   }
 }

@@ -3,7 +3,9 @@ package io.tidelog.log;
 import io.tidelog.segment.Extent;
 import io.tidelog.segment.Segment;
 import java.nio.file.Path;
+import java.util.AbstractList;
 import java.util.Arrays;
+import java.util.List;
 
 /**
  * A partition at one moment: its segments and its offsets. A reader takes one view and looks at
@@ -15,7 +17,7 @@ import java.util.Arrays;
  * </pre>
  */
 public final class LogView {
-  private final Segment[] segments;
+  private final SegmentList segments;
   private final long start;
   private final long stable;
   private final long highWatermark;
@@ -28,15 +30,25 @@ public final class LogView {
    * @param endPosition bytes of the active segment that are published
    */
   LogView(Segment[] segments, Offsets offsets, int endPosition) {
-    this(segments, offsets.start, offsets.stable, offsets.highWatermark, offsets.end, endPosition);
+    this(
+        SegmentList.of(segments),
+        offsets.start,
+        offsets.stable,
+        offsets.highWatermark,
+        offsets.end,
+        endPosition);
   }
 
   /** The four offsets of a log, each at most the next one. */
   public record Offsets(long start, long stable, long highWatermark, long end) {}
 
   private LogView(
-      Segment[] segments, long start, long stable, long highWatermark, long end, int endPosition) {
-    BrokenInvariant.check(segments.length > 0, "a log has a segment", segments.length, 1);
+      SegmentList segments,
+      long start,
+      long stable,
+      long highWatermark,
+      long end,
+      int endPosition) {
     BrokenInvariant.check(start <= stable, "start offset <= last stable offset", start, stable);
     BrokenInvariant.check(
         stable <= highWatermark, "last stable offset <= high watermark", stable, highWatermark);
@@ -92,19 +104,26 @@ public final class LogView {
   }
 
   LogView withSegments(Segment[] newSegments) {
-    return new LogView(
-        newSegments,
-        start,
-        stable,
-        highWatermark,
-        end,
-        newSegments[newSegments.length - 1].sizeBytes());
+    return with(SegmentList.of(newSegments));
+  }
+
+  /** The view after a roll. */
+  LogView withActive(Segment next) {
+    return with(segments.withActive(next));
+  }
+
+  LogView withoutOldest(int count) {
+    return with(segments.withoutOldest(count));
+  }
+
+  private LogView with(SegmentList next) {
+    return new LogView(next, start, stable, highWatermark, end, next.active().sizeBytes());
   }
 
   /** Without what follows a position in a segment, which becomes the active one. */
   LogView cutAt(int index, int position, long newEnd) {
     return new LogView(
-        Arrays.copyOf(segments, index + 1),
+        SegmentList.of(Arrays.copyOf(segments.copy(), index + 1)),
         start,
         Math.min(stable, newEnd),
         Math.min(highWatermark, newEnd),
@@ -122,32 +141,65 @@ public final class LogView {
     return active().directory();
   }
 
+  /** A copy, which takes linear time. */
   Segment[] segments() {
+    return segments.copy();
+  }
+
+  List<Segment> segmentList() {
     return segments;
   }
 
+  /** Read-only descriptions of the segments, made on demand. */
+  List<SegmentInfo> segmentInfos() {
+    return new AbstractList<>() {
+      @Override
+      public SegmentInfo get(int index) {
+        return new SegmentInfo(segments.get(index));
+      }
+
+      @Override
+      public int size() {
+        return segments.size();
+      }
+    };
+  }
+
+  /** The total size of the {@code .log} files. Internal: not part of the released API. */
+  public long sizeBytes() {
+    return segments.sealedBytes() + endPosition;
+  }
+
+  /**
+   * See {@link Segment#unconfirmedBytes}, for the active segment. Internal: not part of the
+   * released API.
+   */
+  public int unconfirmedBytes() {
+    return active().unconfirmedBytes();
+  }
+
   int segmentCount() {
-    return segments.length;
+    return segments.size();
   }
 
   Segment segment(int index) {
-    return segments[index];
+    return segments.get(index);
   }
 
   Segment active() {
-    return segments[segments.length - 1];
+    return segments.active();
   }
 
   /** The last segment whose base offset is at most this; the first one if there is none. */
   int floor(long offset) {
     if (active().baseOffset() <= offset) {
-      return segments.length - 1;
+      return segments.size() - 1;
     }
     int low = 0;
-    int high = segments.length - 1;
+    int high = segments.size() - 1;
     while (low <= high) {
       int middle = (low + high) >>> 1;
-      if (segments[middle].baseOffset() <= offset) {
+      if (segments.get(middle).baseOffset() <= offset) {
         low = middle + 1;
       } else {
         high = middle - 1;
@@ -158,7 +210,7 @@ public final class LogView {
 
   /** Bytes of a segment that are published. */
   int publishedBytes(int index) {
-    return index == segments.length - 1 ? endPosition : segments[index].sizeBytes();
+    return index == segments.size() - 1 ? endPosition : segments.get(index).sizeBytes();
   }
 
   /** What of a segment belongs to this view. */
@@ -168,7 +220,7 @@ public final class LogView {
 
   /** The offset after the last one of a segment. */
   long endOf(int index) {
-    return index == segments.length - 1 ? end : segments[index + 1].baseOffset();
+    return index == segments.size() - 1 ? end : segments.get(index + 1).baseOffset();
   }
 
   @Override

@@ -53,6 +53,7 @@ public final class PartitionLog {
   private final LogProducers producers;
   private final Flusher flusher;
   private final RollRule rollRule;
+  private final RollFlush rollFlush;
   private final SegmentDisposal disposal;
   private final AbortedSearch abortedSearch;
   private final LogReader reader;
@@ -92,6 +93,7 @@ public final class PartitionLog {
     this.producers = contents.producers();
     this.flusher = new Flusher(around.disk(), around.clock(), contents);
     this.rollRule = new RollRule(around.clock(), around.random());
+    this.rollFlush = new RollFlush(this, host);
     this.disposal = new SegmentDisposal(around.disk(), host::later, host::noticed);
     this.abortedSearch = new AbortedSearch(this::checkTxnIndex);
     this.reader = new LogReader(identity.topicPartition.toString(), abortedSearch);
@@ -142,7 +144,7 @@ public final class PartitionLog {
 
   /** Read-only descriptions of the segments, by ascending base offset. The last one is active. */
   public List<SegmentInfo> segmentInfos() {
-    return Arrays.stream(view.segments()).map(SegmentInfo::new).toList();
+    return view.segmentInfos();
   }
 
   /**
@@ -158,7 +160,7 @@ public final class PartitionLog {
 
   /** The total size of the segments' {@code .log} files. */
   public long sizeBytes() {
-    return Arrays.stream(view.segments()).mapToLong(Segment::sizeBytes).sum();
+    return view.sizeBytes();
   }
 
   public boolean isClosed() {
@@ -458,9 +460,7 @@ public final class PartitionLog {
       try {
         active.cutExcess();
       } catch (IOException alsoFailed) {
-        // Nothing may be appended after bytes that cannot be removed.
-        e.addSuppressed(alsoFailed);
-        fail(e instanceof IOException failed ? failed : alsoFailed);
+        e.addSuppressed(alsoFailed); // The segment truncates again before its next write.
       }
       throw e;
     }
@@ -523,11 +523,9 @@ public final class PartitionLog {
     Segment sealed = before.active();
     sealed.seal();
     producers.takeSnapshot(before.end());
-    Segment[] segments = Arrays.copyOf(before.segments(), before.segmentCount() + 1);
-    segments[before.segmentCount()] = Segment.create(segmentSetting(directory()), before.end());
-    publish(before.withSegments(segments));
+    publish(before.withActive(Segment.create(segmentSetting(directory()), before.end())));
     rollRule.drawJitter(settings);
-    host.later(0, () -> flushAfterRoll(sealed));
+    rollFlush.rolled(sealed.sizeBytes());
   }
 
   /** Rolls unless the active segment is empty. Internal: not part of the released API. */
@@ -784,11 +782,9 @@ public final class PartitionLog {
         lock,
         () -> {
           producers.dropSnapshotsBelow(firstKept);
-          publish(
-              view.withSegments(Arrays.copyOfRange(view.segments(), count, view.segmentCount())));
+          publish(view.withoutOldest(count));
         });
-    disposal.setAside(
-        List.of(Arrays.copyOf(now.segments(), count)), order, settings.fileDeleteDelayMs());
+    disposal.setAside(now.segmentList().subList(0, count), order, settings.fileDeleteDelayMs());
   }
 
   /** Comes before publishing, so that a start offset that anyone has seen survives a crash. */
@@ -1081,12 +1077,17 @@ public final class PartitionLog {
     } catch (LogClosedException closedMeanwhile) {
       // There is nothing to commit.
     } catch (IOException e) {
-      if (!isClosed()) {
-        host.noticed(
-            "%s: flush failed and will be retried; acknowledgements are delayed: %s"
-                .formatted(topicPartition(), e.getMessage()));
-        host.later(RETRY_MS, () -> commitment().written(this, 1));
-      }
+      retryCommit(e);
+    }
+  }
+
+  /** Schedules another group fsync after one that failed without closing the log. */
+  void retryCommit(Throwable failure) {
+    if (!isClosed()) {
+      host.noticed(
+          "%s: flush failed and will be retried; acknowledgements are delayed: %s"
+              .formatted(topicPartition(), failure.getMessage()));
+      host.later(RETRY_MS, () -> commitment().written(this, 1));
     }
   }
 
@@ -1098,20 +1099,6 @@ public final class PartitionLog {
       publish(before.withHighWatermark(next, lastStableOffset(before.start(), next)));
     } finally {
       lock.unlock();
-    }
-  }
-
-  /** Makes a sealed segment durable, so that recovery need not read it after a crash. */
-  private void flushAfterRoll(Segment sealed) {
-    try {
-      sync();
-      host.flushed(directory(), sealed.sizeBytes());
-    } catch (LogClosedException closedMeanwhile) {
-      // There is nothing to flush.
-    } catch (IOException e) {
-      if (!isClosed()) {
-        host.noticed(topicPartition() + " could not be flushed: " + e.getMessage());
-      }
     }
   }
 

@@ -69,6 +69,16 @@ public final class ProducerSnapshots {
     return List.copyOf(offsets);
   }
 
+  /** Whether there is a snapshot at this offset. Internal: not part of the released API. */
+  public boolean has(long offset) {
+    return offsets.contains(offset);
+  }
+
+  /** The offsets above this one that have a snapshot. Internal: not part of the released API. */
+  public List<Long> offsetsAfter(long offset) {
+    return List.copyOf(offsets.tailSet(offset, false));
+  }
+
   /**
    * Writes one; it is durable after {@link #sync}. No effect if there is one, or before offset 0,
    * where there is nothing to remember.

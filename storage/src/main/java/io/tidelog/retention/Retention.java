@@ -53,9 +53,23 @@ public final class Retention {
       LogSettings settings,
       long nowMs)
       throws IOException {
+    return deletable(segments, sizeBytes(segments), offsets, settings, nowMs);
+  }
+
+  /**
+   * The same for a log whose size is known, in time that does not depend on the segments that stay.
+   * Internal: not part of the released API.
+   */
+  public static List<Verdict> deletable(
+      List<? extends TimedSegment> segments,
+      long sizeBytes,
+      LogView.Offsets offsets,
+      LogSettings settings,
+      long nowMs)
+      throws IOException {
     Retention retention = new Retention(segments, offsets, settings, nowMs);
     List<Verdict> condemned = new ArrayList<>();
-    long excessBytes = retention.excessBytes();
+    long excessBytes = retention.excessBytes(sizeBytes);
     for (int i = 0; i < segments.size(); i++) {
       Verdict verdict = retention.verdict(i, excessBytes);
       if (!verdict.isCondemned()) {
@@ -81,7 +95,7 @@ public final class Retention {
       throws IOException {
     Retention retention = new Retention(segments, offsets, settings, nowMs);
     List<Verdict> verdicts = new ArrayList<>();
-    long excessBytes = retention.excessBytes();
+    long excessBytes = retention.excessBytes(sizeBytes(segments));
     for (int i = 0; i < segments.size(); i++) {
       verdicts.add(retention.verdict(i, excessBytes));
       excessBytes -= segments.get(i).sizeBytes();
@@ -90,11 +104,14 @@ public final class Retention {
   }
 
   /** How much too large the log is; negative if it is not, or no size is set. */
-  private long excessBytes() {
-    if (settings.retentionBytes() < 0) {
-      return Long.MIN_VALUE / 2;
-    }
-    return segments.stream().mapToLong(TimedSegment::sizeBytes).sum() - settings.retentionBytes();
+  private long excessBytes(long sizeBytes) {
+    return settings.retentionBytes() < 0
+        ? Long.MIN_VALUE / 2
+        : sizeBytes - settings.retentionBytes();
+  }
+
+  private static long sizeBytes(List<? extends TimedSegment> segments) {
+    return segments.stream().mapToLong(TimedSegment::sizeBytes).sum();
   }
 
   private Verdict verdict(int index, long excessBytes) throws IOException {

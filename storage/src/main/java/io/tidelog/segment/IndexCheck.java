@@ -27,7 +27,9 @@ final class IndexCheck {
   private final DiskFile log;
   private final OffsetWitness witness;
   private final int foundTimes;
-  private final BitSet soundTimes = new BitSet();
+
+  /** The time index entries that were checked; null until there is one. Guarded by this. */
+  private BitSet soundTimes;
 
   /** A check of indexes as they were found: their present entries may be wrong. */
   IndexCheck(OffsetIndex offsets, TimeIndex times, DiskFile log) {
@@ -132,7 +134,10 @@ final class IndexCheck {
       }
     }
     requireBatchOfTime(entry, walk);
-    synchronized (soundTimes) {
+    synchronized (this) {
+      if (soundTimes == null) {
+        soundTimes = new BitSet();
+      }
       soundTimes.set(entry);
     }
   }
@@ -155,8 +160,8 @@ final class IndexCheck {
     if (entry >= foundTimes) {
       return true;
     }
-    synchronized (soundTimes) {
-      return soundTimes.get(entry);
+    synchronized (this) {
+      return soundTimes != null && soundTimes.get(entry);
     }
   }
 

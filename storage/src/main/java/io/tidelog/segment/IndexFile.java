@@ -7,29 +7,25 @@ import java.io.IOException;
 import java.nio.ByteBuffer;
 import java.nio.file.NoSuchFileException;
 import java.nio.file.Path;
+import java.util.function.IntConsumer;
 
 /**
- * A file of entries of one size, appended to and searched. New entries gather in a buffer in memory
- * and are written a chunk at a time; what is in the file is read through a map. Nothing is ever
- * written through a map, so a full disk is an exception and not a fault of a memory access. No file
- * handle stays open.
+ * A file of fixed-size entries that is appended to and searched. New entries are buffered and
+ * written a chunk at a time. Written entries are read in pages through the {@link FileCache}. The
+ * file is not mapped and no descriptor stays open.
  *
  * <p>One thread appends; others read entries below {@link #entries} at the same time, without a
- * lock: an entry is put into memory first and counted after. Only what changes {@code contents} is
- * synchronized, since a reader may do so too when it maps the file.
+ * lock: an entry is put into memory first and counted after.
  */
 final class IndexFile {
-  private static final int FIRST_TAIL_BYTES = 256;
+  private static final int FIRST_TAIL_BYTES = 64;
   private static final int CHUNK_BYTES = 4096;
-
-  /** The few entries of a nearly empty segment are read instead: a map would take a page. */
-  private static final int MOST_COPIED_BYTES = 24;
+  private static final ByteBuffer NO_TAIL = ByteBuffer.allocate(0);
 
   /** What is added to the name of a directory in the place of the file. */
   private static final String DIRECTORY = ".directory";
 
-  private final Disk disk;
-  private final Path path;
+  private final FileLocation location;
   private final int entryBytes;
   private volatile Contents contents;
   private volatile int entries;
@@ -38,37 +34,37 @@ final class IndexFile {
   private volatile int foundEntries = -1;
 
   /**
-   * What is where.
+   * Where the entries are.
    *
-   * @param map the first {@code mapped} entries of the file
-   * @param mapped how many entries the map holds
+   * @param pages the cached pages of the file
    * @param written how many entries are in the file
    * @param tail the entries after these, from position 0
    */
-  private record Contents(ByteBuffer map, int mapped, int written, ByteBuffer tail) {}
+  private record Contents(IndexPages pages, int written, ByteBuffer tail) {}
 
-  private IndexFile(Disk disk, Path path, int entryBytes, int entries) {
-    this.disk = disk;
-    this.path = path;
+  private IndexFile(FileLocation location, int entryBytes, int entries) {
+    this.location = location;
     this.entryBytes = entryBytes;
-    this.contents = new Contents(ByteBuffer.allocate(0), 0, entries, ByteBuffer.allocate(0));
+    this.contents = new Contents(new IndexPages(), entries, NO_TAIL);
     this.entries = entries;
   }
 
   /** Starts an empty file; a file of this name is replaced, a directory gets another name. */
-  static IndexFile create(Disk disk, Path path, int entryBytes) throws IOException {
+  static IndexFile create(FileLocation location, int entryBytes) throws IOException {
+    Disk disk = location.disk();
+    Path path = location.path();
     if (disk.isDirectory(path)) {
       disk.rename(path, path.resolveSibling(path.getFileName() + DIRECTORY));
     } else if (disk.exists(path)) {
       disk.delete(path);
     }
     disk.create(path).close();
-    return new IndexFile(disk, path, entryBytes, 0);
+    return new IndexFile(location, entryBytes, 0);
   }
 
   /** No entries and no file; that is made when the first ones are written. */
-  static IndexFile absent(Disk disk, Path path, int entryBytes) {
-    return new IndexFile(disk, path, entryBytes, 0);
+  static IndexFile absent(FileLocation location, int entryBytes) {
+    return new IndexFile(location, entryBytes, 0);
   }
 
   /**
@@ -76,16 +72,16 @@ final class IndexFile {
    *
    * @throws CorruptLogException if its length is not a whole number of entries
    */
-  static IndexFile openPadded(Disk disk, Path path, int entryBytes) throws IOException {
-    IndexFile index = open(disk, path, entryBytes);
+  static IndexFile openPadded(FileLocation location, int entryBytes) throws IOException {
+    IndexFile index = open(location, entryBytes);
     index.keepFirst(index.unpadded());
     return index;
   }
 
   /** The same entries, to be read only: the file stays as it is. */
-  static IndexFile viewPadded(Disk disk, Path path, int entryBytes) throws IOException {
-    IndexFile index = open(disk, path, entryBytes);
-    return new IndexFile(disk, path, entryBytes, index.unpadded());
+  static IndexFile viewPadded(FileLocation location, int entryBytes) throws IOException {
+    IndexFile index = open(location, entryBytes);
+    return new IndexFile(location, entryBytes, index.unpadded());
   }
 
   /**
@@ -93,15 +89,16 @@ final class IndexFile {
    *
    * @throws CorruptLogException if its length is not a whole number of entries
    */
-  static IndexFile open(Disk disk, Path path, int entryBytes) throws IOException {
-    long sizeBytes = sizeOfFile(disk, path);
+  static IndexFile open(FileLocation location, int entryBytes) throws IOException {
+    Path path = location.path();
+    long sizeBytes = sizeOfFile(location.disk(), path);
     if (sizeBytes % entryBytes != 0 || sizeBytes > Integer.MAX_VALUE) {
       throw new CorruptLogException(
           path,
           sizeBytes,
           "the file has " + sizeBytes + " bytes, expected a multiple of " + entryBytes);
     }
-    IndexFile index = new IndexFile(disk, path, entryBytes, (int) (sizeBytes / entryBytes));
+    IndexFile index = new IndexFile(location, entryBytes, (int) (sizeBytes / entryBytes));
     index.foundEntries = index.entries;
     return index;
   }
@@ -147,7 +144,7 @@ final class IndexFile {
   }
 
   Path path() {
-    return path;
+    return location.path();
   }
 
   int entries() {
@@ -157,23 +154,24 @@ final class IndexFile {
   /** Whether nothing was added or replaced since it was taken up, and all of it is still there. */
   boolean isAsFound() {
     try {
-      return entries == foundEntries && disk.sizeBytes(path) == (long) entries * entryBytes;
+      return entries == foundEntries
+          && location.disk().sizeBytes(path()) == (long) entries * entryBytes;
     } catch (IOException toldByTheNextSync) {
       return false;
     }
   }
 
   int intAt(int entry, int field) throws IOException {
-    Contents now = holding(entry);
+    Contents now = contents;
     return entry < now.written
-        ? now.map.getInt(entry * entryBytes + field)
+        ? pageOf(now, entry).getInt(entry % IndexPages.ENTRIES * entryBytes + field)
         : now.tail.getInt((entry - now.written) * entryBytes + field);
   }
 
   long longAt(int entry, int field) throws IOException {
-    Contents now = holding(entry);
+    Contents now = contents;
     return entry < now.written
-        ? now.map.getLong(entry * entryBytes + field)
+        ? pageOf(now, entry).getLong(entry % IndexPages.ENTRIES * entryBytes + field)
         : now.tail.getLong((entry - now.written) * entryBytes + field);
   }
 
@@ -192,25 +190,56 @@ final class IndexFile {
    * fall from one entry to the next.
    */
   int floor(int field, Width width, long key) throws IOException {
-    int count = entries;
-    Contents now = contents;
-    if (count > now.written && width.read(now.tail, field) <= key) {
-      return now.written + floor(now.tail, count - now.written, field, width, key);
-    }
-    int inFile = Math.min(count, now.written);
-    Contents mapped = holding(inFile - 1);
-    return floor(mapped.map, Math.min(inFile, mapped.mapped), field, width, key);
+    return floor(field, width, key, null);
   }
 
-  /** The same among the first entries in a buffer. */
-  private int floor(ByteBuffer bytes, int count, int field, Width width, long key) {
+  /** The same; {@code probes}, unless null, receives each entry that the search compares. */
+  int floor(int field, Width width, long key, IntConsumer probes) throws IOException {
+    int count = entries;
+    Contents now = contents;
+    if (count > now.written) {
+      report(probes, now.written);
+      if (width.read(now.tail, field) <= key) {
+        return floor(now.tail, now.written, count - now.written, field, width, key, probes);
+      }
+    }
+    int inFile = Math.min(count, now.written);
+    if (inFile == 0) {
+      return -1;
+    }
+    int first = 0;
+    for (int pages = (inFile - 1) / IndexPages.ENTRIES + 1; pages > 1; pages -= pages >>> 1) {
+      int middle = first + (pages >>> 1) * IndexPages.ENTRIES;
+      report(probes, middle);
+      first = width.read(pageOf(now, middle), field) <= key ? middle : first;
+    }
+    int inPage = Math.min(inFile - first, IndexPages.ENTRIES);
+    return floor(pageOf(now, first + inPage - 1), first, inPage, field, width, key, probes);
+  }
 
+  /** The same among {@code count} entries in a buffer that starts with entry {@code first}. */
+  private int floor(
+      ByteBuffer bytes,
+      int first,
+      int count,
+      int field,
+      Width width,
+      long key,
+      IntConsumer probes) {
     int low = 0;
     for (int left = count; left > 1; left -= left >>> 1) {
       int middle = low + (left >>> 1);
+      report(probes, first + middle);
       low = width.read(bytes, middle * entryBytes + field) <= key ? middle : low;
     }
-    return count > 0 && width.read(bytes, low * entryBytes + field) <= key ? low : -1;
+    report(probes, first + low);
+    return width.read(bytes, low * entryBytes + field) <= key ? first + low : first - 1;
+  }
+
+  private static void report(IntConsumer probes, int entry) {
+    if (probes != null) {
+      probes.accept(entry);
+    }
   }
 
   /**
@@ -229,7 +258,7 @@ final class IndexFile {
       tail =
           ByteBuffer.allocate(Math.max(FIRST_TAIL_BYTES, 2 * tail.capacity()))
               .put(0, tail, 0, used);
-      contents = new Contents(now.map, now.mapped, now.written, tail);
+      contents = new Contents(now.pages, now.written, tail);
     }
     return tail.position(used); // readers go by absolute positions
   }
@@ -251,32 +280,33 @@ final class IndexFile {
       return;
     }
     try (DiskFile file = openToWrite()) {
-      requireWritten(file);
+      requireWritten(file, contents.written);
       file.write(now.tail.slice(0, tailEntries * entryBytes), (long) now.written * entryBytes);
       if (now.written == 0) {
         file.truncate((long) tailEntries * entryBytes); // what is to be replaced may be longer
       }
     }
-    contents = new Contents(now.map, now.mapped, now.written + tailEntries, ByteBuffer.allocate(0));
+    contents = new Contents(now.pages, now.written + tailEntries, NO_TAIL);
   }
 
   private DiskFile openToWrite() throws IOException {
-    return contents.written > 0 || disk.exists(path) ? openWritten() : disk.create(path);
+    Disk disk = location.disk();
+    return contents.written > 0 || disk.exists(path()) ? openWritten() : disk.create(path());
   }
 
   private DiskFile openWritten() throws IOException {
     try {
-      return disk.open(path);
+      return location.disk().open(path());
     } catch (NoSuchFileException gone) {
-      throw new CorruptLogException(path, 0, "the file is missing");
+      throw new CorruptLogException(path(), 0, "the file is missing");
     }
   }
 
-  private void requireWritten(DiskFile file) throws IOException {
-    long writtenBytes = (long) contents.written * entryBytes;
+  private void requireWritten(DiskFile file, int written) throws IOException {
+    long writtenBytes = (long) written * entryBytes;
     if (file.sizeBytes() < writtenBytes) {
       throw new CorruptLogException(
-          path,
+          path(),
           file.sizeBytes(),
           "the file ends here, but %d bytes were written".formatted(writtenBytes));
     }
@@ -290,14 +320,14 @@ final class IndexFile {
   void sync() throws IOException {
     write();
     try (DiskFile file = openWritten()) {
-      requireWritten(file);
+      requireWritten(file, contents.written);
       file.sync();
     }
   }
 
   /**
-   * Keeps the first entries only. The file is replaced rather than cut, since a reader may still
-   * hold a map of it.
+   * Keeps the first entries only. The file is replaced rather than truncated, since a reader may
+   * have it open.
    */
   synchronized void keepFirst(int kept) throws IOException {
     if (kept >= entries) {
@@ -305,7 +335,7 @@ final class IndexFile {
     }
     write();
     ByteBuffer bytes = ByteBuffer.allocate(kept * entryBytes);
-    try (DiskFile file = disk.openReadOnly(path)) {
+    try (DiskFile file = location.disk().openReadOnly(path())) {
       file.read(bytes, 0);
     }
     replaceWith(bytes.flip());
@@ -322,47 +352,41 @@ final class IndexFile {
 
   private void replaceWith(ByteBuffer bytes) throws IOException {
     int kept = bytes.remaining() / entryBytes;
-    Path fresh = path.resolveSibling(path.getFileName() + ".new");
+    Disk disk = location.disk();
+    Path fresh = location.withEnding(".new").path();
     if (disk.exists(fresh)) {
       disk.delete(fresh);
     }
     try (DiskFile file = disk.create(fresh)) {
       file.write(bytes, 0);
     }
-    disk.rename(fresh, path);
+    disk.rename(fresh, path());
     foundEntries = -1;
     entries = kept;
-    contents = new Contents(ByteBuffer.allocate(0), 0, kept, ByteBuffer.allocate(0));
+    contents = new Contents(new IndexPages(), kept, NO_TAIL);
   }
 
-  private Contents holding(int entry) throws IOException {
-    Contents now = contents;
-    if (entry < now.written && entry >= now.mapped) {
-      return remap();
-    }
-    return now;
+  /** The page that holds a written entry, up to that entry at least. */
+  private ByteBuffer pageOf(Contents now, int entry) throws IOException {
+    int number = entry / IndexPages.ENTRIES;
+    ByteBuffer page = now.pages.get(number, (entry % IndexPages.ENTRIES + 1) * entryBytes);
+    return page != null ? page : readPage(now, number);
   }
 
   /**
-   * @throws CorruptLogException if somebody has taken away what was written
+   * @throws CorruptLogException if the file was truncated or removed
    */
-  private synchronized Contents remap() throws IOException {
-    Contents now = contents;
-    long neededBytes = (long) now.written * entryBytes;
-    ByteBuffer map;
-    try (DiskFile file = disk.openReadOnly(path)) {
-      requireWritten(file);
-      if (neededBytes > MOST_COPIED_BYTES) {
-        map = file.map(0, neededBytes);
-      } else {
-        map = ByteBuffer.allocate((int) neededBytes);
-        file.read(map, 0);
-      }
+  private ByteBuffer readPage(Contents now, int number) throws IOException {
+    int first = number * IndexPages.ENTRIES;
+    ByteBuffer page =
+        ByteBuffer.allocate(Math.min(now.written - first, IndexPages.ENTRIES) * entryBytes);
+    try (DiskFile file = location.disk().openReadOnly(path())) {
+      requireWritten(file, now.written);
+      file.read(page, (long) first * entryBytes);
     } catch (NoSuchFileException gone) {
-      throw new CorruptLogException(path, 0, "the file is missing");
+      throw new CorruptLogException(path(), 0, "the file is missing");
     }
-    Contents mapped = new Contents(map, now.written, now.written, now.tail);
-    contents = mapped;
-    return mapped;
+    now.pages.put(number, page, location.cache().pages());
+    return page;
   }
 }

@@ -1,6 +1,7 @@
 package io.tidelog.segment;
 
 import io.tidelog.disk.DiskFile;
+import io.tidelog.record.Layout;
 import java.io.IOException;
 import java.nio.ByteBuffer;
 import java.util.zip.CRC32;
@@ -27,6 +28,15 @@ import java.util.zip.CRC32;
  * @param isCompressed whether it wraps other messages, which may have lower offsets
  */
 public record LegacyBatch(int sizeBytes, long offset, int magic, boolean isCompressed) {
+  /** The fields that both formats start with. */
+  public static final Layout HEADER =
+      Layout.empty()
+          .then("offset", 8)
+          .then("length", 4)
+          .then("crc", 4)
+          .then("magic", 1)
+          .then("attributes", 1);
+
   private static final int LENGTH_AT = 8;
   private static final int CRC_AT = 12;
   private static final int MAGIC_AT = 16;

@@ -35,8 +35,8 @@ final class LostTail {
     Path timePath = SegmentFiles.path(setting.directory(), baseOffset, SegmentFiles.TIME_INDEX);
     long lastOffset = -1;
     try {
-      OffsetIndex offsets = OffsetIndex.open(disk, offsetPath, baseOffset);
-      TimeIndex times = TimeIndex.open(disk, timePath, baseOffset);
+      OffsetIndex offsets = OffsetIndex.open(FileLocation.of(disk, offsetPath), baseOffset);
+      TimeIndex times = TimeIndex.open(FileLocation.of(disk, timePath), baseOffset);
       int last = offsets.entries() - 1;
       int latest = times.entries() - 1;
       if (last >= 0 && offsets.position(last) < logBytes

@@ -1,10 +1,8 @@
 package io.tidelog.segment;
 
-import io.tidelog.disk.Disk;
 import io.tidelog.segment.IndexFile.Width;
 import java.io.IOException;
 import java.nio.ByteBuffer;
-import java.nio.file.Path;
 
 /**
  * Sparse map from offset to file position; one entry about every {@code index.interval.bytes} of
@@ -34,17 +32,17 @@ final class OffsetIndex {
     this.file = file;
   }
 
-  static OffsetIndex create(Disk disk, Path path, long baseOffset) throws IOException {
-    return new OffsetIndex(baseOffset, IndexFile.create(disk, path, ENTRY_BYTES));
+  static OffsetIndex create(FileLocation location, long baseOffset) throws IOException {
+    return new OffsetIndex(baseOffset, IndexFile.create(location, ENTRY_BYTES));
   }
 
-  static OffsetIndex open(Disk disk, Path path, long baseOffset) throws IOException {
-    return new OffsetIndex(baseOffset, IndexFile.openPadded(disk, path, ENTRY_BYTES));
+  static OffsetIndex open(FileLocation location, long baseOffset) throws IOException {
+    return new OffsetIndex(baseOffset, IndexFile.openPadded(location, ENTRY_BYTES));
   }
 
   /** One that is only looked at: its file stays as it is. */
-  static OffsetIndex view(Disk disk, Path path, long baseOffset) throws IOException {
-    return new OffsetIndex(baseOffset, IndexFile.viewPadded(disk, path, ENTRY_BYTES));
+  static OffsetIndex view(FileLocation location, long baseOffset) throws IOException {
+    return new OffsetIndex(baseOffset, IndexFile.viewPadded(location, ENTRY_BYTES));
   }
 
   IndexFile file() {

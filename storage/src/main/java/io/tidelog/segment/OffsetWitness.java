@@ -31,7 +31,8 @@ public final class OffsetWitness {
     Path times = SegmentFiles.path(folder, baseOffset, SegmentFiles.TIME_INDEX);
     try {
       return new OffsetWitness(
-          OffsetIndex.view(disk, offsets, baseOffset), TimeIndex.view(disk, times, baseOffset));
+          OffsetIndex.view(FileLocation.of(disk, offsets), baseOffset),
+          TimeIndex.view(FileLocation.of(disk, times), baseOffset));
     } catch (IOException toldByWhoeverReliesOnThem) {
       return NONE;
     }

@@ -14,15 +14,16 @@ import java.util.function.Consumer;
 
 /**
  * One {@code .log} file with its indexes. The file is opened, and its indexes are checked, when
- * somebody first needs them, so that a log with many segments opens quickly. Whoever uses the file
- * pins the segment first ({@link #pin}); the file is closed when the last pin is gone.
+ * somebody first needs them, so that a log with many segments opens quickly. Descriptors and index
+ * pages are held only through a bounded {@link FileCache}. A reader pins the segment first ({@link
+ * #pin}), which keeps it readable even if the log deletes it.
  */
 public final class Segment implements TimedSegment {
   private static final long UNKNOWN = Long.MIN_VALUE;
 
   private final Setting setting;
   private final long baseOffset;
-  private final PinnedFile log;
+  private final LogFile log;
   private final TxnIndex aborted;
   private final CheckedBytes checked;
   private final SegmentBatches batches;
@@ -40,15 +41,28 @@ public final class Segment implements TimedSegment {
    * @param indexIntervalBytes bytes of log per index entry
    * @param nowMs the time at which the segment is opened
    * @param repairs told in a sentence when an index had to be rebuilt
+   * @param cache bounds the descriptors and index pages. Internal: not part of the released API.
    */
   public record Setting(
-      Disk disk, Path directory, int indexIntervalBytes, long nowMs, Consumer<String> repairs) {}
+      Disk disk,
+      Path directory,
+      int indexIntervalBytes,
+      long nowMs,
+      Consumer<String> repairs,
+      FileCache cache) {
+
+    /** With a small cache of its own. */
+    public Setting(
+        Disk disk, Path directory, int indexIntervalBytes, long nowMs, Consumer<String> repairs) {
+      this(disk, directory, indexIntervalBytes, nowMs, repairs, FileCache.forTool());
+    }
+  }
 
   private Segment(Setting setting, long baseOffset, int sizeBytes) {
     this.setting = setting;
     this.baseOffset = baseOffset;
-    this.log = new PinnedFile(setting.disk(), path(SegmentFiles.LOG));
-    this.aborted = new TxnIndex(setting.disk(), path(SegmentFiles.TXN_INDEX));
+    this.log = new LogFile(FileLocation.of(setting, baseOffset, SegmentFiles.LOG), sizeBytes);
+    this.aborted = new TxnIndex(FileLocation.of(setting, baseOffset, SegmentFiles.TXN_INDEX));
     this.checked =
         new CheckedBytes(
             sizeBytes, setting.repairs(), (at, header) -> indexes().lastOffset(at, header));
@@ -169,6 +183,7 @@ public final class Segment implements TimedSegment {
    *     overwritten or cut
    */
   public void append(RecordBatch batch) throws IOException {
+    cutFailedWrite();
     file().write(bytesOf(batch), sizeBytes);
     note(batch);
   }
@@ -177,6 +192,7 @@ public final class Segment implements TimedSegment {
   public void writeAhead(List<RecordBatch> run) throws IOException {
     ByteBuffer[] bytes = new ByteBuffer[run.size()];
     Arrays.setAll(bytes, i -> bytesOf(run.get(i)));
+    cutFailedWrite();
     file().write(bytes, sizeBytes);
   }
 
@@ -193,6 +209,13 @@ public final class Segment implements TimedSegment {
   /** Cuts off what a failed append may have left past the end. */
   public void cutExcess() throws IOException {
     file().truncate(sizeBytes);
+  }
+
+  /** Nothing may follow the bytes of a failed write, so this retries a failed truncation. */
+  private void cutFailedWrite() throws IOException {
+    if (log.writtenTo() > sizeBytes) {
+      cutExcess();
+    }
   }
 
   /** Cuts the log at a position, which is the end of a batch, and rebuilds the indexes. */
@@ -213,6 +236,13 @@ public final class Segment implements TimedSegment {
     return walk.batch();
   }
 
+  /**
+   * The indexes, with the entries that are only in memory. Internal: not part of the released API.
+   */
+  public IndexView indexView() throws IOException {
+    return indexes().view();
+  }
+
   /** Finds batches in the log. */
   public SegmentBatches batches() {
     return batches;
@@ -228,9 +258,22 @@ public final class Segment implements TimedSegment {
     return file().read(target, position);
   }
 
-  /** Makes the log durable. */
+  /**
+   * Makes the log durable.
+   *
+   * @throws java.io.SyncFailedException if it is unknown what is on disk
+   * @throws IOException if the file could not be opened; a later call may succeed
+   */
   public void syncLog() throws IOException {
-    file().sync();
+    log.syncBatches(sizeBytes);
+  }
+
+  /**
+   * How many bytes the next {@link #syncLog} has to read back, because the descriptor was evicted
+   * before they were synced. Internal: not part of the released API.
+   */
+  public int unconfirmedBytes() {
+    return log.unconfirmedBytes();
   }
 
   /** The aborted transactions whose markers lie here. */
@@ -256,6 +299,7 @@ public final class Segment implements TimedSegment {
 
   /** Ends the segment's active life: its indexes are complete, in memory if not on disk. */
   public void seal() throws IOException {
+    cutFailedWrite();
     indexes().seal();
     indexes().writeIfPossible();
     isActive = false;
@@ -308,6 +352,7 @@ public final class Segment implements TimedSegment {
    */
   public synchronized void retire() {
     isRetired = true;
+    log.detach();
   }
 
   public boolean isRetired() {
@@ -315,7 +360,7 @@ public final class Segment implements TimedSegment {
   }
 
   /**
-   * Holds the file open, for as long as it takes, even if the log drops the segment.
+   * Keeps the file readable until {@link #unpin}, even if the log drops the segment.
    *
    * @return false if the segment is gone already
    */
@@ -358,8 +403,8 @@ public final class Segment implements TimedSegment {
     }
   }
 
-  DiskFile file() throws IOException {
-    return log.get();
+  DiskFile file() {
+    return log;
   }
 
   private SegmentIndexes indexes() throws IOException {

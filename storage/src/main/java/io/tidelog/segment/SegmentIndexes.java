@@ -37,22 +37,18 @@ final class SegmentIndexes {
       throws IOException {
     return new SegmentIndexes(
         setting,
-        OffsetIndex.create(setting.disk(), offsetPath(setting, baseOffset), baseOffset),
-        TimeIndex.create(setting.disk(), timePath(setting, baseOffset), baseOffset),
+        OffsetIndex.create(offsetFile(setting, baseOffset), baseOffset),
+        TimeIndex.create(timeFile(setting, baseOffset), baseOffset),
         log);
   }
 
   /** Starts two empty indexes of a segment whose files have an ending for now. */
   static SegmentIndexes createDraft(
       Segment.Setting setting, long baseOffset, DiskFile log, String ending) throws IOException {
-    Path offsets = offsetPath(setting, baseOffset);
-    Path times = timePath(setting, baseOffset);
     return new SegmentIndexes(
         setting,
-        OffsetIndex.create(
-            setting.disk(), offsets.resolveSibling(offsets.getFileName() + ending), baseOffset),
-        TimeIndex.create(
-            setting.disk(), times.resolveSibling(times.getFileName() + ending), baseOffset),
+        OffsetIndex.create(offsetFile(setting, baseOffset).withEnding(ending), baseOffset),
+        TimeIndex.create(timeFile(setting, baseOffset).withEnding(ending), baseOffset),
         log);
   }
 
@@ -68,8 +64,8 @@ final class SegmentIndexes {
       SegmentIndexes indexes =
           new SegmentIndexes(
               setting,
-              OffsetIndex.open(setting.disk(), offsetPath(setting, baseOffset), baseOffset),
-              TimeIndex.open(setting.disk(), timePath(setting, baseOffset), baseOffset),
+              OffsetIndex.open(offsetFile(setting, baseOffset), baseOffset),
+              TimeIndex.open(timeFile(setting, baseOffset), baseOffset),
               log);
       try (WalkWindow window = WalkWindow.borrow()) {
         indexes.takeUp(logBytes, window);
@@ -92,12 +88,12 @@ final class SegmentIndexes {
     return indexes;
   }
 
-  private static Path offsetPath(Segment.Setting setting, long baseOffset) {
-    return SegmentFiles.path(setting.directory(), baseOffset, SegmentFiles.OFFSET_INDEX);
+  private static FileLocation offsetFile(Segment.Setting setting, long baseOffset) {
+    return FileLocation.of(setting, baseOffset, SegmentFiles.OFFSET_INDEX);
   }
 
-  private static Path timePath(Segment.Setting setting, long baseOffset) {
-    return SegmentFiles.path(setting.directory(), baseOffset, SegmentFiles.TIME_INDEX);
+  private static FileLocation timeFile(Segment.Setting setting, long baseOffset) {
+    return FileLocation.of(setting, baseOffset, SegmentFiles.TIME_INDEX);
   }
 
   /**
@@ -115,6 +111,10 @@ final class SegmentIndexes {
     }
     maxTimestamp = latest;
     offsetOfMaxTimestamp = offsetOfLatest;
+  }
+
+  IndexView view() {
+    return new IndexView(offsets, times);
   }
 
   /** Largest timestamp noted, or -1. */

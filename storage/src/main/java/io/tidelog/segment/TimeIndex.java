@@ -1,10 +1,8 @@
 package io.tidelog.segment;
 
-import io.tidelog.disk.Disk;
 import io.tidelog.segment.IndexFile.Width;
 import java.io.IOException;
 import java.nio.ByteBuffer;
-import java.nio.file.Path;
 
 /**
  * Sparse map from time to offset: up to which offset no timestamp is larger.
@@ -29,22 +27,26 @@ final class TimeIndex {
   private final long baseOffset;
   private final IndexFile file;
 
-  private TimeIndex(long baseOffset, IndexFile file) {
+  /** Kept here so that an append never has to read the file. */
+  private long lastTimestamp;
+
+  private TimeIndex(long baseOffset, IndexFile file) throws IOException {
     this.baseOffset = baseOffset;
     this.file = file;
+    this.lastTimestamp = file.entries() == 0 ? -1 : file.longAt(file.entries() - 1, TIMESTAMP_AT);
   }
 
-  static TimeIndex create(Disk disk, Path path, long baseOffset) throws IOException {
-    return new TimeIndex(baseOffset, IndexFile.create(disk, path, ENTRY_BYTES));
+  static TimeIndex create(FileLocation location, long baseOffset) throws IOException {
+    return new TimeIndex(baseOffset, IndexFile.create(location, ENTRY_BYTES));
   }
 
-  static TimeIndex open(Disk disk, Path path, long baseOffset) throws IOException {
-    return new TimeIndex(baseOffset, IndexFile.openPadded(disk, path, ENTRY_BYTES));
+  static TimeIndex open(FileLocation location, long baseOffset) throws IOException {
+    return new TimeIndex(baseOffset, IndexFile.openPadded(location, ENTRY_BYTES));
   }
 
   /** One that is only looked at: its file stays as it is. */
-  static TimeIndex view(Disk disk, Path path, long baseOffset) throws IOException {
-    return new TimeIndex(baseOffset, IndexFile.viewPadded(disk, path, ENTRY_BYTES));
+  static TimeIndex view(FileLocation location, long baseOffset) throws IOException {
+    return new TimeIndex(baseOffset, IndexFile.viewPadded(location, ENTRY_BYTES));
   }
 
   IndexFile file() {
@@ -64,11 +66,11 @@ final class TimeIndex {
   }
 
   /** Adds an entry unless the last one has this timestamp, or a larger one, already. */
-  void appendIfLater(long timestamp, long offset) throws IOException {
-    int last = file.entries() - 1;
-    if (timestamp <= (last < 0 ? -1 : timestamp(last))) {
+  void appendIfLater(long timestamp, long offset) {
+    if (timestamp <= lastTimestamp) {
       return;
     }
+    lastTimestamp = timestamp;
     ByteBuffer room = file.roomForOne();
     room.putLong(timestamp).putInt((int) (offset - baseOffset));
     file.published();

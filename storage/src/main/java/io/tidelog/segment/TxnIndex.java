@@ -22,14 +22,16 @@ import java.util.function.Consumer;
  * <p>One thread changes it, its log sees to that; any number of others search it at the same time.
  */
 public final class TxnIndex {
-  private final Disk disk;
-  private final Path path;
+  private final FileLocation location;
   private volatile IndexFile file;
   private volatile boolean isChecked;
 
   TxnIndex(Disk disk, Path path) {
-    this.disk = disk;
-    this.path = path;
+    this(FileLocation.of(disk, path));
+  }
+
+  TxnIndex(FileLocation location) {
+    this.location = location;
   }
 
   /** One that lies somewhere; of a log that is gone, as it may be. */
@@ -39,7 +41,7 @@ public final class TxnIndex {
 
   /** Where it is, or would be. */
   public Path path() {
-    return path;
+    return location.path();
   }
 
   /** Whether it was compared with the log, or made from it, by this process. */
@@ -54,7 +56,7 @@ public final class TxnIndex {
 
   /** Knows none any more, and is to be compared with the log: the file is not what was written. */
   public synchronized void lose() {
-    file = IndexFile.absent(disk, path, TxnIndexWalk.ENTRY_BYTES);
+    file = IndexFile.absent(location, TxnIndexWalk.ENTRY_BYTES);
     isChecked = false;
   }
 
@@ -66,9 +68,9 @@ public final class TxnIndex {
   private synchronized IndexFile open() throws IOException {
     if (file == null) {
       file =
-          disk.exists(path)
-              ? IndexFile.open(disk, path, TxnIndexWalk.ENTRY_BYTES)
-              : IndexFile.absent(disk, path, TxnIndexWalk.ENTRY_BYTES);
+          location.disk().exists(path())
+              ? IndexFile.open(location, TxnIndexWalk.ENTRY_BYTES)
+              : IndexFile.absent(location, TxnIndexWalk.ENTRY_BYTES);
     }
     return file;
   }
@@ -194,7 +196,7 @@ public final class TxnIndex {
 
   private CorruptLogException damaged(int entry, String finding) {
     return new CorruptLogException(
-        path, (long) entry * TxnIndexWalk.ENTRY_BYTES, "entry " + entry + ": " + finding);
+        path(), (long) entry * TxnIndexWalk.ENTRY_BYTES, "entry " + entry + ": " + finding);
   }
 
   /** Tells of aborted transactions by rising offset of their markers. */
@@ -230,18 +232,21 @@ public final class TxnIndex {
       replaceFile(all);
       file = null;
     } catch (DiskFullException full) {
-      IndexFile inMemory = IndexFile.absent(disk, path, TxnIndexWalk.ENTRY_BYTES);
+      IndexFile inMemory = IndexFile.absent(location, TxnIndexWalk.ENTRY_BYTES);
       all.forEach(aborted -> add(inMemory, aborted));
       file = inMemory;
     }
   }
 
   private void replaceFile(List<AbortedTransaction> all) throws IOException {
-    Path fresh = path.resolveSibling(path.getFileName() + ".new");
+    Disk disk = location.disk();
+    Path path = path();
+    FileLocation replacement = location.withEnding(".new");
+    Path fresh = replacement.path();
     if (disk.exists(fresh)) {
       disk.delete(fresh);
     }
-    IndexFile entries = IndexFile.absent(disk, fresh, TxnIndexWalk.ENTRY_BYTES);
+    IndexFile entries = IndexFile.absent(replacement, TxnIndexWalk.ENTRY_BYTES);
     all.forEach(aborted -> add(entries, aborted));
     if (!all.isEmpty()) {
       entries.sync();

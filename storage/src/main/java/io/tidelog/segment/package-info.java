@@ -3,7 +3,8 @@
  * times in it, and the index of aborted transactions.
  *
  * <p>Start reading at: {@link io.tidelog.segment.Segment}, {@link io.tidelog.segment.OffsetIndex},
- * and {@link io.tidelog.segment.SoundWalk} for how reads skip corruption.
+ * {@link io.tidelog.segment.SoundWalk} for how reads skip corruption, and {@link
+ * io.tidelog.segment.FileCache} for what bounds descriptors and index pages.
  *
  * <p>Uses: record, disk.
  *

@@ -1,33 +1,27 @@
 package io.tidelog.store;
 
-import io.tidelog.log.LogClosedException;
-import io.tidelog.log.LogView;
 import io.tidelog.log.PartitionLog;
-import io.tidelog.retention.Retention;
-import io.tidelog.retention.Verdict;
+import io.tidelog.store.TaskFailures.Task;
 import java.io.IOException;
 import java.util.Collection;
 import java.util.List;
-import java.util.function.Predicate;
 import java.util.function.Supplier;
 
 /**
  * The periodic tasks of a store. A failure on one log is reported, does not stop the others, and is
- * retried in the next run.
+ * retried with backoff.
  */
 final class BackgroundTasks {
   private static final long PRODUCER_EXPIRY_INTERVAL_MS = 600_000;
 
+  /** Less than this is not worth an fsync of its own. */
+  private static final int MAX_UNCONFIRMED_BYTES = 1 << 20;
+
   private final Surroundings around;
   private final Supplier<Collection<PartitionLog>> logs;
-  private final Predicate<PartitionLog> isBusy;
-  private final Work<Void> checkpoints;
-
-  /** A piece of work that may fail. */
-  @FunctionalInterface
-  private interface Work<T> {
-    void on(T target) throws IOException;
-  }
+  private final TaskFailures failures;
+  private final RetentionPass retention;
+  private final Checkpoints checkpoints;
 
   /** Writes the checkpoint files. */
   @FunctionalInterface
@@ -35,86 +29,66 @@ final class BackgroundTasks {
     void save() throws IOException;
   }
 
-  /**
-   * @param isBusy whether a log's segments are just being compacted, so that retention waits
-   */
   BackgroundTasks(
       Surroundings around,
       Supplier<Collection<PartitionLog>> logs,
-      Predicate<PartitionLog> isBusy,
+      TaskFailures failures,
+      RetentionPass retention,
       Checkpoints checkpoints) {
     this.around = around;
     this.logs = logs;
-    this.isBusy = isBusy;
-    this.checkpoints = nothing -> checkpoints.save();
+    this.failures = failures;
+    this.retention = retention;
+    this.checkpoints = checkpoints;
   }
 
   void start(StoreSettings settings) {
     Scheduler scheduler = around.scheduler();
-    scheduler.every(settings.retentionCheckIntervalMs(), this::enforceRetention);
+    scheduler.every(settings.retentionCheckIntervalMs(), () -> retention.run(due(Task.RETENTION)));
     scheduler.every(
-        settings.flushCheckIntervalMs(), () -> onEachLog("flush", PartitionLog::flushIfDue));
-    scheduler.every(
-        settings.checkpointIntervalMs(), () -> attempt("writing checkpoints", checkpoints, null));
+        settings.flushCheckIntervalMs(), () -> onEachLog(Task.FLUSH, PartitionLog::flushIfDue));
+    scheduler.every(settings.checkpointIntervalMs(), this::checkpoint);
     scheduler.every(
         PRODUCER_EXPIRY_INTERVAL_MS,
-        () -> onEachLog("producer expiration", PartitionLog::expireProducers));
+        () -> onEachLog(Task.PRODUCER_EXPIRATION, PartitionLog::expireProducers));
   }
 
+  /** Runs retention on all logs, even on those that wait for a retry. */
   void enforceRetention() {
-    onEachLog("retention", this::applyRetention);
+    retention.run(logs.get());
   }
 
   /** Runs retention on one log, after its compaction has finished. */
   void enforceRetentionOf(PartitionLog log) {
-    attempt("retention of " + log.topicPartition(), this::applyRetention, log);
+    retention.run(List.of(log));
   }
 
-  private void applyRetention(PartitionLog log) throws IOException {
-    if (isBusy.test(log) || log.isClosed()) {
-      return;
+  private void checkpoint() {
+    // An fsync reads back what was written through evicted descriptors. Doing that now, while the
+    // bytes are in the page cache, keeps it from piling up for the shutdown.
+    for (PartitionLog log : due(Task.FLUSH)) {
+      if (log.view().unconfirmedBytes() >= MAX_UNCONFIRMED_BYTES) {
+        failures.attempt(Task.FLUSH, log, PartitionLog::flush);
+      }
     }
-    LogView view = log.view();
-    List<Verdict> condemned =
-        Retention.deletable(
-            log.segmentInfos(), view.offsets(), log.settings(), around.clock().millis());
-    if (condemned.isEmpty()) {
-      return;
-    }
-    Verdict last = condemned.get(condemned.size() - 1);
-    int dropped = log.dropSegmentsBelow(last.endOffset());
-    around
-        .events()
-        .happened(
-            StoreEvents.Kind.DELETED,
-            "%s: deleted %d segment(s) below offset %d because of %s"
-                .formatted(log.topicPartition(), dropped, last.endOffset(), cause(last)));
-  }
-
-  private static String cause(Verdict verdict) {
-    return switch (verdict.reason()) {
-      case SIZE -> "retention.bytes";
-      case TIME -> "retention.ms";
-      default -> "the log start offset";
-    };
-  }
-
-  private void onEachLog(String what, Work<PartitionLog> work) {
-    for (PartitionLog log : logs.get()) {
-      attempt(what + " of " + log.topicPartition(), work, log);
-    }
-  }
-
-  private <T> void attempt(String what, Work<T> work, T target) {
     try {
-      work.on(target);
-    } catch (LogClosedException goneMeanwhile) {
-      // The log was deleted, or its failure was already reported.
+      checkpoints.save();
     } catch (IOException e) {
       around
           .events()
           .happened(
-              StoreEvents.Kind.FAILED, what + " failed and will be retried: " + e.getMessage());
+              StoreEvents.Kind.FAILED,
+              "writing checkpoints failed and will be retried: " + e.getMessage());
     }
+  }
+
+  private void onEachLog(Task task, TaskFailures.Work work) {
+    for (PartitionLog log : due(task)) {
+      failures.attempt(task, log, work);
+    }
+  }
+
+  private List<PartitionLog> due(Task task) {
+    return logs.get().stream().filter(log -> failures.isDue(task, log)).toList();
   }
 }

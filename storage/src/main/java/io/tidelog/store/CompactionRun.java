@@ -36,8 +36,8 @@ final class CompactionRun {
     /** Nothing more can be done until something is repaired. */
     void blocked(CompactionRun run, Exception why);
 
-    /** The disk failed. */
-    void failed(CompactionRun run, IOException why);
+    /** The disk failed, or memory ran out. A later attempt may succeed. */
+    void failed(CompactionRun run, Throwable why);
   }
 
   /** How a run ended. */
@@ -107,7 +107,7 @@ final class CompactionRun {
       return end(ended -> ended.overtaken(this));
     } catch (CorruptLogException | RuntimeException damage) {
       return end(ended -> ended.blocked(this, damage));
-    } catch (IOException e) {
+    } catch (IOException | VirtualMachineError | LinkageError e) {
       Report failure = ended -> ended.failed(this, e);
       Report closed = ended -> ended.overtaken(this);
       return end(log.isClosed() ? closed : failure);

@@ -3,8 +3,11 @@ package io.tidelog.store;
 import io.tidelog.checkpoint.TopicPartition;
 import io.tidelog.compaction.CompactionPlan;
 import io.tidelog.compaction.Workspace;
+import io.tidelog.disk.NotAFileException;
 import io.tidelog.log.LogSurroundings;
 import io.tidelog.log.PartitionLog;
+import io.tidelog.segment.CorruptLogException;
+import io.tidelog.store.TaskFailures.Task;
 import java.io.Closeable;
 import java.io.IOException;
 import java.util.ArrayDeque;
@@ -24,8 +27,6 @@ import java.util.function.Predicate;
  * in the way of one does not stop the others.
  */
 public final class Compactor implements Closeable {
-  private static final long RETRY_MS = 60_000;
-
   private final Surroundings around;
   private final LogSurroundings logSurroundings;
   private final Map<TopicPartition, PartitionLog> logs;
@@ -35,7 +36,7 @@ public final class Compactor implements Closeable {
   private final UncleanableLogs uncleanable;
   private final Map<TopicPartition, CompactionRun> running = new ConcurrentHashMap<>();
   private final Set<TopicPartition> requested = ConcurrentHashMap.newKeySet();
-  private final Map<TopicPartition, Long> failedMs = new ConcurrentHashMap<>();
+  private final TaskFailures failures;
   private final Deque<Workspace> idle = new ArrayDeque<>();
   private CleanerSettings settings = CleanerSettings.DEFAULTS;
   private final Throttle throttle;
@@ -54,6 +55,7 @@ public final class Compactor implements Closeable {
       LogSurroundings logSurroundings,
       Map<TopicPartition, PartitionLog> logs,
       CleanOffsets offsets,
+      TaskFailures failures,
       Predicate<TopicPartition> isMoving,
       Consumer<PartitionLog> afterCompaction) {
     this.around = around;
@@ -62,6 +64,7 @@ public final class Compactor implements Closeable {
     this.isMoving = isMoving;
     this.afterCompaction = afterCompaction;
     this.offsets = offsets;
+    this.failures = failures;
     this.uncleanable = new UncleanableLogs(around);
     this.throttle = new Throttle(around.clock(), settings.maxBytesPerSecond());
   }
@@ -102,7 +105,7 @@ public final class Compactor implements Closeable {
   public void compact(TopicPartition partition) {
     Optional<PartitionLog> log = Optional.ofNullable(logs.get(partition));
     if (log.isPresent() && log.get().settings().compacts()) {
-      failedMs.remove(partition);
+      failures.clear(Task.COMPACTION, partition);
       uncleanable.forget(partition);
       requested.add(partition);
       around.scheduler().execute(this::startDue);
@@ -195,29 +198,33 @@ public final class Compactor implements Closeable {
         && !log.isClosed()
         && !running.containsKey(partition)
         && !isMoving.test(partition)
-        && around.clock().millis() >= failedMs.getOrDefault(partition, Long.MIN_VALUE) + RETRY_MS
+        && failures.isDue(Task.COMPACTION, log)
         && uncleanable.find(log).isEmpty();
   }
 
   private Optional<Candidate> candidate(PartitionLog log) {
     try {
       CompactionPlan plan = planOf(log);
-      return plan.verdict().isDue() || isRequested(log)
-          ? Optional.of(new Candidate(log, plan))
-          : Optional.empty();
-    } catch (IOException | RuntimeException e) {
+      if (plan.verdict().isDue() || isRequested(log)) {
+        return Optional.of(new Candidate(log, plan));
+      }
+      failures.clear(Task.COMPACTION, log.topicPartition());
+    } catch (CorruptLogException | NotAFileException | RuntimeException e) {
       if (!log.isClosed()) {
         requested.remove(log.topicPartition());
         uncleanable.add(log, e);
       }
-      return Optional.empty();
+    } catch (IOException | VirtualMachineError | LinkageError e) {
+      failures.failed(Task.COMPACTION, log, e);
     }
+    return Optional.empty();
   }
 
   /** What is done after a run. */
   private final class Endings implements CompactionRun.Ended {
     @Override
     public void compacted(CompactionRun run) {
+      failures.clear(Task.COMPACTION, run.log().topicPartition());
       boolean isAll =
           offsets.of(run.log().topicPartition()).orElse(0) >= run.plan().firstUncleanableOffset();
       if (isAll) {
@@ -242,15 +249,8 @@ public final class Compactor implements Closeable {
     }
 
     @Override
-    public void failed(CompactionRun run, IOException why) {
-      TopicPartition partition = run.log().topicPartition();
-      failedMs.put(partition, around.clock().millis());
-      around
-          .events()
-          .happened(
-              StoreEvents.Kind.FAILED,
-              "compaction of %s failed and will be retried: %s"
-                  .formatted(partition, why.getMessage()));
+    public void failed(CompactionRun run, Throwable why) {
+      failures.failed(Task.COMPACTION, run.log(), why);
       gone(run);
       startDue();
     }
@@ -281,7 +281,6 @@ public final class Compactor implements Closeable {
     for (TopicPartition partition : partitions) {
       stop(partition);
       requested.remove(partition);
-      failedMs.remove(partition);
       uncleanable.forget(partition);
     }
     offsets.forget(partitions);

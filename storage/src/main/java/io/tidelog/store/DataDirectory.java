@@ -17,6 +17,7 @@ import java.io.IOException;
 import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.Collection;
+import java.util.HashMap;
 import java.util.LinkedHashSet;
 import java.util.List;
 import java.util.Map;
@@ -45,6 +46,10 @@ final class DataDirectory implements Closeable {
   private final Map<TopicPartition, PartitionLog> served;
   private final StoreEvents events;
   private final Set<PartitionLog> expected = ConcurrentHashMap.newKeySet();
+
+  /** Log start offsets that are in the checkpoint before their logs have them. Guarded by this. */
+  private final Map<PartitionLog, Long> startsAhead = new HashMap<>();
+
   private volatile long brokerEpoch = -1;
   private long unsavedBytes;
 
@@ -310,12 +315,50 @@ final class DataDirectory implements Closeable {
   synchronized void saveStarts() throws IOException {
     Map<TopicPartition, Long> offsets = new TreeMap<>();
     for (PartitionLog log : withExpected()) {
-      long start = log.startToSave();
+      long start = Math.max(log.startToSave(), startsAhead.getOrDefault(log, 0L));
       if (start > 0) {
         offsets.put(log.topicPartition(), start);
       }
     }
     starts.write(offsets);
+  }
+
+  /** Makes a log's start offset durable, unless {@link #saveStartsAhead} already has. */
+  synchronized void saveStartOf(PartitionLog log) throws IOException {
+    if (startsAhead.getOrDefault(log, -1L) < log.startToSave()) {
+      saveStarts();
+    }
+  }
+
+  /** Checkpoints the start offsets that retention is about to give to logs, in one write. */
+  synchronized void saveStartsAhead(Map<PartitionLog, Long> planned) {
+    List<PartitionLog> here = planned.keySet().stream().filter(this::holds).toList();
+    if (here.isEmpty()) {
+      return;
+    }
+    here.forEach(log -> startsAhead.put(log, planned.get(log)));
+    boolean isSaved = false;
+    try {
+      saveStarts();
+      isSaved = true;
+    } catch (IOException eachLogTriesAgainAndReports) {
+      // A full disk must not keep retention from deleting segments.
+    } finally {
+      if (!isSaved) {
+        forgetStartsAhead(here);
+      }
+    }
+  }
+
+  synchronized void forgetStartsAhead(Collection<PartitionLog> logs) {
+    logs.forEach(startsAhead::remove);
+  }
+
+  /** Before a truncation: a start offset beyond the new end would hide later appends. */
+  synchronized void withdrawStartAhead(PartitionLog log) throws IOException {
+    if (startsAhead.remove(log) != null) {
+      saveStarts();
+    }
   }
 
   private Set<PartitionLog> withExpected() {

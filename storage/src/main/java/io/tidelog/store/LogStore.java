@@ -9,6 +9,7 @@ import io.tidelog.log.LogSurroundings;
 import io.tidelog.log.PartitionLog;
 import io.tidelog.log.Validations;
 import io.tidelog.record.compress.KafkaCodecs;
+import io.tidelog.segment.FileCache;
 import java.io.Closeable;
 import java.io.IOException;
 import java.nio.file.FileAlreadyExistsException;
@@ -56,6 +57,8 @@ public final class LogStore implements Closeable {
   private final Validations validations = new Validations(KafkaCodecs::create);
   private final LogSurroundings logSurroundings;
   private final BackgroundTasks backgroundTasks;
+  private final FileCache fileCache;
+  private final TaskFailures failures;
   private boolean closed;
 
   private LogStore(
@@ -67,6 +70,9 @@ public final class LogStore implements Closeable {
     this.around = around;
     this.directories = directories;
     this.logs = logs;
+    this.fileCache =
+        new FileCache(settings.files().maxOpenSegments(), settings.files().maxIndexBytes());
+    this.failures = new TaskFailures(around);
     this.placing = new Placing(directories);
     this.space = DiskSpace.watch(around, directories(), settings.reservedBytes());
     this.removal = new Removal(around, logs, directories);
@@ -77,13 +83,24 @@ public final class LogStore implements Closeable {
             around.clock(),
             around.random(),
             validations,
-            new StoreHost(around, placing, space, logs, cleanOffsets));
+            new StoreHost(around, placing, space, logs, cleanOffsets, fileCache));
     this.moves = new LogMoves(around, logSurroundings, placing, cleanOffsets);
     this.compactor =
         new Compactor(
-            around, logSurroundings, logs, cleanOffsets, moves::isMoving, this::wasCompacted);
+            around,
+            logSurroundings,
+            logs,
+            cleanOffsets,
+            failures,
+            moves::isMoving,
+            this::wasCompacted);
     this.backgroundTasks =
-        new BackgroundTasks(around, this::partitions, compactor::isRunning, this::saveCheckpoints);
+        new BackgroundTasks(
+            around,
+            this::partitions,
+            failures,
+            new RetentionPass(around, directories, failures, compactor::isRunning),
+            this::saveCheckpoints);
   }
 
   /**
@@ -168,6 +185,23 @@ public final class LogStore implements Closeable {
     return space;
   }
 
+  /** How much of its {@link FileLimits} the store uses. Internal: not part of the released API. */
+  public FileUsage fileUsage() {
+    return new FileUsage(
+        fileCache.openSegments(),
+        settings.files().maxOpenSegments(),
+        fileCache.segmentOpens(),
+        fileCache.segmentEvictions(),
+        fileCache.indexBytes(),
+        settings.files().maxIndexBytes(),
+        fileCache.indexPageReads());
+  }
+
+  /** The background tasks that wait for a retry. Internal: not part of the released API. */
+  public Collection<TaskFailure> taskFailures() {
+    return failures.all();
+  }
+
   /** Sets the broker epoch that the clean-shutdown marker records. The default is -1. */
   public void registeredAs(long brokerEpoch) {
     directories.forEach(directory -> directory.registeredAs(brokerEpoch));
@@ -215,7 +249,7 @@ public final class LogStore implements Closeable {
 
   /** Starts checking sealed segments in the background at this rate; 0 disables it. */
   public void scrub(long bytesPerSecond) {
-    new Scrub(around, this::partitions, bytesPerSecond).start();
+    new Scrub(around, failures, this::partitions, bytesPerSecond).start();
   }
 
   /**
@@ -284,6 +318,7 @@ public final class LogStore implements Closeable {
 
   private void forget(Collection<TopicPartition> gone) throws IOException {
     compactor.forget(gone);
+    failures.forget(gone);
     try {
       cleanOffsets.saveIfStale();
     } catch (DiskFullException triedAgainWithTheCheckpoints) {

@@ -68,7 +68,9 @@ final class Placing {
   /** Places some partitions one after another. */
   Round round() {
     Map<DataDirectory, Integer> counts = new HashMap<>();
-    directories.forEach(directory -> counts.put(directory, directory.logs().size()));
+    // Counting takes time linear in the partitions, and one directory leaves no choice.
+    directories.forEach(
+        directory -> counts.put(directory, directories.size() == 1 ? 0 : directory.logs().size()));
     return new Round(counts);
   }
 

@@ -1,8 +1,8 @@
 package io.tidelog.store;
 
 import io.tidelog.log.ColdCheck;
-import io.tidelog.log.LogClosedException;
 import io.tidelog.log.PartitionLog;
+import io.tidelog.store.TaskFailures.Task;
 import java.io.IOException;
 import java.util.Collection;
 import java.util.Map;
@@ -19,14 +19,21 @@ final class Scrub {
 
   private final Surroundings around;
   private final Supplier<Collection<PartitionLog>> logs;
+  private final TaskFailures failures;
   private final long bytesPerSecond;
+  private long leftBytes;
   private final Map<PartitionLog, ColdCheck> checks = new WeakHashMap<>();
 
   /**
    * @param bytesPerSecond most bytes to read in a second; 0: none
    */
-  Scrub(Surroundings around, Supplier<Collection<PartitionLog>> logs, long bytesPerSecond) {
+  Scrub(
+      Surroundings around,
+      TaskFailures failures,
+      Supplier<Collection<PartitionLog>> logs,
+      long bytesPerSecond) {
     this.around = around;
+    this.failures = failures;
     this.logs = logs;
     this.bytesPerSecond = bytesPerSecond;
   }
@@ -39,33 +46,20 @@ final class Scrub {
 
   /** What may be read in one period. */
   private synchronized void step() {
-    long left = bytesPerSecond * PERIOD_MS / 1000;
+    leftBytes = bytesPerSecond * PERIOD_MS / 1000;
     for (PartitionLog log : logs.get()) {
-      if (left > 0) {
-        left -= check(log, left);
+      if (leftBytes > 0 && failures.isDue(Task.SCRUB, log)) {
+        failures.attempt(Task.SCRUB, log, this::check);
       }
     }
   }
 
-  private long check(PartitionLog log, long most) {
+  private void check(PartitionLog log) throws IOException {
     ColdCheck check = checks.computeIfAbsent(log, ColdCheck::new);
-    long bytes = 0;
-    try {
-      int step;
-      do {
-        step = check.step((int) Math.min(most - bytes, Integer.MAX_VALUE));
-        bytes += step;
-      } while (step > 0 && bytes < most);
-    } catch (LogClosedException goneMeanwhile) {
-      // There is nothing to check.
-    } catch (IOException e) {
-      around
-          .events()
-          .happened(
-              StoreEvents.Kind.FAILED,
-              "scrub of %s failed and will be retried: %s"
-                  .formatted(log.topicPartition(), e.getMessage()));
-    }
-    return bytes;
+    int step;
+    do {
+      step = check.step((int) Math.min(leftBytes, Integer.MAX_VALUE));
+      leftBytes -= step;
+    } while (step > 0 && leftBytes > 0);
   }
 }

@@ -7,9 +7,11 @@ import io.tidelog.log.GroupSync;
 import io.tidelog.log.LogHost;
 import io.tidelog.log.NoRoomException;
 import io.tidelog.log.PartitionLog;
+import io.tidelog.segment.FileCache;
 import java.io.IOException;
 import java.nio.file.Path;
 import java.util.Map;
+import java.util.Optional;
 
 /** What logs ask of the store. */
 final class StoreHost implements LogHost {
@@ -19,6 +21,7 @@ final class StoreHost implements LogHost {
   private final Map<TopicPartition, PartitionLog> served;
   private final CleanOffsets cleanOffsets;
   private final GroupSync groupSync;
+  private final FileCache fileCache;
 
   /**
    * @param served the logs in service; the store changes it
@@ -29,7 +32,9 @@ final class StoreHost implements LogHost {
       Placing placing,
       DiskSpace space,
       Map<TopicPartition, PartitionLog> served,
-      CleanOffsets cleanOffsets) {
+      CleanOffsets cleanOffsets,
+      FileCache fileCache) {
+    this.fileCache = fileCache;
     this.around = around;
     this.placing = placing;
     this.space = space;
@@ -41,7 +46,7 @@ final class StoreHost implements LogHost {
   @Override
   public void saveStart(PartitionLog log) throws IOException {
     if (served.get(log.topicPartition()) == log) {
-      placing.of(log).saveStarts();
+      placing.of(log).saveStartOf(log);
     }
   }
 
@@ -73,6 +78,7 @@ final class StoreHost implements LogHost {
   @Override
   public void cutting(PartitionLog log, long end) throws IOException {
     if (served.get(log.topicPartition()) == log) {
+      placing.of(log).withdrawStartAhead(log);
       cleanOffsets.cut(log, end);
     }
   }
@@ -90,6 +96,11 @@ final class StoreHost implements LogHost {
   @Override
   public void noticed(String sentence) {
     around.events().happened(StoreEvents.Kind.FAILED, sentence);
+  }
+
+  @Override
+  public Optional<FileCache> fileCache() {
+    return Optional.of(fileCache);
   }
 
   @Override

@@ -19,6 +19,7 @@ import java.util.function.Function;
  * @param topicIds which topic a partition belongs to where its folder does not say; {@link
  *     TopicId#ZERO} if nobody knows
  * @param cleaner compaction
+ * @param files bounds on descriptors and index pages. Internal: not part of the released API.
  */
 public record StoreSettings(
     Function<TopicPartition, LogSettings> logSettings,
@@ -28,9 +29,32 @@ public record StoreSettings(
     int recoveryThreads,
     long reservedBytes,
     Function<TopicPartition, TopicId> topicIds,
-    CleanerSettings cleaner) {
+    CleanerSettings cleaner,
+    FileLimits files) {
   public static final StoreSettings DEFAULTS =
       new StoreSettings(partition -> LogSettings.DEFAULTS, 3_000, 300_000, 60_000, 2);
+
+  /** With the default {@link FileLimits}. */
+  public StoreSettings(
+      Function<TopicPartition, LogSettings> logSettings,
+      long flushCheckIntervalMs,
+      long retentionCheckIntervalMs,
+      long checkpointIntervalMs,
+      int recoveryThreads,
+      long reservedBytes,
+      Function<TopicPartition, TopicId> topicIds,
+      CleanerSettings cleaner) {
+    this(
+        logSettings,
+        flushCheckIntervalMs,
+        retentionCheckIntervalMs,
+        checkpointIntervalMs,
+        recoveryThreads,
+        reservedBytes,
+        topicIds,
+        cleaner,
+        FileLimits.DEFAULTS);
+  }
 
   /**
    * With the reserve that the disk's size decides, and folders that say themselves whose they are.
@@ -62,7 +86,8 @@ public record StoreSettings(
         recoveryThreads,
         bytes,
         topicIds,
-        cleaner);
+        cleaner,
+        files);
   }
 
   /** The same with somebody who knows the topics. */
@@ -75,7 +100,8 @@ public record StoreSettings(
         recoveryThreads,
         reservedBytes,
         ids,
-        cleaner);
+        cleaner,
+        files);
   }
 
   /** The same with other settings of compaction. */
@@ -88,6 +114,21 @@ public record StoreSettings(
         recoveryThreads,
         reservedBytes,
         topicIds,
-        other);
+        other,
+        files);
+  }
+
+  /** The same with other file limits. Internal: not part of the released API. */
+  public StoreSettings withFileLimits(FileLimits limits) {
+    return new StoreSettings(
+        logSettings,
+        flushCheckIntervalMs,
+        retentionCheckIntervalMs,
+        checkpointIntervalMs,
+        recoveryThreads,
+        reservedBytes,
+        topicIds,
+        cleaner,
+        limits);
   }
 }

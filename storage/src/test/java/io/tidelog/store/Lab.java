@@ -51,8 +51,12 @@ public final class Lab implements AutoCloseable {
   public record Entry(long offset, long timestampMs, String key, String value) {}
 
   /** How the store works in the background. */
-  private record Work(long reservedBytes, CleanerSettings cleaner) {
+  private record Work(long reservedBytes, CleanerSettings cleaner, FileLimits files) {
     private static final Work USUAL = new Work(DiskReserve.BY_SIZE, CleanerSettings.DEFAULTS);
+
+    private Work(long reservedBytes, CleanerSettings cleaner) {
+      this(reservedBytes, cleaner, FileLimits.DEFAULTS);
+    }
   }
 
   private Lab(Disk disk, List<Path> directories, SimClock clock, LogSettings settings, Work work)
@@ -68,7 +72,8 @@ public final class Lab implements AutoCloseable {
             directories,
             new StoreSettings(partition -> settings, 3_000, 300_000, 60_000, 1)
                 .withReservedBytes(work.reservedBytes)
-                .withCleaner(work.cleaner),
+                .withCleaner(work.cleaner)
+                .withFileLimits(work.files),
             new Surroundings(
                 disk,
                 clock,
@@ -137,6 +142,17 @@ public final class Lab implements AutoCloseable {
         new SimClock(),
         LogSettings.of(settings),
         new Work(reservedBytes, CleanerSettings.DEFAULTS));
+  }
+
+  /** Opens a store with other limits on descriptors and index pages. */
+  public static Lab open(Disk disk, Path directory, Map<String, String> settings, FileLimits files)
+      throws IOException {
+    return new Lab(
+        disk,
+        List.of(directory),
+        new SimClock(),
+        LogSettings.of(settings),
+        new Work(DiskReserve.BY_SIZE, CleanerSettings.DEFAULTS, files));
   }
 
   /** The log of the one partition that most tests need, created on first use. */

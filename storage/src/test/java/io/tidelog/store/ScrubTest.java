@@ -50,7 +50,7 @@ class ScrubTest {
             new SplittableRandom(1),
             lab.scheduler,
             (kind, sentence) -> lab.events.add(sentence));
-    return new Scrub(around, lab.store::partitions, bytesPerSecond);
+    return new Scrub(around, new TaskFailures(around), lab.store::partitions, bytesPerSecond);
   }
 
   @Test

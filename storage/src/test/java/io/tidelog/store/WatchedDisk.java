@@ -11,10 +11,14 @@ import java.nio.channels.WritableByteChannel;
 import java.nio.file.Path;
 import java.util.Arrays;
 import java.util.List;
+import java.util.concurrent.atomic.AtomicBoolean;
+import java.util.concurrent.atomic.AtomicInteger;
 
 /** A disk that tells a test of each call that reads or changes something, before it happens. */
 public final class WatchedDisk implements Disk {
   private final Disk disk;
+  private final AtomicInteger openFiles = new AtomicInteger();
+  private final AtomicInteger mostOpenFiles = new AtomicInteger();
   private volatile Watcher watcher = (call, bytes) -> {};
 
   /** Hears of calls; what it throws is what the call throws. */
@@ -34,6 +38,11 @@ public final class WatchedDisk implements Disk {
 
   public void watch(Watcher next) {
     watcher = next;
+  }
+
+  /** The largest number of files that were open at the same time. */
+  public int mostOpenFiles() {
+    return mostOpenFiles.get();
   }
 
   private void tell(Kind kind, Path path, long bytes) throws IOException {
@@ -134,9 +143,11 @@ public final class WatchedDisk implements Disk {
 
   private final class WatchedFile implements DiskFile {
     private final DiskFile file;
+    private final AtomicBoolean isClosed = new AtomicBoolean();
 
     WatchedFile(DiskFile file) {
       this.file = file;
+      mostOpenFiles.accumulateAndGet(openFiles.incrementAndGet(), Math::max);
     }
 
     @Override
@@ -194,6 +205,9 @@ public final class WatchedDisk implements Disk {
 
     @Override
     public void close() throws IOException {
+      if (!isClosed.getAndSet(true)) {
+        openFiles.decrementAndGet();
+      }
       file.close();
     }
   }

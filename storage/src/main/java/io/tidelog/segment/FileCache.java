@@ -1,0 +1,77 @@
+package io.tidelog.segment;
+
+import java.util.concurrent.atomic.AtomicInteger;
+
+/**
+ * The two bounded caches that all segments of a store share: descriptors of {@code .log} files, and
+ * pages of index files on the heap. Thread-safe. Internal: not part of the released API.
+ */
+public final class FileCache {
+  /** Leaves most of the usual {@code ulimit -n} of 1,024 to the application. */
+  public static final int DEFAULT_OPEN_SEGMENTS = 256;
+
+  public static final long DEFAULT_INDEX_BYTES = 16 << 20;
+
+  /** A tool works on one segment at a time, but may have many such caches. */
+  private static final int TOOL_OPEN_SEGMENTS = 16;
+
+  private static final long TOOL_INDEX_BYTES = 1 << 20;
+
+  private final ClockCache descriptors;
+  private final ClockCache pages;
+  private final AtomicInteger retained = new AtomicInteger();
+
+  public FileCache(int maxOpenSegments, long maxIndexBytes) {
+    this.descriptors = new ClockCache(maxOpenSegments);
+    this.pages = new ClockCache(maxIndexBytes);
+  }
+
+  /** A small cache for files that are opened outside a store. */
+  public static FileCache forTool() {
+    return new FileCache(TOOL_OPEN_SEGMENTS, TOOL_INDEX_BYTES);
+  }
+
+  ClockCache descriptors() {
+    return descriptors;
+  }
+
+  ClockCache pages() {
+    return pages;
+  }
+
+  /**
+   * Counts a descriptor that stays open for the readers of a deleted or replaced segment. They get
+   * half of the capacity at most, so that stalled clients cannot exhaust the descriptors.
+   */
+  boolean tryRetain() {
+    if (retained.incrementAndGet() <= Math.max(1, descriptors.capacity() / 2)) {
+      return true;
+    }
+    endRetain();
+    return false;
+  }
+
+  void endRetain() {
+    retained.decrementAndGet();
+  }
+
+  public int openSegments() {
+    return (int) descriptors.weight();
+  }
+
+  public long segmentOpens() {
+    return descriptors.additions();
+  }
+
+  public long segmentEvictions() {
+    return descriptors.evictions();
+  }
+
+  public long indexBytes() {
+    return pages.weight();
+  }
+
+  public long indexPageReads() {
+    return pages.additions();
+  }
+}

@@ -1,0 +1,34 @@
+package io.tidelog.segment;
+
+import io.tidelog.disk.Disk;
+import java.nio.file.Path;
+
+/**
+ * Where a file of a segment is, and the cache that it uses. The path is built on demand, because a
+ * {@link Path} for each file would be most of the heap that a segment takes.
+ *
+ * @param base the partition directory, or the file itself if there is no suffix
+ * @param suffix of the file name after the base offset; may be null
+ */
+record FileLocation(Disk disk, FileCache cache, Path base, long baseOffset, String suffix) {
+
+  static FileLocation of(Segment.Setting setting, long baseOffset, String suffix) {
+    return new FileLocation(
+        setting.disk(), setting.cache(), setting.directory(), baseOffset, suffix);
+  }
+
+  /** A file outside a store, with a cache of its own. */
+  static FileLocation of(Disk disk, Path file) {
+    return new FileLocation(disk, FileCache.forTool(), file, 0, null);
+  }
+
+  Path path() {
+    return suffix == null ? base : SegmentFiles.path(base, baseOffset, suffix);
+  }
+
+  /** The file whose name has a further ending. */
+  FileLocation withEnding(String ending) {
+    Path path = path();
+    return new FileLocation(disk, cache, path.resolveSibling(path.getFileName() + ending), 0, null);
+  }
+}

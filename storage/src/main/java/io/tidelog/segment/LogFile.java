@@ -1,0 +1,407 @@
+package io.tidelog.segment;
+
+import io.tidelog.disk.Disk;
+import io.tidelog.disk.DiskFile;
+import java.io.IOException;
+import java.io.SyncFailedException;
+import java.nio.ByteBuffer;
+import java.nio.channels.ClosedChannelException;
+import java.nio.channels.WritableByteChannel;
+import java.nio.file.FileSystemException;
+import java.nio.file.NoSuchFileException;
+import java.nio.file.Path;
+import java.util.concurrent.atomic.AtomicInteger;
+
+/**
+ * The {@code .log} file of a segment. Its descriptor belongs to the {@link FileCache}: a call opens
+ * the file if necessary, and the descriptor cannot be evicted until the call returns. One thread
+ * writes, one syncs, and any number read.
+ *
+ * <p>A pin keeps the contents readable, but takes no descriptor while the file has its name. The
+ * owner has the first pin, and the last unpin closes the file for good.
+ *
+ * <p>A dirty file is evicted without an fsync, which would stall the thread that needs the
+ * descriptor. Linux reports a writeback error to a later descriptor too, unless it has dropped the
+ * inode meanwhile. In that case it has dropped the pages as well, so {@link #syncBatches} finds the
+ * loss by reading the batches back.
+ */
+final class LogFile implements DiskFile {
+  /** How many idle descriptors are closed when the process has none left. */
+  private static final int RELIEF_DESCRIPTORS = 8;
+
+  private final FileLocation location;
+  private final AtomicInteger pins = new AtomicInteger(1);
+  private volatile Descriptor descriptor;
+
+  /** Whether the path may now name another file. */
+  private volatile boolean isDetached;
+
+  /** Keeps a detached file open for its pins. Guarded by this. */
+  private Descriptor retained;
+
+  /** The end of the last write, even of one that failed. */
+  private volatile int writtenTo;
+
+  private volatile int syncedTo;
+
+  /** Unsynced bytes below this position were written through a descriptor that is closed. */
+  private volatile int unconfirmedTo;
+
+  /** Some file systems report a failed write when the descriptor is closed. */
+  private volatile IOException closeFailure;
+
+  LogFile(FileLocation location, int sizeBytes) {
+    this.location = location;
+    this.writtenTo = sizeBytes;
+    this.syncedTo = sizeBytes;
+  }
+
+  /** Creates the file. An empty one, which a failed roll may have left, is replaced. */
+  synchronized void create() throws IOException {
+    Disk disk = location.disk();
+    Path path = path();
+    if (disk.exists(path) && disk.sizeBytes(path) == 0) {
+      disk.delete(path);
+    }
+    cache(disk.create(path)).release();
+  }
+
+  // ---- Pins
+
+  /**
+   * Takes a pin, after checking that the file can be opened.
+   *
+   * @return false if the file is no longer available
+   */
+  boolean pin() throws IOException {
+    int now;
+    do {
+      now = pins.get();
+      if (now == 0) {
+        return false;
+      }
+    } while (!pins.compareAndSet(now, now + 1));
+    boolean isPinned = false;
+    try {
+      if (isDetached) {
+        isPinned = retain();
+      } else {
+        acquire().release();
+        isPinned = true;
+      }
+      return isPinned;
+    } finally {
+      if (!isPinned) {
+        unpin();
+      }
+    }
+  }
+
+  /** Releases a pin; the last one closes the file, so that a deleted file frees its space. */
+  void unpin() throws IOException {
+    if (pins.decrementAndGet() == 0) {
+      closeForGood();
+    }
+  }
+
+  /** Call before the file is renamed or deleted. It is never opened by name again. */
+  synchronized void detach() {
+    if (isDetached) {
+      return;
+    }
+    isDetached = true; // Set first: a concurrent pin either sees it, or is counted below.
+    if (pins.get() > 1 && location.cache().tryRetain()) {
+      try {
+        Descriptor open = tryAcquire();
+        retained = open != null ? open : cache(openByName());
+      } catch (IOException readersFailAndRetry) {
+        location.cache().endRetain();
+      }
+    }
+  }
+
+  private synchronized boolean retain() {
+    if (retained == null && location.cache().tryRetain()) {
+      retained = tryAcquire();
+      if (retained == null) {
+        location.cache().endRetain();
+      }
+    }
+    return retained != null;
+  }
+
+  private synchronized void closeForGood() throws IOException {
+    Descriptor last = descriptor;
+    descriptor = null;
+    if (retained != null) {
+      retained.release();
+      retained = null;
+      location.cache().endRetain();
+    }
+    if (last != null && location.cache().descriptors().remove(last)) {
+      last.release();
+    }
+  }
+
+  // ---- The descriptor
+
+  private Descriptor acquire() throws IOException {
+    Descriptor open = tryAcquire();
+    return open != null ? open : reopen();
+  }
+
+  private Descriptor tryAcquire() {
+    Descriptor known = descriptor;
+    return known != null && known.tryAcquire() ? known : null;
+  }
+
+  private synchronized Descriptor reopen() throws IOException {
+    Descriptor open = tryAcquire();
+    if (open != null) {
+      return open;
+    }
+    if (isDetached) {
+      throw new NoSuchFileException(path().toString(), null, "the segment was deleted or replaced");
+    }
+    if (pins.get() == 0) {
+      throw new ClosedChannelException();
+    }
+    return cache(openByName());
+  }
+
+  private DiskFile openByName() throws IOException {
+    unconfirmedTo = writtenTo;
+    try {
+      return location.disk().open(path());
+    } catch (FileSystemException e) {
+      // "Too many open files" has no subclass of its own, and its text depends on the locale.
+      if (e.getClass() != FileSystemException.class
+          || !location.cache().descriptors().shrinkBy(RELIEF_DESCRIPTORS)) {
+        throw e;
+      }
+      return location.disk().open(path());
+    }
+  }
+
+  /** Returns the descriptor acquired. */
+  private Descriptor cache(DiskFile file) {
+    Descriptor opened = new Descriptor(file);
+    location.cache().descriptors().add(opened);
+    descriptor = opened;
+    return opened;
+  }
+
+  /** An open file. The cache has one reference, and each call in progress has another. */
+  private final class Descriptor extends ClockCache.Entry {
+    private final AtomicInteger references = new AtomicInteger(2);
+    private DiskFile file;
+
+    Descriptor(DiskFile file) {
+      this.file = file;
+    }
+
+    boolean tryAcquire() {
+      for (int now = references.get(); now > 0; now = references.get()) {
+        if (references.compareAndSet(now, now + 1)) {
+          touch();
+          return true;
+        }
+      }
+      return false;
+    }
+
+    void release() throws IOException {
+      if (references.decrementAndGet() == 0) {
+        closeFile();
+      }
+    }
+
+    boolean isOpen() {
+      return references.get() > 0;
+    }
+
+    private void closeFile() throws IOException {
+      DiskFile closing = file;
+      file = null;
+      closing.close();
+    }
+
+    @Override
+    int weight() {
+      return 1;
+    }
+
+    @Override
+    boolean tryEvict() {
+      return references.compareAndSet(1, 0);
+    }
+
+    @Override
+    void free() {
+      try {
+        closeFile();
+      } catch (IOException e) {
+        if (writtenTo > syncedTo) {
+          closeFailure = e;
+        }
+      }
+    }
+  }
+
+  // ---- Durability
+
+  int writtenTo() {
+    return writtenTo;
+  }
+
+  /** How many bytes the next {@link #syncBatches} will have to read back. */
+  int unconfirmedBytes() {
+    Descriptor known = descriptor;
+    boolean isWatched = known != null && known.isOpen() && unconfirmedTo <= syncedTo;
+    return isWatched ? 0 : Math.max(0, writtenTo - syncedTo);
+  }
+
+  /**
+   * Makes the batches below a position durable.
+   *
+   * @throws SyncFailedException if it is unknown what is on disk
+   * @throws IOException if the file could not be opened; a later call may succeed
+   */
+  void syncBatches(int to) throws IOException {
+    Descriptor open = acquire();
+    try {
+      if (closeFailure != null) {
+        throw closeFailure;
+      }
+      open.file.sync();
+      if (unconfirmedTo > syncedTo) {
+        readBack(open.file, syncedTo, to);
+      }
+      syncedTo = to;
+    } catch (IOException e) {
+      SyncFailedException failed = new SyncFailedException(e.getMessage());
+      failed.initCause(e);
+      throw failed;
+    } finally {
+      open.release();
+    }
+  }
+
+  private static void readBack(DiskFile file, int from, int to) throws IOException {
+    LogPart part = new LogPart(from, to, LogPart.AS_FOUND, LogPart.OPEN);
+    SoundWalk.Reading reading = new SoundWalk.Reading(part, SoundWalk.Trust.NONE, lost -> {});
+    int validTo = from;
+    try (WalkWindow window = WalkWindow.borrow()) {
+      SoundWalk walk = SoundWalk.in(window, file, reading, to - from);
+      while (walk.next() && walk.position() == validTo) {
+        validTo = walk.end();
+      }
+    }
+    if (validTo < to) {
+      throw new IOException(
+          "%s: the batch that was written at byte %d did not reach the disk"
+              .formatted(file.path(), validTo));
+    }
+  }
+
+  // ---- DiskFile
+
+  @Override
+  public Path path() {
+    return location.path();
+  }
+
+  @Override
+  public long sizeBytes() throws IOException {
+    Descriptor open = acquire();
+    try {
+      return open.file.sizeBytes();
+    } finally {
+      open.release();
+    }
+  }
+
+  @Override
+  public int read(ByteBuffer target, long position) throws IOException {
+    Descriptor open = acquire();
+    try {
+      return open.file.read(target, position);
+    } finally {
+      open.release();
+    }
+  }
+
+  @Override
+  public long transferTo(long position, long count, WritableByteChannel target) throws IOException {
+    Descriptor open = acquire();
+    try {
+      return open.file.transferTo(position, count, target);
+    } finally {
+      open.release();
+    }
+  }
+
+  @Override
+  public void write(ByteBuffer source, long position) throws IOException {
+    Descriptor open = acquire();
+    try {
+      writtenTo = Math.toIntExact(position + source.remaining());
+      open.file.write(source, position);
+    } finally {
+      open.release();
+    }
+  }
+
+  @Override
+  public void write(ByteBuffer[] sources, long position) throws IOException {
+    long end = position;
+    for (ByteBuffer source : sources) {
+      end += source.remaining();
+    }
+    Descriptor open = acquire();
+    try {
+      writtenTo = Math.toIntExact(end);
+      open.file.write(sources, position);
+    } finally {
+      open.release();
+    }
+  }
+
+  @Override
+  public void truncate(long sizeBytes) throws IOException {
+    Descriptor open = acquire();
+    try {
+      open.file.truncate(sizeBytes);
+      writtenTo = (int) Math.min(writtenTo, sizeBytes);
+      if (syncedTo > sizeBytes) {
+        syncedTo = (int) sizeBytes;
+      }
+      if (unconfirmedTo > sizeBytes) {
+        unconfirmedTo = (int) sizeBytes;
+      }
+    } finally {
+      open.release();
+    }
+  }
+
+  @Override
+  public void sync() throws IOException {
+    Descriptor open = acquire();
+    try {
+      open.file.sync();
+    } finally {
+      open.release();
+    }
+  }
+
+  @Override
+  public ByteBuffer map(long position, long sizeBytes) {
+    throw new UnsupportedOperationException("A map would outlive the cached descriptor");
+  }
+
+  /** The same as {@link #unpin}. */
+  @Override
+  public void close() throws IOException {
+    unpin();
+  }
+}

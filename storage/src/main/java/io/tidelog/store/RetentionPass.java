@@ -1,0 +1,104 @@
+package io.tidelog.store;
+
+import io.tidelog.log.LogView;
+import io.tidelog.log.PartitionLog;
+import io.tidelog.log.SegmentInfo;
+import io.tidelog.retention.Retention;
+import io.tidelog.retention.Verdict;
+import io.tidelog.store.TaskFailures.Task;
+import java.io.IOException;
+import java.util.Collection;
+import java.util.LinkedHashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.function.Predicate;
+
+/**
+ * Applies retention to logs. A new log start offset must be in the checkpoint before segments are
+ * deleted, and that file lists every partition. So a group of logs shares one write of it;
+ * otherwise a pass would take time quadratic in the number of partitions.
+ */
+final class RetentionPass {
+  /** After a crash, recovery keeps copies of the segments of one unfinished group at most. */
+  private static final int GROUP_LOGS = 256;
+
+  private final Surroundings around;
+  private final List<DataDirectory> directories;
+  private final TaskFailures failures;
+  private final Predicate<PartitionLog> isBusy;
+
+  /**
+   * @param isBusy whether a log is being compacted, so that retention has to wait
+   */
+  RetentionPass(
+      Surroundings around,
+      List<DataDirectory> directories,
+      TaskFailures failures,
+      Predicate<PartitionLog> isBusy) {
+    this.around = around;
+    this.directories = directories;
+    this.failures = failures;
+    this.isBusy = isBusy;
+  }
+
+  void run(Collection<PartitionLog> logs) {
+    Map<PartitionLog, Verdict> group = new LinkedHashMap<>();
+    for (PartitionLog log : logs) {
+      if (!isBusy.test(log) && !log.isClosed()) {
+        failures.run(Task.RETENTION, log, each -> choose(each, group));
+      }
+      if (group.size() == GROUP_LOGS) {
+        delete(group);
+        group.clear();
+      }
+    }
+    delete(group);
+  }
+
+  /** Adds the verdict on the last segment to delete, if there is one. */
+  private void choose(PartitionLog log, Map<PartitionLog, Verdict> group) throws IOException {
+    LogView view = log.view();
+    List<SegmentInfo> segments = log.segmentInfos();
+    // Read after the segments, so that a concurrent deletion cannot make the log seem too large.
+    long sizeBytes = log.sizeBytes();
+    List<Verdict> condemned =
+        Retention.deletable(
+            segments, sizeBytes, view.offsets(), log.settings(), around.clock().millis());
+    if (condemned.isEmpty()) {
+      failures.clear(Task.RETENTION, log.topicPartition());
+    } else {
+      group.put(log, condemned.get(condemned.size() - 1));
+    }
+  }
+
+  private void delete(Map<PartitionLog, Verdict> group) {
+    try {
+      if (group.size() > 1) {
+        Map<PartitionLog, Long> starts = new LinkedHashMap<>();
+        group.forEach((log, last) -> starts.put(log, last.endOffset()));
+        directories.forEach(directory -> directory.saveStartsAhead(starts));
+      }
+      group.forEach((log, last) -> failures.attempt(Task.RETENTION, log, each -> drop(each, last)));
+    } finally {
+      directories.forEach(directory -> directory.forgetStartsAhead(group.keySet()));
+    }
+  }
+
+  private void drop(PartitionLog log, Verdict last) throws IOException {
+    int dropped = log.dropSegmentsBelow(last.endOffset());
+    around
+        .events()
+        .happened(
+            StoreEvents.Kind.DELETED,
+            "%s: deleted %d segment(s) below offset %d because of %s"
+                .formatted(log.topicPartition(), dropped, last.endOffset(), cause(last)));
+  }
+
+  private static String cause(Verdict verdict) {
+    return switch (verdict.reason()) {
+      case SIZE -> "retention.bytes";
+      case TIME -> "retention.ms";
+      default -> "the log start offset";
+    };
+  }
+}
