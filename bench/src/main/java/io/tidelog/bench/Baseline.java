@@ -22,17 +22,17 @@ import java.util.Set;
  * down produce, fetch, startup or {@code verify}.
  */
 public final class Baseline {
-  private static final double MAX_RATIO = 1.10;
+  private static final double MAX_RATIO = 1.05;
   private static final List<String> LOADS = List.of("produce-1k", "produce-16k", "fetch-16k");
   private static final Set<String> FIGURES =
-      Set.of("broker CPU", "first record", "shallow", "deep");
+      Set.of("broker CPU", "first record", "resident", "shallow", "deep");
 
   /** More and shorter pairs than beside Kafka, because the difference to detect is small. */
   private static final Plan PLAN =
       new Plan(
           "baseline",
-          11,
-          new Plan.Times(Duration.ofSeconds(4), Duration.ofSeconds(1), Duration.ZERO),
+          31,
+          new Plan.Times(Duration.ofSeconds(6), Duration.ofMillis(500), Duration.ZERO),
           Plan.FULL.sizes());
 
   private Baseline() {}
@@ -40,7 +40,8 @@ public final class Baseline {
   /**
    * Measures.
    *
-   * @param args this checkout's launcher, its Java, the directory for results, the other launcher
+   * @param args this checkout's launcher, its Java, the directory for results, the other launcher,
+   *     and optionally {@code broker} to leave out {@code verify}
    */
   public static void main(String[] args) throws Exception {
     RunningServer.killAllAtExit();
@@ -59,7 +60,9 @@ public final class Baseline {
         add(report, new Pairs(PLAN).run(load, ours, theirs));
       }
     }
-    add(report, VerifyBench.beside(launcher, otherLauncher));
+    if (!List.of(args).contains("broker")) {
+      add(report, VerifyBench.beside(launcher, otherLauncher));
+    }
     report.write(Path.of(args[2]), PLAN.name());
     System.exit(0);
   }

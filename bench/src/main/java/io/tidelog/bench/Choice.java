@@ -22,8 +22,8 @@ record Choice(
   /** Names all operations. */
   private static final String ENGINE = "engine";
 
-  /** Names the loads that tell what more connections and partitions cost. */
-  private static final String GROWTH = "growth";
+  /** Names the loads with many connections and partitions. */
+  private static final String SIZES = "sizes";
 
   /** What has one of these names; without any, what has a target. */
   static Choice of(List<String> names, Plan plan) {
@@ -34,14 +34,14 @@ record Choice(
     Predicate<Load> isLoad =
         names.isEmpty()
             ? each -> each.figures().stream().anyMatch(Figure::hasTarget)
-            : each -> names.contains(each.name()) || (names.contains(GROWTH) && isOfGrowth(each));
+            : each -> names.contains(each.name()) || (names.contains(SIZES) && isOfSizes(each));
     return new Choice(
         Operation.all().stream().filter(isOperation).toList(),
         Loads.ofLife().stream().filter(isLoad).toList(),
         Loads.ofRequests(plan).stream().filter(isLoad).toList());
   }
 
-  private static boolean isOfGrowth(Load load) {
+  private static boolean isOfSizes(Load load) {
     return load instanceof Growth || load instanceof Footprint;
   }
 
@@ -50,7 +50,7 @@ record Choice(
     List<String> names = new ArrayList<>();
     Loads.ofRequests(plan).forEach(load -> names.add(load.name()));
     Loads.ofLife().forEach(load -> names.add(load.name()));
-    names.add(GROWTH);
+    names.add(SIZES);
     names.add(ENGINE);
     Operation.all().forEach(operation -> names.add(operation.name()));
     return names;

@@ -57,8 +57,8 @@ public final class SecurityBench {
   private static final Plan AUTHORIZER_PLAN =
       new Plan(
           "authorizer",
-          11,
-          new Plan.Times(Duration.ofSeconds(8), Duration.ofSeconds(1), Duration.ZERO),
+          41,
+          new Plan.Times(Duration.ofSeconds(8), Duration.ofMillis(500), Duration.ZERO),
           Plan.FULL.sizes());
 
   private final Path launcher;

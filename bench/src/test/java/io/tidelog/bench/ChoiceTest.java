@@ -27,12 +27,12 @@ class ChoiceTest {
   }
 
   @Test
-  void growth_has_the_footprint_and_the_largest_steps() {
-    Choice growth = Choice.of(List.of("growth"), Plan.FULL);
+  void sizes_has_the_footprint_and_the_largest_steps() {
+    Choice sizes = Choice.of(List.of("sizes"), Plan.FULL);
 
-    assertThat(growth.operations()).isEmpty();
-    assertThat(growth.ofLife()).extracting(Load::name).containsExactly("footprint");
-    assertThat(growth.ofRequests())
+    assertThat(sizes.operations()).isEmpty();
+    assertThat(sizes.ofLife()).extracting(Load::name).containsExactly("footprint");
+    assertThat(sizes.ofRequests())
         .extracting(Load::name)
         .contains("connections-5000")
         .endsWith("partitions-10000");

@@ -93,6 +93,11 @@ public final class Serving implements AutoCloseable {
     return List.copyOf(connections.subList(0, count));
   }
 
+  /** The number of open connections. */
+  public int connections() {
+    return connections.size();
+  }
+
   private RawConnection connection() throws IOException {
     while (true) {
       try {

@@ -46,6 +46,17 @@ public record Comparison(String load, Figure figure, List<Double> ours, List<Dou
     return ratios().stream().mapToDouble(ratio -> ratio).max().orElseThrow();
   }
 
+  /**
+   * The range that holds the true median ratio with about 95 % confidence, by the sign test. With
+   * few pairs it is the whole spread.
+   */
+  public List<Double> medianInterval() {
+    List<Double> sorted = ratios().stream().sorted().toList();
+    int pairs = sorted.size();
+    int outside = Math.max(0, (int) Math.round(pairs / 2.0 - 0.98 * Math.sqrt(pairs)) - 1);
+    return List.of(sorted.get(outside), sorted.get(pairs - 1 - outside));
+  }
+
   /** Whether a target was set. */
   public boolean hasTarget() {
     return figure.hasTarget();

@@ -1,5 +1,6 @@
 package io.tidelog.bench.result;
 
+import java.util.List;
 import java.util.Locale;
 
 /** The rows as a Markdown table, for a terminal and for a file. */
@@ -7,6 +8,9 @@ public final class Table {
   private static final String ROW =
       "| %-19s | %-25s | %8s | %8s | %-6s | %6s | %-15s | %-14s | %-3s |";
   private static final String LINE = "| --- | --- | ---: | ---: | --- | ---: | --- | --- | --- |";
+
+  /** From this many pairs on, the extremes say little, so the median's interval is shown too. */
+  private static final int MANY_PAIRS = 20;
 
   private Table() {}
 
@@ -29,9 +33,17 @@ public final class Table {
         number(Comparison.median(row.theirs())),
         row.figure().against().name().toLowerCase(Locale.ROOT),
         ratio(row.ratio()),
-        ratio(row.leastRatio()) + " to " + ratio(row.mostRatio()),
+        spread(row),
         row.figure().target(),
         met(row));
+  }
+
+  private static String spread(Comparison row) {
+    String all = ratio(row.leastRatio()) + " to " + ratio(row.mostRatio());
+    List<Double> median = row.medianInterval();
+    return row.ours().size() < MANY_PAIRS
+        ? all
+        : all + "; median " + ratio(median.get(0)) + " to " + ratio(median.get(1));
   }
 
   private static String met(Comparison row) {

@@ -14,10 +14,16 @@ public final class Frame {
 
   /** A request in a buffer outside of the heap, ready to be sent. */
   static ByteBuffer of(ApiKeys api, short version, ApiMessage body) {
+    ByteBuffer frame = onHeap(api, version, body);
+    return ByteBuffer.allocateDirect(frame.remaining()).put(frame).flip();
+  }
+
+  /** The same on the heap, for a request that is sent once. */
+  static ByteBuffer onHeap(ApiKeys api, short version, ApiMessage body) {
     RequestHeader header = new RequestHeader(api, version, "bench", 0);
     ByteBuffer message =
         RequestUtils.serialize(header.data(), header.headerVersion(), body, version);
-    return ByteBuffer.allocateDirect(Integer.BYTES + message.remaining())
+    return ByteBuffer.allocate(Integer.BYTES + message.remaining())
         .putInt(message.remaining())
         .put(message)
         .flip();

@@ -51,6 +51,10 @@ public final class ProduceWork implements Work {
   }
 
   static ByteBuffer frame(Topic topic, List<Integer> partitions, MemoryRecords batch) {
+    return Frame.of(ApiKeys.PRODUCE, VERSION, request(topic, partitions, batch));
+  }
+
+  static ProduceRequestData request(Topic topic, List<Integer> partitions, MemoryRecords batch) {
     TopicProduceDataCollection topics = new TopicProduceDataCollection();
     topics.add(
         new TopicProduceData()
@@ -59,10 +63,7 @@ public final class ProduceWork implements Work {
                 partitions.stream()
                     .map(index -> new PartitionProduceData().setIndex(index).setRecords(batch))
                     .toList()));
-    return Frame.of(
-        ApiKeys.PRODUCE,
-        VERSION,
-        new ProduceRequestData().setAcks(ACKS_ALL).setTimeoutMs(TIMEOUT_MS).setTopicData(topics));
+    return new ProduceRequestData().setAcks(ACKS_ALL).setTimeoutMs(TIMEOUT_MS).setTopicData(topics);
   }
 
   @Override

@@ -73,7 +73,7 @@ public final class RawConnection implements AutoCloseable {
 
   /** One request, and the body of its answer. */
   ByteBufferAccessor ask(ApiKeys api, short version, ApiMessage body) throws IOException {
-    send(Frame.of(api, version, body));
+    send(Frame.onHeap(api, version, body));
     return body(receive(), api, version);
   }
 

@@ -3,13 +3,24 @@ package io.tidelog.bench.result;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
+import java.util.Collections;
 import java.util.List;
 import java.util.Map;
+import java.util.stream.IntStream;
 import org.junit.jupiter.api.Test;
 
 /** What a row says of its pairs. */
 class ComparisonTest {
   private static final Figure CPU = Figure.of("CPU", "us");
+
+  @Test
+  void the_interval_of_the_median_of_41_pairs_runs_from_the_14th_to_the_28th_ratio() {
+    List<Double> ours = IntStream.rangeClosed(1, 41).mapToObj(i -> 42.0 - i).toList();
+    Comparison row =
+        new Comparison("load", Figure.of("time", "s"), ours, Collections.nCopies(41, 1.0));
+
+    assertThat(row.medianInterval()).containsExactly(14.0, 28.0);
+  }
 
   @Test
   void the_ratio_is_the_median_of_the_ratios_and_not_that_of_the_medians() {
