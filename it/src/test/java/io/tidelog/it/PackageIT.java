@@ -125,6 +125,8 @@ class PackageIT {
     assertThat(archive.resolve("share/man/man1/tidelog-topics-create.1")).isNotEmptyFile();
     assertThat(archive.resolve("share/bash-completion/completions/tidelog")).isNotEmptyFile();
     assertThat(archive.resolve("share/systemd/tidelog.service")).isNotEmptyFile();
+    assertThat(archive.resolve("share/monitoring/alerts.yml")).isNotEmptyFile();
+    assertThat(archive.resolve("share/monitoring/grafana-dashboard.json")).isNotEmptyFile();
     assertThat(archive.resolve("licenses"))
         .isDirectoryRecursivelyContaining("glob:**/kafka-clients-*/NOTICE");
   }

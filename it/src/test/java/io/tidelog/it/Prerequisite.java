@@ -14,6 +14,7 @@ import java.util.stream.Stream;
 public enum Prerequisite {
   KCAT("kcat", isOnPath("kcat")),
   STRACE("strace", isOnPath("strace")),
+  PROMETHEUS("Prometheus", isOnPath("prometheus") && isOnPath("promtool")),
   PYTHON_CLIENTS(
       "the Python clients",
       Stream.of("confluent_kafka", "kafka", "lz4", "snappy", "zstandard")

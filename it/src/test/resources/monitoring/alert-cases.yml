@@ -1,0 +1,58 @@
+# For `promtool test rules`: the alerts whose conditions are more than one threshold.
+rule_files: [../../../../../dist/package/share/monitoring/alerts.yml]
+evaluation_interval: 1m
+tests:
+  - name: only a group with members, lag and no progress is stalled
+    interval: 1m
+    input_series:
+      - {series: 'kafka_consumergroup_lag{job="tidelog", consumergroup="stalled"}', values: 5x30}
+      - {series: 'kafka_consumergroup_current_offset{job="tidelog", consumergroup="stalled"}', values: 9x30}
+      - {series: 'kafka_consumergroup_members{job="tidelog", consumergroup="stalled"}', values: 1x30}
+      - {series: 'kafka_consumergroup_lag{job="tidelog", consumergroup="moving"}', values: 5x30}
+      - {series: 'kafka_consumergroup_current_offset{job="tidelog", consumergroup="moving"}', values: 9+1x30}
+      - {series: 'kafka_consumergroup_members{job="tidelog", consumergroup="moving"}', values: 1x30}
+      - {series: 'kafka_consumergroup_lag{job="tidelog", consumergroup="empty"}', values: 5x30}
+      - {series: 'kafka_consumergroup_current_offset{job="tidelog", consumergroup="empty"}', values: 9x30}
+      - {series: 'kafka_consumergroup_members{job="tidelog", consumergroup="empty"}', values: 0x30}
+    promql_expr_test:
+      - expr: count by (alertname, consumergroup) (ALERTS{alertstate="firing"})
+        eval_time: 25m
+        exp_samples: [{labels: '{alertname="TidelogConsumerGroupStalled", consumergroup="stalled"}', value: 1}]
+
+  - name: a last stable offset that lags but moves, or has only begun to lag, is not stuck
+    interval: 1m
+    input_series:
+      - {series: 'kafka_topic_partition_current_offset{job="tidelog", topic="hanging"}', values: 10+1x30}
+      - {series: 'kafka_cluster_partition_laststableoffsetlag{job="tidelog", topic="hanging"}', values: 1+1x30}
+      - {series: 'kafka_topic_partition_current_offset{job="tidelog", topic="busy"}', values: 10+1x30}
+      - {series: 'kafka_cluster_partition_laststableoffsetlag{job="tidelog", topic="busy"}', values: 3x30}
+      - {series: 'kafka_topic_partition_current_offset{job="tidelog", topic="woken"}', values: 10x23 11x6}
+      - {series: 'kafka_cluster_partition_laststableoffsetlag{job="tidelog", topic="woken"}', values: 0x23 1x6}
+    promql_expr_test:
+      - expr: count by (alertname, topic) (ALERTS{alertstate="firing"})
+        eval_time: 25m
+        exp_samples: [{labels: '{alertname="TidelogLastStableOffsetStuck", topic="hanging"}', value: 1}]
+
+  - name: a disk that is nearly full but stable is not filling up
+    interval: 1m
+    input_series:
+      - {series: 'tidelog_disk_size_bytes{job="tidelog", directory="/filling"}', values: 1000x30}
+      - {series: 'tidelog_disk_free_bytes{job="tidelog", directory="/filling"}', values: 150-1x30}
+      - {series: 'tidelog_disk_size_bytes{job="tidelog", directory="/stable"}', values: 1000x30}
+      - {series: 'tidelog_disk_free_bytes{job="tidelog", directory="/stable"}', values: 150x30}
+    promql_expr_test:
+      - expr: count by (alertname, directory) (ALERTS{alertstate="firing"})
+        eval_time: 25m
+        exp_samples: [{labels: '{alertname="TidelogDiskFillingUp", directory="/filling"}', value: 1}]
+
+  - name: a full cache of fetch sessions is no reason for an alert
+    interval: 1m
+    input_series:
+      - {series: 'tidelog_limit_max{job="tidelog", limit="partitions"}', values: 100x30}
+      - {series: 'tidelog_limit_used{job="tidelog", limit="partitions"}', values: 95x30}
+      - {series: 'tidelog_limit_max{job="tidelog", limit="fetch_sessions"}', values: 100x30}
+      - {series: 'tidelog_limit_used{job="tidelog", limit="fetch_sessions"}', values: 100x30}
+    promql_expr_test:
+      - expr: count by (alertname, limit) (ALERTS{alertstate="firing"})
+        eval_time: 25m
+        exp_samples: [{labels: '{alertname="TidelogLimitAlmostReached", limit="partitions"}', value: 1}]
