@@ -150,6 +150,7 @@ public final class Broker implements AutoCloseable {
                 settings.groups(),
                 settings.fetchSessionSlots(),
                 settings.fetchMaxBytes()));
+    parts.add(apis.workers());
     RemovedConfigs.warnings(node.cache().image().configs()).forEach(LOG::warn);
     Dispatcher dispatcher =
         hooks.beforeListening(

@@ -13,6 +13,7 @@ import io.tidelog.handler.token.TokenApis;
 import io.tidelog.handler.txn.TransactionApis;
 import io.tidelog.protocol.BrokerFacts;
 import io.tidelog.protocol.Dispatcher;
+import io.tidelog.protocol.Workers;
 import io.tidelog.replica.CombinedNode;
 import io.tidelog.replica.MetadataCache;
 import io.tidelog.store.Surroundings;
@@ -28,6 +29,7 @@ import org.apache.kafka.common.protocol.Errors;
  * Creates the handlers of all APIs that a broker serves. Internal: not part of the released API.
  */
 public final class BrokerApis implements Closeable {
+  private final Workers workers = new Workers();
   private final FetchApis fetch;
   private final RequestDispatcher dispatcher;
 
@@ -62,21 +64,24 @@ public final class BrokerApis implements Closeable {
             address,
             config.fetchSessionSlots(),
             config.fetchMaxBytes(),
-            around);
+            around,
+            workers);
+    SlowRequests slow = new SlowRequests(cache, workers);
     dispatcher =
         new RequestDispatcher(
             facts,
             node.access(),
             List.of(
-                ProduceApis.handlers(cache, node.access(), transactions),
-                fetch.handlers(),
+                ProduceApis.handlers(cache, node.access(), transactions, workers),
+                slow.offload(fetch.handlers()),
                 SaslApis.handlers(),
                 TokenApis.handlers(node, around),
                 GroupApis.handlers(node, groups, transactions, config.groups(), address),
-                TransactionApis.handlers(node, transactions, groups),
-                ConfigApis.handlers(node, config.groups(), background),
-                AdminApis.handlers(
-                    node, facts, address, around.disk(), around.clock(), background)));
+                slow.offload(TransactionApis.handlers(node, transactions, groups)),
+                slow.offload(ConfigApis.handlers(node, config.groups(), background)),
+                slow.offload(
+                    AdminApis.handlers(
+                        node, facts, address, around.disk(), around.clock(), background))));
   }
 
   /**
@@ -92,6 +97,11 @@ public final class BrokerApis implements Closeable {
   /** The dispatcher that all listeners share. */
   public Dispatcher dispatcher() {
     return dispatcher;
+  }
+
+  /** The threads that handlers use for slow work. {@link #close} leaves them running. */
+  public Workers workers() {
+    return workers;
   }
 
   /** Completes the fetches that wait for records. Later fetches do not wait. */

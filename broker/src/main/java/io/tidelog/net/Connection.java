@@ -33,6 +33,9 @@ final class Connection implements Loop.Selectable {
   /** How often a connection may read before others have their turn. */
   private static final int READS_PER_TURN = 16;
 
+  /** After this time a turn reads and starts nothing more. */
+  static final long TURN_NANOS = 1_000_000;
+
   /**
    * So often a socket may be called writable and take nothing until a slice is held to have been
    * cut short.
@@ -55,6 +58,16 @@ final class Connection implements Loop.Selectable {
   private long lastMoveNanos;
   private int futileWrites;
   private boolean inTurn;
+
+  /** The loop's clock when this turn last read it. */
+  private long nowNanos;
+
+  private long turnEndNanos;
+
+  /** The round in which the connection last had a turn. All turns of a round share their time. */
+  private long turnRound = -1;
+
+  private long turnNanosLeft;
   private boolean isQueued;
   private boolean isStarved;
 
@@ -237,6 +250,12 @@ final class Connection implements Loop.Selectable {
 
   private void takeTurn(boolean isReadable) {
     inTurn = true;
+    if (turnRound != loop.round()) {
+      turnRound = loop.round();
+      turnNanosLeft = TURN_NANOS;
+    }
+    nowNanos = loop.nanoTime();
+    turnEndNanos = nowNanos + turnNanosLeft;
     try {
       boolean mayHaveMore = isReadable || (transport.hasUnread() && !isStarved);
       for (int reads = 0; isOpen && reads < READS_PER_TURN; reads++) {
@@ -254,12 +273,17 @@ final class Connection implements Loop.Selectable {
       lost(e);
     } finally {
       inTurn = false;
+      turnNanosLeft = turnEndNanos - nowNanos;
     }
+  }
+
+  private boolean isTurnOver() {
+    return nowNanos - turnEndNanos >= 0;
   }
 
   /** Reads once; returns whether more may be waiting. */
   private boolean receive() throws IOException {
-    if (reader.hasNext() || isClosing || isMuted()) {
+    if (reader.hasNext() || isClosing || isMuted() || isTurnOver()) {
       return false;
     }
     if (!reader.makeRoom()) {
@@ -274,7 +298,8 @@ final class Connection implements Loop.Selectable {
       ended();
       return false;
     }
-    lastMoveNanos = loop.nanoTime();
+    nowNanos = loop.nanoTime();
+    lastMoveNanos = nowNanos;
     if (beginsFrame) {
       pace.restart(lastMoveNanos);
     }
@@ -295,11 +320,12 @@ final class Connection implements Loop.Selectable {
   /** Dispatches requests and sends responses until neither can continue. */
   private void work() throws IOException {
     do {
-      while (canStart()) {
+      while (!isTurnOver() && canStart()) {
         startNext();
+        nowNanos = loop.nanoTime();
       }
       send();
-    } while (isOpen && canStart());
+    } while (isOpen && !isTurnOver() && canStart());
   }
 
   private boolean canStart() {
@@ -342,7 +368,7 @@ final class Connection implements Loop.Selectable {
   }
 
   private void start(Request request) {
-    InFlightRequest inFlight = new InFlightRequest(request, this, loop.nanoTime());
+    InFlightRequest inFlight = new InFlightRequest(request, this, nowNanos);
     responses.add(inFlight);
     try {
       service.dispatcher().dispatch(request, inFlight);
@@ -356,7 +382,8 @@ final class Connection implements Loop.Selectable {
       return;
     }
     if (responses.send() > 0) {
-      lastMoveNanos = loop.nanoTime();
+      nowNanos = loop.nanoTime();
+      lastMoveNanos = nowNanos;
       futileWrites = 0;
     } else if (futileWrites > MAX_FUTILE_WRITES) {
       throw new IOException(Part.SHORT_FILE);
@@ -377,7 +404,9 @@ final class Connection implements Loop.Selectable {
     if (key.interestOps() != interest) {
       key.interestOps(interest);
     }
-    if (responses.progress() == Progress.TURN_OVER || (wantsBytes && transport.hasUnread())) {
+    if (responses.progress() == Progress.TURN_OVER
+        || (wantsBytes && transport.hasUnread())
+        || (isTurnOver() && canStart())) {
       queueTurn();
     }
   }

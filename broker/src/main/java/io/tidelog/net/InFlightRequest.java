@@ -3,6 +3,8 @@ package io.tidelog.net;
 import io.tidelog.protocol.Request;
 import io.tidelog.protocol.Responder;
 import io.tidelog.protocol.ResponseEncoder;
+import io.tidelog.protocol.WorkerPool;
+import java.nio.ByteBuffer;
 import java.util.concurrent.RejectedExecutionException;
 import java.util.concurrent.atomic.AtomicBoolean;
 import org.apache.kafka.common.errors.ApiException;
@@ -35,6 +37,7 @@ final class InFlightRequest implements Responder, Runnable {
   private Outcome outcome;
   private ApiMessage body;
   private long throttleMs;
+  private ByteBuffer encoded;
   private boolean completed;
   private boolean abandoned;
   private Runnable abandonAction;
@@ -78,6 +81,11 @@ final class InFlightRequest implements Responder, Runnable {
   /** The longest time for which this request has muted its connection. */
   long throttleMs() {
     return throttleMs;
+  }
+
+  /** The frame of {@link #body}, if a worker has encoded it; otherwise null. */
+  ByteBuffer encoded() {
+    return encoded;
   }
 
   @Override
@@ -197,11 +205,21 @@ final class InFlightRequest implements Responder, Runnable {
       run();
       return true;
     }
+    encoded = what == Outcome.SEND && WorkerPool.isCurrent() ? tryEncode(response) : null;
     try {
       request.loop().execute(this);
       return true;
     } catch (RejectedExecutionException e) {
       return false;
+    }
+  }
+
+  /** A response that took a worker to build may also take long to encode. */
+  private ByteBuffer tryEncode(ApiMessage response) {
+    try {
+      return request.apiKey() == ApiKeys.FETCH ? null : ResponseEncoder.encode(request, response);
+    } catch (RuntimeException unwritable) {
+      return null; // The loop meets the same error, and sends an error response.
     }
   }
 

@@ -54,6 +54,7 @@ final class Loop implements EventLoop, Runnable {
   private final Deque<Connection> queued = new ArrayDeque<>();
   private final StarvedConnections starved;
   private TlsBuffers tlsBuffers;
+  private long round;
   private boolean isDraining;
   private volatile boolean hasEnded;
 
@@ -80,6 +81,11 @@ final class Loop implements EventLoop, Runnable {
 
   Selector selector() {
     return selector;
+  }
+
+  /** The number of the current round. */
+  long round() {
+    return round;
   }
 
   /** Where the connection whose turn it is writes its responses. */
@@ -135,6 +141,7 @@ final class Loop implements EventLoop, Runnable {
     watchIdle();
     while (!hasEnded) {
       try {
+        round++;
         select();
         runTasks();
         timers.expire(nanoTime(), this::guard);

@@ -12,7 +12,10 @@ final class PartQueue {
   /**
    * What one call of {@link #send} sends, about, so that one fast reader does not hold up the loop.
    */
-  private static final long TURN_BYTES = 4 << 20;
+  private static final long TURN_BYTES = 2 << 20;
+
+  /** And in so many system calls, since a response may have thousands of short slices. */
+  private static final int TURN_CALLS = 256;
 
   /** The system takes no more buffers in one call. */
   private static final int MAX_GATHERED = 16;
@@ -62,8 +65,8 @@ final class PartQueue {
   /** Sends what the socket takes. */
   Progress send(SocketChannel channel) throws IOException {
     long turnEnd = sentBytes + TURN_BYTES;
-    while (!parts.isEmpty()) {
-      if (sentBytes >= turnEnd) {
+    for (int calls = 0; !parts.isEmpty(); calls++) {
+      if (sentBytes >= turnEnd || calls == TURN_CALLS) {
         return Progress.TURN_OVER;
       }
       ByteBuffer[] run = bytesInFront();

@@ -140,6 +140,10 @@ final class ResponseQueue {
   }
 
   private void writeBody(InFlightRequest inFlight) {
+    if (inFlight.encoded() != null) {
+      outbox.append(inFlight.encoded());
+      return;
+    }
     try {
       outbox.add(inFlight.request(), inFlight.body());
     } catch (RuntimeException e) {

@@ -18,6 +18,9 @@ public interface RequestQuota {
    */
   void recordMutations(String topic, int partitions);
 
+  /** Counts time that a worker spent on the request. Any thread may call this. */
+  void recordWorkerTime(long nanos);
+
   /** {@link #recordMutations} of the request's quota; does nothing if it has none. */
   static ObjIntConsumer<String> mutationsOf(Request request) {
     return request.quota() == null ? (topic, partitions) -> {} : request.quota()::recordMutations;

@@ -44,6 +44,20 @@ public final class ResponseEncoder {
     }
   }
 
+  /** The frame of a response that has no file slices, in a heap buffer of its own. */
+  public static ByteBuffer encode(Request request, ApiMessage body) {
+    short version = request.version();
+    short headerVersion = request.apiKey().responseHeaderVersion(version);
+    ResponseHeaderData header = new ResponseHeaderData().setCorrelationId(request.correlationId());
+    ObjectSerializationCache cache = new ObjectSerializationCache();
+    int sizeBytes = header.size(cache, headerVersion) + body.size(cache, version);
+    ByteBuffer frame = ByteBuffer.allocate(Integer.BYTES + sizeBytes).putInt(sizeBytes);
+    ByteBufferAccessor writer = new ByteBufferAccessor(frame);
+    header.write(writer, cache, headerVersion);
+    body.write(writer, cache, version);
+    return frame.flip();
+  }
+
   /** Releases the file slices of a response that will not be sent. */
   public static void discard(ApiMessage body) {
     if (body instanceof FetchResponseData fetch) {

@@ -17,6 +17,9 @@ import org.slf4j.LoggerFactory;
 public final class SliceRecords implements BaseRecords {
   private static final Logger LOG = LoggerFactory.getLogger(SliceRecords.class);
 
+  /** A fast reader would otherwise keep one sendfile call going for the whole slice. */
+  private static final int MAX_TRANSFER_BYTES = 2 << 20;
+
   private final RecordsSlice slice;
   private final AtomicBoolean released = new AtomicBoolean();
 
@@ -56,9 +59,10 @@ public final class SliceRecords implements BaseRecords {
     return slice.sizeBytes();
   }
 
-  /** Sends bytes from {@code position} to the slice's end; returns how many the channel took. */
+  /** Sends some of the bytes from {@code position} on; returns how many the channel took. */
   public long transferTo(long position, WritableByteChannel target) throws IOException {
-    return slice.transferTo(position, slice.sizeBytes() - position, target);
+    return slice.transferTo(
+        position, Math.min(slice.sizeBytes() - position, MAX_TRANSFER_BYTES), target);
   }
 
   /**

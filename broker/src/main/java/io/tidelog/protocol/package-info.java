@@ -11,6 +11,7 @@
  *
  * <p>Threads: a request is decoded and dispatched on the event loop of its connection. Any thread
  * may call a {@link io.tidelog.protocol.Responder} or {@link
- * io.tidelog.protocol.Request#releaseBuffer}. Everything else is immutable or stays on the loop.
+ * io.tidelog.protocol.Request#releaseBuffer}. Work that would hold up a loop goes to the {@link
+ * io.tidelog.protocol.Workers}. Everything else is immutable or stays on the loop.
  */
 package io.tidelog.protocol;

@@ -111,6 +111,13 @@ final class MeteredRequest implements Responder, RequestQuota {
   }
 
   @Override
+  public void recordWorkerTime(long nanos) {
+    if (time != null) {
+      time.record(nanos / NANOS_PER_PERCENT);
+    }
+  }
+
+  @Override
   public boolean rejectsFetch() {
     return throttleMs > 0;
   }

@@ -25,18 +25,24 @@ import java.util.Set;
 import java.util.SplittableRandom;
 import java.util.concurrent.TimeUnit;
 import java.util.stream.Collectors;
+import org.slf4j.LoggerFactory;
 
-/** A broker on a free port, with its topics within a test's reach. */
+/**
+ * A broker on a free port, with its topics within a test's reach. Closing it fails the test if one
+ * of its event loops has made a blocking disk call.
+ */
 final class TestBroker implements Closeable {
   private static final int PATIENCE_S = 20;
 
   private final Broker broker;
   private final Disk disk;
   private final List<Path> directories;
+  private final LoopGuard guard;
   private boolean isHarmed;
   private FindingKind[] left = {};
 
-  private TestBroker(Broker broker, Disk disk, List<Path> directories) {
+  private TestBroker(Broker broker, Disk disk, List<Path> directories, LoopGuard guard) {
+    this.guard = guard;
     this.broker = broker;
     this.disk = disk;
     this.directories = directories;
@@ -47,7 +53,14 @@ final class TestBroker implements Closeable {
   }
 
   static TestBroker start(BrokerSettings settings) throws IOException {
-    return new TestBroker(Broker.start(settings), new NioDisk(), settings.dataDirectories());
+    return start(
+        settings,
+        new Surroundings(
+            new NioDisk(),
+            InstantSource.system(),
+            new SplittableRandom(),
+            ThreadScheduler.start(3, LoggerFactory.getLogger(Broker.class)::error),
+            BrokerHooks.loggedEvents()));
   }
 
   /** A broker over a disk of the test's. */
@@ -64,8 +77,12 @@ final class TestBroker implements Closeable {
 
   /** A broker with everything passed in. */
   static TestBroker start(BrokerSettings settings, Surroundings around) throws IOException {
+    LoopGuard guard = new LoopGuard();
     return new TestBroker(
-        Broker.start(settings, around), around.disk(), settings.dataDirectories());
+        Broker.start(settings, guard.watch(around)),
+        around.disk(),
+        settings.dataDirectories(),
+        guard);
   }
 
   /** There is harm on its disk: nothing is claimed about what it leaves. */
@@ -154,6 +171,7 @@ final class TestBroker implements Closeable {
   @Override
   public void close() throws IOException {
     broker.close();
+    guard.requireNoViolation();
     if (!isHarmed) {
       SoundDirectories.require(disk, directories, left);
     }

@@ -1,5 +1,6 @@
 package io.tidelog.log;
 
+import io.tidelog.disk.NonBlocking;
 import io.tidelog.segment.AbortedTransaction;
 import io.tidelog.segment.CorruptLogException;
 import io.tidelog.segment.Segment;
@@ -14,6 +15,12 @@ import java.util.List;
  * for each segment in which nothing was aborted.
  */
 final class AbortedSearch {
+  /** A search that may visit more segments than this is not quick. */
+  private static final int MAX_QUICK_SEGMENTS = 256;
+
+  /** Nor is one that scans an index for more offsets than this. */
+  private static final int MAX_QUICK_OFFSETS = 20_000;
+
   private final IndexChecker check;
 
   /** Runs {@link AbortedCheck} on a segment while the log does not change. */
@@ -41,10 +48,17 @@ final class AbortedSearch {
     boolean isComplete = false;
     for (int i = index; i < view.segmentCount() && !isComplete; i++) {
       Segment segment = view.segment(i);
+      if (i - index == MAX_QUICK_SEGMENTS) {
+        NonBlocking.check();
+      }
       if (!segment.aborted().isChecked()) {
+        NonBlocking.check();
         check.run(segment, false);
       }
       if (!segment.aborted().isEmpty()) {
+        if (view.end() - from > MAX_QUICK_OFFSETS) {
+          NonBlocking.check();
+        }
         found = found.isEmpty() ? new ArrayList<>() : found;
         isComplete = collect(segment, from, upTo, found);
       }
@@ -61,6 +75,7 @@ final class AbortedSearch {
     try {
       return segment.aborted().collect(from, upTo, found);
     } catch (CorruptLogException takenAway) {
+      NonBlocking.check();
       found.subList(before, found.size()).clear();
       check.run(segment, true);
       return segment.aborted().collect(from, upTo, found);

@@ -61,7 +61,12 @@ final class Flusher {
 
   /** Whether flush.messages or flush.ms ask for a flush. */
   boolean isDue(LogView view, LogSettings settings) {
-    long unflushed = view.end() - recoveryPoint;
+    return isDueAt(view.end(), settings);
+  }
+
+  /** Whether they would if the log had this end offset. */
+  boolean isDueAt(long end, LogSettings settings) {
+    long unflushed = end - recoveryPoint;
     return unflushed >= settings.flushMessages()
         || (unflushed > 0
             && settings.flushMs() != Long.MAX_VALUE

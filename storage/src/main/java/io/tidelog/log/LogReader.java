@@ -1,5 +1,6 @@
 package io.tidelog.log;
 
+import io.tidelog.disk.WouldBlockException;
 import io.tidelog.segment.AbortedTransaction;
 import io.tidelog.segment.Extent;
 import io.tidelog.segment.LogPart;
@@ -37,8 +38,13 @@ final class LogReader {
    * @param offset the first offset wanted
    * @param maxBytes most bytes wanted
    * @param upTo where the read stops
+   * @param only null, or the data outside of which the read throws {@link WouldBlockException}
    */
-  record Request(long offset, int maxBytes, ReadUpTo upTo) {}
+  record Request(long offset, int maxBytes, ReadUpTo upTo, CachedData only) {
+    Request(long offset, int maxBytes, ReadUpTo upTo) {
+      this(offset, maxBytes, upTo, null);
+    }
+  }
 
   /**
    * @param name the log's name, for errors
@@ -63,6 +69,8 @@ final class LogReader {
 
   private LogSlice readFrom(LogView view, int index, Request request) throws IOException {
     Segment segment = view.segment(index);
+    int cachedTo =
+        request.only == null ? Integer.MAX_VALUE : request.only.cachedTo(segment, request.offset);
     if (!segment.pin()) {
       return null;
     }
@@ -72,6 +80,9 @@ final class LogReader {
       Mark from = start(segment, request.offset, extent);
       if (from.position == extent.bytes()) {
         return nextSegment(view, index, request);
+      }
+      if (Math.min((long) from.position + request.maxBytes, extent.bytes()) > cachedTo) {
+        throw new WouldBlockException();
       }
       SegmentBatches.Boundary end;
       try {
@@ -124,7 +135,8 @@ final class LogReader {
     long base = view.segment(index + 1).baseOffset();
     return base >= view.bound(request.upTo)
         ? LogSlice.EMPTY
-        : readFrom(view, index + 1, new Request(base, request.maxBytes, request.upTo));
+        : readFrom(
+            view, index + 1, new Request(base, request.maxBytes, request.upTo, request.only));
   }
 
   /**

@@ -44,6 +44,16 @@ public final class LogSlice {
     return aborted;
   }
 
+  /** Null if the slice is empty or released. */
+  Segment segment() {
+    return segment;
+  }
+
+  /** Where it starts in its segment. */
+  int position() {
+    return position;
+  }
+
   /** Length in bytes, a whole number of batches; 0 for the empty slice. */
   public int sizeBytes() {
     return sizeBytes;

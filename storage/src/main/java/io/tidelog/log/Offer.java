@@ -1,5 +1,6 @@
 package io.tidelog.log;
 
+import io.tidelog.disk.WouldBlockException;
 import io.tidelog.producer.EndTransactionMarker;
 import io.tidelog.producer.TransactionGuard;
 import io.tidelog.producer.WrittenBatch;
@@ -18,6 +19,9 @@ public final class Offer {
   private RecordBatch batch;
   private Appended appended;
   private Throwable rejection;
+  private WorkBudget budget;
+  private DecompressionLimit decompressionLimit;
+  private boolean isOverBudget;
 
   /**
    * @param produced one batch of a client, from position to limit; offsets are assigned in place
@@ -57,6 +61,32 @@ public final class Offer {
   }
 
   /**
+   * Defers the offer if its validation does not fit in the budget; null allows any amount of work.
+   * Internal: not part of the released API.
+   */
+  public void setBudget(WorkBudget budget) {
+    this.budget = budget;
+  }
+
+  /** Rejects the offer if it exceeds the limit. Internal: not part of the released API. */
+  public void setDecompressionLimit(DecompressionLimit limit) {
+    this.decompressionLimit = limit;
+  }
+
+  /**
+   * Whether the log has left it for a later call, because it or an earlier offer could take long.
+   * Internal: not part of the released API.
+   */
+  public boolean isDeferred() {
+    return rejection instanceof WouldBlockException;
+  }
+
+  /** Whether its own budget deferred it. Internal: not part of the released API. */
+  public boolean isOverBudget() {
+    return isOverBudget;
+  }
+
+  /**
    * Returns or throws what {@link PartitionLog#append} would have.
    *
    * @throws IllegalStateException if it was not passed to a log yet
@@ -77,18 +107,45 @@ public final class Offer {
     return appended;
   }
 
-  /** Makes the offer pending, or rejects it. */
+  /** Makes the offer pending, rejects it, or defers it. */
   void validate(Validation validation, LogSettings settings, long nowMs) {
+    // Validation stamps the buffer, after which the batch would no longer pass as a client's.
+    boolean isValidated = isDeferred() && batch != null;
     appended = null;
     rejection = null;
+    isOverBudget = false;
+    if (isValidated) {
+      return;
+    }
+    batch = null;
     try {
       batch =
           marker == null
-              ? validation.validate(produced, source, settings, nowMs)
+              ? validation.validate(produced, source, settings, nowMs, budget, decompressionLimit)
               : validation.batchOf(marker, settings, nowMs);
     } catch (RuntimeException | LinkageError | OutOfMemoryError e) {
       reject(e); // A codec that cannot load or decompress fails only this batch.
+      isOverBudget = isDeferred();
     }
+  }
+
+  /**
+   * If an offer in the range is deferred, defers all later ones, so that none overtakes it.
+   *
+   * @return whether one is deferred
+   */
+  static boolean deferBehind(Offer[] offers, int from, int to) {
+    for (int first = from; first < to; first++) {
+      if (offers[first].isDeferred()) {
+        for (int later = first + 1; later < offers.length; later++) {
+          if (offers[later].isPending()) {
+            offers[later].reject(offers[first].rejection);
+          }
+        }
+        return true;
+      }
+    }
+    return false;
   }
 
   /**

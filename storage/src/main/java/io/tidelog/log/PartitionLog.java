@@ -4,6 +4,8 @@ import io.tidelog.checkpoint.LeaderEpochCheckpoint;
 import io.tidelog.checkpoint.TopicId;
 import io.tidelog.checkpoint.TopicPartition;
 import io.tidelog.disk.DiskFullException;
+import io.tidelog.disk.NonBlocking;
+import io.tidelog.disk.WouldBlockException;
 import io.tidelog.producer.ActiveProducer;
 import io.tidelog.producer.EndTransactionMarker;
 import io.tidelog.producer.FirstBatch;
@@ -26,6 +28,7 @@ import java.util.Arrays;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
+import java.util.concurrent.TimeUnit;
 import java.util.concurrent.locks.ReentrantLock;
 import java.util.function.Function;
 import java.util.stream.Collectors;
@@ -46,6 +49,9 @@ public final class PartitionLog {
   private static final long RETRY_MS = 1000;
   private static final long NO_PENDING_START = -1;
 
+  /** Longer than another event loop holds the lock for an ordinary append. */
+  private static final long MAX_LOCK_WAIT_MICROS = 250;
+
   private final Identity identity;
   private final LogSurroundings around;
   private final LogHost host;
@@ -57,6 +63,7 @@ public final class PartitionLog {
   private final SegmentDisposal disposal;
   private final AbortedSearch abortedSearch;
   private final LogReader reader;
+  private final CachedData cached;
   private final ListenerSet<LogListener> listeners = new ListenerSet<>();
 
   /** Held to flush, and to remove, replace or close segment files. Guards the flusher. */
@@ -97,6 +104,7 @@ public final class PartitionLog {
     this.disposal = new SegmentDisposal(around.disk(), host::later, host::noticed);
     this.abortedSearch = new AbortedSearch(this::checkTxnIndex);
     this.reader = new LogReader(identity.topicPartition.toString(), abortedSearch);
+    this.cached = new CachedData(around.clock());
     Segment[] segments = contents.segments().toArray(Segment[]::new);
     this.view = viewOf(segments, contents.start(), contents.end(), contents.end());
     rollRule.drawJitter(settings);
@@ -305,7 +313,7 @@ public final class PartitionLog {
       ByteBuffer produced, int leaderEpoch, AppendSource source, TransactionGuard guard)
       throws IOException {
     Offer offer = new Offer(produced, leaderEpoch, source, guard);
-    appendOffers(offer);
+    appendOffers(true, offer);
     return offer.outcome();
   }
 
@@ -317,7 +325,7 @@ public final class PartitionLog {
    */
   public Appended appendMarker(EndTransactionMarker marker, int leaderEpoch) throws IOException {
     Offer offer = new Offer(marker, leaderEpoch);
-    appendOffers(offer);
+    appendOffers(true, offer);
     return offer.outcome();
   }
 
@@ -327,27 +335,39 @@ public final class PartitionLog {
    * outcome; offers that share a failed write are rejected together.
    */
   public void appendAll(List<Offer> offers) {
-    appendOffers(offers.toArray(Offer[]::new));
+    appendOffers(true, offers.toArray(Offer[]::new));
+  }
+
+  /**
+   * Like {@link #appendAll}, but never waits for the disk or long for the lock. It {@linkplain
+   * Offer#isDeferred defers} the first offer that would have to, and all later ones. Internal: not
+   * part of the released API.
+   */
+  public void tryAppendAll(List<Offer> offers) {
+    appendOffers(false, offers.toArray(Offer[]::new));
   }
 
   /** The only append path. */
-  private void appendOffers(Offer... offers) {
+  private void appendOffers(boolean mayBlock, Offer... offers) {
     try (Validation validation = around.validations().borrow()) {
       long nowMs = around.clock().millis();
       int from = 0;
       for (int i = 0; i < offers.length; i++) {
         offers[i].validate(validation, settings, nowMs);
         // The next validation would overwrite a batch that is in the validator's buffer.
-        if (i == offers.length - 1 || offers[i].isInValidatorBuffer()) {
-          write(offers, from, i + 1);
+        if (i == offers.length - 1 || offers[i].isInValidatorBuffer() || offers[i].isDeferred()) {
+          write(offers, from, i + 1, mayBlock, nowMs);
+          if (Offer.deferBehind(offers, from, i + 1)) {
+            break;
+          }
           from = i + 1;
         }
       }
     }
-    afterAppend(offers);
+    afterAppend(offers, mayBlock);
   }
 
-  private void write(Offer[] offers, int from, int to) {
+  private void write(Offer[] offers, int from, int to, boolean mayBlock, long nowMs) {
     int next = from;
     while (next < to && !offers[next].isPending()) {
       next++;
@@ -355,14 +375,49 @@ public final class PartitionLog {
     if (next == to) {
       return;
     }
-    lock.lock();
+    if (mayBlock) {
+      lock.lock();
+    } else if (!tryLock()) {
+      offers[next].reject(new WouldBlockException());
+      return;
+    }
+    NonBlocking scope = mayBlock ? null : NonBlocking.begin();
     try {
+      if (!mayBlock && wouldNeedFlush(offers, next, to)) {
+        offers[next].reject(new WouldBlockException());
+        return;
+      }
+      cached.appending(view.end(), nowMs);
       while (next < to) {
-        next = offers[next].isPending() ? writeRun(offers, next, to) : next + 1;
+        int first = next;
+        next = offers[first].isPending() ? writeRun(offers, first, to) : first + 1;
+        if (!mayBlock && Offer.deferBehind(offers, first, next)) {
+          return;
+        }
       }
     } finally {
+      if (scope != null) {
+        scope.end();
+      }
       lock.unlock();
     }
+  }
+
+  private boolean tryLock() {
+    try {
+      return lock.tryLock() || lock.tryLock(MAX_LOCK_WAIT_MICROS, TimeUnit.MICROSECONDS);
+    } catch (InterruptedException e) {
+      Thread.currentThread().interrupt();
+      return false;
+    }
+  }
+
+  private boolean wouldNeedFlush(Offer[] offers, int from, int to) {
+    long end = view.end();
+    for (int i = from; i < to; i++) {
+      end += offers[i].isPending() ? offers[i].batch().lastOffsetDelta() + 1L : 0;
+    }
+    return flusher.isDueAt(end, settings);
   }
 
   /**
@@ -492,7 +547,7 @@ public final class PartitionLog {
   }
 
   /** Commits, flushes and notifies, outside the lock. */
-  private void afterAppend(Offer[] offers) {
+  private void afterAppend(Offer[] offers, boolean mayBlock) {
     int written = 0;
     for (Offer offer : offers) {
       written += offer.isWritten() ? 1 : 0;
@@ -502,7 +557,9 @@ public final class PartitionLog {
     }
     try {
       commitment().written(this, written);
-      flushIfDue();
+      if (mayBlock) { // Otherwise write() has found that these offers need no flush.
+        flushIfDue();
+      }
       notifyListeners();
     } catch (IOException | RuntimeException e) {
       for (Offer offer : offers) {
@@ -519,6 +576,7 @@ public final class PartitionLog {
 
   /** Seals the active segment and starts a new one at the end offset. Requires the lock. */
   private void roll() throws IOException {
+    NonBlocking.check();
     LogView before = view;
     Segment sealed = before.active();
     sealed.seal();
@@ -566,6 +624,32 @@ public final class PartitionLog {
     return LogSlice.EMPTY;
   }
 
+  /**
+   * Like {@link #read}, for data that was appended or {@linkplain #load loaded} just before.
+   * Internal: not part of the released API.
+   *
+   * @throws WouldBlockException the read, or sending its result, could wait for the disk
+   */
+  public LogSlice tryRead(long offset, int maxBytes, ReadUpTo upTo) throws IOException {
+    NonBlocking scope = NonBlocking.begin();
+    try {
+      return query(now -> reader.read(now, new LogReader.Request(offset, maxBytes, upTo, cached)));
+    } finally {
+      scope.end();
+    }
+  }
+
+  /**
+   * Loads a slice into the page cache, and for a sequential reader also the data after it.
+   * Internal: not part of the released API.
+   *
+   * @param offset the offset for which the slice was read
+   * @return the number of bytes read ahead, about {@code maxAheadBytes} at most
+   */
+  public int load(LogSlice slice, long offset, int maxAheadBytes) {
+    return slice.sizeBytes() == 0 ? 0 : cached.load(view, slice, offset, maxAheadBytes);
+  }
+
   /** The lowest readable offset below the bound whose timestamp is at or after the target. */
   public OffsetAtTime offsetAtTime(long timestampMs, ReadUpTo upTo) throws IOException {
     return query(
@@ -591,6 +675,7 @@ public final class PartitionLog {
       if (result != null) {
         return result;
       }
+      NonBlocking.check(); // The next view may come only after an fsync.
       Thread.onSpinWait();
     }
   }
@@ -606,6 +691,22 @@ public final class PartitionLog {
    */
   public Optional<TransactionGuard> guardTransaction(FirstBatch batch) {
     return withProducers(states -> states.guard(batch, around.clock().millis()));
+  }
+
+  /**
+   * Like {@link #guardTransaction}. Internal: not part of the released API.
+   *
+   * @throws WouldBlockException another thread holds the lock for long
+   */
+  public Optional<TransactionGuard> tryGuardTransaction(FirstBatch batch) {
+    if (!tryLock()) {
+      throw new WouldBlockException();
+    }
+    try {
+      return guardTransaction(batch);
+    } finally {
+      lock.unlock();
+    }
   }
 
   /** A consistent snapshot of the state of all producers. */

@@ -1,6 +1,8 @@
 package io.tidelog.log;
 
+import io.tidelog.disk.WouldBlockException;
 import io.tidelog.producer.EndTransactionMarker;
+import io.tidelog.record.BatchRules;
 import io.tidelog.record.BatchValidator;
 import io.tidelog.record.Codecs;
 import io.tidelog.record.Origin;
@@ -14,24 +16,53 @@ import java.util.function.Consumer;
  */
 final class Validation implements AutoCloseable {
   private final Consumer<Validation> home;
-  private final Codecs codecs;
+  private final MeteredCodecs codecs;
   private final BatchValidator validator;
   private final BatchTimes times;
 
-  Validation(Consumer<Validation> home, Codecs codecs, BatchValidator validator) {
+  Validation(Consumer<Validation> home, Codecs codecs) {
     this.home = home;
-    this.codecs = codecs;
-    this.validator = validator;
+    this.codecs = new MeteredCodecs(codecs);
+    this.validator = new BatchValidator(this.codecs);
     this.times = new BatchTimes(codecs);
   }
 
-  RecordBatch validate(ByteBuffer produced, AppendSource source, LogSettings settings, long nowMs) {
-    return switch (source) {
-      case CLIENT ->
-          validator.validate(produced, Origin.CLIENT, settings.clientRules(), nowMs).batch();
-      case COORDINATOR ->
-          validator.validate(produced, Origin.BROKER, settings.coordinatorRules(), nowMs).batch();
-    };
+  /**
+   * @param budget null if the validation may take any time
+   * @param limit null if only the topic's limits apply
+   * @throws WouldBlockException the batch does not fit in the budget, and is unchanged
+   */
+  RecordBatch validate(
+      ByteBuffer produced,
+      AppendSource source,
+      LogSettings settings,
+      long nowMs,
+      WorkBudget budget,
+      DecompressionLimit limit) {
+    boolean isFromClient = source == AppendSource.CLIENT;
+    BatchRules rules = isFromClient ? settings.clientRules() : settings.coordinatorRules();
+    if (budget != null && !fits(produced, rules, budget)) {
+      throw new WouldBlockException();
+    }
+    codecs.begin(budget, limit);
+    try {
+      Origin origin = isFromClient ? Origin.CLIENT : Origin.BROKER;
+      return validator.validate(produced, origin, rules, nowMs).batch();
+    } finally {
+      codecs.end();
+    }
+  }
+
+  /** Recompression never fits: at a high level even a small batch takes milliseconds. */
+  private static boolean fits(ByteBuffer produced, BatchRules rules, WorkBudget budget) {
+    if (produced.remaining() < RecordBatch.HEADER_BYTES) {
+      return true;
+    }
+    RecordBatch header = RecordBatch.at(produced, produced.position());
+    boolean isRecompressed =
+        rules.packing().isPresent()
+            && rules.packing().get().compression().code() != header.compressionCode();
+    return !isRecompressed && budget.takeBatch(header, produced.remaining());
   }
 
   /** The batch of a marker, with the time that a topic's records have. */

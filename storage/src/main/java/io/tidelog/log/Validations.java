@@ -1,6 +1,5 @@
 package io.tidelog.log;
 
-import io.tidelog.record.BatchValidator;
 import io.tidelog.record.Codecs;
 import java.util.ArrayDeque;
 import java.util.function.Supplier;
@@ -28,8 +27,7 @@ public final class Validations implements AutoCloseable {
         return validation;
       }
     }
-    Codecs own = codecs.get();
-    return new Validation(this::giveBack, own, new BatchValidator(own));
+    return new Validation(this::giveBack, codecs.get());
   }
 
   private void giveBack(Validation validation) {

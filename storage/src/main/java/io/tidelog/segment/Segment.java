@@ -2,6 +2,7 @@ package io.tidelog.segment;
 
 import io.tidelog.disk.Disk;
 import io.tidelog.disk.DiskFile;
+import io.tidelog.disk.NonBlocking;
 import io.tidelog.record.RecordBatch;
 import java.io.IOException;
 import java.nio.ByteBuffer;
@@ -170,6 +171,7 @@ public final class Segment implements TimedSegment {
   @Override
   public long firstTimestamp() throws IOException {
     if (firstTimestamp == UNKNOWN && sizeBytes > 0) {
+      NonBlocking.check();
       firstTimestamp = batches.firstTimestamp(new Extent(sizeBytes, LogPart.OPEN));
     }
     return firstTimestamp == UNKNOWN ? RecordBatch.NO_TIMESTAMP : firstTimestamp;
@@ -203,6 +205,9 @@ public final class Segment implements TimedSegment {
   /** Moves the end past the batch that was written there. */
   public synchronized void note(RecordBatch batch) throws IOException {
     indexes().note(batch, sizeBytes);
+    if (sizeBytes == 0) {
+      firstTimestamp = batch.maxTimestamp();
+    }
     sizeBytes = sizeBytes + batch.sizeBytes();
   }
 
@@ -387,6 +392,7 @@ public final class Segment implements TimedSegment {
     try {
       return question.in(indexes(), key, sizeBytes, window);
     } catch (CorruptLogException damageOrAppend) {
+      NonBlocking.check();
       window.forget();
       return searchAlone(question, key, window);
     }
@@ -409,7 +415,11 @@ public final class Segment implements TimedSegment {
 
   private SegmentIndexes indexes() throws IOException {
     SegmentIndexes known = indexes;
-    return known != null ? known : openIndexes();
+    if (known != null) {
+      return known;
+    }
+    NonBlocking.check();
+    return openIndexes();
   }
 
   private synchronized SegmentIndexes openIndexes() throws IOException {

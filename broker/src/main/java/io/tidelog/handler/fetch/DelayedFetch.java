@@ -2,16 +2,18 @@ package io.tidelog.handler.fetch;
 
 import io.tidelog.handler.common.LogErrors;
 import io.tidelog.protocol.EventLoop;
+import io.tidelog.protocol.Request;
 import io.tidelog.protocol.Responder;
+import io.tidelog.protocol.WorkerPool;
 import java.util.Set;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.RejectedExecutionException;
 import java.util.concurrent.atomic.AtomicBoolean;
 
 /**
- * A fetch that waits until it has enough bytes, has an error to return, or times out. It holds no
- * file slices while it waits. Runs on one event loop; any thread may call {@link #logChanged} and
- * {@link #forceComplete}.
+ * A fetch that waits: for a worker to read cold records, or until it has enough bytes, has an error
+ * to return, or times out. It holds no file slices while it waits for appends. Runs on one event
+ * loop; any thread may call {@link #logChanged} and {@link #forceComplete}.
  */
 final class DelayedFetch implements FetchedPartitions.Waiter {
   /** The delayed fetches of a broker, so that shutdown can complete them. */
@@ -31,33 +33,54 @@ final class DelayedFetch implements FetchedPartitions.Waiter {
   private final FetchParams params;
   private final LogErrors errors;
   private final Purgatory purgatory;
+  private final WorkerPool readers;
+  private final Request request;
   private final EventLoop loop;
   private final Responder responder;
   private final AtomicBoolean isRetryQueued = new AtomicBoolean();
   private EventLoop.Timeout timeout;
   private boolean isDone;
 
+  /** The fetch responds with its current or next pass, however few bytes that has. */
+  private boolean isExpired;
+
+  /** The pass that a worker has, and its task; null if there is none. */
+  private FetchPass reading;
+
+  private WorkerPool.Task readTask;
+
+  /** Whether an append may have come too late for the pass that the worker has. */
+  private boolean mayHaveMissedAppend;
+
   DelayedFetch(
       FetchContext context,
       FetchParams params,
       LogErrors errors,
       Purgatory purgatory,
-      EventLoop loop,
+      WorkerPool readers,
+      Request request,
       Responder responder) {
     this.context = context;
     this.params = params;
     this.errors = errors;
     this.purgatory = purgatory;
-    this.loop = loop;
+    this.readers = readers;
+    this.request = request;
+    this.loop = request.loop();
     this.responder = responder;
   }
 
-  void start() {
+  /**
+   * @param first the request's first pass, which has deferred reads or too few bytes
+   */
+  void start(FetchPass first) {
+    isExpired = params.maxWaitMs() <= 0;
     timeout = loop.schedule(this::completeNow, params.maxWaitMs());
     purgatory.fetches.add(this);
     responder.whenAbandoned(this::abandon);
     context.partitions().setWaiter(this);
-    tryComplete();
+    mayHaveMissedAppend = true; // The first pass watches no log.
+    continueWith(first);
   }
 
   /** Changes that happen before the loop retries share that one retry. */
@@ -89,17 +112,58 @@ final class DelayedFetch implements FetchedPartitions.Waiter {
     if (isDone) {
       return;
     }
-    FetchPass pass = context.newPass(params, errors).readAndWatch();
-    if (pass.isSatisfied() || purgatory.isClosed) {
-      complete(pass);
-    } else {
-      pass.discard();
+    mayHaveMissedAppend = reading != null;
+    if (reading == null) {
+      FetchPass pass = context.newPass(params, errors);
+      continueWith(isExpired ? pass.read() : pass.readAndWatch());
     }
   }
 
   private void completeNow() {
-    if (!isDone) {
-      complete(context.newPass(params, errors).read());
+    isExpired = true;
+    tryComplete();
+  }
+
+  private void continueWith(FetchPass pass) {
+    if (pass.hasDeferred()) {
+      reading = pass;
+      readTask =
+          readers.submit(
+              request,
+              () -> pass.readDeferred(readers::shouldYield),
+              failure -> returnToLoop(pass, failure));
+    } else if (pass.isSatisfied() || isExpired || purgatory.isClosed) {
+      complete(pass);
+    } else {
+      pass.discard();
+      if (mayHaveMissedAppend) {
+        tryComplete();
+      }
+    }
+  }
+
+  private void returnToLoop(FetchPass pass, Throwable failure) {
+    try {
+      loop.execute(() -> afterRead(pass, failure));
+    } catch (RejectedExecutionException loopEnded) {
+      pass.discard();
+    }
+  }
+
+  private void afterRead(FetchPass pass, Throwable failure) {
+    reading = null;
+    readTask = null;
+    if (isDone) {
+      pass.discard();
+    } else if (failure != null) {
+      pass.discard();
+      abandon();
+      responder.fail(failure);
+    } else {
+      if (!pass.hasDeferred()) {
+        pass.collectDeferred();
+      }
+      continueWith(pass);
     }
   }
 
@@ -110,6 +174,9 @@ final class DelayedFetch implements FetchedPartitions.Waiter {
 
   private void abandon() {
     stopWaiting();
+    if (reading != null && readTask.cancel()) {
+      reading.discard();
+    }
     context.abandon();
   }
 

@@ -2,6 +2,7 @@ package io.tidelog.handler.fetch;
 
 import io.tidelog.handler.common.AdvertisedAddress;
 import io.tidelog.protocol.RequestHandler;
+import io.tidelog.protocol.Workers;
 import io.tidelog.replica.MetadataCache;
 import io.tidelog.security.acl.AccessControl;
 import io.tidelog.store.Surroundings;
@@ -25,13 +26,16 @@ public final class FetchApis implements Closeable {
       AdvertisedAddress address,
       int sessionSlots,
       int maxBytes,
-      Surroundings around) {
+      Surroundings around,
+      Workers workers) {
     FetchSessions sessions =
         new FetchSessions(
             sessionSlots, around.clock(), new SplittableRandom(around.random().nextLong()));
     handlers =
         Map.of(
-            ApiKeys.FETCH, new FetchHandler(cache, address, sessions, purgatory, maxBytes, access),
+            ApiKeys.FETCH,
+                new FetchHandler(
+                    cache, address, sessions, purgatory, maxBytes, access, workers.disk()),
             ApiKeys.LIST_OFFSETS,
                 new ListOffsetsHandler(cache, around.scheduler()::execute, access),
             ApiKeys.OFFSET_FOR_LEADER_EPOCH, new OffsetForLeaderEpochHandler(cache, access));

@@ -5,6 +5,7 @@ import io.tidelog.handler.common.LogErrors;
 import io.tidelog.protocol.Request;
 import io.tidelog.protocol.RequestHandler;
 import io.tidelog.protocol.Responder;
+import io.tidelog.protocol.WorkerPool;
 import io.tidelog.replica.MetadataCache;
 import io.tidelog.security.acl.AccessControl;
 import org.apache.kafka.common.message.FetchResponseData;
@@ -14,7 +15,7 @@ import org.apache.kafka.common.requests.FetchRequest;
 
 /**
  * Fetch: resolves the request's session, reads once, and delays the response if it found too few
- * bytes. The response refers to slices of the segment files instead of copying them.
+ * bytes or cold ones. The response refers to slices of the segment files instead of copying them.
  */
 final class FetchHandler implements RequestHandler {
   private final MetadataCache cache;
@@ -24,6 +25,7 @@ final class FetchHandler implements RequestHandler {
   private final int maxBytes;
   private final LogErrors errors;
   private final AccessControl access;
+  private final WorkerPool readers;
 
   /**
    * @param maxBytes fetch.max.bytes; only the first batch of a response may exceed it
@@ -34,7 +36,8 @@ final class FetchHandler implements RequestHandler {
       FetchSessions sessions,
       DelayedFetch.Purgatory purgatory,
       int maxBytes,
-      AccessControl access) {
+      AccessControl access,
+      WorkerPool readers) {
     this.cache = cache;
     this.address = address;
     this.sessions = sessions;
@@ -42,6 +45,7 @@ final class FetchHandler implements RequestHandler {
     this.maxBytes = maxBytes;
     this.errors = new LogErrors(cache);
     this.access = access;
+    this.readers = readers;
   }
 
   @Override
@@ -108,11 +112,12 @@ final class FetchHandler implements RequestHandler {
             access.isEnforced() ? new FetchAccess(access, request) : null);
     context.partitions().lookUp(cache, params.bound());
     FetchPass pass = context.newPass(params, errors).read();
-    if (pass.isSatisfied() || params.maxWaitMs() <= 0 || context.partitions().count() == 0) {
+    boolean isFinal =
+        pass.isSatisfied() || params.maxWaitMs() <= 0 || context.partitions().count() == 0;
+    if (isFinal && !pass.hasDeferred()) {
       responder.complete(context.complete(pass));
     } else {
-      pass.discard();
-      new DelayedFetch(context, params, errors, purgatory, request.loop(), responder).start();
+      new DelayedFetch(context, params, errors, purgatory, readers, request, responder).start(pass);
     }
   }
 }

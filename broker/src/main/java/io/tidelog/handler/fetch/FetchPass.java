@@ -1,5 +1,6 @@
 package io.tidelog.handler.fetch;
 
+import io.tidelog.disk.WouldBlockException;
 import io.tidelog.handler.common.LogErrors;
 import io.tidelog.handler.common.PartitionLookup;
 import io.tidelog.log.EpochEnd;
@@ -7,7 +8,6 @@ import io.tidelog.log.LogSlice;
 import io.tidelog.log.LogView;
 import io.tidelog.log.PartitionLog;
 import io.tidelog.log.ReadUpTo;
-import io.tidelog.protocol.ResponseEncoder;
 import io.tidelog.protocol.SliceRecords;
 import io.tidelog.record.RecordBatch;
 import java.io.IOException;
@@ -16,6 +16,7 @@ import java.util.ArrayList;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
+import java.util.function.BooleanSupplier;
 import org.apache.kafka.common.message.FetchRequestData.FetchPartition;
 import org.apache.kafka.common.message.FetchResponseData;
 import org.apache.kafka.common.message.FetchResponseData.EpochEndOffset;
@@ -31,11 +32,34 @@ import org.apache.kafka.common.requests.FetchResponse;
  * with data returns one whole batch of any size; after that, only whole batches that fit the limit
  * are added. An incremental fetch skips unchanged partitions without touching their logs.
  *
+ * <p>A pass runs on an event loop. From the first partition whose records may be cold, it defers
+ * all reads. A worker then calls {@link #readDeferred}, and the loop {@link #collectDeferred}.
+ *
  * <p>The response pins file slices, so every pass must end in {@link #commit} or {@link #discard}.
  */
 final class FetchPass {
   private static final short LAST_VERSION_WITHOUT_STORAGE_ERROR = 5;
   private static final short FIRST_VERSION_WITH_LEADER_HINT = 16;
+
+  /** The loop leaves further reads of a pass to a worker, even if their records are cached. */
+  private static final int MAX_READS_ON_LOOP = 256;
+
+  /** For all partitions of a pass together. */
+  private static final int MAX_READ_AHEAD_BYTES = 16 << 20;
+
+  /** A read that is left to a worker. */
+  private static final class Deferred {
+    private final FetchedPartition partition;
+    private final PartitionRead read;
+    private final boolean mustInclude;
+    private Exception failure;
+
+    Deferred(FetchedPartition partition, PartitionRead read, boolean mustInclude) {
+      this.partition = partition;
+      this.read = read;
+      this.mustInclude = mustInclude;
+    }
+  }
 
   private final FetchParams params;
   private final FetchedPartitions partitions;
@@ -43,8 +67,10 @@ final class FetchPass {
   private final LogErrors errors;
   private final FetchResponseData response = new FetchResponseData();
   private final Map<FetchedPartition, PartitionData> included = new LinkedHashMap<>();
-  private FetchedPartition.Key lastKey;
-  private List<PartitionData> lastTopic;
+  private List<Deferred> deferred = List.of();
+  private int deferredDone;
+  private int readAheadBytes;
+  private int reads;
   private int bytes;
   private boolean mustRespond;
 
@@ -67,6 +93,39 @@ final class FetchPass {
     return this;
   }
 
+  /** Whether a worker must read before the pass can be used. */
+  boolean hasDeferred() {
+    return deferredDone < deferred.size();
+  }
+
+  /** Does the deferred reads, at least one, and loads their records into the page cache. */
+  void readDeferred(BooleanSupplier shouldYield) {
+    do {
+      Deferred next = deferred.get(deferredDone++);
+      try {
+        LogSlice slice = next.read.read(bytes, params.maxBytes());
+        bytes += slice.sizeBytes();
+        long offset = next.read.requested().fetchOffset();
+        int maxAheadBytes = Math.max(0, MAX_READ_AHEAD_BYTES - readAheadBytes);
+        readAheadBytes += next.read.log().load(slice, offset, maxAheadBytes);
+      } catch (IOException | RuntimeException thrown) {
+        next.failure = thrown;
+      }
+    } while (hasDeferred() && !shouldYield.getAsBoolean());
+  }
+
+  /** Puts the results of the deferred reads into the response. */
+  void collectDeferred() {
+    for (Deferred done : deferred) {
+      if (done.failure != null) {
+        release(done.read.data());
+        addError(done.partition, errors.of(done.failure, done.partition.found()));
+      } else if (!done.mustInclude && done.read.data().records().sizeInBytes() == 0) {
+        included.remove(done.partition);
+      }
+    }
+  }
+
   /** Whether the response has enough bytes, an error, or a diverging epoch. */
   boolean isSatisfied() {
     return mustRespond || bytes >= params.minBytes();
@@ -76,6 +135,24 @@ final class FetchPass {
   FetchResponseData commit() {
     partitions.markSent(included);
     included.forEach(FetchPass::count);
+    // Consecutive partitions of one topic share a topic entry.
+    FetchedPartition.Key lastKey = null;
+    List<PartitionData> lastTopic = null;
+    for (Map.Entry<FetchedPartition, PartitionData> entry : included.entrySet()) {
+      FetchedPartition.Key key = entry.getKey().key();
+      if (lastKey == null || !lastKey.isSameTopic(key)) {
+        lastTopic = new ArrayList<>();
+        response
+            .responses()
+            .add(
+                new FetchableTopicResponse()
+                    .setTopic(key.topic())
+                    .setTopicId(key.topicId())
+                    .setPartitions(lastTopic));
+      }
+      lastKey = key;
+      lastTopic.add(entry.getValue());
+    }
     return response;
   }
 
@@ -88,7 +165,13 @@ final class FetchPass {
 
   /** Releases the file slices of a response that will not be sent. */
   void discard() {
-    ResponseEncoder.discard(response);
+    included.values().forEach(FetchPass::release);
+  }
+
+  private static void release(PartitionData data) {
+    if (data.records() instanceof SliceRecords slice) {
+      slice.release();
+    }
   }
 
   private void visit(FetchedPartition partition) {
@@ -148,25 +231,28 @@ final class FetchPass {
     }
     partition.markChanged();
     PartitionData data =
-        new PartitionData()
+        PartitionRead.setOffsets(new PartitionData(), view)
             .setPartitionIndex(requested.partition())
-            .setHighWatermark(view.highWatermark())
-            .setLastStableOffset(view.stable())
-            .setLogStartOffset(view.start())
             .setAbortedTransactions(
                 params.bound() == ReadUpTo.LAST_STABLE_OFFSET ? List.of() : null)
             .setRecords(MemoryRecords.EMPTY);
     if (isBehind) {
       // The slice is empty if the last offsets of the log are lost. The fetch then waits for the
       // next append: an invented empty batch would make some clients loop.
-      addRecords(data, slice(requested, log));
+      PartitionRead read = new PartitionRead(log, requested, params.bound(), data);
+      if (!tryRead(read)) {
+        deferred = deferred.isEmpty() ? new ArrayList<>() : deferred;
+        deferred.add(new Deferred(partition, read, mustInclude));
+        included.put(partition, data); // This keeps its place in the response.
+        return;
+      }
     }
     if (diverging != null) {
       mustRespond = true;
       data.setDivergingEpoch(diverging);
     }
     if (mustInclude || data.records().sizeInBytes() > 0) {
-      add(partition, data);
+      included.put(partition, data);
     }
   }
 
@@ -184,29 +270,18 @@ final class FetchPass {
         : new EpochEndOffset().setEpoch(end.epoch()).setEndOffset(end.endOffset());
   }
 
-  private LogSlice slice(FetchPartition requested, PartitionLog log) throws IOException {
-    long offset = requested.fetchOffset();
-    int limit = Math.min(requested.partitionMaxBytes(), params.maxBytes() - bytes);
-    if (bytes == 0) {
-      return log.read(offset, limit, params.bound());
+  /** Returns false if a worker must read. Reads keep their order, which the byte limit needs. */
+  private boolean tryRead(PartitionRead read) throws IOException {
+    if (!deferred.isEmpty() || reads == MAX_READS_ON_LOOP) {
+      return false;
     }
-    return limit <= 0 ? LogSlice.EMPTY : log.readWithin(offset, limit, params.bound());
-  }
-
-  private void addRecords(PartitionData data, LogSlice slice) {
-    bytes += slice.sizeBytes();
-    if (slice.sizeBytes() > 0) {
-      data.setRecords(SliceRecords.of(slice));
-    }
-    if (!slice.aborted().isEmpty()) {
-      data.setAbortedTransactions(
-          slice.aborted().stream()
-              .map(
-                  aborted ->
-                      new FetchResponseData.AbortedTransaction()
-                          .setProducerId(aborted.producerId())
-                          .setFirstOffset(aborted.firstOffset()))
-              .toList());
+    try {
+      int readBytes = read.tryRead(bytes, params.maxBytes());
+      bytes += readBytes;
+      reads += bytes < params.maxBytes() ? 1 : 0;
+      return true;
+    } catch (WouldBlockException cold) {
+      return false;
     }
   }
 
@@ -214,7 +289,8 @@ final class FetchPass {
   private void addDenial(FetchedPartition partition, Errors error) {
     mustRespond = true;
     partition.markChanged();
-    add(partition, FetchResponse.partitionResponse(partition.requested().partition(), error));
+    included.put(
+        partition, FetchResponse.partitionResponse(partition.requested().partition(), error));
   }
 
   private void addError(FetchedPartition partition, Errors error) {
@@ -231,7 +307,7 @@ final class FetchPass {
     if (isLeaderError && params.version() >= FIRST_VERSION_WITH_LEADER_HINT) {
       addLeaderHint(partition, data);
     }
-    add(partition, data);
+    included.put(partition, data);
   }
 
   private Errors forVersion(Errors error, PartitionLookup found) {
@@ -262,23 +338,5 @@ final class FetchPass {
                   .setHost(address.getHostString())
                   .setPort(address.getPort()));
     }
-  }
-
-  /** Consecutive partitions of one topic share a topic entry. */
-  private void add(FetchedPartition partition, PartitionData data) {
-    FetchedPartition.Key key = partition.key();
-    if (lastKey == null || !lastKey.isSameTopic(key)) {
-      lastTopic = new ArrayList<>();
-      response
-          .responses()
-          .add(
-              new FetchableTopicResponse()
-                  .setTopic(key.topic())
-                  .setTopicId(key.topicId())
-                  .setPartitions(lastTopic));
-    }
-    lastKey = key;
-    lastTopic.add(data);
-    included.put(partition, data);
   }
 }

@@ -4,16 +4,17 @@
  *
  * <p>A fetch flows one way: {@code FetchHandler}, {@code DelayedFetch}, {@code FetchContext},
  * {@code FetchSessions}, {@code FetchSession}, {@code FetchPass}, {@code FetchedPartitions}, {@code
- * FetchedPartition}. Each class uses only later ones. An append wakes a delayed fetch through
- * {@code FetchedPartitions.Waiter}.
+ * FetchedPartition}, {@code PartitionRead}. Each class uses only later ones. An append wakes a
+ * delayed fetch through {@code FetchedPartitions.Waiter}.
  *
  * <p>Start reading at: {@link io.tidelog.handler.fetch.FetchHandler}, then {@link
  * io.tidelog.handler.fetch.FetchPass}.
  *
- * <p>Uses: handler.common, log, metadata, metrics, protocol, replica, security.acl, segment, store,
+ * <p>Uses: disk, handler.common, log, metadata, metrics, protocol, replica, security.acl, segment, store,
  * Kafka's message and request classes, slf4j.
  *
- * <p>Threads: a fetch stays on its event loop. A session outlives connections and may move between
- * loops, so sessions and their partitions have locks. Timestamp lookups run on a background thread.
+ * <p>Threads: a fetch runs on its event loop, except for reads of cold data, which a disk worker
+ * does without touching the session. A session outlives connections and may move between loops, so
+ * sessions and their partitions have locks. Timestamp lookups run on a background thread.
  */
 package io.tidelog.handler.fetch;

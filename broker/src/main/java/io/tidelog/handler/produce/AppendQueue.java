@@ -2,9 +2,14 @@ package io.tidelog.handler.produce;
 
 import io.tidelog.log.Offer;
 import io.tidelog.log.PartitionLog;
+import io.tidelog.log.WorkBudget;
 import io.tidelog.protocol.EventLoop;
+import io.tidelog.protocol.Peer;
+import io.tidelog.protocol.Request;
+import io.tidelog.protocol.Workers;
 import java.util.ArrayDeque;
 import java.util.ArrayList;
+import java.util.IdentityHashMap;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
@@ -14,6 +19,10 @@ import java.util.Queue;
  * The batches that one event loop has read in its current round. They are appended at the end of
  * the round, so that batches for one partition share a write. Nothing waits for more requests to
  * arrive. Only the loop's thread may use the queue.
+ *
+ * <p>The loop appends only what is quick. When a log defers an offer, it also defers the later ones
+ * of the round, and each connection's deferred offers become an {@link AppendJob}. A connection's
+ * next request waits for that job, so nothing overtakes a deferred batch.
  */
 final class AppendQueue {
   /** Larger writes are no cheaper, and their bytes would have left the CPU cache. */
@@ -32,47 +41,85 @@ final class AppendQueue {
   interface Entry {
     List<PartitionAppend> appends();
 
-    /** The size of the request, including its records. */
-    int sizeBytes();
+    Request request();
 
     /** The logs have accepted or rejected all of its offers. */
     void afterAppend();
 
-    /** {@link #afterAppend} threw. */
+    /** An append or {@link #afterAppend} threw. */
     void fail(Throwable cause);
   }
 
   private final EventLoop loop;
   private final Map<PartitionLog, List<Offer>> offers = new LinkedHashMap<>();
   private final Queue<Entry> requests = new ArrayDeque<>();
+  private final Workers workers;
+  private final Map<Peer, AppendJob> jobs = new IdentityHashMap<>();
   private long recordBytes;
   private long fieldBytes;
   private boolean isInRound;
 
-  AppendQueue(EventLoop loop) {
+  /** The requests of one turn share a budget, since the flush runs outside of that turn. */
+  private WorkBudget budget;
+
+  private Peer budgetOwner;
+
+  AppendQueue(EventLoop loop, Workers workers) {
     this.loop = loop;
+    this.workers = workers;
   }
 
-  /** Queues the offers of a request. If that reaches a limit, flushes before it returns. */
+  Workers workers() {
+    return workers;
+  }
+
+  /** The job that a new request of this connection must wait for; null if there is none. */
+  AppendJob jobOf(Peer peer) {
+    return jobs.isEmpty() ? null : jobs.get(peer);
+  }
+
+  /**
+   * Queues the offers of a request whose connection has no job. If that reaches a limit, flushes
+   * before it returns.
+   */
   void add(Entry request) {
     if (!isInRound) {
       loop.execute(this::endRound);
       isInRound = true;
     }
-    requests.add(request);
-    fieldBytes += request.sizeBytes();
-    for (PartitionAppend append : request.appends()) {
-      Offer offer = append.offer();
-      if (offer != null) {
-        offers.computeIfAbsent(append.log(), log -> new ArrayList<>()).add(offer);
-        recordBytes += offer.sizeBytes();
-        fieldBytes -= offer.sizeBytes();
-      }
-    }
+    enqueue(request);
     if (recordBytes >= MAX_RECORD_BYTES
         || requests.size() >= MAX_REQUESTS
         || fieldBytes >= MAX_FIELD_BYTES) {
       flush();
+    }
+  }
+
+  /** Like {@link #add}, but does not wait for the end of the round. */
+  void addAndFlush(Entry request) {
+    long fieldBytesOfRound = fieldBytes;
+    enqueue(request);
+    fieldBytes = fieldBytesOfRound;
+    flush();
+  }
+
+  @SuppressWarnings("ReferenceEquality") // A connection has one Peer.
+  private void enqueue(Entry request) {
+    Peer peer = request.request().peer();
+    if (peer != budgetOwner) {
+      budgetOwner = peer;
+      budget = new WorkBudget();
+    }
+    requests.add(request);
+    fieldBytes += request.request().sizeBytes();
+    for (PartitionAppend append : request.appends()) {
+      Offer offer = append.offer();
+      if (offer != null) {
+        offer.setBudget(budget);
+        offers.computeIfAbsent(append.log(), log -> new ArrayList<>()).add(offer);
+        recordBytes += offer.sizeBytes();
+        fieldBytes -= offer.sizeBytes();
+      }
     }
   }
 
@@ -82,20 +129,55 @@ final class AppendQueue {
     flush();
   }
 
-  /** Appends all queued offers. Every request gets a response, whatever is thrown. */
+  /** Appends or defers all queued offers. Every request gets a response, whatever is thrown. */
   void flush() {
+    if (requests.isEmpty()) {
+      return;
+    }
     try {
-      offers.forEach(PartitionLog::appendAll);
+      offers.forEach(PartitionLog::tryAppendAll);
     } finally {
       offers.clear();
       recordBytes = 0;
+      budgetOwner = null;
+      List<AppendJob> newJobs = List.of();
       for (Entry request = requests.poll(); request != null; request = requests.poll()) {
-        try {
-          request.afterAppend();
-        } catch (Throwable thrown) {
-          request.fail(thrown);
+        if (isDeferred(request)) {
+          newJobs = newJobs.isEmpty() ? new ArrayList<>() : newJobs;
+          jobFor(request.request().peer(), newJobs).add(request);
+        } else {
+          finish(request);
         }
       }
+      newJobs.forEach(AppendJob::start);
+    }
+  }
+
+  private static boolean isDeferred(Entry request) {
+    for (PartitionAppend append : request.appends()) {
+      if (append.isDeferred()) {
+        return true;
+      }
+    }
+    return false;
+  }
+
+  private AppendJob jobFor(Peer peer, List<AppendJob> newJobs) {
+    AppendJob job = jobs.get(peer);
+    if (job == null || !newJobs.contains(job)) {
+      job = new AppendJob(workers, done -> jobs.remove(peer, done));
+      jobs.put(peer, job);
+      newJobs.add(job);
+    }
+    return job;
+  }
+
+  /** Continues a request whose offers all have an outcome. */
+  static void finish(Entry request) {
+    try {
+      request.afterAppend();
+    } catch (Throwable thrown) {
+      request.fail(thrown);
     }
   }
 }

@@ -1,6 +1,7 @@
 package io.tidelog.handler.produce;
 
 import io.tidelog.coordinator.PartitionVerificationMode;
+import io.tidelog.disk.WouldBlockException;
 import io.tidelog.handler.common.LogErrors;
 import io.tidelog.handler.common.PartitionLookup;
 import io.tidelog.log.Appended;
@@ -66,9 +67,13 @@ final class PartitionAppend {
   /**
    * Rejects the batch, makes it an offer, or takes a guard for its verification. A retry of the
    * verification calls this again for a new guard.
+   *
+   * @param mayWait whether this thread may wait for the partition's lock
+   * @throws WouldBlockException if it would have to; the call can be repeated
    */
-  void prepare(short acks, short version) {
+  void prepare(short acks, short version, boolean mayWait) {
     guard = null;
+    offer = null;
     if (!found.isUsable()) {
       response.setErrorCode(found.error().code());
       return;
@@ -83,11 +88,15 @@ final class PartitionAppend {
                 header.producerEpoch(),
                 header.baseSequence(),
                 PartitionVerificationMode.ofProduce(version).protocol());
-        guard = log().guardTransaction(first).orElse(null);
+        guard =
+            (mayWait ? log().guardTransaction(first) : log().tryGuardTransaction(first))
+                .orElse(null);
       }
       if (guard == null) {
         createOffer(TransactionGuard.NONE);
       }
+    } catch (WouldBlockException locked) {
+      throw locked;
     } catch (RuntimeException rejected) {
       reject(rejected);
     }
@@ -128,11 +137,9 @@ final class PartitionAppend {
     return offer;
   }
 
-  /** Appends the offer, if there is one, as a list of one. */
-  void appendAlone() {
-    if (offer != null) {
-      log().appendAll(List.of(offer));
-    }
+  /** Whether its log has left the offer to a worker. */
+  boolean isDeferred() {
+    return offer != null && offer.isDeferred();
   }
 
   /** Copies the result of the offer, if there is one, into the response. */

@@ -7,10 +7,12 @@ import io.tidelog.protocol.PeerFaults;
 import io.tidelog.protocol.Request;
 import io.tidelog.protocol.RequestHandler;
 import io.tidelog.protocol.Responder;
+import io.tidelog.protocol.Workers;
 import io.tidelog.replica.MetadataCache;
 import io.tidelog.security.acl.AccessControl;
 import java.util.Map;
 import java.util.concurrent.ConcurrentHashMap;
+import java.util.function.Function;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
@@ -24,18 +26,21 @@ final class ProduceHandler implements RequestHandler {
   private final PeerFaults faults = new PeerFaults(LOG::info, System::nanoTime);
   private final Map<EventLoop, AppendQueue> queues = new ConcurrentHashMap<>();
   private final AccessControl access;
+  private final Function<EventLoop, AppendQueue> newQueue;
 
-  ProduceHandler(MetadataCache cache, Transactions transactions, AccessControl access) {
+  ProduceHandler(
+      MetadataCache cache, Transactions transactions, AccessControl access, Workers workers) {
     this.cache = cache;
     this.transactions = transactions;
     this.errors = new LogErrors(cache);
     this.access = access;
+    this.newQueue = loop -> new AppendQueue(loop, workers);
   }
 
   @Override
   public void handle(Request request, Responder responder) {
-    AppendQueue queue = queues.computeIfAbsent(request.loop(), AppendQueue::new);
-    new ProduceOperation(request, responder, transactions, faults, access)
-        .start(cache, errors, queue);
+    AppendQueue queue = queues.computeIfAbsent(request.loop(), newQueue);
+    new ProduceOperation(request, responder, transactions, faults, access, queue)
+        .start(cache, errors);
   }
 }

@@ -26,7 +26,8 @@ import org.apache.kafka.common.requests.ProduceRequest;
 
 /**
  * One Produce request, from partition lookup to response. Its batches are appended in the current
- * round of the event loop, except those that wait for {@link TransactionVerification}.
+ * round of the event loop, except those that wait for {@link TransactionVerification} or need an
+ * {@link AppendJob}.
  *
  * <p>acks=0 gets no response, and a failure closes the connection. acks=1 and acks=all are the same
  * on one node: the response waits until the high watermark has passed each batch. That is immediate
@@ -44,13 +45,15 @@ final class ProduceOperation implements AppendQueue.Entry {
   private final ProduceResponseData response = new ProduceResponseData();
   private final List<PartitionAppend> appends = new ArrayList<>();
   private final AccessControl access;
+  private final AppendQueue queue;
 
   ProduceOperation(
       Request request,
       Responder responder,
       Transactions transactions,
       PeerFaults faults,
-      AccessControl access) {
+      AccessControl access,
+      AppendQueue queue) {
     this.request = request;
     this.data = request.body(ProduceRequest.class).data();
     this.acks = data.acks();
@@ -58,9 +61,10 @@ final class ProduceOperation implements AppendQueue.Entry {
     this.transactions = transactions;
     this.faults = faults;
     this.access = access;
+    this.queue = queue;
   }
 
-  void start(MetadataCache cache, LogErrors errors, AppendQueue queue) {
+  void start(MetadataCache cache, LogErrors errors) {
     lookUpPartitions(cache, errors);
     try {
       checkTransactionalBatches();
@@ -68,22 +72,43 @@ final class ProduceOperation implements AppendQueue.Entry {
       reject(rejected);
       return;
     }
-    if (acks == 0 || data.transactionalId() != null) {
-      // These cannot wait in the queue: no request may start after a failed acks=0 request, or
-      // overtake a batch that awaits verification. The flush comes first because a transaction
-      // guard must reflect every earlier append.
-      queue.flush();
-      for (PartitionAppend append : appends) {
-        append.prepare(acks, request.version());
-        append.appendAlone();
-      }
-      afterAppend();
-    } else {
-      for (PartitionAppend append : appends) {
-        append.prepare(acks, request.version());
-      }
-      request.keepPlace();
-      queue.add(this);
+    if (isImmediate()) {
+      queue.flush(); // A transaction guard must reflect every earlier append.
+    }
+    append();
+  }
+
+  /**
+   * These cannot wait in the queue: no request may start after a failed acks=0 request, or overtake
+   * a batch that awaits verification.
+   */
+  private boolean isImmediate() {
+    return acks == 0 || data.transactionalId() != null;
+  }
+
+  private void append() {
+    AppendJob earlier = queue.jobOf(request.peer());
+    if (earlier != null) {
+      // This request does not keep its place yet, so the connection starts no further one.
+      earlier.thenRun(this::appendOrFail);
+      return;
+    }
+    if (isImmediate()) {
+      ImmediateAppend.start(this, queue);
+      return;
+    }
+    for (PartitionAppend append : appends) {
+      append.prepare(acks, request.version(), false); // Only a transactional batch takes a lock.
+    }
+    request.keepPlace();
+    queue.add(this);
+  }
+
+  private void appendOrFail() {
+    try {
+      append();
+    } catch (Throwable thrown) {
+      fail(thrown);
     }
   }
 
@@ -93,8 +118,8 @@ final class ProduceOperation implements AppendQueue.Entry {
   }
 
   @Override
-  public int sizeBytes() {
-    return request.sizeBytes();
+  public Request request() {
+    return request;
   }
 
   @Override
@@ -105,7 +130,7 @@ final class ProduceOperation implements AppendQueue.Entry {
       needsVerification |= append.needsVerification();
     }
     if (needsVerification) {
-      new TransactionVerification(request, transactions, appends, this::respond, this::fail)
+      new TransactionVerification(request, transactions, queue, appends, this::respond, this::fail)
           .start();
     } else {
       respond();

@@ -28,10 +28,10 @@ import org.apache.kafka.common.requests.ProduceRequest;
  *
  * <p>Runs on the request's event loop and needs the receive buffer until it is done.
  */
-final class TransactionVerification {
+final class TransactionVerification implements AppendQueue.Entry {
   private final Request request;
-  private final ProduceRequestData data;
   private final Transactions transactions;
+  private final AppendQueue queue;
   private final List<PartitionAppend> pending = new ArrayList<>();
   private final PartitionVerificationMode mode;
   private final ProducerClaim producer;
@@ -47,12 +47,14 @@ final class TransactionVerification {
   TransactionVerification(
       Request request,
       Transactions transactions,
+      AppendQueue queue,
       List<PartitionAppend> appends,
       Runnable onDone,
       Consumer<Throwable> onFailure) {
     this.request = request;
-    this.data = request.body(ProduceRequest.class).data();
+    ProduceRequestData data = request.body(ProduceRequest.class).data();
     this.transactions = transactions;
+    this.queue = queue;
     appends.stream().filter(PartitionAppend::needsVerification).forEach(pending::add);
     this.mode = PartitionVerificationMode.ofProduce(request.version());
     RecordBatch header = pending.get(0).batch().header();
@@ -90,13 +92,11 @@ final class TransactionVerification {
       Errors error = errors.getOrDefault(append.name(), Errors.NONE);
       if (error == Errors.NONE) {
         append.verified();
-        append.appendAlone();
-        append.collectResult();
       } else {
         append.reject(forProducer(error));
       }
     }
-    onDone.run();
+    queue.addAndFlush(this);
   }
 
   private boolean mayRetry() {
@@ -106,11 +106,27 @@ final class TransactionVerification {
 
   /** Markers that were written in the meantime invalidate the guards, so this takes new ones. */
   private void retry() {
-    for (PartitionAppend append : pending) {
-      append.prepare(data.acks(), request.version());
-      append.appendAlone();
-      append.collectResult();
-    }
+    ImmediateAppend.start(this, queue);
+  }
+
+  @Override
+  public List<PartitionAppend> appends() {
+    return pending;
+  }
+
+  @Override
+  public Request request() {
+    return request;
+  }
+
+  @Override
+  public void fail(Throwable cause) {
+    onFailure.accept(cause);
+  }
+
+  @Override
+  public void afterAppend() {
+    pending.forEach(PartitionAppend::collectResult);
     pending.removeIf(append -> !append.needsVerification());
     if (pending.isEmpty()) {
       onDone.run();

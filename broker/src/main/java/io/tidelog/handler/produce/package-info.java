@@ -6,11 +6,12 @@
  * <p>Start reading at: {@link io.tidelog.handler.produce.ProduceOperation}, then {@link
  * io.tidelog.handler.produce.PartitionAppend}.
  *
- * <p>Uses: coordinator, coordinator.txn, handler.common, log, metrics, producer, protocol, record,
+ * <p>Uses: coordinator, coordinator.txn, disk, handler.common, log, metrics, producer, protocol, record,
  * replica, security.acl, Kafka's message and request classes, slf4j.
  *
- * <p>Threads: a request stays on its event loop, and each loop has its own {@link
- * io.tidelog.handler.produce.AppendQueue}. Callbacks from the transaction coordinator and from the
- * log only queue a task on that loop.
+ * <p>Threads: a request runs on its event loop, and each loop has its own {@link
+ * io.tidelog.handler.produce.AppendQueue}. Appends that could take long run on workers, as an
+ * {@link io.tidelog.handler.produce.AppendJob}. Workers, the transaction coordinator and the log
+ * report back by queueing a task on the loop.
  */
 package io.tidelog.handler.produce;

@@ -4,6 +4,7 @@ import io.tidelog.coordinator.txn.Transactions;
 import io.tidelog.producer.EndTransactionMarker;
 import io.tidelog.producer.EndTransactionMarker.Outcome;
 import io.tidelog.producer.TransactionProtocol;
+import io.tidelog.protocol.EventLoop;
 import io.tidelog.protocol.Request;
 import io.tidelog.protocol.RequestHandler;
 import io.tidelog.protocol.Responder;
@@ -60,7 +61,8 @@ final class WriteTxnMarkersHandler implements RequestHandler {
         CompletableFuture.allOf(
             writes.stream().map(Write::outcome).toArray(CompletableFuture<?>[]::new));
     if (!written.isDone()) {
-      request.loop().schedule(() -> timeOut(writes), TIMEOUT_MS);
+      EventLoop loop = request.loop();
+      loop.execute(() -> loop.schedule(() -> timeOut(writes), TIMEOUT_MS));
     }
     responder.completeWhenDone(written, done -> body(writes));
   }

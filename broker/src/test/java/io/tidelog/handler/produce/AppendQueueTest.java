@@ -9,6 +9,7 @@ import io.tidelog.protocol.EventLoop;
 import io.tidelog.protocol.Frames;
 import io.tidelog.protocol.RequestDecoder;
 import io.tidelog.protocol.Responder;
+import io.tidelog.protocol.Workers;
 import io.tidelog.security.acl.AccessControl;
 import io.tidelog.testkit.SimDisk;
 import java.io.IOException;
@@ -44,7 +45,7 @@ class AppendQueueTest {
   void start() throws IOException {
     topics = TestTopics.start(new SimDisk(1), Map.of());
     topics.create(NewTopic.named("orders").withPartitions(1));
-    handler = new ProduceHandler(topics.cache(), null, AccessControl.OPEN);
+    handler = new ProduceHandler(topics.cache(), null, AccessControl.OPEN, new Workers());
   }
 
   @AfterEach

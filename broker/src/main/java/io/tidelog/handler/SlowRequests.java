@@ -1,0 +1,102 @@
+package io.tidelog.handler;
+
+import io.tidelog.protocol.Request;
+import io.tidelog.protocol.RequestHandler;
+import io.tidelog.protocol.Responder;
+import io.tidelog.protocol.WorkerPool;
+import io.tidelog.protocol.Workers;
+import io.tidelog.replica.MetadataCache;
+import io.tidelog.replica.Topic;
+import java.util.EnumMap;
+import java.util.Map;
+import java.util.Optional;
+import org.apache.kafka.common.message.MetadataRequestData.MetadataRequestTopic;
+import org.apache.kafka.common.protocol.ApiKeys;
+import org.apache.kafka.common.requests.MetadataRequest;
+
+/**
+ * Runs the whole handler on a worker if a request may have a large response or wait for a
+ * partition. Produce and Fetch decide that for themselves. The handlers of the APIs listed here
+ * must work on any thread.
+ */
+final class SlowRequests {
+  /** A Metadata response for this many partitions takes a fraction of a millisecond. */
+  private static final int MAX_PARTITIONS = 500;
+
+  /** A request of this size names a few hundred topics or partitions. */
+  private static final int MAX_REQUEST_BYTES = 8 << 10;
+
+  private final MetadataCache cache;
+  private final Workers workers;
+
+  SlowRequests(MetadataCache cache, Workers workers) {
+    this.cache = cache;
+    this.workers = workers;
+  }
+
+  /** The same handlers, of which those for slow requests use the workers. */
+  Map<ApiKeys, RequestHandler> offload(Map<ApiKeys, RequestHandler> family) {
+    Map<ApiKeys, RequestHandler> handlers = new EnumMap<>(ApiKeys.class);
+    for (Map.Entry<ApiKeys, RequestHandler> entry : family.entrySet()) {
+      RequestHandler handler = entry.getValue();
+      handlers.put(entry.getKey(), (request, responder) -> handle(handler, request, responder));
+    }
+    return handlers;
+  }
+
+  private void handle(RequestHandler handler, Request request, Responder responder) {
+    WorkerPool pool = poolFor(request);
+    if (pool == null) {
+      handler.handle(request, responder);
+      return;
+    }
+    WorkerPool.Task task =
+        pool.submit(
+            request,
+            () -> handler.handle(request, responder),
+            failure -> {
+              if (failure != null) {
+                responder.fail(failure);
+              }
+            });
+    responder.whenAbandoned(task::cancel);
+  }
+
+  /** Null if the request stays on its loop. */
+  private WorkerPool poolFor(Request request) {
+    return switch (request.apiKey()) {
+      case METADATA -> isLarge(request) || describesMany(request) ? workers.compute() : null;
+      case LIST_OFFSETS, OFFSET_FOR_LEADER_EPOCH -> isLarge(request) ? workers.compute() : null;
+      // A few bytes of these requests can ask for thousands of entries.
+      case DESCRIBE_TOPIC_PARTITIONS, DESCRIBE_CONFIGS, LIST_CONFIG_RESOURCES, DESCRIBE_ACLS ->
+          workers.compute();
+      case DESCRIBE_PRODUCERS, WRITE_TXN_MARKERS -> workers.disk();
+      default -> null;
+    };
+  }
+
+  private static boolean isLarge(Request request) {
+    return request.sizeBytes() > MAX_REQUEST_BYTES;
+  }
+
+  private boolean describesMany(Request request) {
+    MetadataRequest metadata = request.body(MetadataRequest.class);
+    int partitions = 0;
+    if (!metadata.isAllTopics()) {
+      for (MetadataRequestTopic wanted : metadata.data().topics()) {
+        Optional<Topic> topic = cache.find(wanted.topicId());
+        if (topic.isEmpty() && wanted.name() != null) {
+          topic = cache.find(wanted.name());
+        }
+        partitions += topic.isPresent() ? topic.get().partitionCount() : 0;
+      }
+    } else if (cache.image().topics().topicsById().size() > MAX_PARTITIONS) {
+      return true;
+    } else {
+      for (Topic topic : cache.all()) {
+        partitions += topic.partitionCount();
+      }
+    }
+    return partitions > MAX_PARTITIONS;
+  }
+}

@@ -1,0 +1,78 @@
+package io.tidelog.handler.fetch;
+
+import io.tidelog.disk.WouldBlockException;
+import io.tidelog.log.LogSlice;
+import io.tidelog.log.LogView;
+import io.tidelog.log.PartitionLog;
+import io.tidelog.log.ReadUpTo;
+import io.tidelog.protocol.SliceRecords;
+import java.io.IOException;
+import org.apache.kafka.common.message.FetchRequestData.FetchPartition;
+import org.apache.kafka.common.message.FetchResponseData.AbortedTransaction;
+import org.apache.kafka.common.message.FetchResponseData.PartitionData;
+
+/**
+ * The read of one partition's records into its part of a response. It refers to no session state,
+ * so a worker can do it while the session changes.
+ */
+record PartitionRead(
+    PartitionLog log, FetchPartition requested, ReadUpTo bound, PartitionData data) {
+  /**
+   * Reads on an event loop.
+   *
+   * @param usedBytes the records in the response so far
+   * @param maxBytes the limit of the response
+   * @return the size of the records read
+   * @throws WouldBlockException the records may be cold; nothing has changed
+   */
+  int tryRead(int usedBytes, int maxBytes) throws IOException {
+    int limit = limit(usedBytes, maxBytes);
+    return usedBytes > 0 && limit <= 0
+        ? 0
+        : take(log.tryRead(requested.fetchOffset(), limit, bound), usedBytes, limit).sizeBytes();
+  }
+
+  /** Like {@link #tryRead}, on a worker. The slice belongs to the response. */
+  LogSlice read(int usedBytes, int maxBytes) throws IOException {
+    int limit = limit(usedBytes, maxBytes);
+    if (usedBytes > 0 && limit <= 0) {
+      return LogSlice.EMPTY;
+    }
+    LogSlice slice = take(log.read(requested.fetchOffset(), limit, bound), usedBytes, limit);
+    // The log may have grown while this waited, and the offsets must cover the records.
+    setOffsets(data, log.view());
+    return slice;
+  }
+
+  static PartitionData setOffsets(PartitionData data, LogView view) {
+    return data.setHighWatermark(view.highWatermark())
+        .setLastStableOffset(view.stable())
+        .setLogStartOffset(view.start());
+  }
+
+  private int limit(int usedBytes, int maxBytes) {
+    return Math.min(requested.partitionMaxBytes(), maxBytes - usedBytes);
+  }
+
+  /** Only the first batch of a response may exceed the limit. */
+  private LogSlice take(LogSlice slice, int usedBytes, int limit) {
+    if (usedBytes > 0 && slice.sizeBytes() > limit) {
+      slice.release();
+      return LogSlice.EMPTY;
+    }
+    if (slice.sizeBytes() > 0) {
+      data.setRecords(SliceRecords.of(slice));
+    }
+    if (!slice.aborted().isEmpty()) {
+      data.setAbortedTransactions(
+          slice.aborted().stream()
+              .map(
+                  aborted ->
+                      new AbortedTransaction()
+                          .setProducerId(aborted.producerId())
+                          .setFirstOffset(aborted.firstOffset()))
+              .toList());
+    }
+    return slice;
+  }
+}

@@ -1,0 +1,120 @@
+package io.tidelog.handler.produce;
+
+import io.tidelog.log.Offer;
+import io.tidelog.log.PartitionLog;
+import io.tidelog.log.WorkBudget;
+import io.tidelog.protocol.WorkerPool;
+import io.tidelog.protocol.Workers;
+import java.util.ArrayDeque;
+import java.util.ArrayList;
+import java.util.Deque;
+import java.util.LinkedHashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.function.Consumer;
+
+/**
+ * The deferred offers of one connection, which workers append in order. A job starts on the disk
+ * pool, and moves to the compute pool for good when an offer exceeds its {@link WorkBudget}. The
+ * loop and the workers take turns with a job, so it needs no lock.
+ */
+final class AppendJob {
+  /** Consecutive offers for one log. */
+  private record Step(PartitionLog log, List<Offer> offers) {}
+
+  private final Workers workers;
+  private final Consumer<AppendJob> onDone;
+  private final List<AppendQueue.Entry> requests = new ArrayList<>();
+  private final Deque<Step> steps = new ArrayDeque<>();
+  private boolean needsCompute;
+
+  private final List<Runnable> followers = new ArrayList<>(1);
+
+  /**
+   * @param onDone runs on the loop when no offer is left, before the requests continue
+   */
+  AppendJob(Workers workers, Consumer<AppendJob> onDone) {
+    this.workers = workers;
+    this.onDone = onDone;
+  }
+
+  /** Adds a request with deferred offers. Call this in request order, before {@link #start}. */
+  void add(AppendQueue.Entry request) {
+    requests.add(request);
+  }
+
+  /** Runs the action on the loop after the job. */
+  void thenRun(Runnable action) {
+    followers.add(action);
+  }
+
+  void start() {
+    Map<PartitionLog, List<Offer>> byLog = new LinkedHashMap<>();
+    for (AppendQueue.Entry request : requests) {
+      for (PartitionAppend append : request.appends()) {
+        if (append.isDeferred()) {
+          byLog.computeIfAbsent(append.log(), log -> new ArrayList<>()).add(append.offer());
+          needsCompute |= append.offer().isOverBudget();
+        }
+      }
+    }
+    byLog.forEach((log, offers) -> steps.add(new Step(log, offers)));
+    submit();
+  }
+
+  private void submit() {
+    WorkerPool pool = needsCompute ? workers.compute() : workers.disk();
+    pool.submitAndReturn(requests.get(0).request(), () -> work(pool), this::returned);
+  }
+
+  /** Appends until the job is done, needs the other pool, or should let other connections in. */
+  private void work(WorkerPool pool) {
+    boolean isCompute = needsCompute;
+    do {
+      if (isCompute) {
+        appendOne(steps.remove());
+      } else {
+        appendWithinBudget(steps.remove());
+      }
+    } while (!steps.isEmpty() && needsCompute == isCompute && !pool.shouldYield());
+  }
+
+  /** One offer may take a second, so each is a step of its own. */
+  private void appendOne(Step step) {
+    List<Offer> first = step.offers.subList(0, 1);
+    first.get(0).setBudget(null);
+    step.log.appendAll(first);
+    keep(step.log, step.offers.subList(1, step.offers.size()));
+  }
+
+  /** The offers share a write and an fsync. */
+  private void appendWithinBudget(Step step) {
+    WorkBudget budget = new WorkBudget();
+    step.offers.forEach(offer -> offer.setBudget(budget));
+    step.log.appendAll(step.offers);
+    needsCompute = keep(step.log, step.offers.stream().filter(Offer::isDeferred).toList());
+  }
+
+  private boolean keep(PartitionLog log, List<Offer> left) {
+    if (!left.isEmpty()) {
+      steps.addFirst(new Step(log, left));
+    }
+    return !left.isEmpty();
+  }
+
+  private void returned(Throwable failure) {
+    if (failure == null && !steps.isEmpty()) {
+      submit();
+      return;
+    }
+    onDone.accept(this);
+    for (AppendQueue.Entry request : requests) {
+      if (failure == null) {
+        AppendQueue.finish(request);
+      } else {
+        request.fail(failure);
+      }
+    }
+    followers.forEach(Runnable::run);
+  }
+}

@@ -1,0 +1,49 @@
+package io.tidelog.protocol;
+
+import java.io.Closeable;
+
+/**
+ * The two worker pools of a broker. They are separate so that a slow disk does not delay
+ * decompression, and decompression does not delay reads. Close them after the listeners and before
+ * the logs. Internal: not part of the released API.
+ */
+public final class Workers implements Closeable {
+  /** Kafka's default for num.io.threads. */
+  private static final int DISK_THREADS = 8;
+
+  /** Each may hold the buffers for the largest batch, and the loops need processors too. */
+  private static final int MAX_COMPUTE_THREADS = 8;
+
+  private final WorkerPool disk = new WorkerPool("tidelog-disk-", DISK_THREADS);
+  private final WorkerPool compute =
+      new WorkerPool(
+          "tidelog-compute-",
+          Math.max(
+              2, Math.min(MAX_COMPUTE_THREADS, Runtime.getRuntime().availableProcessors() / 2)));
+
+  /** For work that waits: for the disk, or for a partition's lock. */
+  public WorkerPool disk() {
+    return disk;
+  }
+
+  /** For work that needs much processor time or memory. */
+  public WorkerPool compute() {
+    return compute;
+  }
+
+  /** The number of tasks that wait for a thread. */
+  public int queued() {
+    return disk.queued() + compute.queued();
+  }
+
+  /** The number of threads that run a task. */
+  public int busy() {
+    return disk.busy() + compute.busy();
+  }
+
+  @Override
+  public void close() {
+    disk.close();
+    compute.close();
+  }
+}

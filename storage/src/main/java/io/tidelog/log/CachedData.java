@@ -1,0 +1,190 @@
+package io.tidelog.log;
+
+import io.tidelog.disk.NullChannel;
+import io.tidelog.disk.WouldBlockException;
+import io.tidelog.segment.Extent;
+import io.tidelog.segment.LogPart;
+import io.tidelog.segment.Segment;
+import io.tidelog.segment.SegmentBatches;
+import java.io.IOException;
+import java.nio.channels.WritableByteChannel;
+import java.time.InstantSource;
+import java.util.ArrayList;
+import java.util.List;
+
+/**
+ * The parts of a log that can be read without waiting: what was appended or {@linkplain #load
+ * loaded} in the last two seconds. Java cannot ask the page cache without mapping the file, so all
+ * other data counts as cold. Any number of threads; only {@link #load} takes a lock.
+ */
+final class CachedData {
+  private static final long TRUSTED_MS = 2000;
+  private static final long APPEND_STEP_MS = TRUSTED_MS / 4;
+
+  /** Readers at more places of one log replace each other's ranges. */
+  private static final int MAX_RANGES = 8;
+
+  /** A lookup reads batch headers a little before and after the data that it returns. */
+  private static final int MARGIN_BYTES = 8 << 10;
+
+  /** A read that starts this far after a range still continues it. */
+  private static final int MAX_GAP_BYTES = 256 << 10;
+
+  private static final int STEP_BYTES = 1 << 20;
+
+  /** The reader waits for the read-ahead, so a slow disk gets less of it. */
+  private static final long MAX_READ_AHEAD_MS = 3;
+
+  private static final Range[] NO_RANGES = {};
+
+  private final InstantSource clock;
+  private volatile Appends appends;
+  private volatile Range[] ranges = NO_RANGES;
+
+  /**
+   * All offsets from {@code from} on were appended since {@code sinceMs}; the next pair follows.
+   */
+  private record Appends(long from, long sinceMs, long nextFrom, long nextSinceMs) {}
+
+  /**
+   * Whole batches that are loaded and CRC-checked.
+   *
+   * @param sinceMs when its first bytes were loaded
+   */
+  private record Range(
+      Segment segment, long fromOffset, int from, long toOffset, int to, long sinceMs) {
+    Range upTo(SegmentBatches.Boundary end) {
+      return new Range(segment, fromOffset, from, end.nextOffset(), end.position(), sinceMs);
+    }
+  }
+
+  CachedData(InstantSource clock) {
+    this.clock = clock;
+  }
+
+  /** Call this under the log's lock, before an append at this offset. */
+  void appending(long offset, long nowMs) {
+    Appends last = appends;
+    if (last == null || !isWithin(TRUSTED_MS / 2, last.nextSinceMs, nowMs)) {
+      appends = new Appends(offset, nowMs, offset, nowMs);
+    } else if (nowMs - last.nextSinceMs >= APPEND_STEP_MS) {
+      appends = new Appends(last.nextFrom, last.nextSinceMs, offset, nowMs);
+    }
+  }
+
+  /**
+   * The position up to which a segment is cached, starting at the batch with this offset.
+   *
+   * @throws WouldBlockException if that batch is cold
+   */
+  int cachedTo(Segment segment, long offset) {
+    long nowMs = clock.millis();
+    Appends last = appends;
+    if (last != null && offset >= last.from && isWithin(TRUSTED_MS, last.sinceMs, nowMs)) {
+      return Integer.MAX_VALUE;
+    }
+    int to = 0;
+    for (Range range : ranges) {
+      if (range.segment == segment
+          && offset >= range.fromOffset
+          && offset < range.toOffset
+          && isWithin(TRUSTED_MS, range.sinceMs, nowMs)) {
+        to = Math.max(to, range.to);
+      }
+    }
+    if (to == 0) {
+      throw new WouldBlockException();
+    }
+    return to;
+  }
+
+  private static boolean isWithin(long spanMs, long sinceMs, long nowMs) {
+    return nowMs >= sinceMs && nowMs - sinceMs < spanMs;
+  }
+
+  /**
+   * Loads a slice into the page cache. If the slice continues a loaded range, this also reads ahead
+   * by the length of that range, so a sequential reader needs few loads and a random one wastes
+   * nothing. Readers that reach the end of a range together wait here for one load.
+   *
+   * @param offset the offset for which the slice was read
+   * @return the number of bytes read ahead
+   */
+  synchronized int load(LogView view, LogSlice slice, long offset, int maxAheadBytes) {
+    long nowMs = clock.millis();
+    int start = slice.position();
+    int end = start + slice.sizeBytes();
+    int index = view.floor(Math.max(slice.segment().baseOffset(), view.segment(0).baseOffset()));
+    // A segment that has left the log is still sent, but nobody reads on in it.
+    boolean isInLog = view.segment(index) == slice.segment() && view.publishedBytes(index) >= end;
+    Extent extent = isInLog ? view.extent(index) : new Extent(end, LogPart.OPEN);
+    List<Range> kept = new ArrayList<>();
+    Range range = null;
+    for (Range known : ranges) {
+      if (!isWithin(TRUSTED_MS, known.sinceMs, nowMs)) {
+        continue;
+      }
+      if (range == null && isContinuedBy(known, slice, offset)) {
+        range = known;
+      } else {
+        kept.add(known);
+      }
+    }
+    if (range == null) {
+      range = new Range(slice.segment(), offset, start, LogPart.AS_FOUND, start, nowMs);
+    } else if (range.to - end >= Math.max(STEP_BYTES, slice.sizeBytes())) {
+      return 0;
+    }
+    int loadedTo = Math.max(end, range.to);
+    long target = (long) loadedTo + Math.min(maxAheadBytes, range.to - range.from);
+    try (WritableByteChannel sink = NullChannel.open()) {
+      range = extend(range, end, (int) Math.min(target, extent.bytes()), extent, sink);
+      kept.add(range);
+    } catch (IOException e) {
+      // The reader gets this error when it reaches the failing bytes.
+    }
+    ranges = kept.subList(Math.max(0, kept.size() - MAX_RANGES), kept.size()).toArray(NO_RANGES);
+    return Math.max(0, range.to - loadedTo);
+  }
+
+  private static boolean isContinuedBy(Range range, LogSlice slice, long offset) {
+    return range.segment == slice.segment()
+        && offset >= range.fromOffset
+        && slice.position() - range.to <= MAX_GAP_BYTES;
+  }
+
+  /** Loads and checks batches up to {@code least}, and on to {@code most} while there is time. */
+  private Range extend(Range first, int least, int most, Extent extent, WritableByteChannel sink)
+      throws IOException {
+    Segment segment = first.segment;
+    SegmentBatches batches = segment.batches();
+    Range range = first;
+    int loaded = transfer(segment, Math.max(0, range.to - MARGIN_BYTES), least, extent, sink);
+    long beganMs = clock.millis();
+    while (range.to < least
+        || (range.to < most && isWithin(MAX_READ_AHEAD_MS, beganMs, clock.millis()))) {
+      int to = range.to < least ? least : range.to + Math.min(STEP_BYTES, most - range.to);
+      loaded = transfer(segment, loaded, to, extent, sink);
+      int valid = batches.soundTo(range.to, range.toOffset, to, extent);
+      range = range.upTo(batches.boundary(range.to, Math.min(to, valid), valid));
+      loaded = transfer(segment, loaded, range.to, extent, sink);
+    }
+    return range;
+  }
+
+  /** Returns the position up to which the segment is loaded now. */
+  private static int transfer(
+      Segment segment, int from, int to, Extent extent, WritableByteChannel sink)
+      throws IOException {
+    long end = Math.min((long) to + MARGIN_BYTES, extent.bytes());
+    int at = from;
+    while (at < end) {
+      long sent = segment.transferTo(at, end - at, sink);
+      if (sent <= 0) {
+        throw new IOException(segment + " ends at byte " + at + ", expected " + extent.bytes());
+      }
+      at += (int) sent;
+    }
+    return at;
+  }
+}

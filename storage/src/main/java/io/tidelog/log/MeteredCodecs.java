@@ -1,0 +1,82 @@
+package io.tidelog.log;
+
+import io.tidelog.disk.WouldBlockException;
+import io.tidelog.record.Codecs;
+import io.tidelog.record.Compression;
+import io.tidelog.record.Packer;
+import io.tidelog.record.Packing;
+import io.tidelog.record.Unpacker;
+import java.nio.ByteBuffer;
+
+/**
+ * Codecs that count what they decompress, and stop at a {@link DecompressionLimit} or at the end of
+ * a {@link WorkBudget}. The size of a compressed batch says little about either. For one thread.
+ */
+final class MeteredCodecs implements Codecs, Unpacker {
+  private final Codecs codecs;
+  private WorkBudget budget;
+  private DecompressionLimit limit;
+  private Compression codec;
+  private Unpacker unpacker;
+  private long batchBytes;
+
+  MeteredCodecs(Codecs codecs) {
+    this.codecs = codecs;
+  }
+
+  /** Starts to count for another batch. Either argument may be null. */
+  void begin(WorkBudget nextBudget, DecompressionLimit nextLimit) {
+    budget = nextBudget;
+    limit = nextLimit;
+    batchBytes = 0;
+  }
+
+  /** Charges the batch to its limit, and lets go of its request. */
+  void end() {
+    if (limit != null) {
+      limit.take(batchBytes);
+    }
+    begin(null, null);
+  }
+
+  @Override
+  public Unpacker unpacker(Compression compression) {
+    if (limit != null) {
+      limit.check(1);
+    }
+    unpacker = codecs.unpacker(compression);
+    codec = compression;
+    return this;
+  }
+
+  @Override
+  public void open(ByteBuffer packed) {
+    batchBytes = 0; // Recompression reads a batch twice, and it counts once.
+    unpacker.open(packed);
+  }
+
+  @Override
+  public void read(ByteBuffer target) {
+    int before = target.position();
+    unpacker.read(target);
+    int bytes = target.position() - before;
+    batchBytes += bytes;
+    if (limit != null) {
+      limit.check(batchBytes);
+    }
+    if (budget != null && !budget.takeDecompressed(codec, bytes, batchBytes)) {
+      batchBytes = 0; // The next attempt counts them again.
+      throw new WouldBlockException();
+    }
+  }
+
+  @Override
+  public Packer packer(Packing packing) {
+    return codecs.packer(packing);
+  }
+
+  @Override
+  public void close() {
+    codecs.close();
+  }
+}
