@@ -10,6 +10,7 @@ import io.tidelog.replica.Topic;
 import java.util.EnumMap;
 import java.util.Map;
 import java.util.Optional;
+import java.util.function.Function;
 import org.apache.kafka.common.message.MetadataRequestData.MetadataRequestTopic;
 import org.apache.kafka.common.protocol.ApiKeys;
 import org.apache.kafka.common.requests.MetadataRequest;
@@ -36,16 +37,20 @@ final class SlowRequests {
 
   /** The same handlers, of which those for slow requests use the workers. */
   Map<ApiKeys, RequestHandler> offload(Map<ApiKeys, RequestHandler> family) {
-    Map<ApiKeys, RequestHandler> handlers = new EnumMap<>(ApiKeys.class);
-    for (Map.Entry<ApiKeys, RequestHandler> entry : family.entrySet()) {
+    Map<ApiKeys, RequestHandler> handlers = new EnumMap<>(family);
+    for (Map.Entry<ApiKeys, RequestHandler> entry : handlers.entrySet()) {
       RequestHandler handler = entry.getValue();
-      handlers.put(entry.getKey(), (request, responder) -> handle(handler, request, responder));
+      Function<Request, WorkerPool> rule = ruleFor(entry.getKey());
+      if (rule != null) {
+        entry.setValue(
+            (request, responder) -> handle(handler, rule.apply(request), request, responder));
+      }
     }
     return handlers;
   }
 
-  private void handle(RequestHandler handler, Request request, Responder responder) {
-    WorkerPool pool = poolFor(request);
+  private static void handle(
+      RequestHandler handler, WorkerPool pool, Request request, Responder responder) {
     if (pool == null) {
       handler.handle(request, responder);
       return;
@@ -62,15 +67,17 @@ final class SlowRequests {
     responder.whenAbandoned(task::cancel);
   }
 
-  /** Null if the request stays on its loop. */
-  private WorkerPool poolFor(Request request) {
-    return switch (request.apiKey()) {
-      case METADATA -> isLarge(request) || describesMany(request) ? workers.compute() : null;
-      case LIST_OFFSETS, OFFSET_FOR_LEADER_EPOCH -> isLarge(request) ? workers.compute() : null;
+  /** A rule returns null for a request that stays on its loop. Null if all of them do. */
+  private Function<Request, WorkerPool> ruleFor(ApiKeys api) {
+    return switch (api) {
+      case METADATA ->
+          request -> isLarge(request) || describesMany(request) ? workers.compute() : null;
+      case LIST_OFFSETS, OFFSET_FOR_LEADER_EPOCH ->
+          request -> isLarge(request) ? workers.compute() : null;
       // A few bytes of these requests can ask for thousands of entries.
       case DESCRIBE_TOPIC_PARTITIONS, DESCRIBE_CONFIGS, LIST_CONFIG_RESOURCES, DESCRIBE_ACLS ->
-          workers.compute();
-      case DESCRIBE_PRODUCERS, WRITE_TXN_MARKERS -> workers.disk();
+          request -> workers.compute();
+      case DESCRIBE_PRODUCERS, WRITE_TXN_MARKERS -> request -> workers.disk();
       default -> null;
     };
   }

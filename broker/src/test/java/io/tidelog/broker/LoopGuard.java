@@ -1,7 +1,5 @@
 package io.tidelog.broker;
 
-import static org.assertj.core.api.Assertions.assertThat;
-
 import io.tidelog.disk.Disk;
 import io.tidelog.disk.DiskFile;
 import io.tidelog.store.Surroundings;
@@ -33,6 +31,7 @@ public final class LoopGuard implements DiskCalls.Observer {
           "transferTo",
           "open",
           "openReadOnly",
+          "map",
           "close",
           "exists",
           "sizeBytes",
@@ -54,9 +53,10 @@ public final class LoopGuard implements DiskCalls.Observer {
 
   /** Fails with the stack trace of the first forbidden call. */
   public void requireNoViolation() {
-    assertThat(violations.peek())
-        .as("a blocking disk call on an event loop")
-        .doesNotThrowAnyException();
+    AssertionError first = violations.peek();
+    if (first != null) {
+      throw new AssertionError("An event loop made a blocking call: " + first.getMessage(), first);
+    }
   }
 
   static boolean isOnLoop() {
