@@ -17,8 +17,12 @@ public interface Authenticator {
     ByteBuffer response();
   }
 
-  /** The exchange continues. */
-  record Challenge(ByteBuffer response) implements Step {}
+  /**
+   * The exchange continues.
+   *
+   * @param rejected what was rejected and why, for the log; null unless the challenge is an error
+   */
+  record Challenge(ByteBuffer response, String rejected) implements Step {}
 
   /**
    * The client is authenticated.

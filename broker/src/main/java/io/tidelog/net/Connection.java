@@ -218,13 +218,17 @@ final class Connection implements Loop.Selectable {
 
   private void logClosed(String reason) {
     if (isInsideFrame()) {
-      LOG.warn(
-          "Closed the connection from {}: {} in the middle of a request, after {}",
-          peer,
-          reason,
-          reader.progress());
+      warnClosed(reason + " in the middle of a request, after " + reader.progress());
     } else {
       LOG.debug("Closed the connection from {}: {}", peer, reason);
+    }
+  }
+
+  private void warnClosed(String reason) {
+    if (login != null && login.isUnfinished()) {
+      login.rejected(reason);
+    } else {
+      LOG.warn("Closed the connection from {}: {}", peer, reason);
     }
   }
 
@@ -347,7 +351,7 @@ final class Connection implements Loop.Selectable {
         start(decode(frame));
       }
     } catch (BadFrameException | BadRequestException e) {
-      LOG.warn("Closed the connection from {}: {}", peer, e.getMessage());
+      warnClosed(e.getMessage());
       service.events().badInput();
       isClosing = true;
     }
@@ -424,7 +428,7 @@ final class Connection implements Loop.Selectable {
     if (PEER_GONE.stream().anyMatch(reason::startsWith)) {
       closeSilent("the connection was lost (" + reason + ")");
     } else {
-      LOG.warn("Closed the connection from {}: {}", peer, reason);
+      warnClosed(reason);
       close();
     }
   }

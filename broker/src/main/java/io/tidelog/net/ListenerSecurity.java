@@ -28,7 +28,10 @@ public interface ListenerSecurity {
   /** Shared by all listeners of the broker. */
   PendingLogins pendingLogins();
 
-  /** Runs the computations of TLS handshakes. */
+  /** Shared by all listeners of the broker. */
+  RejectedLogins rejectedLogins();
+
+  /** Runs TLS handshakes. */
   Executor handshakeWorkers();
 
   /** Runs SASL steps and principal builders, which may block on other servers. */

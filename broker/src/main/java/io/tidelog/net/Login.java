@@ -1,5 +1,6 @@
 package io.tidelog.net;
 
+import io.tidelog.net.Authenticator.Challenge;
 import io.tidelog.net.Authenticator.Failure;
 import io.tidelog.net.Authenticator.Step;
 import io.tidelog.net.Authenticator.Success;
@@ -69,6 +70,9 @@ final class Login implements PendingLogins.Pending {
   private boolean hasReauthenticated;
   private long reauthenticatedAtNanos;
   private boolean isClosed;
+
+  /** Whether a login has started and has neither succeeded nor failed. */
+  private boolean isPending;
 
   Login(Loop loop, Connection connection, FrameReader reader, ListenerSecurity security) {
     this.loop = loop;
@@ -151,6 +155,19 @@ final class Login implements PendingLogins.Pending {
     return new TlsSession(security.newEngine(peer), peer);
   }
 
+  /** Whether an error now means that the login has failed. */
+  boolean isUnfinished() {
+    return state != State.AUTHENTICATED;
+  }
+
+  /** Counts the failure, and logs why the connection closes unless too many logins fail. */
+  void rejected(String reason) {
+    countFailure();
+    if (security.rejectedLogins().admitsLine(peer, loop)) {
+      LOG.warn("Closed the connection from {}: {}", peer, reason);
+    }
+  }
+
   void close() {
     isClosed = true;
     task.set(null);
@@ -161,6 +178,13 @@ final class Login implements PendingLogins.Pending {
   @Override
   public void evict(String reason) {
     failLater(reason);
+  }
+
+  private void countFailure() {
+    if (isPending) {
+      isPending = false;
+      loop.service().events().loginFailed(hasReauthenticated);
+    }
   }
 
   private boolean usesTls() {
@@ -192,6 +216,7 @@ final class Login implements PendingLogins.Pending {
 
   private void imposeLimits() {
     long timeoutMs = security.limits().timeoutMs();
+    isPending = true;
     security.pendingLogins().add(this);
     reader.beginLogin(security.limits().maxFrameBytes());
     timer =
@@ -214,7 +239,7 @@ final class Login implements PendingLogins.Pending {
 
   private void apply(Step step) {
     if (step instanceof Failure failure) {
-      LOG.warn("Closed the connection from {}: {}", peer, failure.reason());
+      rejected(failure.reason());
       cancelTimer();
       timer =
           loop.schedule(
@@ -224,6 +249,13 @@ final class Login implements PendingLogins.Pending {
               },
               security.limits().failureDelayMs());
       return;
+    }
+    if (step instanceof Challenge challenge && challenge.rejected() != null) {
+      countFailure(); // The client may disconnect without acknowledging the error.
+      if (security.rejectedLogins().admitsLine(peer, loop)) {
+        LOG.info(
+            "Listener {} rejected {} (client {})", peer.listenerName(), challenge.rejected(), peer);
+      }
     }
     send(step);
     if (step instanceof Success success) {
@@ -247,6 +279,8 @@ final class Login implements PendingLogins.Pending {
     sessionNanos = TimeUnit.MILLISECONDS.toNanos(sessionMs);
     authenticatedAtNanos = loop.nanoTime();
     state = State.AUTHENTICATED;
+    isPending = false;
+    loop.service().events().loginSucceeded(hasReauthenticated);
   }
 
   private void cancelTimer() {

@@ -22,7 +22,7 @@ final class TlsBuffers {
   private static final int CIPHERTEXT_BYTES = CHUNK_BYTES + (24 << 10);
 
   /** How many connections with a full socket can each hold a ciphertext buffer. */
-  private static final int MAX_KEPT = 8;
+  static final int MAX_KEPT = 8;
 
   private final ByteBuffer plaintext = ByteBuffer.allocateDirect(CHUNK_BYTES);
   private final Deque<ByteBuffer> free = new ArrayDeque<>();

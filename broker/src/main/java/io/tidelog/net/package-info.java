@@ -6,7 +6,8 @@
  *
  * <p>Start reading at: {@link io.tidelog.net.Server}, then {@link io.tidelog.net.Connection}.
  *
- * <p>Uses: protocol, Kafka's {@code ApiMessage} and {@code ApiKeys}, slf4j.
+ * <p>Uses: protocol, Kafka's {@code ApiMessage}, {@code ApiKeys} and {@code SslTransportLayer},
+ * slf4j.
  *
  * <p>Threads: each loop is one thread that owns its selector, connections and timers. It never
  * hands a request to another thread, and a connection stays on one loop. Any thread may respond or

@@ -1,5 +1,7 @@
 package io.tidelog.net;
 
+import java.util.List;
+import java.util.concurrent.CopyOnWriteArrayList;
 import java.util.concurrent.CountDownLatch;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicInteger;
@@ -13,6 +15,7 @@ final class CountingEvents implements NetEvents {
   final AtomicInteger completed = new AtomicInteger();
   final AtomicInteger bad = new AtomicInteger();
   final AtomicInteger sends = new AtomicInteger();
+  final List<String> logins = new CopyOnWriteArrayList<>();
   final AtomicLong receivedBytes = new AtomicLong();
   final AtomicLong sentBytes = new AtomicLong();
   private final CountDownLatch memorySpent = new CountDownLatch(1);
@@ -51,6 +54,16 @@ final class CountingEvents implements NetEvents {
   @Override
   public void receiveMemorySpent() {
     memorySpent.countDown();
+  }
+
+  @Override
+  public void loginSucceeded(boolean isReauthentication) {
+    logins.add(isReauthentication ? "renewed" : "succeeded");
+  }
+
+  @Override
+  public void loginFailed(boolean isReauthentication) {
+    logins.add(isReauthentication ? "not renewed" : "failed");
   }
 
   boolean awaitMemorySpent() throws InterruptedException {

@@ -13,9 +13,14 @@ import static org.apache.kafka.common.security.auth.SecurityProtocol.SASL_SSL;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
+import io.tidelog.protocol.Peer;
 import java.io.ByteArrayOutputStream;
 import java.io.IOException;
+import java.net.InetAddress;
+import java.net.InetSocketAddress;
 import java.nio.ByteBuffer;
+import java.security.Provider;
+import java.security.Security;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
@@ -23,6 +28,7 @@ import java.util.concurrent.Semaphore;
 import javax.security.auth.callback.Callback;
 import javax.security.auth.callback.NameCallback;
 import javax.security.auth.login.AppConfigurationEntry;
+import javax.security.sasl.SaslServerFactory;
 import org.apache.kafka.common.message.ApiVersionsRequestData;
 import org.apache.kafka.common.protocol.ApiKeys;
 import org.apache.kafka.common.protocol.Errors;
@@ -397,6 +403,98 @@ class LoginGuardsTest {
           .singleElement()
           .asString()
           .contains("received a TLS handshake", "SASL_PLAINTEXT");
+    }
+  }
+
+  @Test
+  void each_login_is_counted_once_whichever_step_fails() throws Exception {
+    try (SecureServer server = new SecureServer(SASL_SSL, SESSIONS);
+        RawClient user = server.connect();
+        RawClient guesser = server.connect();
+        RawClient plaintext = server.connectWithoutTls(0)) {
+      logIn(user, "alice");
+      logIn(user, "alice");
+      server.advanceMs(2_000);
+      logIn(user, "bob");
+      assertThat(user.isClosedByBroker()).isTrue();
+      begin(guesser, "PLAIN", plainToken("alice", "wrong"));
+      assertThat(guesser.isClosedByBroker()).isTrue();
+      plaintext.send(ask("topic"));
+      assertThat(plaintext.isClosedByBroker()).isTrue();
+
+      assertThat(server.server().events().logins)
+          .containsExactly("succeeded", "renewed", "not renewed", "failed", "failed");
+    }
+  }
+
+  @ParameterizedTest
+  @EnumSource(names = {"SASL_PLAINTEXT", "SASL_SSL"})
+  void rejected_logins_beyond_the_limit_are_counted_in_one_line(SecurityProtocol protocol)
+      throws Exception {
+    try (SecureServer server = new SecureServer(protocol, Map.of());
+        CapturedLog log = CapturedLog.start()) {
+      for (int i = 0; i < RejectedLogins.MAX_LINES_PER_ADDRESS + 7; i++) {
+        beRejected(server, i);
+      }
+      assertThat(log.linesWith("Closed the")).hasSize(RejectedLogins.MAX_LINES_PER_ADDRESS);
+      assertThat(log.linesWith("Suppressed")).isEmpty();
+
+      server.advanceMs(RejectedLogins.PERIOD_MS);
+      while (log.linesWith("Suppressed").isEmpty()) {
+        server.advanceMs(0);
+      }
+      beRejected(server, 0);
+      assertThat(log.linesWith("Suppressed")).singleElement().asString().contains("Suppressed 7 ");
+      assertThat(log.linesWith("Closed the")).hasSize(RejectedLogins.MAX_LINES_PER_ADDRESS + 1);
+    }
+  }
+
+  /** With a different reason each time on a listener without TLS. */
+  private static void beRejected(SecureServer server, int number) throws IOException {
+    try (RawClient client = server.connectWithoutTls(0)) {
+      if (number % 2 == 0) {
+        client.sendBytes(ByteBuffer.allocate(4).putInt(-1 - number).array());
+      } else {
+        client.send(authenticate("token"));
+      }
+      assertThat(client.isClosedByBroker()).isTrue();
+    }
+  }
+
+  @Test
+  void a_session_may_be_longer_than_kafka_can_count_in_nanoseconds() throws Exception {
+    Map<String, String> endless = Map.of("connections.max.reauth.ms", "" + Long.MAX_VALUE);
+    try (SecureServer server = new SecureServer(SASL_PLAINTEXT, endless);
+        RawClient client = server.connect()) {
+      assertThat(logIn(client, "alice").sessionLifetimeMs()).isPositive();
+      server.advanceMs(MINUTE_MS);
+
+      assertThat(principalOf(client)).isEqualTo("User:alice");
+    }
+  }
+
+  @Test
+  void a_listener_removes_its_security_provider_and_serves_no_other_caller() throws Exception {
+    List<Provider> before = List.of(Security.getProviders());
+    try (SecureServer server = new SecureServer(SASL_PLAINTEXT, Map.of())) {
+      Provider first = Security.getProviders()[0];
+      SaslServerFactory factory =
+          (SaslServerFactory) first.getService("SaslServerFactory", "PLAIN").newInstance(null);
+
+      assertThat(first.getServices()).hasSize(1);
+      assertThat(factory.createSaslServer("PLAIN", "kafka", "host", Map.of(), new SlowDirectory()))
+          .isNull();
+      assertThat(server.served()).isEmpty();
+    }
+    assertThat(Security.getProviders()).containsExactlyElementsOf(before);
+  }
+
+  @Test
+  void kafkas_authenticator_gets_a_local_address_whose_name_needs_no_lookup() throws Exception {
+    InetSocketAddress unnamed =
+        new InetSocketAddress(InetAddress.getByAddress(new byte[] {127, 0, 0, 1}), 1);
+    try (MemoryChannel channel = new MemoryChannel(new Peer("id", unnamed, unnamed, "SASL"))) {
+      assertThat(channel.socket().getLocalAddress().getHostName()).isEqualTo("127.0.0.1");
     }
   }
 

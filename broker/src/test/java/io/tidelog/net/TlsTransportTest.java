@@ -26,6 +26,8 @@ import java.util.Iterator;
 import java.util.List;
 import java.util.Map;
 import java.util.Random;
+import java.util.concurrent.BlockingQueue;
+import java.util.concurrent.LinkedBlockingQueue;
 import javax.net.ssl.SSLContext;
 import org.apache.kafka.common.message.FetchResponseData.PartitionData;
 import org.apache.kafka.common.message.MetadataRequestData;
@@ -121,6 +123,62 @@ class TlsTransportTest {
         assertThat(TestServer.echoed(client.receive())).isEqualTo(each);
       }
       server.server().awaitReceiveMemory(0);
+    }
+  }
+
+  @Test
+  void more_slow_readers_than_the_loop_has_buffers_each_get_their_own_bytes() throws Exception {
+    byte[] contents = new byte[1 << 20];
+    new Random(3).nextBytes(contents);
+    List<RawClient> readers = new ArrayList<>();
+    try (FileChannel file = FileChannel.open(Files.write(directory.resolve("log"), contents))) {
+      BlockingQueue<TestSlice> sent = new LinkedBlockingQueue<>();
+      RequestHandler fetch =
+          (request, responder) -> {
+            TestSlice slice = new TestSlice(file, request.peer().remote().getPort(), 600_000);
+            responder.complete(TestSlice.answer(slice));
+            sent.add(slice);
+          };
+      SSLContext context = anonymous();
+      try (SecureServer server = new SecureServer(SSL, Map.of(), Map.of(ApiKeys.FETCH, fetch))) {
+        List<TestSlice> slices = new ArrayList<>();
+        while (readers.size() < TlsBuffers.MAX_KEPT + 2) {
+          readers.add(server.connectWithoutTls(16 << 10).startTls(context));
+          readers.get(readers.size() - 1).send(TestSlice.fetch());
+          slices.add(sent.take());
+        }
+        assertThat(slices).as("all sockets are full").allMatch(slice -> slice.releases() == 0);
+        readers.get(0).vanish();
+
+        for (int i = readers.size() - 1; i > 0; i--) {
+          assertHolds(
+              (FetchResponse) readers.get(i).receive(), new TestSlice[] {slices.get(i)}, contents);
+        }
+      } finally {
+        for (RawClient reader : readers) {
+          reader.close();
+        }
+      }
+    }
+  }
+
+  @Test
+  void key_updates_without_any_response_between_them_are_limited() throws Exception {
+    try (SecureServer server = new SecureServer(SSL, Map.of());
+        CapturedLog log = CapturedLog.start();
+        RawClient client = server.connectWithoutTls(0).startTls(anonymous(), "TLSv1.3")) {
+      client.sendBytes(ByteBuffer.allocate(4).putInt(1 << 20).array());
+
+      assertThatThrownBy(
+              () -> {
+                for (int i = 0; i < 100; i++) {
+                  client.sendBytes(new byte[2048]);
+                  client.tls().startHandshake();
+                }
+                client.receiveFrame();
+              })
+          .isInstanceOf(IOException.class);
+      assertThat(log.linesAbout(client)).singleElement().asString().contains("does not read them");
     }
   }
 

@@ -96,9 +96,12 @@ public final class Authentication implements Closeable {
     image = cache::image;
     Map<String, String> stored = dynamicConfigs(cache);
     if (!stored.isEmpty()) {
+      // Each listener must see the references itself, so that its errors hide their values.
+      Map<String, Stored> applied = new HashMap<>();
       for (SecureListener listener : listeners.values().toArray(SecureListener[]::new)) {
-        apply(listener, stored, next -> reopen(listener, next, stored));
+        apply(listener, stored, next -> reopen(listener, next, stored, applied));
       }
+      untilRestart.putAll(applied);
     }
     cache.addListener(
         (delta, next) -> {
@@ -109,13 +112,17 @@ public final class Authentication implements Closeable {
         });
   }
 
-  private void reopen(SecureListener listener, ListenerConfig next, Map<String, String> stored)
+  private void reopen(
+      SecureListener listener,
+      ListenerConfig next,
+      Map<String, String> stored,
+      Map<String, Stored> applied)
       throws SecuritySettingException {
     stored.forEach(
         (name, text) -> {
           if (next.uses(name)
               && SslConfigs.RECONFIGURABLE_CONFIGS.stream().noneMatch(name::endsWith)) {
-            untilRestart.put(name, new Stored(text, next.brokerWide(name)));
+            applied.put(name, new Stored(text, next.brokerWide(name)));
           }
         });
     Set<String> changed = listener.changedIn(next);
@@ -203,7 +210,7 @@ public final class Authentication implements Closeable {
     }
     try {
       action.accept(new ListenerConfig(current.listener(), current.protocol(), merged));
-    } catch (SecuritySettingException e) {
+    } catch (SecuritySettingException | RuntimeException e) {
       if (references.isEmpty()) {
         throw e;
       }

@@ -1,47 +1,45 @@
 package io.tidelog.security.auth;
 
 import io.tidelog.net.Authenticator;
+import io.tidelog.net.MemoryChannel;
 import io.tidelog.protocol.BadRequestException;
 import io.tidelog.protocol.OneLine;
 import io.tidelog.protocol.Peer;
 import io.tidelog.protocol.Request;
 import io.tidelog.protocol.RequestDecoder;
 import io.tidelog.protocol.SupportedApis;
+import java.io.IOException;
 import java.nio.ByteBuffer;
+import java.time.InstantSource;
+import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
-import java.util.Optional;
+import java.util.concurrent.TimeUnit;
 import javax.net.ssl.SSLSession;
+import javax.security.auth.Subject;
 import javax.security.sasl.SaslException;
-import javax.security.sasl.SaslServer;
-import org.apache.kafka.common.errors.SaslAuthenticationException;
-import org.apache.kafka.common.message.ResponseHeaderData;
-import org.apache.kafka.common.message.SaslAuthenticateResponseData;
-import org.apache.kafka.common.message.SaslHandshakeResponseData;
+import org.apache.kafka.common.config.internals.BrokerSecurityConfigs;
+import org.apache.kafka.common.errors.AuthenticationException;
+import org.apache.kafka.common.errors.UnsupportedSaslMechanismException;
+import org.apache.kafka.common.network.ListenerName;
+import org.apache.kafka.common.network.NetworkReceive;
+import org.apache.kafka.common.network.PlaintextTransportLayer;
+import org.apache.kafka.common.network.ReauthenticationContext;
 import org.apache.kafka.common.protocol.ApiKeys;
-import org.apache.kafka.common.protocol.ApiMessage;
-import org.apache.kafka.common.protocol.Errors;
-import org.apache.kafka.common.requests.RequestUtils;
-import org.apache.kafka.common.requests.SaslAuthenticateRequest;
 import org.apache.kafka.common.requests.SaslHandshakeRequest;
+import org.apache.kafka.common.security.auth.AuthenticateCallbackHandler;
 import org.apache.kafka.common.security.auth.KafkaPrincipal;
-import org.apache.kafka.common.security.auth.SaslAuthenticationContext;
-import org.apache.kafka.common.security.kerberos.KerberosError;
-import org.apache.kafka.common.security.scram.internals.ScramMechanism;
+import org.apache.kafka.common.security.authenticator.SaslServerAuthenticator;
+import org.apache.kafka.common.utils.Time;
 import org.apache.kafka.common.utils.Utils;
 
 /**
- * Carries SASL tokens between one connection and a {@link SaslServer}. A SaslHandshake request
- * chooses the mechanism. After version 1 the tokens come in SaslAuthenticate requests, and after
- * version 0 as bare frames. No other request is parsed, and a failure is final.
+ * Passes the frames of one connection to Kafka's {@link SaslServerAuthenticator}, and turns what it
+ * writes or throws into a step. Each SaslHandshake starts a new one, as in Kafka. Kafka's class
+ * would parse any request in the middle of an exchange, so it gets only the expected API. A failure
+ * is final.
  */
 final class SaslAuthenticator implements Authenticator {
-  /** GSSAPI needs three. OAUTHBEARER would otherwise let a client try tokens without a delay. */
-  private static final int MAX_TOKENS = 10;
-
-  /** A SCRAM server keeps several copies of the client's nonce, before any password is checked. */
-  private static final int MAX_SCRAM_BYTES = 8 << 10;
-
   private static final RequestDecoder DECODER =
       new RequestDecoder(
           SupportedApis.builder()
@@ -53,16 +51,14 @@ final class SaslAuthenticator implements Authenticator {
   private final Principals principals;
   private final Peer peer;
   private final SSLSession tls;
+  private final MemoryChannel channel;
+
+  // Each is null before the first handshake.
+  private SaslServerAuthenticator kafka;
   private SaslMechanism mechanism;
-
-  /** Null while a handshake is expected. */
-  private SaslServer server;
-
-  /** Null before the first success. A re-authentication must keep it and the mechanism. */
-  private KafkaPrincipal principal;
+  private GuardedServer server;
 
   private boolean usesBareTokens;
-  private int tokens;
   private boolean hasFailed;
 
   SaslAuthenticator(
@@ -71,6 +67,7 @@ final class SaslAuthenticator implements Authenticator {
     this.principals = principals;
     this.peer = peer;
     this.tls = tls;
+    this.channel = new MemoryChannel(peer);
   }
 
   @Override
@@ -79,29 +76,105 @@ final class SaslAuthenticator implements Authenticator {
     hasFailed = step instanceof Failure;
     if (server != null && !(step instanceof Challenge)) {
       Utils.closeQuietly(server::dispose, "the SASL server");
-      server = null;
     }
     return step;
   }
 
   private Step next(ByteBuffer frame) {
+    int length = frame.remaining();
+    channel.readFrom(
+        ByteBuffer.allocate(Integer.BYTES + length).putInt(length).put(frame.duplicate()).flip());
     try {
-      if (server == null) {
-        return handshake(decode(frame, ApiKeys.SASL_HANDSHAKE));
-      }
-      if (usesBareTokens) {
-        return exchange(null, Utils.toArray(frame));
-      }
-      Request request = decode(frame, ApiKeys.SASL_AUTHENTICATE);
-      return exchange(request, request.body(SaslAuthenticateRequest.class).data().authBytes());
+      return kafka == null || kafka.complete() ? handshake(frame) : exchange(frame);
     } catch (BadRequestException e) {
       return new Failure(null, e.getMessage());
-    } catch (SaslException | RuntimeException e) {
+    } catch (AuthenticationException e) {
+      return failure(failureResponse(), reason(e.getCause() instanceof SaslException c ? c : e));
+    } catch (IOException | RuntimeException e) {
+      // Without a response the client retries, which is right after a temporary Kerberos error.
       return failure(null, SecuritySettingException.describe(e));
     } catch (StackOverflowError e) {
       // Kafka parses SCRAM and OAUTHBEARER messages with regular expressions that recurse.
       return failure(null, "the message is too long");
+    } finally {
+      channel.endInput();
     }
+  }
+
+  private Step handshake(ByteBuffer frame) throws BadRequestException, IOException {
+    Request request = decode(frame, ApiKeys.SASL_HANDSHAKE);
+    String wanted = request.body(SaslHandshakeRequest.class).data().mechanism();
+    SaslServerAuthenticator previous = kafka;
+    List<String> allowed =
+        previous == null ? List.copyOf(mechanisms.keySet()) : List.of(mechanism.name());
+    // For a mechanism that is not allowed, Kafka's class only writes the rejection.
+    mechanism = mechanisms.get(allowed.contains(wanted) ? wanted : allowed.get(0));
+    server = new GuardedServer(mechanism, principals, peer, tls);
+    usesBareTokens = request.version() == 0;
+    kafka = newKafkaAuthenticator(allowed);
+    try {
+      if (previous == null) {
+        kafka.authenticate();
+      } else {
+        NetworkReceive handshake = new NetworkReceive();
+        handshake.readFrom(channel);
+        kafka.reauthenticate(new ReauthenticationContext(previous, handshake, 0));
+      }
+    } catch (UnsupportedSaslMechanismException e) {
+      return new Failure(
+          failureResponse(),
+          "the client asked for SASL mechanism \"%s\", but this listener expects %s"
+              .formatted(OneLine.of(wanted), String.join(", ", allowed)));
+    }
+    server.requireInUse();
+    return new Challenge(response(), null);
+  }
+
+  private Step exchange(ByteBuffer frame) throws BadRequestException, IOException {
+    if (!usesBareTokens) {
+      decode(frame, ApiKeys.SASL_AUTHENTICATE);
+    }
+    kafka.authenticate();
+    if (!kafka.complete()) {
+      return new Challenge(response(), server.takeRejection());
+    }
+    KafkaPrincipal principal = kafka.principal();
+    Long endNanos = kafka.serverSessionExpirationTimeNanos();
+    long sessionMs = endNanos == null ? 0 : Math.max(1, TimeUnit.NANOSECONDS.toMillis(endNanos));
+    return new Success(response(), principal, sessionMs);
+  }
+
+  private SaslServerAuthenticator newKafkaAuthenticator(List<String> allowed) throws IOException {
+    Map<String, AuthenticateCallbackHandler> handlers = new HashMap<>();
+    Map<String, Subject> subjects = new HashMap<>();
+    for (String name : allowed) {
+      handlers.put(name, new SaslServers.Ticket(server));
+      subjects.put(name, mechanism.subject());
+    }
+    // The listener's settings go to the server and the principal builder behind GuardedServer.
+    Map<String, Object> configs =
+        Map.of(
+            SaslMechanism.ENABLED,
+            allowed,
+            BrokerSecurityConfigs.PRINCIPAL_BUILDER_CLASS_CONFIG,
+            GuardedServer.PrincipalReader.class,
+            BrokerSecurityConfigs.SASL_SERVER_MAX_RECEIVE_SIZE_CONFIG,
+            Integer.MAX_VALUE); // The frame has already passed the listener's limit.
+    return new SaslServerAuthenticator(
+        configs,
+        handlers,
+        peer.connectionId(),
+        subjects,
+        null,
+        new ListenerName(peer.listenerName()),
+        peer.securityProtocol(),
+        new PlaintextTransportLayer(channel.key()),
+        Map.of(mechanism.name(), mechanism.maxSessionMs()),
+        MemoryChannel.NO_REGISTRY,
+        new SessionTime(mechanism.clock()),
+        version -> {
+          throw new IllegalStateException("the dispatcher responds to ApiVersions");
+        });
   }
 
   private Request decode(ByteBuffer frame, ApiKeys expected) throws BadRequestException {
@@ -118,83 +191,24 @@ final class SaslAuthenticator implements Authenticator {
     return DECODER.decode(frame, peer, null, () -> {});
   }
 
-  private Step handshake(Request request) throws SaslException {
-    String wanted = request.body(SaslHandshakeRequest.class).data().mechanism();
-    List<String> enabled = List.copyOf(mechanisms.keySet());
-    List<String> allowed = principal == null ? enabled : List.of(mechanism.name());
-    SaslHandshakeResponseData response = new SaslHandshakeResponseData();
-    if (!allowed.contains(wanted)) {
-      response.setErrorCode(Errors.UNSUPPORTED_SASL_MECHANISM.code()).setMechanisms(allowed);
-      return new Failure(
-          encode(request, response),
-          "the client asked for SASL mechanism \"%s\", but this listener expects %s"
-              .formatted(OneLine.of(wanted), String.join(", ", allowed)));
-    }
-    mechanism = mechanisms.get(wanted);
-    server = mechanism.newServer(peer);
-    usesBareTokens = request.version() == 0;
-    tokens = 0;
-    return new Challenge(encode(request, response.setMechanisms(enabled)));
+  /** The frame that Kafka's class has written, without its length; null if there is none. */
+  private ByteBuffer response() {
+    ByteBuffer written = channel.takeOutput();
+    return written.hasRemaining() ? written.position(Integer.BYTES).slice() : null;
   }
 
-  /**
-   * @param request null for a bare token
-   */
-  private Step exchange(Request request, byte[] token) {
+  /** Kafka's class holds this response back, so that its caller can delay it. */
+  private ByteBuffer failureResponse() {
+    channel.takeOutput();
     try {
-      if (++tokens > MAX_TOKENS) {
-        throw new SaslException("the exchange has more than " + MAX_TOKENS + " steps");
-      }
-      if (token.length > MAX_SCRAM_BYTES && ScramMechanism.isScram(mechanism.name())) {
-        throw new SaslException(
-            "the message is too long; the limit is " + MAX_SCRAM_BYTES + " bytes");
-      }
-      byte[] challenge = server.evaluateResponse(token);
-      return server.isComplete()
-          ? succeed(request, challenge)
-          : new Challenge(respond(request, challenge, 0));
-    } catch (SaslAuthenticationException e) {
-      return failure(reject(request, e.getMessage()), String.valueOf(e.getMessage()));
-    } catch (SaslException e) {
-      // Without a response, the client retries.
-      KerberosError kerberos = KerberosError.fromException(e);
-      boolean isRetriable = kerberos != null && kerberos.retriable();
-      return failure(isRetriable ? null : reject(request, invalidCredentials()), reason(e));
+      kafka.handleAuthenticationFailure();
+      return response();
+    } catch (IOException e) {
+      return null;
     }
   }
 
-  private Step succeed(Request request, byte[] challenge) {
-    KafkaPrincipal built =
-        principals.build(
-            new SaslAuthenticationContext(
-                server,
-                peer.securityProtocol(),
-                peer.remote().getAddress(),
-                peer.listenerName(),
-                Optional.ofNullable(tls)));
-    if (ScramMechanism.isScram(mechanism.name())
-        && Boolean.parseBoolean(String.valueOf(server.getNegotiatedProperty("tokenauth")))) {
-      built.tokenAuthenticated(true);
-    }
-    if (principal != null && !principal.equals(built)) {
-      throw new SaslAuthenticationException(
-          "Re-authentication cannot change the principal from " + principal + " to " + built);
-    }
-    long sessionMs = mechanism.sessionMs(server);
-    if (sessionMs < 0) {
-      throw new SaslAuthenticationException("Authentication failed: the token has expired");
-    }
-    principal = built;
-    return new Success(respond(request, challenge, sessionMs), built, sessionMs);
-  }
-
-  /** Kafka's text, which users search for. It does not reveal whether the user exists. */
-  private String invalidCredentials() {
-    return "Authentication failed during %s due to invalid credentials with SASL mechanism %s"
-        .formatted(principal == null ? "authentication" : "re-authentication", mechanism.name());
-  }
-
-  private String reason(SaslException failure) {
+  private String reason(Exception failure) {
     return mechanism.name().equals(SaslMechanism.GSSAPI)
         ? SecuritySettingException.describe(failure)
         : String.valueOf(failure.getMessage());
@@ -213,32 +227,21 @@ final class SaslAuthenticator implements Authenticator {
                 OneLine.of(safe)));
   }
 
-  private static ByteBuffer respond(Request request, byte[] challenge, long sessionMs) {
-    if (request == null) {
-      return challenge == null ? null : ByteBuffer.wrap(challenge);
+  /** Nanoseconds stand at 0, so a session's end is its length. The loop's clock then times it. */
+  private record SessionTime(InstantSource clock) implements Time {
+    @Override
+    public long milliseconds() {
+      return clock.millis();
     }
-    return encode(
-        request,
-        new SaslAuthenticateResponseData()
-            .setAuthBytes(challenge == null ? new byte[0] : challenge)
-            .setSessionLifetimeMs(sessionMs));
-  }
 
-  private static ByteBuffer reject(Request request, String message) {
-    return request == null
-        ? null
-        : encode(
-            request,
-            new SaslAuthenticateResponseData()
-                .setErrorCode(Errors.SASL_AUTHENTICATION_FAILED.code())
-                .setErrorMessage(message == null ? null : OneLine.of(message)));
-  }
+    @Override
+    public long nanoseconds() {
+      return 0;
+    }
 
-  private static ByteBuffer encode(Request request, ApiMessage body) {
-    return RequestUtils.serialize(
-        new ResponseHeaderData().setCorrelationId(request.correlationId()),
-        request.apiKey().responseHeaderVersion(request.version()),
-        body,
-        request.version());
+    @Override
+    public void sleep(long ms) {
+      throw new UnsupportedOperationException();
+    }
   }
 }

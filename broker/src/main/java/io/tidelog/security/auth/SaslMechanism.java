@@ -1,13 +1,15 @@
 package io.tidelog.security.auth;
 
-import io.tidelog.protocol.Peer;
 import java.time.InstantSource;
 import java.util.Locale;
 import java.util.Map;
 import java.util.Set;
 import java.util.concurrent.Callable;
 import java.util.concurrent.CompletionException;
+import java.util.concurrent.TimeUnit;
+import java.util.function.Consumer;
 import java.util.function.Supplier;
+import javax.security.auth.Subject;
 import javax.security.auth.login.LoginException;
 import javax.security.sasl.Sasl;
 import javax.security.sasl.SaslException;
@@ -41,14 +43,18 @@ import org.slf4j.LoggerFactory;
  * One SASL mechanism of one listener: its callback handler, and a server for each login.
  *
  * <p>Kafka's own login modules are never run, and their servers come straight from Kafka's
- * factories. Running one would register JVM-wide SASL providers, which would hand this copy of
- * Kafka's classes to an application that embeds the broker, or the reverse.
+ * factories. Running one would register Kafka's JVM-wide SASL providers, which would hand this copy
+ * of Kafka's classes to an application that embeds the broker, or the reverse.
  */
 final class SaslMechanism implements AutoCloseable {
   private static final Logger LOG = LoggerFactory.getLogger(SaslMechanism.class);
 
   static final String GSSAPI = "GSSAPI";
   static final String ENABLED = "sasl.enabled.mechanisms";
+
+  /** Kafka counts a session in nanoseconds, which overflow after 292 years. */
+  static final long LONGEST_SESSION_MS = TimeUnit.DAYS.toMillis(36_500);
+
   private static final String PLAIN = "PLAIN";
   private static final String OAUTHBEARER = "OAUTHBEARER";
   private static final String HANDLER = "sasl.server.callback.handler.class";
@@ -80,7 +86,8 @@ final class SaslMechanism implements AutoCloseable {
     this.values = config.values();
     // The broker dates delegation tokens; other servers date all other credentials.
     this.clock = ScramMechanism.isScram(name) ? brokerClock : InstantSource.system();
-    this.maxSessionMs = config.get(name, "connections.max.reauth.ms", Long.class);
+    this.maxSessionMs =
+        Math.min(LONGEST_SESSION_MS, config.get(name, "connections.max.reauth.ms", Long.class));
     this.kafkaFactory =
         switch (name) {
           case PLAIN -> new PlainSaslServerFactory();
@@ -115,24 +122,18 @@ final class SaslMechanism implements AutoCloseable {
     return name;
   }
 
-  SaslServer newServer(Peer peer) throws SaslException {
-    return newServer(peer.local().getHostString());
+  /** The clock by which this mechanism's credentials expire. */
+  InstantSource clock() {
+    return clock;
   }
 
-  /**
-   * How long the session of a completed exchange lasts.
-   *
-   * @return 0 if it does not expire, or a negative number if the credential has already expired
-   */
-  long sessionMs(SaslServer server) {
-    if (!(server.getNegotiatedProperty("CREDENTIAL.LIFETIME.MS") instanceof Long expiresAtMs)) {
-      return Math.max(0, maxSessionMs);
-    }
-    long leftMs = expiresAtMs - clock.millis();
-    if (leftMs <= 0) {
-      return -1;
-    }
-    return maxSessionMs > 0 ? Math.min(leftMs, maxSessionMs) : leftMs;
+  /** Not positive if only a credential's expiry ends a session. */
+  long maxSessionMs() {
+    return maxSessionMs;
+  }
+
+  Subject subject() {
+    return login == null ? new Subject() : login.subject();
   }
 
   @Override
@@ -226,7 +227,7 @@ final class SaslMechanism implements AutoCloseable {
                     config.prefixed(name, HANDLER),
                     OAuthBearerUnsecuredValidatorCallbackHandler.class.getName()));
       }
-      return new SignedTokens(config.listener());
+      return new SignedTokens();
     }
     if (name.equals(PLAIN)) {
       checkPlainUsers(jaas);
@@ -255,18 +256,23 @@ final class SaslMechanism implements AutoCloseable {
   /** Finds a missing provider or service key now, and not at the first login. */
   private void checkServer(Jaas jaas) throws SecuritySettingException {
     try {
-      newServer("localhost").dispose();
+      newServer("localhost", reason -> {}).dispose();
     } catch (SaslException | RuntimeException e) {
       throw config.invalid(jaas.source(), e);
     }
   }
 
-  private SaslServer newServer(String host) throws SaslException {
-    SaslServer server = login == null ? null : providedServer(host);
+  /**
+   * @param rejections receives the reason why a signed token is rejected
+   */
+  SaslServer newServer(String host, Consumer<String> rejections) throws SaslException {
+    AuthenticateCallbackHandler callbacks =
+        handler instanceof SignedTokens tokens ? tokens.reportingTo(rejections) : handler;
+    SaslServer server = login == null ? null : providedServer(host, callbacks);
     // A provider with Kafka's classes may belong to another class loader.
     if (kafkaFactory != null
         && (server == null || server.getClass().getName().startsWith("org.apache.kafka."))) {
-      server = kafkaFactory.createSaslServer(name, "kafka", host, values, handler);
+      server = kafkaFactory.createSaslServer(name, "kafka", host, values, callbacks);
     }
     if (server == null) {
       throw new SaslException("no security provider implements the mechanism " + name);
@@ -274,7 +280,8 @@ final class SaslMechanism implements AutoCloseable {
     return server;
   }
 
-  private SaslServer providedServer(String host) throws SaslException {
+  private SaslServer providedServer(String host, AuthenticateCallbackHandler callbacks)
+      throws SaslException {
     Callable<SaslServer> create;
     if (name.equals(GSSAPI)) {
       KerberosName service =
@@ -282,9 +289,9 @@ final class SaslMechanism implements AutoCloseable {
       create =
           () ->
               Sasl.createSaslServer(
-                  name, service.serviceName(), service.hostName(), values, handler);
+                  name, service.serviceName(), service.hostName(), values, callbacks);
     } else {
-      create = () -> Sasl.createSaslServer(name, "kafka", host, values, handler);
+      create = () -> Sasl.createSaslServer(name, "kafka", host, values, callbacks);
     }
     try {
       return SecurityManagerCompatibility.get().callAs(login.subject(), create);

@@ -3,6 +3,7 @@ package io.tidelog.security.auth;
 import io.tidelog.net.Authenticator;
 import io.tidelog.net.ListenerSecurity;
 import io.tidelog.net.PendingLogins;
+import io.tidelog.net.RejectedLogins;
 import io.tidelog.protocol.Peer;
 import java.net.InetAddress;
 import java.time.InstantSource;
@@ -38,6 +39,9 @@ final class SecureListener implements ListenerSecurity, AutoCloseable {
 
   /** Null without TLS. */
   private TlsContext tls;
+
+  /** Null without SASL. */
+  private SaslServers provider;
 
   private SecureListener(ListenerConfig config, Workers workers) {
     this.config = config;
@@ -80,6 +84,7 @@ final class SecureListener implements ListenerSecurity, AutoCloseable {
     for (Object name : names) {
       mechanisms.put((String) name, SaslMechanism.open((String) name, config, image, clock));
     }
+    provider = SaslServers.install(mechanisms.keySet());
   }
 
   private void warnAboutClientAuth() {
@@ -164,6 +169,11 @@ final class SecureListener implements ListenerSecurity, AutoCloseable {
   }
 
   @Override
+  public RejectedLogins rejectedLogins() {
+    return workers.rejectedLogins();
+  }
+
+  @Override
   public Executor handshakeWorkers() {
     return workers.handshakes();
   }
@@ -194,6 +204,10 @@ final class SecureListener implements ListenerSecurity, AutoCloseable {
 
   @Override
   public void close() {
+    if (provider != null) {
+      provider.close();
+      provider = null; // Another listener may get its name.
+    }
     mechanisms.values().forEach(SaslMechanism::close);
     if (tls != null) {
       tls.close();

@@ -7,6 +7,7 @@ import java.nio.file.Path;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
+import java.util.function.Consumer;
 import javax.security.auth.callback.Callback;
 import javax.security.auth.callback.UnsupportedCallbackException;
 import javax.security.auth.login.AppConfigurationEntry;
@@ -35,8 +36,6 @@ import org.jose4j.jwt.consumer.InvalidJwtException;
 import org.jose4j.keys.resolvers.JwksVerificationKeyResolver;
 import org.jose4j.lang.JoseException;
 import org.jose4j.lang.UnresolvableKeyException;
-import org.slf4j.Logger;
-import org.slf4j.LoggerFactory;
 
 /**
  * Validates OAUTHBEARER tokens with Kafka's {@link JwtValidator}. It takes the place of Kafka's
@@ -44,18 +43,20 @@ import org.slf4j.LoggerFactory;
  * cache and refresh thread for the life of the JVM.
  */
 final class SignedTokens implements AuthenticateCallbackHandler {
-  private static final Logger LOG = LoggerFactory.getLogger(SignedTokens.class);
-
   static final String JWKS_URL = "sasl.oauthbearer.jwks.endpoint.url";
   private static final String VALIDATOR = "sasl.oauthbearer.jwt.validator.class";
   private static final String ALLOWED_URLS = "org.apache.kafka.sasl.oauthbearer.allowed.urls";
 
-  private final String listener;
+  private Consumer<String> rejections = reason -> {};
   private CloseableVerificationKeyResolver keys;
   private JwtValidator validator;
 
-  SignedTokens(String listener) {
-    this.listener = listener;
+  /** A handler for one login that shares this one's validator. It needs no closing. */
+  SignedTokens reportingTo(Consumer<String> rejections) {
+    SignedTokens view = new SignedTokens();
+    view.validator = validator;
+    view.rejections = rejections;
+    return view;
   }
 
   /** Whether the settings name a validator that brings its own keys. */
@@ -161,7 +162,7 @@ final class SignedTokens implements AuthenticateCallbackHandler {
     try {
       callback.token(validator.validate(callback.tokenValue()));
     } catch (JwtValidatorException e) {
-      LOG.info("Listener {} rejected an OAUTHBEARER token: {}", listener, reason(e));
+      rejections.accept("an OAUTHBEARER token: " + reason(e));
       callback.error("invalid_token", null, null);
     }
   }

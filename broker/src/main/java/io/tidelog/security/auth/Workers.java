@@ -1,6 +1,7 @@
 package io.tidelog.security.auth;
 
 import io.tidelog.net.PendingLogins;
+import io.tidelog.net.RejectedLogins;
 import java.util.concurrent.Executor;
 import java.util.concurrent.LinkedBlockingQueue;
 import java.util.concurrent.ThreadPoolExecutor;
@@ -20,12 +21,17 @@ final class Workers implements AutoCloseable {
   private static final long SHUTDOWN_SECONDS = 2;
 
   private final PendingLogins pendingLogins = new PendingLogins();
+  private final RejectedLogins rejectedLogins = new RejectedLogins();
   private final ThreadPoolExecutor handshakes =
       pool("tidelog-tls-", Math.max(2, Runtime.getRuntime().availableProcessors() / 2));
   private final ThreadPoolExecutor logins = pool("tidelog-login-", LOGIN_THREADS);
 
   PendingLogins pendingLogins() {
     return pendingLogins;
+  }
+
+  RejectedLogins rejectedLogins() {
+    return rejectedLogins;
   }
 
   Executor handshakes() {
@@ -38,6 +44,7 @@ final class Workers implements AutoCloseable {
 
   @Override
   public void close() {
+    rejectedLogins.logSuppressed();
     handshakes.shutdownNow();
     logins.shutdownNow();
     try {

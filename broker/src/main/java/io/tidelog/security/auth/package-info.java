@@ -1,7 +1,8 @@
 /**
- * Job: turns Kafka's TLS and SASL settings into the security of each listener, and runs the SASL
- * exchange. Key stores, mechanisms, JAAS and principal builders are Kafka's classes. This package
- * is internal and may change. A broker without security settings loads none of it.
+ * Job: turns Kafka's TLS and SASL settings into the security of each listener, and passes SASL
+ * frames to Kafka's authenticator. Key stores, mechanisms, JAAS and principal builders are Kafka's
+ * classes too. This package is internal and may change. A broker without security settings loads
+ * none of it.
  *
  * <p>Start reading at: {@link io.tidelog.security.auth.Authentication}, then {@link
  * io.tidelog.security.auth.SaslAuthenticator}.

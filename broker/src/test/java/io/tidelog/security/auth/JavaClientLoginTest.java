@@ -254,6 +254,7 @@ class JavaClientLoginTest {
             .isEqualTo(Errors.SASL_AUTHENTICATION_FAILED);
         assertThat(log.linesWith(token.split("\\.", -1)[1])).isEmpty();
       }
+      assertThat(log.linesWith("rejected an OAUTHBEARER token: its audience")).hasSize(1);
     }
   }
 

@@ -22,6 +22,7 @@ import org.apache.kafka.clients.admin.ConfigEntry;
 import org.apache.kafka.common.config.ConfigResource;
 import org.apache.kafka.common.config.provider.FileConfigProvider;
 import org.apache.kafka.common.protocol.Errors;
+import org.apache.kafka.common.security.authenticator.DefaultKafkaPrincipalBuilder;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
@@ -57,6 +58,31 @@ class StoredSecurityConfigsTest {
             .hasMessageContaining("ssl.client.auth")
             .hasMessageNotContaining("hunter2");
       }
+    }
+  }
+
+  @Test
+  void a_value_that_only_the_second_listener_rejects_is_not_shown_either() throws Exception {
+    try (Broker broker = Broker.start(plain())) {
+      alter(broker, Map.of(), JAAS, null);
+      alter(broker, Map.of(), "sasl.enabled.mechanisms", reference);
+    }
+    // The first listener has no SASL, so it accepts any list of mechanisms.
+    BrokerSettings two =
+        withProvider()
+            .with("principal.builder.class", AnyBuilder.class.getName())
+            .with("listeners", "PLAINTEXT://127.0.0.1:0,SASL_PLAINTEXT://127.0.0.1:0");
+
+    assertThatThrownBy(() -> Broker.start(two).close())
+        .isInstanceOf(BrokerStartException.class)
+        .hasMessageContainingAll("Listener SASL_PLAINTEXT", "sasl.enabled.mechanisms")
+        .hasMessageNotContaining("hunter2");
+  }
+
+  /** With a custom builder, a PLAINTEXT listener counts as secured. */
+  public static final class AnyBuilder extends DefaultKafkaPrincipalBuilder {
+    public AnyBuilder() {
+      super(null, null);
     }
   }
 
