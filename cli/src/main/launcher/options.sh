@@ -5,11 +5,13 @@
 # archive_options are those training options that an archive does not work without.
 set_options() {
   local users=" ${JAVA_TOOL_OPTIONS:-} ${JDK_JAVA_OPTIONS:-} ${TIDELOG_JAVA_OPTS:-} ${_JAVA_OPTIONS:-}"
-  local option collector=''
+  local option collector='' heap_mib direct_mib heap
   case $app in *:*) give_up "$app contains a colon, which Java does not accept in a class path; move Tidelog elsewhere" ;; esac
+  size_memory ''
   # Receive buffers have a limit of their own; what a long frame has outgrown counts until it is collected.
-  options=(-XX:MaxDirectMemorySize=512m -XX:+ExitOnOutOfMemoryError -Dfile.encoding=UTF-8
+  options=("-XX:MaxDirectMemorySize=${direct_mib}m" -XX:+ExitOnOutOfMemoryError -Dfile.encoding=UTF-8
     -Xlog:disable -Xlog:all=error:stderr)
+  use_native_libraries
   # Spares a first start the names of all time zones, for a comment that meta.properties does not keep.
   options+=(-Djava.properties.date=-)
   if [ "$java_version" -ge 24 ]; then
@@ -18,9 +20,13 @@ set_options() {
     options+=(-Djdk.reflect.useNativeAccessorOnly=true)
   fi
   # Most garbage dies young, so a small young generation keeps the rest of the heap untouched.
+  # A larger heap starts, and collects its young generation, like one of 256 MiB.
+  heap=("-Xmx${heap_mib}m")
+  local young=-XX:MaxNewSize=152m
   if [ "$(getconf _NPROCESSORS_ONLN 2>/dev/null || echo 4)" -le 2 ]; then
-    collector='-XX:+UseSerialGC -XX:NewRatio=9'
+    collector='-XX:+UseSerialGC -XX:NewRatio=9' young=-XX:MaxNewSize=26176k
   fi
+  if [ "$heap_mib" -gt 256 ]; then heap+=(-XX:InitialHeapSize=256m); else young=''; fi
 
   # Options are separated by spaces, and are not file patterns.
   set -f
@@ -36,10 +42,11 @@ set_options() {
     esac
   done
   # shellcheck disable=SC2206
-  training_options=(-Xmx256m "${options[@]}" $collector $archive_options)
+  training_options=("${heap[@]}" "${options[@]}" $collector $archive_options)
 
   # The JVM does not start with two collectors, and a file of options may name one.
-  case $users in *GC* | *[[:space:]]@* | *-XX:Flags=* | *-XX:VMOptionsFile=*) collector='' ;; esac
+  case $users in *GC* | *[[:space:]]@* | *-XX:Flags=* | *-XX:VMOptionsFile=*) collector='' young='' ;; esac
+  case $users in *-Xmn* | *NewSize* | *NewRatio*) young='' ;; esac
   set_heap "$users"
   # An archive that does not fit, for example beside an agent, only makes startup slower.
   options+=('-Xlog:cds*=off:stderr')
@@ -54,8 +61,8 @@ set_heap() {
   case ${TIDELOG_HEAP:-} in
     '')
       case $1 in
-        *-Xm[xs]* | *-XX:MaxHeapSize=* | *-XX:MaxRAM*) ;;
-        *) options+=(-Xmx256m) ;;
+        *-Xm[xs]* | *-XX:M??HeapSize=* | *-XX:InitialHeapSize=* | *-XX:MaxRAM* | *RAMPercentage=*) ;;
+        *) options+=("${heap[@]}" ${young:+"$young"}) ;;
       esac
       ;;
     *[!0-9]*[!0-9]* | [!0-9]* | *[!0-9kKmMgG])

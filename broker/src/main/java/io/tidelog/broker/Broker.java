@@ -1,5 +1,6 @@
 package io.tidelog.broker;
 
+import io.tidelog.config.Limits;
 import io.tidelog.config.RemovedConfigs;
 import io.tidelog.config.ServerSettings;
 import io.tidelog.coordinator.group.Groups;
@@ -16,6 +17,7 @@ import io.tidelog.quota.Quotas;
 import io.tidelog.replica.CombinedNode;
 import io.tidelog.replica.MetadataCache;
 import io.tidelog.security.acl.AccessControl;
+import io.tidelog.store.FileLimits;
 import io.tidelog.store.LogStore;
 import io.tidelog.store.StoreSettings;
 import io.tidelog.store.Surroundings;
@@ -123,16 +125,22 @@ public final class Broker implements AutoCloseable {
     SecuredListeners security = parts.add(new SecuredListeners(settings, around.clock()));
     AccessControl access = Authorization.open(settings, parts);
     ServerSettings server = settings.server();
+    Limits limits = Limits.of(server);
+    LOG.info(limits.describe());
     StartupValidator validator =
         new StartupValidator(around.disk(), settings.dataDirectories(), server);
     StoreSettings storeSettings =
-        settings.store(validator.admit(settings.nodeId())).withTopicIds(validator.topicIds());
+        settings
+            .store(validator.admit(settings.nodeId()))
+            .withTopicIds(validator.topicIds())
+            .withFileLimits(new FileLimits(limits.openSegments(), limits.indexCacheBytes()));
     LogStore store = parts.add(LogStore.open(settings.dataDirectories(), storeSettings, around));
     store.scrub(server.number("tidelog.scrub.bytes.per.second"));
     NodeIdentity identity =
         new IdentityFiles(around.disk(), store.directories(), around.random())
             .readOrCreate(settings.nodeId(), server.clusterId());
-    CombinedNode node = parts.add(CombinedNode.open(store, identity, server, around, access));
+    CombinedNode node =
+        parts.add(CombinedNode.open(store, identity, server, around, access, limits));
     Authorization.start(access, settings, identity);
     node.cache().addListener(new LoggedChanges());
     security.follow(node);

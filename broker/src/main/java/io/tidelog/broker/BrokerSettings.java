@@ -9,6 +9,7 @@ import io.tidelog.config.IgnoredSettings;
 import io.tidelog.config.ServerSettings;
 import io.tidelog.config.Setting;
 import io.tidelog.config.SettingsFile;
+import io.tidelog.config.SystemLimits;
 import io.tidelog.coordinator.group.GroupSettings;
 import io.tidelog.coordinator.txn.TransactionSettings;
 import io.tidelog.log.LogSettings;
@@ -253,7 +254,7 @@ public final class BrokerSettings {
         server.integer("num.network.threads"),
         new NetLimits(
             server.integer("socket.request.max.bytes"),
-            receiveMemoryBytes < 0 ? standard.receiveMemoryBytes() : receiveMemoryBytes,
+            receiveMemoryBytes < 0 ? defaultReceiveMemoryBytes(standard) : receiveMemoryBytes,
             server.integer("max.connections"),
             idleMs < 0 ? NEVER_MS : Math.min(idleMs, NEVER_MS),
             standard.drainMs()),
@@ -261,6 +262,13 @@ public final class BrokerSettings {
             server.integer("socket.listen.backlog.size"),
             server.integer("socket.send.buffer.bytes"),
             server.integer("socket.receive.buffer.bytes")));
+  }
+
+  /** Half of the direct memory stays for one oversized request, codecs and the cleaner. */
+  private long defaultReceiveMemoryBytes(NetLimits standard) {
+    long share = SystemLimits.ofThisProcess().directBytes() / 2 / listeners.size();
+    return Math.max(
+        NetLimits.LEAST_RECEIVE_MEMORY_BYTES, Math.min(standard.receiveMemoryBytes(), share));
   }
 
   int fetchMaxBytes() {

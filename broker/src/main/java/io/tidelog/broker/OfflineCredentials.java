@@ -2,6 +2,7 @@ package io.tidelog.broker;
 
 import io.tidelog.checkpoint.PartitionFolder;
 import io.tidelog.checkpoint.TopicPartition;
+import io.tidelog.config.Limits;
 import io.tidelog.config.ServerSettings;
 import io.tidelog.controller.ChangePublisher;
 import io.tidelog.controller.Controller;
@@ -88,7 +89,14 @@ public final class OfflineCredentials {
     store.registeredAs(image.cluster().brokerEpoch(node.nodeId()));
     Controller controller =
         parts.add(
-            new Controller(log, image, node, server, new SplittableRandom(), new Unpublished()));
+            new Controller(
+                log,
+                image,
+                node,
+                server,
+                new SplittableRandom(),
+                new Unpublished(),
+                Limits.of(server)));
     controller.activate(store.wasStoppedCleanly(), partition -> Optional.empty());
     return controller;
   }

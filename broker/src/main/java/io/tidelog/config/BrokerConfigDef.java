@@ -49,6 +49,7 @@ public final class BrokerConfigDef {
     listeners();
     authorization();
     authentication();
+    limits();
     topics();
     topicDefaults();
     cleaner();
@@ -236,9 +237,10 @@ public final class BrokerConfigDef {
         "-1",
         new Range(65_536, MAX_LONG, true),
         Effect.STATIC,
-        "Memory per listener for requests that are being received. -1 means a quarter of the heap, between 8 and 256 MiB.");
+        "Memory per listener for requests that are being received. -1 means a quarter of the heap, between 8 and 256 MiB, but for all listeners at most half of the direct memory.");
     connectionLimit(
-        "max.connections", "The most open connections. Further connections wait to be accepted.");
+        "max.connections",
+        "The most open connections, within the [file descriptor budget](limits.md#file-descriptors). Further connections wait to be accepted.");
     connectionLimit(
         "max.connection.creation.rate",
         "The most new connections per second. Further connections wait to be accepted.");
@@ -409,6 +411,74 @@ public final class BrokerConfigDef {
         1,
         MAX_LONG,
         "The time that a client has for the TLS handshake and the SASL exchange.");
+  }
+
+  private void limits() {
+    section = Section.LIMITS;
+    derived(
+        "tidelog.max.open.segments",
+        INT,
+        1,
+        "The most segment files that are open at a time. Connections get the remaining file descriptors.");
+    derived(
+        "tidelog.index.cache.bytes",
+        LONG,
+        65_536,
+        "The most heap for cached pages of index files.");
+    derived("tidelog.max.partitions", LONG, 1, "The most partitions of all topics together.");
+    derived(
+        "tidelog.max.metadata.bytes",
+        LONG,
+        1,
+        "The most heap for configs, ACLs, quotas, SCRAM credentials and delegation tokens.");
+    derived(
+        "tidelog.max.producer.states",
+        LONG,
+        1,
+        "The most producer states: one for each producer id in each partition that it has written to.");
+    derived(
+        "tidelog.max.groups",
+        LONG,
+        1,
+        "The most groups, including those that only have committed offsets.");
+    derived(
+        "tidelog.max.group.member.bytes",
+        LONG,
+        1,
+        "The most heap for the members of all groups, with their subscriptions and assignments.");
+    derived(
+        "tidelog.max.committed.offset.bytes",
+        LONG,
+        1,
+        "The most heap for the committed offsets of all groups.");
+    derived("tidelog.max.transactional.ids", LONG, 1, "The most transactional ids.");
+    derived(
+        "tidelog.max.transaction.partitions",
+        LONG,
+        1,
+        "The most partitions in all open transactions together.");
+    derived(
+        "tidelog.max.fetch.session.partitions",
+        LONG,
+        1,
+        "The most partitions in all fetch sessions together.");
+    derived(
+        "tidelog.max.request.elements",
+        LONG,
+        100,
+        "The most array elements, such as topics and partitions, in one request.");
+    derived(
+        "tidelog.max.request.memory.bytes",
+        LONG,
+        65_536,
+        "The most heap for one decoded request, and for all large requests in progress.");
+    number(
+        "tidelog.max.request.decompressed.bytes",
+        LONG,
+        "1073741824",
+        1,
+        MAX_LONG,
+        "The most that the batches of one Produce request may decompress to.");
   }
 
   private void topics() {
@@ -674,7 +744,7 @@ public final class BrokerConfigDef {
         "group.coordinator.cached.buffer.max.bytes",
         INT,
         "1048588",
-        "The largest write buffer that the coordinator keeps for reuse.");
+        "The largest write buffer that the coordinator keeps for reuse. With less than 200 MiB of heap it keeps none.");
     define(
         "offsets.topic.num.partitions",
         INT,
@@ -984,6 +1054,17 @@ public final class BrokerConfigDef {
   private void number(
       String name, ConfigDef.Type type, String defaultValue, long min, long max, String doc) {
     add(name, type, defaultValue, new Range(min, max, false), Effect.STATIC, doc);
+  }
+
+  /** A limit that {@link Limits} derives if it is -1. */
+  private void derived(String name, ConfigDef.Type type, long min, String doc) {
+    add(
+        name,
+        type,
+        "-1",
+        new Range(min, type == INT ? MAX_INT : MAX_LONG, true),
+        Effect.STATIC,
+        doc);
   }
 
   private void connectionLimit(String name, String doc) {

@@ -29,6 +29,7 @@ public record Setting(
     STORAGE,
     LISTENERS,
     AUTHENTICATION,
+    LIMITS,
     TOPICS,
     TOPIC_DEFAULTS,
     CLEANER,

@@ -1,6 +1,9 @@
 package io.tidelog.config;
 
+import java.util.ArrayList;
 import java.util.Collection;
+import java.util.List;
+import java.util.Set;
 import org.apache.kafka.common.errors.InvalidTopicException;
 import org.apache.kafka.common.internals.Topic;
 
@@ -12,6 +15,9 @@ import org.apache.kafka.common.internals.Topic;
  * <p>Internal: not part of the released API.
  */
 public final class TopicNames {
+  /** Up to this many dots and underscores, it is cheaper to look up each spelling than to scan. */
+  private static final int MAX_SEPARATORS = 8;
+
   private TopicNames() {}
 
   /**
@@ -28,15 +34,35 @@ public final class TopicNames {
   /**
    * @throws InvalidTopicException if the name collides with one that was there before, naming it
    */
-  public static void checkCollision(String name, Collection<String> before) {
+  public static void checkCollision(String name, Set<String> before) {
     if (!Topic.hasCollisionChars(name)) {
       return;
     }
-    for (String other : before) {
-      if (Topic.hasCollision(name, other)) {
+    for (String other : candidates(name, before)) {
+      if (other.length() == name.length() && Topic.hasCollision(name, other)) {
         throw new InvalidTopicException(
             "Topic '" + name + "' collides with existing topic: " + other);
       }
     }
+  }
+
+  private static Collection<String> candidates(String name, Set<String> names) {
+    List<String> spellings = new ArrayList<>(List.of(name));
+    for (int i = 0; i < name.length(); i++) {
+      char separator = name.charAt(i);
+      if (separator != '.' && separator != '_') {
+        continue;
+      }
+      if (spellings.size() == 1 << MAX_SEPARATORS) {
+        return names;
+      }
+      for (String spelling : List.copyOf(spellings)) {
+        char[] other = spelling.toCharArray();
+        other[i] = separator == '.' ? '_' : '.';
+        spellings.add(new String(other));
+      }
+    }
+    spellings.removeIf(spelling -> !names.contains(spelling));
+    return spellings;
   }
 }

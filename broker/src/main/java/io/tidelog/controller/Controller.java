@@ -4,8 +4,10 @@ import io.tidelog.checkpoint.TopicPartition;
 import io.tidelog.config.ConfigEdit;
 import io.tidelog.config.ConfigLookup;
 import io.tidelog.config.ConfigRules;
+import io.tidelog.config.Limits;
 import io.tidelog.config.ServerSettings;
 import io.tidelog.disk.DiskFullException;
+import io.tidelog.limit.Limit;
 import io.tidelog.metadata.MetadataLog;
 import io.tidelog.metadata.MetadataRecords;
 import io.tidelog.metadata.NodeIdentity;
@@ -21,6 +23,7 @@ import java.util.Optional;
 import java.util.Set;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionException;
+import java.util.concurrent.atomic.AtomicLong;
 import java.util.function.Consumer;
 import java.util.function.Function;
 import java.util.function.ObjIntConsumer;
@@ -30,7 +33,9 @@ import org.apache.kafka.common.Uuid;
 import org.apache.kafka.common.acl.AclBinding;
 import org.apache.kafka.common.acl.AclBindingFilter;
 import org.apache.kafka.common.config.ConfigResource;
+import org.apache.kafka.common.errors.PolicyViolationException;
 import org.apache.kafka.common.errors.UnknownTopicIdException;
+import org.apache.kafka.common.internals.Topic;
 import org.apache.kafka.common.message.AlterUserScramCredentialsRequestData;
 import org.apache.kafka.common.protocol.ApiMessage;
 import org.apache.kafka.image.MetadataImage;
@@ -68,6 +73,7 @@ public final class Controller implements Closeable {
   private final ConfigAlteration configAlteration;
   private final ProducerIds producerIds;
   private final RandomGenerator random;
+  private final Limit partitionLimit;
 
   /**
    * Creates a controller; call {@link #activate} before any change.
@@ -81,11 +87,13 @@ public final class Controller implements Closeable {
       NodeIdentity node,
       ServerSettings settings,
       RandomGenerator random,
-      ChangePublisher publisher) {
+      ChangePublisher publisher,
+      Limits limits) {
+    this.partitionLimit = limits.partitions();
     this.log = log;
     this.nodeId = node.nodeId();
     this.defaultPartitions = settings.partitions();
-    this.queue = new ControllerEventQueue(log, image, publisher);
+    this.queue = new ControllerEventQueue(log, image, publisher, limits);
     ConfigLookup configs = new ConfigLookup(settings.explicit(), nodeId);
     Placement placement = new Placement(node, defaultPartitions);
     this.topicCreation = new TopicCreation(placement, configs, random);
@@ -118,7 +126,7 @@ public final class Controller implements Closeable {
   private void write(Function<MetadataImage, List<ApiMessageAndVersion>> records)
       throws IOException {
     try {
-      queue.submit(image -> ControllerResult.of(records.apply(image))).join();
+      queue.submitUnlimited(image -> ControllerResult.of(records.apply(image))).join();
     } catch (CompletionException e) {
       Throwable error = e.getCause();
       throw error.getCause() instanceof DiskFullException full
@@ -198,7 +206,8 @@ public final class Controller implements Closeable {
               topic.assignments().size(),
               topic.partitions() > 0 ? topic.partitions() : defaultPartitions);
     }
-    return submit(mode, partitions, image -> topicCreation.decide(image, topics, quota));
+    return submit(
+        mode, partitions, image -> topicCreation.decide(image, topics, withinLimit(quota)));
   }
 
   public CompletableFuture<List<Outcome<Void>>> createPartitions(
@@ -216,7 +225,24 @@ public final class Controller implements Closeable {
       TopicImage topic = queue.latestImage().topics().getTopic(request.topic());
       partitions += Math.max(0, (long) request.partitions() - partitionCount(topic));
     }
-    return submit(mode, partitions, image -> createPartitions.decide(image, requests, quota));
+    return submit(
+        mode, partitions, image -> createPartitions.decide(image, requests, withinLimit(quota)));
+  }
+
+  /**
+   * Checks the topics of one request against the partition limit, and then against the quota.
+   * Internal topics always pass, so that groups and transactions work on a full broker.
+   */
+  private ObjIntConsumer<String> withinLimit(ObjIntConsumer<String> quota) {
+    AtomicLong accepted = new AtomicLong();
+    return (topic, partitions) -> {
+      if (!Topic.isInternal(topic) && !partitionLimit.hasRoomFor(accepted.get() + partitions)) {
+        throw new PolicyViolationException(
+            partitionLimit.reject(partitions + " new partition(s) of topic " + topic));
+      }
+      quota.accept(topic, partitions);
+      accepted.addAndGet(partitions);
+    };
   }
 
   public CompletableFuture<List<Outcome<Void>>> deleteTopics(List<Uuid> ids) {

@@ -1,5 +1,6 @@
 package io.tidelog.controller;
 
+import io.tidelog.config.Limits;
 import io.tidelog.log.LogClosedException;
 import io.tidelog.metadata.MetadataLog;
 import java.io.Closeable;
@@ -19,6 +20,8 @@ import java.util.concurrent.atomic.AtomicLong;
 import java.util.function.Function;
 import org.apache.kafka.common.errors.ApiException;
 import org.apache.kafka.common.errors.KafkaStorageException;
+import org.apache.kafka.common.errors.PolicyViolationException;
+import org.apache.kafka.common.internals.Topic;
 import org.apache.kafka.image.MetadataDelta;
 import org.apache.kafka.image.MetadataImage;
 import org.apache.kafka.image.MetadataProvenance;
@@ -38,6 +41,7 @@ final class ControllerEventQueue implements Closeable {
 
   private final MetadataLog log;
   private final ChangePublisher publisher;
+  private final Limits limits;
   private final ExecutorService thread;
   private final Queue<Event<?>> queue = new ConcurrentLinkedQueue<>();
   private final AtomicLong pendingPartitions = new AtomicLong();
@@ -48,7 +52,10 @@ final class ControllerEventQueue implements Closeable {
   /** Why the metadata log cannot be written any more, or null. Confined to the queue's thread. */
   private Throwable logFailure;
 
-  ControllerEventQueue(MetadataLog log, MetadataImage image, ChangePublisher publisher) {
+  ControllerEventQueue(
+      MetadataLog log, MetadataImage image, ChangePublisher publisher, Limits limits) {
+    this.limits = limits;
+    count(MetadataSize.of(image), 1);
     this.log = log;
     this.latest = image;
     this.publisher = publisher;
@@ -75,8 +82,16 @@ final class ControllerEventQueue implements Closeable {
    */
   <T> CompletableFuture<T> submit(
       long partitions, Function<MetadataImage, ControllerResult<T>> change) {
-    Event<T> event = new Event<>(partitions, change);
-    pendingPartitions.addAndGet(partitions);
+    return submit(new Event<>(partitions, change, true));
+  }
+
+  /** Queues a change that startup needs, which no limit may reject. */
+  <T> CompletableFuture<T> submitUnlimited(Function<MetadataImage, ControllerResult<T>> change) {
+    return submit(new Event<>(0, change, false));
+  }
+
+  private <T> CompletableFuture<T> submit(Event<T> event) {
+    pendingPartitions.addAndGet(event.partitions.get());
     queue.add(event);
     try {
       thread.execute(this::drain);
@@ -149,7 +164,17 @@ final class ControllerEventQueue implements Closeable {
             && publisher.dependsOnEarlierChanges(delta, next)) {
           return false;
         }
-        event.rollback = publisher.prepare(delta, next);
+        MetadataSize growth = MetadataSize.growth(delta, next);
+        if (event.isLimited) {
+          checkRoom(delta, growth);
+        }
+        Runnable rollback = publisher.prepare(delta, next);
+        count(growth, 1);
+        event.rollback =
+            () -> {
+              count(growth, -1);
+              rollback.run();
+            };
         event.delta = delta;
         latest = next;
       }
@@ -159,6 +184,26 @@ final class ControllerEventQueue implements Closeable {
       event.fail(toClientError(e));
     }
     return true;
+  }
+
+  private void checkRoom(MetadataDelta delta, MetadataSize growth) {
+    if (!limits.metadataBytes().hasRoomFor(growth.bytes()) && !createsOnlyInternalTopics(delta)) {
+      throw new PolicyViolationException(
+          limits.metadataBytes().reject(growth.bytes() + " more bytes of metadata"));
+    }
+  }
+
+  /** Internal topics come with configs, and groups and transactions need them. */
+  private static boolean createsOnlyInternalTopics(MetadataDelta delta) {
+    return delta.topicsDelta() != null
+        && !delta.topicsDelta().changedTopics().isEmpty()
+        && delta.topicsDelta().changedTopics().values().stream()
+            .allMatch(topic -> Topic.isInternal(topic.name()));
+  }
+
+  private void count(MetadataSize size, int sign) {
+    limits.partitions().add(sign * size.partitions());
+    limits.metadataBytes().add(sign * size.bytes());
   }
 
   /**
@@ -239,12 +284,14 @@ final class ControllerEventQueue implements Closeable {
     private final Function<MetadataImage, ControllerResult<T>> change;
     private final CompletableFuture<T> future = new CompletableFuture<>();
     private final AtomicLong partitions;
+    private final boolean isLimited;
     private ControllerResult<T> result;
     private MetadataDelta delta;
     private Runnable rollback;
     private MetadataImage image;
 
-    Event(long partitions, Function<MetadataImage, ControllerResult<T>> change) {
+    Event(long partitions, Function<MetadataImage, ControllerResult<T>> change, boolean isLimited) {
+      this.isLimited = isLimited;
       this.partitions = new AtomicLong(partitions);
       this.change = change;
     }

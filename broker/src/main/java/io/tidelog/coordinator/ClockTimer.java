@@ -1,11 +1,11 @@
 package io.tidelog.coordinator;
 
 import io.tidelog.store.Scheduler;
+import java.time.InstantSource;
 import java.util.ArrayList;
 import java.util.Comparator;
 import java.util.List;
 import java.util.PriorityQueue;
-import org.apache.kafka.common.utils.Time;
 import org.apache.kafka.server.util.timer.Timer;
 import org.apache.kafka.server.util.timer.TimerTask;
 import org.apache.kafka.server.util.timer.TimerTaskEntry;
@@ -13,7 +13,8 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Runs a coordinator's timed tasks on the broker's clock and scheduler.
+ * Runs a coordinator's timed tasks on the broker's scheduler. Delays are measured on its monotonic
+ * time, so a step of the wall clock neither ends nor extends a session.
  *
  * <p>The coordinator cancels most tasks early (each heartbeat replaces one), and a cancelled task
  * does not notify its timer. Cancelled tasks are therefore purged whenever the queue has doubled,
@@ -25,7 +26,7 @@ public final class ClockTimer implements Timer {
   private static final Logger LOG = LoggerFactory.getLogger(ClockTimer.class);
   private static final int SMALLEST_SWEEP = 1024;
 
-  private final Time time;
+  private final InstantSource clock;
   private final Scheduler scheduler;
   private final PriorityQueue<TimerTaskEntry> waiting =
       new PriorityQueue<>(Comparator.comparingLong(entry -> entry.expirationMs));
@@ -34,8 +35,8 @@ public final class ClockTimer implements Timer {
   private long latestMs = Long.MIN_VALUE;
   private boolean closed;
 
-  public ClockTimer(Time time, Scheduler scheduler) {
-    this.time = time;
+  public ClockTimer(ClockTime time, Scheduler scheduler) {
+    this.clock = time.clock();
     this.scheduler = scheduler;
   }
 
@@ -52,9 +53,9 @@ public final class ClockTimer implements Timer {
     wakeForNext();
   }
 
-  /** Never decreases, so that setting the clock back does not delay tasks. */
-  private long nowMs() {
-    latestMs = Math.max(latestMs, time.milliseconds());
+  /** The monotonic time, in milliseconds from any origin. */
+  public synchronized long nowMs() {
+    latestMs = Math.max(latestMs, scheduler.elapsedMs(clock));
     return latestMs;
   }
 

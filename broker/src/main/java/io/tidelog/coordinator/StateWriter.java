@@ -1,5 +1,6 @@
 package io.tidelog.coordinator;
 
+import io.tidelog.config.SystemLimits;
 import io.tidelog.log.AppendSource;
 import io.tidelog.log.LogClosedException;
 import io.tidelog.log.LogListener;
@@ -20,6 +21,7 @@ import java.util.Set;
 import java.util.WeakHashMap;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ConcurrentHashMap;
+import java.util.function.Consumer;
 import org.apache.kafka.common.TopicPartition;
 import org.apache.kafka.common.errors.KafkaStorageException;
 import org.apache.kafka.common.errors.NotLeaderOrFollowerException;
@@ -43,8 +45,14 @@ import org.slf4j.LoggerFactory;
 public final class StateWriter implements PartitionWriter {
   private static final Logger LOG = LoggerFactory.getLogger(StateWriter.class);
 
+  /**
+   * Below this heap the buffers of 50 partitions per coordinator would take over a fourth of it.
+   */
+  private static final long LEAST_HEAP_FOR_BUFFERS = 200L << 20;
+
   private final LedPartitions led;
   private final TransactionAdmission admission;
+  private final Consumer<MemoryRecords> written;
   private final Set<TopicPartition> unwritable = ConcurrentHashMap.newKeySet();
 
   /** Keyed by max.message.bytes, the only config that the coordinator reads. */
@@ -60,8 +68,26 @@ public final class StateWriter implements PartitionWriter {
    * @param admission consulted before the first batch of a transaction is written
    */
   public StateWriter(LedPartitions led, TransactionAdmission admission) {
+    this(led, admission, records -> {});
+  }
+
+  /**
+   * @param written receives each batch after it was appended
+   */
+  public StateWriter(
+      LedPartitions led, TransactionAdmission admission, Consumer<MemoryRecords> written) {
+    this.written = written;
     this.led = led;
     this.admission = admission;
+  }
+
+  /**
+   * The largest write buffer that a coordinator may keep for reuse. Kafka's runtime keeps one of
+   * 512 KiB for each partition that it has written to; in a small heap it allocates one for each
+   * batch.
+   */
+  public static int cachedBufferBytes(int wantedBytes) {
+    return SystemLimits.ofThisProcess().heapBytes() < LEAST_HEAP_FOR_BUFFERS ? 0 : wantedBytes;
   }
 
   /** The coordinator calls this once it has loaded the partition. */
@@ -114,6 +140,7 @@ public final class StateWriter implements PartitionWriter {
     try {
       long end = append(target, records, guard, transactionVersion);
       unwritable.remove(partition);
+      written.accept(records);
       return end;
     } catch (InvalidBatchException e) {
       if (e.reason() == InvalidBatchException.Reason.TOO_LARGE) {

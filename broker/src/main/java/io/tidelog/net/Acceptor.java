@@ -25,9 +25,6 @@ final class Acceptor implements Loop.Selectable {
   /** How long to wait when the system cannot accept, most often for want of file descriptors. */
   private static final long RETRY_MS = 1_000;
 
-  /** Each delayed rejection holds a file descriptor. */
-  private static final int MAX_DELAYED_REJECTIONS = 1_000;
-
   private final NetSettings settings;
   private final ServerSocketChannel channel;
   private final LoopGroup group;
@@ -80,9 +77,7 @@ final class Acceptor implements Loop.Selectable {
         return;
       }
     }
-    LOG.warn(
-        "Reached max.connections ({}). New connections wait until one closes.",
-        group.openConnections());
+    gate.reportFull();
     isFull = true;
     pause();
     resume(); // one may have closed in between
@@ -144,7 +139,7 @@ final class Acceptor implements Loop.Selectable {
 
   /** The delay slows down a client that would otherwise reconnect at once. */
   private void reject(SocketChannel client, long delayMs) {
-    if (delayMs == 0 || delayedRejections.size() >= MAX_DELAYED_REJECTIONS) {
+    if (delayMs == 0 || delayedRejections.size() >= gate.maxDelayedRejections()) {
       close(client);
       return;
     }
@@ -218,16 +213,24 @@ final class Acceptor implements Loop.Selectable {
 
   /** The gate of a listener that shares no limits with others: a maximum of open connections. */
   static final class FixedLimit implements ConnectionGate {
+    private final int maxConnections;
     private final AtomicInteger freeSlots;
     private volatile Runnable slotFreed;
 
     FixedLimit(int maxConnections) {
+      this.maxConnections = maxConnections;
       this.freeSlots = new AtomicInteger(maxConnections);
     }
 
     @Override
     public boolean hasSlot() {
       return freeSlots.get() > 0;
+    }
+
+    @Override
+    public void reportFull() {
+      LOG.warn(
+          "Reached max.connections ({}). New connections wait until one closes.", maxConnections);
     }
 
     @Override

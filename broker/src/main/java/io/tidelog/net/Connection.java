@@ -351,7 +351,9 @@ final class Connection implements Loop.Selectable {
         start(decode(frame));
       }
     } catch (BadFrameException | BadRequestException e) {
-      warnClosed(e.getMessage());
+      if (!(e instanceof BadRequestException bad && bad.isLogged())) {
+        warnClosed(e.getMessage());
+      }
       service.events().badInput();
       isClosing = true;
     }

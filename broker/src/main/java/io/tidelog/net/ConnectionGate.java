@@ -18,6 +18,14 @@ public interface ConnectionGate {
   /** Whether another connection may be opened. If not, new ones wait in the listen backlog. */
   boolean hasSlot();
 
+  /** Reports that {@link #hasSlot} is false, and that the listener stops accepting. */
+  void reportFull();
+
+  /** How many rejected connections may wait to be closed. Each holds a file descriptor. */
+  default int maxDelayedRejections() {
+    return 1_000;
+  }
+
   /** Sets the action to run, on any thread, whenever {@link #hasSlot} may have become true. */
   void whenSlotFrees(Runnable action);
 

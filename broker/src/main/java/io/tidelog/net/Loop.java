@@ -52,6 +52,7 @@ final class Loop implements EventLoop, Runnable {
   private final AtomicBoolean isAsleep = new AtomicBoolean();
   private final Set<Connection> connections = new HashSet<>();
   private final Deque<Connection> queued = new ArrayDeque<>();
+  private final Deque<Peer> closedPeers = new ArrayDeque<>();
   private final StarvedConnections starved;
   private TlsBuffers tlsBuffers;
   private long round;
@@ -142,6 +143,7 @@ final class Loop implements EventLoop, Runnable {
     while (!hasEnded) {
       try {
         round++;
+        reportClosed();
         select();
         runTasks();
         timers.expire(nanoTime(), this::guard);
@@ -169,7 +171,7 @@ final class Loop implements EventLoop, Runnable {
   void forget(Connection connection) {
     connections.remove(connection);
     service.events().connectionClosed();
-    group.connectionClosed(connection.peer());
+    closedPeers.add(connection.peer());
     endIfDrained();
   }
 
@@ -247,6 +249,13 @@ final class Loop implements EventLoop, Runnable {
     }
   }
 
+  /** A closed socket keeps its file descriptor until the next select, and so it keeps its slot. */
+  private void reportClosed() {
+    for (Peer peer = closedPeers.poll(); peer != null; peer = closedPeers.poll()) {
+      group.connectionClosed(peer);
+    }
+  }
+
   private void runTasks() {
     Runnable task;
     for (int run = 0; run < TASKS_PER_ROUND && (task = tasks.poll()) != null; run++) {
@@ -304,6 +313,7 @@ final class Loop implements EventLoop, Runnable {
 
   private void finish() {
     List.copyOf(connections).forEach(Connection::close);
+    reportClosed();
     for (Runnable task = tasks.poll(); task != null; task = tasks.poll()) {
       guard(task);
     }

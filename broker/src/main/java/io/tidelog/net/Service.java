@@ -20,7 +20,7 @@ record Service(
     NetLimits limits = settings.limits();
     return new Service(
         dispatcher,
-        new RequestDecoder(dispatcher.supportedApis()),
+        new RequestDecoder(dispatcher.supportedApis(), dispatcher.requestLimits()),
         new BufferPool(limits.receiveMemoryBytes()),
         limits,
         events,

@@ -6,7 +6,19 @@ package io.tidelog.protocol;
  */
 public final class BadRequestException extends Exception {
 
+  private final boolean isLogged;
+
   public BadRequestException(String message) {
+    this(message, false);
+  }
+
+  BadRequestException(String message, boolean isLogged) {
     super(message, null, false, false);
+    this.isLogged = isLogged;
+  }
+
+  /** Whether a limit has logged this already, at its own rate. */
+  public boolean isLogged() {
+    return isLogged;
   }
 }

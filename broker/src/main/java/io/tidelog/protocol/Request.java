@@ -21,6 +21,7 @@ public final class Request implements AuthorizableRequestContext {
   private final RequestHeader header;
   private final AbstractRequest body;
   private final int sizeBytes;
+  private final long heapBytes;
   private final Peer peer;
   private final EventLoop loop;
   private final AtomicReference<FrameBuffer> buffer;
@@ -31,13 +32,15 @@ public final class Request implements AuthorizableRequestContext {
    * What a frame holds.
    *
    * @param sizeBytes of the frame
+   * @param heapBytes see {@link Request#heapBytes}
    */
-  record Contents(RequestHeader header, AbstractRequest body, int sizeBytes) {}
+  record Contents(RequestHeader header, AbstractRequest body, int sizeBytes, long heapBytes) {}
 
   Request(Contents contents, Peer peer, EventLoop loop, FrameBuffer buffer) {
     this.header = contents.header;
     this.body = contents.body;
     this.sizeBytes = contents.sizeBytes;
+    this.heapBytes = contents.heapBytes;
     this.peer = peer;
     this.loop = loop;
     this.buffer = new AtomicReference<>(buffer);
@@ -67,6 +70,11 @@ public final class Request implements AuthorizableRequestContext {
   /** Bytes of its frame, without the length. */
   public int sizeBytes() {
     return sizeBytes;
+  }
+
+  /** An estimate of the heap that it takes to decode and handle this request. */
+  public long heapBytes() {
+    return heapBytes;
   }
 
   public Peer peer() {

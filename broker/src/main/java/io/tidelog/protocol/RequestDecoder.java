@@ -3,8 +3,8 @@ package io.tidelog.protocol;
 import java.nio.ByteBuffer;
 import org.apache.kafka.common.errors.InvalidRequestException;
 import org.apache.kafka.common.message.ApiVersionsRequestData;
+import org.apache.kafka.common.message.RequestHeaderData;
 import org.apache.kafka.common.protocol.ApiKeys;
-import org.apache.kafka.common.protocol.ByteBufferAccessor;
 import org.apache.kafka.common.requests.AbstractRequest;
 import org.apache.kafka.common.requests.ApiVersionsRequest;
 import org.apache.kafka.common.requests.RequestHeader;
@@ -25,11 +25,22 @@ import org.apache.kafka.common.requests.RequestHeader;
  */
 public final class RequestDecoder {
   private static final int SMALLEST_HEADER_BYTES = 8;
+  private static final short FIRST_HEADER_WITH_TAGS = 2;
 
   private final SupportedApis supported;
+  private final RequestLimits limits;
 
+  /** A decoder without limits, for frames that are known to be small. */
   public RequestDecoder(SupportedApis supported) {
+    this(supported, null);
+  }
+
+  /**
+   * @param limits null if there are none
+   */
+  public RequestDecoder(SupportedApis supported, RequestLimits limits) {
     this.supported = supported;
+    this.limits = limits;
   }
 
   /**
@@ -39,14 +50,56 @@ public final class RequestDecoder {
   public Request decode(ByteBuffer frame, Peer peer, EventLoop loop, FrameBuffer buffer)
       throws BadRequestException {
     ApiKeys api = supportedApi(frame);
-    int sizeBytes = frame.remaining();
-    RequestHeader header = header(frame);
-    Request.Contents contents = new Request.Contents(header, body(header, frame), sizeBytes);
+    Request.Contents contents;
+    try {
+      contents = contents(api, frame);
+    } catch (CountingReader.Exceeded e) {
+      String what =
+          "a %s request from %s that %s, and closed its connection"
+              .formatted(api.name, peer, e.getMessage());
+      throw new BadRequestException(e.limit().reject(what), true);
+    }
     if (api.requiresDelayedAllocation) {
       return new Request(contents, peer, loop, buffer);
     }
     buffer.release();
     return new Request(contents, peer, loop, null);
+  }
+
+  private Request.Contents contents(ApiKeys api, ByteBuffer frame) throws BadRequestException {
+    int sizeBytes = frame.remaining();
+    CountingReader reader = new CountingReader(frame, limits);
+    countTaggedFields(api, frame, reader);
+    RequestHeader header = header(frame);
+    AbstractRequest body = body(header, reader);
+    return new Request.Contents(header, body, sizeBytes, reader.heapBytes());
+  }
+
+  /**
+   * Kafka's header parser takes no reader, so a header with tagged fields is read twice: first to
+   * count them. A malformed header is left to that parser.
+   */
+  private static void countTaggedFields(ApiKeys api, ByteBuffer frame, CountingReader reader) {
+    int start = frame.position();
+    int clientIdAt = start + SMALLEST_HEADER_BYTES;
+    if (frame.limit() < clientIdAt + Short.BYTES) {
+      return;
+    }
+    int countAt = clientIdAt + Short.BYTES + Math.max(0, frame.getShort(clientIdAt));
+    if (countAt >= frame.limit() || frame.get(countAt) == 0) {
+      return;
+    }
+    try {
+      short version = api.requestHeaderVersion(frame.getShort(start + Short.BYTES));
+      if (version >= FIRST_HEADER_WITH_TAGS) {
+        new RequestHeaderData().read(reader, version);
+      }
+    } catch (CountingReader.Exceeded e) {
+      throw e;
+    } catch (RuntimeException malformed) {
+      // Parsing the header reports it.
+    }
+    frame.position(start);
   }
 
   private ApiKeys supportedApi(ByteBuffer frame) throws BadRequestException {
@@ -74,14 +127,17 @@ public final class RequestDecoder {
     }
   }
 
-  private AbstractRequest body(RequestHeader header, ByteBuffer frame) throws BadRequestException {
+  private AbstractRequest body(RequestHeader header, CountingReader reader)
+      throws BadRequestException {
     ApiKeys api = header.apiKey();
     short version = header.apiVersion();
     if (!supported.supports(api, version)) {
       return new ApiVersionsRequest(new ApiVersionsRequestData(), (short) 0, version);
     }
     try {
-      return AbstractRequest.parseRequest(api, version, new ByteBufferAccessor(frame)).request;
+      return AbstractRequest.parseRequest(api, version, reader).request;
+    } catch (CountingReader.Exceeded e) {
+      throw e;
     } catch (RuntimeException e) {
       throw new BadRequestException(
           "the " + api.name + " v" + version + " request is malformed: " + innermost(e));

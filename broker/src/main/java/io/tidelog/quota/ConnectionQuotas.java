@@ -3,6 +3,7 @@ package io.tidelog.quota;
 import static io.tidelog.config.ConnectionLimits.UNLIMITED;
 
 import io.tidelog.config.ConnectionLimits;
+import io.tidelog.config.Limits;
 import io.tidelog.config.Printable;
 import io.tidelog.config.ServerSettings;
 import io.tidelog.net.ConnectionGate;
@@ -31,6 +32,7 @@ final class ConnectionQuotas {
   private static final String ADDRESS_RATE = "connection_creation_rate";
 
   private final ServerSettings settings;
+  private final Limits budgets;
   private final InstantSource clock;
   private final String interBrokerListener;
   private final List<Gate> gates = new CopyOnWriteArrayList<>();
@@ -47,7 +49,8 @@ final class ConnectionQuotas {
 
   private PeerFaults rejections;
 
-  ConnectionQuotas(ServerSettings settings, InstantSource clock) {
+  ConnectionQuotas(ServerSettings settings, Limits budgets, InstantSource clock) {
+    this.budgets = budgets;
     this.settings = settings;
     this.clock = clock;
     Map<String, String> given = settings.explicit();
@@ -81,6 +84,7 @@ final class ConnectionQuotas {
     synchronized (this) {
       limits = next;
       maxByAddress = resolved;
+      budgets.connections().setMax(budgets.connectionsWith(next.max()));
     }
     slotFreed();
   }
@@ -128,7 +132,40 @@ final class ConnectionQuotas {
   }
 
   private synchronized boolean hasSlot(Gate gate) {
+    return open < budget(gate) && isWithinSettings(gate);
+  }
+
+  private boolean isWithinSettings(Gate gate) {
     return gate.open < limits.max(gate.name) && (isExempt(gate) || open < limits.max());
+  }
+
+  /** What the file descriptors allow, and the heap unless max.connections is set. */
+  private int budget(Gate gate) {
+    return limits.max(gate.name) == UNLIMITED
+        ? budgets.connectionsWith(UNLIMITED)
+        : budgets.connectionDescriptors();
+  }
+
+  private synchronized void reportFull(Gate gate) {
+    String reason;
+    if (!isWithinSettings(gate)) {
+      reason =
+          "Reached max.connections (%d).".formatted(Math.min(limits.max(), limits.max(gate.name)));
+    } else if (budget(gate) < budgets.connectionDescriptors()) {
+      reason =
+          "Reached the %d connections that the heap allows. Raise the heap, or set max.connections."
+              .formatted(budget(gate));
+    } else {
+      reason =
+          "Reached the %d connections that the file descriptors allow. Raise ulimit -n, or lower tidelog.max.open.segments."
+              .formatted(budget(gate));
+    }
+    budgets.connections().report(reason + " New connections wait until one closes.");
+  }
+
+  /** Rejected connections may take a quarter of the descriptors that open ones leave. */
+  private synchronized int maxDelayedRejections() {
+    return Math.min(1_000, (budgets.connectionDescriptors() - open) / (4 * gates.size()));
   }
 
   /** As in Kafka, clients of other listeners cannot lock out the inter-broker listener. */
@@ -157,6 +194,7 @@ final class ConnectionQuotas {
     openByAddress.put(address, count + 1);
     open++;
     gate.open++;
+    budgets.connections().add(1);
     int brokerPauseMs = isExempt(gate) ? 0 : recordConnection(this, limits.rate());
     return new ConnectionGate.Verdict(
         true, Math.max(brokerPauseMs, recordConnection(gate, limits.rate(gate.name))));
@@ -198,6 +236,7 @@ final class ConnectionQuotas {
       }
       open--;
       gate.open--;
+      budgets.connections().add(-1);
     }
     slotFreed();
   }
@@ -214,6 +253,16 @@ final class ConnectionQuotas {
     @Override
     public boolean hasSlot() {
       return ConnectionQuotas.this.hasSlot(this);
+    }
+
+    @Override
+    public void reportFull() {
+      ConnectionQuotas.this.reportFull(this);
+    }
+
+    @Override
+    public int maxDelayedRejections() {
+      return ConnectionQuotas.this.maxDelayedRejections();
     }
 
     @Override

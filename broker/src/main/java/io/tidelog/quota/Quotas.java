@@ -3,11 +3,13 @@ package io.tidelog.quota;
 import io.tidelog.net.ConnectionGate;
 import io.tidelog.protocol.Dispatcher;
 import io.tidelog.protocol.Request;
+import io.tidelog.protocol.RequestLimits;
 import io.tidelog.protocol.Responder;
 import io.tidelog.protocol.SupportedApis;
 import io.tidelog.replica.MetadataCache;
 import io.tidelog.replica.TopicsListener;
 import java.time.InstantSource;
+import org.apache.kafka.common.protocol.ApiKeys;
 import org.apache.kafka.image.ClientQuotasImage;
 import org.apache.kafka.image.MetadataDelta;
 import org.apache.kafka.image.MetadataImage;
@@ -29,7 +31,7 @@ public final class Quotas implements Dispatcher, TopicsListener {
     this.cache = cache;
     this.clock = clock;
     this.next = next;
-    this.connections = new ConnectionQuotas(cache.settings(), clock);
+    this.connections = new ConnectionQuotas(cache.settings(), cache.limits(), clock);
   }
 
   /**
@@ -55,7 +57,28 @@ public final class Quotas implements Dispatcher, TopicsListener {
   }
 
   @Override
+  public RequestLimits requestLimits() {
+    return new RequestLimits(cache.limits().requestElements(), cache.limits().requestMemoryBytes());
+  }
+
+  @Override
   public void dispatch(Request request, Responder responder) {
+    // A Produce keeps its receive buffer, so the receive memory limits those in progress.
+    if (request.heapBytes() < LargeRequest.LEAST_BYTES || request.apiKey() == ApiKeys.PRODUCE) {
+      meter(request, responder);
+      return;
+    }
+    Responder counted = LargeRequest.admit(request, responder, cache.limits().requestMemoryBytes());
+    if (counted != null) {
+      try {
+        meter(request, counted);
+      } catch (RuntimeException | Error e) {
+        counted.fail(e);
+      }
+    }
+  }
+
+  private void meter(Request request, Responder responder) {
     ClientQuotas current = clients;
     if (current == null) {
       next.dispatch(request, responder);

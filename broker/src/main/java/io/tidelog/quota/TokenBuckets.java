@@ -9,7 +9,8 @@ import java.util.Map;
  * buckets expire and their number is limited. Not thread-safe.
  */
 final class TokenBuckets<K> {
-  static final int MAX_BUCKETS = 50_000;
+  static final int MAX_BUCKETS = (int) Math.min(50_000, Runtime.getRuntime().maxMemory() >> 14);
+
   static final long EXPIRY_MS = 3_600_000;
 
   private final TokenBucket.Policy policy;

@@ -1,5 +1,6 @@
 package io.tidelog.replica;
 
+import io.tidelog.config.Limits;
 import io.tidelog.config.ServerSettings;
 import io.tidelog.controller.Controller;
 import io.tidelog.metadata.MetadataLog;
@@ -37,7 +38,7 @@ public final class CombinedNode implements Closeable {
   public static CombinedNode open(
       LogStore store, NodeIdentity node, ServerSettings settings, Surroundings around)
       throws IOException {
-    return open(store, node, settings, around, AccessControl.OPEN);
+    return open(store, node, settings, around, AccessControl.OPEN, Limits.of(settings));
   }
 
   /**
@@ -52,9 +53,10 @@ public final class CombinedNode implements Closeable {
       NodeIdentity node,
       ServerSettings settings,
       Surroundings around,
-      AccessControl access)
+      AccessControl access,
+      Limits limits)
       throws IOException {
-    MetadataCache cache = new MetadataCache(node, settings);
+    MetadataCache cache = new MetadataCache(node, settings, limits);
     MetadataPublisher publisher = new MetadataPublisher(cache, store, around.disk());
     MetadataLog log = MetadataLog.open(store, around, settings);
     MetadataImage image = log.replay().image();
@@ -62,7 +64,7 @@ public final class CombinedNode implements Closeable {
     store.registeredAs(image.cluster().brokerEpoch(node.nodeId()));
     // The store uses the shared generator on other threads.
     RandomGenerator random = new SplittableRandom(around.random().nextLong());
-    Controller controller = new Controller(log, image, node, settings, random, publisher);
+    Controller controller = new Controller(log, image, node, settings, random, publisher, limits);
     LogDirAssignments logDirs = new LogDirAssignments(store, controller, node);
     boolean cleanShutdown = store.wasStoppedCleanly();
     try {

@@ -4,6 +4,7 @@ import io.tidelog.checkpoint.PendingTopics;
 import io.tidelog.checkpoint.TopicId;
 import io.tidelog.checkpoint.TopicPartition;
 import io.tidelog.disk.Disk;
+import io.tidelog.limit.Limit;
 import io.tidelog.log.LogSettings;
 import io.tidelog.log.PartitionLog;
 import io.tidelog.metadata.Ids;
@@ -41,11 +42,13 @@ final class LocalLogs {
 
   private final LogStore store;
   private final Disk disk;
+  private final Limit producerStates;
 
   /** The topic ids of the library's logs that had no topic at startup. */
   private final Set<TopicId> pending = new HashSet<>();
 
-  LocalLogs(LogStore store, Disk disk) {
+  LocalLogs(LogStore store, Disk disk, Limit producerStates) {
+    this.producerStates = producerStates;
     this.store = store;
     this.disk = disk;
   }
@@ -122,6 +125,7 @@ final class LocalLogs {
     for (int index = 0; index < topic.partitions().size(); index++) {
       PartitionLog log = store.find(new TopicPartition(topic.name(), index)).orElseThrow();
       log.apply(settings);
+      log.limitProducers(producerStates);
       // Leader epochs in a log never decrease, even if the metadata has an older one.
       int leaderEpoch = Math.max(topic.partitions().get(index).leaderEpoch, log.latestEpoch());
       partitions.add(new Partition(index, leaderEpoch, log));

@@ -1,6 +1,7 @@
 package io.tidelog.replica;
 
 import io.tidelog.config.ConfigLookup;
+import io.tidelog.config.Limits;
 import io.tidelog.config.ServerSettings;
 import io.tidelog.metadata.NodeIdentity;
 import io.tidelog.metrics.TopicTraffic;
@@ -27,6 +28,7 @@ public final class MetadataCache {
   private final NodeIdentity node;
   private final ServerSettings settings;
   private final ConfigLookup configs;
+  private final Limits limits;
   private final Map<String, Topic> byName = new ConcurrentHashMap<>();
   private final Map<Uuid, Topic> byId = new ConcurrentHashMap<>();
   private final List<TopicsListener> listeners = new CopyOnWriteArrayList<>();
@@ -37,7 +39,8 @@ public final class MetadataCache {
 
   private volatile MetadataImage image = MetadataImage.EMPTY;
 
-  MetadataCache(NodeIdentity node, ServerSettings settings) {
+  MetadataCache(NodeIdentity node, ServerSettings settings, Limits limits) {
+    this.limits = limits;
     this.node = node;
     this.settings = settings;
     this.configs = new ConfigLookup(settings.explicit(), node.nodeId());
@@ -72,6 +75,11 @@ public final class MetadataCache {
 
   public ServerSettings settings() {
     return settings;
+  }
+
+  /** The broker's limits and their use. */
+  public Limits limits() {
+    return limits;
   }
 
   public ConfigLookup configs() {

@@ -30,7 +30,7 @@ final class MetadataPublisher implements ChangePublisher {
 
   MetadataPublisher(MetadataCache cache, LogStore store, Disk disk) {
     this.cache = cache;
-    this.logs = new LocalLogs(store, disk);
+    this.logs = new LocalLogs(store, disk, cache.limits().producerStates());
     this.configs = cache.configs();
     this.cleaner = new DynamicCleanerConfig(store.compactor(), configs);
   }
@@ -101,14 +101,20 @@ final class MetadataPublisher implements ChangePublisher {
     if (isBrokerWide) {
       cleaner.follow(next.configs());
     }
-    for (Topic topic : cache.all()) {
-      boolean isAffected = isBrokerWide || changed.contains(ConfigLookup.topic(topic.name()));
+    for (Topic topic : isBrokerWide ? cache.all() : topicsAmong(changed)) {
       // A deleted topic keeps its configs, because file.delete.delay.ms still applies to it.
-      if (isAffected && !deletedTopics(delta).contains(topic.id())) {
+      if (!deletedTopics(delta).contains(topic.id())) {
         LogSettings settings = logSettings(next, topic.name());
         topic.partitions().forEach(partition -> partition.log().apply(settings));
       }
     }
+  }
+
+  private List<Topic> topicsAmong(Set<ConfigResource> resources) {
+    return resources.stream()
+        .filter(resource -> resource.type() == ConfigResource.Type.TOPIC)
+        .flatMap(resource -> cache.find(resource.name()).stream())
+        .toList();
   }
 
   private static List<TopicImage> changedTopics(MetadataDelta delta, MetadataImage next) {

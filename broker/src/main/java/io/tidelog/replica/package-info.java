@@ -7,8 +7,8 @@
  * <p>Start reading at: {@link io.tidelog.replica.CombinedNode}, then {@link
  * io.tidelog.replica.MetadataCache} and {@code MetadataPublisher}.
  *
- * <p>Uses: checkpoint, config, controller, disk, log, metadata, metrics, security.acl, store,
- * Kafka's image classes, slf4j.
+ * <p>Uses: limit, checkpoint, config, controller, disk, log, metadata, metrics, security.acl,
+ * store, Kafka's image classes, slf4j.
  *
  * <p>Threads: any thread may read the cache. After startup only the controller's thread changes it
  * and calls its listeners.

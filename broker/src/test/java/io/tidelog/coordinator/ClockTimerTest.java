@@ -107,6 +107,17 @@ class ClockTimerTest {
   }
 
   @Test
+  void a_clock_that_is_set_forward_hurries_no_task() {
+    add("session", 45_000);
+    add("other", 100);
+    time.setForwardMs(86_400_000);
+    time.advanceMs(44_999);
+    assertThat(ran).containsExactly("other");
+    time.advanceMs(1);
+    assertThat(ran).containsExactly("other", "session");
+  }
+
+  @Test
   void a_closed_timer_runs_nothing() {
     add("waiting", 10);
     timer.close();

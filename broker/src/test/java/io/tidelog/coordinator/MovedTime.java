@@ -57,6 +57,16 @@ public final class MovedTime implements InstantSource, Scheduler {
     wallMs -= byMs;
   }
 
+  /** Like {@link #setBackMs}, in the other direction. */
+  public synchronized void setForwardMs(long byMs) {
+    wallMs += byMs;
+  }
+
+  @Override
+  public synchronized long elapsedMs(InstantSource wallClock) {
+    return elapsedMs;
+  }
+
   private synchronized Waiting next(long untilMs) {
     if (waiting.isEmpty() || waiting.peek().dueMs > untilMs) {
       return null;

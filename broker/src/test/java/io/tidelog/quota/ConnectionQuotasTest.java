@@ -2,6 +2,7 @@ package io.tidelog.quota;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import io.tidelog.config.Limits;
 import io.tidelog.config.ServerSettings;
 import io.tidelog.net.ConnectionGate;
 import io.tidelog.net.ConnectionGate.Verdict;
@@ -19,8 +20,9 @@ class ConnectionQuotasTest {
   private static final Peer SECOND = peer("127.0.0.2");
 
   private final SimClock clock = new SimClock();
+  private final ServerSettings settings = new ServerSettings(Map.of("quota.window.num", "2"));
   private final ConnectionQuotas quotas =
-      new ConnectionQuotas(new ServerSettings(Map.of("quota.window.num", "2")), clock);
+      new ConnectionQuotas(settings, Limits.of(settings), clock);
   private final ConnectionGate outside = quotas.addListener("OUTSIDE");
   private final ConnectionGate other = quotas.addListener("OTHER");
   private final ConnectionGate interBroker = quotas.addListener("PLAINTEXT");

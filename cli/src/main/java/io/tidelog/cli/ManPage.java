@@ -13,7 +13,7 @@ final class ManPage {
   /** The launcher reads these, so the commands' model does not know them. */
   private static final String[][] ENVIRONMENT = {
     {"JAVA_HOME", "The Java to use, version 17 or later. A package with a runtime ignores it."},
-    {"TIDELOG_HEAP", "The maximum heap size, as for -Xmx (default: 256m)."},
+    {"TIDELOG_HEAP", "The maximum heap size, as for -Xmx (default: by the machine or container)."},
     {"TIDELOG_JAVA_OPTS", "Extra JVM options, separated by spaces."},
     {"CLASSPATH", "Extra jars, after those in the package's libs directory."},
     {"TIDELOG_CLASS_ARCHIVES", "create (the default), use (never create any) or off."},

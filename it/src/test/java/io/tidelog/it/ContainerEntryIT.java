@@ -115,7 +115,7 @@ class ContainerEntryIT {
     assertThat(wholeOutput())
         .contains("-Xms1G", "-Xmx1G", "-Djava.security.auth.login.config=/etc/kafka/jaas.conf")
         .contains(root + "/opt/tidelog/app/tidelog.jar:" + plugin)
-        .doesNotContain("-Xmx256m");
+        .noneMatch(option -> option.matches("-Xmx\\d+m|-XX:InitialHeapSize.*"));
   }
 
   /** Java stops reading when the process ends, but the script's relay may still be writing. */

@@ -12,10 +12,14 @@ import java.util.List;
 import java.util.Map;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.TimeUnit;
+import org.apache.kafka.clients.producer.KafkaProducer;
+import org.apache.kafka.clients.producer.ProducerRecord;
+import org.apache.kafka.common.serialization.StringSerializer;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.CsvSource;
 import org.junit.jupiter.params.provider.ValueSource;
 
 /** The {@code ./tidelog} script, as a user calls it. */
@@ -83,6 +87,73 @@ class LauncherIT {
       assertThat(process.waitFor()).isZero();
       assertThat(out.readLine()).isNull();
     }
+  }
+
+  @Test
+  void snappy_and_zstd_need_no_temporary_directory() throws Exception {
+    Process process =
+        start(
+            Map.of(
+                "TIDELOG_JAVA_OPTS",
+                "-Djava.io.tmpdir=" + Files.createFile(directory.resolve("file"))),
+            script("tidelog").toString(),
+            "serve",
+            "--data",
+            directory.resolve("data").toString(),
+            "--listen",
+            "127.0.0.1:0");
+    try (BufferedReader out =
+        new BufferedReader(
+            new InputStreamReader(process.getInputStream(), StandardCharsets.UTF_8))) {
+      String address = out.readLine().replaceFirst(".*ready at ([^,]*).*", "$1");
+      for (String codec : List.of("snappy", "zstd", "lz4")) {
+        Map<String, Object> config =
+            Map.of("bootstrap.servers", address, "compression.type", codec, "retries", 1);
+        try (KafkaProducer<String, String> producer =
+            new KafkaProducer<>(config, new StringSerializer(), new StringSerializer())) {
+          assertThat(producer.send(new ProducerRecord<>("t", codec)).get().hasOffset()).isTrue();
+        }
+      }
+    } finally {
+      process.destroyForcibly().waitFor();
+    }
+  }
+
+  @ParameterizedTest
+  @CsvSource({
+    // MiB of the machine, a cgroup file with its MiB, and the expected MiB of heap and direct
+    // memory
+    "65536, none, 0, 4096 1024",
+    "8192, none, 0, 2048 1024",
+    "768, none, 0, 256 192",
+    "256, none, 0, 128 64",
+    "65536, memory.max, 512, 256 128",
+    "65536, pod/memory.max, 2048, 1024 512",
+    "65536, memory/pod/broker/memory.limit_in_bytes, 1024, 512 256",
+    "2048, memory/memory.limit_in_bytes, 8796093022207, 512 512"
+  })
+  void memory_is_sized_to_the_machine_or_container(
+      long machine, String file, long limit, String expected) throws Exception {
+    Files.createDirectories(directory.resolve("proc/self"));
+    Files.writeString(directory.resolve("proc/meminfo"), "MemTotal:  " + (machine << 10) + " kB\n");
+    Files.writeString(
+        directory.resolve("proc/self/cgroup"), "4:memory:/pod/broker\n1:cpu:/\n0::/pod/broker\n");
+    Path cgroups = directory.resolve("sys/fs/cgroup");
+    Files.writeString(
+        Files.createDirectories(cgroups.resolve("pod/broker")).resolve("memory.max"), "max\n");
+    Files.createDirectories(cgroups.resolve(file).getParent());
+    Files.writeString(cgroups.resolve(file), (limit << 20) + "\n");
+
+    Process process =
+        start(
+            Map.of(),
+            "bash",
+            "-euc",
+            ". \"$0\"; size_memory \"$1\"; echo $heap_mib $direct_mib",
+            script("cli/src/main/launcher/memory.sh").toString(),
+            directory.toString());
+
+    assertThat(output(process).strip()).as(err()).isEqualTo(expected);
   }
 
   @Test

@@ -28,7 +28,7 @@ class ArrowsTest {
   /** The packages by level, the lowest first. A package may use those of lower levels. */
   private static final List<Set<String>> LEVELS =
       List.of(
-          Set.of("disk", "record", "embedded.bridge", "cli.terminal", "testkit.fuzz"),
+          Set.of("disk", "record", "limit", "embedded.bridge", "cli.terminal", "testkit.fuzz"),
           Set.of("record.compress", "checkpoint"),
           Set.of("segment", "producer", "testkit"),
           Set.of("log", "testkit.security"),
@@ -219,6 +219,8 @@ class ArrowsTest {
             "io.tidelog.testkit.fuzz..")
         .and()
         .doNotHaveFullyQualifiedName("io.tidelog.config.SettingsFile") // It is not data.
+        .and()
+        .doNotHaveFullyQualifiedName("io.tidelog.config.SystemLimits") // It reads /proc.
         .should()
         .dependOnClassesThat(
             DescribedPredicate.describe(

@@ -198,7 +198,8 @@ public final class RecordCursor {
     }
     if (isPacked && bodyBytes > limits.memoryBytes()) {
       throw malformed(
-          "length is " + bodyBytes + ", more than the " + limits.memoryBytes() + " allowed");
+          "it decompresses to %d bytes, more than the %d allowed. The limit is the lowest of max.decompressed.message.bytes, an eighth of the heap (TIDELOG_HEAP) and 64 MiB; an uncompressed record has none"
+              .formatted(bodyBytes, limits.memoryBytes()));
     }
     sizeBytes = head.position() - start + bodyBytes;
     if (!window.fill(bodyBytes)) {

@@ -34,6 +34,7 @@ public final class LogProducers {
   private ProducerSnapshots snapshots;
   private volatile long syncedTo;
   private TransactionReplay transactions;
+  private long recoveryCutoffMs = Long.MIN_VALUE;
 
   /** Starts empty; {@link #restore} loads the state. */
   public LogProducers(TopicPartition partition, ProducerSnapshots snapshots) {
@@ -41,6 +42,14 @@ public final class LogProducers {
     this.states = new ProducerStates(partition);
     this.snapshots = snapshots;
     this.transactions = new TransactionReplay(states, 0, 0);
+  }
+
+  /**
+   * Lets the replays of a recovery drop the producers last seen at or before this time, until
+   * {@link #restore} has run. Internal: not part of the released API.
+   */
+  public void beginRecovery(long cutoffMs) {
+    recoveryCutoffMs = cutoffMs;
   }
 
   /**
@@ -58,8 +67,11 @@ public final class LogProducers {
         segments.stream().map(Segment::baseOffset).collect(Collectors.toUnmodifiableSet()));
     Restored restored = snapshots.restore(states, log, cutoffMs);
     tell(restored.dropped(), repairs);
+    states.expireDuringReplay(cutoffMs);
     // Without a snapshot a transaction that began below the start may be open yet.
     replay(segments, knowsBefore(restored.replayFrom()) ? restored.replayFrom() : 0, log.end());
+    states.expireDuringReplay(Long.MIN_VALUE);
+    recoveryCutoffMs = Long.MIN_VALUE;
     states.removeExpired(cutoffMs);
     syncedTo = log.end();
     tellDoubts(repairs);
@@ -118,6 +130,7 @@ public final class LogProducers {
    */
   public LogProducers before(long offset, List<Segment> earlier) throws IOException {
     LogProducers then = new LogProducers(partition, snapshots);
+    then.states.expireDuringReplay(recoveryCutoffMs);
     long from = snapshots.load(then.states, offset).orElse(0);
     then.replay(earlier, from, offset);
     return then;

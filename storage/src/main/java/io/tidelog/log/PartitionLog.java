@@ -6,6 +6,7 @@ import io.tidelog.checkpoint.TopicPartition;
 import io.tidelog.disk.DiskFullException;
 import io.tidelog.disk.NonBlocking;
 import io.tidelog.disk.WouldBlockException;
+import io.tidelog.limit.Limit;
 import io.tidelog.producer.ActiveProducer;
 import io.tidelog.producer.EndTransactionMarker;
 import io.tidelog.producer.FirstBatch;
@@ -719,6 +720,18 @@ public final class PartitionLog {
     return withProducers(states -> states.active(producerId));
   }
 
+  /**
+   * Counts this log's producers against a shared limit until the log is closed; null ends that.
+   * Internal: not part of the released API.
+   */
+  public void limitProducers(Limit limit) {
+    withProducers(
+        states -> {
+          states.limitTo(closed == null ? limit : null);
+          return null;
+        });
+  }
+
   /** Removes producers that have been idle for longer than producer.id.expiration.ms. */
   public void expireProducers() {
     withProducers(
@@ -1255,6 +1268,7 @@ public final class PartitionLog {
   private void release() throws IOException {
     if (!isReleased) {
       isReleased = true;
+      limitProducers(null);
       for (Segment segment : view.segments()) {
         segment.retire();
         segment.unpin();

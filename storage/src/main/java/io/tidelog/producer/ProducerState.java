@@ -15,19 +15,27 @@ public final class ProducerState {
 
   static final long NO_OFFSET = -1;
 
+  private static final int FIELDS = 3;
+
   private final long producerId;
   private short epoch = RecordBatch.NO_PRODUCER_EPOCH;
   private int coordinatorEpoch = -1;
   private long lastTimestampMs = RecordBatch.NO_TIMESTAMP;
   private long transactionStart = NO_OFFSET;
 
-  // A ring: the oldest batch is at index first.
-  private final int[] lastSequences = new int[REMEMBERED_BATCHES];
-  private final long[] lastOffsets = new long[REMEMBERED_BATCHES];
-  private final int[] offsetDeltas = new int[REMEMBERED_BATCHES];
-  private final long[] timestampsMs = new long[REMEMBERED_BATCHES];
-  private int first;
-  private int size;
+  // The last batch. Most short-lived producers write only one to a partition.
+  private int lastSequence;
+  private int lastOffsetDelta;
+  private long lastOffset;
+  private long lastBatchTimestampMs;
+
+  /**
+   * The batches before it, newest first, three numbers each: the last sequence and the offset
+   * delta, the last offset, and the timestamp. Null until there is a second batch.
+   */
+  private long[] earlier;
+
+  private byte size;
 
   ProducerState(long producerId) {
     this.producerId = producerId;
@@ -73,39 +81,41 @@ public final class ProducerState {
 
   /** Sequence number of the last record of its last batch in this epoch, -1 if there is none. */
   public int lastSequence() {
-    return size == 0 ? RecordBatch.NO_SEQUENCE : lastSequences[last()];
+    return size == 0 ? RecordBatch.NO_SEQUENCE : lastSequence;
   }
 
   /** Offset of the last record of its last batch in this epoch, -1 if there is none. */
   public long lastOffset() {
-    return size == 0 ? NO_OFFSET : lastOffsets[last()];
+    return size == 0 ? NO_OFFSET : lastOffset;
   }
 
   /** How many offsets its last batch in this epoch has after the first, 0 if there is none. */
   public int lastOffsetDelta() {
-    return size == 0 ? 0 : offsetDeltas[last()];
-  }
-
-  private int last() {
-    return (first + size - 1) % REMEMBERED_BATCHES;
+    return size == 0 ? 0 : lastOffsetDelta;
   }
 
   /** The remembered batch that this one is a copy of. */
   Optional<WrittenBatch> find(RecordBatch batch) {
-    if (batch.producerEpoch() != epoch) {
+    if (batch.producerEpoch() != epoch || size == 0) {
       return Optional.empty();
     }
-    int lastSequence = batch.lastSequence();
-    for (int i = 0; i < size; i++) {
-      int at = (first + i) % REMEMBERED_BATCHES;
-      if (lastSequences[at] == lastSequence
-          && RecordBatch.addToSequence(lastSequence, -offsetDeltas[at]) == batch.baseSequence()) {
-        return Optional.of(
-            new WrittenBatch(
-                lastOffsets[at] - offsetDeltas[at], lastOffsets[at], timestampsMs[at]));
+    long wanted = pack(batch.lastSequence(), batch.lastOffsetDelta());
+    for (int at = (size - 2) * FIELDS; at >= 0; at -= FIELDS) {
+      if (earlier[at] == wanted) {
+        return written(batch, earlier[at + 1], earlier[at + 2]);
       }
     }
-    return Optional.empty();
+    return pack(lastSequence, lastOffsetDelta) == wanted
+        ? written(batch, lastOffset, lastBatchTimestampMs)
+        : Optional.empty();
+  }
+
+  private static Optional<WrittenBatch> written(RecordBatch copy, long last, long timestampMs) {
+    return Optional.of(new WrittenBatch(last - copy.lastOffsetDelta(), last, timestampMs));
+  }
+
+  private static long pack(int sequence, int offsetDelta) {
+    return ((long) sequence << Integer.SIZE) | Integer.toUnsignedLong(offsetDelta);
   }
 
   /** Takes in a data batch that was written. */
@@ -140,17 +150,21 @@ public final class ProducerState {
   }
 
   /** One batch, with the last timestamp. */
-  private void remember(int lastSequence, long lastOffset, int offsetDelta) {
-    if (size == REMEMBERED_BATCHES) {
-      first = (first + 1) % REMEMBERED_BATCHES;
-    } else {
-      size++;
+  private void remember(int sequence, long offset, int offsetDelta) {
+    if (size > 0) {
+      if (earlier == null) {
+        earlier = new long[(REMEMBERED_BATCHES - 1) * FIELDS];
+      }
+      System.arraycopy(earlier, 0, earlier, FIELDS, earlier.length - FIELDS);
+      earlier[0] = pack(lastSequence, lastOffsetDelta);
+      earlier[1] = lastOffset;
+      earlier[2] = lastBatchTimestampMs;
     }
-    int at = last();
-    lastSequences[at] = lastSequence;
-    lastOffsets[at] = lastOffset;
-    offsetDeltas[at] = offsetDelta;
-    timestampsMs[at] = lastTimestampMs;
+    size = (byte) Math.min(size + 1, REMEMBERED_BATCHES);
+    lastSequence = sequence;
+    lastOffset = offset;
+    lastOffsetDelta = offsetDelta;
+    lastBatchTimestampMs = lastTimestampMs;
   }
 
   /** Reads an entry of a snapshot, see {@link ProducerSnapshot}; of its batches it has the last. */

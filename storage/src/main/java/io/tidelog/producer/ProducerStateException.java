@@ -16,7 +16,9 @@ public final class ProducerStateException extends RuntimeException {
      */
     INVALID_TXN_STATE,
     /** A newer transaction coordinator has written here. */
-    TRANSACTION_COORDINATOR_FENCED
+    TRANSACTION_COORDINATOR_FENCED,
+    /** The producer is new to the partition, and the limit of producer states is reached. */
+    TOO_MANY_PRODUCERS
   }
 
   private final Reason reason;

@@ -1,6 +1,7 @@
 package io.tidelog.producer;
 
 import io.tidelog.checkpoint.TopicPartition;
+import io.tidelog.limit.Limit;
 import io.tidelog.record.Origin;
 import io.tidelog.record.RecordBatch;
 import java.util.Collection;
@@ -31,6 +32,9 @@ import java.util.OptionalLong;
  *
  * A producer that the partition does not know, or no longer, may begin anywhere. A batch that opens
  * a transaction needs a {@link #guard}.
+ *
+ * <p>At its {@link #limitTo limit} it rejects producers that it does not know. It never evicts one,
+ * because a retry of the evicted producer's batch would be stored twice.
  */
 public final class ProducerStates {
   /** Transactions that wait for their first batch; about 1 MiB. */
@@ -38,11 +42,21 @@ public final class ProducerStates {
 
   private static final ProducerState NOBODY = new ProducerState(RecordBatch.NO_PRODUCER_ID);
 
+  private static final int SMALLEST_REPLAY_SWEEP = 4_096;
+
+  private final TopicPartition partition;
   private final AppendRules rules;
   private final Map<Long, ProducerState> producers = new HashMap<>();
   private final Map<Long, PendingTransaction> pending = new Pending();
   private final UnstableTransactions unstable = new UnstableTransactions();
   private long lastGap;
+
+  /** Null if there is none. */
+  private Limit limit;
+
+  private int counted;
+  private long replayCutoffMs = Long.MIN_VALUE;
+  private int sweepAbove = SMALLEST_REPLAY_SWEEP;
 
   /**
    * Anybody may ask for guards and never come back: there is room for so many, and the oldest goes.
@@ -59,7 +73,61 @@ public final class ProducerStates {
    * @param partition for messages
    */
   public ProducerStates(TopicPartition partition) {
+    this.partition = partition;
     this.rules = new AppendRules(partition);
+  }
+
+  /**
+   * Counts the states and guards against a limit that other partitions share. Those that exist
+   * stay, however many they are. Internal: not part of the released API.
+   *
+   * @param shared null to stop counting
+   */
+  public void limitTo(Limit shared) {
+    if (limit != null) {
+      limit.add(-counted);
+    }
+    counted = 0;
+    limit = shared;
+    recount();
+  }
+
+  private void recount() {
+    int count = producers.size() + pending.size();
+    if (limit != null && count != counted) {
+      limit.add((long) count - counted);
+      counted = count;
+    }
+  }
+
+  private void requireRoom(long producerId) {
+    if (limit != null
+        && !limit.hasRoomFor(1)
+        && !producers.containsKey(producerId)
+        && !pending.containsKey(producerId)) {
+      throw new ProducerStateException(
+          ProducerStateException.Reason.TOO_MANY_PRODUCERS,
+          limit.reject("the new producer " + producerId + " of " + partition));
+    }
+  }
+
+  /**
+   * Drops expired producers while batches are replayed. A segment can hold many times the producers
+   * that the broker knew at any one time. Internal: not part of the released API.
+   *
+   * @param cutoffMs as for {@link #removeExpired}; {@code Long.MIN_VALUE} ends the replay
+   */
+  public void expireDuringReplay(long cutoffMs) {
+    replayCutoffMs = cutoffMs;
+    sweepAbove = SMALLEST_REPLAY_SWEEP;
+  }
+
+  private ProducerState stateToChange(long producerId) {
+    if (replayCutoffMs != Long.MIN_VALUE && producers.size() > sweepAbove) {
+      producers.values().removeIf(state -> isExpired(state, replayCutoffMs));
+      sweepAbove = producers.size() + Math.max(SMALLEST_REPLAY_SWEEP, producers.size() / 4);
+    }
+    return producers.computeIfAbsent(producerId, ProducerState::new);
   }
 
   private ProducerState stateOf(long producerId) {
@@ -79,10 +147,12 @@ public final class ProducerStates {
     if (state.isInTransaction(batch.epoch())) {
       return Optional.empty();
     }
+    requireRoom(batch.producerId());
     PendingTransaction transaction =
         pending.computeIfAbsent(
             batch.producerId(), unknown -> new PendingTransaction(batch, nowMs));
     transaction.note(batch);
+    recount();
     return Optional.of(transaction.guard());
   }
 
@@ -111,6 +181,7 @@ public final class ProducerStates {
       rules.requireSequence(batch, state, transaction);
     }
     rules.requireInTransaction(batch, state);
+    requireRoom(batch.producerId());
     return Optional.empty();
   }
 
@@ -145,7 +216,7 @@ public final class ProducerStates {
               + batch.baseOffset()
               + " must be passed to endTransaction");
     }
-    ProducerState state = producers.computeIfAbsent(batch.producerId(), ProducerState::new);
+    ProducerState state = stateToChange(batch.producerId());
     if (ActiveProducer.isCommittedByEpoch(
         mayHaveEnded(state), state.epoch(), batch.producerEpoch())) {
       endWithoutMarker(batch.producerId(), batch.baseOffset());
@@ -155,6 +226,7 @@ public final class ProducerStates {
       state.transactionStart().ifPresent(unstable::begin);
       pending.remove(batch.producerId());
     }
+    recount();
   }
 
   /**
@@ -166,13 +238,14 @@ public final class ProducerStates {
    */
   public Optional<EndedTransaction> endTransaction(RecordBatch marker, int coordinatorEpoch) {
     long producerId = marker.producerId();
-    ProducerState state = producers.computeIfAbsent(producerId, ProducerState::new);
+    ProducerState state = stateToChange(producerId);
     OptionalLong start = state.transactionStart();
     state.endTransaction(marker, coordinatorEpoch);
     PendingTransaction next = pending.get(producerId);
     if (next != null && !next.isAfter(marker.producerEpoch())) {
       pending.remove(producerId);
     }
+    recount();
     if (start.isEmpty()) {
       return Optional.empty();
     }
@@ -246,6 +319,7 @@ public final class ProducerStates {
   public void removeExpired(long cutoffMs) {
     producers.values().removeIf(state -> isExpired(state, cutoffMs));
     pending.values().removeIf(transaction -> transaction.sinceMs() <= cutoffMs);
+    recount();
   }
 
   private static boolean isExpired(ProducerState state, long cutoffMs) {
@@ -260,6 +334,7 @@ public final class ProducerStates {
     producers.clear();
     lastGap = 0;
     unstable.startAgain(end);
+    recount();
   }
 
   /** Remembers these producers, but for those that are expired. */
@@ -270,6 +345,7 @@ public final class ProducerStates {
         state.transactionStart().ifPresent(unstable::begin);
       }
     }
+    recount();
   }
 
   /** All producers, as a view. */

@@ -7,7 +7,7 @@
  * <p>Start reading at: {@link io.tidelog.producer.ProducerStates}, then {@link
  * io.tidelog.producer.ProducerSnapshots}.
  *
- * <p>Uses: checkpoint, record, disk.
+ * <p>Uses: limit, checkpoint, record, disk.
  *
  * <p>Threads: the states of a partition are used under its lock. {@link
  * io.tidelog.producer.ProducerSnapshots#sync} may be called without it.

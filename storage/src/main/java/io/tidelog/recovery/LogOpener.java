@@ -50,6 +50,7 @@ public final class LogOpener {
         new LogProducers(
             partition,
             ProducerSnapshots.among(listing.names(), around.disk(), identity.directory()));
+    producers.beginRecovery(settings.producerCutoffMs(around.clock().millis()));
     TxnIndexRecovery aborted = new TxnIndexRecovery(producers, warnings);
     directory.bases(SegmentFiles.TXN_INDEX).stream()
         .filter(listing.logs()::contains)

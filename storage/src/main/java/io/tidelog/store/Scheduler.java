@@ -1,6 +1,7 @@
 package io.tidelog.store;
 
 import java.io.Closeable;
+import java.time.InstantSource;
 
 /**
  * Runs background work. In production a small pool of named daemon threads, in tests a queue that a
@@ -16,6 +17,15 @@ public interface Scheduler extends Closeable {
 
   /** Runs again and again, the first time after one period, until closed. */
   void every(long periodMs, Runnable work);
+
+  /**
+   * The time on which delays are measured, in milliseconds from any origin. Timeouts use it, so
+   * that a step of the wall clock does not end them. The default suits a scheduler that a test
+   * drives with the given clock.
+   */
+  default long elapsedMs(InstantSource wallClock) {
+    return wallClock.millis();
+  }
 
   /**
    * Stops: when this returns, no work is running and none starts. Delayed work that is not due is

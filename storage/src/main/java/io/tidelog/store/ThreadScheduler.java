@@ -1,5 +1,6 @@
 package io.tidelog.store;
 
+import java.time.InstantSource;
 import java.util.concurrent.Future;
 import java.util.concurrent.ScheduledThreadPoolExecutor;
 import java.util.concurrent.ThreadPoolExecutor;
@@ -54,6 +55,11 @@ public final class ThreadScheduler implements Scheduler {
   public void every(long periodMs, Runnable work) {
     Future<?> unused =
         pool.scheduleWithFixedDelay(guarded(work), periodMs, periodMs, TimeUnit.MILLISECONDS);
+  }
+
+  @Override
+  public long elapsedMs(InstantSource wallClock) {
+    return TimeUnit.NANOSECONDS.toMillis(System.nanoTime());
   }
 
   private Runnable guarded(Runnable work) {

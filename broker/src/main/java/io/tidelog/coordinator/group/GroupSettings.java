@@ -2,6 +2,7 @@ package io.tidelog.coordinator.group;
 
 import io.tidelog.config.BrokerConfigDef;
 import io.tidelog.config.Setting;
+import io.tidelog.coordinator.StateWriter;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Locale;
@@ -45,7 +46,12 @@ public final class GroupSettings {
     try {
       AbstractConfig values = new AbstractConfig(GroupCoordinatorConfig.CONFIG_DEF, ours, false);
       return new GroupSettings(
-          new GroupCoordinatorConfig(values),
+          new GroupCoordinatorConfig(values) {
+            @Override
+            public int cachedBufferMaxBytes() {
+              return StateWriter.cachedBufferBytes(super.cachedBufferMaxBytes());
+            }
+          },
           ShareGroupConfig.fromProps(Map.of()),
           protocols(values));
     } catch (ConfigException e) {

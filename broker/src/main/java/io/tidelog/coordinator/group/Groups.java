@@ -18,6 +18,7 @@ import io.tidelog.store.Surroundings;
 import java.io.Closeable;
 import java.util.List;
 import java.util.concurrent.CompletableFuture;
+import java.util.function.BiFunction;
 import java.util.function.Function;
 import org.apache.kafka.common.TopicPartition;
 import org.apache.kafka.common.message.ConsumerGroupDescribeResponseData;
@@ -119,27 +120,50 @@ public final class Groups implements TopicsListener, Closeable {
 
   public CompletableFuture<JoinGroupResponseData> join(
       AuthorizableRequestContext from, JoinGroupRequestData request) {
-    return call(groups -> groups.joinGroup(from, request, BufferSupplier.NO_CACHING));
+    return limited(
+        (groups, limits) ->
+            limits.join(
+                request,
+                from.clientId(),
+                () -> groups.joinGroup(from, request, BufferSupplier.NO_CACHING)));
   }
 
   public CompletableFuture<SyncGroupResponseData> sync(
       AuthorizableRequestContext from, SyncGroupRequestData request) {
-    return call(groups -> groups.syncGroup(from, request, BufferSupplier.NO_CACHING));
+    return limited(
+        (groups, limits) ->
+            groups
+                .syncGroup(from, request, BufferSupplier.NO_CACHING)
+                .whenComplete(
+                    (response, failure) ->
+                        limits.classicMembers().seen(request.groupId(), request.memberId())));
   }
 
   public CompletableFuture<HeartbeatResponseData> heartbeat(
       AuthorizableRequestContext from, HeartbeatRequestData request) {
-    return call(groups -> groups.heartbeat(from, request));
+    return limited(
+        (groups, limits) -> {
+          limits.classicMembers().seen(request.groupId(), request.memberId());
+          return groups.heartbeat(from, request);
+        });
   }
 
   public CompletableFuture<LeaveGroupResponseData> leave(
       AuthorizableRequestContext from, LeaveGroupRequestData request) {
-    return call(groups -> groups.leaveGroup(from, request));
+    return limited(
+        (groups, limits) ->
+            groups
+                .leaveGroup(from, request)
+                .thenApply(response -> limits.classicMembers().left(request.groupId(), response)));
   }
 
   public CompletableFuture<ConsumerGroupHeartbeatResponseData> consumerHeartbeat(
       AuthorizableRequestContext from, ConsumerGroupHeartbeatRequestData request) {
-    return call(groups -> groups.consumerGroupHeartbeat(from, request));
+    return limited(
+        (groups, limits) -> {
+          limits.check(request);
+          return groups.consumerGroupHeartbeat(from, request);
+        });
   }
 
   public CompletableFuture<List<ConsumerGroupDescribeResponseData.DescribedGroup>> describeConsumer(
@@ -150,8 +174,11 @@ public final class Groups implements TopicsListener, Closeable {
   /** The heartbeat of a member of a streams group. */
   public CompletableFuture<StreamsHeartbeat> streamsHeartbeat(
       AuthorizableRequestContext from, StreamsGroupHeartbeatRequestData request) {
-    return call(
-        groups -> groups.streamsGroupHeartbeat(from, request).thenApply(StreamsHeartbeat::of));
+    return limited(
+        (groups, limits) -> {
+          limits.check(request, from.requestVersion());
+          return groups.streamsGroupHeartbeat(from, request).thenApply(StreamsHeartbeat::of);
+        });
   }
 
   public CompletableFuture<StreamsGroupTopologyDescriptionUpdateResponseData> describeTopology(
@@ -185,7 +212,11 @@ public final class Groups implements TopicsListener, Closeable {
   /** Commits offsets; each topic of the request carries both its name and its id. */
   public CompletableFuture<OffsetCommitResponseData> commitOffsets(
       AuthorizableRequestContext from, OffsetCommitRequestData request) {
-    return call(groups -> groups.commitOffsets(from, request, BufferSupplier.NO_CACHING));
+    return limited(
+        (groups, limits) -> {
+          limits.check(request);
+          return groups.commitOffsets(from, request, BufferSupplier.NO_CACHING);
+        });
   }
 
   /**
@@ -202,10 +233,12 @@ public final class Groups implements TopicsListener, Closeable {
         .thenCompose(offsets -> unended.endBefore(producer, offsets, rule))
         .thenCompose(
             ended ->
-                call(
-                    groups ->
-                        groups.commitTransactionalOffsets(
-                            from, request, BufferSupplier.NO_CACHING)));
+                limited(
+                    (groups, limits) -> {
+                      limits.check(request);
+                      return groups.commitTransactionalOffsets(
+                          from, request, BufferSupplier.NO_CACHING);
+                    }));
   }
 
   /** The partition of {@code __consumer_offsets} that holds a group's offsets. */
@@ -273,6 +306,12 @@ public final class Groups implements TopicsListener, Closeable {
   private <T> CompletableFuture<T> call(
       Function<GroupCoordinator, CompletableFuture<T>> operation) {
     return host.started().thenCompose(groups -> operation.apply(groups.coordinator()));
+  }
+
+  private <T> CompletableFuture<T> limited(
+      BiFunction<GroupCoordinator, GroupLimits, CompletableFuture<T>> operation) {
+    return host.started()
+        .thenCompose(groups -> operation.apply(groups.coordinator(), groups.limits()));
   }
 
   /** A topic deletion starts the coordinator, because its logs may hold offsets of that topic. */

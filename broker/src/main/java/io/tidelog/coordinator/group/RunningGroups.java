@@ -13,6 +13,7 @@ import io.tidelog.replica.Partition;
 import io.tidelog.replica.Topic;
 import io.tidelog.security.acl.AccessControl;
 import io.tidelog.store.Surroundings;
+import java.nio.ByteBuffer;
 import java.util.Map;
 import java.util.Optional;
 import java.util.OptionalInt;
@@ -23,7 +24,7 @@ import java.util.function.Supplier;
 import org.apache.kafka.common.TopicPartition;
 import org.apache.kafka.common.message.ListGroupsRequestData;
 import org.apache.kafka.common.metrics.Metrics;
-import org.apache.kafka.common.utils.Time;
+import org.apache.kafka.coordinator.common.runtime.CoordinatorRecord;
 import org.apache.kafka.coordinator.common.runtime.CoordinatorRuntimeMetricsImpl;
 import org.apache.kafka.coordinator.group.GroupConfigManager;
 import org.apache.kafka.coordinator.group.GroupCoordinator;
@@ -43,6 +44,7 @@ final class RunningGroups implements LazyCoordinator.Hosted {
   private final Metrics metrics = new Metrics();
   private final MetricsRegistry registry = new MetricsRegistry();
   private final ClockTimer timer;
+  private final GroupLimits limits;
   private final GroupCoordinator coordinator;
   private final MetadataFeed feed;
 
@@ -56,15 +58,16 @@ final class RunningGroups implements LazyCoordinator.Hosted {
 
     this.topics = topics;
     GroupCoordinatorConfig config = settings.config();
-    Time time = new ClockTime(around.clock());
+    ClockTime time = new ClockTime(around.clock());
     timer = new ClockTimer(time, around.scheduler());
+    limits = new GroupLimits(topics.limits(), timer::nowMs);
     coordinator =
         new GroupCoordinatorService.Builder(topics.node().nodeId(), config)
             .withTime(time)
             .withTimer(timer)
-            .withWriter(new StateWriter(led, admission))
+            .withWriter(new StateWriter(led, admission, limits.ledger()::written))
             .withLoader(
-                new StateLoader<>(led, executor, time, config.offsetsLoadBufferSize(), missed))
+                new StateLoader<>(led, executor, time, config.offsetsLoadBufferSize(), this::load))
             .withCoordinatorRuntimeMetrics(
                 new CoordinatorRuntimeMetricsImpl(
                     metrics, GroupCoordinatorMetrics.METRICS_GROUP, false))
@@ -98,6 +101,17 @@ final class RunningGroups implements LazyCoordinator.Hosted {
   @Override
   public void isCurrent() {
     feed.open(topics::image);
+  }
+
+  private CoordinatorRecord load(ByteBuffer key, ByteBuffer value) {
+    CoordinatorRecord record =
+        missed.deserialize(key.duplicate(), value == null ? null : value.duplicate());
+    limits.ledger().count(key, value);
+    return record;
+  }
+
+  GroupLimits limits() {
+    return limits;
   }
 
   GroupCoordinator coordinator() {

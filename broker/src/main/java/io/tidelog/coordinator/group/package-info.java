@@ -7,8 +7,8 @@
  *
  * <p>Start reading at: {@link io.tidelog.coordinator.group.Groups}, then {@code RunningGroups}.
  *
- * <p>Uses: config, controller, coordinator, coordinator.txn, log, metadata, producer, replica,
- * security.acl, store, Kafka's group classes, slf4j.
+ * <p>Uses: limit, config, controller, coordinator, coordinator.txn, log, metadata, producer,
+ * replica, security.acl, store, Kafka's group classes, slf4j.
  *
  * <p>Threads: every call returns a future at once. The threads of Kafka's runtime own the state and
  * complete the futures.

@@ -23,7 +23,6 @@ import org.apache.kafka.common.TopicPartition;
 import org.apache.kafka.common.errors.CoordinatorLoadInProgressException;
 import org.apache.kafka.common.errors.UnsupportedVersionException;
 import org.apache.kafka.common.metrics.Metrics;
-import org.apache.kafka.common.utils.Time;
 import org.apache.kafka.common.utils.Utils;
 import org.apache.kafka.common.utils.internals.LogContext;
 import org.apache.kafka.coordinator.common.runtime.CoordinatorMetrics;
@@ -51,7 +50,7 @@ final class RunningTransactions implements LazyCoordinator.Hosted {
   private final Topic topic;
   private final MetadataCache topics;
   private final TransactionExpiry expiry;
-  private final Time time;
+  private final ClockTime time;
   private final ClockTimer timer;
   private final LedPartitions led = new LedPartitions();
   private final Metrics metrics = new Metrics();
@@ -99,12 +98,13 @@ final class RunningTransactions implements LazyCoordinator.Hosted {
                         new UnsupportedVersionException(
                             "__transaction_state does not accept transactional writes"))))
         .withLoader(new StateLoader<>(led, executor, time, loadBufferBytes, format))
-        .withCoordinatorShardBuilderSupplier(() -> new TransactionShard.Builder(this::resume))
+        .withCoordinatorShardBuilderSupplier(
+            () -> new TransactionShard.Builder(topics.limits(), timer::nowMs, this::resume))
         .withCoordinatorRuntimeMetrics(runtimeMetrics)
         .withCoordinatorMetrics(new NoShardMetrics())
         .withSerializer(format)
         .withExecutorService(Executors.newCachedThreadPool())
-        .withCachedBufferMaxBytesSupplier(() -> MAX_BUFFER_BYTES)
+        .withCachedBufferMaxBytesSupplier(() -> StateWriter.cachedBufferBytes(MAX_BUFFER_BYTES))
         .build();
   }
 

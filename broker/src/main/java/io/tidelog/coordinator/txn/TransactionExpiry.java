@@ -32,7 +32,7 @@ final class TransactionExpiry {
       TransactionShard shard, long nowMs) {
     Abort abort = new Abort(version.get(), newIds, nowMs);
     List<TransactionMetadata> aborted = new ArrayList<>();
-    for (TransactionMetadata late : shard.select(state -> isTimedOut(state, nowMs))) {
+    for (TransactionMetadata late : shard.select(state -> isTimedOut(shard, state, nowMs))) {
       try {
         aborted.add(abort.of(late));
       } catch (ApiException noIdAvailable) {
@@ -56,10 +56,10 @@ final class TransactionExpiry {
     }
   }
 
-  private static boolean isTimedOut(TransactionMetadata state, long nowMs) {
+  private static boolean isTimedOut(TransactionShard shard, TransactionMetadata state, long nowMs) {
     return state.state() == TransactionState.ONGOING
         && !state.isDistributedTwoPhaseCommitTxn()
-        && state.txnStartTimestamp() + state.txnTimeoutMs() < nowMs;
+        && shard.ageMs(state, nowMs) > state.txnTimeoutMs();
   }
 
   /** Writes tombstones for the expired transactional ids. */

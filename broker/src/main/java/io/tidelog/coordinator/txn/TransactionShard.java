@@ -1,12 +1,17 @@
 package io.tidelog.coordinator.txn;
 
+import io.tidelog.config.Limits;
+import io.tidelog.limit.Limit;
 import java.util.ArrayList;
+import java.util.HashMap;
 import java.util.HashSet;
 import java.util.List;
+import java.util.Map;
 import java.util.Optional;
 import java.util.Set;
 import java.util.function.BiConsumer;
 import java.util.function.Consumer;
+import java.util.function.LongSupplier;
 import java.util.function.Predicate;
 import org.apache.kafka.common.TopicPartition;
 import org.apache.kafka.common.protocol.Errors;
@@ -22,6 +27,7 @@ import org.apache.kafka.coordinator.transaction.TransactionMetadata;
 import org.apache.kafka.coordinator.transaction.TransactionState;
 import org.apache.kafka.timeline.SnapshotRegistry;
 import org.apache.kafka.timeline.TimelineHashMap;
+import org.apache.kafka.timeline.TimelineLong;
 
 /**
  * The transactions of one partition of {@code __transaction_state}, both the latest and the
@@ -34,6 +40,12 @@ final class TransactionShard implements CoordinatorShard<TransactionRecord> {
 
   private final TimelineHashMap<String, TransactionMetadata> states;
   private final Consumer<TransactionShard> whenLoaded;
+  private final Use ids;
+  private final Use partitions;
+  private final LongSupplier elapsedMs;
+
+  /** The monotonic start times of the open transactions that began since the shard was loaded. */
+  private final Map<String, Long> beganMs = new HashMap<>();
 
   /** While loading: the ids whose last record is followed by no offset gap. Null afterwards. */
   private Set<String> sure = new HashSet<>();
@@ -42,8 +54,16 @@ final class TransactionShard implements CoordinatorShard<TransactionRecord> {
 
   /**
    * @param whenLoaded called after all records are replayed
+   * @param elapsedMs a monotonic clock
    */
-  TransactionShard(SnapshotRegistry snapshots, Consumer<TransactionShard> whenLoaded) {
+  TransactionShard(
+      SnapshotRegistry snapshots,
+      Limits limits,
+      LongSupplier elapsedMs,
+      Consumer<TransactionShard> whenLoaded) {
+    this.ids = new Use(snapshots, limits.transactionalIds());
+    this.partitions = new Use(snapshots, limits.transactionPartitions());
+    this.elapsedMs = elapsedMs;
     this.states = new TimelineHashMap<>(snapshots, FIRST_CAPACITY);
     this.whenLoaded = whenLoaded;
   }
@@ -54,10 +74,66 @@ final class TransactionShard implements CoordinatorShard<TransactionRecord> {
       passTo(offset);
       sure.add(record.transactionalId());
     }
-    if (record.state() == null) {
-      states.remove(record.transactionalId());
-    } else {
-      states.put(record.transactionalId(), record.state());
+    replace(record.transactionalId(), record.state());
+  }
+
+  /**
+   * @param state null to remove the id
+   */
+  private void replace(String id, TransactionMetadata state) {
+    TransactionMetadata before = state == null ? states.remove(id) : states.put(id, state);
+    int weight = TransactionLimits.weightOf(id);
+    ids.add((state == null ? 0L : weight) - (before == null ? 0L : weight));
+    partitions.add(partitionCount(state) - partitionCount(before));
+    if (!isOpen(state)) {
+      beganMs.remove(id);
+    } else if (sure == null && !isOpen(before)) {
+      beganMs.put(id, elapsedMs.getAsLong());
+    }
+  }
+
+  private static long partitionCount(TransactionMetadata state) {
+    return state == null ? 0 : state.topicPartitions().size();
+  }
+
+  private static boolean isOpen(TransactionMetadata state) {
+    return state != null && state.state() == TransactionState.ONGOING;
+  }
+
+  /** How long a transaction has been open. Only one from before a restart needs the wall clock. */
+  long ageMs(TransactionMetadata open, long nowMs) {
+    Long began = beganMs.get(open.transactionalId());
+    return began == null ? nowMs - open.txnStartTimestamp() : elapsedMs.getAsLong() - began;
+  }
+
+  @Override
+  public void onUnloaded() {
+    ids.release();
+    partitions.release();
+  }
+
+  /** This shard's part of a limit's use. After a failed write, the next change corrects it. */
+  private static final class Use {
+    private final TimelineLong current;
+    private final Limit limit;
+    private long counted;
+
+    Use(SnapshotRegistry snapshots, Limit limit) {
+      this.current = new TimelineLong(snapshots);
+      this.limit = limit;
+    }
+
+    void add(long delta) {
+      if (delta != 0) {
+        current.set(current.get() + delta);
+      }
+      limit.add(current.get() - counted);
+      counted = current.get();
+    }
+
+    void release() {
+      limit.add(-counted);
+      counted = 0;
     }
   }
 
@@ -79,10 +155,10 @@ final class TransactionShard implements CoordinatorShard<TransactionRecord> {
     passTo(endOffset);
     recovery
         .commitAgain(select(state -> sure.contains(state.transactionalId())))
-        .forEach(state -> states.put(state.transactionalId(), state));
+        .forEach(state -> replace(state.transactionalId(), state));
     recovery
         .addTo(select(state -> !sure.contains(state.transactionalId())))
-        .forEach(state -> states.put(state.transactionalId(), state));
+        .forEach(state -> replace(state.transactionalId(), state));
   }
 
   /** The newest state, committed or not. */
@@ -137,17 +213,24 @@ final class TransactionShard implements CoordinatorShard<TransactionRecord> {
     }
   }
 
-  /** Builds shards, which need only the snapshot registry and the partition. */
+  /** Builds shards, which need only the snapshot registry and the partition of Kafka's runtime. */
   static final class Builder
       implements CoordinatorShardBuilder<TransactionShard, TransactionRecord> {
     private final BiConsumer<TopicPartition, TransactionShard> whenLoaded;
+    private final Limits limits;
+    private final LongSupplier elapsedMs;
     private SnapshotRegistry snapshots;
     private TopicPartition partition;
 
     /**
      * @param whenLoaded called for each partition after it is loaded
      */
-    Builder(BiConsumer<TopicPartition, TransactionShard> whenLoaded) {
+    Builder(
+        Limits limits,
+        LongSupplier elapsedMs,
+        BiConsumer<TopicPartition, TransactionShard> whenLoaded) {
+      this.limits = limits;
+      this.elapsedMs = elapsedMs;
       this.whenLoaded = whenLoaded;
     }
 
@@ -191,7 +274,8 @@ final class TransactionShard implements CoordinatorShard<TransactionRecord> {
     @Override
     public TransactionShard build() {
       TopicPartition loaded = partition;
-      return new TransactionShard(snapshots, shard -> whenLoaded.accept(loaded, shard));
+      return new TransactionShard(
+          snapshots, limits, elapsedMs, shard -> whenLoaded.accept(loaded, shard));
     }
   }
 }

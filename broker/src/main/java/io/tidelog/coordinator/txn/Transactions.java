@@ -17,6 +17,7 @@ import java.util.ArrayList;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
+import java.util.Optional;
 import java.util.Set;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.atomic.AtomicReference;
@@ -50,6 +51,7 @@ public final class Transactions implements TransactionAdmission, TopicsListener,
 
   private final MetadataCache topics;
   private final TransactionSettings settings;
+  private final TransactionLimits limits;
   private final SpareProducerIds ids;
   private final MarkerWriter markers;
   private final AtomicReference<
@@ -60,6 +62,7 @@ public final class Transactions implements TransactionAdmission, TopicsListener,
   private Transactions(CombinedNode node, TransactionSettings settings, Surroundings around) {
     this.topics = node.cache();
     this.settings = settings;
+    this.limits = new TransactionLimits(topics);
     this.ids = new SpareProducerIds(node.controller()::nextProducerId);
     this.markers =
         new MarkerWriter(
@@ -140,10 +143,15 @@ public final class Transactions implements TransactionAdmission, TopicsListener,
                 running.change(
                     "start",
                     producer.transactionalId(),
-                    shard ->
-                        new InitProducerId(
-                                producer, ids::take, running.transactionVersion(), running.nowMs())
-                            .decide(shard.find(producer.transactionalId()))))
+                    shard -> {
+                      Optional<TransactionMetadata> known = shard.find(producer.transactionalId());
+                      if (known.isEmpty()) {
+                        limits.checkNewId(producer.transactionalId());
+                      }
+                      return new InitProducerId(
+                              producer, ids::take, running.transactionVersion(), running.nowMs())
+                          .decide(known);
+                    }))
         .exceptionally(failure -> ProducerGrant.of(TransactionErrors.of(failure)));
   }
 
@@ -159,9 +167,12 @@ public final class Transactions implements TransactionAdmission, TopicsListener,
                 running.change(
                     "add partitions",
                     producer.transactionalId(),
-                    shard ->
-                        members.add(
-                            shard.require(producer.transactionalId()), version, running.nowMs())))
+                    shard -> {
+                      TransactionMetadata state = shard.require(producer.transactionalId());
+                      Decision<Errors> decision = members.add(state, version, running.nowMs());
+                      limits.checkPartitions(state, partitions);
+                      return decision;
+                    }))
         .exceptionally(TransactionErrors::of);
   }
 

@@ -7,8 +7,8 @@
  * <p>Start reading at: {@link io.tidelog.coordinator.txn.Transactions}, then {@code
  * RunningTransactions}.
  *
- * <p>Uses: config, controller, coordinator, log, producer, replica, store, verify, Kafka's runtime
- * and transaction classes, slf4j.
+ * <p>Uses: limit, config, controller, coordinator, log, producer, replica, store, verify, Kafka's
+ * runtime and transaction classes, slf4j.
  *
  * <p>Threads: every call returns a future at once. One thread of the runtime owns the shards and
  * completes the futures.

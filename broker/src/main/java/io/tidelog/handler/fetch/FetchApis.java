@@ -30,7 +30,10 @@ public final class FetchApis implements Closeable {
       Workers workers) {
     FetchSessions sessions =
         new FetchSessions(
-            sessionSlots, around.clock(), new SplittableRandom(around.random().nextLong()));
+            sessionSlots,
+            cache.limits(),
+            () -> around.scheduler().elapsedMs(around.clock()),
+            new SplittableRandom(around.random().nextLong()));
     handlers =
         Map.of(
             ApiKeys.FETCH,

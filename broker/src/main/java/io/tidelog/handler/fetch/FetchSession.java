@@ -11,6 +11,7 @@ import org.apache.kafka.common.requests.FetchMetadata;
  * Thread-safe.
  */
 final class FetchSession {
+  static final int MAX_TOPIC_NAME_CHARS = 249;
 
   /** How a client names topics. */
   enum Naming {
@@ -48,6 +49,12 @@ final class FetchSession {
     }
     if (naming != Naming.at(version)) {
       return Errors.FETCH_SESSION_TOPIC_ID_ERROR;
+    }
+    for (FetchRequestData.FetchTopic topic : requested.topics()) {
+      // The limit of sessions counts partitions, so a session must not collect longer names.
+      if (topic.topic().length() > MAX_TOPIC_NAME_CHARS) {
+        return Errors.FETCH_SESSION_ID_NOT_FOUND;
+      }
     }
     partitions.change(requested);
     epoch = FetchMetadata.nextEpoch(epoch);

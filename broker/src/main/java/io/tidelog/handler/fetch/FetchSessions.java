@@ -1,10 +1,14 @@
 package io.tidelog.handler.fetch;
 
-import java.time.InstantSource;
+import io.tidelog.config.Limits;
+import io.tidelog.limit.Limit;
+import java.util.ArrayList;
 import java.util.Comparator;
 import java.util.LinkedHashMap;
+import java.util.List;
 import java.util.Map;
 import java.util.TreeSet;
+import java.util.function.LongSupplier;
 import java.util.random.RandomGenerator;
 import org.apache.kafka.common.protocol.Errors;
 
@@ -12,7 +16,7 @@ import org.apache.kafka.common.protocol.Errors;
  * The cache of fetch sessions. When all slots are taken, a new session evicts one that has been
  * idle for two minutes. Failing that, it evicts the smallest session that is older than two
  * minutes, if the new one is larger. Otherwise the client gets no session and keeps sending full
- * fetches. Thread-safe.
+ * fetches. The same happens while the sessions together hold too many partitions. Thread-safe.
  */
 final class FetchSessions {
   /** The session id of a fetch without a session. */
@@ -26,7 +30,9 @@ final class FetchSessions {
   private static final int IDS_PER_SHARD = Integer.MAX_VALUE / SHARDS;
 
   private final int slots;
-  private final InstantSource clock;
+  private final Limit sessionLimit;
+  private final Limit partitionLimit;
+  private final LongSupplier elapsedMs;
   private final RandomGenerator random;
   private final Map<Integer, Slot> byLastUse = new LinkedHashMap<>(16, 0.75f, true);
   private final TreeSet<Slot> evictable =
@@ -34,11 +40,14 @@ final class FetchSessions {
 
   /**
    * @param slots max.incremental.fetch.session.cache.slots
+   * @param elapsedMs a monotonic clock
    * @param random generates session ids; must not be shared
    */
-  FetchSessions(int slots, InstantSource clock, RandomGenerator random) {
+  FetchSessions(int slots, Limits limits, LongSupplier elapsedMs, RandomGenerator random) {
     this.slots = slots;
-    this.clock = clock;
+    this.sessionLimit = limits.fetchSessions();
+    this.partitionLimit = limits.fetchSessionPartitions();
+    this.elapsedMs = elapsedMs;
     this.random = random;
   }
 
@@ -85,22 +94,47 @@ final class FetchSessions {
   /** Opens a session and returns its id, or {@link #NONE} if no slot is available. */
   int open(FetchSession.Naming naming, FetchedPartitions partitions) {
     int size = partitions.count();
-    Slot evicted = null;
-    FetchSession opened;
-    synchronized (this) {
-      long nowMs = clock.millis();
-      if (byLastUse.size() >= slots) {
-        evicted = evictionCandidate(size, nowMs);
-        if (evicted == null) {
-          return NONE;
-        }
-        remove(evicted);
-      }
-      opened = new FetchSession(unusedId(), naming, partitions);
-      byLastUse.put(opened.id(), new Slot(opened, size, nowMs));
+    if (hasImpossibleName(partitions)) {
+      return NONE;
     }
-    release(evicted);
-    return opened.id();
+    List<Slot> evicted = new ArrayList<>(0);
+    int id = NONE;
+    synchronized (this) {
+      long nowMs = elapsedMs.getAsLong();
+      if (makeRoom(size, nowMs, evicted)) {
+        id = unusedId();
+        byLastUse.put(id, new Slot(new FetchSession(id, naming, partitions), size, nowMs));
+        sessionLimit.add(1);
+        partitionLimit.add(size);
+      }
+    }
+    evicted.forEach(FetchSessions::release);
+    return id;
+  }
+
+  private static boolean hasImpossibleName(FetchedPartitions partitions) {
+    int[] longest = {0};
+    partitions.visit(
+        partition -> longest[0] = Math.max(longest[0], partition.key().topic().length()));
+    return longest[0] > FetchSession.MAX_TOPIC_NAME_CHARS;
+  }
+
+  /** Evicts sessions for a new one, and returns whether it fits. */
+  private boolean makeRoom(int size, long nowMs, List<Slot> evicted) {
+    if (slots == 0) {
+      return false;
+    }
+    while (byLastUse.size() >= slots || !partitionLimit.hasRoomFor(size)) {
+      Slot candidate = size > partitionLimit.max() ? null : evictionCandidate(size, nowMs);
+      if (candidate == null) {
+        Limit reached = partitionLimit.hasRoomFor(size) ? sessionLimit : partitionLimit;
+        reached.reject("a fetch session with " + size + " partition(s)");
+        return false;
+      }
+      remove(candidate);
+      evicted.add(candidate);
+    }
+    return true;
   }
 
   private Slot evictionCandidate(int size, long nowMs) {
@@ -124,23 +158,35 @@ final class FetchSessions {
   }
 
   /**
-   * Records a use of the session.
+   * Records a use of the session. One that has outgrown the limit ends after this request.
    *
    * @param size its current number of partitions
    */
-  synchronized void used(FetchSession session, int size) {
+  void used(FetchSession session, int size) {
+    if (!resize(session, size)) {
+      partitionLimit.reject("the growth of a fetch session to " + size + " partition(s)");
+      close(session.id());
+    }
+  }
+
+  private synchronized boolean resize(FetchSession session, int size) {
     Slot slot = byLastUse.get(session.id());
     if (slot == null) {
-      return;
+      return true;
     }
-    slot.usedMs = clock.millis();
+    slot.usedMs = elapsedMs.getAsLong();
     if (slot.size != size) {
+      if (!partitionLimit.hasRoomFor((long) size - slot.size)) {
+        return false;
+      }
+      partitionLimit.add((long) size - slot.size);
       evictable.remove(slot);
       slot.size = size;
     }
     if (slot.usedMs - slot.openedMs > EVICTION_AGE_MS) {
       evictable.add(slot);
     }
+    return true;
   }
 
   /** Ends a session; no effect if there is none of this id. */
@@ -156,6 +202,8 @@ final class FetchSessions {
   }
 
   private void remove(Slot slot) {
+    sessionLimit.add(-1);
+    partitionLimit.add(-slot.size);
     byLastUse.remove(slot.id());
     evictable.remove(slot);
   }

@@ -10,8 +10,8 @@
  * <p>Start reading at: {@link io.tidelog.handler.fetch.FetchHandler}, then {@link
  * io.tidelog.handler.fetch.FetchPass}.
  *
- * <p>Uses: disk, handler.common, log, metadata, metrics, protocol, replica, security.acl, segment,
- * store, Kafka's message and request classes, slf4j.
+ * <p>Uses: config, limit, disk, handler.common, log, metadata, metrics, protocol, replica,
+ * security.acl, segment, store, Kafka's message and request classes, slf4j.
  *
  * <p>Threads: a fetch runs on its event loop, except for reads of cold data, which a disk worker
  * does without touching the session. A session outlives connections and may move between loops, so

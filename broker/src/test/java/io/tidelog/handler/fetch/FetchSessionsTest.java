@@ -2,8 +2,11 @@ package io.tidelog.handler.fetch;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import io.tidelog.config.Limits;
+import io.tidelog.config.ServerSettings;
 import io.tidelog.testkit.SimClock;
 import java.util.List;
+import java.util.Map;
 import java.util.SplittableRandom;
 import java.util.stream.IntStream;
 import org.apache.kafka.common.Uuid;
@@ -17,7 +20,26 @@ class FetchSessionsTest {
   private static final long TWO_MINUTES_MS = 120_000;
 
   private final SimClock clock = new SimClock();
-  private final FetchSessions sessions = new FetchSessions(2, clock, new SplittableRandom(1));
+  private final Limits limits =
+      Limits.of(new ServerSettings(Map.of("tidelog.max.fetch.session.partitions", "1000")));
+  private final FetchSessions sessions =
+      new FetchSessions(2, limits, clock::millis, new SplittableRandom(1));
+
+  @Test
+  void sessions_share_a_limit_of_partitions() {
+    int first = open(600);
+    assertThat(open(401)).isEqualTo(FetchSessions.NONE);
+    int second = open(400);
+    use(second, 401);
+    assertThat(sessions.find(second)).as("it outgrew the limit").isNull();
+    assertThat(sessions.find(first)).isNotNull();
+    assertThat(limits.fetchSessionPartitions().used()).isEqualTo(600);
+    assertThat(limits.fetchSessionPartitions().rejections()).isEqualTo(2);
+
+    clock.advanceMs(TWO_MINUTES_MS + 1);
+    assertThat(open(1000)).as("it replaces an idle one").isNotEqualTo(FetchSessions.NONE);
+    assertThat(limits.fetchSessions().used()).isEqualTo(1);
+  }
 
   @Test
   void young_sessions_keep_their_slots() {
@@ -74,7 +96,7 @@ class FetchSessionsTest {
 
   @Test
   void without_slots_there_is_no_session() {
-    FetchSessions none = new FetchSessions(0, clock, new SplittableRandom(1));
+    FetchSessions none = new FetchSessions(0, limits, clock::millis, new SplittableRandom(1));
     assertThat(none.open(FetchSession.Naming.BY_ID, partitions(3))).isEqualTo(FetchSessions.NONE);
   }
 

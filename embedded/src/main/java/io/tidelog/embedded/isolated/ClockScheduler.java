@@ -1,6 +1,7 @@
 package io.tidelog.embedded.isolated;
 
 import io.tidelog.store.Scheduler;
+import java.time.InstantSource;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.PriorityQueue;
@@ -67,6 +68,11 @@ final class ClockScheduler implements Scheduler {
     Periodic periodic = new Periodic(periodMs, work);
     periodics.add(periodic);
     after(periodMs, periodic);
+  }
+
+  @Override
+  public long elapsedMs(InstantSource wallClock) {
+    return clock.elapsedMs();
   }
 
   /** Starts the tasks that an advance of the clock made due, and an extra run of periodic ones. */

@@ -1,0 +1,172 @@
+package io.tidelog.coordinator.group;
+
+import io.tidelog.config.Limits;
+import io.tidelog.config.Printable;
+import io.tidelog.limit.Limit;
+import java.util.List;
+import java.util.concurrent.CompletableFuture;
+import java.util.function.LongSupplier;
+import java.util.function.Supplier;
+import org.apache.kafka.common.errors.GroupMaxSizeReachedException;
+import org.apache.kafka.common.errors.PolicyViolationException;
+import org.apache.kafka.common.message.ConsumerGroupHeartbeatRequestData;
+import org.apache.kafka.common.message.JoinGroupRequestData;
+import org.apache.kafka.common.message.JoinGroupResponseData;
+import org.apache.kafka.common.message.OffsetCommitRequestData;
+import org.apache.kafka.common.message.StreamsGroupHeartbeatRequestData;
+import org.apache.kafka.common.message.TxnOffsetCommitRequestData;
+import org.apache.kafka.common.protocol.ObjectSerializationCache;
+
+/**
+ * Rejects the requests that would grow the group coordinator beyond its limits, before it sees
+ * them. A request that adds nothing always passes. The methods throw one of Kafka's API exceptions.
+ * Thread-safe.
+ */
+final class GroupLimits {
+  /** The coordinator parses a subscription into objects that can be this many times as large. */
+  private static final int SUBSCRIPTION_EXPANSION = 16;
+
+  /**
+   * The default size of a batch in {@code __consumer_offsets}, which holds a whole classic group.
+   */
+  private static final long USUAL_BATCH_BYTES = 1 << 20;
+
+  private static final int JOIN_EPOCH = 0;
+
+  private final Limits limits;
+  private final GroupLedger ledger;
+  private final ClassicMembers classicMembers;
+
+  private record Offset(String topic, int partition, String metadata) {}
+
+  GroupLimits(Limits limits, LongSupplier elapsedMs) {
+    this.limits = limits;
+    this.ledger = new GroupLedger(limits);
+    this.classicMembers = new ClassicMembers(limits.groupMemberBytes(), elapsedMs);
+  }
+
+  GroupLedger ledger() {
+    return ledger;
+  }
+
+  ClassicMembers classicMembers() {
+    return classicMembers;
+  }
+
+  /** Runs a JoinGroup if it fits, and counts its member while it waits and afterwards. */
+  CompletableFuture<JoinGroupResponseData> join(
+      JoinGroupRequestData request,
+      String clientId,
+      Supplier<CompletableFuture<JoinGroupResponseData>> join) {
+    Limit memory = limits.groupMemberBytes();
+    long bytes = ClassicMembers.bytesOf(request, clientId);
+    checkGroup(request.groupId());
+    checkMember(request.groupId(), classicMembers.growthOf(request, bytes));
+    if (bytes > USUAL_BATCH_BYTES) {
+      checkMember(request.groupId(), bytes * SUBSCRIPTION_EXPANSION);
+    }
+    CompletableFuture<JoinGroupResponseData> joining = join.get();
+    memory.add(bytes);
+    return joining.whenComplete(
+        (response, failure) -> {
+          if (response != null) {
+            classicMembers.joined(request, bytes, response);
+          }
+          memory.add(-bytes);
+        });
+  }
+
+  void check(ConsumerGroupHeartbeatRequestData request) {
+    List<String> topics = request.subscribedTopicNames();
+    String regex = request.subscribedTopicRegex();
+    boolean isJoin = request.memberEpoch() == JOIN_EPOCH;
+    if (request.memberEpoch() < JOIN_EPOCH || (!isJoin && topics == null && regex == null)) {
+      return;
+    }
+    long size = regex == null ? 0 : regex.length();
+    for (String topic : topics == null ? List.<String>of() : topics) {
+      size += topic.length() + 1;
+    }
+    checkGroup(request.groupId());
+    checkMember(
+        request.groupId(),
+        GroupLedger.memberRecordBytes(size)
+            - ledger.subscriptionBytes(request.groupId(), request.memberId()));
+  }
+
+  void check(StreamsGroupHeartbeatRequestData request, int version) {
+    if (request.memberEpoch() == JOIN_EPOCH) {
+      checkGroup(request.groupId());
+      int size = request.size(new ObjectSerializationCache(), (short) version);
+      checkMember(request.groupId(), GroupLedger.memberRecordBytes(size));
+    }
+  }
+
+  void check(OffsetCommitRequestData request) {
+    checkOffsets(
+        request.groupId(),
+        request.topics().stream()
+            .flatMap(
+                topic ->
+                    topic.partitions().stream()
+                        .map(
+                            p ->
+                                new Offset(
+                                    topic.name(), p.partitionIndex(), p.committedMetadata())))
+            .toList());
+  }
+
+  void check(TxnOffsetCommitRequestData request) {
+    checkOffsets(
+        request.groupId(),
+        request.topics().stream()
+            .flatMap(
+                topic ->
+                    topic.partitions().stream()
+                        .map(
+                            p ->
+                                new Offset(
+                                    topic.name(), p.partitionIndex(), p.committedMetadata())))
+            .toList());
+  }
+
+  private void checkOffsets(String groupId, List<Offset> offsets) {
+    checkGroup(groupId);
+    Limit memory = limits.committedOffsetBytes();
+    long ifAllAreNew = 0;
+    for (Offset offset : offsets) {
+      int keyBytes = 3 * groupId.length() + offset.topic.length() + 10;
+      ifAllAreNew += GroupLedger.offsetBytes(keyBytes, offset.metadata);
+    }
+    if (memory.hasRoomFor(ifAllAreNew)) {
+      return;
+    }
+    long growth = 0;
+    for (Offset offset : offsets) {
+      growth +=
+          Math.max(
+              0, ledger.growthOfOffset(groupId, offset.topic, offset.partition, offset.metadata));
+    }
+    if (!memory.hasRoomFor(growth)) {
+      throw new PolicyViolationException(memory.reject("new offsets of " + name(groupId)));
+    }
+  }
+
+  private void checkGroup(String groupId) {
+    if (!limits.groups().hasRoomFor(1) && !ledger.hasGroup(groupId)) {
+      throw new PolicyViolationException(limits.groups().reject("the new " + name(groupId)));
+    }
+  }
+
+  private void checkMember(String groupId, long growthBytes) {
+    classicMembers.expire();
+    Limit memory = limits.groupMemberBytes();
+    if (!memory.hasRoomFor(growthBytes)) {
+      throw new GroupMaxSizeReachedException(memory.reject("a member of " + name(groupId)));
+    }
+  }
+
+  private static String name(String groupId) {
+    return "group \"" + Printable.of(groupId) + "\"";
+  }
+}

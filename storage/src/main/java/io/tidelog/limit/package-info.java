@@ -1,0 +1,11 @@
+/**
+ * Job: counts what clients can grow against its limit, and words and logs the rejections. Internal:
+ * not part of the released API.
+ *
+ * <p>Start reading at: {@link io.tidelog.limit.Limit}.
+ *
+ * <p>Uses: nothing of ours.
+ *
+ * <p>Threads: any thread may use a limit. None takes a lock.
+ */
+package io.tidelog.limit;
