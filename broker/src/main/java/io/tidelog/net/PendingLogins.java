@@ -10,7 +10,10 @@ import java.util.Map;
  * Internal: not part of the released API.
  */
 public final class PendingLogins {
-  /** An unfinished TLS handshake holds up to about 60 KiB. */
+  /**
+   * An unfinished TLS handshake holds up to about 110 KiB, of which 50 are the buffers of Kafka's
+   * layer.
+   */
   static final int MAX_LOGINS = 1000;
 
   static final long MAX_BYTES = 16 << 20;

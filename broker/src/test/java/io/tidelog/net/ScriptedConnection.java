@@ -19,6 +19,7 @@ import java.util.Queue;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.Executor;
 import java.util.concurrent.TimeUnit;
+import java.util.concurrent.atomic.AtomicLong;
 import java.util.function.Consumer;
 import java.util.function.UnaryOperator;
 import javax.net.ssl.SSLEngine;
@@ -37,6 +38,7 @@ public final class ScriptedConnection implements AutoCloseable {
   private final MemoryChannel channel = new MemoryChannel(peer);
   private final SelectionKey key = new ReadableKey();
   private final Queue<Runnable> workerTasks = new ArrayDeque<>();
+  private final AtomicLong progress = new AtomicLong();
   private final LoopGroup loops;
   private Connection connection;
   private ByteBuffer input = ByteBuffer.allocate(0);
@@ -64,6 +66,7 @@ public final class ScriptedConnection implements AutoCloseable {
 
           @Override
           public void dispatch(Request request, Responder responder) {
+            progress.incrementAndGet();
             dispatched.accept(request);
             real.dispatch(request, responder);
           }
@@ -73,7 +76,7 @@ public final class ScriptedConnection implements AutoCloseable {
             .withSecurity(new Security(listener, observer, workerTasks::add));
     loops =
         LoopGroup.open(
-            Service.of(dispatcher, settings, NetEvents.NONE),
+            Service.of(dispatcher, settings, new Reads()),
             1,
             () -> TimeUnit.MILLISECONDS.toNanos(nowMs));
     loops.start(closed -> {});
@@ -92,6 +95,11 @@ public final class ScriptedConnection implements AutoCloseable {
     input = ByteBuffer.allocate(input.remaining() + bytes.length).put(input).put(bytes).flip();
     channel.readFrom(input);
     settle();
+  }
+
+  /** What the connection has written since the last call. */
+  ByteBuffer takeSent() {
+    return channel.takeOutput();
   }
 
   public void advanceMs(long ms) {
@@ -115,13 +123,14 @@ public final class ScriptedConnection implements AutoCloseable {
     boolean hasMoved = true;
     while (hasMoved) {
       int unread = input.remaining();
+      long before = progress.get();
       onLoop(
           () -> {
             if (isOpen() && input.hasRemaining() && key.isReadable()) {
               connection.selected();
             }
           });
-      hasMoved = input.remaining() < unread;
+      hasMoved = input.remaining() < unread || progress.get() > before;
       if (!holdsWorkers && !workerTasks.isEmpty()) {
         workerTasks.remove().run();
         hasMoved = true;
@@ -144,6 +153,14 @@ public final class ScriptedConnection implements AutoCloseable {
           loop.schedule(() -> loop.execute(() -> done.complete(null)), 0);
         });
     done.join();
+  }
+
+  /** TLS reads ahead, so a connection can make progress without new input. */
+  private final class Reads implements NetEvents {
+    @Override
+    public void received(long bytes) {
+      progress.addAndGet(bytes);
+    }
   }
 
   /** The listener's rules, with state and workers that belong to this connection alone. */

@@ -93,6 +93,10 @@ final class SecureServer implements Closeable {
     server.connect().close();
   }
 
+  ListenerSecurity security() {
+    return authentication.of(LISTENER);
+  }
+
   TestServer server() {
     return server;
   }
