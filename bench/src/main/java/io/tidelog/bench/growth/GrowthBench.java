@@ -15,6 +15,7 @@ import java.nio.file.Path;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.concurrent.locks.LockSupport;
 
 /** Measures a broker with 10 N items beside one with N. The cost per item may grow by half. */
 public final class GrowthBench {
@@ -132,10 +133,10 @@ public final class GrowthBench {
   /**
    * Waits until the broker uses at most one clock tick in 150 ms, but not for more than a minute.
    */
-  private static void awaitIdle(Serving broker) throws IOException, InterruptedException {
+  private static void awaitIdle(Serving broker) throws IOException {
     for (int i = 0; i < 400; i++) {
       double before = broker.cpuSeconds();
-      Thread.sleep(150);
+      LockSupport.parkNanos(Duration.ofMillis(150).toNanos());
       if (broker.cpuSeconds() - before < 0.015) {
         return;
       }
