@@ -21,6 +21,7 @@
     <module>record</module>
     <module>storage</module>
     <module>broker</module>
+    <module>console</module>
     <module>cli</module>
     <module>embedded</module>
     <module>junit</module>
@@ -66,6 +67,7 @@
       <dependency><groupId>io.tidelog</groupId><artifactId>tidelog-storage</artifactId><version>${project.version}</version></dependency>
       <dependency><groupId>io.tidelog</groupId><artifactId>tidelog-testkit</artifactId><version>${project.version}</version></dependency>
       <dependency><groupId>io.tidelog</groupId><artifactId>tidelog-broker</artifactId><version>${project.version}</version></dependency>
+      <dependency><groupId>io.tidelog</groupId><artifactId>tidelog-console</artifactId><version>${project.version}</version></dependency>
       <dependency><groupId>io.tidelog</groupId><artifactId>tidelog-cli</artifactId><version>${project.version}</version></dependency>
       <dependency><groupId>io.tidelog</groupId><artifactId>tidelog-embedded</artifactId><version>${project.version}</version></dependency>
       <dependency><groupId>io.tidelog</groupId><artifactId>tidelog-junit</artifactId><version>${project.version}</version></dependency>
@@ -110,6 +112,7 @@
       <dependency><groupId>info.picocli</groupId><artifactId>picocli</artifactId><version>4.7.7</version></dependency>
       <dependency><groupId>org.assertj</groupId><artifactId>assertj-core</artifactId><version>3.27.7</version></dependency>
       <dependency><groupId>org.awaitility</groupId><artifactId>awaitility</artifactId><version>4.3.0</version></dependency>
+      <dependency><groupId>org.seleniumhq.selenium</groupId><artifactId>selenium-chrome-driver</artifactId><version>4.53.0</version></dependency>
       <dependency><groupId>com.tngtech.archunit</groupId><artifactId>archunit-junit5</artifactId><version>1.5.0</version></dependency>
       <dependency><groupId>com.code-intelligence</groupId><artifactId>jazzer</artifactId><version>0.24.0</version></dependency>
     </dependencies>

@@ -29,6 +29,7 @@
     <dependency><groupId>org.bitbucket.b_c</groupId><artifactId>jose4j</artifactId></dependency>
     <dependency><groupId>org.bouncycastle</groupId><artifactId>bcpkix-jdk18on</artifactId></dependency>
     <dependency><groupId>org.apache.kerby</groupId><artifactId>kerb-simplekdc</artifactId></dependency>
+    <dependency><groupId>org.seleniumhq.selenium</groupId><artifactId>selenium-chrome-driver</artifactId></dependency>
     <dependency><groupId>com.tngtech.archunit</groupId><artifactId>archunit-junit5</artifactId></dependency>
     <dependency><groupId>org.hdrhistogram</groupId><artifactId>HdrHistogram</artifactId><version>2.2.2</version></dependency>
     <dependency><groupId>org.openjdk.jmh</groupId><artifactId>jmh-core</artifactId><version>1.37</version></dependency>
@@ -54,6 +55,8 @@
             <root>${project.basedir}/../storage/src/test/java</root>
             <root>${project.basedir}/../broker/src/main/java</root>
             <root>${project.basedir}/../broker/src/test/java</root>
+            <root>${project.basedir}/../console/src/main/java</root>
+            <root>${project.basedir}/../console/src/test/java</root>
             <root>${project.basedir}/../cli/src/main/java</root>
             <root>${project.basedir}/../cli/src/test/java</root>
             <root>${project.basedir}/../embedded/src/main/java</root>

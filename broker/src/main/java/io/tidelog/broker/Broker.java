@@ -46,6 +46,7 @@ public final class Broker implements AutoCloseable {
   private static final Logger LOG = LoggerFactory.getLogger(Broker.class);
   private static final int BACKGROUND_THREADS = 3;
 
+  private final BrokerInternals internals;
   private final CombinedNode node;
   private final List<Closeable> waits;
   private final Parts parts;
@@ -56,8 +57,12 @@ public final class Broker implements AutoCloseable {
    *     still run, so that clients get their responses.
    */
   private Broker(
-      CombinedNode node, List<Closeable> waits, Parts parts, List<InetSocketAddress> addresses) {
-    this.node = node;
+      BrokerInternals internals,
+      List<Closeable> waits,
+      Parts parts,
+      List<InetSocketAddress> addresses) {
+    this.internals = internals;
+    this.node = internals.node();
     this.waits = waits;
     this.parts = parts;
     this.addresses = addresses;
@@ -160,16 +165,17 @@ public final class Broker implements AutoCloseable {
                 settings.fetchMaxBytes()));
     parts.add(apis.workers());
     RemovedConfigs.warnings(node.cache().image().configs()).forEach(LOG::warn);
-    Dispatcher dispatcher =
-        hooks.beforeListening(
-            new BrokerHooks.Components(store, node, transactions, groups, metrics),
-            apis.dispatcher());
+    BrokerHooks.Components components =
+        new BrokerHooks.Components(store, node, transactions, groups, metrics);
+    BrokerInternals internals =
+        new BrokerInternals(settings, around, components, apis.dispatcher(), security.byName());
+    Dispatcher dispatcher = hooks.beforeListening(components, internals.dispatcher());
     Quotas quotas = Quotas.over(node.cache(), around.clock(), dispatcher);
     List<InetSocketAddress> addresses = listen(settings, security, quotas, metrics, hooks, parts);
     transactions.resume();
     metrics.started();
     LOG.info("Node {} started with data directories {}", identity.nodeId(), store.directories());
-    return new Broker(node, List.of(metrics, apis, transactions, groups), parts, addresses);
+    return new Broker(internals, List.of(metrics, apis, transactions, groups), parts, addresses);
   }
 
   private static List<InetSocketAddress> listen(
@@ -236,6 +242,11 @@ public final class Broker implements AutoCloseable {
   /** The bound addresses of all listeners, in the order of the settings. */
   public List<InetSocketAddress> addresses() {
     return addresses;
+  }
+
+  /** The components, for the console. Internal: not part of the released API. */
+  public BrokerInternals internals() {
+    return internals;
   }
 
   CombinedNode node() {

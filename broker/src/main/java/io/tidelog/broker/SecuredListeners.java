@@ -1,11 +1,13 @@
 package io.tidelog.broker;
 
+import io.tidelog.net.ListenerSecurity;
 import io.tidelog.net.NetSettings;
 import io.tidelog.replica.CombinedNode;
 import io.tidelog.security.auth.Authentication;
 import java.io.Closeable;
 import java.io.IOException;
 import java.time.InstantSource;
+import java.util.HashMap;
 import java.util.Map;
 import org.apache.kafka.common.security.auth.SecurityProtocol;
 import org.slf4j.Logger;
@@ -33,6 +35,15 @@ final class SecuredListeners implements Closeable {
       authentication.follow(node.cache());
       node.controller().checkBrokerConfigsWith(authentication::validate);
     }
+  }
+
+  /** The security of each listener that has any. Call it after {@link #follow}. */
+  Map<String, ListenerSecurity> byName() {
+    Map<String, ListenerSecurity> byName = new HashMap<>();
+    for (String name : protocols.keySet()) {
+      byName.put(name, authentication.of(name));
+    }
+    return byName;
   }
 
   /** Adds the listener's security, and warns if other hosts can use it without authentication. */

@@ -47,6 +47,7 @@ public final class BrokerConfigDef {
   private BrokerConfigDef() {
     storage();
     listeners();
+    console();
     authorization();
     authentication();
     limits();
@@ -297,6 +298,31 @@ public final class BrokerConfigDef {
         0,
         MAX_INT,
         "The most incremental fetch sessions.");
+  }
+
+  private void console() {
+    section = Section.LISTENERS;
+    define(
+        "tidelog.console.address",
+        STRING,
+        null,
+        "The HOST:PORT of the [web console](console.md). Without it there is no console.");
+    define("tidelog.console.writable", BOOLEAN, "false", "Whether the console may change data.");
+    define(
+        "tidelog.console.hosts",
+        LIST,
+        null,
+        "Further host names that the console accepts in the `Host` header.");
+    define(
+        "tidelog.console.listener.name",
+        STRING,
+        null,
+        "The listener whose login and TLS the console uses. The default is the strictest one.");
+    define(
+        "tidelog.metrics.address",
+        STRING,
+        null,
+        "A HOST:PORT that serves only `/metrics`, `/healthz` and `/readyz`, without a login.");
   }
 
   private void authorization() {

@@ -13,7 +13,8 @@ public final class ListenException extends IOException {
     super(message, cause);
   }
 
-  static ListenException unknownHost(InetSocketAddress address) {
+  /** The host name of the address cannot be resolved. */
+  public static ListenException unknownHost(InetSocketAddress address) {
     return new ListenException(
         "Cannot listen on "
             + show(address)
@@ -21,7 +22,8 @@ public final class ListenException extends IOException {
         null);
   }
 
-  static ListenException of(InetSocketAddress address, IOException cause) {
+  /** Binding the address failed. */
+  public static ListenException of(InetSocketAddress address, IOException cause) {
     String reason = String.valueOf(cause.getMessage());
     return new ListenException("Cannot listen on " + show(address) + ": " + explain(reason), cause);
   }

@@ -3,6 +3,7 @@ package io.tidelog.security.acl;
 import io.tidelog.protocol.Request;
 import org.apache.kafka.common.resource.ResourceType;
 import org.apache.kafka.common.security.auth.KafkaPrincipal;
+import org.apache.kafka.server.authorizer.AuthorizableRequestContext;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
@@ -16,20 +17,20 @@ final class AuditLog {
 
   private AuditLog() {}
 
-  static void denied(Request request, Permission permission, String resource) {
+  static void denied(AuthorizableRequestContext request, Permission permission, String resource) {
     if (LOG.isInfoEnabled()) {
       LOG.info(line(request, "Denied", permission, resource));
     }
   }
 
-  static void allowed(Request request, Permission permission, String resource) {
+  static void allowed(AuthorizableRequestContext request, Permission permission, String resource) {
     if (LOG.isDebugEnabled()) {
       LOG.debug(line(request, "Allowed", permission, resource));
     }
   }
 
   private static String line(
-      Request request, String result, Permission permission, String resource) {
+      AuthorizableRequestContext request, String result, Permission permission, String resource) {
     KafkaPrincipal principal = request.principal();
     return "Principal = %s is %s operation = %s from host = %s on resource = %s:LITERAL:%s for request = %s"
         .formatted(
@@ -39,7 +40,7 @@ final class AuditLog {
             request.clientAddress().getHostAddress(),
             typeName(permission.resourceType()),
             escape(resource),
-            request.apiKey().name);
+            request instanceof Request kafka ? kafka.apiKey().name : "Console");
   }
 
   private static String typeName(ResourceType type) {

@@ -28,6 +28,7 @@ import org.apache.kafka.metadata.authorizer.StandardAuthorizer;
 import org.apache.kafka.server.authorizer.AclCreateResult;
 import org.apache.kafka.server.authorizer.AclDeleteResult;
 import org.apache.kafka.server.authorizer.Action;
+import org.apache.kafka.server.authorizer.AuthorizableRequestContext;
 import org.apache.kafka.server.authorizer.AuthorizationResult;
 import org.apache.kafka.server.authorizer.Authorizer;
 import org.apache.kafka.server.authorizer.AuthorizerServerInfo;
@@ -193,6 +194,21 @@ public final class ConfiguredAuthorizer implements AccessControl, Closeable {
         decide(request, permission, null, true));
   }
 
+  /**
+   * Decides for a user of the console. It bypasses the cache, because one page of all topics would
+   * displace the decisions of clients.
+   */
+  public boolean allowsInConsole(
+      AuthorizableRequestContext user, Permission permission, String resource, boolean logsDenial) {
+    boolean isAllowed = ask(user, permission, Objects.requireNonNull(resource), logsDenial);
+    if (isAllowed) {
+      AuditLog.allowed(user, permission, resource);
+    } else if (logsDenial) {
+      AuditLog.denied(user, permission, resource);
+    }
+    return isAllowed;
+  }
+
   private static boolean audited(
       Request request, Permission permission, String resource, boolean isAllowed) {
     if (isAllowed) {
@@ -225,7 +241,11 @@ public final class ConfiguredAuthorizer implements AccessControl, Closeable {
     return isAllowed;
   }
 
-  private boolean ask(Request request, Permission permission, String resource, boolean logsDenial) {
+  private boolean ask(
+      AuthorizableRequestContext request,
+      Permission permission,
+      String resource,
+      boolean logsDenial) {
     if (resource == null) {
       return authorizer.authorizeByResourceType(
               request, permission.operation(), permission.resourceType())

@@ -1,0 +1,62 @@
+package io.tidelog.broker;
+
+import io.tidelog.coordinator.group.Groups;
+import io.tidelog.coordinator.txn.Transactions;
+import io.tidelog.net.ListenerSecurity;
+import io.tidelog.protocol.Dispatcher;
+import io.tidelog.replica.CombinedNode;
+import io.tidelog.store.LogStore;
+import io.tidelog.store.Surroundings;
+import java.net.InetSocketAddress;
+import java.util.ArrayList;
+import java.util.LinkedHashMap;
+import java.util.List;
+import java.util.Map;
+
+/**
+ * What the console needs of a running broker. Internal: not part of the released API.
+ *
+ * @param dispatcher checks ACLs, but applies no quotas and none of the host's hooks
+ * @param secured the TLS and SASL of each listener that has any, by name
+ */
+public record BrokerInternals(
+    BrokerSettings settings,
+    Surroundings around,
+    BrokerHooks.Components components,
+    Dispatcher dispatcher,
+    Map<String, ListenerSecurity> secured) {
+
+  public LogStore store() {
+    return components.store();
+  }
+
+  public CombinedNode node() {
+    return components.node();
+  }
+
+  public Transactions transactions() {
+    return components.transactions();
+  }
+
+  public Groups groups() {
+    return components.groups();
+  }
+
+  /** The security protocol of each listener, by name, in the order of the settings. */
+  public static Map<String, String> protocolsOf(BrokerSettings settings) {
+    Map<String, String> protocols = new LinkedHashMap<>();
+    for (Listener listener : settings.listeners()) {
+      protocols.put(listener.name(), settings.protocols().protocolOf(listener.name()));
+    }
+    return protocols;
+  }
+
+  /** The host names that the settings advertise to clients. */
+  public static List<String> advertisedHostsOf(BrokerSettings settings) {
+    List<String> hosts = new ArrayList<>();
+    for (InetSocketAddress address : settings.advertised().values()) {
+      hosts.add(address.getHostString());
+    }
+    return hosts;
+  }
+}

@@ -1,0 +1,39 @@
+package io.tidelog.console;
+
+import io.tidelog.console.http.Route;
+import io.tidelog.console.http.Routes;
+import java.util.Comparator;
+import java.util.List;
+import java.util.Map;
+
+/** Lists the routes, for {@code GET /api}, the API page and docs/console-api.md. */
+final class ApiIndex {
+  record Entry(
+      String method,
+      String path,
+      String summary,
+      boolean needsWritable,
+      Map<String, String> params,
+      List<Route.Example> examples) {}
+
+  private ApiIndex() {}
+
+  static void register(Routes routes) {
+    routes.get("/api", "Lists these routes.", call -> Map.of("routes", entries(routes.all())));
+  }
+
+  static List<Entry> entries(List<Route> routes) {
+    return routes.stream()
+        .sorted(Comparator.comparing(Route::pattern))
+        .map(
+            route ->
+                new Entry(
+                    route.method(),
+                    route.pattern(),
+                    route.summary(),
+                    route.kind() == Route.Kind.WRITE,
+                    route.params(),
+                    route.examples()))
+        .toList();
+  }
+}

@@ -1,0 +1,203 @@
+package io.tidelog.console;
+
+import com.sun.net.httpserver.HttpsConfigurator;
+import io.tidelog.broker.BrokerInternals;
+import io.tidelog.console.access.Gate;
+import io.tidelog.console.access.ListenerTls;
+import io.tidelog.console.access.SaslLogin;
+import io.tidelog.console.access.Sessions;
+import io.tidelog.console.access.SiteCheck;
+import io.tidelog.console.access.SiteCheck.Scope;
+import io.tidelog.console.http.Route;
+import io.tidelog.console.http.Routes;
+import io.tidelog.console.http.Source;
+import io.tidelog.console.server.Site;
+import io.tidelog.console.server.Site.Mode;
+import io.tidelog.console.server.WebServer;
+import io.tidelog.disk.Disk;
+import io.tidelog.disk.ReadOnlyDisk;
+import io.tidelog.net.ListenException;
+import io.tidelog.net.ListenerSecurity;
+import java.io.IOException;
+import java.net.InetSocketAddress;
+import java.nio.file.Path;
+import java.time.InstantSource;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Optional;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+
+/** A running web console, a metrics address, or both. Internal: not part of the released API. */
+public final class Console implements AutoCloseable {
+  private static final Logger LOG = LoggerFactory.getLogger(Console.class);
+
+  private final Source source;
+  private final Routes routes = new Routes();
+  private final List<Site> sites = new ArrayList<>();
+  private final List<WebServer> servers = new ArrayList<>();
+  private String url;
+  private String metricsUrl;
+  private boolean isDrained;
+
+  private Console(Source source) {
+    this.source = source;
+    Features.register(routes, source);
+    ApiIndex.register(routes);
+  }
+
+  /** Applies limits that the JDK keeps for the whole JVM. Only for a program that owns the JVM. */
+  public static void tuneJdk() {
+    WebServer.tuneJdk();
+  }
+
+  /**
+   * Serves what the settings ask for. Call {@link #drain} before the broker stops.
+   *
+   * @throws IOException if an address cannot be bound
+   */
+  public static Console start(BrokerInternals broker, ConsoleSettings settings) throws IOException {
+    Console console =
+        new Console(
+            new Source(
+                new ReadOnlyDisk(broker.around().disk()),
+                broker.around().clock(),
+                broker.store().directories(),
+                Optional.of(broker)));
+    try {
+      if (settings.console() != null) {
+        console.serveBroker(broker, settings);
+      }
+      if (settings.metrics() != null) {
+        console.serveMetrics(settings);
+      }
+      return console;
+    } catch (IOException | RuntimeException e) {
+      console.close();
+      throw e;
+    }
+  }
+
+  /**
+   * Shows data directories without a broker. It takes no lock and changes no file.
+   *
+   * @throws IllegalArgumentException if the address is not loopback
+   * @throws IOException if the address cannot be bound
+   */
+  public static Console start(
+      Disk disk, InstantSource clock, List<Path> directories, InetSocketAddress address)
+      throws IOException {
+    if (!ConsoleSettings.isLoopback(address)) {
+      throw new IllegalArgumentException(
+          "Without a broker the console has no login, so it listens only on loopback. To reach it"
+              + " from another host, use an SSH tunnel.");
+    }
+    Console console =
+        new Console(
+            new Source(new ReadOnlyDisk(disk), clock, List.copyOf(directories), Optional.empty()));
+    try {
+      SiteCheck hosts = new SiteCheck(Scope.LOOPBACK, List.of(address.getHostString()));
+      console.servePages(address, null, Mode.READ_ONLY, hosts, Gate.open());
+      return console;
+    } catch (IOException | RuntimeException e) {
+      console.close();
+      throw e;
+    }
+  }
+
+  private void serveBroker(BrokerInternals broker, ConsoleSettings settings) throws IOException {
+    InetSocketAddress address = settings.console();
+    ListenerSecurity listener = broker.secured().get(settings.listener());
+    Sessions sessions =
+        settings.needsLogin()
+            ? new Sessions(
+                new SaslLogin(listener, settings.mechanisms()),
+                source.clock(),
+                () -> broker.node().cache().image().scram())
+            : null;
+    Scope scope = ConsoleSettings.isLoopback(address) ? Scope.LOOPBACK : Scope.ANY_ADDRESS;
+    servePages(
+        address,
+        settings.usesTls() ? new ListenerTls(settings.listener(), listener) : null,
+        settings.isWritable() ? Mode.WRITABLE : Mode.READ_ONLY,
+        new SiteCheck(scope, settings.hostsOf(address)),
+        new Gate(settings.listener(), listener, broker.node().access(), sessions));
+    LOG.info(
+        "The console is at {} ({}{})",
+        url,
+        settings.isWritable() ? "writable" : "read-only",
+        settings.needsLogin() ? ", with the login of listener " + settings.listener() : "");
+  }
+
+  private void servePages(
+      InetSocketAddress address, HttpsConfigurator tls, Mode mode, SiteCheck hosts, Gate gate)
+      throws IOException {
+    new SessionRoutes(gate, source, mode == Mode.WRITABLE).register(routes);
+    url = serve("console", address, tls, new Site(mode, routes.all(), hosts, gate));
+  }
+
+  private void serveMetrics(ConsoleSettings settings) throws IOException {
+    InetSocketAddress address = settings.metrics();
+    // Scrapers use names that only their platform knows.
+    Scope scope = ConsoleSettings.isLoopback(address) ? Scope.LOOPBACK : Scope.ANY_NAME;
+    SiteCheck hosts = new SiteCheck(scope, settings.hostsOf(address));
+    Site site = new Site(Mode.METRICS_ONLY, routes.all(), hosts, Gate.open());
+    metricsUrl = serve("metrics address", address, null, site);
+    LOG.info("Metrics and health checks are at {}/metrics, /healthz and /readyz", metricsUrl);
+  }
+
+  private String serve(String what, InetSocketAddress address, HttpsConfigurator tls, Site site)
+      throws IOException {
+    WebServer server;
+    try {
+      server = WebServer.start(address, tls, site, System::nanoTime);
+    } catch (ListenException e) {
+      throw ConsoleSettings.cannotStart(what, e);
+    }
+    sites.add(site);
+    servers.add(server);
+    String host = address.getAddress().isAnyLocalAddress() ? "localhost" : address.getHostString();
+    return (tls == null ? "http://" : "https://")
+        + (host.indexOf(':') < 0 ? host : "[" + host + "]")
+        + ":"
+        + server.port();
+  }
+
+  /** The console's URL, without a path; empty if only metrics are served. */
+  public Optional<String> url() {
+    return Optional.ofNullable(url);
+  }
+
+  /** The URL of the metrics address, without a path; empty if there is none. */
+  public Optional<String> metricsUrl() {
+    return Optional.ofNullable(metricsUrl);
+  }
+
+  /** All routes, for the tests that call each one. */
+  public List<Route> routes() {
+    return routes.all();
+  }
+
+  /** Stops using the broker. Health checks are still served, so that they can report a shutdown. */
+  public void drain() {
+    if (isDrained) {
+      return;
+    }
+    isDrained = true;
+    sites.forEach(Site::drain);
+    for (AutoCloseable resource : routes.resources()) {
+      try {
+        resource.close();
+      } catch (Exception e) {
+        LOG.warn("A part of the console did not stop cleanly", e);
+      }
+    }
+  }
+
+  @Override
+  public void close() {
+    drain();
+    servers.forEach(WebServer::close);
+    servers.clear();
+  }
+}

@@ -1,0 +1,245 @@
+package io.tidelog.console;
+
+import io.tidelog.broker.BrokerInternals;
+import io.tidelog.broker.BrokerSettings;
+import io.tidelog.config.Printable;
+import io.tidelog.console.access.SaslLogin;
+import io.tidelog.net.ListenException;
+import java.io.IOException;
+import java.net.InetSocketAddress;
+import java.net.StandardSocketOptions;
+import java.nio.channels.SocketChannel;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Locale;
+import java.util.Map;
+
+/**
+ * The console's share of a broker's settings. It is checked before the broker starts, so that a
+ * mistake changes no file. Internal: not part of the released API.
+ */
+public final class ConsoleSettings {
+  public static final String ADDRESS = "tidelog.console.address";
+  public static final String WRITABLE = "tidelog.console.writable";
+  public static final String METRICS_ADDRESS = "tidelog.metrics.address";
+  public static final String DEFAULT_ADDRESS = "127.0.0.1:9080";
+
+  private static final String HOSTS = "tidelog.console.hosts";
+  private static final String LISTENER = "tidelog.console.listener.name";
+  private static final String CLIENT_AUTH = "ssl.client.auth";
+  private static final String INSTEAD =
+      " To expose only metrics and health checks, use --metrics HOST:PORT.";
+  private static final int MAX_PORT = 65_535;
+
+  private final BrokerSettings broker;
+  private final Map<String, String> values;
+  private final Map<String, String> protocols;
+  private final InetSocketAddress console;
+  private final InetSocketAddress metrics;
+  private final String listener;
+
+  /**
+   * Reads and checks the settings.
+   *
+   * @throws IllegalArgumentException with a sentence for the user
+   */
+  public ConsoleSettings(BrokerSettings broker) {
+    this.broker = broker;
+    values = broker.explicit();
+    protocols = BrokerInternals.protocolsOf(broker);
+    console = text(ADDRESS).isEmpty() ? null : parseAddress(ADDRESS, text(ADDRESS));
+    metrics =
+        text(METRICS_ADDRESS).isEmpty()
+            ? null
+            : parseAddress(METRICS_ADDRESS, text(METRICS_ADDRESS));
+    listener = console == null ? null : chooseListener();
+    if (console != null) {
+      checkAccess();
+    } else if (isWritable()) {
+      throw new IllegalArgumentException(
+          WRITABLE + " needs a console. Add --console, or set " + ADDRESS + ".");
+    }
+    if (console != null && console.getPort() != 0 && console.equals(metrics)) {
+      throw new IllegalArgumentException(
+          "%s and %s must differ. The console serves metrics and health checks too."
+              .formatted(ADDRESS, METRICS_ADDRESS));
+    }
+  }
+
+  /**
+   * Parses and resolves HOST:PORT. An empty host means all interfaces, as in {@code listeners}.
+   *
+   * @param name of the setting or option
+   */
+  public static InetSocketAddress parseAddress(String name, String text) {
+    int colon = text.lastIndexOf(':');
+    String host = text.substring(0, Math.max(0, colon));
+    String port = text.substring(colon + 1);
+    if (colon < 0
+        || !host.matches("\\[[\\w:.%-]+]|[\\w.-]*")
+        || !port.matches("[0-9]{1,5}")
+        || Integer.parseInt(port) > MAX_PORT) {
+      throw invalid(name, text, "expected HOST:PORT, such as " + DEFAULT_ADDRESS);
+    }
+    InetSocketAddress address =
+        host.isEmpty()
+            ? new InetSocketAddress(Integer.parseInt(port))
+            : new InetSocketAddress(host, Integer.parseInt(port));
+    if (address.isUnresolved()) {
+      throw invalid(name, text, "the host name cannot be resolved");
+    }
+    return address;
+  }
+
+  /** Fails if one of the addresses cannot be bound now. */
+  public void requireFreePorts() throws IOException {
+    requireFree(console, "console");
+    requireFree(metrics, "metrics address");
+  }
+
+  private static void requireFree(InetSocketAddress address, String what) throws IOException {
+    if (address != null) {
+      try (SocketChannel probe = SocketChannel.open()) {
+        probe.setOption(StandardSocketOptions.SO_REUSEADDR, true).bind(address);
+      } catch (IOException e) {
+        throw cannotStart(what, ListenException.of(address, e));
+      }
+    }
+  }
+
+  static IOException cannotStart(String what, ListenException cause) {
+    return new IOException("The " + what + " cannot be served. " + cause.getMessage(), cause);
+  }
+
+  /** Without a choice, the console asks as much of its users as the strictest listener does. */
+  private String chooseListener() {
+    String named = text(LISTENER).toUpperCase(Locale.ROOT);
+    if (!named.isEmpty()) {
+      if (!protocols.containsKey(named)) {
+        throw invalid(
+            LISTENER, text(LISTENER), "expected one of " + String.join(", ", protocols.keySet()));
+      }
+      return named;
+    }
+    String strictest = null;
+    for (String name : protocols.keySet()) {
+      if (strictest == null || rank(name) > rank(strictest)) {
+        strictest = name;
+      }
+    }
+    return strictest;
+  }
+
+  private int rank(String name) {
+    if (!mechanismsOf(name).isEmpty()) {
+      return protocols.get(name).equals("SASL_SSL") ? 3 : 2;
+    }
+    return authenticatesOtherwise(name) ? 1 : 0;
+  }
+
+  private void checkAccess() {
+    if (!needsLogin() && authenticatesOtherwise(listener)) {
+      throw new IllegalArgumentException(
+          ("The console cannot log users in: listener %s authenticates them only with Kerberos,"
+                      + " certificates or a plugin. Enable SCRAM, PLAIN or OAUTHBEARER on a listener.")
+                  .formatted(listener)
+              + INSTEAD);
+    }
+    if (!isLoopback(console) && !(needsLogin() && protocols.get(listener).equals("SASL_SSL"))) {
+      throw new IllegalArgumentException(
+          ("The console at %s would show records to other hosts without a login and TLS. Add a"
+                      + " SASL_SSL listener (see tidelog init), or use a loopback address.")
+                  .formatted(text(ADDRESS))
+              + INSTEAD);
+    }
+  }
+
+  private boolean authenticatesOtherwise(String name) {
+    String protocol = protocols.get(name);
+    return protocol.startsWith("SASL")
+        || (protocol.equals("SSL")
+            && (ofListener(name, CLIENT_AUTH).equalsIgnoreCase("required")
+                || !ofListener(name, "principal.builder.class").isEmpty()));
+  }
+
+  private List<String> mechanismsOf(String name) {
+    List<String> mechanisms = new ArrayList<>();
+    if (protocols.get(name).startsWith("SASL")) {
+      for (String mechanism : items(ofListener(name, "sasl.enabled.mechanisms"))) {
+        if (SaslLogin.supports(mechanism)) {
+          mechanisms.add(mechanism);
+        }
+      }
+    }
+    return mechanisms;
+  }
+
+  /** Null if there is no console. */
+  InetSocketAddress console() {
+    return console;
+  }
+
+  /** Null if metrics have no address of their own. */
+  InetSocketAddress metrics() {
+    return metrics;
+  }
+
+  boolean isWritable() {
+    return Boolean.parseBoolean(text(WRITABLE));
+  }
+
+  /** The listener whose login and TLS the console uses. */
+  String listener() {
+    return listener;
+  }
+
+  List<String> mechanisms() {
+    return mechanismsOf(listener);
+  }
+
+  boolean needsLogin() {
+    return !mechanisms().isEmpty();
+  }
+
+  /** Loopback needs no encryption, but plain HTTP would skip a required client certificate. */
+  boolean usesTls() {
+    return protocols.get(listener).equals("SASL_SSL")
+        && (!isLoopback(console)
+            || text(prefixOf(listener) + CLIENT_AUTH).equalsIgnoreCase("required"));
+  }
+
+  /** The names under which this address may be reached, besides loopback. */
+  List<String> hostsOf(InetSocketAddress address) {
+    List<String> hosts = new ArrayList<>(items(text(HOSTS)));
+    hosts.add(address.getHostString());
+    if (!isLoopback(address)) {
+      hosts.addAll(BrokerInternals.advertisedHostsOf(broker));
+    }
+    return hosts;
+  }
+
+  static boolean isLoopback(InetSocketAddress address) {
+    return address.getAddress().isLoopbackAddress();
+  }
+
+  private String text(String name) {
+    return values.getOrDefault(name, "");
+  }
+
+  private String ofListener(String name, String setting) {
+    return values.getOrDefault(prefixOf(name) + setting, text(setting));
+  }
+
+  private static String prefixOf(String name) {
+    return "listener.name." + name.toLowerCase(Locale.ROOT) + ".";
+  }
+
+  private static List<String> items(String list) {
+    return list.isEmpty() ? List.of() : List.of(list.split("\\s*,\\s*"));
+  }
+
+  private static IllegalArgumentException invalid(String name, String value, String problem) {
+    return new IllegalArgumentException(
+        "Invalid value \"" + Printable.of(value) + "\" for " + name + ": " + problem);
+  }
+}

@@ -1,0 +1,17 @@
+package io.tidelog.console;
+
+import io.tidelog.console.http.Routes;
+import io.tidelog.console.http.Source;
+
+/** The parts of the console that have routes. The file {@code features.js} lists their pages. */
+final class Features {
+  private Features() {}
+
+  static void register(Routes routes, Source source) {
+    // Topics, records, groups and transactions.
+
+    // The playground and the log of a partition.
+
+    // Metrics and health checks.
+  }
+}

@@ -1,0 +1,203 @@
+package io.tidelog.console.access;
+
+import io.tidelog.console.http.Client;
+import io.tidelog.console.http.HttpException;
+import io.tidelog.net.Authenticator.Success;
+import io.tidelog.protocol.OneLine;
+import io.tidelog.protocol.Peer;
+import java.nio.charset.StandardCharsets;
+import java.security.MessageDigest;
+import java.security.NoSuchAlgorithmException;
+import java.security.SecureRandom;
+import java.time.InstantSource;
+import java.util.Base64;
+import java.util.LinkedHashMap;
+import java.util.Map;
+import java.util.Optional;
+import java.util.concurrent.TimeUnit;
+import java.util.concurrent.locks.LockSupport;
+import java.util.function.Supplier;
+import org.apache.kafka.common.security.auth.KafkaPrincipal;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+
+/**
+ * The users who are logged in. A session keeps its credential in memory and presents it again after
+ * each change of the stored users, and at least every minute. So it ends when the user is deleted,
+ * the password changes or the token expires. Thread-safe. Internal: not part of the released API.
+ */
+public final class Sessions {
+  private static final Logger LOG = LoggerFactory.getLogger(Sessions.class);
+
+  static final long MAX_AGE_MS = TimeUnit.HOURS.toMillis(12);
+  static final long RECHECK_MS = TimeUnit.MINUTES.toMillis(1);
+  static final int MAX_PER_USER = 100;
+  private static final int MAX_SESSIONS = 1000;
+  private static final int ID_BYTES = 32;
+
+  /**
+   * @param users what {@link #storedUsers} returned before the last check
+   */
+  private record Session(
+      Credential credential,
+      KafkaPrincipal principal,
+      long openedMs,
+      long checkedMs,
+      long validMs,
+      Object users) {}
+
+  private final SaslLogin login;
+  private final InstantSource clock;
+  private final Supplier<Object> storedUsers;
+  private final SecureRandom random = new SecureRandom();
+
+  /** Separate, so that a flood of wrong passwords does not affect users who are logged in. */
+  private final Lane logins = new Lane("logins", 2, 6);
+
+  private final Lane rechecks = new Lane("logins", 2, 10);
+
+  /** By session id, or by the credential of a script. The least recently used comes first. */
+  private final Map<Object, Session> sessions = new LinkedHashMap<>(16, 0.75f, true);
+
+  /**
+   * @param storedUsers returns another object whenever the broker's stored credentials change
+   */
+  public Sessions(SaslLogin login, InstantSource clock, Supplier<Object> storedUsers) {
+    this.login = login;
+    this.clock = clock;
+    this.storedUsers = storedUsers;
+  }
+
+  SaslLogin login() {
+    return login;
+  }
+
+  /**
+   * Logs a browser in.
+   *
+   * @return the session id
+   */
+  String open(Credential credential, Peer peer, Client client) {
+    Session session = logIn(credential, peer, client);
+    byte[] bytes = new byte[ID_BYTES];
+    random.nextBytes(bytes);
+    String id = Base64.getUrlEncoder().withoutPadding().encodeToString(bytes);
+    add(id, session);
+    LOG.info("{} logged in to the console from {}", OneLine.of(session.principal.toString()), peer);
+    return id;
+  }
+
+  /** Authenticates a script, which sends its credential with each request. */
+  KafkaPrincipal authenticate(Credential credential, Peer peer, Client client) {
+    // A hash, so that the time of a lookup says nothing about the stored passwords.
+    Object key = Digest.of(credential);
+    return find(key, peer, client)
+        .orElseGet(
+            () -> {
+              Session session = logIn(credential, peer, client);
+              add(key, session);
+              return session.principal;
+            });
+  }
+
+  /** The user of a session; empty if it is unknown or has ended. */
+  Optional<KafkaPrincipal> find(Object key, Peer peer, Client client) {
+    Session session;
+    synchronized (this) {
+      session = sessions.get(key);
+    }
+    if (session == null) {
+      return Optional.empty();
+    }
+    long nowMs = clock.millis();
+    if (nowMs - session.openedMs >= MAX_AGE_MS) {
+      close(key);
+      return Optional.empty();
+    }
+    if (Math.abs(nowMs - session.checkedMs) < session.validMs
+        && session.users == storedUsers.get()) {
+      return Optional.of(session.principal);
+    }
+    rechecks.enter();
+    try {
+      Optional<Session> renewed = check(session.credential, peer, client, session.openedMs);
+      synchronized (this) {
+        sessions.computeIfPresent(key, (same, old) -> renewed.orElse(null));
+      }
+      return renewed.map(Session::principal);
+    } finally {
+      rechecks.leave();
+    }
+  }
+
+  synchronized void close(Object key) {
+    sessions.remove(key);
+  }
+
+  private Session logIn(Credential credential, Peer peer, Client client) {
+    logins.enter();
+    try {
+      // From the start, so that an unknown user takes as long as a wrong password.
+      long endNanos = System.nanoTime() + TimeUnit.MILLISECONDS.toNanos(login.failureDelayMs());
+      Optional<Session> session = check(credential, peer, client, clock.millis());
+      if (session.isPresent()) {
+        return session.get();
+      }
+      // Not the user name, which is often a password in the wrong field.
+      LOG.warn("A login to the console from {} failed", peer);
+      while (endNanos - System.nanoTime() > 0) {
+        LockSupport.parkNanos(endNanos - System.nanoTime());
+      }
+      throw new HttpException(
+          401,
+          credential.isToken()
+              ? "The token is invalid or has expired."
+              : "The user name or the password is wrong.");
+    } finally {
+      logins.leave();
+    }
+  }
+
+  private Optional<Session> check(Credential credential, Peer peer, Client client, long openedMs) {
+    Object users = storedUsers.get();
+    long nowMs = clock.millis();
+    return login
+        .check(credential, peer, client.tls())
+        .map(ok -> new Session(credential, ok.principal(), openedMs, nowMs, validMs(ok), users));
+  }
+
+  private static long validMs(Success success) {
+    return success.sessionMs() > 0 ? Math.min(success.sessionMs(), RECHECK_MS) : RECHECK_MS;
+  }
+
+  /** A user with too many sessions loses the oldest one, and not somebody else's. */
+  private synchronized void add(Object key, Session session) {
+    Object oldestOwn = null;
+    int own = 0;
+    for (Map.Entry<Object, Session> other : sessions.entrySet()) {
+      if (other.getValue().principal.equals(session.principal) && own++ == 0) {
+        oldestOwn = other.getKey();
+      }
+    }
+    if (own >= MAX_PER_USER) {
+      sessions.remove(oldestOwn);
+    } else if (sessions.size() >= MAX_SESSIONS) {
+      sessions.remove(sessions.keySet().iterator().next());
+    }
+    sessions.put(key, session);
+  }
+
+  /** The key of a script's session. Its type keeps a cookie from matching it. */
+  private record Digest(String sha256) {
+    static Digest of(Credential credential) {
+      String text = (credential.isToken() ? "" : credential.user() + ":") + credential.secret();
+      try {
+        byte[] bytes = (credential.isToken() + text).getBytes(StandardCharsets.UTF_8);
+        return new Digest(
+            Base64.getEncoder().encodeToString(MessageDigest.getInstance("SHA-256").digest(bytes)));
+      } catch (NoSuchAlgorithmException e) {
+        throw new IllegalStateException("Every JDK has SHA-256", e);
+      }
+    }
+  }
+}

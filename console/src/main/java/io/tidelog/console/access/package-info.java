@@ -1,0 +1,12 @@
+/**
+ * Job: decides who may use the console. It checks Host and Origin, logs users in with the SASL
+ * mechanisms of a broker's listener, keeps their sessions, and lends that listener's TLS.
+ *
+ * <p>Start reading at: {@link io.tidelog.console.access.Gate}.
+ *
+ * <p>Uses: console.http, net, security.acl, protocol, Kafka's SASL messages and SCRAM client,
+ * slf4j.
+ *
+ * <p>Threads: it starts none. Any console thread may call any class, and a login blocks it.
+ */
+package io.tidelog.console.access;

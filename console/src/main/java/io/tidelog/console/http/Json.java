@@ -1,0 +1,169 @@
+package io.tidelog.console.http;
+
+import com.fasterxml.jackson.core.JsonFactory;
+import com.fasterxml.jackson.core.JsonGenerator;
+import com.fasterxml.jackson.core.JsonProcessingException;
+import com.fasterxml.jackson.core.StreamReadConstraints;
+import com.fasterxml.jackson.core.StreamReadFeature;
+import com.fasterxml.jackson.core.StreamWriteFeature;
+import com.fasterxml.jackson.databind.DeserializationFeature;
+import com.fasterxml.jackson.databind.JsonMappingException;
+import com.fasterxml.jackson.databind.JsonSerializer;
+import com.fasterxml.jackson.databind.MapperFeature;
+import com.fasterxml.jackson.databind.ObjectMapper;
+import com.fasterxml.jackson.databind.SerializerProvider;
+import com.fasterxml.jackson.databind.exc.MismatchedInputException;
+import com.fasterxml.jackson.databind.exc.UnrecognizedPropertyException;
+import com.fasterxml.jackson.databind.json.JsonMapper;
+import com.fasterxml.jackson.databind.module.SimpleModule;
+import io.tidelog.protocol.OneLine;
+import java.io.IOException;
+import java.io.UncheckedIOException;
+import java.nio.file.Path;
+import java.util.Arrays;
+import java.util.Collection;
+import java.util.Optional;
+import java.util.OptionalDouble;
+import java.util.OptionalInt;
+import java.util.OptionalLong;
+
+/** The JSON of the API. Internal: not part of the released API. */
+public final class Json {
+  /** Larger numbers lose digits in JavaScript, so they are written as strings. */
+  private static final long MAX_EXACT = (1L << 53) - 1;
+
+  /** Bounds the objects that one request body can turn into. */
+  private static final int MAX_TOKENS = 200_000;
+
+  private static final int MAX_DEPTH = 64;
+  private static final ObjectMapper MAPPER = newMapper();
+
+  private Json() {}
+
+  public static ObjectMapper mapper() {
+    return MAPPER;
+  }
+
+  public static byte[] write(Object value) {
+    try {
+      return MAPPER.writeValueAsBytes(value);
+    } catch (JsonProcessingException e) {
+      throw new UncheckedIOException(e);
+    }
+  }
+
+  static <T> T read(byte[] body, Class<T> type) {
+    try {
+      T value = MAPPER.readValue(body, type);
+      if (value == null) {
+        throw HttpException.badRequest("The body must be a JSON object.");
+      }
+      return value;
+    } catch (IOException e) {
+      throw HttpException.badRequest(describe(e));
+    }
+  }
+
+  /** Jackson's own messages name Java classes. */
+  private static String describe(IOException failure) {
+    if (failure.getCause() instanceof HttpException fromConstructor) {
+      return fromConstructor.getMessage();
+    }
+    if (failure instanceof UnrecognizedPropertyException unknown) {
+      return "Unknown field \"%s\". The fields are %s."
+          .formatted(
+              pathOf(unknown),
+              String.join(
+                  ", ",
+                  unknown.getKnownPropertyIds().stream().map(String::valueOf).sorted().toList()));
+    }
+    if (failure instanceof MismatchedInputException mismatch) {
+      return mismatch.getPath().isEmpty()
+          ? "The body must be one JSON object."
+          : "Invalid value for %s: expected %s."
+              .formatted(pathOf(mismatch), nameOf(mismatch.getTargetType()));
+    }
+    String reason =
+        failure instanceof JsonProcessingException json
+            ? json.getOriginalMessage()
+            : failure.getMessage();
+    // The rest of the message may quote the body, which may hold a password.
+    return "The body is not valid JSON: "
+        + OneLine.of(String.valueOf(reason).split("\\s*[:('`]", 2)[0])
+        + ".";
+  }
+
+  private static String pathOf(JsonMappingException failure) {
+    StringBuilder path = new StringBuilder();
+    for (JsonMappingException.Reference step : failure.getPath()) {
+      if (step.getFieldName() == null) {
+        path.append('[').append(step.getIndex()).append(']');
+      } else {
+        path.append(path.isEmpty() ? "" : ".").append(step.getFieldName());
+      }
+    }
+    return OneLine.of(path.toString());
+  }
+
+  private static String nameOf(Class<?> type) {
+    if (type == null) {
+      return "another type";
+    } else if (type.isEnum()) {
+      return "one of " + Arrays.toString(type.getEnumConstants());
+    } else if (type == String.class) {
+      return "a string";
+    } else if (type == byte[].class) {
+      return "a base64 string";
+    } else if (type == boolean.class || type == Boolean.class) {
+      return "true or false";
+    } else if (type.isPrimitive() || Number.class.isAssignableFrom(type)) {
+      return type == double.class || type == Double.class ? "a number" : "a whole number";
+    }
+    return type.isArray() || Collection.class.isAssignableFrom(type) ? "an array" : "an object";
+  }
+
+  private static ObjectMapper newMapper() {
+    SimpleModule types = new SimpleModule();
+    types.addSerializer(long.class, new Plain<>());
+    types.addSerializer(Long.class, new Plain<>());
+    types.addSerializer(Optional.class, new Plain<>());
+    types.addSerializer(OptionalInt.class, new Plain<>());
+    types.addSerializer(OptionalLong.class, new Plain<>());
+    types.addSerializer(OptionalDouble.class, new Plain<>());
+    types.addSerializer(Path.class, new Plain<>());
+    StreamReadConstraints limits =
+        StreamReadConstraints.builder()
+            .maxNestingDepth(MAX_DEPTH)
+            .maxTokenCount(MAX_TOKENS)
+            .build();
+    return JsonMapper.builder(JsonFactory.builder().streamReadConstraints(limits).build())
+        .addModule(types)
+        .enable(DeserializationFeature.FAIL_ON_TRAILING_TOKENS)
+        .disable(DeserializationFeature.ACCEPT_FLOAT_AS_INT)
+        .enable(MapperFeature.ACCEPT_CASE_INSENSITIVE_ENUMS)
+        .enable(StreamReadFeature.STRICT_DUPLICATE_DETECTION)
+        .disable(StreamWriteFeature.AUTO_CLOSE_TARGET)
+        .build();
+  }
+
+  /** Writes a wrapper as the value that it stands for. */
+  private static final class Plain<T> extends JsonSerializer<T> {
+    @Override
+    public void serialize(T value, JsonGenerator out, SerializerProvider provider)
+        throws IOException {
+      if (value instanceof Long number && number >= -MAX_EXACT && number <= MAX_EXACT) {
+        out.writeNumber(number);
+      } else if (value instanceof Optional<?> optional) {
+        provider.defaultSerializeValue(optional.orElse(null), out);
+      } else if (value instanceof OptionalInt optional) {
+        provider.defaultSerializeValue(optional.isPresent() ? optional.getAsInt() : null, out);
+      } else if (value instanceof OptionalLong optional) {
+        provider.defaultSerializeValue(optional.isPresent() ? optional.getAsLong() : null, out);
+      } else if (value instanceof OptionalDouble optional) {
+        provider.defaultSerializeValue(optional.isPresent() ? optional.getAsDouble() : null, out);
+      } else {
+        out.writeString(value.toString());
+      }
+    }
+  }
+}

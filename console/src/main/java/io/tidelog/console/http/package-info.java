@@ -1,0 +1,12 @@
+/**
+ * Job: what a part of the console is written against: routes, the request, the user and the
+ * response. It opens no socket.
+ *
+ * <p>Start reading at: {@link io.tidelog.console.http.Routes}.
+ *
+ * <p>Uses: broker, security.acl, protocol, disk, Jackson, Kafka's principal and authorizer types.
+ *
+ * <p>Threads: one thread registers the routes. A {@link io.tidelog.console.http.Call} belongs to
+ * the thread that runs its handler.
+ */
+package io.tidelog.console.http;

@@ -1,0 +1,6 @@
+// The parts of the console that have pages. Features.java lists their routes on the server.
+
+import * as apiIndex from './shell/api-index.js'
+
+/** @type {{ routes: import('./kit/index.js').PageRoute[], stylesheet?: URL }[]} */
+export const features = [apiIndex]

@@ -1,0 +1,103 @@
+// The frame around the pages: the session, the navigation and the choice of the page.
+
+import { useErrorBoundary } from 'preact/hooks'
+import {
+  Async, Button, Card, Empty, followLink, html, matchPath, Notice, Page, SESSION_ENDED, SessionContext, Toasts, useApi,
+  useLayoutEffect, useLocation, useRef
+} from '../kit/index.js'
+import { Login } from './login.js'
+import { Sidebar } from './sidebar.js'
+
+/** @typedef {import('../kit/index.js').PageRoute} PageRoute */
+
+/** @param {KeyboardEvent} event */
+function focusSearch(event) {
+  const isTyping = event.target instanceof Element && event.target.closest('input, textarea, select, dialog')
+  const search = document.querySelector('main input[type=search]')
+  if (event.key === '/' && !isTyping && search instanceof HTMLElement) {
+    event.preventDefault()
+    search.focus()
+  }
+}
+
+/** @param {{ needsBroker: boolean }} props */
+function NotFound({ needsBroker }) {
+  const title = needsBroker ? 'This page needs a running broker' : 'There is no such page'
+  return html`
+    <${Page} title="Not found">
+      <${Card}><${Empty} icon="search" title=${title}><a href="/">Go to the overview</a><//><//>
+    <//>
+  `
+}
+
+/**
+ * A bug in one page leaves the navigation working.
+ * @param {{ children: import('preact').ComponentChildren }} props
+ */
+function Boundary({ children }) {
+  const [error, retry] = useErrorBoundary((thrown) => console.error(thrown))
+  if (!error) return children
+  const actions = html`<${Button} small icon="refresh" onClick=${retry}>Try again<//>`
+  return html`<${Notice} tone="bad" title="This page cannot be shown" actions=${actions}>${String(error)}<//>`
+}
+
+/**
+ * The route with the fewest parameters among those that match.
+ * @param {PageRoute[]} routes
+ * @param {string} path
+ */
+function findPage(routes, path) {
+  const matches = routes.flatMap((route) => {
+    const params = matchPath(route.path, path)
+    return params ? [{ route, params }] : []
+  })
+  return matches.sort((a, b) => Object.keys(a.params).length - Object.keys(b.params).length).at(0)
+}
+
+/** @param {{ routes: PageRoute[], session: import('../kit/index.js').Session, onLogout: () => void }} props */
+function Shell({ routes, session, onLogout }) {
+  const { path } = useLocation()
+  const main = useRef(/** @type {HTMLElement | null} */ (null))
+  const shownPath = useRef(path)
+  useLayoutEffect(() => {
+    // A link that was removed with its page would leave the keyboard at the top of the document.
+    if (shownPath.current !== path && !main.current?.contains(document.activeElement)) {
+      main.current?.focus({ preventScroll: true })
+    }
+    shownPath.current = path
+  }, [path])
+  const available = routes.filter((route) => !route.live || session.mode === 'broker')
+  const page = findPage(available, path)
+  // Routes of one component with equal parameters are tabs of one page, which keeps its state.
+  const key = page ? `${page.route.component.name} ${JSON.stringify(page.params)}` : path
+  return html`
+    <${SessionContext.Provider} value=${session}>
+      <div class="shell">
+        <a class="skip-link" href="#main">Skip to the content</a>
+        <${Sidebar} routes=${available} onLogout=${onLogout} />
+        <main id="main" tabindex="-1" ref=${main}>
+          <${Boundary} key=${key}>
+            ${page
+              ? html`<${page.route.component} params=${page.params} />`
+              : html`<${NotFound} needsBroker=${Boolean(findPage(routes, path))} />`}
+          <//>
+        </main>
+        <${Toasts} />
+      </div>
+    <//>
+  `
+}
+
+/** @param {{ routes: PageRoute[] }} props */
+export function App({ routes }) {
+  const session = useApi('/api/session')
+  useLayoutEffect(() => {
+    window.addEventListener(SESSION_ENDED, session.reload)
+    document.addEventListener('click', followLink)
+    document.addEventListener('keydown', focusSearch)
+  }, [])
+  if (!session.data) return html`<main class="centered"><${Async} of=${session} /></main>`
+  return session.data.needsLogin
+    ? html`<${Login} methods=${session.data.methods} onLogin=${session.reload} />`
+    : html`<${Shell} routes=${routes} session=${session.data} onLogout=${session.reload} />`
+}
