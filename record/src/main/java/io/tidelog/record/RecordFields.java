@@ -2,6 +2,7 @@ package io.tidelog.record;
 
 import java.nio.ByteBuffer;
 import java.util.Optional;
+import java.util.function.Consumer;
 
 /**
  * Which field of which record lies at a byte of a batch, for tools that explain bytes. The records
@@ -12,6 +13,10 @@ public final class RecordFields {
   private final ByteBuffer bytes;
   private final int wanted;
   private final int recordCount;
+
+  /** Receives every field; null if only the wanted byte matters. */
+  private final Consumer<Field> visitor;
+
   private int record;
   private int fieldStart;
   private Field found;
@@ -29,7 +34,8 @@ public final class RecordFields {
   public record Field(
       int record, String name, int at, int sizeBytes, long number, ByteBuffer bytes) {}
 
-  private RecordFields(RecordBatch batch, int wanted) {
+  private RecordFields(RecordBatch batch, int wanted, Consumer<Field> visitor) {
+    this.visitor = visitor;
     this.bytes = batch.packedRecords();
     this.wanted = wanted - RecordBatch.HEADER_BYTES;
     this.recordCount = batch.recordCount();
@@ -43,9 +49,19 @@ public final class RecordFields {
    * @throws InvalidBatchException if a record up to there is malformed
    */
   public static Optional<Field> at(RecordBatch batch, int at) {
-    RecordFields fields = new RecordFields(batch, at);
+    RecordFields fields = new RecordFields(batch, at, null);
     fields.search();
     return Optional.ofNullable(fields.found);
+  }
+
+  /**
+   * Visits every field that has at least one byte, in order. Internal: not part of the released
+   * API.
+   *
+   * @throws InvalidBatchException at the first malformed record, after the fields before the defect
+   */
+  public static void forEach(RecordBatch batch, Consumer<Field> visitor) {
+    new RecordFields(batch, Integer.MAX_VALUE, visitor).search();
   }
 
   private void search() {
@@ -55,7 +71,9 @@ public final class RecordFields {
         throw malformed("length is " + length + ", but " + bytes.remaining() + " bytes are left");
       }
       int end = bytes.position() + (int) length;
-      if (found == null && wanted < end) {
+      if (visitor != null) {
+        visitBody(end);
+      } else if (found == null && wanted < end) {
         searchBody();
       }
       bytes.position(end);
@@ -64,7 +82,27 @@ public final class RecordFields {
     }
   }
 
+  private void visitBody(int end) {
+    int limit = bytes.limit();
+    if (bytes.position() == end) {
+      throw malformed("length is 0");
+    }
+    bytes.limit(end);
+    readBody();
+    if (bytes.hasRemaining()) {
+      throw malformed("its fields are shorter than its length");
+    }
+    bytes.limit(limit);
+  }
+
   private void searchBody() {
+    readBody();
+    if (found == null) {
+      throw malformed("its fields are shorter than its length");
+    }
+  }
+
+  private void readBody() {
     number("attributes", bytes.get());
     number("timestampDelta", Varint.readLong(bytes));
     number("offsetDelta", Varint.readInt(bytes));
@@ -74,9 +112,6 @@ public final class RecordFields {
     for (int header = 0; found == null && header < headers; header++) {
       payload("header " + header + " key");
       payload("header " + header + " value");
-    }
-    if (found == null) {
-      throw malformed("its fields are shorter than its length");
     }
   }
 
@@ -92,19 +127,31 @@ public final class RecordFields {
     int start = bytes.position();
     fieldStart = start + Math.max(length, 0);
     bytes.position(fieldStart);
-    if (found == null && wanted < bytes.position()) {
-      found = new Field(record, name, fromBatch(start), length, length, bytes.slice(start, length));
+    if (length > 0 && isWanted(bytes.position())) {
+      take(new Field(record, name, fromBatch(start), length, length, bytes.slice(start, length)));
     }
   }
 
   /** A number was read: it ends here, and begins where the field before it ended. */
   private long number(String name, long value) {
     int end = bytes.position();
-    if (found == null && wanted < end) {
-      found = new Field(record, name, fromBatch(fieldStart), end - fieldStart, value, null);
+    if (isWanted(end)) {
+      take(new Field(record, name, fromBatch(fieldStart), end - fieldStart, value, null));
     }
     fieldStart = end;
     return value;
+  }
+
+  private boolean isWanted(int fieldEnd) {
+    return visitor != null || (found == null && wanted < fieldEnd);
+  }
+
+  private void take(Field field) {
+    if (visitor != null) {
+      visitor.accept(field);
+    } else {
+      found = field;
+    }
   }
 
   private static int fromBatch(int at) {

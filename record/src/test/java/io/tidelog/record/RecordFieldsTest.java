@@ -39,6 +39,13 @@ class RecordFieldsTest {
   }
 
   @Test
+  void one_pass_visits_the_same_fields() {
+    List<RecordFields.Field> visited = new ArrayList<>();
+    RecordFields.forEach(batch, visited::add);
+    assertThat(visited).isEqualTo(fields());
+  }
+
+  @Test
   void numbers_and_bytes_are_those_that_the_cursor_reads() {
     List<RecordFields.Field> fields = fields();
     try (KafkaCodecs codecs = KafkaCodecs.create()) {

@@ -3,7 +3,6 @@ package io.tidelog.explain;
 import io.tidelog.checkpoint.OffsetCheckpoint;
 import io.tidelog.compaction.CompactionDryRun;
 import io.tidelog.compaction.CompactionPlan;
-import io.tidelog.compaction.CompactionPlan.Limit;
 import io.tidelog.compaction.Workspace;
 import io.tidelog.log.CompactionSettings;
 import io.tidelog.log.LogSettings;
@@ -12,7 +11,6 @@ import io.tidelog.segment.DamagedStretch;
 import java.io.IOException;
 import java.util.ArrayList;
 import java.util.List;
-import java.util.Locale;
 import java.util.LongSummaryStatistics;
 import java.util.Optional;
 import java.util.OptionalLong;
@@ -29,6 +27,7 @@ public final class CompactionExplanation {
   private final LogSettings settings;
   private final long nowMs;
   private final CompactionPlan plan;
+  private final CompactionDue due;
 
   /** Where a segment stands. */
   public enum State {
@@ -96,6 +95,7 @@ public final class CompactionExplanation {
     this.settings = settings;
     this.plan = plan;
     this.nowMs = nowMs;
+    this.due = new CompactionDue(log.partition(), log.segments(), settings, plan, nowMs);
   }
 
   /** Explains a log for a cleaner with Kafka's default dedupe buffer. */
@@ -139,7 +139,7 @@ public final class CompactionExplanation {
       segments.add(i < pass.counts().size() ? cleanable(i, pass.counts().get(i)) : uncleanable(i));
     }
     boolean isComplete = pass.nextDirtyOffset() >= plan.firstUncleanableOffset();
-    String why = why();
+    String why = due.why();
     if (!isComplete) {
       why +=
           " The dedupe buffer (%d bytes per cleaner thread) is full at offset %d, so the next pass ends there. Raise log.cleaner.dedupe.buffer.size to need fewer passes."
@@ -156,7 +156,7 @@ public final class CompactionExplanation {
           " The cleaner stops at a corrupt range and skips this partition until you run `tidelog repair`: %s."
               .formatted(corrupt.get());
     }
-    return new Answer(plan, notBefore(), corrupt, isComplete, why, segments);
+    return new Answer(plan, due.notBefore(), corrupt, isComplete, why, segments);
   }
 
   private boolean isLegacy(DamagedStretch range) throws IOException {
@@ -173,7 +173,7 @@ public final class CompactionExplanation {
         Optional.empty(),
         index + 1 == log.segments().size()
             ? "Not cleanable: it is the active segment."
-            : "Not cleanable: " + limit() + ".");
+            : "Not cleanable: " + due.limit() + ".");
   }
 
   private OfSegment cleanable(int index, CompactionDryRun.Count count) throws IOException {
@@ -208,110 +208,5 @@ public final class CompactionExplanation {
                 hasHorizon ? OptionalLong.of(horizons.getMin()) : OptionalLong.empty(),
                 hasHorizon ? OptionalLong.of(horizons.getMax()) : OptionalLong.empty())),
         why);
-  }
-
-  private String why() throws IOException {
-    String verdict =
-        switch (plan.verdict()) {
-          case NOT_COMPACTED ->
-              "The topic is not compacted: cleanup.policy is %s."
-                  .formatted(Spoken.policy(settings));
-          case NOTHING_DIRTY -> "Compaction is not due: no cleanable segment is dirty.";
-          case DUE_BY_RATIO ->
-              "Compaction is due: %s, above min.cleanable.dirty.ratio (%s)."
-                  .formatted(ratio(), lags().minDirtyRatio());
-          case DUE_BY_AGE ->
-              "Compaction is due: a dirty record exceeds max.compaction.lag.ms (%s) by %s."
-                  .formatted(Spoken.span(lags().maxLagMs()), Spoken.span(plan.overdueMs()));
-          case NOT_DIRTY_ENOUGH ->
-              "Compaction is not due: %s, not above min.cleanable.dirty.ratio (%s).%s"
-                  .formatted(ratio(), lags().minDirtyRatio(), whenDue());
-        };
-    return verdict
-        + " Segment %d is not cleanable: %s.".formatted(plan.firstUncleanableOffset(), limit());
-  }
-
-  private String ratio() {
-    return String.format(
-        Locale.ROOT,
-        "the dirty ratio is %.3f (%d of %d bytes below offset %d)",
-        plan.dirtyRatio(),
-        plan.dirtyBytes(),
-        plan.dirtyBytes() + plan.cleanBytes(),
-        plan.firstUncleanableOffset());
-  }
-
-  private String whenDue() throws IOException {
-    double ratio = lags().minDirtyRatio();
-    String when = "";
-    if (ratio < 1) {
-      double shortfall = ratio * (plan.cleanBytes() + plan.dirtyBytes()) - plan.dirtyBytes();
-      when +=
-          " It becomes due after %d more dirty bytes in closed segments."
-              .formatted((long) (shortfall / (1 - ratio)) + 1);
-    }
-    OptionalLong overdueAtMs = overdueAt();
-    if (overdueAtMs.isPresent()) {
-      when +=
-          " max.compaction.lag.ms (%s) makes it due at %s (%s)."
-              .formatted(
-                  Spoken.span(lags().maxLagMs()),
-                  Spoken.time(overdueAtMs.getAsLong()),
-                  Spoken.distance(nowMs, overdueAtMs.getAsLong()));
-    }
-    return when;
-  }
-
-  private OptionalLong notBefore() throws IOException {
-    return switch (plan.verdict()) {
-      case DUE_BY_RATIO, DUE_BY_AGE -> OptionalLong.of(nowMs);
-      case NOT_COMPACTED -> OptionalLong.empty();
-      case NOT_DIRTY_ENOUGH -> overdueAt();
-      case NOTHING_DIRTY ->
-          plan.limit() == Limit.MIN_COMPACTION_LAG
-              ? OptionalLong.of(oldEnoughAt())
-              : OptionalLong.empty();
-    };
-  }
-
-  /** When the first dirty record is too old to stay as it is. */
-  private OptionalLong overdueAt() throws IOException {
-    if (lags().maxLagMs() == Long.MAX_VALUE) {
-      return OptionalLong.empty();
-    }
-    long firstMs = Long.MAX_VALUE;
-    for (int i = log.floor(plan.firstDirtyOffset()); i < log.segments().size() - 1; i++) {
-      long segmentMs = log.segments().get(i).firstTimestamp();
-      firstMs = segmentMs > 0 ? Math.min(firstMs, segmentMs) : firstMs;
-    }
-    return firstMs == Long.MAX_VALUE
-        ? OptionalLong.empty()
-        : OptionalLong.of(firstMs + lags().maxLagMs() + 1);
-  }
-
-  /** When the segment that is too young may be compacted. */
-  private long oldEnoughAt() throws IOException {
-    return log.segments().get(log.floor(plan.firstUncleanableOffset())).maxTimestamp()
-        + lags().minLagMs();
-  }
-
-  private String limit() throws IOException {
-    return switch (plan.limit()) {
-      case ACTIVE_SEGMENT ->
-          "it is the active segment, which rolls after %d more bytes (segment.bytes) or at an age of %s (segment.ms)"
-              .formatted(
-                  Math.max(0, settings.segmentBytes() - log.active().sizeBytes()),
-                  Spoken.span(settings.segmentMs()));
-      case LAST_STABLE_OFFSET ->
-          "an open transaction starts in or before it (see `tidelog explain lso %s`)"
-              .formatted(log.partition());
-      case HIGH_WATERMARK -> "it has records above the high watermark";
-      case MIN_COMPACTION_LAG ->
-          "its newest record is younger than min.compaction.lag.ms (%s) until %s (%s)"
-              .formatted(
-                  Spoken.span(lags().minLagMs()),
-                  Spoken.time(oldEnoughAt()),
-                  Spoken.distance(nowMs, oldEnoughAt()));
-    };
   }
 }

@@ -7,6 +7,7 @@ import io.tidelog.retention.Retention;
 import io.tidelog.retention.Verdict;
 import io.tidelog.retention.Verdict.Decider;
 import io.tidelog.retention.Verdict.Reason;
+import io.tidelog.segment.TimedSegment;
 import java.io.IOException;
 import java.util.ArrayList;
 import java.util.List;
@@ -20,7 +21,6 @@ public final class RetentionExplanation {
   private final LogSettings settings;
   private final long nowMs;
   private final List<Verdict> verdicts;
-  private final List<SegmentOnDisk> segments;
 
   /**
    * What is to be said of one segment.
@@ -33,34 +33,49 @@ public final class RetentionExplanation {
   public record Answer(
       Verdict verdict, Optional<SegmentOnDisk.Newest> newest, long goesAtMs, String why) {}
 
-  private RetentionExplanation(PartitionOnDisk log, LogSettings settings, long nowMs)
+  private RetentionExplanation(
+      List<? extends TimedSegment> segments,
+      LogView.Offsets offsets,
+      LogSettings settings,
+      long nowMs)
       throws IOException {
     this.settings = settings;
     this.nowMs = nowMs;
-    this.segments = log.segments();
-    this.verdicts =
-        Retention.verdicts(
-            segments,
-            new LogView.Offsets(log.start(), log.end(), log.end(), log.end()),
-            settings,
-            nowMs);
+    this.verdicts = Retention.verdicts(segments, offsets, settings, nowMs);
   }
 
   /** One answer for each segment, oldest first. */
   public static List<Answer> of(PartitionOnDisk log, LogSettings settings, long nowMs)
       throws IOException {
-    return new RetentionExplanation(log, settings, nowMs).answers();
+    LogView.Offsets offsets = new LogView.Offsets(log.start(), log.end(), log.end(), log.end());
+    return of(log.segments(), offsets, settings, nowMs);
+  }
+
+  /**
+   * The same for any segments. Only a {@link SegmentOnDisk} is scanned for its newest record.
+   * Internal: not part of the released API.
+   */
+  public static List<Answer> of(
+      List<? extends TimedSegment> segments,
+      LogView.Offsets offsets,
+      LogSettings settings,
+      long nowMs)
+      throws IOException {
+    return new RetentionExplanation(segments, offsets, settings, nowMs).answers();
   }
 
   private List<Answer> answers() throws IOException {
     List<Answer> answers = new ArrayList<>();
     Optional<Answer> holding = Optional.empty();
-    for (int i = 0; i < verdicts.size(); i++) {
-      Verdict verdict = verdicts.get(i);
+    long laterBytes = verdicts.stream().mapToLong(verdict -> verdict.segment().sizeBytes()).sum();
+    for (Verdict verdict : verdicts) {
+      laterBytes -= verdict.segment().sizeBytes();
       long ownMs = verdict.isCondemned() ? nowMs : verdict.dueMs();
       Optional<SegmentOnDisk.Newest> newest =
-          verdict.decider() == Decider.RECORD ? segments.get(i).newest() : Optional.empty();
-      String why = why(verdict, newest) + growth(i);
+          verdict.decider() == Decider.RECORD && verdict.segment() instanceof SegmentOnDisk files
+              ? files.newest()
+              : Optional.empty();
+      String why = why(verdict, newest) + growth(verdict.reason(), laterBytes);
       long goesAtMs = ownMs;
       if (holding.isPresent() && holding.get().goesAtMs > ownMs) {
         goesAtMs = holding.get().goesAtMs;
@@ -121,6 +136,9 @@ public final class RetentionExplanation {
                 ms > nowMs
                     ? Spoken.span(ms - nowMs) + " in the future"
                     : Spoken.distance(nowMs, ms));
+    if (newest.isEmpty() && verdict.decider() == Decider.RECORD) {
+      return "its newest record has timestamp " + when;
+    }
     if (newest.isEmpty()) {
       return "%s, and the file was last modified at %s"
           .formatted(
@@ -138,17 +156,12 @@ public final class RetentionExplanation {
   }
 
   /** A larger log lets a segment go by size. */
-  private String growth(int index) {
-    Reason reason = verdicts.get(index).reason();
+  private String growth(Reason reason, long laterBytes) {
     if (settings.retentionBytes() < 0
         || (reason != Reason.YOUNG && reason != Reason.NO_TIME_LIMIT)) {
       return "";
     }
-    long after = 0;
-    for (SegmentOnDisk later : segments.subList(index + 1, segments.size())) {
-      after += later.sizeBytes();
-    }
     return " It becomes deletable by size after %d more bytes are written (retention.bytes is %d)."
-        .formatted(settings.retentionBytes() - after, settings.retentionBytes());
+        .formatted(settings.retentionBytes() - laterBytes, settings.retentionBytes());
   }
 }

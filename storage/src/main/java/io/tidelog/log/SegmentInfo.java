@@ -1,5 +1,6 @@
 package io.tidelog.log;
 
+import io.tidelog.segment.IndexView;
 import io.tidelog.segment.Segment;
 import io.tidelog.segment.TimedSegment;
 import java.io.IOException;
@@ -44,6 +45,11 @@ public final class SegmentInfo implements TimedSegment {
    */
   public int knownCorruptRanges() {
     return segment.batches().damage().size();
+  }
+
+  /** Its indexes as the log searches them. Internal: not part of the released API. */
+  public IndexView indexView() throws IOException {
+    return segment.indexView();
   }
 
   /** The segment's file with this suffix, such as {@code .log}. */

@@ -2,10 +2,10 @@ package io.tidelog.handler.produce;
 
 import io.tidelog.coordinator.PartitionVerificationMode;
 import io.tidelog.disk.WouldBlockException;
+import io.tidelog.handler.common.BatchErrors;
 import io.tidelog.handler.common.LogErrors;
 import io.tidelog.handler.common.PartitionLookup;
 import io.tidelog.log.Appended;
-import io.tidelog.log.LogSettings;
 import io.tidelog.log.Offer;
 import io.tidelog.log.PartitionLog;
 import io.tidelog.producer.FirstBatch;
@@ -186,7 +186,7 @@ final class PartitionAppend {
     found.topic().traffic().produceFailed(batch.sizeBytes());
     if (cause instanceof InvalidBatchException invalid) {
       response
-          .setErrorCode(errorFor(invalid).code())
+          .setErrorCode(BatchErrors.of(invalid, batch.bytes(), log().settings()).code())
           .setErrorMessage(invalid.getMessage())
           .setRecordErrors(recordErrors(invalid))
           .setLogStartOffset(log().view().start());
@@ -196,26 +196,6 @@ final class PartitionAppend {
     if (cause instanceof ApiException || cause instanceof ProducerStateException) {
       response.setErrorMessage(cause.getMessage());
     }
-  }
-
-  /** The error decides whether the producer gives up, retries, or splits the batch. */
-  private Errors errorFor(InvalidBatchException invalid) {
-    return switch (invalid.reason()) {
-      case CORRUPT -> Errors.CORRUPT_MESSAGE;
-      case INVALID_RECORD -> Errors.INVALID_RECORD;
-      case UNSUPPORTED_MAGIC ->
-          batch.isOldFormat() ? Errors.INVALID_RECORD : Errors.CORRUPT_MESSAGE;
-      case UNSUPPORTED_COMPRESSION -> Errors.UNSUPPORTED_COMPRESSION_TYPE;
-      case INVALID_TIMESTAMP -> Errors.INVALID_TIMESTAMP;
-      case TOO_LARGE ->
-          exceedsOnlySegmentSize() ? Errors.RECORD_LIST_TOO_LARGE : Errors.MESSAGE_TOO_LARGE;
-    };
-  }
-
-  private boolean exceedsOnlySegmentSize() {
-    int sizeBytes = batch.bytes().remaining();
-    LogSettings settings = log().settings();
-    return sizeBytes > settings.segmentBytes() && sizeBytes <= settings.maxMessageBytes();
   }
 
   private static List<BatchIndexAndErrorMessage> recordErrors(InvalidBatchException invalid) {

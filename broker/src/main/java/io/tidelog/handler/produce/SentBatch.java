@@ -59,12 +59,6 @@ final class SentBatch {
     return header != null && header.compressionCode() == compression.code();
   }
 
-  /** Magic 0 and 1 come from old clients. Any other unsupported magic is corruption. */
-  boolean isOldFormat() {
-    byte magic = bytes.get(bytes.position() + RecordBatch.MAGIC_AT);
-    return magic >= 0 && magic < RecordBatch.MAGIC;
-  }
-
   /** Not null if the batch is transactional. */
   RecordBatch header() {
     return header;
