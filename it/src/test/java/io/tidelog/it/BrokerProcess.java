@@ -49,7 +49,14 @@ public final class BrokerProcess implements AutoCloseable {
 
   /** Starts a broker and waits until it says that it is ready. */
   public static BrokerProcess start(Options options) throws IOException {
-    List<String> command = new ArrayList<>();
+    return startUnder(List.of(), options);
+  }
+
+  /**
+   * The same through a command that ends by executing its arguments, such as one that sets a limit.
+   */
+  public static BrokerProcess startUnder(List<String> wrapper, Options options) throws IOException {
+    List<String> command = new ArrayList<>(wrapper);
     command.add(ChildJvm.java().toString());
     command.addAll(options.jvm());
     command.addAll(Sample.isLongRun() ? List.of("-XX:+UseSerialGC") : ChildJvm.QUICK_STARTUP);
@@ -97,11 +104,16 @@ public final class BrokerProcess implements AutoCloseable {
 
   /** SIGTERM; answers the exit code. */
   public int stop() throws InterruptedException {
+    return stop(STOP_SECONDS);
+  }
+
+  /** The same for a shutdown that may take this long. */
+  public int stop(int seconds) throws InterruptedException {
     process.destroy();
-    if (!process.waitFor(STOP_SECONDS, TimeUnit.SECONDS)) {
+    if (!process.waitFor(seconds, TimeUnit.SECONDS)) {
       process.destroyForcibly();
       throw new IllegalStateException(
-          "the broker did not stop within " + STOP_SECONDS + " s of SIGTERM");
+          "the broker did not stop within " + seconds + " s of SIGTERM");
     }
     return process.exitValue();
   }

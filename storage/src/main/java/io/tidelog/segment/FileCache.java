@@ -17,6 +17,8 @@ public final class FileCache {
 
   private static final long TOOL_INDEX_BYTES = 1 << 20;
 
+  private static final int RELIEF_DESCRIPTORS = 8;
+
   private final ClockCache descriptors;
   private final ClockCache pages;
   private final AtomicInteger retained = new AtomicInteger();
@@ -53,6 +55,11 @@ public final class FileCache {
 
   void endRetain() {
     retained.decrementAndGet();
+  }
+
+  /** Frees a few descriptors for a process that has none left, and returns whether it could. */
+  public boolean closeIdleSegments() {
+    return descriptors.shrinkBy(RELIEF_DESCRIPTORS);
   }
 
   public int openSegments() {

@@ -7,7 +7,6 @@ import java.io.SyncFailedException;
 import java.nio.ByteBuffer;
 import java.nio.channels.ClosedChannelException;
 import java.nio.channels.WritableByteChannel;
-import java.nio.file.FileSystemException;
 import java.nio.file.NoSuchFileException;
 import java.nio.file.Path;
 import java.util.concurrent.atomic.AtomicInteger;
@@ -26,9 +25,6 @@ import java.util.concurrent.atomic.AtomicInteger;
  * loss by reading the batches back.
  */
 final class LogFile implements DiskFile {
-  /** How many idle descriptors are closed when the process has none left. */
-  private static final int RELIEF_DESCRIPTORS = 8;
-
   private final FileLocation location;
   private final AtomicInteger pins = new AtomicInteger(1);
   private volatile Descriptor descriptor;
@@ -171,16 +167,7 @@ final class LogFile implements DiskFile {
 
   private DiskFile openByName() throws IOException {
     unconfirmedTo = writtenTo;
-    try {
-      return location.disk().open(path());
-    } catch (FileSystemException e) {
-      // "Too many open files" has no subclass of its own, and its text depends on the locale.
-      if (e.getClass() != FileSystemException.class
-          || !location.cache().descriptors().shrinkBy(RELIEF_DESCRIPTORS)) {
-        throw e;
-      }
-      return location.disk().open(path());
-    }
+    return location.disk().open(path());
   }
 
   /** Returns the descriptor acquired. */

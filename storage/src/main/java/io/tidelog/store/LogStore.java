@@ -2,6 +2,7 @@ package io.tidelog.store;
 
 import io.tidelog.checkpoint.TopicId;
 import io.tidelog.checkpoint.TopicPartition;
+import io.tidelog.disk.Disk;
 import io.tidelog.disk.DiskFullException;
 import io.tidelog.disk.NioDisk;
 import io.tidelog.log.LogSettings;
@@ -65,13 +66,13 @@ public final class LogStore implements Closeable {
       StoreSettings settings,
       Surroundings around,
       List<DataDirectory> directories,
-      Map<TopicPartition, PartitionLog> logs) {
+      Map<TopicPartition, PartitionLog> logs,
+      FileCache fileCache) {
     this.settings = settings;
     this.around = around;
     this.directories = directories;
     this.logs = logs;
-    this.fileCache =
-        new FileCache(settings.files().maxOpenSegments(), settings.files().maxIndexBytes());
+    this.fileCache = fileCache;
     this.failures = new TaskFailures(around);
     this.placing = new Placing(directories);
     this.space = DiskSpace.watch(around, directories(), settings.reservedBytes());
@@ -134,9 +135,23 @@ public final class LogStore implements Closeable {
    */
   public static LogStore open(List<Path> paths, StoreSettings settings, Surroundings around)
       throws IOException {
+    FileCache cache =
+        new FileCache(settings.files().maxOpenSegments(), settings.files().maxIndexBytes());
+    Disk disk = new EvictingDisk(around.disk(), cache);
+    return open(
+        paths,
+        settings,
+        new Surroundings(
+            disk, around.clock(), around.random(), around.scheduler(), around.events()),
+        cache);
+  }
+
+  private static LogStore open(
+      List<Path> paths, StoreSettings settings, Surroundings around, FileCache cache)
+      throws IOException {
     Map<TopicPartition, PartitionLog> logs = new ConcurrentHashMap<>();
     List<DataDirectory> directories = DataDirectory.openAll(around, paths, logs);
-    LogStore store = new LogStore(settings, around, directories, logs);
+    LogStore store = new LogStore(settings, around, directories, logs, cache);
     try {
       new FoundLogs(settings, around, store.logSurroundings, logs).open(directories);
       store.cleanOffsets.read();

@@ -88,6 +88,26 @@ class TransientFailuresTest {
   }
 
   @Test
+  void a_cache_that_is_larger_than_the_process_limit_gives_descriptors_back() throws IOException {
+    settings.put("cleanup.policy", "compact");
+    disk.watch(
+        (call, bytes) -> {
+          if (OPENING.contains(call.kind()) && disk.openFiles() >= 10) {
+            throw tooManyOpenFiles(call);
+          }
+        });
+    try (Lab lab = Lab.open(disk, DATA, settings)) {
+      PartitionLog log = lab.orders();
+      for (int i = 0; i < 60; i++) {
+        append(log);
+      }
+      lab.compact();
+      assertThat(Lab.values(log)).containsExactly("value 57", "value 58", "value 59");
+      assertThat(lab.events).singleElement().asString().startsWith("COMPACTED");
+    }
+  }
+
+  @Test
   void a_failed_write_whose_bytes_cannot_be_truncated_yet_leaves_the_log_usable()
       throws IOException {
     settings.remove("segment.bytes");

@@ -40,6 +40,10 @@ public final class WatchedDisk implements Disk {
     watcher = next;
   }
 
+  public int openFiles() {
+    return openFiles.get();
+  }
+
   /** The largest number of files that were open at the same time. */
   public int mostOpenFiles() {
     return mostOpenFiles.get();
