@@ -29,14 +29,19 @@
  * overtaken. Kafka starts a request only after it has sent the previous response; clients cannot
  * observe the difference.
  *
+ * <h2>Turns</h2>
+ *
+ * A connection reads and starts requests for a millisecond per round at most. Handlers pass work
+ * that can take longer to the {@link io.tidelog.protocol.Workers}.
+ *
  * <h2>Backpressure</h2>
  *
  * No request starts while responses wait for a full socket, or while {@value
  * io.tidelog.net.Connection#MAX_UNSENT} requests are in flight. A connection is not read while it
  * holds a complete frame that cannot start, or while the receive memory is exhausted. A client can
  * therefore occupy one receive buffer, the buffers of its produce requests until the end of the
- * round, and its responses as objects and pinned slices. An eighth of the receive memory is
- * reserved for small frames. While connections wait for memory, a connection whose frame arrives
- * too slowly is closed.
+ * round or of their work on a worker, and its responses as objects and pinned slices. An eighth of
+ * the receive memory is reserved for small frames. While connections wait for memory, a connection
+ * whose frame arrives too slowly is closed.
  */
 package io.tidelog.net;

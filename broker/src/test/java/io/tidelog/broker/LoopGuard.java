@@ -21,7 +21,7 @@ import java.util.concurrent.ConcurrentLinkedQueue;
  * <p>Its model of the page cache starts empty, and holds the pages of {@code .log} files that any
  * thread has written or that a thread other than a loop has read.
  */
-public final class LoopGuard implements DiskCalls.Observer {
+final class LoopGuard implements DiskCalls.Observer {
   /** The calls that docs/fairness.md allows. */
   static final Set<String> ALLOWED =
       Set.of(
@@ -31,7 +31,6 @@ public final class LoopGuard implements DiskCalls.Observer {
           "transferTo",
           "open",
           "openReadOnly",
-          "map",
           "close",
           "exists",
           "sizeBytes",
@@ -42,17 +41,17 @@ public final class LoopGuard implements DiskCalls.Observer {
   private final Queue<AssertionError> violations = new ConcurrentLinkedQueue<>();
   private final Map<Path, BitSet> cachedPages = new HashMap<>();
 
-  public Disk watch(Disk disk) {
+  private Disk watch(Disk disk) {
     return DiskCalls.observe(disk, this);
   }
 
-  public Surroundings watch(Surroundings around) {
+  Surroundings watch(Surroundings around) {
     return new Surroundings(
         watch(around.disk()), around.clock(), around.random(), around.scheduler(), around.events());
   }
 
   /** Fails with the stack trace of the first forbidden call. */
-  public void requireNoViolation() {
+  void requireNoViolation() {
     AssertionError first = violations.peek();
     if (first != null) {
       throw new AssertionError("An event loop made a blocking call: " + first.getMessage(), first);

@@ -77,9 +77,14 @@ final class TestBroker implements Closeable {
 
   /** A broker with everything passed in. */
   static TestBroker start(BrokerSettings settings, Surroundings around) throws IOException {
+    return start(settings, around, BrokerHooks.NONE);
+  }
+
+  static TestBroker start(BrokerSettings settings, Surroundings around, BrokerHooks hooks)
+      throws IOException {
     LoopGuard guard = new LoopGuard();
     return new TestBroker(
-        Broker.start(settings, guard.watch(around)),
+        Broker.start(settings, guard.watch(around), hooks),
         around.disk(),
         settings.dataDirectories(),
         guard);

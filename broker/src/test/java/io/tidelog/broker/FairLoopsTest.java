@@ -1,0 +1,355 @@
+package io.tidelog.broker;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import io.tidelog.protocol.Workers;
+import io.tidelog.replica.Topic;
+import java.io.IOException;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Map;
+import java.util.Random;
+import java.util.stream.IntStream;
+import java.util.stream.Stream;
+import org.apache.kafka.common.compress.Compression;
+import org.apache.kafka.common.message.DescribeProducersRequestData;
+import org.apache.kafka.common.message.FetchResponseData.PartitionData;
+import org.apache.kafka.common.message.ProduceRequestData.PartitionProduceData;
+import org.apache.kafka.common.protocol.Errors;
+import org.apache.kafka.common.record.internal.MemoryRecords;
+import org.apache.kafka.common.record.internal.SimpleRecord;
+import org.apache.kafka.common.requests.DescribeProducersRequest;
+import org.apache.kafka.common.requests.FetchRequest;
+import org.apache.kafka.common.requests.MetadataRequest;
+import org.apache.kafka.common.requests.MetadataResponse;
+import org.apache.kafka.common.requests.ProduceRequest;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.Arguments;
+import org.junit.jupiter.params.provider.MethodSource;
+
+/** While a worker is held in the middle of heavy work, a bystander on the same loop is served. */
+class FairLoopsTest extends WithHeldWork {
+  private static final Map<String, String> RECOMPRESSES = Map.of("compression.type", "gzip");
+
+  /** Any batch with a later timestamp rolls the segment. */
+  private static final Map<String, String> ROLLS = Map.of("segment.ms", "1");
+
+  private static final String HEAVY = "heavy-0/";
+
+  private static Stream<Arguments> heavyAppends() {
+    Compression zstd = Compression.zstd().build();
+    Compression gzip = Compression.gzip().build();
+    return Stream.of(
+        Arguments.of("recompression", RECOMPRESSES, Batches.of("v"), COMPUTE_WORKER),
+        Arguments.of(
+            "a tiny batch that inflates",
+            Map.of(),
+            Batches.of(zstd, "0".repeat(2_000_000)),
+            COMPUTE_WORKER),
+        Arguments.of(
+            "a large compressed batch", Map.of(), Batches.of(gzip, text(300_000)), COMPUTE_WORKER),
+        Arguments.of(
+            "a large plain batch",
+            Map.of("max.message.bytes", "4000000"),
+            Batches.sized(3, 1_000_000),
+            COMPUTE_WORKER),
+        Arguments.of(
+            "flush.messages", Map.of("flush.messages", "1"), Batches.of("v"), DISK_WORKER));
+  }
+
+  private static String text(int length) {
+    StringBuilder text = new StringBuilder();
+    new Random(1).ints(length, 'a', 'z').forEach(text::appendCodePoint);
+    return text.toString();
+  }
+
+  @ParameterizedTest(name = "{0}")
+  @MethodSource("heavyAppends")
+  void a_heavy_append_leaves_the_loop(
+      String what, Map<String, String> configs, MemoryRecords batch, String pool) throws Exception {
+    Topic topic = broker.create("heavy", 1, configs);
+    Hold hold = hold(pool.equals(DISK_WORKER) ? "sync" : "write", HEAVY);
+    client.wire().send(client.produceRequest(topic, 0, batch));
+
+    requireOnlyTheClientWaits(hold, pool);
+
+    assertThat(produced(client).errorCode()).as(what).isZero();
+    assertThat(Batches.values(client.fetch(topic, 0, 0)))
+        .isEqualTo(Batches.values(new PartitionData().setRecords(batch)));
+  }
+
+  private void requireOnlyTheClientWaits(Hold hold, String pool) throws Exception {
+    hold.awaitThreadOf(pool);
+    requireBystanderIsServed();
+    assertThat(client.wire().available()).isZero();
+    hold.release();
+  }
+
+  @Test
+  void small_requests_use_no_worker() throws IOException {
+    Topic topic = broker.create("small");
+    List<Compression> codecs =
+        List.of(
+            Compression.NONE,
+            Compression.lz4().build(),
+            Compression.zstd().build(),
+            Compression.snappy().build(),
+            Compression.gzip().build());
+    for (int round = 0; round < 3; round++) {
+      for (Compression codec : codecs) {
+        client.wire().send(client.produceRequest(topic, 0, Batches.of(codec, text(16 << 10))));
+      }
+      for (int i = 0; i < codecs.size(); i++) {
+        assertThat(produced(client).errorCode()).isZero();
+      }
+      assertThat(Batches.values(client.readCommitted().fetch(topic, 0, 5L * round))).hasSize(5);
+      nowMs.addAndGet(700);
+    }
+    assertThat(workerCalls).isEmpty();
+  }
+
+  @Test
+  void a_roll_leaves_the_loop_with_a_batch_that_was_already_stamped() throws Exception {
+    Topic topic =
+        broker.create(
+            "heavy", 1, Map.of("segment.ms", "1", "message.timestamp.type", "LogAppendTime"));
+    client.produce(topic, 0, Batches.of("first"));
+    nowMs.addAndGet(10);
+    Hold hold = hold("create", HEAVY);
+    client.wire().send(client.produceRequest(topic, 0, Batches.of("second")));
+
+    requireOnlyTheClientWaits(hold, DISK_WORKER);
+
+    assertThat(produced(client).logAppendTimeMs()).isEqualTo(nowMs.get());
+    assertThat(broker.log(topic, 0).segmentInfos()).hasSize(2);
+  }
+
+  @Test
+  void the_loop_does_not_wait_for_a_lock_that_a_worker_holds() throws Exception {
+    Topic topic = broker.create("heavy", 1, ROLLS);
+    client.produce(topic, 0, Batches.of("first"));
+    DataClient plain = connect();
+    DataClient transactional = connect();
+    DataClient admin = connect();
+    TransactionClient producer = new TransactionClient(transactional.wire(), "id", 13);
+    assertThat(producer.start()).isEqualTo(Errors.NONE);
+    Hold hold = hold("create", HEAVY);
+    client.wire().send(client.produceRequest(topic, 0, Batches.at(Compression.NONE, nowMs.get())));
+    hold.awaitThreadOf(DISK_WORKER);
+
+    plain.wire().send(plain.produceRequest(topic, 0, Batches.of("plain")));
+    MemoryRecords batch =
+        MemoryRecords.withTransactionalRecords(
+            Compression.NONE,
+            producer.producerId(),
+            producer.epoch(),
+            0,
+            new SimpleRecord(nowMs.get(), Batches.bytes("in a transaction")));
+    ProduceRequest request = transactional.produceRequest(topic, 0, batch);
+    request.data().setTransactionalId("id");
+    transactional.wire().send(request);
+    DescribeProducersRequest.Builder describe =
+        new DescribeProducersRequest.Builder(new DescribeProducersRequestData());
+    describe.addTopic("heavy").partitionIndexes().add(0);
+    admin.wire().send(describe.build());
+    requireBystanderIsServed();
+    hold.release();
+
+    assertThat(produced(client).baseOffset()).isOne();
+    assertThat(List.of(produced(plain).baseOffset(), produced(transactional).baseOffset()))
+        .containsExactlyInAnyOrder(2L, 3L);
+    assertThat(admin.wire().receive().errorCounts()).containsOnlyKeys(Errors.NONE);
+    assertThat(producer.commit()).isEqualTo(Errors.NONE);
+  }
+
+  @Test
+  void cold_records_are_loaded_off_the_loop() throws Exception {
+    Topic topic = filled();
+    letDataGoCold();
+    requireFetchLeavesTheLoop(topic, hold("transferTo", HEAVY));
+  }
+
+  @Test
+  void the_first_read_after_startup_checks_crcs_off_the_loop() throws Exception {
+    Topic topic = filled();
+    stop();
+    start();
+    requireFetchLeavesTheLoop(topic, hold("read", HEAVY));
+  }
+
+  @Test
+  void a_fetch_rebuilds_an_index_off_the_loop() throws Exception {
+    Topic topic = filled();
+    restartWithoutIndex();
+    requireFetchLeavesTheLoop(topic, hold("create", HEAVY));
+  }
+
+  @Test
+  void an_append_rebuilds_an_index_off_the_loop() throws Exception {
+    Topic topic = filled();
+    restartWithoutIndex();
+    Hold hold = hold("create", HEAVY);
+    client.wire().send(client.produceRequest(topic, 0, Batches.of("next")));
+
+    requireOnlyTheClientWaits(hold, DISK_WORKER);
+
+    assertThat(produced(client).baseOffset()).isEqualTo(10);
+  }
+
+  private Topic filled() throws IOException {
+    Topic topic = broker.create("heavy");
+    for (int i = 0; i < 10; i++) {
+      client.produce(topic, 0, Batches.sized(1, 10_000));
+    }
+    return topic;
+  }
+
+  private void restartWithoutIndex() throws IOException {
+    stop();
+    start();
+    disk.delete(SimBroker.DIRECTORY.resolve(HEAVY + "00000000000000000000.index"));
+  }
+
+  private void requireFetchLeavesTheLoop(Topic topic, Hold hold) throws Exception {
+    client.wire().send(client.fetchRequest(topic, 0, 2));
+    requireOnlyTheClientWaits(hold, DISK_WORKER);
+    assertThat(Batches.offsets(fetched(client).get(0))).hasSize(8).startsWith(2L);
+  }
+
+  @Test
+  void aborted_transactions_are_scanned_off_the_loop_even_if_the_records_are_cached()
+      throws Exception {
+    Topic topic = broker.create("heavy");
+    Transaction transaction = new Transaction(broker.log(topic, 0), 7);
+    transaction.write(nowMs.get(), "aborted");
+    transaction.abort();
+    stop();
+    start();
+    client.fetch(topic, 0, 0);
+    Hold hold = hold("read", HEAVY + "00000000000000000000.txnindex");
+    client.wire().send(client.readCommitted().fetchRequest(topic, 0, 0));
+
+    requireOnlyTheClientWaits(hold, DISK_WORKER);
+
+    assertThat(fetched(client).get(0).abortedTransactions()).hasSize(1);
+  }
+
+  @Test
+  void a_sequential_reader_of_cold_records_needs_few_workers() throws IOException {
+    Topic topic = broker.create("heavy");
+    for (int i = 0; i < 200; i++) {
+      client.produce(topic, 0, Batches.sized(1, 10_000));
+    }
+    letDataGoCold();
+    int handOffs = 0;
+    for (long offset = 0; offset < 200; offset++) {
+      workerCalls.clear();
+      assertThat(Batches.offsets(client.limits(11_000, 11_000).fetch(topic, 0, offset)))
+          .containsExactly(offset);
+      handOffs += workerCalls.isEmpty() ? 0 : 1;
+    }
+    assertThat(handOffs).isBetween(1, 10);
+  }
+
+  @Test
+  void a_worker_reads_the_same_bytes_in_the_same_order_as_the_loop() throws IOException {
+    Topic topic = broker.create("heavy", 4, Map.of());
+    for (int i = 0; i < 12; i++) {
+      client.produce(topic, i % 4, Batches.sized(1, 1000));
+    }
+    for (int maxBytes : new int[] {0, 2500, 3300, 6000, 100_000}) {
+      client.limits(maxBytes, 2500);
+      FetchRequest request =
+          client.fetchRequest(
+              List.of(
+                  client.fetchTopic(
+                      topic, IntStream.of(2, 9, 0, 3, 1).mapToObj(p -> client.at(p, 0)).toList())));
+      letDataGoCold();
+      workerCalls.clear();
+      client.wire().send(request);
+      List<PartitionData> cold = fetched(client);
+      assertThat(workerCalls).isNotEmpty();
+
+      client.limits(100_000, 100_000);
+      for (int partition = 0; partition < 4; partition++) {
+        client.fetch(topic, partition, 0);
+      }
+      workerCalls.clear();
+      client.wire().send(request);
+      assertThat(fetched(client)).isEqualTo(cold);
+      assertThat(workerCalls).isEmpty();
+    }
+  }
+
+  @Test
+  void an_append_during_a_cold_read_completes_a_fetch_that_waits_for_more() throws Exception {
+    Topic topic = filled();
+    letDataGoCold();
+    Hold hold = hold("transferTo", HEAVY);
+    client.wire().send(client.waiting(600_000, 105_000).fetchRequest(topic, 0, 0));
+    hold.awaitThreadOf(DISK_WORKER);
+    connect().produce(topic, 0, Batches.sized(1, 10_000));
+    hold.release();
+
+    assertThat(Batches.offsets(fetched(client).get(0))).hasSize(11);
+  }
+
+  @Test
+  void a_large_metadata_response_waits_for_a_worker_and_a_small_one_does_not() throws Exception {
+    broker.create("wide", 501, Map.of());
+    Hold hold = hold("write", "/busy");
+    occupyComputeWorkers(hold);
+    client.wire().send(MetadataRequest.Builder.allTopics().build());
+
+    requireBystanderIsServed();
+    MetadataRequest small = new MetadataRequest.Builder(List.of("bystander"), false).build();
+    assertThat(connect().wire().call(small, MetadataResponse.class).topicMetadata()).hasSize(1);
+    assertThat(client.wire().available()).isZero();
+    hold.release();
+
+    MetadataResponse large = (MetadataResponse) client.wire().receive();
+    assertThat(large.data().topics().find("wide").partitions()).hasSize(501);
+  }
+
+  @Test
+  void long_jobs_let_another_connection_in_between_their_batches() throws Exception {
+    Topic topic = broker.create("heavy", 1, RECOMPRESSES);
+    Hold first = hold("write", ".busy-0/");
+    Hold second = hold("write", ".busy-1/");
+    List<DataClient> busy = occupyComputeWorkers(first);
+    client.wire().send(client.produceRequest(topic, 0, Batches.of("v")));
+    requireBystanderIsServed();
+    Thread.sleep(5); // At least a worker's time slice.
+    first.release();
+
+    assertThat(produced(client).errorCode()).isZero();
+    second.release();
+    for (DataClient each : busy) {
+      assertThat(produced(each).errorCode()).isZero();
+    }
+  }
+
+  /** Gives each compute worker a request for two partitions, and waits until all are held. */
+  private List<DataClient> occupyComputeWorkers(Hold hold) throws Exception {
+    List<DataClient> busy = new ArrayList<>();
+    for (int i = new Workers().compute().threads(); i > 0; i--) {
+      Topic topic = broker.create("busy" + i + ".busy", 2, RECOMPRESSES);
+      DataClient each = connect();
+      ProduceRequest request = each.produceRequest(topic, 0, Batches.of("v"));
+      request
+          .data()
+          .topicData()
+          .iterator()
+          .next()
+          .setPartitionData(
+              List.of(
+                  new PartitionProduceData().setIndex(0).setRecords(Batches.of("v")),
+                  new PartitionProduceData().setIndex(1).setRecords(Batches.of("v"))));
+      each.wire().send(request);
+      hold.awaitThreadOf(COMPUTE_WORKER);
+      busy.add(each);
+    }
+    return busy;
+  }
+}
