@@ -181,15 +181,19 @@ class FairLoopsTest extends WithHeldWork {
   @Test
   void a_fetch_rebuilds_an_index_off_the_loop() throws Exception {
     Topic topic = filled();
-    restartWithoutIndex();
+    broker.log(topic, 0).rollIfNotEmpty(); // Startup opens only the active segment's indexes.
+    stop();
+    disk.delete(SimBroker.DIRECTORY.resolve(HEAVY + "00000000000000000000.index"));
+    start();
     requireFetchLeavesTheLoop(topic, hold("create", HEAVY));
   }
 
   @Test
-  void an_append_rebuilds_an_index_off_the_loop() throws Exception {
+  void the_first_append_after_startup_reads_the_age_of_its_segment_off_the_loop() throws Exception {
     Topic topic = filled();
-    restartWithoutIndex();
-    Hold hold = hold("create", HEAVY);
+    stop();
+    start();
+    Hold hold = hold("read", HEAVY);
     client.wire().send(client.produceRequest(topic, 0, Batches.of("next")));
 
     requireOnlyTheClientWaits(hold, DISK_WORKER);
@@ -205,12 +209,6 @@ class FairLoopsTest extends WithHeldWork {
     return topic;
   }
 
-  private void restartWithoutIndex() throws IOException {
-    stop();
-    start();
-    disk.delete(SimBroker.DIRECTORY.resolve(HEAVY + "00000000000000000000.index"));
-  }
-
   private void requireFetchLeavesTheLoop(Topic topic, Hold hold) throws Exception {
     client.wire().send(client.fetchRequest(topic, 0, 2));
     requireOnlyTheClientWaits(hold, DISK_WORKER);
@@ -224,10 +222,11 @@ class FairLoopsTest extends WithHeldWork {
     Transaction transaction = new Transaction(broker.log(topic, 0), 7);
     transaction.write(nowMs.get(), "aborted");
     transaction.abort();
+    broker.log(topic, 0).rollIfNotEmpty();
     stop();
     start();
     client.fetch(topic, 0, 0);
-    Hold hold = hold("read", HEAVY + "00000000000000000000.txnindex");
+    Hold hold = hold("read", HEAVY);
     client.wire().send(client.readCommitted().fetchRequest(topic, 0, 0));
 
     requireOnlyTheClientWaits(hold, DISK_WORKER);

@@ -34,6 +34,7 @@ class LoopGuardTest extends WithHeldWork {
     for (int i = 0; i < 10; i++) {
       client.produce(topic, 0, Batches.sized(1, 10_000));
     }
+    broker.log(topic, 0).rollIfNotEmpty(); // Startup reads the active segment.
     stop();
     start();
     requireDetected(topic, log -> log.read(3, 100, ReadUpTo.LOG_END).release(), "cold read");

@@ -6,6 +6,7 @@ import io.tidelog.handler.common.BatchErrors;
 import io.tidelog.handler.common.LogErrors;
 import io.tidelog.handler.common.PartitionLookup;
 import io.tidelog.log.Appended;
+import io.tidelog.log.DecompressionLimit;
 import io.tidelog.log.Offer;
 import io.tidelog.log.PartitionLog;
 import io.tidelog.producer.FirstBatch;
@@ -42,6 +43,7 @@ final class PartitionAppend {
   private final PartitionLookup found;
   private final SentBatch batch;
   private final LogErrors errors;
+  private DecompressionLimit decompressionLimit;
   private final PartitionProduceResponse response;
 
   /** Not null while the batch waits for the transaction coordinator. */
@@ -120,6 +122,12 @@ final class PartitionAppend {
 
   private void createOffer(TransactionGuard verifiedGuard) {
     offer = new Offer(batch.bytes(), found.partition().leaderEpoch(), verifiedGuard);
+    offer.setDecompressionLimit(decompressionLimit);
+  }
+
+  /** Shares this limit with the other compressed batches of the request. */
+  void setDecompressionLimit(DecompressionLimit limit) {
+    decompressionLimit = limit;
   }
 
   boolean needsVerification() {

@@ -3,6 +3,8 @@ package io.tidelog.handler.produce;
 import io.tidelog.coordinator.txn.Transactions;
 import io.tidelog.handler.common.LogErrors;
 import io.tidelog.handler.common.PartitionLookup;
+import io.tidelog.limit.Limit;
+import io.tidelog.log.DecompressionLimit;
 import io.tidelog.protocol.PeerFaults;
 import io.tidelog.protocol.Request;
 import io.tidelog.protocol.Responder;
@@ -66,6 +68,7 @@ final class ProduceOperation implements AppendQueue.Entry {
 
   void start(MetadataCache cache, LogErrors errors) {
     lookUpPartitions(cache, errors);
+    limitDecompression(cache.limits().requestDecompressedBytes());
     try {
       checkTransactionalBatches();
     } catch (ApiException rejected) {
@@ -167,6 +170,18 @@ final class ProduceOperation implements AppendQueue.Entry {
         PartitionAppend append = new PartitionAppend(found, partition, errors);
         appends.add(append);
         topicResponse.partitionResponses().add(append.response());
+      }
+    }
+  }
+
+  private void limitDecompression(Limit limit) {
+    DecompressionLimit shared = null;
+    for (PartitionAppend append : appends) {
+      if (append.batch().isCompressed()) {
+        if (shared == null) {
+          shared = new DecompressionLimit(limit.max(), () -> limit.reject("a batch of " + request));
+        }
+        append.setDecompressionLimit(shared);
       }
     }
   }

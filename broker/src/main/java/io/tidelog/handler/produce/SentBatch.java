@@ -55,6 +55,10 @@ final class SentBatch {
     return header != null && header.isTransactional();
   }
 
+  boolean isCompressed() {
+    return header != null && !isCompressedWith(Compression.NONE);
+  }
+
   boolean isCompressedWith(Compression compression) {
     return header != null && header.compressionCode() == compression.code();
   }
