@@ -49,18 +49,19 @@ public final class BrokerProcess implements AutoCloseable {
 
   /** Starts a broker and waits until it says that it is ready. */
   public static BrokerProcess start(Options options) throws IOException {
-    return startUnder(List.of(), options);
+    return startUnder(List.of(), System.getProperty("java.class.path"), options);
   }
 
   /**
    * The same through a command that ends by executing its arguments, such as one that sets a limit.
    */
-  public static BrokerProcess startUnder(List<String> wrapper, Options options) throws IOException {
+  public static BrokerProcess startUnder(List<String> wrapper, String classPath, Options options)
+      throws IOException {
     List<String> command = new ArrayList<>(wrapper);
     command.add(ChildJvm.java().toString());
     command.addAll(options.jvm());
     command.addAll(Sample.isLongRun() ? List.of("-XX:+UseSerialGC") : ChildJvm.QUICK_STARTUP);
-    command.addAll(List.of("-cp", System.getProperty("java.class.path"), "io.tidelog.cli.Tidelog"));
+    command.addAll(List.of("-cp", classPath, "io.tidelog.cli.Tidelog"));
     command.addAll(
         List.of(
             "serve",
