@@ -96,6 +96,8 @@ final class Program {
     Map<String, Supplier<Object>> commands = new LinkedHashMap<>();
     commands.put("init", () -> new InitCommand(InstantSource.system(), streams));
     commands.put("serve", () -> new ServeCommand(streams, stop));
+    commands.put(
+        "console", () -> new ConsoleCommand(new NioDisk(), InstantSource.system(), streams, stop));
     commands.put("topics", () -> TopicsCommand.commandLine(streams));
     commands.put("produce", () -> new ProduceCommand(streams));
     commands.put("consume", () -> new ConsumeCommand(streams, stop));

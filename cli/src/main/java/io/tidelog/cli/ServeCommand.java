@@ -23,6 +23,7 @@ import picocli.CommandLine.Parameters;
     footer = {
       "",
       "Examples:",
+      "  tidelog serve --console",
       "  tidelog serve --data /var/lib/tidelog --listen 127.0.0.1:9092",
       "  tidelog serve server.properties --set log.retention.hours=24",
       "  KAFKA_NUM_PARTITIONS=3 tidelog serve --env --log-format json"
@@ -51,6 +52,27 @@ final class ServeCommand implements Callable<Integer> {
             + " free port. Replaces listeners and advertised.listeners."
       })
   private String listen;
+
+  @Option(
+      names = "--console",
+      arity = "0..1",
+      fallbackValue = "",
+      paramLabel = "HOST:PORT",
+      description =
+          "Serve the web console, with metrics and health checks (default: 127.0.0.1:9080).")
+  private String console;
+
+  @Option(
+      names = "--console-writable",
+      description =
+          "Let the console change topics, configs and offsets, and produce. Implies --console.")
+  private boolean isConsoleWritable;
+
+  @Option(
+      names = "--metrics",
+      paramLabel = "HOST:PORT",
+      description = "Serve only /metrics, /healthz and /readyz on this address, without a login.")
+  private String metrics;
 
   @Option(names = "--config", paramLabel = "FILE", description = "The same as the argument FILE.")
   private String config;
@@ -97,8 +119,27 @@ final class ServeCommand implements Callable<Integer> {
     }
     Map<String, String> settings = new LinkedHashMap<>(override);
     settings.putAll(set);
+    String settingsFile = file == null ? config : file;
+    String address = console;
+    // The parser takes the file in "serve --console FILE" for the optional value.
+    if (settingsFile == null
+        && address != null
+        && !address.isEmpty()
+        && !ServeOptions.isAddress(address)) {
+      settingsFile = address;
+      address = "";
+    }
     return new ServeOptions(
-        data, listen, file == null ? config : file, settings, env, logLevel, logFormat);
+        data,
+        listen,
+        settingsFile,
+        settings,
+        env,
+        logLevel,
+        logFormat,
+        address,
+        isConsoleWritable,
+        metrics);
   }
 
   @Override

@@ -14,6 +14,8 @@ import java.util.Optional;
  * @param env whether to read settings from the environment
  * @param logLevel the log levels, or null
  * @param logFormat text or json, or null
+ * @param console its address, empty for the default one, or null
+ * @param metrics the address for metrics alone, or null
  */
 record ServeOptions(
     String data,
@@ -22,7 +24,10 @@ record ServeOptions(
     Map<String, String> set,
     boolean env,
     String logLevel,
-    String logFormat) {
+    String logFormat,
+    String console,
+    boolean isConsoleWritable,
+    String metrics) {
   private static final String SERVE = "serve";
 
   /**
@@ -42,8 +47,11 @@ record ServeOptions(
     while (next < args.length) {
       String argument = args[next++];
       boolean isAccepted;
-      if (argument.equals("--env")) {
+      if (argument.equals("--env") || argument.equals("--console-writable")) {
         isAccepted = found.put(argument, "") == null;
+      } else if (argument.equals("--console")) {
+        boolean hasValue = next < args.length && isPlain(args[next]) && isAddress(args[next]);
+        isAccepted = found.put(argument, hasValue ? args[next++] : "") == null;
       } else if (isPlain(argument)) {
         isAccepted = accept("--config", argument, found, set);
       } else {
@@ -63,7 +71,17 @@ record ServeOptions(
             set,
             found.containsKey("--env"),
             found.get("--log-level"),
-            found.get("--log-format")));
+            found.get("--log-format"),
+            found.get("--console"),
+            found.containsKey("--console-writable"),
+            found.get("--metrics")));
+  }
+
+  /**
+   * Whether the word after {@code --console} is meant as its value, and not as the settings file.
+   */
+  static boolean isAddress(String word) {
+    return word.matches("[^/]*:[^/]*|.*://.*|[0-9.]+|localhost");
   }
 
   /** Whether no rule of the parser about quotes, options or files of arguments can apply. */
@@ -74,7 +92,7 @@ record ServeOptions(
   private static boolean accept(
       String option, String value, Map<String, String> found, Map<String, String> set) {
     switch (option) {
-      case "--data", "--listen", "--config", "--log-level", "--log-format":
+      case "--data", "--listen", "--config", "--log-level", "--log-format", "--metrics":
         return found.put(option, value) == null;
       case "--set", "--override":
         int equals = value.indexOf('=');

@@ -8,6 +8,7 @@ import io.tidelog.config.GivenSettings;
 import io.tidelog.config.ImageEnvironment;
 import io.tidelog.config.Printable;
 import io.tidelog.config.SettingsFile;
+import io.tidelog.console.ConsoleSettings;
 import java.io.IOException;
 import java.nio.file.AccessDeniedException;
 import java.nio.file.Files;
@@ -59,6 +60,7 @@ final class ServeSettings {
       // The file's advertised address would send clients to whatever listens at the old one.
       given.remove(ADVERTISED);
     }
+    addConsoleOptions(given);
     GivenSettings set = new GivenSettings();
     for (Map.Entry<String, String> setting : options.set().entrySet()) {
       set.put(setting.getKey(), setting.getValue(), "--set");
@@ -71,6 +73,22 @@ final class ServeSettings {
       return BrokerSettings.of(given.values(), given.origins());
     } catch (InvalidSettingException e) {
       throw CommandException.usage(withCode(e.error(), e.getMessage()));
+    }
+  }
+
+  /** {@code --console} without a value keeps the address of the file or the environment. */
+  private void addConsoleOptions(GivenSettings given) {
+    if (options.console() != null && !options.console().isEmpty()) {
+      given.put(ConsoleSettings.ADDRESS, options.console(), "--console");
+    } else if ((options.console() != null || options.isConsoleWritable())
+        && given.values().getOrDefault(ConsoleSettings.ADDRESS, "").isBlank()) {
+      given.put(ConsoleSettings.ADDRESS, ConsoleSettings.DEFAULT_ADDRESS, "--console");
+    }
+    if (options.isConsoleWritable()) {
+      given.put(ConsoleSettings.WRITABLE, "true", "--console-writable");
+    }
+    if (options.metrics() != null) {
+      given.put(ConsoleSettings.METRICS_ADDRESS, options.metrics(), "--metrics");
     }
   }
 

@@ -7,6 +7,7 @@ import io.tidelog.cli.terminal.CommandException;
 import io.tidelog.cli.terminal.ExitCode;
 import io.tidelog.cli.terminal.StopRequest;
 import io.tidelog.cli.terminal.Streams;
+import io.tidelog.console.ConsoleSettings;
 import java.io.IOException;
 import java.net.InetSocketAddress;
 import java.util.Map;
@@ -49,10 +50,17 @@ final class Serving {
   }
 
   private int serve(BrokerSettings settings, CountDownLatch asked) {
-    try (Broker broker = Broker.start(settings)) {
+    // The console closes last, so that its health checks report the shutdown.
+    try (ServedConsole console =
+            wantsConsole(settings.explicit()) ? new ServedConsole(settings) : null;
+        Broker broker = Broker.start(settings)) {
       streams.out().println(ready(broker, settings));
       streams.out().flush();
-      asked.await();
+      if (console == null) {
+        asked.await();
+      } else {
+        console.serveUntil(asked, broker);
+      }
     } catch (BrokerStartException e) {
       throw CommandException.unreachable(ServeSettings.withCode(e.error(), e.getMessage()));
     } catch (IOException e) {
@@ -61,6 +69,12 @@ final class Serving {
       Thread.currentThread().interrupt();
     }
     return ExitCode.OK;
+  }
+
+  /** The names are constants, so a broker without a console loads none of its classes. */
+  private static boolean wantsConsole(Map<String, String> values) {
+    return !values.getOrDefault(ConsoleSettings.ADDRESS, "").isEmpty()
+        || !values.getOrDefault(ConsoleSettings.METRICS_ADDRESS, "").isEmpty();
   }
 
   private static String ready(Broker broker, BrokerSettings settings) {

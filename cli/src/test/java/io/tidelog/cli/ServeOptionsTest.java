@@ -28,6 +28,12 @@ class ServeOptionsTest {
         "serve --data serve",
         "serve server.properties",
         "serve --env",
+        "serve --console",
+        "serve --console --data d --console-writable",
+        "serve --console [::1]:0 server.properties --metrics :9404",
+        "serve --console server.properties",
+        "serve --console conf/a:b.properties --env",
+        "serve server.properties --console",
         "serve --env server.properties --override a=b --set c=d",
         "serve --log-format json server.properties --env --log-level warn,io.tidelog=debug",
         "serve --set x=\\t");
@@ -58,6 +64,8 @@ class ServeOptionsTest {
         "serve --data @file",
         "serve --unknown x",
         "serve --env --env",
+        "serve --console --console",
+        "serve a --console b",
         "serve a --config b",
         "serve data x"
       })

@@ -55,9 +55,6 @@ public final class ConsoleSettings {
     listener = console == null ? null : chooseListener();
     if (console != null) {
       checkAccess();
-    } else if (isWritable()) {
-      throw new IllegalArgumentException(
-          WRITABLE + " needs a console. Add --console, or set " + ADDRESS + ".");
     }
     if (console != null && console.getPort() != 0 && console.equals(metrics)) {
       throw new IllegalArgumentException(

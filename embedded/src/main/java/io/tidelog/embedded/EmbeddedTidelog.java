@@ -76,6 +76,17 @@ public final class EmbeddedTidelog implements AutoCloseable {
     return node.clusterId();
   }
 
+  /**
+   * The URL of the web console, which also serves {@code /api} and {@code /metrics}. The first call
+   * starts it on a free loopback port, unless the setting {@code tidelog.console.address} already
+   * did. A restart does not change the URL.
+   *
+   * @throws UncheckedIOException if its port is taken
+   */
+  public String consoleUrl() {
+    return node.consoleUrl();
+  }
+
   /** The directory that holds the logs. */
   public Path dataDirectory() {
     return dataDirectory;

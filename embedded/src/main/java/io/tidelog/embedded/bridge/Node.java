@@ -11,6 +11,9 @@ public interface Node {
 
   String clusterId();
 
+  /** Starts the console if it is not running. */
+  String consoleUrl();
+
   void createTopic(TopicSpec topic);
 
   long nowMs();

@@ -3,6 +3,8 @@ package io.tidelog.embedded.isolated;
 import io.tidelog.broker.Broker;
 import io.tidelog.broker.BrokerHooks;
 import io.tidelog.broker.BrokerSettings;
+import io.tidelog.console.Console;
+import io.tidelog.console.ConsoleSettings;
 import io.tidelog.disk.NioDisk;
 import io.tidelog.embedded.bridge.Node;
 import io.tidelog.embedded.bridge.NodeSpec;
@@ -12,6 +14,7 @@ import io.tidelog.protocol.Dispatcher;
 import io.tidelog.store.Surroundings;
 import java.io.IOException;
 import java.io.UncheckedIOException;
+import java.net.URI;
 import java.util.HashMap;
 import java.util.Map;
 import java.util.SplittableRandom;
@@ -44,6 +47,9 @@ public final class IsolatedNode implements Node {
   /** Null while the broker is stopped. */
   private volatile Run run;
 
+  /** Null until the console has run. Later runs serve it there again. */
+  private String consoleAddress;
+
   private boolean isClosed;
 
   /** One run of the broker, from startup to shutdown. */
@@ -52,6 +58,9 @@ public final class IsolatedNode implements Node {
     Components components;
     Server server;
     Broker broker;
+
+    /** Null if there is neither a console nor a metrics address. */
+    Console console;
 
     @Override
     public Dispatcher beforeListening(Components opened, Dispatcher dispatcher) {
@@ -106,6 +115,43 @@ public final class IsolatedNode implements Node {
     port = next.broker.port();
     clusterId = next.broker.clusterId();
     run = next;
+    if (settings.explicit().containsKey(ConsoleSettings.ADDRESS)
+        || settings.explicit().containsKey(ConsoleSettings.METRICS_ADDRESS)) {
+      try {
+        startConsole(next, settings);
+      } catch (RuntimeException e) {
+        run = null;
+        shutDown(next);
+        throw e;
+      }
+    }
+  }
+
+  private void startConsole(Run now, BrokerSettings settings) {
+    ConsoleSettings checked = new ConsoleSettings(settings);
+    if (now.console != null) {
+      now.console.close(); // It serves only metrics.
+    }
+    try {
+      now.console = Console.start(now.broker.internals(), checked);
+    } catch (IOException e) {
+      throw new UncheckedIOException(e.getMessage(), e);
+    }
+    String given = settings.explicit().get(ConsoleSettings.ADDRESS);
+    consoleAddress =
+        now.console
+            .url()
+            .map(url -> given.substring(0, given.lastIndexOf(':') + 1) + URI.create(url).getPort())
+            .orElse(null);
+  }
+
+  @Override
+  public synchronized String consoleUrl() {
+    Run now = running();
+    if (consoleAddress == null) {
+      context.run(() -> startConsole(now, settings().with(ConsoleSettings.ADDRESS, HOST + ":0")));
+    }
+    return now.console.url().orElseThrow();
   }
 
   private BrokerSettings settings() {
@@ -113,6 +159,9 @@ public final class IsolatedNode implements Node {
     values.putAll(spec.settings());
     values.put("log.dirs", spec.directory().toString());
     values.put("listeners", spec.protocol() + "://" + address());
+    if (consoleAddress != null) {
+      values.put(ConsoleSettings.ADDRESS, consoleAddress);
+    }
     return BrokerSettings.of(values);
   }
 
@@ -210,6 +259,9 @@ public final class IsolatedNode implements Node {
 
   private void shutDown(Run stopping) {
     try {
+      if (stopping.console != null) {
+        stopping.console.close();
+      }
       stopping.broker.close();
     } catch (IOException e) {
       // After an injected fault, a shutdown cannot write. The next startup recovers the logs.

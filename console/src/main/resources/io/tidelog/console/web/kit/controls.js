@@ -5,7 +5,7 @@ import { formatCount } from './format.js'
 import { classes, html } from './html.js'
 import { Icon } from './icons.js'
 
-/** @typedef {import('./html.js').Children} Children */
+/** @import { Children } from './html.js' */
 
 /**
  * A button, or with `href` a link that looks like one. Other properties go to the element.

@@ -3,7 +3,7 @@ import { Button } from './controls.js'
 import { ErrorNotice } from './feedback.js'
 import { classes, html } from './html.js'
 
-/** @typedef {import('./html.js').Children} Children */
+/** @import { Children } from './html.js' */
 
 /**
  * A modal dialog, open while it is rendered. With `onSubmit` it is a form that Enter submits.

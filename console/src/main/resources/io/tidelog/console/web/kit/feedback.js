@@ -5,8 +5,8 @@ import { Button } from './controls.js'
 import { html } from './html.js'
 import { Icon } from './icons.js'
 
-/** @typedef {import('./html.js').Children} Children */
-/** @typedef {import('./html.js').Tone} Tone */
+/** @import { Children } from './html.js' */
+/** @import { Tone } from './html.js' */
 
 const TOAST = 'tidelog-toast'
 const TOAST_MS = 5000

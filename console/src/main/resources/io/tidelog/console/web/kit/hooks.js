@@ -4,7 +4,7 @@ import { createContext } from 'preact'
 import { useCallback, useContext, useEffect, useRef, useState } from 'preact/hooks'
 import { api } from './api.js'
 
-/** @typedef {import('./api.js').ApiError} ApiError */
+/** @import { ApiError } from './api.js' */
 
 /**
  * @template [T=any]

@@ -22,3 +22,6 @@ export * from './table.js'
  * @property {{ label: string, icon: string, order: number }} [nav] an entry in the navigation
  * @property {boolean} [live] whether the page needs a running broker
  */
+
+/** @typedef {import('./html.js').Children} Children */
+/** @typedef {import('./html.js').Tone} Tone */

@@ -4,8 +4,8 @@ import { useLayoutEffect } from 'preact/hooks'
 import { formatTime } from './format.js'
 import { classes, html } from './html.js'
 
-/** @typedef {import('./html.js').Children} Children */
-/** @typedef {import('./html.js').Tone} Tone */
+/** @import { Children } from './html.js' */
+/** @import { Tone } from './html.js' */
 
 /**
  * The heading and body of a page. It also sets the title of the browser tab.

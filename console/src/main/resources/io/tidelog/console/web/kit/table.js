@@ -6,7 +6,7 @@ import { formatCount } from './format.js'
 import { classes, html } from './html.js'
 import { Icon } from './icons.js'
 
-/** @typedef {import('./html.js').Children} Children */
+/** @import { Children } from './html.js' */
 
 /**
  * @template [R=any]
