@@ -69,6 +69,13 @@ groups:
         annotations:
           summary: "The slowest 1 % of fsyncs take more than {{ $value | humanizeDuration }}."
           description: "The disk is overloaded or failing."
+      - alert: TidelogBackgroundTasksFailing
+        expr: tidelog_failing_background_tasks{job="tidelog"} > 0
+        for: 15m
+        labels: {severity: warning}
+        annotations:
+          summary: "{{ $value }} background tasks keep failing."
+          description: "Retention or flushes do not run for their partitions. The broker's log has the cause."
       - alert: TidelogUncleanablePartitions
         expr: tidelog_compaction_uncleanable_partitions{job="tidelog"} > 0
         for: 15m

@@ -163,7 +163,7 @@ public final class Broker implements AutoCloseable {
                 settings.groups(),
                 settings.fetchSessionSlots(),
                 settings.fetchMaxBytes()));
-    parts.add(apis.workers());
+    metrics.setWorkers(parts.add(apis.workers()));
     RemovedConfigs.warnings(node.cache().image().configs()).forEach(LOG::warn);
     BrokerHooks.Components components =
         new BrokerHooks.Components(store, node, transactions, groups, metrics);

@@ -2,6 +2,7 @@ package io.tidelog.metrics;
 
 import io.tidelog.net.NetEvents;
 import io.tidelog.net.Server;
+import io.tidelog.protocol.Workers;
 import io.tidelog.store.Surroundings;
 import java.io.Closeable;
 import java.time.InstantSource;
@@ -30,6 +31,7 @@ public final class BrokerMetrics implements Closeable {
   private final Surroundings surroundings;
   private final List<ListenerMetrics> listeners = new CopyOnWriteArrayList<>();
   private final Map<String, Server> servers = new ConcurrentHashMap<>();
+  private volatile Workers workers;
   private volatile Phase phase = Phase.STARTING;
 
   /**
@@ -66,6 +68,15 @@ public final class BrokerMetrics implements Closeable {
   /** A listener has started. */
   public void listening(String name, Server server) {
     servers.put(name, server);
+  }
+
+  /** Sets the workers that take slow requests from the loops. Call it before any listener. */
+  public void setWorkers(Workers workers) {
+    this.workers = workers;
+  }
+
+  public Workers workers() {
+    return workers;
   }
 
   /** All listeners have started. */

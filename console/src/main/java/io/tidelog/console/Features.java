@@ -2,6 +2,7 @@ package io.tidelog.console;
 
 import io.tidelog.console.http.Routes;
 import io.tidelog.console.http.Source;
+import io.tidelog.console.metrics.MetricsRoutes;
 
 /** The parts of the console that have routes. The file {@code features.js} lists their pages. */
 final class Features {
@@ -13,5 +14,6 @@ final class Features {
     // The playground and the log of a partition.
 
     // Metrics and health checks.
+    MetricsRoutes.register(routes, source);
   }
 }

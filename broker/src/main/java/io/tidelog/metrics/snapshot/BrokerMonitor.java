@@ -14,6 +14,7 @@ import io.tidelog.replica.CombinedNode;
 import io.tidelog.replica.MetadataCache;
 import io.tidelog.replica.Partition;
 import io.tidelog.replica.Topic;
+import io.tidelog.store.FileUsage;
 import io.tidelog.store.LogStore;
 import java.io.IOException;
 import java.nio.file.Path;
@@ -164,9 +165,29 @@ public final class BrokerMonitor {
     return CompactionBacklog.of(store);
   }
 
+  /** The background tasks, such as retention or a flush, that failed and are being retried. */
+  public int failingTasks() {
+    return store.taskFailures().size();
+  }
+
   /** The use of each budget and limit. */
   public List<BudgetUse> budgets() {
-    return Budgets.of(metrics);
+    return Budgets.of(cache.limits(), metrics);
+  }
+
+  /** The caches of open segments and index pages. */
+  public FileUsage files() {
+    return store.fileUsage();
+  }
+
+  /** The tasks that workers are running for the event loops. */
+  public int runningWorkerTasks() {
+    return metrics.workers().busy();
+  }
+
+  /** The tasks that wait for a worker. */
+  public int queuedWorkerTasks() {
+    return metrics.workers().queued();
   }
 
   /** Whether the broker can go on without a restart. It waits for no other thread. */

@@ -1,5 +1,7 @@
 package io.tidelog.metrics.snapshot;
 
+import io.tidelog.config.Limits;
+import io.tidelog.limit.Limit;
 import io.tidelog.metrics.BrokerMetrics;
 import io.tidelog.metrics.ListenerStats;
 import io.tidelog.net.Server;
@@ -11,8 +13,11 @@ import java.util.List;
 final class Budgets {
   private Budgets() {}
 
-  static List<BudgetUse> of(BrokerMetrics metrics) {
+  static List<BudgetUse> of(Limits limits, BrokerMetrics metrics) {
     List<BudgetUse> all = new ArrayList<>();
+    for (Limit limit : limits.all()) {
+      all.add(new BudgetUse(limit.name(), limit.used(), limit.max(), limit.rejections()));
+    }
     all.add(receiveMemory(metrics));
     return List.copyOf(all);
   }

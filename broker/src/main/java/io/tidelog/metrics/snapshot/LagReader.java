@@ -30,7 +30,7 @@ import org.slf4j.LoggerFactory;
  * heartbeat never waits behind more than those. The caller's thread does the arithmetic.
  */
 final class LagReader {
-  static final int MAX_GROUPS = 10_000;
+  static final int MAX_GROUPS = 20_000;
 
   /** Beyond this many pairs of group and partition, only the sums per topic are reported. */
   static final int MAX_PARTITIONS = 100_000;

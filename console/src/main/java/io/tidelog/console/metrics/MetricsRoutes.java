@@ -1,0 +1,90 @@
+package io.tidelog.console.metrics;
+
+import io.tidelog.broker.BrokerInternals;
+import io.tidelog.console.http.Call;
+import io.tidelog.console.http.Reply;
+import io.tidelog.console.http.Routes;
+import io.tidelog.console.http.Source;
+import io.tidelog.metrics.snapshot.Health;
+import java.io.IOException;
+import java.io.OutputStream;
+import java.util.regex.Pattern;
+import java.util.zip.Deflater;
+import java.util.zip.GZIPOutputStream;
+
+/** The routes /metrics, /healthz and /readyz. Internal: not part of the released API. */
+public final class MetricsRoutes {
+  private static final int OK = 200;
+  private static final int UNAVAILABLE = 503;
+  private static final int GZIP_BUFFER_BYTES = 16 << 10;
+
+  private final BrokerInternals broker;
+
+  /** Null until the first scrape, so that startup loads none of its classes. */
+  private Scraper scraper;
+
+  private MetricsRoutes(BrokerInternals broker) {
+    this.broker = broker;
+  }
+
+  /** Adds the routes if there is a running broker. */
+  public static void register(Routes routes, Source source) {
+    if (source.live().isEmpty()) {
+      return;
+    }
+    BrokerInternals broker = source.live().get();
+    routes.metrics(
+        "/metrics",
+        "Returns all metrics in Prometheus's text format.",
+        new MetricsRoutes(broker)::scrape);
+    routes.health(
+        "/healthz",
+        "Returns 200 unless the broker needs a restart.",
+        call -> reply(broker.components().monitor().liveness()));
+    routes.health(
+        "/readyz",
+        "Returns 200 while the broker serves clients.",
+        call -> reply(broker.components().monitor().readiness()));
+  }
+
+  private static Reply reply(Health health) {
+    return Reply.text(
+        health.isOk() ? OK : UNAVAILABLE, "text/plain; charset=utf-8", health.message() + "\n");
+  }
+
+  private Reply scrape(Call call) {
+    Scraper current = scraper();
+    if (call.header("Accept-Encoding").filter(MetricsRoutes::acceptsGzip).isEmpty()) {
+      return Reply.stream(Exposition.CONTENT_TYPE, current::writeTo);
+    }
+    return Reply.stream(
+            Exposition.CONTENT_TYPE,
+            out -> {
+              try (OutputStream gzip = new FastGzip(out)) {
+                current.writeTo(gzip);
+              }
+            })
+        .withHeader("Content-Encoding", "gzip");
+  }
+
+  private static boolean acceptsGzip(String acceptEncoding) {
+    return Pattern.compile("(?i)\\bgzip\\b(?!\\s*;\\s*q=0(\\.0*)?\\s*(,|$))")
+        .matcher(acceptEncoding)
+        .find();
+  }
+
+  private synchronized Scraper scraper() {
+    if (scraper == null) {
+      scraper = new Scraper(broker.components().monitor(), broker.around().disk());
+    }
+    return scraper;
+  }
+
+  /** The lines repeat so much that the fastest level compresses almost as well as any. */
+  private static final class FastGzip extends GZIPOutputStream {
+    FastGzip(OutputStream out) throws IOException {
+      super(out, GZIP_BUFFER_BYTES);
+      def.setLevel(Deflater.BEST_SPEED);
+    }
+  }
+}

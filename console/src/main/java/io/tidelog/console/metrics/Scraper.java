@@ -1,0 +1,40 @@
+package io.tidelog.console.metrics;
+
+import io.tidelog.disk.Disk;
+import io.tidelog.metrics.snapshot.BrokerMonitor;
+import io.tidelog.metrics.snapshot.TopicStats;
+import java.io.IOException;
+import java.io.OutputStream;
+import java.time.Duration;
+import java.util.List;
+
+/** Writes all metrics of a broker. Thread-safe. */
+final class Scraper {
+  /** Together well below Prometheus's default scrape timeout of 10 s. */
+  private static final Duration GROUPS_WAIT = Duration.ofSeconds(4);
+
+  private static final Duration TRANSACTIONS_WAIT = Duration.ofSeconds(1);
+
+  private final BrokerMonitor monitor;
+  private final NetworkFamilies network = new NetworkFamilies();
+  private final ProcessFamilies process;
+
+  Scraper(BrokerMonitor monitor, Disk disk) {
+    this.monitor = monitor;
+    this.process = new ProcessFamilies(disk);
+  }
+
+  void writeTo(OutputStream target) throws IOException {
+    Exposition out = new Exposition(target);
+    List<TopicStats> topics = monitor.topics();
+    TopicFamilies.write(out, monitor.totalTraffic(), topics);
+    RequestFamilies.write(out, monitor.apis());
+    network.write(out, monitor.listeners());
+    CoordinatorFamilies.writeGroups(out, monitor.groups(GROUPS_WAIT));
+    CoordinatorFamilies.writeTransactions(out, monitor.transactions(TRANSACTIONS_WAIT));
+    StorageFamilies.write(out, monitor);
+    BudgetFamilies.write(out, monitor);
+    process.write(out);
+    out.finish();
+  }
+}

@@ -1,0 +1,12 @@
+/**
+ * Job: serves a broker's metrics in Prometheus's text format, and its health checks. Each metric
+ * name is defined here once; {@code docs/metrics.md} lists them.
+ *
+ * <p>Start reading at: {@link io.tidelog.console.metrics.MetricsRoutes}, then {@code Scraper}.
+ *
+ * <p>Uses: console.http, broker, metrics, metrics.snapshot, store, disk, Prometheus's model and
+ * text writer, the JDK's management beans.
+ *
+ * <p>Threads: it runs none. A scrape runs on the console's thread that serves the request.
+ */
+package io.tidelog.console.metrics;

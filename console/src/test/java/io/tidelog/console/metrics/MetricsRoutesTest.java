@@ -1,0 +1,263 @@
+package io.tidelog.console.metrics;
+
+import static java.nio.charset.StandardCharsets.UTF_8;
+import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatThrownBy;
+import static org.awaitility.Awaitility.await;
+
+import io.tidelog.console.testing.TestConsole;
+import io.tidelog.log.ReadUpTo;
+import io.tidelog.metrics.LoopStats;
+import java.io.IOException;
+import java.io.InputStream;
+import java.net.URI;
+import java.net.URLConnection;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.util.List;
+import java.util.Map;
+import java.util.Set;
+import java.util.TreeMap;
+import java.util.TreeSet;
+import java.util.regex.Pattern;
+import java.util.stream.Collectors;
+import java.util.zip.GZIPInputStream;
+import org.apache.kafka.clients.admin.Admin;
+import org.apache.kafka.clients.admin.NewTopic;
+import org.apache.kafka.clients.consumer.OffsetAndMetadata;
+import org.apache.kafka.clients.producer.ProducerRecord;
+import org.apache.kafka.common.TopicPartition;
+import org.apache.kafka.common.errors.AuthenticationException;
+import org.apache.kafka.common.errors.AuthorizationException;
+import org.apache.kafka.common.security.plain.PlainLoginModule;
+import org.junit.jupiter.api.AfterAll;
+import org.junit.jupiter.api.BeforeAll;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.io.TempDir;
+
+/** Scrapes a broker that has a group, a corrupt batch and an error, so that every metric exists. */
+class MetricsRoutesTest {
+  private static final Path MANUAL = Path.of("../docs/metrics.md");
+  private static final Path MONITORING = Path.of("../dist/package/share/monitoring");
+  private static final Pattern NAME = Pattern.compile("\\b(kafka|tidelog|jvm|process)_[a-z_]+\\b");
+  private static final Map<String, String> SETTINGS = Map.of("offsets.topic.num.partitions", "1");
+  private static final String ODD_GROUP = "a\"} 1\nfake_metric{b=\"\\ü<b>";
+
+  @TempDir static Path data;
+  private static TestConsole console;
+
+  @BeforeAll
+  static void start() throws Exception {
+    try (TestConsole first = TestConsole.start(data, SETTINGS)) {
+      first.admin().createTopics(List.of(new NewTopic("orders", 2, (short) 1))).all().get();
+      for (int i = 0; i < 3; i++) {
+        first.producer().send(new ProducerRecord<>("orders", 0, null, "value " + i)).get();
+      }
+      var offsets = Map.of(new TopicPartition("orders", 0), new OffsetAndMetadata(1));
+      first.admin().alterConsumerGroupOffsets(ODD_GROUP, offsets).all().get();
+    }
+    Path segment = data.resolve("orders-0/00000000000000000000.log");
+    byte[] bytes = Files.readAllBytes(segment);
+    bytes[70] ^= 1;
+    Files.write(segment, bytes);
+
+    console = TestConsole.start(data, SETTINGS);
+    var log =
+        console
+            .broker()
+            .internals()
+            .node()
+            .cache()
+            .find("orders")
+            .orElseThrow()
+            .partitions()
+            .get(0)
+            .log();
+    assertThatThrownBy(() -> log.read(0, 1_000, ReadUpTo.HIGH_WATERMARK))
+        .isInstanceOf(IOException.class);
+    assertThatThrownBy(() -> console.admin().deleteTopics(List.of("missing")).all().get())
+        .hasMessageContaining("UnknownTopic");
+    await().until(() -> scrape().contains("tidelog_consumergroup_metrics_complete 1"));
+  }
+
+  @AfterAll
+  static void stop() throws Exception {
+    console.close();
+  }
+
+  private static String scrape() throws Exception {
+    return console.get("/metrics").text();
+  }
+
+  /** The type of each family, by name. */
+  private static Map<String, String> families() throws Exception {
+    Map<String, String> types = new TreeMap<>();
+    Pattern.compile("(?m)^# TYPE (\\S+) (\\S+)$")
+        .matcher(scrape())
+        .results()
+        .forEach(type -> assertThat(types.put(type.group(1), type.group(2))).isNull());
+    return types;
+  }
+
+  @Test
+  void the_manual_lists_exactly_the_metrics_of_a_scrape_with_their_types_and_labels()
+      throws Exception {
+    Map<String, String> scraped = new TreeMap<>();
+    String scrape = scrape();
+    families().forEach((name, type) -> scraped.put(name, type + " " + labelsOf(name, scrape)));
+    Map<String, String> listed = new TreeMap<>();
+    Pattern.compile("(?m)^\\| `(\\w+)` \\| (counter|gauge|histogram|summary) \\|([^|]*)\\|")
+        .matcher(Files.readString(MANUAL))
+        .results()
+        .forEach(
+            row -> listed.put(row.group(1), row.group(2) + " " + words(row.group(3), "(\\w+)")));
+    assertThat(listed).containsExactlyInAnyOrderEntriesOf(scraped);
+  }
+
+  private static Set<String> labelsOf(String family, String scrape) {
+    String series =
+        scrape
+            .lines()
+            .filter(line -> line.startsWith(family + "{") || line.startsWith(family + "_count{"))
+            .collect(Collectors.joining("\n"));
+    return words(series, "(\\w+)=\"(?:[^\"\\\\]|\\\\.)*+\"");
+  }
+
+  private static Set<String> words(String text, String regex) {
+    return Pattern.compile(regex)
+        .matcher(text)
+        .results()
+        .map(found -> found.group(1))
+        .collect(Collectors.toCollection(TreeSet::new));
+  }
+
+  @Test
+  void every_metric_of_the_dashboard_the_rules_and_the_manual_is_in_a_scrape() throws Exception {
+    Set<String> known = words(scrape(), "(?m)^(?:# TYPE )?(\\w+)");
+    known.add("kafka_exporter"); // A program that the manual mentions.
+    for (Path file :
+        List.of(
+            MANUAL,
+            MONITORING.resolve("alerts.yml"),
+            MONITORING.resolve("grafana-dashboard.json"))) {
+      assertThat(NAME.matcher(Files.readString(file)).results().map(found -> found.group()))
+          .as(file.toString())
+          .isNotEmpty()
+          .isSubsetOf(known);
+    }
+  }
+
+  @Test
+  void a_group_id_stays_inside_its_label_and_has_its_lag_after_a_restart() throws Exception {
+    String group = "consumergroup=\"a\\\"} 1\\nfake_metric{b=\\\"\\\\ü<b>\"";
+    assertThat(scrape().lines())
+        .contains(
+            "kafka_consumergroup_lag{" + group + ",partition=\"0\",topic=\"orders\"} 2.0",
+            "kafka_consumergroup_lag{" + group + ",partition=\"1\",topic=\"orders\"} -1.0",
+            "kafka_consumergroup_lag_sum{" + group + ",topic=\"orders\"} 2.0")
+        .noneMatch(line -> line.startsWith("fake_metric"));
+  }
+
+  @Test
+  void long_group_ids_are_shortened_and_stay_distinct() {
+    String prefix = "x".repeat(CoordinatorFamilies.MAX_GROUP_CHARS - 1) + "😀".repeat(5_000);
+    String label = CoordinatorFamilies.labelOf(prefix + "a");
+    assertThat(label).hasSizeLessThan(300).isNotEqualTo(CoordinatorFamilies.labelOf(prefix + "b"));
+    assertThat(new String(label.getBytes(UTF_8), UTF_8)).isEqualTo(label);
+  }
+
+  @Test
+  void a_corrupt_range_names_its_partition() throws Exception {
+    assertThat(scrape().lines().filter(line -> line.matches("tidelog_\\w*corrupt_ranges.*")))
+        .containsExactly(
+            "tidelog_corrupt_ranges 1.0",
+            "tidelog_partition_corrupt_ranges{partition=\"0\",topic=\"orders\"} 1.0");
+  }
+
+  @Test
+  void the_series_of_a_deleted_topic_go_away() throws Exception {
+    console.admin().createTopics(List.of(new NewTopic("brief", 1, (short) 1))).all().get();
+    console.producer().send(new ProducerRecord<>("brief", "value")).get();
+    var offsets = Map.of(new TopicPartition("brief", 0), new OffsetAndMetadata(0));
+    console.admin().alterConsumerGroupOffsets("briefly", offsets).all().get();
+    assertThat(scrape()).contains("messagesin_total{topic=\"brief\"} 1.0");
+    console.admin().deleteTopics(List.of("brief")).all().get();
+    assertThat(scrape()).doesNotContain("\"brief\"").contains("messagesin_total 1.0");
+  }
+
+  @Test
+  void a_scrape_is_compressed_only_for_a_client_that_accepts_gzip() throws Exception {
+    for (String accepted : List.of("gzip", "br, GZIP;q=0.5", "identity", "gzip;q=0, br")) {
+      URLConnection http = URI.create(console.url("/metrics")).toURL().openConnection();
+      http.setRequestProperty("Accept-Encoding", accepted);
+      boolean isGzip = accepted.equals("gzip") || accepted.startsWith("br");
+      assertThat(http.getContentEncoding()).as(accepted).isEqualTo(isGzip ? "gzip" : null);
+      assertThat(http.getContentType()).isEqualTo("text/plain; version=0.0.4; charset=utf-8");
+      try (InputStream body =
+          isGzip ? new GZIPInputStream(http.getInputStream()) : http.getInputStream()) {
+        assertThat(new String(body.readAllBytes(), UTF_8))
+            .contains("\nprocess_start_time_seconds ");
+      }
+    }
+  }
+
+  @Test
+  void the_idle_share_covers_a_recent_window_however_often_it_is_scraped() {
+    IdleWindow window = new IdleWindow();
+    long second = 1_000_000_000;
+    assertThat(window.update(List.of(new LoopStats(0, 0, 100 * second, 0)))).isEqualTo(1);
+    List<LoopStats> later = List.of(new LoopStats(0, 10 * second, 105 * second, 5 * second));
+    assertThat(window.update(later)).isEqualTo(0.25);
+    assertThat(window.update(later)).isEqualTo(0.25);
+  }
+
+  @Test
+  void health_checks_respond_with_a_sentence_and_readiness_ends_at_shutdown(@TempDir Path other)
+      throws Exception {
+    try (TestConsole stopping = TestConsole.start(other, Map.of())) {
+      assertThat(stopping.get("/readyz").status()).isEqualTo(200);
+      assertThat(stopping.get("/healthz").text()).isEqualTo("The broker is running.\n");
+      stopping.broker().close();
+      assertThat(stopping.get("/readyz").status()).isEqualTo(503);
+      assertThat(stopping.get("/readyz").text()).isEqualTo("The broker is shutting down.\n");
+      assertThat(stopping.get("/healthz").status()).isEqualTo(200);
+    }
+  }
+
+  @Test
+  void failed_logins_and_denied_requests_are_counted(@TempDir Path other) throws Exception {
+    try (TestConsole secured = TestConsole.secured(other, Map.of())) {
+      try (Admin alice = admin(secured, "alice-secret")) {
+        assertThatThrownBy(
+                () -> alice.createTopics(List.of(new NewTopic("t", 1, (short) 1))).all().get())
+            .hasCauseInstanceOf(AuthorizationException.class);
+      }
+      assertThat(secured.get("/metrics").text())
+          .contains("tidelog_denied_requests_total{request=\"CreateTopics\"} 1.0")
+          .containsPattern("successful_authentication_total\\{.*} [1-9]")
+          .doesNotContainPattern("failed_authentication_total\\{.*} [1-9]");
+      try (Admin guess = admin(secured, "wrong")) {
+        assertThatThrownBy(() -> guess.listTopics().names().get())
+            .hasCauseInstanceOf(AuthenticationException.class);
+      }
+      assertThat(secured.get("/metrics").text())
+          .containsPattern("failed_authentication_total\\{.*} [1-9]");
+    }
+  }
+
+  private static Admin admin(TestConsole secured, String password) {
+    String jaas =
+        "%s required username=\"alice\" password=\"%s\";"
+            .formatted(PlainLoginModule.class.getName(), password);
+    return Admin.create(
+        Map.of(
+            "bootstrap.servers",
+            secured.bootstrap(),
+            "security.protocol",
+            "SASL_PLAINTEXT",
+            "sasl.mechanism",
+            "PLAIN",
+            "sasl.jaas.config",
+            jaas));
+  }
+}
