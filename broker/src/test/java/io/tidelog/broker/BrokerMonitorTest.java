@@ -229,7 +229,8 @@ class BrokerMonitorTest {
     assertThat(monitor.readiness()).isEqualTo(new Health(true, "The broker is ready."));
 
     disk.failWhen(
-        call -> call.kind() == DiskCall.Kind.SYNC && call.path().toString().contains("t-0"));
+        call ->
+            call.kind() == DiskCall.Kind.SYNC && call.path().toString().matches(".*/t-0/.*log"));
     client.produce(topic, 0, Batches.of("b"));
     assertThat(topic("t").partitions()).extracting("isOffline").containsExactly(true, false);
     Health offline =
