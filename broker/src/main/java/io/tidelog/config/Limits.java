@@ -4,6 +4,7 @@ import io.tidelog.limit.Limit;
 import java.util.ArrayList;
 import java.util.Collections;
 import java.util.List;
+import java.util.Locale;
 import org.slf4j.LoggerFactory;
 
 /**
@@ -13,10 +14,17 @@ import org.slf4j.LoggerFactory;
  */
 public final class Limits {
   private static final long KIB = 1 << 10;
+
+  /** What a broker with running coordinators needs before it holds anything for clients. */
+  private static final long IDLE_HEAP_BYTES = 20L << 20;
+
   private static final String RAISE = "raise the setting and the heap.";
 
-  /** The JVM's jars, checkpoints and other short-lived files, and the console. */
-  private static final int RESERVED_DESCRIPTORS = 160;
+  /** Checkpoints and other short-lived files, and the console. */
+  private static final int RESERVED_DESCRIPTORS = 96;
+
+  /** The JVM and its jars. A program that embeds the broker may have more open. */
+  private static final int USUAL_OPEN_DESCRIPTORS = 64;
 
   /** A selector, and the files that the loop opens for a moment. */
   private static final int DESCRIPTORS_PER_LOOP = 5;
@@ -28,6 +36,11 @@ public final class Limits {
   private final SystemLimits system;
   private final Limit.Reporting reporting;
   private final List<Limit> all = new ArrayList<>();
+
+  /** The heap that the limits share. */
+  private final long heap;
+
+  private final long connectionsInHeap;
   private final int openSegments;
   private final int connectionDescriptors;
   private final Limit connections;
@@ -57,12 +70,17 @@ public final class Limits {
     this.settings = settings;
     this.system = system;
     this.reporting = reporting;
-    long heap = system.heapBytes();
+    heap = Math.max(system.heapBytes() / 3, system.heapBytes() - IDLE_HEAP_BYTES);
+    connectionsInHeap = heap / ((hasTlsListener() ? 160 : 16) * KIB);
     long available = availableDescriptors();
     openSegments = (int) given("tidelog.max.open.segments", defaultOpenSegments(available));
     connectionDescriptors = (int) Math.max(LEAST_DESCRIPTORS, available - openSegments);
     connections =
-        add("connections", "max.connections", connectionsWith(ConnectionLimits.UNLIMITED), "");
+        add(
+            "connections",
+            "max.connections",
+            connectionsWith(settings.integer("max.connections")),
+            "");
     partitions =
         define(
             "partitions",
@@ -155,6 +173,7 @@ public final class Limits {
     long loops = settings.number("num.network.threads") * entries("listeners");
     long directories = entries("log.dirs") + entries("log.dir");
     return Math.min(system.fileDescriptors(), Integer.MAX_VALUE)
+        - Math.max(USUAL_OPEN_DESCRIPTORS, system.openDescriptors())
         - RESERVED_DESCRIPTORS
         - DESCRIPTORS_PER_LOOP * loops
         - DESCRIPTORS_PER_DIRECTORY * directories;
@@ -170,14 +189,28 @@ public final class Limits {
     long wanted = settings.number("max.connections");
     long forConnections =
         wanted == ConnectionLimits.UNLIMITED
-            ? Math.min(available / 2, connectionsInHeap())
+            ? Math.min(available / 2, connectionsInHeap)
             : Math.min(wanted, available - available / 10);
-    long inHeap = system.heapBytes() / (8 * KIB);
+    long inHeap = heap / (8 * KIB);
     return Math.max(LEAST_DESCRIPTORS, Math.min(available - forConnections, inHeap));
   }
 
-  private long connectionsInHeap() {
-    return system.heapBytes() / (16 * KIB);
+  private boolean hasTlsListener() {
+    String protocols = ",".concat(normalized("listener.security.protocol.map")).concat(",");
+    for (String listener : normalized("listeners").split(",", -1)) {
+      String name = listener.substring(0, Math.max(0, listener.indexOf(':')));
+      int mapped = protocols.indexOf(",".concat(name).concat(":"));
+      String protocol =
+          mapped < 0 ? name : protocols.substring(mapped, protocols.indexOf(',', mapped + 1));
+      if (protocol.endsWith("SSL")) {
+        return true;
+      }
+    }
+    return false;
+  }
+
+  private String normalized(String list) {
+    return settings.text(list).replace(" ", "").toUpperCase(Locale.ROOT);
   }
 
   /**
@@ -185,8 +218,7 @@ public final class Limits {
    * never takes the descriptors of the logs.
    */
   public int connectionsWith(int maxConnections) {
-    long wanted =
-        maxConnections == ConnectionLimits.UNLIMITED ? connectionsInHeap() : maxConnections;
+    long wanted = maxConnections == ConnectionLimits.UNLIMITED ? connectionsInHeap : maxConnections;
     return (int) Math.min(connectionDescriptors, wanted);
   }
 
@@ -202,7 +234,7 @@ public final class Limits {
 
   /** The most heap for cached pages of index files. */
   public long indexCacheBytes() {
-    return given("tidelog.index.cache.bytes", system.heapBytes() / 16);
+    return given("tidelog.index.cache.bytes", heap / 16);
   }
 
   /** The startup line. */
@@ -211,7 +243,7 @@ public final class Limits {
     StringBuilder line = new StringBuilder("Budgets: ");
     line.append(system.fileDescriptors()).append(" file descriptors (");
     line.append(openSegments).append(" segments, ");
-    line.append(connectionsWith(settings.integer("max.connections"))).append(" connections), ");
+    line.append(connections.max()).append(" connections), ");
     if (system.memoryMaps() >= 0) {
       line.append(system.memoryMaps()).append(" memory maps (the logs use none), ");
     }

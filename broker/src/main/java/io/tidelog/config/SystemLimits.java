@@ -1,5 +1,6 @@
 package io.tidelog.config;
 
+import java.io.File;
 import java.io.FileInputStream;
 import java.io.IOException;
 import java.io.InputStream;
@@ -10,16 +11,17 @@ import javax.management.JMException;
 import javax.management.ObjectName;
 
 /**
- * What the operating system and the JVM allow this process. On Linux it reads three small files of
+ * What the operating system and the JVM allow this process. On Linux it reads a few small files of
  * /proc, because starting JMX would slow startup. Internal: not part of the released API.
  *
  * @param fileDescriptors {@code ulimit -n}, after the JVM has raised it to the hard limit
+ * @param openDescriptors those that were open when the first broker started; 0 if that is unknown
  * @param memoryMaps {@code vm.max_map_count}; -1 if the system has no such limit
  * @param heapBytes the largest heap
  * @param directBytes the most memory in direct buffers
  */
 public record SystemLimits(
-    long fileDescriptors, long memoryMaps, long heapBytes, long directBytes) {
+    long fileDescriptors, int openDescriptors, long memoryMaps, long heapBytes, long directBytes) {
   private static final String OPEN_FILES = "Max open files";
   private static final String DIRECT_OPTION = "-XX:MaxDirectMemorySize=";
 
@@ -48,7 +50,13 @@ public record SystemLimits(
             System.getenv("JDK_JAVA_OPTIONS"),
             contents("/proc/self/cmdline"),
             System.getenv("_JAVA_OPTIONS"));
-    return parse(limits, contents("/proc/sys/vm/max_map_count"), options, heapBytes);
+    String[] open = new File("/proc/self/fd").list();
+    return parse(
+        limits,
+        open == null ? 0 : open.length,
+        contents("/proc/sys/vm/max_map_count"),
+        options,
+        heapBytes);
   }
 
   /**
@@ -56,11 +64,13 @@ public record SystemLimits(
    * @param mapCount the text of /proc/sys/vm/max_map_count
    * @param options the JVM's options; the last one for direct memory counts
    */
-  static SystemLimits parse(String limits, String mapCount, String options, long heapBytes) {
+  static SystemLimits parse(
+      String limits, int open, String mapCount, String options, long heapBytes) {
     long descriptors = sizeAfter(OPEN_FILES, limits);
     long directBytes = sizeAfter(DIRECT_OPTION, options);
     return new SystemLimits(
         descriptors > 0 ? descriptors : ASSUMED_DESCRIPTORS,
+        open,
         sizeAt(0, mapCount),
         heapBytes,
         directBytes > 0 ? directBytes : heapBytes);
@@ -94,7 +104,6 @@ public record SystemLimits(
 
   /** Empty if the file cannot be read. */
   private static String contents(String file) {
-    // One read, because a sysctl file ends after the first.
     try (InputStream in = new FileInputStream(file)) {
       return new String(in.readNBytes(256 << 10), StandardCharsets.ISO_8859_1);
     } catch (IOException missing) {
@@ -106,7 +115,7 @@ public record SystemLimits(
   private static final class Jmx {
     static SystemLimits read(long heapBytes) {
       String options = String.join(" ", ManagementFactory.getRuntimeMXBean().getInputArguments());
-      return parse(OPEN_FILES + descriptors(), "", options, heapBytes);
+      return parse(OPEN_FILES + descriptors(), 0, "", options, heapBytes);
     }
 
     private static Object descriptors() {

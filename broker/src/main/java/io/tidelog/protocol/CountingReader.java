@@ -2,14 +2,13 @@ package io.tidelog.protocol;
 
 import io.tidelog.limit.Limit;
 import java.nio.ByteBuffer;
-import java.util.List;
 import org.apache.kafka.common.protocol.ByteBufferAccessor;
-import org.apache.kafka.common.protocol.types.RawTaggedField;
 
 /**
  * Feeds a request to Kafka's generated classes, and stops them before they allocate more than the
  * limits allow. Those classes read an array's length and then compare it with {@link #remaining},
- * which they call for nothing else. That call therefore announces an array of any API.
+ * so that call announces an array of any API. They check the number of a struct's tagged fields in
+ * the same way; all but the first count as elements.
  */
 final class CountingReader extends ByteBufferAccessor {
   /** The heap for one element: decoded, while it is handled, and in the response. */
@@ -74,13 +73,6 @@ final class CountingReader extends ByteBufferAccessor {
     }
     lastLength = 0;
     return super.readArray(size);
-  }
-
-  @Override
-  public List<RawTaggedField> readUnknownTaggedField(
-      List<RawTaggedField> unknowns, int tag, int size) {
-    count(1, 0);
-    return super.readUnknownTaggedField(unknowns, tag, size);
   }
 
   private void count(int moreElements, int moreBytes) {

@@ -5,7 +5,7 @@ import io.tidelog.limit.Limit;
 /**
  * What decoded requests may take of the heap. Internal: not part of the released API.
  *
- * @param elements the array elements and unknown tagged fields of one request
+ * @param elements the array elements and tagged fields of one request
  * @param memoryBytes the estimated heap of one request, and of all large requests in progress
  */
 public record RequestLimits(Limit elements, Limit memoryBytes) {}

@@ -213,7 +213,8 @@ class LauncherIT {
         Files.readString(script("cli/src/main/launcher/jdk.sh"))
             .replaceAll("for home in (?s).*?; do", "for home in; do");
     Files.writeString(elsewhere.resolve("jdk.sh"), java);
-    for (String shared : List.of("jobs.sh", "options.sh", "archives.sh")) {
+    for (String shared :
+        List.of("jobs.sh", "memory.sh", "native.sh", "options.sh", "archives.sh")) {
       Files.copy(script("cli/src/main/launcher/" + shared), elsewhere.resolve(shared));
     }
     Path copy = Files.copy(script(name), directory.resolve("project/" + name));

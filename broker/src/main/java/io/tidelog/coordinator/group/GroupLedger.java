@@ -36,7 +36,7 @@ final class GroupLedger {
   private static final int MEMBER_RECORD_BYTES = 512;
 
   /** Four bytes of a record, such as an assigned partition, become an entry of a hash map. */
-  private static final int MEMBER_RECORD_EXPANSION = 12;
+  private static final int MEMBER_RECORD_EXPANSION = 24;
 
   private static final short LEGACY_OFFSET = new LegacyOffsetCommitKey().apiKey();
   private static final short OFFSET = new OffsetCommitKey().apiKey();

@@ -6,6 +6,7 @@ import io.tidelog.config.ConfigValue;
 import io.tidelog.config.DescribedConfig;
 import io.tidelog.config.TopicConfigs;
 import io.tidelog.coordinator.group.GroupConfigs;
+import io.tidelog.limit.Limit;
 import io.tidelog.protocol.Request;
 import io.tidelog.protocol.RequestHandler;
 import io.tidelog.protocol.Responder;
@@ -20,10 +21,12 @@ import org.apache.kafka.common.config.ConfigDef.ConfigKey;
 import org.apache.kafka.common.config.ConfigResource;
 import org.apache.kafka.common.errors.ApiException;
 import org.apache.kafka.common.errors.InvalidRequestException;
+import org.apache.kafka.common.errors.PolicyViolationException;
 import org.apache.kafka.common.internals.Topic;
 import org.apache.kafka.common.message.DescribeConfigsRequestData;
 import org.apache.kafka.common.message.DescribeConfigsRequestData.DescribeConfigsResource;
 import org.apache.kafka.common.message.DescribeConfigsResponseData;
+import org.apache.kafka.common.message.DescribeConfigsResponseData.DescribeConfigsResourceResult;
 import org.apache.kafka.common.message.DescribeConfigsResponseData.DescribeConfigsResult;
 import org.apache.kafka.common.protocol.Errors;
 import org.apache.kafka.common.requests.ApiError;
@@ -32,6 +35,9 @@ import org.apache.kafka.image.MetadataImage;
 
 /** Describes topics, groups, client metrics, brokers and loggers. Each resource fails alone. */
 final class DescribeConfigsHandler implements RequestHandler {
+  /** The heap for one config or synonym of a response, without its value. */
+  private static final int CONFIG_BYTES = 120;
+
   private final MetadataCache cache;
   private final ConfigDescriber describer;
   private final AccessControl access;
@@ -46,12 +52,23 @@ final class DescribeConfigsHandler implements RequestHandler {
   public void handle(Request request, Responder responder) {
     DescribeConfigsRequestData query = request.body(DescribeConfigsRequest.class).data();
     MetadataImage image = cache.image();
-    responder.complete(
-        new DescribeConfigsResponseData()
-            .setResults(
-                query.resources().stream()
-                    .map(resource -> describe(request, image, query, resource))
-                    .toList()));
+    Limit memory = cache.limits().requestMemoryBytes();
+    List<DescribeConfigsResult> results = new ArrayList<>();
+    long bytes = 0;
+    for (DescribeConfigsResource resource : query.resources()) {
+      DescribeConfigsResult result = describe(request, image, query, resource);
+      results.add(result);
+      // A few bytes of the request can ask for hundreds of configs, any number of times.
+      for (DescribeConfigsResourceResult config : result.configs()) {
+        bytes += CONFIG_BYTES * (1L + config.synonyms().size());
+        bytes += config.value() == null ? 0 : config.value().length();
+        bytes += config.documentation() == null ? 0 : config.documentation().length();
+      }
+      if (bytes > 2 * memory.max()) {
+        throw new PolicyViolationException(memory.reject("the response to " + request));
+      }
+    }
+    responder.complete(new DescribeConfigsResponseData().setResults(results));
   }
 
   private DescribeConfigsResult describe(

@@ -4,8 +4,8 @@
  *
  * <p>Start reading at: {@link io.tidelog.handler.config.ConfigApis}.
  *
- * <p>Uses: config, controller, coordinator.group, handler.common, protocol, replica, security.acl,
- * Kafka's message and request classes, slf4j.
+ * <p>Uses: limit, config, controller, coordinator.group, handler.common, protocol, replica,
+ * security.acl, Kafka's message and request classes, slf4j.
  *
  * <p>Threads: handlers are stateless and run on the event loops. The controller's thread completes
  * the response to a change. Quota entities are validated on a background thread.

@@ -1,0 +1,558 @@
+package io.tidelog.it;
+
+import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatThrownBy;
+import static org.awaitility.Awaitility.await;
+
+import java.io.BufferedReader;
+import java.io.DataInputStream;
+import java.io.IOException;
+import java.io.InputStreamReader;
+import java.net.InetAddress;
+import java.net.Socket;
+import java.nio.ByteBuffer;
+import java.nio.charset.StandardCharsets;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.time.Duration;
+import java.util.ArrayList;
+import java.util.Collections;
+import java.util.List;
+import java.util.regex.Matcher;
+import java.util.regex.Pattern;
+import java.util.stream.IntStream;
+import org.apache.kafka.common.compress.Compression;
+import org.apache.kafka.common.message.AddPartitionsToTxnRequestData;
+import org.apache.kafka.common.message.AddPartitionsToTxnRequestData.AddPartitionsToTxnTopic;
+import org.apache.kafka.common.message.ConsumerGroupHeartbeatRequestData;
+import org.apache.kafka.common.message.CreatePartitionsRequestData;
+import org.apache.kafka.common.message.CreatePartitionsRequestData.CreatePartitionsTopic;
+import org.apache.kafka.common.message.CreateTopicsRequestData;
+import org.apache.kafka.common.message.CreateTopicsRequestData.CreatableTopic;
+import org.apache.kafka.common.message.CreateTopicsRequestData.CreatableTopicConfig;
+import org.apache.kafka.common.message.DeleteGroupsRequestData;
+import org.apache.kafka.common.message.DescribeConfigsRequestData;
+import org.apache.kafka.common.message.DescribeConfigsRequestData.DescribeConfigsResource;
+import org.apache.kafka.common.message.FetchRequestData;
+import org.apache.kafka.common.message.FetchRequestData.FetchPartition;
+import org.apache.kafka.common.message.FetchRequestData.FetchTopic;
+import org.apache.kafka.common.message.FindCoordinatorRequestData;
+import org.apache.kafka.common.message.IncrementalAlterConfigsRequestData;
+import org.apache.kafka.common.message.IncrementalAlterConfigsRequestData.AlterConfigsResource;
+import org.apache.kafka.common.message.IncrementalAlterConfigsRequestData.AlterableConfig;
+import org.apache.kafka.common.message.InitProducerIdRequestData;
+import org.apache.kafka.common.message.JoinGroupRequestData;
+import org.apache.kafka.common.message.JoinGroupRequestData.JoinGroupRequestProtocol;
+import org.apache.kafka.common.message.MetadataRequestData;
+import org.apache.kafka.common.message.OffsetCommitRequestData;
+import org.apache.kafka.common.message.OffsetCommitRequestData.OffsetCommitRequestPartition;
+import org.apache.kafka.common.message.OffsetCommitRequestData.OffsetCommitRequestTopic;
+import org.apache.kafka.common.message.ProduceRequestData;
+import org.apache.kafka.common.message.ProduceRequestData.PartitionProduceData;
+import org.apache.kafka.common.message.ProduceRequestData.TopicProduceData;
+import org.apache.kafka.common.message.ProduceResponseData.PartitionProduceResponse;
+import org.apache.kafka.common.protocol.ApiKeys;
+import org.apache.kafka.common.protocol.ApiMessage;
+import org.apache.kafka.common.protocol.Errors;
+import org.apache.kafka.common.record.internal.MemoryRecords;
+import org.apache.kafka.common.record.internal.SimpleRecord;
+import org.apache.kafka.common.requests.AbstractResponse;
+import org.apache.kafka.common.requests.FetchResponse;
+import org.apache.kafka.common.requests.InitProducerIdResponse;
+import org.apache.kafka.common.requests.ProduceResponse;
+import org.apache.kafka.common.requests.RequestHeader;
+import org.apache.kafka.common.requests.RequestUtils;
+import org.junit.jupiter.api.AfterAll;
+import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.BeforeAll;
+import org.junit.jupiter.api.MethodOrderer;
+import org.junit.jupiter.api.Order;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.TestInstance;
+import org.junit.jupiter.api.TestMethodOrder;
+import org.junit.jupiter.api.io.TempDir;
+
+/**
+ * One broker process with a small heap and few file descriptors, and with the limits that it
+ * derives from them. Each test fills one limit and leaves it full, so in the end all are full at
+ * once.
+ */
+@TestInstance(TestInstance.Lifecycle.PER_CLASS)
+@TestMethodOrder(MethodOrderer.OrderAnnotation.class)
+class LimitsIT {
+  private static final int HEAP_MIB = 48;
+  private static final int WIDE = 200;
+  private static final int MAX_ATTEMPTS = 20_000;
+
+  private Path directory;
+  private Process broker;
+  private int port;
+  private Client client;
+  private Client bystander;
+  private int bystanderSequence;
+
+  @BeforeAll
+  void startAndPrepare(@TempDir Path temporary) throws Exception {
+    directory = temporary;
+    start();
+    assertThat(client.create("wide", WIDE)).isEqualTo(Errors.NONE);
+    assertThat(client.create("bystander", 1, "tidelog.durability", "fsync")).isEqualTo(Errors.NONE);
+    assertThat(client.create("large", 1, "max.message.bytes", "99999999")).isEqualTo(Errors.NONE);
+  }
+
+  private void start() throws Exception {
+    List<String> command =
+        new ArrayList<>(List.of("bash", "-c", "ulimit -n 1024 && exec \"$@\"", "bash"));
+    command.add(PackageTree.PROJECT.resolve("tidelog").toString());
+    command.addAll(List.of("serve", "--data", directory.resolve("data").toString()));
+    command.addAll(List.of("--listen", "127.0.0.1:0", "--set", "socket.listen.backlog.size=2000"));
+    command.addAll(List.of("--set", "group.initial.rebalance.delay.ms=0"));
+    command.addAll(List.of("--set", "tidelog.max.request.decompressed.bytes=" + (4 << 20)));
+    ProcessBuilder builder =
+        new ProcessBuilder(command).redirectError(directory.resolve("log").toFile());
+    builder.environment().put("TIDELOG_HEAP", HEAP_MIB + "m");
+    builder.environment().put("TIDELOG_JAVA_OPTS", "-XX:+UseSerialGC -XX:TieredStopAtLevel=1");
+    builder.environment().put("TIDELOG_CLASS_ARCHIVES", "use");
+    broker = builder.start();
+    String ready =
+        new BufferedReader(new InputStreamReader(broker.getInputStream(), StandardCharsets.UTF_8))
+            .readLine();
+    assertThat(ready).as(log()).startsWith("Tidelog is ready at ");
+    port = Integer.parseInt(ready.replaceFirst(".*?127\\.0\\.0\\.1:(\\d+).*", "$1"));
+    client = new Client();
+    bystander = new Client();
+    for (int type = 0; type < 2; type++) {
+      ApiMessage find = new FindCoordinatorRequestData().setKey("any").setKeyType((byte) type);
+      await().until(() -> client.error(find, 3) == Errors.NONE);
+    }
+  }
+
+  @AfterEach
+  void another_client_goes_on() throws IOException {
+    assertThat(broker.isAlive()).as(log()).isTrue();
+    assertThat(bystander.produce("bystander", 1, batch(1, bystanderSequence++)).errorCode())
+        .isZero();
+    assertThat(bystander.commit("bystander", 1, "")).isEqualTo(Errors.NONE);
+  }
+
+  @AfterAll
+  void stop() throws Exception {
+    broker.destroyForcibly().waitFor();
+    client.close();
+    bystander.close();
+  }
+
+  private String log() throws IOException {
+    return Files.readString(directory.resolve("log"));
+  }
+
+  /** A number of the startup line. */
+  private int budget(String what) throws IOException {
+    Matcher line = Pattern.compile("Budgets: .*?(\\d+) " + what).matcher(log());
+    assertThat(line.find()).isTrue();
+    return Integer.parseInt(line.group(1));
+  }
+
+  private interface Attempt {
+    Errors number(int n) throws IOException;
+  }
+
+  /** Repeats an attempt until it is rejected, and returns how many were accepted. */
+  private int fill(String setting, Errors expected, Attempt attempt) throws IOException {
+    for (int n = 0; n < MAX_ATTEMPTS; n++) {
+      Errors error = attempt.number(n);
+      if (error != Errors.NONE) {
+        assertThat(error).isEqualTo(expected);
+        assertThat(log()).contains("would exceed " + setting + " (");
+        return n;
+      }
+    }
+    throw new AssertionError(setting + " rejected nothing");
+  }
+
+  @Test
+  @Order(1)
+  void a_crowd_of_connections_leaves_descriptors_for_the_logs() throws Exception {
+    List<Socket> crowd = new ArrayList<>();
+    try {
+      for (int i = 0; i < 1100; i++) {
+        crowd.add(new Socket(InetAddress.getLoopbackAddress(), port));
+      }
+      await().until(() -> log().contains("connections that the file descriptors allow"));
+      assertThat(client.create("during", 1, "flush.messages", "1")).isEqualTo(Errors.NONE);
+      assertThat(client.produce("during", 1, batch(-1, -1)).errorCode()).isZero();
+      another_client_goes_on();
+    } finally {
+      for (Socket socket : crowd) {
+        socket.close();
+      }
+    }
+    try (Client later = new Client()) {
+      assertThat(later.produce("during", 1, batch(-1, -1)).errorCode()).isZero();
+    }
+    assertThat(log()).doesNotContain("Too many open files");
+  }
+
+  @Test
+  @Order(2)
+  void partitions() throws IOException {
+    int max = budget("partitions");
+    assertThat(client.create("huge", max)).isEqualTo(Errors.POLICY_VIOLATION);
+    assertThat(directory.resolve("data/huge-0")).doesNotExist();
+    int existing = WIDE + 3 + 2 * 50;
+    assertThat(client.create("rest", max - existing)).isEqualTo(Errors.NONE);
+    assertThat(client.create("one-more", 1)).isEqualTo(Errors.POLICY_VIOLATION);
+
+    CreatePartitionsRequestData grow = new CreatePartitionsRequestData();
+    grow.topics()
+        .add(new CreatePartitionsTopic().setName("wide").setCount(WIDE + 1).setAssignments(null));
+    assertThat(client.error(grow, 3)).isEqualTo(Errors.POLICY_VIOLATION);
+    MetadataRequestData automatic = new MetadataRequestData().setAllowAutoTopicCreation(true);
+    automatic.topics().add(new MetadataRequestData.MetadataRequestTopic().setName("automatic"));
+    assertThat(client.error(automatic, 9)).isEqualTo(Errors.POLICY_VIOLATION);
+    assertThat(log()).contains("would exceed tidelog.max.partitions (" + max + ")");
+  }
+
+  @Test
+  @Order(3)
+  void configs() throws IOException {
+    fill(
+        "tidelog.max.metadata.bytes",
+        Errors.POLICY_VIOLATION,
+        n -> {
+          IncrementalAlterConfigsRequestData request = new IncrementalAlterConfigsRequestData();
+          for (int i = 0; i < 10; i++) {
+            AlterConfigsResource subscription =
+                new AlterConfigsResource().setResourceType((byte) 16).setResourceName(n + "-" + i);
+            subscription
+                .configs()
+                .add(new AlterableConfig().setName("metrics").setValue("m".repeat(30_000)));
+            request.resources().add(subscription);
+          }
+          return client.error(request, 1);
+        });
+  }
+
+  @Test
+  @Order(4)
+  void transactional_ids_and_their_partitions() throws IOException {
+    List<InitProducerIdResponse> granted = new ArrayList<>();
+    int ids =
+        fill(
+            "tidelog.max.transactional.ids",
+            Errors.POLICY_VIOLATION,
+            n -> {
+              granted.add(client.init("id-" + n));
+              return granted.get(n).error();
+            });
+    assertThat(ids).isEqualTo(budget("transactional ids"));
+    assertThat(client.init("id-" + (ids - 1)).error()).as("a known id").isEqualTo(Errors.NONE);
+
+    fill(
+        "tidelog.max.transaction.partitions",
+        Errors.POLICY_VIOLATION,
+        n -> {
+          AddPartitionsToTxnRequestData add =
+              new AddPartitionsToTxnRequestData()
+                  .setV3AndBelowTransactionalId("id-" + n)
+                  .setV3AndBelowProducerId(granted.get(n).data().producerId())
+                  .setV3AndBelowProducerEpoch(granted.get(n).data().producerEpoch());
+          add.v3AndBelowTopics()
+              .add(
+                  new AddPartitionsToTxnTopic()
+                      .setName("wide")
+                      .setPartitions(IntStream.range(0, WIDE).boxed().toList()));
+          return client.error(add, 3);
+        });
+  }
+
+  @Test
+  @Order(5)
+  void producer_states() throws IOException {
+    int producers =
+        fill(
+            "tidelog.max.producer.states",
+            Errors.POLICY_VIOLATION,
+            n -> {
+              // The second batch gives the state its full size.
+              client.produce("wide", WIDE, batch(1_000_000 + n, 0));
+              return Errors.forCode(
+                  client.produce("wide", WIDE, batch(1_000_000 + n, 1)).errorCode());
+            });
+    assertThat(producers).isEqualTo((budget("producer states") - 1) / WIDE);
+    assertRetryIsDeduplicated();
+  }
+
+  private void assertRetryIsDeduplicated() throws IOException {
+    PartitionProduceResponse retry = client.produce("wide", 1, batch(1_000_000, 1));
+    assertThat(retry.errorCode()).isZero();
+    assertThat(retry.baseOffset()).isEqualTo(1);
+  }
+
+  @Test
+  @Order(6)
+  void groups_and_their_offsets() throws IOException {
+    int groups =
+        fill("tidelog.max.groups", Errors.POLICY_VIOLATION, n -> client.commit("g" + n, 1, ""));
+    assertThat(groups).isEqualTo(budget("groups") - 1);
+    assertThat(client.join("new", 10)).isEqualTo(Errors.POLICY_VIOLATION);
+    assertThat(client.error(new DeleteGroupsRequestData().setGroupsNames(List.of("g0")), 2))
+        .isEqualTo(Errors.NONE);
+    assertThat(client.commit("g0", 1, "")).as("a deletion makes room").isEqualTo(Errors.NONE);
+
+    fill(
+        "tidelog.max.committed.offset.bytes",
+        Errors.POLICY_VIOLATION,
+        n -> client.commit("g" + n, WIDE, ""));
+    assertThat(client.commit("g0", WIDE, "")).as("known offsets").isEqualTo(Errors.NONE);
+    assertThat(client.commit("g0", WIDE, "x".repeat(4_000))).isEqualTo(Errors.POLICY_VIOLATION);
+  }
+
+  @Test
+  @Order(7)
+  void group_members() throws IOException {
+    assertThat(client.join("g1", 1_200_000)).isEqualTo(Errors.GROUP_MAX_SIZE_REACHED);
+    for (int n = 0; n < 15; n++) {
+      assertThat(client.join("g" + n, 100_000)).isEqualTo(Errors.NONE);
+    }
+    List<String> topics = IntStream.range(0, 500).mapToObj(i -> "topic-" + i).toList();
+    fill(
+        "tidelog.max.group.member.bytes",
+        Errors.GROUP_MAX_SIZE_REACHED,
+        n ->
+            client.error(
+                new ConsumerGroupHeartbeatRequestData()
+                    .setGroupId("g" + (100 + n))
+                    .setMemberId("member")
+                    .setRebalanceTimeoutMs(60_000)
+                    .setSubscribedTopicNames(topics)
+                    .setTopicPartitions(List.of()),
+                1));
+    assertThat(client.join("g99", 100_000)).isEqualTo(Errors.GROUP_MAX_SIZE_REACHED);
+  }
+
+  @Test
+  @Order(8)
+  void fetch_sessions() throws IOException {
+    fill(
+        "tidelog.max.fetch.session.partitions",
+        Errors.FETCH_SESSION_ID_NOT_FOUND,
+        n -> {
+          FetchResponse response =
+              (FetchResponse) client.call(fetch("rest", 1_000, 0).setSessionEpoch(0), 11);
+          assertThat(response.errorCounts()).containsOnlyKeys(Errors.NONE);
+          return response.sessionId() == 0 ? Errors.FETCH_SESSION_ID_NOT_FOUND : Errors.NONE;
+        });
+  }
+
+  @Test
+  @Order(9)
+  void a_request_with_too_many_elements_is_not_decoded() throws IOException {
+    try (Client greedy = new Client()) {
+      assertThatThrownBy(() -> greedy.call(fetch("rest", 500_000, 0), 11))
+          .isInstanceOf(IOException.class);
+    }
+    assertThat(log()).contains("would exceed tidelog.max.request.elements");
+  }
+
+  @Test
+  @Order(10)
+  void large_requests_that_wait_share_a_limit() throws Exception {
+    List<Client> waiting = new ArrayList<>();
+    try {
+      for (int i = 0; i < 30; i++) {
+        waiting.add(new Client());
+        waiting.get(i).send(fetch("rest", 1_000, 600_000), 11);
+      }
+      await().until(() -> log().contains("would exceed tidelog.max.request.memory.bytes"));
+      another_client_goes_on();
+    } finally {
+      for (Client one : waiting) {
+        one.close();
+      }
+    }
+    await()
+        .ignoreExceptions()
+        .untilAsserted(
+            () -> {
+              try (Client later = new Client()) {
+                assertThat(later.error(fetch("rest", 1_000, 0), 11)).isEqualTo(Errors.NONE);
+              }
+            });
+  }
+
+  @Test
+  @Order(11)
+  void a_record_that_decompresses_to_too_much_is_rejected_with_its_limit() throws IOException {
+    byte[] value = new byte[HEAP_MIB << 18];
+    PartitionProduceResponse response =
+        client.produce(
+            "large",
+            1,
+            MemoryRecords.withRecords(Compression.lz4().build(), new SimpleRecord(value)));
+    assertThat(response.errorCode()).isEqualTo(Errors.INVALID_RECORD.code());
+    assertThat(response.errorMessage()).contains("max.decompressed.message.bytes", "TIDELOG_HEAP");
+    assertThat(log()).contains(response.errorMessage());
+  }
+
+  @Test
+  @Order(12)
+  void a_request_that_decompresses_to_too_much_is_rejected() throws IOException {
+    MemoryRecords batch =
+        MemoryRecords.withRecords(Compression.lz4().build(), new SimpleRecord(new byte[500_000]));
+    assertThat(client.produce("wide", 8, batch).errorCode()).isZero();
+    assertThat(client.produce("wide", 9, batch).errorCode())
+        .isEqualTo(Errors.MESSAGE_TOO_LARGE.code());
+    assertThat(log()).contains("would exceed tidelog.max.request.decompressed.bytes");
+  }
+
+  @Test
+  @Order(13)
+  void a_small_request_cannot_ask_for_a_huge_response() throws IOException {
+    DescribeConfigsResource thisBroker =
+        new DescribeConfigsResource().setResourceType((byte) 4).setResourceName("1");
+    DescribeConfigsRequestData request = new DescribeConfigsRequestData();
+    assertThat(client.error(request.setResources(Collections.nCopies(2_000, thisBroker)), 4))
+        .isEqualTo(Errors.POLICY_VIOLATION);
+    assertThat(client.error(request.setResources(List.of(thisBroker)), 4)).isEqualTo(Errors.NONE);
+  }
+
+  @Test
+  @Order(14)
+  void after_a_kill_the_full_broker_starts_again_with_everything_and_the_same_limits()
+      throws Exception {
+    stop();
+    start();
+    await().atMost(Duration.ofMinutes(1)).until(() -> client.commit("g1000", 1, "") == Errors.NONE);
+    assertRetryIsDeduplicated();
+    assertThat(client.create("one-more", 1)).isEqualTo(Errors.POLICY_VIOLATION);
+    assertThat(client.produce("wide", 1, batch(7, 0)).errorCode())
+        .isEqualTo(Errors.POLICY_VIOLATION.code());
+    assertThat(client.commit("new", 1, "")).isEqualTo(Errors.POLICY_VIOLATION);
+    assertThat(client.init("new").error()).isEqualTo(Errors.POLICY_VIOLATION);
+  }
+
+  private static MemoryRecords batch(long producerId, int sequence) {
+    return MemoryRecords.withIdempotentRecords(
+        Compression.NONE,
+        producerId,
+        (short) (producerId < 0 ? -1 : 0),
+        sequence,
+        new SimpleRecord(System.currentTimeMillis(), new byte[1]));
+  }
+
+  private static FetchRequestData fetch(String topic, int partitions, int waitMs) {
+    FetchTopic wanted = new FetchTopic().setTopic(topic);
+    for (int i = 0; i < partitions; i++) {
+      wanted.partitions().add(new FetchPartition().setPartition(i).setPartitionMaxBytes(1_000));
+    }
+    return new FetchRequestData().setMaxWaitMs(waitMs).setMinBytes(1).setTopics(List.of(wanted));
+  }
+
+  /** One connection. */
+  private final class Client implements AutoCloseable {
+    private final Socket socket = new Socket(InetAddress.getLoopbackAddress(), port);
+
+    Client() throws IOException {
+      socket.setSoTimeout(60_000);
+      socket.setTcpNoDelay(true);
+    }
+
+    RequestHeader send(ApiMessage body, int version) throws IOException {
+      RequestHeader header =
+          new RequestHeader(ApiKeys.forId(body.apiKey()), (short) version, "limits", 1);
+      ByteBuffer frame =
+          RequestUtils.serialize(header.data(), header.headerVersion(), body, (short) version);
+      ByteBuffer whole = ByteBuffer.allocate(Integer.BYTES + frame.remaining());
+      socket.getOutputStream().write(whole.putInt(frame.remaining()).put(frame).array());
+      return header;
+    }
+
+    AbstractResponse call(ApiMessage body, int version) throws IOException {
+      RequestHeader header = send(body, version);
+      DataInputStream in = new DataInputStream(socket.getInputStream());
+      return AbstractResponse.parseResponse(ByteBuffer.wrap(in.readNBytes(in.readInt())), header);
+    }
+
+    /** An error of the response, or NONE. */
+    Errors error(ApiMessage body, int version) throws IOException {
+      return call(body, version).errorCounts().keySet().stream()
+          .filter(error -> error != Errors.NONE)
+          .findFirst()
+          .orElse(Errors.NONE);
+    }
+
+    Errors create(String name, int partitions, String... config) throws IOException {
+      CreatableTopic topic =
+          new CreatableTopic()
+              .setName(name)
+              .setNumPartitions(partitions)
+              .setReplicationFactor((short) 1);
+      if (config.length > 0) {
+        topic.configs().add(new CreatableTopicConfig().setName(config[0]).setValue(config[1]));
+      }
+      CreateTopicsRequestData request = new CreateTopicsRequestData().setTimeoutMs(60_000);
+      request.topics().add(topic);
+      return error(request, 5);
+    }
+
+    /** Sends a batch to each of the first partitions, and returns the result for the last. */
+    PartitionProduceResponse produce(String topic, int partitions, MemoryRecords batch)
+        throws IOException {
+      TopicProduceData data = new TopicProduceData().setName(topic);
+      for (int i = 0; i < partitions; i++) {
+        data.partitionData().add(new PartitionProduceData().setIndex(i).setRecords(batch));
+      }
+      ProduceRequestData request =
+          new ProduceRequestData().setAcks((short) -1).setTimeoutMs(60_000);
+      request.topicData().add(data);
+      return ((ProduceResponse) call(request, 9))
+          .data()
+          .responses()
+          .iterator()
+          .next()
+          .partitionResponses()
+          .get(partitions - 1);
+    }
+
+    Errors commit(String group, int partitions, String metadata) throws IOException {
+      OffsetCommitRequestTopic topic = new OffsetCommitRequestTopic().setName("wide");
+      for (int i = 0; i < partitions; i++) {
+        topic
+            .partitions()
+            .add(
+                new OffsetCommitRequestPartition()
+                    .setPartitionIndex(i)
+                    .setCommittedMetadata(metadata));
+      }
+      return error(new OffsetCommitRequestData().setGroupId(group).setTopics(List.of(topic)), 8);
+    }
+
+    Errors join(String group, int metadataBytes) throws IOException {
+      JoinGroupRequestData request =
+          new JoinGroupRequestData()
+              .setGroupId(group)
+              .setProtocolType("other")
+              .setSessionTimeoutMs(600_000)
+              .setRebalanceTimeoutMs(600_000);
+      request
+          .protocols()
+          .add(new JoinGroupRequestProtocol().setName("p").setMetadata(new byte[metadataBytes]));
+      return error(request, 3);
+    }
+
+    InitProducerIdResponse init(String id) throws IOException {
+      return (InitProducerIdResponse)
+          call(
+              new InitProducerIdRequestData()
+                  .setTransactionalId(id)
+                  .setTransactionTimeoutMs(600_000),
+              4);
+    }
+
+    @Override
+    public void close() throws IOException {
+      socket.close();
+    }
+  }
+}
