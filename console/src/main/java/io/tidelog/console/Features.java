@@ -2,6 +2,7 @@ package io.tidelog.console;
 
 import io.tidelog.console.http.Routes;
 import io.tidelog.console.http.Source;
+import io.tidelog.console.pages.Pages;
 import io.tidelog.console.metrics.MetricsRoutes;
 
 /** The parts of the console that have routes. The file {@code features.js} lists their pages. */
@@ -10,6 +11,7 @@ final class Features {
 
   static void register(Routes routes, Source source) {
     // Topics, records, groups and transactions.
+    Pages.register(routes, source);
 
     // The playground and the log of a partition.
 

@@ -34,7 +34,7 @@ class ArrowsTest {
           Set.of("log", "testkit.security"),
           Set.of("recovery", "retention", "compaction"),
           Set.of("store", "explain", "verify"),
-          Set.of("repair", "library", "protocol", "config"),
+          Set.of("repair", "library", "protocol", "config", "inspect"),
           Set.of("metadata", "net", "security.acl"),
           Set.of("controller", "metadata.repair", "metrics"),
           Set.of("replica"),
@@ -54,6 +54,7 @@ class ArrowsTest {
           Set.of("broker", "cli.decode"),
           Set.of("console.http"),
           Set.of("console.access", "console.cluster"),
+          Set.of("console.records"),
           Set.of("console.server", "console.metrics", "console.pages", "console.bytes"),
           Set.of("console"),
           Set.of("cli.client", "cli.dump", "cli.verify"),
@@ -191,7 +192,7 @@ class ArrowsTest {
   void only_the_coordinator_knows_kafkas_coordinators() {
     noClasses()
         .that()
-        .resideOutsideOfPackages("io.tidelog.coordinator..", "io.tidelog.cli.decode..")
+        .resideOutsideOfPackages("io.tidelog.coordinator..", "io.tidelog.inspect..")
         .should()
         .dependOnClassesThat()
         .resideInAPackage("org.apache.kafka.coordinator..")

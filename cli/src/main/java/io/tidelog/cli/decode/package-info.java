@@ -1,11 +1,10 @@
 /**
- * Job: decodes for {@code dump} what needs Kafka's own classes: the records of internal topics,
- * KRaft control records, and messages in format 0 or 1. The dump of an ordinary segment loads
- * nothing from here.
+ * Job: decodes messages in format 0 or 1 for {@code dump}, with Kafka's own classes. The dump of an
+ * ordinary segment loads nothing from here.
  *
- * <p>Start reading at: {@link io.tidelog.cli.decode.InternalRecords}.
+ * <p>Start reading at: {@link io.tidelog.cli.decode.LegacyRecords}.
  *
- * <p>Uses: cli.terminal, record, Kafka's record classes, Jackson.
+ * <p>Uses: cli.terminal, Kafka's record classes.
  *
  * <p>Threads: one.
  */

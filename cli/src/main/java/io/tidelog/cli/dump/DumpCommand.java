@@ -2,7 +2,6 @@ package io.tidelog.cli.dump;
 
 import io.tidelog.checkpoint.MalformedFileException;
 import io.tidelog.checkpoint.PartitionFolder;
-import io.tidelog.cli.decode.InternalRecords;
 import io.tidelog.cli.terminal.CommandException;
 import io.tidelog.cli.terminal.ExitCode;
 import io.tidelog.cli.terminal.JsonRows;
@@ -12,6 +11,7 @@ import io.tidelog.cli.terminal.Streams;
 import io.tidelog.cli.terminal.TextRows;
 import io.tidelog.disk.Disk;
 import io.tidelog.explain.FileKind;
+import io.tidelog.inspect.InternalRecords;
 import io.tidelog.producer.CorruptSnapshotException;
 import io.tidelog.segment.CorruptLogException;
 import java.io.IOException;

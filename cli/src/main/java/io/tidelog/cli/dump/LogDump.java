@@ -1,12 +1,12 @@
 package io.tidelog.cli.dump;
 
-import io.tidelog.cli.decode.InternalRecords;
 import io.tidelog.cli.decode.LegacyRecords;
 import io.tidelog.cli.terminal.Progress;
 import io.tidelog.cli.terminal.Row;
 import io.tidelog.cli.terminal.Rows;
 import io.tidelog.disk.Disk;
 import io.tidelog.disk.DiskFile;
+import io.tidelog.inspect.InternalRecords;
 import io.tidelog.record.Compression;
 import io.tidelog.record.ControlType;
 import io.tidelog.record.EndTransaction;
@@ -225,7 +225,7 @@ final class LogDump implements FileDump {
 
   private Row withData(Row row, ByteBuffer key, ByteBuffer value) {
     row.with("key", key).with("value", value);
-    if (internalTopic != null && InternalRecords.addData(row, internalTopic, key, value)) {
+    if (internalTopic != null && InternalRecords.addData(row.fields(), internalTopic, key, value)) {
       hideRawBytes(row);
     }
     return row;
@@ -244,7 +244,7 @@ final class LogDump implements FileDump {
       row.with("coordinatorEpoch", EndTransaction.ofValue(record.value()).coordinatorEpoch());
     } else {
       row.with("key", record.key()).with("value", record.value());
-      if (InternalRecords.addControl(row, type, record.value())) {
+      if (InternalRecords.addControl(row.fields(), type, record.value())) {
         hideRawBytes(row);
       }
     }

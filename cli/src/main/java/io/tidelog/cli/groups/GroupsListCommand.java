@@ -8,6 +8,7 @@ import io.tidelog.cli.terminal.ExitCode;
 import io.tidelog.cli.terminal.Output;
 import io.tidelog.cli.terminal.Row;
 import io.tidelog.cli.terminal.Streams;
+import io.tidelog.inspect.Lag;
 import java.util.ArrayList;
 import java.util.HashSet;
 import java.util.List;

@@ -11,6 +11,7 @@ import io.tidelog.cli.terminal.ExitCode;
 import io.tidelog.cli.terminal.Output;
 import io.tidelog.cli.terminal.Row;
 import io.tidelog.cli.terminal.Streams;
+import io.tidelog.inspect.OffsetReset;
 import java.time.Instant;
 import java.util.ArrayList;
 import java.util.Arrays;
@@ -110,9 +111,9 @@ final class GroupsResetCommand implements Callable<Integer> {
       Map<TopicPartition, Row> plan = new LinkedHashMap<>();
       Map<TopicPartition, OffsetAndMetadata> offsets = new HashMap<>();
       for (TopicPartition partition : partitions) {
-        long end = ends.get(partition);
-        long offset = Math.min(end, Math.max(starts.get(partition), wanted.get(partition)));
-        offsets.put(partition, new OffsetAndMetadata(offset));
+        OffsetReset reset =
+            OffsetReset.to(wanted.get(partition), starts.get(partition), ends.get(partition));
+        offsets.put(partition, new OffsetAndMetadata(reset.offset()));
         plan.put(
             partition,
             Row.of("reset")
@@ -120,9 +121,9 @@ final class GroupsResetCommand implements Callable<Integer> {
                 .with("topic", partition.topic())
                 .with("partition", partition.partition())
                 .with("committedOffset", committed.get(partition))
-                .with("newOffset", offset)
-                .with("newLag", end - offset)
-                .with("clamped", offset != wanted.get(partition)));
+                .with("newOffset", reset.offset())
+                .with("newLag", reset.lag())
+                .with("clamped", reset.isClamped()));
       }
       if (position != null
           && position.kind() == StartingPoint.Kind.OFFSET
@@ -180,7 +181,7 @@ final class GroupsResetCommand implements Callable<Integer> {
             "group %s has no committed offset in %s to shift; use --to"
                 .formatted(group, partition));
       }
-      offsets.put(partition, offset + Math.min(shift, Long.MAX_VALUE - offset));
+      offsets.put(partition, OffsetReset.shift(offset, shift));
     }
     return offsets;
   }

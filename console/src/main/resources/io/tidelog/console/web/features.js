@@ -1,6 +1,7 @@
 // The parts of the console that have pages. Features.java lists their routes on the server.
 
+import * as pages from './pages/index.js'
 import * as apiIndex from './shell/api-index.js'
 
 /** @type {{ routes: import('./kit/index.js').PageRoute[], stylesheet?: URL }[]} */
-export const features = [apiIndex]
+export const features = [pages, apiIndex]

@@ -1,7 +1,6 @@
-package io.tidelog.cli.decode;
+package io.tidelog.inspect;
 
 import com.fasterxml.jackson.databind.JsonNode;
-import io.tidelog.cli.terminal.Row;
 import io.tidelog.record.ControlType;
 import java.nio.ByteBuffer;
 import java.util.ArrayList;
@@ -34,6 +33,8 @@ import org.apache.kafka.server.common.ApiMessageAndVersion;
  *
  * <p>A record that cannot be decoded gets the field {@code undecoded} with the reason. It is not
  * reported as corrupt: its CRC matches, and a newer Kafka may have written it.
+ *
+ * <p>Internal: not part of the released API.
  */
 public final class InternalRecords {
   /** The names of the internal topics. Constants, so that using them does not load this class. */
@@ -46,21 +47,23 @@ public final class InternalRecords {
   private InternalRecords() {}
 
   /** Adds the decoded fields of a data record; false if it cannot be decoded. */
-  public static boolean addData(Row row, String topic, ByteBuffer key, ByteBuffer value) {
-    return add(row, () -> decodeData(row, topic, view(key), view(value)));
+  public static boolean addData(
+      Map<String, Object> fields, String topic, ByteBuffer key, ByteBuffer value) {
+    return add(fields, () -> decodeData(fields, topic, view(key), view(value)));
   }
 
   /** Adds the decoded fields of a KRaft control record; false if it cannot be decoded. */
-  public static boolean addControl(Row row, ControlType type, ByteBuffer value) {
-    return add(row, () -> row.with("decodedValue", plain(control(type, view(value)))));
+  public static boolean addControl(Map<String, Object> fields, ControlType type, ByteBuffer value) {
+    return add(fields, () -> fields.put("decodedValue", plain(control(type, view(value)))));
   }
 
-  private static boolean add(Row row, Runnable decoding) {
+  private static boolean add(Map<String, Object> fields, Runnable decoding) {
     try {
       decoding.run();
       return true;
     } catch (RuntimeException e) {
-      row.with("undecoded", e.getMessage() == null ? e.getClass().getSimpleName() : e.getMessage());
+      fields.put(
+          "undecoded", e.getMessage() == null ? e.getClass().getSimpleName() : e.getMessage());
       return false;
     }
   }
@@ -69,19 +72,20 @@ public final class InternalRecords {
     return bytes == null ? null : bytes.slice();
   }
 
-  private static void decodeData(Row row, String topic, ByteBuffer key, ByteBuffer value) {
+  private static void decodeData(
+      Map<String, Object> fields, String topic, ByteBuffer key, ByteBuffer value) {
     if ((topic.equals(METADATA) ? value : key) == null) {
       throw new IllegalArgumentException(
           "the record has no " + (topic.equals(METADATA) ? "value" : "key"));
     }
     switch (topic) {
-      case METADATA -> metadata(row, value);
+      case METADATA -> metadata(fields, value);
       case OFFSETS ->
           new Coordinator(
                   new GroupCoordinatorRecordSerde(),
                   CoordinatorRecordJsonConverters::writeRecordKeyAsJson,
                   CoordinatorRecordJsonConverters::writeRecordValueAsJson)
-              .decode(row, key, value);
+              .decode(fields, key, value);
       case TRANSACTIONS ->
           new Coordinator(
                   new TransactionCoordinatorRecordSerde(),
@@ -89,7 +93,7 @@ public final class InternalRecords {
                       ::writeRecordKeyAsJson,
                   org.apache.kafka.coordinator.transaction.generated.CoordinatorRecordJsonConverters
                       ::writeRecordValueAsJson)
-              .decode(row, key, value);
+              .decode(fields, key, value);
       case SHARE_STATE ->
           new Coordinator(
                   new ShareCoordinatorRecordSerde(),
@@ -97,18 +101,18 @@ public final class InternalRecords {
                       ::writeRecordKeyAsJson,
                   org.apache.kafka.coordinator.share.generated.CoordinatorRecordJsonConverters
                       ::writeRecordValueAsJson)
-              .decode(row, key, value);
+              .decode(fields, key, value);
       default -> throw new IllegalArgumentException(topic + " is not an internal topic");
     }
   }
 
-  private static void metadata(Row row, ByteBuffer value) {
+  private static void metadata(Map<String, Object> fields, ByteBuffer value) {
     ApiMessageAndVersion record =
         MetadataRecordSerde.INSTANCE.read(new ByteBufferAccessor(value), value.remaining());
     JsonNode json = MetadataJsonConverters.writeJson(record.message(), record.version());
-    row.with("type", record.message().getClass().getSimpleName())
-        .with("version", record.version())
-        .with("decodedValue", plain(json));
+    fields.put("type", record.message().getClass().getSimpleName());
+    fields.put("version", record.version());
+    fields.put("decodedValue", plain(json));
   }
 
   private record Coordinator(
@@ -116,17 +120,17 @@ public final class InternalRecords {
       Function<ApiMessage, JsonNode> keys,
       BiFunction<ApiMessage, Short, JsonNode> values) {
 
-    void decode(Row row, ByteBuffer key, ByteBuffer value) {
+    void decode(Map<String, Object> fields, ByteBuffer key, ByteBuffer value) {
       CoordinatorRecord record = serde.deserialize(key, value);
       ApiMessageAndVersion body = record.value();
-      row.with("type", record.key().getClass().getSimpleName().replaceFirst("Key$", ""));
+      fields.put("type", record.key().getClass().getSimpleName().replaceFirst("Key$", ""));
       if (body != null) {
-        row.with("version", body.version());
+        fields.put("version", body.version());
       }
-      row.with("decodedKey", plain(keys.apply(record.key())))
-          .with(
-              "decodedValue",
-              body == null ? null : plain(values.apply(body.message(), body.version())));
+      fields.put("decodedKey", plain(keys.apply(record.key())));
+      fields.put(
+          "decodedValue",
+          body == null ? null : plain(values.apply(body.message(), body.version())));
     }
   }
 
@@ -160,7 +164,7 @@ public final class InternalRecords {
     };
   }
 
-  /** Converts to the maps, lists and scalars that a row holds. Bytes become Base64. */
+  /** Converts to the maps, lists and scalars of JSON. Bytes become Base64. */
   private static Object plain(JsonNode node) {
     if (node.isObject()) {
       Map<String, Object> fields = new LinkedHashMap<>();

@@ -1,4 +1,4 @@
-package io.tidelog.cli.groups;
+package io.tidelog.inspect;
 
 import java.util.Map;
 import java.util.Objects;
@@ -6,21 +6,22 @@ import org.apache.kafka.common.TopicPartition;
 
 /**
  * How far a group is behind: the end offset minus the committed offset, as in Kafka's tools.
+ * Internal: not part of the released API.
  *
  * @param committed the group's offsets
  * @param ends the end offsets that are known
  */
-record Lag(Map<TopicPartition, Long> committed, Map<TopicPartition, Long> ends) {
+public record Lag(Map<TopicPartition, Long> committed, Map<TopicPartition, Long> ends) {
 
   /** The lag in a partition; null without a committed offset or an end offset. */
-  Long of(TopicPartition partition) {
+  public Long of(TopicPartition partition) {
     return committed.containsKey(partition) && ends.containsKey(partition)
         ? Long.valueOf(ends.get(partition) - committed.get(partition))
         : null;
   }
 
   /** The sum over all partitions; null if the lag of none is known. */
-  Long total() {
+  public Long total() {
     return committed.keySet().stream()
         .map(this::of)
         .filter(Objects::nonNull)

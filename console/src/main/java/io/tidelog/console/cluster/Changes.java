@@ -1,0 +1,181 @@
+package io.tidelog.console.cluster;
+
+import io.tidelog.console.http.User;
+import java.util.List;
+import java.util.Map;
+import java.util.TreeMap;
+import org.apache.kafka.clients.admin.AlterConfigOp.OpType;
+import org.apache.kafka.common.TopicPartition;
+import org.apache.kafka.common.compress.Compression;
+import org.apache.kafka.common.config.ConfigResource;
+import org.apache.kafka.common.message.CreatePartitionsRequestData;
+import org.apache.kafka.common.message.CreatePartitionsResponseData;
+import org.apache.kafka.common.message.CreateTopicsRequestData;
+import org.apache.kafka.common.message.CreateTopicsResponseData;
+import org.apache.kafka.common.message.DeleteGroupsRequestData;
+import org.apache.kafka.common.message.DeleteGroupsResponseData;
+import org.apache.kafka.common.message.DeleteTopicsRequestData;
+import org.apache.kafka.common.message.DeleteTopicsResponseData;
+import org.apache.kafka.common.message.IncrementalAlterConfigsRequestData;
+import org.apache.kafka.common.message.IncrementalAlterConfigsResponseData;
+import org.apache.kafka.common.message.OffsetCommitRequestData;
+import org.apache.kafka.common.message.OffsetCommitRequestData.OffsetCommitRequestPartition;
+import org.apache.kafka.common.message.OffsetCommitRequestData.OffsetCommitRequestTopic;
+import org.apache.kafka.common.message.OffsetCommitResponseData;
+import org.apache.kafka.common.message.ProduceRequestData;
+import org.apache.kafka.common.message.ProduceResponseData;
+import org.apache.kafka.common.record.internal.MemoryRecords;
+import org.apache.kafka.common.record.internal.SimpleRecord;
+
+/**
+ * The changes that the console can make. Each is one Kafka request of the user, which the broker
+ * authorizes and validates. Internal: not part of the released API.
+ */
+public final class Changes {
+  private final BrokerClient client;
+  private final User user;
+
+  Changes(BrokerClient client, User user) {
+    this.client = client;
+    this.user = user;
+  }
+
+  /**
+   * @param partitions -1 for the broker's default
+   */
+  public void createTopic(String name, int partitions, Map<String, String> configs) {
+    var topic =
+        new CreateTopicsRequestData.CreatableTopic()
+            .setName(name)
+            .setNumPartitions(partitions)
+            .setReplicationFactor((short) -1);
+    configs.forEach(
+        (key, value) ->
+            topic
+                .configs()
+                .add(
+                    new CreateTopicsRequestData.CreatableTopicConfig()
+                        .setName(key)
+                        .setValue(value)));
+    var request = new CreateTopicsRequestData().setTimeoutMs(BrokerClient.TIMEOUT_MS);
+    request.topics().add(topic);
+    for (var result : client.send(user, request, 7, CreateTopicsResponseData.class).topics()) {
+      BrokerClient.check(result.errorCode(), "The topic was not created", result.errorMessage());
+    }
+  }
+
+  public void deleteTopic(String name) {
+    var request =
+        new DeleteTopicsRequestData()
+            .setTopicNames(List.of(name))
+            .setTimeoutMs(BrokerClient.TIMEOUT_MS);
+    for (var result : client.send(user, request, 5, DeleteTopicsResponseData.class).responses()) {
+      BrokerClient.check(result.errorCode(), "The topic was not deleted", result.errorMessage());
+    }
+  }
+
+  /**
+   * @param count the new total
+   */
+  public void addPartitions(String topic, int count) {
+    var request = new CreatePartitionsRequestData().setTimeoutMs(BrokerClient.TIMEOUT_MS);
+    request
+        .topics()
+        .add(
+            new CreatePartitionsRequestData.CreatePartitionsTopic()
+                .setName(topic)
+                .setCount(count)
+                .setAssignments(null));
+    for (var result : client.send(user, request, 3, CreatePartitionsResponseData.class).results()) {
+      BrokerClient.check(result.errorCode(), "No partition was added", result.errorMessage());
+    }
+  }
+
+  /**
+   * @param configs a null value removes the topic's own value
+   */
+  public void alterTopicConfigs(String topic, Map<String, String> configs) {
+    var resource =
+        new IncrementalAlterConfigsRequestData.AlterConfigsResource()
+            .setResourceType(ConfigResource.Type.TOPIC.id())
+            .setResourceName(topic);
+    configs.forEach(
+        (name, value) ->
+            resource
+                .configs()
+                .add(
+                    new IncrementalAlterConfigsRequestData.AlterableConfig()
+                        .setName(name)
+                        .setValue(value)
+                        .setConfigOperation((value == null ? OpType.DELETE : OpType.SET).id())));
+    var request = new IncrementalAlterConfigsRequestData();
+    request.resources().add(resource);
+    for (var result :
+        client.send(user, request, 1, IncrementalAlterConfigsResponseData.class).responses()) {
+      BrokerClient.check(result.errorCode(), "The configs were not changed", result.errorMessage());
+    }
+  }
+
+  /** Appends one record with acks=all, and returns its offset. */
+  public long produce(String topic, int partition, SimpleRecord record) {
+    var data =
+        new ProduceRequestData.PartitionProduceData()
+            .setIndex(partition)
+            .setRecords(MemoryRecords.withRecords(Compression.NONE, record));
+    var request =
+        new ProduceRequestData().setAcks((short) -1).setTimeoutMs(BrokerClient.TIMEOUT_MS);
+    request
+        .topicData()
+        .add(
+            new ProduceRequestData.TopicProduceData()
+                .setName(topic)
+                .setPartitionData(List.of(data)));
+    var result =
+        client
+            .send(user, request, 12, ProduceResponseData.class)
+            .responses()
+            .iterator()
+            .next()
+            .partitionResponses()
+            .get(0);
+    String detail =
+        result.recordErrors().isEmpty()
+            ? result.errorMessage()
+            : result.recordErrors().get(0).batchIndexErrorMessage();
+    BrokerClient.check(result.errorCode(), "The record was rejected", detail);
+    return result.baseOffset();
+  }
+
+  /** Commits as an admin client does, which the coordinator allows only for an empty group. */
+  public void commitOffsets(String groupId, Map<TopicPartition, Long> offsets) {
+    Map<String, OffsetCommitRequestTopic> topics = new TreeMap<>();
+    offsets.forEach(
+        (partition, offset) ->
+            topics
+                .computeIfAbsent(
+                    partition.topic(), name -> new OffsetCommitRequestTopic().setName(name))
+                .partitions()
+                .add(
+                    new OffsetCommitRequestPartition()
+                        .setPartitionIndex(partition.partition())
+                        .setCommittedOffset(offset)));
+    var request =
+        new OffsetCommitRequestData().setGroupId(groupId).setTopics(List.copyOf(topics.values()));
+    for (var topic : client.send(user, request, 9, OffsetCommitResponseData.class).topics()) {
+      for (var result : topic.partitions()) {
+        BrokerClient.check(
+            result.errorCode(),
+            "The offset of %s-%d was not committed"
+                .formatted(topic.name(), result.partitionIndex()),
+            null);
+      }
+    }
+  }
+
+  public void deleteGroup(String groupId) {
+    var request = new DeleteGroupsRequestData().setGroupsNames(List.of(groupId));
+    for (var result : client.send(user, request, 2, DeleteGroupsResponseData.class).results()) {
+      BrokerClient.check(result.errorCode(), "The group was not deleted", null);
+    }
+  }
+}

@@ -1,0 +1,98 @@
+package io.tidelog.console.cluster;
+
+import io.tidelog.record.InvalidBatchException;
+import io.tidelog.record.RecordBatch;
+import io.tidelog.segment.CorruptLogException;
+import io.tidelog.segment.DamagedStretch;
+import io.tidelog.segment.SegmentFiles;
+import java.nio.ByteBuffer;
+import java.nio.file.Path;
+import java.util.ArrayList;
+import java.util.List;
+
+/** The result of one read from a partition. Internal: not part of the released API. */
+public sealed interface Chunk {
+  /** No batch holds the offset or a later one. */
+  Chunk END = new Batches(List.of());
+
+  /** Whole batches that match their CRC. Internal: not part of the released API. */
+  record Batches(List<RecordBatch> batches) implements Chunk {}
+
+  /**
+   * Offsets whose records cannot be shown. Internal: not part of the released API.
+   *
+   * @param corrupt false if the bytes are valid, but beyond a limit or in an old format
+   * @param segment the base offset of the segment; null if it is unknown
+   * @param position the byte of the segment at which the range starts; null if it is unknown
+   */
+  record Unreadable(
+      long offset, long nextOffset, boolean corrupt, String reason, Long segment, Long position)
+      implements Chunk {
+
+    /** A batch that matches its CRC, but whose records a cursor rejected. */
+    public static Unreadable of(RecordBatch batch, InvalidBatchException rejection) {
+      // A cursor reports one record over the limit as invalid, which is what a producer must hear.
+      boolean isOverLimit =
+          rejection.reason() == InvalidBatchException.Reason.TOO_LARGE
+              || rejection.getMessage().contains("decompresses to");
+      return of(
+          batch,
+          !isOverLimit,
+          isOverLimit
+              ? "the batch or one of its records decompresses to more than the console reads"
+              : rejection.getMessage());
+    }
+
+    private static Unreadable of(RecordBatch batch, boolean corrupt, String reason) {
+      return new Unreadable(batch.baseOffset(), batch.nextOffset(), corrupt, reason, null, null);
+    }
+
+    static Unreadable tooLarge(RecordBatch header) {
+      return of(
+          header,
+          false,
+          "the batch has %d bytes, and the console reads at most %d"
+              .formatted(header.sizeBytes(), PartitionData.MAX_BATCH_BYTES));
+    }
+
+    static Unreadable of(DamagedStretch range, long endOffset) {
+      return new Unreadable(
+          range.part().firstOffset(),
+          Math.min(range.part().endOffset(), endOffset),
+          true,
+          range.finding(),
+          segmentOf(range.file()),
+          (long) range.part().from());
+    }
+
+    static Unreadable of(CorruptLogException found, long offset, long nextOffset) {
+      Long segment = segmentOf(found.file());
+      return new Unreadable(
+          offset,
+          nextOffset,
+          true,
+          found.finding(),
+          segment,
+          segment == null ? null : found.position());
+    }
+
+    private static Long segmentOf(Path file) {
+      var base = SegmentFiles.baseOffset(file.getFileName().toString(), SegmentFiles.LOG);
+      return base.isPresent() ? base.getAsLong() : null;
+    }
+  }
+
+  /** The batches in a buffer, up to the first that is incomplete or does not match its CRC. */
+  static Batches validPrefix(ByteBuffer bytes) {
+    List<RecordBatch> batches = new ArrayList<>();
+    for (int at = 0; at + RecordBatch.HEADER_BYTES <= bytes.limit(); ) {
+      RecordBatch batch = RecordBatch.at(bytes, at);
+      if (!batch.isComplete() || batch.crc() != batch.computeCrc()) {
+        break;
+      }
+      batches.add(batch);
+      at += batch.sizeBytes();
+    }
+    return new Batches(batches);
+  }
+}

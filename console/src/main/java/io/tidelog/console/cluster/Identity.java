@@ -1,0 +1,12 @@
+package io.tidelog.console.cluster;
+
+import java.util.List;
+
+/**
+ * Whose data this is. Internal: not part of the released API.
+ *
+ * @param clusterId null if the directory has no readable {@code meta.properties}
+ * @param nodeId null in the same case
+ * @param warnings what could not be read, as sentences
+ */
+public record Identity(String clusterId, Integer nodeId, List<String> warnings) {}

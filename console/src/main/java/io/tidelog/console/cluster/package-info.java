@@ -1,0 +1,14 @@
+/**
+ * Job: gives the console's pages the topics, partitions, groups and transactions that a user may
+ * see, from a running broker or from the files of a data directory. Changes go to the broker as
+ * Kafka requests of that user.
+ *
+ * <p>Start reading at: {@link io.tidelog.console.cluster.Cluster}.
+ *
+ * <p>Uses: console.http, broker, replica, metadata, config, security.acl, protocol, inspect,
+ * recovery, log, segment, producer, checkpoint, record, record.compress, disk, Kafka's messages.
+ *
+ * <p>Threads: the console's request threads. Request handlers of the broker run on {@code
+ * tidelog-console-client}, which starts on first use, and never on a listener's event loop.
+ */
+package io.tidelog.console.cluster;

@@ -1,0 +1,243 @@
+package io.tidelog.console.pages;
+
+import io.tidelog.console.cluster.Cluster;
+import io.tidelog.console.cluster.Clusters;
+import io.tidelog.console.cluster.PartitionData;
+import io.tidelog.console.http.Call;
+import io.tidelog.console.http.Routes;
+import io.tidelog.inspect.GroupMember;
+import io.tidelog.inspect.GroupSummary;
+import io.tidelog.inspect.Lag;
+import java.io.IOException;
+import java.util.ArrayList;
+import java.util.Comparator;
+import java.util.HashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.Optional;
+import java.util.Set;
+import java.util.TreeMap;
+import java.util.TreeSet;
+import java.util.stream.Collectors;
+import org.apache.kafka.common.TopicPartition;
+
+/** Groups, their members and their lag. */
+final class GroupsApi {
+  /** The most topic names in a row of the list. */
+  private static final int LISTED_TOPICS = 20;
+
+  private final Clusters clusters;
+
+  private enum GroupSort {
+    ID,
+    STATE,
+    LAG
+  }
+
+  private enum OffsetSort {
+    PARTITION,
+    LAG
+  }
+
+  /**
+   * @param members null if the broker does not show them to the user
+   * @param topics the first of those with a committed offset
+   * @param lag null without a committed offset
+   */
+  record GroupRow(
+      String id,
+      String type,
+      String protocol,
+      String state,
+      Integer members,
+      List<String> topics,
+      int topicCount,
+      Long lag) {}
+
+  record Groups(List<GroupRow> groups, int total) {}
+
+  record Member(
+      String id,
+      String instanceId,
+      String clientId,
+      String host,
+      List<TopicPartitions> assignment) {}
+
+  record TopicLag(String topic, Long lag) {}
+
+  record OffsetRow(
+      String topic,
+      int partition,
+      Long committedOffset,
+      Long startOffset,
+      Long endOffset,
+      Long lag,
+      String memberId,
+      String clientId) {}
+
+  /**
+   * @param offsets a page of the partitions that are assigned or have a committed offset
+   * @param total the number of those partitions
+   */
+  record Group(
+      String id,
+      String type,
+      String protocol,
+      String state,
+      Long lag,
+      List<Member> members,
+      List<TopicLag> topics,
+      List<OffsetRow> offsets,
+      int total) {}
+
+  GroupsApi(Clusters clusters) {
+    this.clusters = clusters;
+  }
+
+  void register(Routes routes) {
+    Listing.sorted(
+            routes.get("/api/groups", "Lists the groups with their lag.", this::list),
+            "id, state or lag")
+        .param("q", "Only groups whose id contains this text, in any case.")
+        .param("topic", "Only groups with a committed offset in this topic, and their lag there.");
+    Listing.sorted(
+            routes.get(
+                "/api/group", "Describes a group: its members, offsets and lag.", this::describe),
+            "partition or lag")
+        .param("id", "The group id.")
+        .example("/api/group?id=billing");
+  }
+
+  private Groups list(Call call) throws IOException {
+    Cluster cluster = clusters.of(call.user());
+    Listing listing = Listing.of(call);
+    GroupSort sort = call.choice("sort", GroupSort.ID);
+    String topic = call.text("topic", "");
+    List<GroupSummary> groups =
+        cluster.groups().stream().filter(group -> listing.matches(group.id())).toList();
+    Map<String, Lag> lags = new HashMap<>();
+    boolean needsAllLags = sort == GroupSort.LAG || !topic.isEmpty();
+    if (needsAllLags) {
+      cluster
+          .lags(groups)
+          .forEach((id, lag) -> lags.put(id, topic.isEmpty() ? lag : inTopic(lag, topic)));
+      groups =
+          groups.stream()
+              .filter(group -> topic.isEmpty() || !lags.get(group.id()).committed().isEmpty())
+              .toList();
+    }
+    Map<String, Long> totals = new HashMap<>();
+    lags.forEach((id, lag) -> totals.put(id, orLowest(lag.total())));
+    Comparator<GroupSummary> order =
+        switch (sort) {
+          case ID -> Comparator.comparing(GroupSummary::id);
+          case STATE -> Comparator.comparing(GroupSummary::state);
+          case LAG -> Comparator.comparing(group -> totals.get(group.id()));
+        };
+    List<GroupSummary> page = listing.pageOf(groups, order);
+    if (!needsAllLags) {
+      lags.putAll(cluster.lags(page));
+    }
+    Map<String, List<GroupMember>> members = cluster.members(page);
+    return new Groups(
+        page.stream()
+            .map(group -> row(group, members.get(group.id()), lags.get(group.id())))
+            .toList(),
+        groups.size());
+  }
+
+  private static GroupRow row(GroupSummary group, List<GroupMember> members, Lag lag) {
+    List<String> topics =
+        lag.committed().keySet().stream().map(TopicPartition::topic).distinct().sorted().toList();
+    return new GroupRow(
+        group.id(),
+        group.type(),
+        group.protocol(),
+        group.state(),
+        members == null ? null : members.size(),
+        topics.stream().limit(LISTED_TOPICS).toList(),
+        topics.size(),
+        lag.total());
+  }
+
+  private static Lag inTopic(Lag lag, String topic) {
+    return new Lag(
+        lag.committed().entrySet().stream()
+            .filter(entry -> entry.getKey().topic().equals(topic))
+            .collect(Collectors.toMap(Map.Entry::getKey, Map.Entry::getValue)),
+        lag.ends());
+  }
+
+  private static long orLowest(Long lag) {
+    return lag == null ? Long.MIN_VALUE : lag;
+  }
+
+  private Group describe(Call call) throws IOException {
+    Cluster cluster = clusters.of(call.user());
+    Listing listing = Listing.of(call);
+    OffsetSort sort = call.choice("sort", OffsetSort.PARTITION);
+    GroupSummary group = cluster.group(call.text("id"));
+    Lag lag = cluster.lags(List.of(group)).get(group.id());
+    Optional<List<GroupMember>> members =
+        Optional.ofNullable(cluster.members(List.of(group)).get(group.id()));
+
+    Map<TopicPartition, GroupMember> owners = new HashMap<>();
+    members
+        .orElse(List.of())
+        .forEach(member -> member.partitions().forEach(partition -> owners.put(partition, member)));
+    Set<TopicPartition> partitions = new TreeSet<>(Cluster.PARTITION_ORDER);
+    partitions.addAll(owners.keySet());
+    partitions.addAll(lag.committed().keySet());
+    Comparator<TopicPartition> order =
+        sort == OffsetSort.LAG
+            ? Comparator.comparingLong(partition -> orLowest(lag.of(partition)))
+            : Cluster.PARTITION_ORDER;
+    List<OffsetRow> offsets = new ArrayList<>();
+    for (TopicPartition partition : listing.pageOf(List.copyOf(partitions), order)) {
+      offsets.add(
+          offsetRow(partition, cluster.find(partition).orElse(null), lag, owners.get(partition)));
+    }
+    return new Group(
+        group.id(),
+        group.type(),
+        group.protocol(),
+        group.state(),
+        lag.total(),
+        members.map(all -> all.stream().map(GroupsApi::member).toList()).orElse(null),
+        byTopic(lag),
+        offsets,
+        partitions.size());
+  }
+
+  private static Member member(GroupMember m) {
+    return new Member(
+        m.id(), m.instanceId(), m.clientId(), m.host(), TopicPartitions.of(m.partitions()));
+  }
+
+  private static OffsetRow offsetRow(
+      TopicPartition partition, PartitionData log, Lag lag, GroupMember owner) throws IOException {
+    return new OffsetRow(
+        partition.topic(),
+        partition.partition(),
+        lag.committed().get(partition),
+        log == null ? null : log.startOffset(),
+        log == null ? null : lag.ends().getOrDefault(partition, log.endOffset()),
+        lag.of(partition),
+        owner == null ? null : owner.id(),
+        owner == null ? null : owner.clientId());
+  }
+
+  private static List<TopicLag> byTopic(Lag lag) {
+    Map<String, Map<TopicPartition, Long>> committed = new TreeMap<>();
+    lag.committed()
+        .forEach(
+            (partition, offset) ->
+                committed
+                    .computeIfAbsent(partition.topic(), unused -> new HashMap<>())
+                    .put(partition, offset));
+    List<TopicLag> topics = new ArrayList<>();
+    committed.forEach(
+        (topic, offsets) -> topics.add(new TopicLag(topic, new Lag(offsets, lag.ends()).total())));
+    return topics;
+  }
+}

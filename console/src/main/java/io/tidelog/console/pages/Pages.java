@@ -1,0 +1,28 @@
+package io.tidelog.console.pages;
+
+import io.tidelog.console.cluster.Clusters;
+import io.tidelog.console.http.Routes;
+import io.tidelog.console.http.Source;
+import io.tidelog.console.records.RecordsApi;
+
+/** The entry point of this package. Internal: not part of the released API. */
+public final class Pages {
+  private Pages() {}
+
+  public static void register(Routes routes, Source source) {
+    Clusters clusters = Clusters.open(routes, source);
+    new OverviewApi(clusters).register(routes);
+    new TopicsApi(clusters).register(routes);
+    RecordsApi.register(routes, clusters);
+    new GroupsApi(clusters).register(routes);
+    new TransactionsApi(clusters, source.clock()).register(routes);
+    source
+        .live()
+        .ifPresent(
+            broker -> {
+              new BrokerApi(broker, source.clock()).register(routes);
+              new TopicChangesApi(clusters, source.clock()).register(routes);
+              new GroupChangesApi(clusters).register(routes);
+            });
+  }
+}

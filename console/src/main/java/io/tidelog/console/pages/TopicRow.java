@@ -1,0 +1,56 @@
+package io.tidelog.console.pages;
+
+import io.tidelog.console.cluster.PartitionData;
+import io.tidelog.console.cluster.TopicData;
+import java.io.IOException;
+import java.util.List;
+
+/**
+ * A topic with the totals of its partitions.
+ *
+ * @param offsets the sum of end offset minus start offset. It is the number of records, unless
+ *     compaction or transaction markers left gaps.
+ * @param offlinePartitions those whose log the broker closed after a disk failure, or whose files
+ *     cannot be read
+ */
+record TopicRow(
+    String name,
+    String id,
+    boolean internal,
+    int partitions,
+    long offsets,
+    long sizeBytes,
+    int offlinePartitions) {
+
+  static TopicRow of(TopicData topic) {
+    long offsets = 0;
+    long sizeBytes = 0;
+    int offline = 0;
+    for (PartitionData partition : topic.partitions()) {
+      try {
+        offsets +=
+            Math.min(partition.endOffset() - partition.startOffset(), Long.MAX_VALUE - offsets);
+        sizeBytes += partition.sizeBytes();
+        offline += isOffline(partition) ? 1 : 0;
+      } catch (IOException unreadable) {
+        offline++;
+      }
+    }
+    return new TopicRow(
+        topic.name(),
+        topic.id(),
+        topic.isInternal(),
+        topic.partitions().size(),
+        offsets,
+        sizeBytes,
+        offline);
+  }
+
+  static List<TopicRow> of(List<TopicData> topics) {
+    return topics.stream().map(TopicRow::of).toList();
+  }
+
+  static boolean isOffline(PartitionData partition) {
+    return partition.log().map(log -> log.isClosed()).orElse(false);
+  }
+}

@@ -1,0 +1,149 @@
+package io.tidelog.console.pages;
+
+import io.tidelog.console.cluster.Cluster;
+import io.tidelog.console.cluster.Clusters;
+import io.tidelog.console.cluster.PartitionData;
+import io.tidelog.console.cluster.TopicData;
+import io.tidelog.console.http.Call;
+import io.tidelog.console.http.Routes;
+import io.tidelog.inspect.TransactionSummary;
+import io.tidelog.security.acl.Permission;
+import java.io.IOException;
+import java.time.InstantSource;
+import java.util.ArrayList;
+import java.util.Comparator;
+import java.util.HashMap;
+import java.util.List;
+import java.util.Map;
+import org.apache.kafka.common.TopicPartition;
+
+/** Transactions as their coordinator knows them, and as the partitions do. */
+final class TransactionsApi {
+  private final Clusters clusters;
+  private final InstantSource clock;
+
+  private enum Sort {
+    STARTED,
+    ID,
+    STATE
+  }
+
+  /**
+   * @param started null unless the transaction is open
+   */
+  record Transaction(
+      String id,
+      long producerId,
+      int producerEpoch,
+      String state,
+      Long started,
+      int timeoutMs,
+      List<TopicPartitions> partitions) {}
+
+  record Transactions(List<Transaction> transactions, int total, long now) {}
+
+  /**
+   * @param transactionalId null if no coordinator tracks the transaction, or the user may not
+   *     describe its id
+   */
+  record Open(
+      String topic,
+      int partition,
+      long firstOffset,
+      long endOffset,
+      long producerId,
+      int producerEpoch,
+      long lastTimestamp,
+      String transactionalId) {}
+
+  record OpenTransactions(List<Open> open, int total, long now) {}
+
+  TransactionsApi(Clusters clusters, InstantSource clock) {
+    this.clusters = clusters;
+    this.clock = clock;
+  }
+
+  void register(Routes routes) {
+    Listing.sorted(
+            routes.get(
+                "/api/transactions", "Lists the transactional ids and their states.", this::list),
+            "started (open ones first), id or state")
+        .param("q", "Only transactional ids that contain this text, in any case.")
+        .param("open", "Only open transactions.");
+    Listing.paged(
+        routes.get(
+            "/api/transactions/open",
+            "Lists the open transactions of each partition, which hold back its last stable offset.",
+            this::open));
+  }
+
+  private Transactions list(Call call) throws IOException {
+    Listing listing = Listing.of(call);
+    boolean onlyOpen = call.flag("open");
+    Comparator<Transaction> order =
+        switch (call.choice("sort", Sort.STARTED)) {
+          case STARTED ->
+              Comparator.comparing(
+                  Transaction::started, Comparator.nullsLast(Comparator.naturalOrder()));
+          case ID -> Comparator.comparing(Transaction::id);
+          case STATE -> Comparator.comparing(Transaction::state);
+        };
+    List<Transaction> all =
+        clusters.of(call.user()).transactions().stream()
+            .filter(
+                t -> listing.matches(t.id()) && (!onlyOpen || TransactionSummary.isOpen(t.state())))
+            .map(TransactionsApi::row)
+            .toList();
+    return new Transactions(listing.pageOf(all, order), all.size(), clock.millis());
+  }
+
+  private static Transaction row(TransactionSummary t) {
+    boolean hasStart = TransactionSummary.isOpen(t.state()) && t.startMs() >= 0;
+    return new Transaction(
+        t.id(),
+        t.producerId(),
+        t.producerEpoch(),
+        t.state(),
+        hasStart ? t.startMs() : null,
+        t.timeoutMs(),
+        TopicPartitions.of(t.partitions()));
+  }
+
+  /** Like DescribeProducers, this needs Read on a topic. */
+  private OpenTransactions open(Call call) throws IOException {
+    Listing listing = Listing.of(call);
+    Cluster cluster = clusters.of(call.user());
+    Map<Long, TransactionSummary> byProducer = new HashMap<>();
+    cluster.transactions().forEach(t -> byProducer.put(t.producerId(), t));
+    List<Open> all = new ArrayList<>();
+    for (TopicData topic : cluster.topics()) {
+      if (call.user().may(Permission.READ_TOPIC, topic.name())) {
+        for (PartitionData partition : topic.partitions()) {
+          for (PartitionData.OpenTransaction open : partition.openTransactions()) {
+            TransactionSummary known = byProducer.get(open.producerId());
+            boolean isTracked =
+                known != null
+                    && TransactionSummary.isOpen(known.state())
+                    && known
+                        .partitions()
+                        .contains(new TopicPartition(topic.name(), partition.index()));
+            all.add(
+                new Open(
+                    topic.name(),
+                    partition.index(),
+                    open.firstOffset(),
+                    partition.endOffset(),
+                    open.producerId(),
+                    open.producerEpoch(),
+                    open.lastTimestampMs(),
+                    isTracked ? known.id() : null));
+          }
+        }
+      }
+    }
+    return new OpenTransactions(
+        listing.pageOf(all, Comparator.comparingLong(Open::lastTimestamp)),
+        all.size(),
+        clock.millis());
+  }
+}

@@ -1,0 +1,13 @@
+/**
+ * Job: the JSON API of the console's pages for the overview, topics, groups and transactions.
+ * {@code docs/console-api.md} describes each route.
+ *
+ * <p>Start reading at: {@link io.tidelog.console.pages.Pages}.
+ *
+ * <p>Uses: console.records, console.cluster, console.http, broker, replica, store, metrics,
+ * metrics.snapshot, security.acl, inspect, log.
+ *
+ * <p>Threads: the console's request threads. One of the broker's background threads samples the
+ * traffic.
+ */
+package io.tidelog.console.pages;

@@ -1,0 +1,30 @@
+package io.tidelog.console.records;
+
+/**
+ * The work that one request may do, counted in bytes read and decompressed. Fixed costs count as
+ * bytes too, so that tiny records and empty reads cannot make a request long.
+ */
+final class Budget {
+  private static final long MAX_BYTES = 64 << 20;
+  private static final int READ_COST = 8192;
+  private static final int RECORD_COST = 64;
+  private static final int DECODING_COST = 4096;
+
+  private long spent;
+
+  void chargeRead(long bytes) {
+    spent += READ_COST + bytes;
+  }
+
+  void chargeRecord(int sizeBytes) {
+    spent += RECORD_COST + (long) sizeBytes;
+  }
+
+  void chargeDecoding() {
+    spent += DECODING_COST;
+  }
+
+  boolean isSpent() {
+    return spent >= MAX_BYTES;
+  }
+}

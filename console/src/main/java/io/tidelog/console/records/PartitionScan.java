@@ -1,0 +1,272 @@
+package io.tidelog.console.records;
+
+import io.tidelog.console.cluster.Chunk;
+import io.tidelog.console.cluster.PartitionData;
+import io.tidelog.record.InvalidBatchException;
+import io.tidelog.record.RecordBatch;
+import io.tidelog.record.RecordCursor;
+import java.io.IOException;
+import java.util.ArrayDeque;
+import java.util.Deque;
+
+/**
+ * Finds the matching records of one partition, forward or backward. A log can only be read forward,
+ * so it is scanned in windows of offsets, whose width adapts to the size of the records.
+ */
+final class PartitionScan {
+  /** A window with fewer bytes of records than this makes the next one wider. */
+  private static final int TARGET_WINDOW_BYTES = 512 << 10;
+
+  private static final int MAX_WINDOW_BYTES = 8 << 20;
+  private static final int MIN_READ_BYTES = 4 << 10;
+  private static final int MAX_READ_BYTES = 1 << 20;
+  private static final int GROWTH = 4;
+
+  private final PartitionData partition;
+  private final RecordQuery query;
+  private final RecordCursor records;
+  private final Budget budget;
+  private final boolean isBackward;
+
+  /** Found and not yet taken, by offset. */
+  private final Deque<Match> matches = new ArrayDeque<>(0);
+
+  /** The offsets from low to high (exclusive) have not been scanned. */
+  private long low;
+
+  private long high;
+  private long width;
+  private int readBytes = MIN_READ_BYTES;
+
+  /** The timestamp of the records next to the unscanned offsets. */
+  private long frontierMs;
+
+  /**
+   * @param position the first offset to return, or one past it if the query goes backward
+   * @param low the lowest offset to return
+   * @param high one past the highest offset to return
+   */
+  PartitionScan(
+      PartitionData partition,
+      RecordQuery query,
+      RecordCursor records,
+      Budget budget,
+      long position,
+      long low,
+      long high) {
+    this.partition = partition;
+    this.query = query;
+    this.records = records;
+    this.budget = budget;
+    this.isBackward = query.isNewestFirst();
+    long clamped = Math.max(low, Math.min(high, position));
+    this.low = isBackward ? low : clamped;
+    this.high = isBackward ? clamped : high;
+    this.width = query.limit() / query.partitions().size() + 1L;
+    this.frontierMs = isBackward ? Long.MAX_VALUE : Long.MIN_VALUE;
+  }
+
+  /** Estimates the next timestamp and the size of the records from one batch header. */
+  void estimate() throws IOException {
+    RecordBatch header = partition.header(isBackward ? high - 1 : low).orElse(null);
+    if (header != null) {
+      frontierMs =
+          isBackward
+              ? header.maxTimestamp()
+              : Math.min(header.baseTimestamp(), header.maxTimestamp());
+      long recordBytes = Math.max(1, header.sizeBytes() / Math.max(1, header.recordCount()));
+      long fitting = Math.max(1, TARGET_WINDOW_BYTES / recordBytes);
+      width = query.search() == null ? Math.min(width, fitting) : fitting;
+      readBytes = (int) Math.min(MAX_READ_BYTES, Math.max(MIN_READ_BYTES, width * recordBytes));
+    }
+  }
+
+  int index() {
+    return partition.index();
+  }
+
+  boolean isDone() {
+    return matches.isEmpty() && low >= high;
+  }
+
+  boolean hasMatch() {
+    return !matches.isEmpty();
+  }
+
+  private Match head() {
+    return isBackward ? matches.getLast() : matches.getFirst();
+  }
+
+  /** The timestamp of the next match, or an estimate if it has not been found yet. */
+  long nextTimestampMs() {
+    return hasMatch() ? head().timestampMs() : frontierMs;
+  }
+
+  Match take() {
+    return isBackward ? matches.removeLast() : matches.removeFirst();
+  }
+
+  /** Where a later scan continues, so that it returns what was not taken. */
+  long position() {
+    if (isBackward) {
+      return hasMatch() ? Math.max(high, head().nextOffset()) : high;
+    }
+    return hasMatch() ? Math.min(low, head().offset()) : low;
+  }
+
+  long remaining() {
+    return isBackward ? position() - low : high - position();
+  }
+
+  /** Scans the next window. Call it only if no match is waiting. */
+  void scan() throws IOException {
+    Window window = nextWindow();
+    while (!window.scan()) {
+      matches.clear();
+      width = Math.max(1, (high - window.reached) / 2);
+      window = nextWindow();
+    }
+    if (isBackward) {
+      high = Math.max(low, window.from);
+    } else {
+      low = Math.min(high, window.to);
+    }
+    frontierMs = window.edgeMs;
+    if (window.bytes < TARGET_WINDOW_BYTES && width < Long.MAX_VALUE / GROWTH) {
+      width *= GROWTH;
+    }
+  }
+
+  private Window nextWindow() {
+    long offsets = Math.min(width, high - low);
+    return isBackward ? new Window(high - offsets, high) : new Window(low, low + offsets);
+  }
+
+  /** A range of offsets. Scanning it may move the side that faces the unscanned offsets. */
+  private final class Window {
+    private long from;
+    private long to;
+
+    /** The offset after the last one that was scanned. */
+    private long reached;
+
+    private long bytes;
+    private long edgeMs = frontierMs;
+
+    Window(long from, long to) {
+      this.from = from;
+      this.to = to;
+      this.reached = from;
+    }
+
+    /** Returns false if a backward window is too large, and must be tried again narrower. */
+    boolean scan() throws IOException {
+      while (reached < to) {
+        Chunk chunk = partition.read(reached, readBytes);
+        readBytes = Math.min(MAX_READ_BYTES, readBytes * 2);
+        budget.chargeRead(0);
+        if (chunk instanceof Chunk.Unreadable range) {
+          add(range);
+        } else if (chunk instanceof Chunk.Batches read && !read.batches().isEmpty()) {
+          for (RecordBatch batch : read.batches()) {
+            if (reached >= to) {
+              break;
+            }
+            if (bytes > MAX_WINDOW_BYTES) {
+              to = reached;
+              return !isBackward;
+            }
+            scan(batch);
+          }
+        } else {
+          reached = to;
+        }
+      }
+      return true;
+    }
+
+    private void scan(RecordBatch batch) throws IOException {
+      if (batch.baseOffset() < to) {
+        try {
+          scanRecords(batch);
+        } catch (InvalidBatchException e) {
+          while (hasMatch() && matches.getLast().offset() >= batch.baseOffset()) {
+            matches.removeLast();
+          }
+          budget.chargeRead(PartitionData.MAX_BATCH_BYTES);
+          bytes += MAX_WINDOW_BYTES;
+          add(Chunk.Unreadable.of(batch, e));
+        }
+      }
+      reached = Math.max(reached + 1, batch.nextOffset());
+    }
+
+    private void scanRecords(RecordBatch batch) throws IOException {
+      boolean isHidden = isHidden(batch);
+      bytes += RecordBatch.HEADER_BYTES;
+      budget.chargeRecord(batch.sizeBytes());
+      records.open(batch, PartitionData.UNPACK_LIMITS);
+      while (records.next() && records.offset() < to) {
+        budget.chargeRecord(records.sizeBytes());
+        if (records.offset() >= reached) {
+          if (!isBackward || edgeMs == frontierMs) {
+            edgeMs = records.timestamp();
+          }
+          bytes += records.sizeBytes();
+          if (!isHidden && isWanted(batch)) {
+            add(
+                new Match(
+                    partition, records.offset(), records.timestamp(), records.sizeBytes(), null));
+          }
+        }
+      }
+    }
+
+    private void add(Chunk.Unreadable range) {
+      if (range.offset() < to) {
+        if (isBackward) {
+          from = Math.min(from, range.offset());
+        } else {
+          to = Math.max(to, range.nextOffset());
+        }
+        // A cursor must never move back, even if the range starts before this window.
+        long offset = isBackward ? range.offset() : Math.max(from, range.offset());
+        add(new Match(partition, offset, edgeMs, 0, range));
+      }
+      reached = Math.max(reached + 1, range.nextOffset());
+    }
+
+    /** Keeps no more matches than a response can hold, and shrinks the window to those. */
+    private void add(Match match) {
+      matches.addLast(match);
+      if (isBackward && matches.size() > query.limit()) {
+        from = matches.removeFirst().nextOffset();
+      } else if (!isBackward && matches.size() == query.limit()) {
+        to = match.nextOffset();
+      }
+    }
+  }
+
+  private boolean isHidden(RecordBatch batch) throws IOException {
+    if (!query.onlyCommitted() || !batch.isTransactional() || batch.isControl()) {
+      return query.onlyCommitted() && batch.isControl();
+    }
+    budget.chargeRead(0);
+    return partition.outcome(batch) != PartitionData.Outcome.COMMITTED;
+  }
+
+  private boolean isWanted(RecordBatch batch) {
+    TextSearch search = query.search();
+    if (search == null || batch.isControl()) {
+      return search == null;
+    }
+    if (query.topic().isInternal()) {
+      budget.chargeDecoding();
+      Decoded decoded = Decoded.of(query.topic().name(), records);
+      if (decoded.error() == null) {
+        return search.matches(decoded.keyJson(), decoded.valueJson(), records);
+      }
+    }
+    return search.matches(records.key(), records.value(), records);
+  }
+}

@@ -1,0 +1,155 @@
+package io.tidelog.console.records;
+
+import io.tidelog.console.cluster.Chunk;
+import io.tidelog.console.cluster.Clusters;
+import io.tidelog.console.cluster.PartitionData;
+import io.tidelog.console.cluster.TopicData;
+import io.tidelog.console.http.Call;
+import io.tidelog.console.http.Handler;
+import io.tidelog.console.http.HttpException;
+import io.tidelog.console.http.Reply;
+import io.tidelog.console.http.Routes;
+import io.tidelog.record.InvalidBatchException;
+import io.tidelog.record.RecordCursor;
+import io.tidelog.record.compress.KafkaCodecs;
+import java.io.IOException;
+import java.nio.ByteBuffer;
+import java.util.List;
+import java.util.Locale;
+import java.util.concurrent.Semaphore;
+import java.util.concurrent.TimeUnit;
+
+/** The routes that return records. Internal: not part of the released API. */
+public final class RecordsApi {
+  private static final int MAX_READERS = 2;
+  private static final long WAIT_MS = 5_000;
+
+  private final Clusters clusters;
+  private final Cursors cursors = new Cursors();
+
+  /** Bounds the memory and the processor time that searches take from the broker. */
+  private final Semaphore readers = new Semaphore(MAX_READERS, true);
+
+  private enum Part {
+    KEY,
+    VALUE
+  }
+
+  /**
+   * @param cursor continues after these records
+   * @param head the end of each partition, for {@code after}
+   * @param passed the offsets that this request moved past
+   * @param remaining the offsets that are left; 0 at the end
+   */
+  record Page(List<RecordView> records, String cursor, String head, long passed, long remaining) {}
+
+  private RecordsApi(Clusters clusters) {
+    this.clusters = clusters;
+  }
+
+  public static void register(Routes routes, Clusters clusters) {
+    RecordsApi api = new RecordsApi(clusters);
+    routes
+        .get(
+            "/api/topics/{topic}/records",
+            "Lists or searches the records of a topic.",
+            api.limited(api::list))
+        .param("partition", "One partition. The default is all of them, merged by timestamp.")
+        .param("order", "newest or oldest. The default is newest, or oldest with offset or time.")
+        .param("offset", "The offset to start at, in each partition.")
+        .param("time", "The time to start at, in epoch milliseconds.")
+        .param("cursor", "The cursor of the previous response, to continue from there.")
+        .param("after", "The head of an earlier response, to get only records that are newer.")
+        .param("limit", "The most records to return, 1 to 500. The default is 50.")
+        .param("q", "The text to search for.")
+        .param("in", "Where to search: all, key, value or headers.")
+        .param("matchCase", "Makes the search case-sensitive.")
+        .param("committed", "Leaves out markers, and the records of aborted and open transactions.")
+        .param("bytes", "The most bytes to return of each key and value. The default is 2048.")
+        .example("/api/topics/orders/records?limit=10");
+    routes
+        .download(
+            "/api/topics/{topic}/raw",
+            "Returns the bytes of one key or value.",
+            api.limited(api::raw))
+        .param("partition", "The record's partition.")
+        .param("offset", "The record's offset.")
+        .param("part", "key or value. The default is value.")
+        .example("/api/topics/orders/raw?partition=0&offset=0");
+  }
+
+  private Handler limited(Handler handler) {
+    return call -> {
+      if (!readers.tryAcquire(WAIT_MS, TimeUnit.MILLISECONDS)) {
+        throw HttpException.unavailable("Too many requests are reading records. Try again.");
+      }
+      try {
+        return handler.handle(call);
+      } finally {
+        readers.release();
+      }
+    };
+  }
+
+  private Page list(Call call) throws IOException {
+    TopicData topic = clusters.of(call.user()).readableTopic(call.path("topic"));
+    RecordQuery query = RecordQuery.parse(call, topic);
+    List<PartitionData> partitions = query.partitions();
+    long[] from = cursors.decode("cursor", call.text("cursor", ""), partitions.size());
+    long[] after = cursors.decode("after", call.text("after", ""), partitions.size());
+    try (KafkaCodecs codecs = KafkaCodecs.create()) {
+      TopicScan scan = new TopicScan(query, new RecordCursor(codecs), from, after);
+      long before = scan.remaining();
+      List<RecordView> records = scan.next(call::isOverdue);
+      return new Page(
+          records,
+          cursors.encode(scan.positions()),
+          cursors.encode(scan.ends()),
+          Math.max(0, before - scan.remaining()),
+          scan.remaining());
+    }
+  }
+
+  private Reply raw(Call call) throws IOException {
+    TopicData topic = clusters.of(call.user()).readableTopic(call.path("topic"));
+    PartitionData partition = topic.partition((int) required(call, "partition", Integer.MAX_VALUE));
+    long offset = required(call, "offset", Long.MAX_VALUE);
+    Part part = call.choice("part", Part.VALUE);
+    String partName = part.name().toLowerCase(Locale.ROOT);
+    String name = "%s-%d".formatted(topic.name(), partition.index());
+    Chunk chunk = offset < partition.startOffset() ? Chunk.END : partition.read(offset, 1);
+    if (chunk instanceof Chunk.Unreadable range && range.offset() <= offset) {
+      throw unreadable(name, offset, range.reason());
+    }
+    if (chunk instanceof Chunk.Batches read && !read.batches().isEmpty()) {
+      try (KafkaCodecs codecs = KafkaCodecs.create()) {
+        RecordCursor record = new RecordCursor(codecs);
+        record.open(read.batches().get(0), PartitionData.UNPACK_LIMITS);
+        while (record.next()) {
+          if (record.offset() == offset) {
+            ByteBuffer view = part == Part.KEY ? record.key() : record.value();
+            if (view == null) {
+              throw HttpException.notFound(
+                  "The %s at offset %d of %s is null.".formatted(partName, offset, name));
+            }
+            return Reply.bytes("application/octet-stream", Payload.copy(view, view.remaining()))
+                .asDownload("%s-%d.%s".formatted(name, offset, partName));
+          }
+        }
+      } catch (InvalidBatchException e) {
+        throw unreadable(name, offset, Chunk.Unreadable.of(read.batches().get(0), e).reason());
+      }
+    }
+    throw HttpException.notFound("%s has no record at offset %d.".formatted(name, offset));
+  }
+
+  private static HttpException unreadable(String partition, long offset, String reason) {
+    return HttpException.conflict(
+        "Offset %d of %s cannot be read: %s.".formatted(offset, partition, reason));
+  }
+
+  private static long required(Call call, String name, long max) {
+    return call.optionalNumber(name, 0, max)
+        .orElseThrow(() -> HttpException.badRequest("The parameter " + name + " is required."));
+  }
+}

@@ -1,0 +1,89 @@
+package io.tidelog.console.records;
+
+import io.tidelog.record.HeaderCursor;
+import io.tidelog.record.RecordCursor;
+import java.nio.ByteBuffer;
+import java.nio.charset.StandardCharsets;
+import java.util.Locale;
+
+/** Finds a text in the bytes of a record, in linear time (Knuth, Morris and Pratt). */
+final class TextSearch {
+  private final Scope scope;
+  private final boolean matchCase;
+
+  /** Whether case can be ignored byte by byte, without decoding UTF-8. */
+  private final boolean isAscii;
+
+  private final byte[] needle;
+
+  /** The length of the longest proper prefix of the needle that ends at each index. */
+  private final int[] fallback;
+
+  enum Scope {
+    ALL,
+    KEY,
+    VALUE,
+    HEADERS
+  }
+
+  TextSearch(String text, Scope scope, boolean matchCase) {
+    this.scope = scope;
+    this.matchCase = matchCase;
+    this.isAscii = text.chars().allMatch(c -> c < 0x80);
+    this.needle = (matchCase ? text : fold(text)).getBytes(StandardCharsets.UTF_8);
+    this.fallback = new int[needle.length];
+    for (int i = 1; i < needle.length; i++) {
+      fallback[i] = advance(fallback[i - 1], needle[i]);
+    }
+  }
+
+  /** Lower case has two sigmas, and picks one by the position in the word. */
+  private static String fold(String text) {
+    return text.toLowerCase(Locale.ROOT).replace('ς', 'σ');
+  }
+
+  /** Searches this key and value, and the record's headers. */
+  boolean matches(ByteBuffer key, ByteBuffer value, RecordCursor record) {
+    if ((covers(Scope.KEY) && isIn(key)) || (covers(Scope.VALUE) && isIn(value))) {
+      return true;
+    }
+    if (covers(Scope.HEADERS)) {
+      HeaderCursor headers = record.headers();
+      while (headers.next()) {
+        if (isIn(headers.key()) || isIn(headers.value())) {
+          return true;
+        }
+      }
+    }
+    return false;
+  }
+
+  private boolean covers(Scope part) {
+    return scope == Scope.ALL || scope == part;
+  }
+
+  boolean isIn(ByteBuffer bytes) {
+    if (bytes == null) {
+      return false;
+    }
+    ByteBuffer text =
+        matchCase || isAscii
+            ? bytes
+            : StandardCharsets.UTF_8.encode(
+                fold(StandardCharsets.UTF_8.decode(bytes.duplicate()).toString()));
+    int matched = 0;
+    for (int i = text.position(); i < text.limit() && matched < needle.length; i++) {
+      byte b = text.get(i);
+      matched = advance(matched, !matchCase && b >= 'A' && b <= 'Z' ? (byte) (b + 'a' - 'A') : b);
+    }
+    return matched == needle.length;
+  }
+
+  private int advance(int matchedSoFar, byte next) {
+    int matched = matchedSoFar;
+    while (matched > 0 && needle[matched] != next) {
+      matched = fallback[matched - 1];
+    }
+    return needle[matched] == next ? matched + 1 : matched;
+  }
+}

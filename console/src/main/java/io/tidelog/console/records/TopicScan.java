@@ -1,0 +1,156 @@
+package io.tidelog.console.records;
+
+import io.tidelog.console.cluster.Chunk;
+import io.tidelog.console.cluster.PartitionData;
+import io.tidelog.record.InvalidBatchException;
+import io.tidelog.record.RecordBatch;
+import io.tidelog.record.RecordCursor;
+import java.io.IOException;
+import java.util.ArrayList;
+import java.util.Comparator;
+import java.util.HashMap;
+import java.util.IdentityHashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.NavigableMap;
+import java.util.Objects;
+import java.util.PriorityQueue;
+import java.util.TreeMap;
+import java.util.function.BooleanSupplier;
+
+/**
+ * Merges the partitions' matches by timestamp into one page. Each partition stays in offset order.
+ * The page's records are read a second time, so that only they are ever copied.
+ */
+final class TopicScan {
+  /** A page ends with the record that takes its keys, values and headers past this size. */
+  private static final long MAX_PAGE_BYTES = 2 << 20;
+
+  private final RecordQuery query;
+  private final RecordCursor records;
+  private final Budget budget = new Budget();
+  private final List<PartitionScan> scans = new ArrayList<>();
+  private final long[] ends;
+
+  /**
+   * @param positions where each partition continues; null to start where the query says
+   * @param floors the lowest offset to return of each partition; null for its log start offset
+   */
+  TopicScan(RecordQuery query, RecordCursor records, long[] positions, long[] floors)
+      throws IOException {
+    this.query = query;
+    this.records = records;
+    this.ends = new long[query.partitions().size()];
+    for (int i = 0; i < ends.length; i++) {
+      PartitionData partition = query.partitions().get(i);
+      long low = Math.max(partition.startOffset(), floors == null ? 0 : floors[i]);
+      long position = positions == null ? query.startIn(partition) : positions[i];
+      ends[i] = partition.readLimit();
+      scans.add(
+          new PartitionScan(
+              partition, query, records, budget, position, Math.min(low, ends[i]), ends[i]));
+    }
+  }
+
+  long[] ends() {
+    return ends;
+  }
+
+  long[] positions() {
+    return scans.stream().mapToLong(PartitionScan::position).toArray();
+  }
+
+  long remaining() {
+    // Several partitions with huge offsets could overflow.
+    return scans.stream()
+        .mapToLong(PartitionScan::remaining)
+        .reduce(0, (a, b) -> a + Math.min(b, Long.MAX_VALUE - a));
+  }
+
+  /** The next page. It is short if the budget runs out. */
+  List<RecordView> next(BooleanSupplier isOverdue) throws IOException {
+    Comparator<PartitionScan> oldestFirst =
+        Comparator.comparingLong(PartitionScan::nextTimestampMs)
+            .thenComparingInt(PartitionScan::index);
+    PriorityQueue<PartitionScan> queue =
+        new PriorityQueue<>(query.isNewestFirst() ? oldestFirst.reversed() : oldestFirst);
+    for (PartitionScan scan : scans) {
+      if (!scan.isDone()) {
+        if (!isOverdue.getAsBoolean()) {
+          scan.estimate();
+        }
+        queue.add(scan);
+      }
+    }
+    List<Match> page = new ArrayList<>();
+    long pageBytes = 0;
+    boolean hasAdvanced = false;
+    while (!queue.isEmpty() && page.size() < query.limit() && pageBytes < MAX_PAGE_BYTES) {
+      PartitionScan scan = queue.remove();
+      if (scan.hasMatch()) {
+        Match match = scan.take();
+        page.add(match);
+        pageBytes += RecordView.shownBytes(match.sizeBytes(), query);
+        hasAdvanced = true;
+      } else if ((hasAdvanced && budget.isSpent()) || isOverdue.getAsBoolean()) {
+        break;
+      } else {
+        scan.scan();
+        hasAdvanced |= !scan.hasMatch();
+      }
+      if (!scan.isDone()) {
+        queue.add(scan);
+      }
+    }
+    return views(page);
+  }
+
+  /** Leaves out a record that retention or compaction has removed since it matched. */
+  private List<RecordView> views(List<Match> page) throws IOException {
+    Map<PartitionData, NavigableMap<Long, Match>> wanted = new HashMap<>();
+    IdentityHashMap<Match, RecordView> views = new IdentityHashMap<>();
+    for (Match match : page) {
+      if (match.unreadable() == null) {
+        wanted
+            .computeIfAbsent(match.partition(), unused -> new TreeMap<>())
+            .put(match.offset(), match);
+      } else {
+        views.put(match, RecordView.of(match.partition().index(), match.unreadable()));
+      }
+    }
+    for (var entry : wanted.entrySet()) {
+      NavigableMap<Long, Match> left = entry.getValue();
+      while (!left.isEmpty()) {
+        long first = left.firstKey();
+        if (entry.getKey().read(first, 1) instanceof Chunk.Batches read) {
+          for (RecordBatch batch : read.batches()) {
+            addViews(entry.getKey(), batch, left, views);
+          }
+        }
+        left.remove(first);
+      }
+    }
+    return page.stream().map(views::get).filter(Objects::nonNull).toList();
+  }
+
+  private void addViews(
+      PartitionData partition,
+      RecordBatch batch,
+      NavigableMap<Long, Match> left,
+      IdentityHashMap<Match, RecordView> views)
+      throws IOException {
+    PartitionData.Outcome outcome =
+        batch.isTransactional() && !batch.isControl() ? partition.outcome(batch) : null;
+    try {
+      records.open(batch, PartitionData.UNPACK_LIMITS);
+      while (!left.isEmpty() && left.firstKey() <= batch.lastOffset() && records.next()) {
+        Match match = left.remove(records.offset());
+        if (match != null) {
+          views.put(match, RecordView.of(query, partition.index(), batch, records, outcome));
+        }
+      }
+    } catch (InvalidBatchException changedSinceItMatched) {
+      // The next scan reports the batch as corrupt.
+    }
+  }
+}

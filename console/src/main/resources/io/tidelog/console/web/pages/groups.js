@@ -1,0 +1,61 @@
+import { Async, Badge, Card, formatCount, html, Notice, Page, SearchBox, Table, url, useApi, useSession } from '../kit/index.js'
+import { groupUrl, TopicLink } from './links.js'
+import { Pager, useList, usePolling } from './lists.js'
+
+/**
+ * @typedef {{id: string, type: string, protocol: string, state: string, members: number | null, topics: string[],
+ *   topicCount: number, lag: import('./types.js').Long | null}} GroupRow
+ */
+
+const SHOWN_TOPICS = 3
+
+/** @param {{state: string}} props */
+export function GroupState({ state }) {
+  return html`<${Badge} tone=${state === 'Stable' ? 'good' : state === 'Empty' || state === 'Dead' ? 'neutral' : 'warn'}>${state}<//>`
+}
+
+/** @param {string} id */
+export const groupName = (id) => (id === '' ? '(empty id)' : id)
+
+/** Connect's groups are classic too, so a protocol other than `consumer` is named. @param {{type: string, protocol: string}} group */
+export const groupKind = ({ type, protocol }) => (['', 'consumer', type].includes(protocol) ? type : `${type} (${protocol})`)
+
+/** @type {import('../kit/index.js').Column<GroupRow>[]} */
+const COLUMNS = [
+  { title: 'Group', sortKey: 'id', cell: (row) => html`<a class="break" href=${groupUrl(row.id)}>${groupName(row.id)}</a>` },
+  { title: 'State', sortKey: 'state', cell: (row) => html`<${GroupState} state=${row.state} />` },
+  { title: 'Type', wide: true, cell: groupKind },
+  {
+    title: 'Topics',
+    wide: true,
+    cell: (row) => html`${row.topics.slice(0, SHOWN_TOPICS).map((topic, i) => html`${i > 0 && ', '}<${TopicLink} topic=${topic} />`)}
+      ${row.topicCount > SHOWN_TOPICS && html`<span class="muted"> and ${row.topicCount - SHOWN_TOPICS} more</span>`}`,
+  },
+  { title: 'Members', numeric: true, wide: true, cell: (row) => formatCount(row.members) },
+  { title: 'Lag', sortKey: 'lag', numeric: true, cell: (row) => formatCount(row.lag) },
+]
+
+export function StoredGroupsNotice() {
+  return useSession().mode === 'directory' ? html`<${Notice} tone="info">No broker is asked. States and members are the last that __consumer_offsets recorded.<//>` : null
+}
+
+export function Groups() {
+  return html`<${Page} title="Groups" subtitle="Lag is the end offset minus the committed offset."><${GroupList} /><//>`
+}
+
+/** All groups, or those with a committed offset in one topic. @param {{topic?: string}} props */
+export function GroupList({ topic }) {
+  const list = useList('id')
+  const groups = useApi(url('/api/groups', { ...list.params, q: list.text, topic }), usePolling(3000))
+  const empty = list.text ? 'No group matches the filter.' : topic ? 'No group has committed an offset in this topic.' : 'No groups yet.'
+  return html`<div class="stack">
+    <${StoredGroupsNotice} />
+    <div class="toolbar"><${SearchBox} label="Filter groups" value=${list.query.q ?? ''} onChange=${(/** @type {string} */ q) => list.filter({ q })} /></div>
+    <${Async} of=${groups}>
+      ${(/** @type {{groups: GroupRow[], total: number}} */ data) => html`<${Card} flush>
+        <${Table} label="Groups" rows=${data.groups} rowKey="id" columns=${COLUMNS} empty=${empty} ...${list.table} />
+        <${Pager} list=${list} total=${data.total} />
+      <//>`}
+    <//>
+  </div>`
+}

@@ -1,0 +1,134 @@
+import { Badge, Button, CopyButton, ErrorNotice, Facts, formatBytes, formatCount, formatTime, html, Notice, plural, Segmented, Table, url, useApi, useState } from '../kit/index.js'
+import { bytesUrl, logUrl, recordsUrl } from './links.js'
+import { Contents, formatFor, hexOf, Highlighted, JsonText, Preview, textOf } from './payload.js'
+
+/**
+ * @typedef {import('./types.js').Entry} Entry
+ * @typedef {import('./types.js').StoredRecord} StoredRecord
+ * @typedef {import('./types.js').UnreadableRange} UnreadableRange
+ * @typedef {import('./types.js').Payload} Payload
+ */
+
+/** How much of a key or value an expanded record shows. */
+const DETAIL_BYTES = 128 * 1024
+
+/** @param {Entry} entry @returns {entry is StoredRecord} */
+const isStored = (entry) => entry.kind === 'record' || entry.kind === 'control'
+
+/** @param {{topic: string, records: Entry[], format: string, highlight?: string}} props */
+export function RecordTable({ topic, records, format, highlight }) {
+  /** @type {import('../kit/index.js').Column<Entry>[]} */
+  const columns = [
+    { title: 'Partition', numeric: true, wide: true, cell: (row) => row.partition },
+    { title: 'Offset', numeric: true, cell: (row) => (isStored(row) || row.lastOffset === row.offset ? String(row.offset) : `${row.offset}–${row.lastOffset}`) },
+    { title: 'Timestamp', wide: true, cell: (row) => (isStored(row) ? html`<span class="nowrap num muted">${formatTime(row.timestamp)}</span>` : '') },
+    { title: 'Key', cell: (row) => html`<div class="record-key">${row.kind === 'record' && keyOf(row, format, highlight)}</div>` },
+    { title: 'Value', cell: (row) => html`<div class="record-value">${isStored(row) ? valueOf(row, format, highlight) : problemOf(topic, row)}</div>` },
+  ]
+  return html`<div class="records">
+    <${Table} label="Records" rows=${records} columns=${columns} pageSize=${500} rowKey=${(/** @type {Entry} */ row) => `${row.partition}:${row.offset}`}
+      detail=${(/** @type {Entry} */ row) => (isStored(row) ? html`<${RecordDetail} topic=${topic} listed=${row} format=${format} />` : html`<${RangeDetail} topic=${topic} range=${row} />`)} />
+  </div>`
+}
+
+/** @param {StoredRecord} record @param {string} format */
+const decodedOf = (record, format) => (format === 'auto' && record.decoded && !record.decoded.error ? record.decoded : undefined)
+
+/** @param {StoredRecord} record @param {string} format @param {string} [highlight] */
+function keyOf(record, format, highlight) {
+  const decoded = decodedOf(record, format)
+  if (decoded) return html`<${Highlighted} text=${[decoded.type, ...Object.values(decoded.key ?? {})].join(' ')} part=${highlight} />`
+  return record.key ? html`<${Preview} payload=${record.key} format=${format} highlight=${highlight} />` : html`<span class="record-null">null</span>`
+}
+
+/** @param {StoredRecord} record @param {string} format @param {string} [highlight] */
+function valueOf(record, format, highlight) {
+  if (record.kind === 'control') return html`<${Badge} tone=${record.control === 'abort' ? 'warn' : 'neutral'}>${record.control} marker<//>`
+  const decoded = decodedOf(record, format)
+  const value = decoded
+    ? html`<${Highlighted} text=${JSON.stringify(decoded.value)} part=${highlight} />`
+    : record.value && html`<${Preview} payload=${record.value} format=${format} highlight=${highlight} />`
+  return html`${record.transaction === 'aborted' && html`<${Badge} tone="warn">aborted<//>`}${record.transaction === 'open' && html`<${Badge} tone="info">uncommitted<//>`}${record.value ? value : html`<${Badge}>tombstone<//>`}`
+}
+
+/** @param {string} topic @param {UnreadableRange} range */
+function problemOf(topic, range) {
+  return html`<${Badge} tone=${range.kind === 'corrupt' ? 'bad' : 'warn'}>${range.kind}<//><a href=${bytesUrl(topic, range)}>View bytes</a> ${range.reason}`
+}
+
+/** @param {{topic: string, range: UnreadableRange}} props */
+function RangeDetail({ topic, range }) {
+  return html`<${Notice} tone=${range.kind === 'corrupt' ? 'bad' : 'warn'} title=${`Offsets ${range.offset} to ${range.lastOffset} of partition ${range.partition} cannot be shown`}>
+    Reason: ${range.reason}. See <a href=${bytesUrl(topic, range)}>the bytes</a> or <a href=${logUrl(topic, range.partition)}>the partition's log</a>.
+  <//>`
+}
+
+/** The list has only the start of a large record, so more of it is loaded here. @param {{topic: string, listed: StoredRecord, format: string}} props */
+function RecordDetail({ topic, listed, format }) {
+  const { partition, offset } = listed
+  const isPartial = [listed.key, listed.value, ...listed.headers.map(({ value }) => value)].some((payload) => payload?.truncated) || listed.headers.length < listed.headerCount
+  const more = useApi(isPartial ? url('/api/topics/:topic/records', { topic, partition, offset, limit: 1, bytes: DETAIL_BYTES }) : null)
+  /** @type {Entry | undefined} */
+  const loaded = more.data?.records[0]
+  const record = loaded && isStored(loaded) && loaded.offset === offset ? loaded : listed
+  const decoded = decodedOf(record, format)
+  const facts = [
+    ['Partition', partition],
+    ['Offset', html`<a href=${recordsUrl(topic, partition, offset)}>${String(offset)}</a>`],
+    [record.timestampType, `${formatTime(record.timestamp)} (${record.timestamp})`],
+    ['Compression', record.compression],
+    ...(record.producerId === undefined ? [] : [['Producer id', String(record.producerId)]]),
+    ...(record.transaction ? [['Transaction', record.transaction]] : []),
+    ...(record.decoded ? [['Type', record.decoded.type ?? `Not decoded: ${record.decoded.error}`]] : []),
+  ]
+  /** @param {'key' | 'value'} part @param {string} title */
+  const section = (part, title) =>
+    decoded && record[part]
+      ? html`<section><h3>${title}</h3><${JsonText} text=${JSON.stringify(decoded[part])} /></section>`
+      : html`<${PayloadSection} key=${part + format} title=${title} payload=${record[part]} format=${format} href=${url('/api/topics/:topic/raw', { topic, partition, offset, part })} />`
+  return html`<div class="record-detail">
+    <div class="stack">
+      ${more.error && html`<${ErrorNotice} error=${more.error} retry=${more.reload} />`} ${section('key', 'Key')} ${section('value', 'Value')}
+      ${record.headerCount > 0 && html`<${Headers} record=${record} format=${format} />`}
+    </div>
+    <div class="stack">
+      <${Facts} items=${facts} />
+      <div class="row">
+        <${Button} small icon="code" href=${bytesUrl(topic, record)}>View bytes<//>
+        <${Button} small icon="file" href=${logUrl(topic, partition)}>Partition log<//>
+      </div>
+    </div>
+  </div>`
+}
+
+/** @param {{title: string, payload: Payload | null, format: string, href: string}} props */
+function PayloadSection({ title, payload, format, href }) {
+  const [chosen, setChosen] = useState(format)
+  if (!payload || payload.size === 0) return html`<section><h3>${title} <span class="muted small">${payload ? 'empty' : 'null'}</span></h3></section>`
+  const shown = formatFor(payload, chosen)
+  const options = [...(formatFor(payload, 'auto') === 'json' ? [{ value: 'json', label: 'JSON' }] : []), { value: 'text', label: 'Text' }, { value: 'hex', label: 'Hex' }]
+  return html`<section>
+    <div class="row">
+      <h3 class="grow">${title} <span class="muted small">${formatBytes(payload.size)}</span></h3>
+      <${Segmented} label=${`${title} format`} options=${options} value=${shown} onChange=${setChosen} />
+      ${!payload.truncated && html`<${CopyButton} text=${shown === 'hex' ? hexOf(payload) : textOf(payload)} />`}
+      <a class="small" href=${href} download>Download</a>
+    </div>
+    <${Contents} payload=${payload} format=${shown} />
+    ${payload.truncated && html`<p class="muted small">Truncated. The download has all ${formatCount(payload.size)} bytes.</p>`}
+  </section>`
+}
+
+/** @param {{record: StoredRecord, format: string}} props */
+function Headers({ record, format }) {
+  /** @param {Payload} payload */
+  const text = (payload) => `${formatFor(payload, format) === 'hex' ? hexOf(payload) : textOf(payload)}${payload.truncated ? '…' : ''}`
+  const missing = record.headerCount - record.headers.length
+  return html`<section>
+    <h3>Headers</h3>
+    <dl class="record-headers">
+      ${record.headers.map(({ key, value }) => html`<dt>${key}</dt><dd>${value ? text(value) : html`<span class="record-null">null</span>`}</dd>`)}
+    </dl>
+    ${missing > 0 && html`<p class="muted small">Not shown: ${plural(missing, 'more header')}.</p>`}
+  </section>`
+}

@@ -1,0 +1,91 @@
+import { Async, Badge, Button, Card, formatBytes, formatCount, html, navigate, Page, plural, Table, Tabs, url, useApi, useQuery, useSession, useState } from '../kit/index.js'
+import { TopicConfigs } from './configs.js'
+import { GroupList } from './groups.js'
+import { logUrl, recordsUrl, topicUrl } from './links.js'
+import { formatOffset, Pager, useList, usePolling } from './lists.js'
+import { ProduceDialog } from './produce-dialog.js'
+import { Records } from './records.js'
+import { AddPartitionsDialog, DeleteTopicDialog } from './topic-dialogs.js'
+import { TopicBadges } from './topics.js'
+
+/**
+ * @typedef {import('./types.js').TopicRow} TopicRow
+ * @typedef {import('./types.js').Long | null} Offset
+ * @typedef {{partition: number, startOffset: Offset, lastStableOffset: Offset, endOffset: Offset,
+ *   sizeBytes: number | null, segments: number | null, error: string | null}} PartitionRow
+ */
+
+/** @param {{params: {topic: string}}} props */
+export function Topic({ params: { topic: name } }) {
+  const { writable } = useSession()
+  const [query] = useQuery()
+  const [dialog, setDialog] = useState('')
+  const [changes, setChanges] = useState(0)
+  const result = useApi(url('/api/topics/:topic', { topic: name }), usePolling(5000))
+  /** @type {TopicRow | undefined} */
+  const topic = result.data ?? undefined
+  const tabs = [
+    { id: 'records', label: 'Records' },
+    { id: 'partitions', label: 'Partitions', count: topic?.partitions },
+    { id: 'groups', label: 'Groups' },
+    { id: 'configs', label: 'Configs' },
+  ]
+  const tab = tabs.find(({ id }) => id === query.tab)?.id ?? 'records'
+  const dialogProps = {
+    topic,
+    onClose: () => setDialog(''),
+    onDone: () => {
+      setDialog('')
+      setChanges(changes + 1)
+      result.reload()
+    },
+  }
+  const actions = writable && topic && !topic.internal && html`
+    <${Button} kind="primary" icon="plus" onClick=${() => setDialog('produce')}>Produce<//>
+    <${Button} onClick=${() => setDialog('partitions')}>Add partitions<//>
+    <${Button} icon="trash" onClick=${() => setDialog('delete')}>Delete<//>`
+  const subtitle = topic && `${plural(topic.partitions, 'partition')} · ${formatCount(topic.offsets)} offsets · ${formatBytes(topic.sizeBytes)}${topic.id ? ` · id ${topic.id}` : ''}`
+  return html`<${Page} title=${name} subtitle=${subtitle} crumbs=${[{ label: 'Topics', href: '/topics' }]} actions=${actions}
+    badges=${topic && html`<${TopicBadges} topic=${topic} />`}>
+    <${Async} of=${result}>
+      ${(/** @type {TopicRow} */ data) => html`<div class="stack">
+        <${Tabs} label="Topic" tabs=${tabs} value=${tab} onChange=${(/** @type {string} */ id) => navigate(topicUrl(name, id === 'records' ? undefined : id))} />
+        ${tab === 'records' && html`<${Records} key=${changes} topic=${data} />`}
+        ${tab === 'partitions' && html`<${Partitions} key=${changes} topic=${name} />`}
+        ${tab === 'groups' && html`<${GroupList} topic=${name} />`}
+        ${tab === 'configs' && html`<${TopicConfigs} topic=${name} />`}
+      </div>`}
+    <//>
+    ${dialog === 'produce' && html`<${ProduceDialog} ...${dialogProps} />`}
+    ${dialog === 'partitions' && html`<${AddPartitionsDialog} ...${dialogProps} />`}
+    ${dialog === 'delete' && html`<${DeleteTopicDialog} ...${dialogProps} />`}
+  <//>`
+}
+
+/** @param {{topic: string}} props */
+function Partitions({ topic }) {
+  const list = useList('partition')
+  const partitions = useApi(url('/api/topics/:topic/partitions', { topic, ...list.params }), usePolling(5000))
+  /** @type {import('../kit/index.js').Column<PartitionRow>[]} */
+  const columns = [
+    {
+      title: 'Partition',
+      sortKey: 'partition',
+      cell: (row) => html`${row.partition} ${row.error && html`<${Badge} tone="bad">offline<//> <span class="small break">${row.error}</span>`}
+        ${row.lastStableOffset !== row.endOffset && html`<${Badge} tone="info">open transaction<//>`}`,
+    },
+    { title: 'Start offset', numeric: true, wide: true, cell: (row) => formatOffset(row.startOffset) },
+    { title: 'Last stable offset', numeric: true, wide: true, cell: (row) => formatOffset(row.lastStableOffset) },
+    { title: 'End offset', numeric: true, cell: (row) => formatOffset(row.endOffset) },
+    { title: 'Offsets', sortKey: 'offsets', numeric: true, wide: true, cell: (row) => (row.endOffset === null ? '–' : formatCount(String(BigInt(row.endOffset) - BigInt(row.startOffset ?? 0)))) },
+    { title: 'Segments', numeric: true, wide: true, cell: (row) => formatCount(row.segments) },
+    { title: 'Size', sortKey: 'size', numeric: true, cell: (row) => formatBytes(row.sizeBytes) },
+    { title: 'Open', numeric: true, cell: (row) => html`<a href=${recordsUrl(topic, row.partition)}>Records</a> · <a href=${logUrl(topic, row.partition)}>Log</a>` },
+  ]
+  return html`<${Async} of=${partitions}>
+    ${(/** @type {{partitions: PartitionRow[], total: number}} */ data) => html`<${Card} flush>
+      <${Table} label="Partitions" rows=${data.partitions} rowKey="partition" columns=${columns} ...${list.table} />
+      <${Pager} list=${list} total=${data.total} />
+    <//>`}
+  <//>`
+}

@@ -1,0 +1,22 @@
+// The responses of the API. docs/console-api.md describes their fields.
+
+/** @typedef {number | string} Long A string if it is above 2^53. */
+
+/**
+ * @typedef {{name: string, id: string | null, internal: boolean, partitions: number, offsets: Long,
+ *   sizeBytes: number, offlinePartitions: number}} TopicRow
+ * @typedef {{name: string, value: string | null, source: string, type: string, sensitive: boolean,
+ *   documentation: string | null}} Config
+ * @typedef {{topic: string, partitions: number[]}} TopicPartitions
+ * @typedef {{size: number, text?: string, base64?: string, truncated: boolean}} Payload
+ * @typedef {{type: string | null, key: unknown, value: unknown, error: string | null}} Decoded
+ * @typedef {{kind: 'record' | 'control', partition: number, offset: Long, timestamp: Long, timestampType: string,
+ *   key: Payload | null, value: Payload | null, headers: {key: string, value: Payload | null}[], headerCount: number,
+ *   compression: string, producerId?: Long, transaction?: string, control?: string, decoded?: Decoded}} StoredRecord
+ * @typedef {{kind: 'corrupt' | 'unsupported', partition: number, offset: Long, lastOffset: Long, reason: string,
+ *   segment: Long | null, position: number | null}} UnreadableRange
+ * @typedef {StoredRecord | UnreadableRange} Entry
+ * @typedef {{records: Entry[], cursor: string, head: string, passed: Long, remaining: Long}} RecordPage
+ */
+
+export {}

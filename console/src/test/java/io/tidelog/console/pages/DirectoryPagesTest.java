@@ -1,0 +1,171 @@
+package io.tidelog.console.pages;
+
+import static io.tidelog.console.pages.Clients.T0;
+import static io.tidelog.console.pages.Clients.assertError;
+import static io.tidelog.console.pages.Clients.column;
+import static io.tidelog.console.pages.Clients.join;
+import static org.assertj.core.api.Assertions.assertThat;
+
+import com.fasterxml.jackson.databind.JsonNode;
+import io.tidelog.console.testing.TestConsole;
+import java.io.IOException;
+import java.nio.ByteBuffer;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.time.Duration;
+import java.util.List;
+import java.util.Map;
+import java.util.TreeMap;
+import java.util.stream.IntStream;
+import java.util.stream.Stream;
+import org.apache.kafka.clients.admin.RecordsToDelete;
+import org.apache.kafka.clients.producer.KafkaProducer;
+import org.apache.kafka.clients.producer.ProducerRecord;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.io.TempDir;
+
+/** The API on a data directory without a broker. */
+class DirectoryPagesTest {
+  private static final List<String> QUERIES =
+      List.of(
+          "/api/topics?internal",
+          "/api/topics/orders/partitions",
+          "/api/topics/orders/configs",
+          "/api/topics/orders/records?limit=20",
+          "/api/topics/orders/records?limit=5&offset=333",
+          "/api/topics/orders/records?limit=5&order=oldest",
+          "/api/topics/orders/records?limit=5&time=" + (T0 + 1234),
+          "/api/topics/orders/records?limit=5&order=newest&time=" + (T0 + 777),
+          "/api/topics/orders/records?q=v123",
+          "/api/topics/pay/records",
+          "/api/topics/pay/partitions",
+          "/api/groups",
+          "/api/group?id=billing",
+          "/api/group?id=classic",
+          "/api/transactions",
+          "/api/transactions/open");
+
+  @TempDir Path directory;
+
+  @Test
+  void a_directory_shows_what_its_broker_showed_and_no_byte_changes() throws IOException {
+    Map<String, JsonNode> live;
+    KafkaProducer<String, String> transactional;
+    org.apache.kafka.clients.consumer.KafkaConsumer<String, String> member;
+    try (TestConsole console = TestConsole.start(directory, Map.of())) {
+      Clients clients = new Clients(console);
+      clients.createTopic(
+          "orders", 2, Map.of("internal.segment.bytes", "8000", "index.interval.bytes", "500"));
+      clients.createTopic("pay", 1);
+      try (var producer = clients.producer(Map.of("batch.size", 300))) {
+        var sent =
+            IntStream.range(0, 2000)
+                .mapToObj(
+                    n ->
+                        producer.send(
+                            new ProducerRecord<>("orders", n % 2, T0 + n, "k" + n, "v" + n)))
+                .toList();
+        sent.forEach(Clients::join);
+      }
+      join(
+          console
+              .admin()
+              .deleteRecords(
+                  Map.of(
+                      new org.apache.kafka.common.TopicPartition("orders", 0),
+                      RecordsToDelete.beforeOffset(7)))
+              .all());
+      clients.commit("billing", "orders", 1, 5);
+      member = clients.member("classic", "classic", "reader", "orders");
+      transactional = clients.sendTransactions("pay", "payments");
+      // This commit stays pending, so it must not count.
+      transactional.sendOffsetsToTransaction(
+          Map.of(
+              new org.apache.kafka.common.TopicPartition("orders", 1),
+              new org.apache.kafka.clients.consumer.OffsetAndMetadata(99)),
+          member.groupMetadata());
+      live = responses(clients);
+    }
+    transactional.close(Duration.ZERO);
+    member.close(org.apache.kafka.clients.consumer.CloseOptions.timeout(Duration.ZERO));
+    assertThat(live.get("/api/topics/orders/partitions").at("/partitions/0/segments").asInt())
+        .isGreaterThan(2);
+
+    Map<Path, String> before = contents();
+    try (TestConsole console = TestConsole.onDirectory(directory)) {
+      responses(new Clients(console))
+          .forEach((query, response) -> assertThat(response).as(query).isEqualTo(live.get(query)));
+      assertError(console.get("/api/topics/__cluster_metadata/records"), 404, "does not exist");
+      assertThat(console.send("DELETE", "/api/topics/orders", null).status()).isBetween(400, 499);
+    }
+    assertThat(contents()).isEqualTo(before);
+  }
+
+  private static Map<String, JsonNode> responses(Clients clients) {
+    Map<String, JsonNode> responses = new TreeMap<>();
+    for (String query : QUERIES) {
+      responses.put(
+          query,
+          ((com.fasterxml.jackson.databind.node.ObjectNode) clients.get(query)).without("now"));
+    }
+    return responses;
+  }
+
+  private Map<Path, String> contents() throws IOException {
+    Map<Path, String> contents = new TreeMap<>();
+    try (Stream<Path> paths = Files.walk(directory)) {
+      for (Path path : paths.toList()) {
+        int hash =
+            Files.isDirectory(path) ? 0 : ByteBuffer.wrap(Files.readAllBytes(path)).hashCode();
+        contents.put(path, Files.getLastModifiedTime(path) + " " + hash);
+      }
+    }
+    return contents;
+  }
+
+  @Test
+  void corrupt_and_oversized_batches_are_entries_between_the_valid_records() throws IOException {
+    Path rot = directory.resolve("rot-0");
+    Segments.write(rot, 0, "first", "middle", "third", "last");
+    Segments.corrupt(rot, "middle");
+    Segments.corrupt(rot, "last");
+    Segments.append(
+        directory.resolve("bomb-0"),
+        0,
+        0,
+        org.apache.kafka.common.compress.Compression.zstd().build(),
+        new byte[17 << 20]);
+    try (TestConsole console = TestConsole.onDirectory(directory)) {
+      Clients clients = new Clients(console);
+      List<JsonNode> records = clients.allRecords("/api/topics/rot/records?order=oldest&limit=1");
+      assertThat(column(records, "/kind"))
+          .containsExactly("record", "corrupt", "record", "corrupt");
+      assertThat(records.get(1).get("position").asInt()).isEqualTo(73);
+      assertThat(column(clients.allRecords("/api/topics/rot/records?limit=1"), "/offset"))
+          .containsExactly("3", "2", "1", "0");
+      assertThat(column(clients.allRecords("/api/topics/rot/records?q=third"), "/offset"))
+          .containsExactly("3", "2", "1");
+      assertThat(column(clients.allRecords("/api/topics/bomb/records?q=x"), "/kind"))
+          .containsExactly("unsupported");
+      assertThat(clients.get("/api/overview").get("warnings").toString())
+          .contains("no metadata log");
+      assertError(console.get("/api/topics/rot/configs"), 404, "metadata log");
+    }
+  }
+
+  @Test
+  void offsets_above_2_to_the_53_stay_exact_in_records_and_in_a_long_cursor() throws IOException {
+    long base = (1L << 62) + 1;
+    for (int partition = 0; partition < 60; partition++) {
+      Segments.write(directory.resolve("wide-" + partition), base, "a", "b");
+    }
+    try (TestConsole console = TestConsole.onDirectory(directory)) {
+      Clients clients = new Clients(console);
+      assertThat(clients.get("/api/topics/wide/records").get("cursor").asText())
+          .hasSizeLessThan(100);
+      List<JsonNode> records = clients.allRecords("/api/topics/wide/records?limit=50");
+      assertThat(records).hasSize(120).doesNotHaveDuplicates();
+      assertThat(records.get(0).get("offset").textValue()).isEqualTo("4611686018427387906");
+    }
+  }
+}
