@@ -2,8 +2,8 @@ package io.tidelog.console;
 
 import io.tidelog.console.http.Routes;
 import io.tidelog.console.http.Source;
-import io.tidelog.console.pages.Pages;
 import io.tidelog.console.metrics.MetricsRoutes;
+import io.tidelog.console.pages.Pages;
 
 /** The parts of the console that have routes. The file {@code features.js} lists their pages. */
 final class Features {
