@@ -49,8 +49,9 @@ class FairLoopsTest extends WithHeldWork {
             COMPUTE_WORKER),
         Arguments.of(
             "a large compressed batch", Map.of(), Batches.of(gzip, text(300_000)), COMPUTE_WORKER),
+        Arguments.of("a large request", Map.of(), Batches.sized(3, 100_000), DISK_WORKER),
         Arguments.of(
-            "a large plain batch",
+            "a huge plain batch",
             Map.of("max.message.bytes", "4000000"),
             Batches.sized(3, 1_000_000),
             COMPUTE_WORKER),
@@ -69,7 +70,7 @@ class FairLoopsTest extends WithHeldWork {
   void a_heavy_append_leaves_the_loop(
       String what, Map<String, String> configs, MemoryRecords batch, String pool) throws Exception {
     Topic topic = broker.create("heavy", 1, configs);
-    Hold hold = hold(pool.equals(DISK_WORKER) ? "sync" : "write", HEAVY);
+    Hold hold = hold(configs.containsKey("flush.messages") ? "sync" : "write", HEAVY);
     client.wire().send(client.produceRequest(topic, 0, batch));
 
     requireOnlyTheClientWaits(hold, pool);

@@ -24,6 +24,13 @@ public final class WorkBudget {
 
   private long unitsLeft = UNITS;
 
+  /** A budget that no batch fits in. */
+  public static WorkBudget spent() {
+    WorkBudget budget = new WorkBudget();
+    budget.unitsLeft = 0;
+    return budget;
+  }
+
   /**
    * Pays for a batch, except for its decompression.
    *

@@ -54,7 +54,7 @@ final class AppendJob {
       for (PartitionAppend append : request.appends()) {
         if (append.isDeferred()) {
           byLog.computeIfAbsent(append.log(), log -> new ArrayList<>()).add(append.offer());
-          needsCompute |= append.offer().isOverBudget();
+          needsCompute |= append.offer().isOverBudget() && !request.isLarge();
         }
       }
     }
@@ -92,14 +92,14 @@ final class AppendJob {
     WorkBudget budget = new WorkBudget();
     step.offers.forEach(offer -> offer.setBudget(budget));
     step.log.appendAll(step.offers);
-    needsCompute = keep(step.log, step.offers.stream().filter(Offer::isDeferred).toList());
+    needsCompute = step.offers.get(0).isDeferred(); // It had the whole budget to itself.
+    keep(step.log, step.offers.stream().filter(Offer::isDeferred).toList());
   }
 
-  private boolean keep(PartitionLog log, List<Offer> left) {
+  private void keep(PartitionLog log, List<Offer> left) {
     if (!left.isEmpty()) {
       steps.addFirst(new Step(log, left));
     }
-    return !left.isEmpty();
   }
 
   private void returned(Throwable failure) {

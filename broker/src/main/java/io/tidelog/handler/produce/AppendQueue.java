@@ -37,11 +37,22 @@ final class AppendQueue {
    */
   private static final int MAX_FIELD_BYTES = 64 << 10;
 
+  /** So many ordinary compressed batches fit in one {@link WorkBudget}. */
+  private static final int MAX_COMPRESSED_PER_BUDGET = 16;
+
+  /** A write of more can take milliseconds when the kernel has to find pages for it. */
+  private static final int MAX_REQUEST_BYTES_ON_LOOP = 256 << 10;
+
   /** A queued request. */
   interface Entry {
     List<PartitionAppend> appends();
 
     Request request();
+
+    /** Whether its size alone sends it to a worker. */
+    default boolean isLarge() {
+      return request().sizeBytes() > MAX_REQUEST_BYTES_ON_LOOP;
+    }
 
     /** The logs have accepted or rejected all of its offers. */
     void afterAppend();
@@ -63,6 +74,7 @@ final class AppendQueue {
   private WorkBudget budget;
 
   private Peer budgetOwner;
+  private int compressedOfOwner;
 
   AppendQueue(EventLoop loop, Workers workers) {
     this.loop = loop;
@@ -90,7 +102,8 @@ final class AppendQueue {
     enqueue(request);
     if (recordBytes >= MAX_RECORD_BYTES
         || requests.size() >= MAX_REQUESTS
-        || fieldBytes >= MAX_FIELD_BYTES) {
+        || fieldBytes >= MAX_FIELD_BYTES
+        || compressedOfOwner >= MAX_COMPRESSED_PER_BUDGET) {
       flush();
     }
   }
@@ -109,14 +122,17 @@ final class AppendQueue {
     if (peer != budgetOwner) {
       budgetOwner = peer;
       budget = new WorkBudget();
+      compressedOfOwner = 0;
     }
+    WorkBudget allowed = request.isLarge() ? WorkBudget.spent() : budget;
     requests.add(request);
     fieldBytes += request.request().sizeBytes();
     for (PartitionAppend append : request.appends()) {
       Offer offer = append.offer();
       if (offer != null) {
-        offer.setBudget(budget);
+        offer.setBudget(allowed);
         offers.computeIfAbsent(append.log(), log -> new ArrayList<>()).add(offer);
+        compressedOfOwner += append.batch().isCompressed() ? 1 : 0;
         recordBytes += offer.sizeBytes();
         fieldBytes -= offer.sizeBytes();
       }

@@ -77,8 +77,8 @@ class AppendQueueTest {
   @Test
   void less_than_a_megabyte_of_records_waits() throws Exception {
     for (int i = 0; i < 10; i++) {
-      produce(1, 400_000, 0);
-      assertThat(unanswered).isEqualTo((i + 1) % 3);
+      produce(1, 210_000, 0);
+      assertThat(unanswered).isEqualTo((i + 1) % 5);
     }
   }
 
