@@ -1,5 +1,6 @@
 package io.tidelog.console;
 
+import io.tidelog.console.bytes.BytesRoutes;
 import io.tidelog.console.http.Routes;
 import io.tidelog.console.http.Source;
 import io.tidelog.console.metrics.MetricsRoutes;
@@ -14,6 +15,7 @@ final class Features {
     Pages.register(routes, source);
 
     // The playground and the log of a partition.
+    BytesRoutes.register(routes, source);
 
     // Metrics and health checks.
     MetricsRoutes.register(routes, source);

@@ -1,0 +1,302 @@
+package io.tidelog.console.bytes;
+
+import io.tidelog.checkpoint.MalformedFileException;
+import io.tidelog.checkpoint.OffsetCheckpoint;
+import io.tidelog.compaction.CompactionPlan;
+import io.tidelog.console.http.Source;
+import io.tidelog.explain.CompactionDue;
+import io.tidelog.explain.RetentionExplanation;
+import io.tidelog.explain.RetentionExplanation.Answer;
+import io.tidelog.log.LogSettings;
+import io.tidelog.log.LogView;
+import io.tidelog.producer.ActiveProducer;
+import io.tidelog.retention.Verdict;
+import io.tidelog.segment.SegmentFiles;
+import io.tidelog.store.CompactionOutlook;
+import io.tidelog.store.Uncleanable;
+import java.io.IOException;
+import java.nio.file.NoSuchFileException;
+import java.nio.file.Path;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Optional;
+import java.util.OptionalLong;
+
+/** Describes the log of a partition: offsets, segments, retention, compaction and transactions. */
+final class LogOverviews {
+  static final int SEGMENTS_PER_PAGE = 10;
+  static final int MAX_BLOCKS = 48;
+  private static final int MAX_TRANSACTIONS = 100;
+  private static final List<String> SUFFIXES =
+      List.of(
+          SegmentFiles.LOG,
+          SegmentFiles.OFFSET_INDEX,
+          SegmentFiles.TIME_INDEX,
+          SegmentFiles.TXN_INDEX,
+          SegmentFiles.SNAPSHOT);
+
+  private final Source source;
+  private final OpenTransactionSearch transactions = new OpenTransactionSearch();
+
+  /** What the user may see besides offsets and sizes. */
+  record Rights(boolean read, boolean configs) {}
+
+  enum State {
+    ACTIVE,
+    CLOSED,
+    /** The next retention check deletes it. */
+    DELETABLE,
+    /** Compaction has passed over all of it. */
+    CLEAN,
+    /** Compaction has not passed over all of it. */
+    DIRTY
+  }
+
+  /** The last stable offset is null while the search for open transactions runs. */
+  record Offsets(String logStart, String lastStable, String highWatermark, String logEnd) {}
+
+  /** One or more consecutive segments on the timeline, with the state of the last one. */
+  record Block(String baseOffset, String endOffset, int segments, long sizeBytes, State state) {}
+
+  record File(String name, long sizeBytes) {}
+
+  /**
+   * One segment.
+   *
+   * @param deletedAtMs when retention may delete it; null if time alone never lets it go
+   * @param why null without DescribeConfigs on the topic
+   */
+  record SegmentRow(
+      String baseOffset,
+      String endOffset,
+      int sizeBytes,
+      State state,
+      long maxTimestamp,
+      Long deletedAtMs,
+      String why,
+      List<File> files) {}
+
+  /**
+   * The page of segments that holds the selected one.
+   *
+   * @param first how many segments come before the page
+   * @param previous a segment of the previous page, or null
+   * @param next a segment of the next page, or null
+   */
+  record Segments(
+      int count, int first, String selected, String previous, String next, List<SegmentRow> rows) {}
+
+  /** The state of compaction; {@code why} is null without DescribeConfigs on the topic. */
+  record Compaction(
+      CompactionPlan.Verdict verdict,
+      CompactionOutlook.Progress progress,
+      String firstDirtyOffset,
+      String firstUncleanableOffset,
+      long cleanBytes,
+      long dirtyBytes,
+      double dirtyRatio,
+      String why,
+      String problem) {}
+
+  record Transaction(String producerId, short epoch, String firstOffset, long lastTimestamp) {}
+
+  /**
+   * The response.
+   *
+   * @param compaction null if the topic is not compacted
+   * @param openTransactions how many there are; null while the search runs
+   * @param transactions the oldest of them; empty without Read on the topic
+   */
+  record Overview(
+      boolean live,
+      boolean readable,
+      long nowMs,
+      long sizeBytes,
+      Offsets offsets,
+      List<Block> timeline,
+      Segments segments,
+      Compaction compaction,
+      Integer openTransactions,
+      List<Transaction> transactions) {}
+
+  LogOverviews(Source source) {
+    this.source = source;
+  }
+
+  /**
+   * Describes a log.
+   *
+   * @param selected an offset in the segment to select; by default the last one with records
+   */
+  Overview of(InspectedLog log, OptionalLong selected, Rights rights) throws IOException {
+    LogSettings settings = log.settings();
+    long nowMs = source.clock().millis();
+    Optional<List<ActiveProducer>> open = transactions.of(log);
+    LogView.Offsets offsets = withStable(log, open.orElse(List.of()));
+    List<Answer> retention = RetentionExplanation.of(log.segments(), offsets, settings, nowMs);
+    CompactionOutlook outlook = settings.compacts() ? outlook(log, offsets, settings, nowMs) : null;
+    Look look = new Look(log, retention, outlook, rights, nowMs);
+    return new Overview(
+        log.live() != null,
+        rights.read,
+        nowMs,
+        log.segments().stream().mapToLong(InspectedSegment::sizeBytes).sum(),
+        new Offsets(
+            Long.toString(offsets.start()),
+            open.isPresent() ? Long.toString(offsets.stable()) : null,
+            Long.toString(offsets.highWatermark()),
+            Long.toString(offsets.end())),
+        look.timeline(),
+        look.page(log.floor(selected.orElse(offsets.end() - 1))),
+        outlook == null ? null : look.compaction(settings),
+        open.map(List::size).orElse(null),
+        open.orElse(List.of()).stream()
+            .limit(rights.read ? MAX_TRANSACTIONS : 0)
+            .map(LogOverviews::transaction)
+            .toList());
+  }
+
+  private static LogView.Offsets withStable(InspectedLog log, List<ActiveProducer> open) {
+    LogView.Offsets offsets = log.offsets();
+    if (log.live() != null || open.isEmpty()) {
+      return offsets;
+    }
+    long stable = Math.max(offsets.start(), open.get(0).transactionStart().getAsLong());
+    return new LogView.Offsets(offsets.start(), stable, offsets.highWatermark(), offsets.end());
+  }
+
+  private static Transaction transaction(ActiveProducer producer) {
+    return new Transaction(
+        Long.toString(producer.producerId()),
+        producer.epoch(),
+        Long.toString(producer.transactionStart().getAsLong()),
+        producer.lastTimestampMs());
+  }
+
+  private CompactionOutlook outlook(
+      InspectedLog log, LogView.Offsets offsets, LogSettings settings, long nowMs)
+      throws IOException {
+    if (source.live().isPresent()) {
+      return source.live().get().store().compactor().outlook(log.partition()).orElse(null);
+    }
+    CompactionPlan plan =
+        CompactionPlan.of(log.segments(), offsets, settings, cleanerOffset(log), nowMs);
+    return new CompactionOutlook(plan, CompactionOutlook.Progress.NONE, Optional.empty());
+  }
+
+  private static OptionalLong cleanerOffset(InspectedLog log) throws IOException {
+    Path dataDirectory = log.folder().directory().toAbsolutePath().getParent();
+    try {
+      Long offset =
+          new OffsetCheckpoint(log.folder().disk(), dataDirectory, OffsetCheckpoint.Kind.CLEANER)
+              .read()
+              .get(log.partition());
+      return offset == null ? OptionalLong.empty() : OptionalLong.of(offset);
+    } catch (MalformedFileException ignoredByTheCleanerToo) {
+      return OptionalLong.empty();
+    }
+  }
+
+  /** The decisions about one log at one moment. */
+  private record Look(
+      InspectedLog log,
+      List<Answer> retention,
+      CompactionOutlook outlook,
+      Rights rights,
+      long nowMs) {
+
+    List<Block> timeline() {
+      List<InspectedSegment> all = log.segments();
+      int closed = all.size() - 1;
+      int perBlock = Math.max(1, (closed + MAX_BLOCKS - 2) / (MAX_BLOCKS - 1));
+      List<Block> blocks = new ArrayList<>();
+      for (int from = 0; from < closed; from += perBlock) {
+        blocks.add(block(from, Math.min(closed, from + perBlock)));
+      }
+      blocks.add(block(closed, all.size()));
+      return blocks;
+    }
+
+    private Block block(int from, int to) {
+      List<InspectedSegment> part = log.segments().subList(from, to);
+      return new Block(
+          Long.toString(part.get(0).baseOffset()),
+          Long.toString(log.endOf(part.get(part.size() - 1))),
+          part.size(),
+          part.stream().mapToLong(InspectedSegment::sizeBytes).sum(),
+          state(to - 1));
+    }
+
+    private State state(int index) {
+      InspectedSegment segment = log.segments().get(index);
+      if (log.isLast(segment)) {
+        return State.ACTIVE;
+      } else if (retention.get(index).goesAtMs() <= nowMs) {
+        return State.DELETABLE;
+      } else if (outlook == null) {
+        return State.CLOSED;
+      }
+      return log.endOf(segment) <= outlook.plan().firstDirtyOffset() ? State.CLEAN : State.DIRTY;
+    }
+
+    /** Pages are counted from the newest segment, so that the last page is full. */
+    Segments page(int selected) throws IOException {
+      int count = log.segments().size();
+      int to = count - (count - 1 - selected) / SEGMENTS_PER_PAGE * SEGMENTS_PER_PAGE;
+      int from = Math.max(0, to - SEGMENTS_PER_PAGE);
+      List<SegmentRow> rows = new ArrayList<>();
+      for (int i = from; i < to; i++) {
+        rows.add(row(i));
+      }
+      return new Segments(count, from, base(selected), base(from - 1), base(to), rows);
+    }
+
+    private String base(int index) {
+      boolean exists = index >= 0 && index < log.segments().size();
+      return exists ? Long.toString(log.segments().get(index).baseOffset()) : null;
+    }
+
+    private SegmentRow row(int index) throws IOException {
+      InspectedSegment segment = log.segments().get(index);
+      Answer answer = retention.get(index);
+      return new SegmentRow(
+          base(index),
+          Long.toString(log.endOf(segment)),
+          segment.sizeBytes(),
+          state(index),
+          segment.maxTimestamp(),
+          answer.goesAtMs() == Verdict.NEVER ? null : answer.goesAtMs(),
+          rights.configs ? answer.why() : null,
+          files(segment));
+    }
+
+    private List<File> files(InspectedSegment segment) throws IOException {
+      List<File> files = new ArrayList<>();
+      for (String suffix : SUFFIXES) {
+        Path path = segment.path(suffix);
+        try {
+          files.add(new File(path.getFileName().toString(), log.folder().disk().sizeBytes(path)));
+        } catch (NoSuchFileException absent) {
+          // Most segments have no .txnindex, and old ones no .snapshot.
+        }
+      }
+      return files;
+    }
+
+    Compaction compaction(LogSettings settings) throws IOException {
+      CompactionPlan plan = outlook.plan();
+      return new Compaction(
+          plan.verdict(),
+          outlook.progress(),
+          Long.toString(plan.firstDirtyOffset()),
+          Long.toString(plan.firstUncleanableOffset()),
+          plan.cleanBytes(),
+          plan.dirtyBytes(),
+          plan.dirtyRatio(),
+          rights.configs
+              ? new CompactionDue(log.partition(), log.segments(), settings, plan, nowMs).why()
+              : null,
+          outlook.uncleanable().map(Uncleanable::reason).orElse(null));
+    }
+  }
+}
