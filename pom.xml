@@ -21,6 +21,7 @@
     <module>record</module>
     <module>storage</module>
     <module>broker</module>
+    <module>cluster</module>
     <module>console</module>
     <module>cli</module>
     <module>embedded</module>
@@ -67,6 +68,7 @@
       <dependency><groupId>io.tidelog</groupId><artifactId>tidelog-storage</artifactId><version>${project.version}</version></dependency>
       <dependency><groupId>io.tidelog</groupId><artifactId>tidelog-testkit</artifactId><version>${project.version}</version></dependency>
       <dependency><groupId>io.tidelog</groupId><artifactId>tidelog-broker</artifactId><version>${project.version}</version></dependency>
+      <dependency><groupId>io.tidelog</groupId><artifactId>tidelog-cluster</artifactId><version>${project.version}</version></dependency>
       <dependency><groupId>io.tidelog</groupId><artifactId>tidelog-console</artifactId><version>${project.version}</version></dependency>
       <dependency><groupId>io.tidelog</groupId><artifactId>tidelog-cli</artifactId><version>${project.version}</version></dependency>
       <dependency><groupId>io.tidelog</groupId><artifactId>tidelog-embedded</artifactId><version>${project.version}</version></dependency>
@@ -76,6 +78,7 @@
       <dependency><groupId>org.apache.kafka</groupId><artifactId>kafka-clients</artifactId><version>${kafka.version}</version></dependency>
       <dependency><groupId>org.apache.kafka</groupId><artifactId>kafka-storage</artifactId><version>${kafka.version}</version></dependency>
       <dependency><groupId>org.apache.kafka</groupId><artifactId>kafka-metadata</artifactId><version>${kafka.version}</version></dependency>
+      <dependency><groupId>org.apache.kafka</groupId><artifactId>kafka-raft</artifactId><version>${kafka.version}</version></dependency>
       <dependency><groupId>org.apache.kafka</groupId><artifactId>kafka-server-common</artifactId><version>${kafka.version}</version></dependency>
       <dependency><groupId>org.apache.kafka</groupId><artifactId>kafka-group-coordinator</artifactId><version>${kafka.version}</version></dependency>
       <dependency><groupId>org.apache.kafka</groupId><artifactId>kafka-group-coordinator-api</artifactId><version>${kafka.version}</version></dependency>

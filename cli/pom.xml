@@ -13,6 +13,7 @@
   <description>The tidelog program</description>
   <dependencies>
     <dependency><groupId>io.tidelog</groupId><artifactId>tidelog-broker</artifactId></dependency>
+    <dependency><groupId>io.tidelog</groupId><artifactId>tidelog-cluster</artifactId></dependency>
     <dependency><groupId>io.tidelog</groupId><artifactId>tidelog-console</artifactId></dependency>
     <dependency><groupId>io.tidelog</groupId><artifactId>tidelog-storage</artifactId></dependency>
     <dependency><groupId>io.tidelog</groupId><artifactId>tidelog-disk</artifactId></dependency>

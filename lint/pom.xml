@@ -56,6 +56,8 @@
             <root>${project.basedir}/../storage/src/test/java</root>
             <root>${project.basedir}/../broker/src/main/java</root>
             <root>${project.basedir}/../broker/src/test/java</root>
+            <root>${project.basedir}/../cluster/src/main/java</root>
+            <root>${project.basedir}/../cluster/src/test/java</root>
             <root>${project.basedir}/../console/src/main/java</root>
             <root>${project.basedir}/../console/src/test/java</root>
             <root>${project.basedir}/../cli/src/main/java</root>

@@ -59,7 +59,7 @@ final class AdvertisedListeners {
     return false;
   }
 
-  private static String localHostName(String value) {
+  static String localHostName(String value) {
     try {
       return InetAddress.getLocalHost().getCanonicalHostName();
     } catch (UnknownHostException e) {

@@ -9,7 +9,6 @@ import java.lang.reflect.InvocationTargetException;
 import java.util.ArrayList;
 import java.util.Collection;
 import java.util.List;
-import java.util.Map;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.TimeoutException;
 import org.apache.kafka.common.ClusterResource;
@@ -26,7 +25,6 @@ final class Authorization {
 
   private static final String CLASS_NAME = "authorizer.class.name";
   private static final String STANDARD = "org.apache.kafka.metadata.authorizer.StandardAuthorizer";
-  private static final String PROTOCOL_MAP = "listener.security.protocol.map";
   private static final int START_TIMEOUT_S = 60;
 
   private Authorization() {}
@@ -87,7 +85,7 @@ final class Authorization {
       access
           .authorizer()
           .orElseThrow()
-          .start(ServerInfo.of(settings, node))
+          .start(ServerInfo.of(settings, settings.listeners(), node))
           .orTimeout(START_TIMEOUT_S, TimeUnit.SECONDS)
           .join();
     } catch (RuntimeException | LinkageError e) {
@@ -98,6 +96,15 @@ final class Authorization {
               ? "the authorizer was not ready after " + START_TIMEOUT_S + " seconds"
               : "the authorizer did not start: " + cause);
     }
+  }
+
+  /** Does not wait: the ACLs can be loaded only through the listeners that it protects. */
+  static void startForController(AccessControl access, BrokerSettings settings, NodeIdentity node) {
+    access
+        .authorizer()
+        .ifPresent(
+            authorizer ->
+                authorizer.start(ServerInfo.of(settings, settings.controllerListeners(), node)));
   }
 
   private static InvalidSettingException invalid(BrokerSettings settings, String problem) {
@@ -111,16 +118,15 @@ final class Authorization {
       List<Endpoint> endpoints,
       Endpoint interBrokerEndpoint)
       implements AuthorizerServerInfo {
-    static AuthorizerServerInfo of(BrokerSettings settings, NodeIdentity node) {
-      Map<String, String> protocols =
-          Listener.parseProtocols(PROTOCOL_MAP, settings.server().text(PROTOCOL_MAP));
+    static AuthorizerServerInfo of(
+        BrokerSettings settings, List<Listener> listeners, NodeIdentity node) {
       List<Endpoint> endpoints = new ArrayList<>();
-      for (Listener listener : settings.listeners()) {
+      for (Listener listener : listeners) {
         String name = listener.name();
         endpoints.add(
             new Endpoint(
                 name,
-                SecurityProtocol.forName(protocols.getOrDefault(name, name)),
+                SecurityProtocol.forName(settings.protocols().protocolOf(name)),
                 listener.address().getHostString(),
                 listener.address().getPort()));
       }

@@ -29,6 +29,7 @@ import java.time.InstantSource;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.SplittableRandom;
+import java.util.concurrent.CompletableFuture;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
@@ -46,30 +47,45 @@ public final class Broker implements AutoCloseable {
   private static final Logger LOG = LoggerFactory.getLogger(Broker.class);
   private static final int BACKGROUND_THREADS = 3;
 
-  private final BrokerInternals internals;
-  private final CombinedNode node;
+  private final String clusterId;
   private final List<Closeable> waits;
   private final Parts parts;
   private final List<InetSocketAddress> addresses;
+  private final CompletableFuture<String> failure = new CompletableFuture<>();
+
+  /** Null on a node without the broker role. */
+  private final BrokerInternals internals;
+
+  /** Null on a single node. */
+  private final ClusterMember member;
+
+  private boolean isClosed;
+
+  /** The store and the metadata of a node with the broker role. */
+  private record Storage(LogStore store, CombinedNode node) {}
 
   /**
    * @param waits the components that hold delayed requests. They are closed while the listeners
    *     still run, so that clients get their responses.
    */
   private Broker(
+      String clusterId,
       BrokerInternals internals,
+      ClusterMember member,
       List<Closeable> waits,
       Parts parts,
       List<InetSocketAddress> addresses) {
+    this.clusterId = clusterId;
     this.internals = internals;
-    this.node = internals.node();
+    this.member = member;
     this.waits = waits;
     this.parts = parts;
     this.addresses = addresses;
   }
 
   /**
-   * Starts a broker on the real disk and clock. It is ready for clients when this returns.
+   * Starts a broker on the real disk and clock. It is ready for clients when this returns. A node
+   * of a cluster waits for its quorum, until the calling thread is interrupted.
    *
    * @throws BrokerStartException if it cannot start, with the reason and a stable code
    */
@@ -127,25 +143,31 @@ public final class Broker implements AutoCloseable {
     for (Listener listener : settings.listeners()) {
       Server.requireFree(settings.net(listener)); // Fail before recovery changes any file.
     }
-    SecuredListeners security = parts.add(new SecuredListeners(settings, around.clock()));
+    SecuredListeners security =
+        parts.add(new SecuredListeners(settings, settings.listeners(), around.clock()));
     AccessControl access = Authorization.open(settings, parts);
     ServerSettings server = settings.server();
     Limits limits = Limits.of(server);
     LOG.info(limits.describe());
-    StartupValidator validator =
-        new StartupValidator(around.disk(), settings.dataDirectories(), server);
-    StoreSettings storeSettings =
-        settings
-            .store(validator.admit(settings.nodeId()))
-            .withTopicIds(validator.topicIds())
-            .withFileLimits(new FileLimits(limits.openSegments(), limits.indexCacheBytes()));
-    LogStore store = parts.add(LogStore.open(settings.dataDirectories(), storeSettings, around));
-    store.scrub(server.number("tidelog.scrub.bytes.per.second"));
-    NodeIdentity identity =
-        new IdentityFiles(around.disk(), store.directories(), around.random())
-            .readOrCreate(settings.nodeId(), server.clusterId());
-    CombinedNode node =
-        parts.add(CombinedNode.open(store, identity, server, around, access, limits));
+    ClusterHost host =
+        settings.cluster() == null ? null : new ClusterHost(settings, around, limits, hooks, parts);
+    ClusterMember member = host == null ? null : parts.add(host.createMember());
+    Storage storage;
+    if (member == null) {
+      storage = openAlone(settings, around, access, limits, parts);
+    } else {
+      NodeIdentity joined = member.start();
+      if (!settings.cluster().isBroker()) {
+        LOG.info("Node {} started as a controller", joined.nodeId());
+        return new Broker(
+                joined.clusterId(), null, member, List.of(), parts, host.controllerAddresses())
+            .stoppedBy(host);
+      }
+      storage = openInCluster(settings, host, member, joined, access, parts);
+    }
+    LogStore store = storage.store();
+    CombinedNode node = storage.node();
+    NodeIdentity identity = node.cache().node();
     Authorization.start(access, settings, identity);
     node.cache().addListener(new LoggedChanges());
     security.follow(node);
@@ -156,7 +178,7 @@ public final class Broker implements AutoCloseable {
             node,
             transactions,
             groups,
-            new ClusterFacts(node.cache()),
+            new ClusterFacts(node),
             around,
             new BrokerApis.Config(
                 settings.advertised(),
@@ -171,11 +193,87 @@ public final class Broker implements AutoCloseable {
         new BrokerInternals(settings, around, components, apis.dispatcher(), security.byName());
     Dispatcher dispatcher = hooks.beforeListening(components, internals.dispatcher());
     Quotas quotas = Quotas.over(node.cache(), around.clock(), dispatcher);
+    if (member != null) {
+      parts.add(member.serve(node, store));
+    }
     List<InetSocketAddress> addresses = listen(settings, security, quotas, metrics, hooks, parts);
+    if (member != null) {
+      member.unfence();
+    }
     transactions.resume();
     metrics.started();
     LOG.info("Node {} started with data directories {}", identity.nodeId(), store.directories());
-    return new Broker(internals, List.of(metrics, apis, transactions, groups), parts, addresses);
+    List<Closeable> waits = List.of(metrics, apis, transactions, groups);
+    Broker broker = new Broker(identity.clusterId(), internals, member, waits, parts, addresses);
+    return host == null ? broker : broker.stoppedBy(host);
+  }
+
+  private static Storage openAlone(
+      BrokerSettings settings,
+      Surroundings around,
+      AccessControl access,
+      Limits limits,
+      Parts parts)
+      throws IOException {
+    ServerSettings server = settings.server();
+    StartupValidator validator =
+        new StartupValidator(around.disk(), settings.dataDirectories(), server);
+    StoreSettings storeSettings =
+        settings.store(validator.admit(settings.nodeId())).withTopicIds(validator.topicIds());
+    LogStore store = parts.add(openStore(settings, storeSettings, around, limits));
+    NodeIdentity identity =
+        new IdentityFiles(around.disk(), store.directories(), around.random())
+            .readOrCreate(settings.nodeId(), server.clusterId());
+    return new Storage(
+        store, parts.add(CombinedNode.open(store, identity, server, around, access, limits)));
+  }
+
+  /** The logs are opened with the cluster's current configs, because retention starts at once. */
+  private static Storage openInCluster(
+      BrokerSettings settings,
+      ClusterHost host,
+      ClusterMember member,
+      NodeIdentity identity,
+      AccessControl access,
+      Parts parts)
+      throws IOException {
+    StartupValidator validator =
+        new StartupValidator(host.around().disk(), settings.dataDirectories(), settings.server());
+    StoreSettings storeSettings =
+        settings
+            .store(validator.admitReplicas(identity, member.awaitMetadata()))
+            .withTopicIds(validator.topicIds())
+            .inCluster();
+    LogStore store = parts.add(openStore(settings, storeSettings, host.around(), host.limits()));
+    parts.add(member); // Again, so that the metadata log is closed while the store has the locks.
+    return new Storage(store, parts.add(member.register(store, access)));
+  }
+
+  private static LogStore openStore(
+      BrokerSettings settings, StoreSettings storeSettings, Surroundings around, Limits limits)
+      throws IOException {
+    FileLimits files = new FileLimits(limits.openSegments(), limits.indexCacheBytes());
+    LogStore store =
+        LogStore.open(settings.dataDirectories(), storeSettings.withFileLimits(files), around);
+    store.scrub(settings.server().number("tidelog.scrub.bytes.per.second"));
+    return store;
+  }
+
+  /** A fatal fault stops the node on a new thread, because shutdown joins the one that failed. */
+  private Broker stoppedBy(ClusterHost host) {
+    host.fault()
+        .thenAccept(sentence -> new Thread(() -> stopAfter(sentence), "tidelog-fault").start());
+    return this;
+  }
+
+  private void stopAfter(String fault) {
+    try {
+      closeWithoutHandover();
+    } catch (IOException e) {
+      LOG.error("Shutdown was not clean: {}", e.getMessage());
+    } finally {
+      failure.complete(fault);
+    }
   }
 
   private static List<InetSocketAddress> listen(
@@ -216,7 +314,7 @@ public final class Broker implements AutoCloseable {
     return List.copyOf(addresses);
   }
 
-  private static String hostAndPort(InetSocketAddress address) {
+  static String hostAndPort(InetSocketAddress address) {
     String host = address.getHostString();
     return (host.indexOf(':') < 0 ? host : "[" + host + "]") + ":" + address.getPort();
   }
@@ -244,30 +342,59 @@ public final class Broker implements AutoCloseable {
     return addresses;
   }
 
+  /** Whether this node has the broker role. Without it, its listeners are the controller's. */
+  public boolean isBroker() {
+    return internals != null;
+  }
+
   /** The components, for the console. Internal: not part of the released API. */
   public BrokerInternals internals() {
+    if (internals == null) {
+      throw new IllegalStateException("This node is only a controller");
+    }
     return internals;
   }
 
   CombinedNode node() {
-    return node;
+    return internals().node();
   }
 
   MetadataCache topics() {
-    return node.cache();
+    return node().cache();
   }
 
   /** The cluster's id. */
   public String clusterId() {
-    return node.cache().node().clusterId();
+    return clusterId;
+  }
+
+  /**
+   * Completes with a sentence when a node of a cluster has stopped itself after a fault that it
+   * could not recover from.
+   */
+  public CompletableFuture<String> failure() {
+    return failure.copy();
   }
 
   /**
    * Shuts down cleanly: completes delayed requests, closes the connections and syncs the logs, so
-   * that the next startup needs no recovery. A second call has no effect.
+   * that the next startup needs no recovery. A broker of a cluster first hands its partitions over
+   * to the others. A second call has no effect.
    */
   @Override
-  public void close() throws IOException {
+  public synchronized void close() throws IOException {
+    try {
+      if (member != null && !isClosed) {
+        member.handOver();
+      }
+    } finally {
+      closeWithoutHandover();
+    }
+  }
+
+  /** Shuts down without the controlled shutdown. Internal: not part of the released API. */
+  public synchronized void closeWithoutHandover() throws IOException {
+    isClosed = true;
     try {
       for (Closeable wait : waits) {
         wait.close();

@@ -42,6 +42,14 @@ public interface BrokerHooks {
     return dispatcher;
   }
 
+  /** Called while the startup of a node of a cluster waits for other nodes. */
+  default void waiting(String reason) {}
+
+  /** Polled during such a wait. If it returns true, startup fails. */
+  default boolean isCancelled() {
+    return false;
+  }
+
   /** Called for each listener that has started. */
   default void listening(Server server) {}
 

@@ -3,6 +3,7 @@ package io.tidelog.broker;
 import io.tidelog.checkpoint.TopicPartition;
 import io.tidelog.config.BrokerConfigDef;
 import io.tidelog.config.CleanerConfigs;
+import io.tidelog.config.ClusterSettings;
 import io.tidelog.config.ConfigProviders;
 import io.tidelog.config.ConnectionLimits;
 import io.tidelog.config.IgnoredSettings;
@@ -50,6 +51,11 @@ public final class BrokerSettings {
   private final List<String> withoutEffect;
   private final List<Path> dataDirectories;
   private final List<Listener> listeners;
+  private final List<Listener> controllerListeners;
+
+  /** Null for a single node. */
+  private final ClusterSettings cluster;
+
   private final ListenerProtocols listenerProtocols;
   private final Map<String, InetSocketAddress> advertised;
   private final GroupSettings groups;
@@ -69,18 +75,27 @@ public final class BrokerSettings {
       values.put(SettingsFile.withoutMark(entry.getKey()).trim(), entry.getValue().trim());
     }
     resolveReferences(values);
-    List<String> ignored = validate(values);
+    boolean isCluster = ClusterSettings.isCluster(values);
+    List<String> ignored = validate(values, isCluster);
     server = new ServerSettings(values);
     checkClusterId(server.clusterId().orElse(null));
     dataDirectories = parseDirectories();
     Map<String, String> protocols =
         Listener.parseProtocols(PROTOCOL_MAP, server.text(PROTOCOL_MAP));
-    listeners = parseListeners(protocols);
-    listenerProtocols = new ListenerProtocols(listeners, protocols, values);
+    ClusterParser parser = isCluster ? new ClusterParser(server, nodeId(), protocols) : null;
+    listeners = parseListeners(protocols, parser == null || parser.isBroker());
+    controllerListeners = parser == null ? List.of() : parser.controllerListeners();
+    listenerProtocols =
+        parser == null
+            ? new ListenerProtocols(listeners, protocols, values)
+            : parser.protocols(listeners);
     withoutEffect = listenerProtocols.withoutEffect(ignored);
     advertised = parseAdvertised();
     UnsupportedSettings.checkSecurity(values);
-    UnsupportedSettings.checkReplication(server, nodeId());
+    if (parser == null) {
+      UnsupportedSettings.checkReplication(server);
+    }
+    cluster = parser == null ? null : parser.parse(listeners, advertised);
     try {
       groups = GroupSettings.of(values);
       transactions = TransactionSettings.of(values);
@@ -111,18 +126,20 @@ public final class BrokerSettings {
   }
 
   /** Validates each value against the table, and returns the names that have no effect. */
-  private static List<String> validate(Map<String, String> values) {
+  private static List<String> validate(Map<String, String> values, boolean isCluster) {
     List<String> ignored = new ArrayList<>();
     for (Map.Entry<String, String> entry : values.entrySet()) {
       Setting setting = BrokerConfigDef.find(entry.getKey()).orElse(null);
+      boolean needsCluster = setting != null && setting.effect() == Setting.Effect.CLUSTER;
       try {
-        if (setting != null) {
+        if (setting != null && (isCluster || !needsCluster)) {
           setting.validate(entry.getValue());
         }
       } catch (IllegalArgumentException invalid) {
         throw InvalidSettingException.of(entry.getKey(), entry.getValue(), invalid.getMessage());
       }
-      if (!BrokerConfigDef.isHonored(entry.getKey(), entry.getValue())
+      if (!(isCluster && needsCluster)
+          && !BrokerConfigDef.isHonored(entry.getKey(), entry.getValue())
           && !ConnectionLimits.isListenerOverride(entry.getKey())
           && !entry.getKey().startsWith(ConfigProviders.SETTING + ".")) {
         ignored.add(entry.getKey());
@@ -227,6 +244,16 @@ public final class BrokerSettings {
     return listeners;
   }
 
+  /** The controller listeners that this node opens. */
+  List<Listener> controllerListeners() {
+    return controllerListeners;
+  }
+
+  /** The settings of a node of a cluster; null for a single node. */
+  ClusterSettings cluster() {
+    return cluster;
+  }
+
   ListenerProtocols protocols() {
     return listenerProtocols;
   }
@@ -266,7 +293,10 @@ public final class BrokerSettings {
 
   /** Half of the direct memory stays for one oversized request, codecs and the cleaner. */
   private long defaultReceiveMemoryBytes(NetLimits standard) {
-    long share = SystemLimits.ofThisProcess().directBytes() / 2 / listeners.size();
+    long share =
+        SystemLimits.ofThisProcess().directBytes()
+            / 2
+            / (listeners.size() + controllerListeners.size());
     return Math.max(
         NetLimits.LEAST_RECEIVE_MEMORY_BYTES, Math.min(standard.receiveMemoryBytes(), share));
   }
@@ -312,7 +342,7 @@ public final class BrokerSettings {
     return List.copyOf(directories);
   }
 
-  private List<Listener> parseListeners(Map<String, String> protocols) {
+  private List<Listener> parseListeners(Map<String, String> protocols, boolean isBroker) {
     List<Listener> all = clientListeners("listeners");
     for (Listener listener : all) {
       if (!ListenerProtocols.NAMES.contains(
@@ -324,7 +354,13 @@ public final class BrokerSettings {
                 .formatted(listener.name(), listener.name(), PROTOCOL_MAP));
       }
     }
-    if (all.isEmpty()) {
+    if (!isBroker && !all.isEmpty()) {
+      throw InvalidSettingException.of(
+          "listeners",
+          server.text("listeners"),
+          "with process.roles=controller, expected only listeners in controller.listener.names");
+    }
+    if (isBroker && all.isEmpty()) {
       throw InvalidSettingException.of(
           "listeners",
           server.text("listeners"),
@@ -339,9 +375,7 @@ public final class BrokerSettings {
         value, value.isEmpty() ? List.of() : clientListeners(ADVERTISED), listeners);
   }
 
-  /**
-   * The listeners in a setting, without controller listeners: a single node does not open those.
-   */
+  /** The listeners in a setting, without the controller listeners. */
   private List<Listener> clientListeners(String name) {
     Set<String> controllers = new HashSet<>();
     for (String controller : server.text("controller.listener.names").split(",", -1)) {

@@ -28,7 +28,15 @@ public final class BrokerStartException extends IOException {
     this.error = error;
   }
 
+  /** Internal: not part of the released API. */
+  public static BrokerStartException of(StartupError error, String message) {
+    return new BrokerStartException(error, message, null);
+  }
+
   static BrokerStartException because(IOException cause) {
+    if (cause instanceof BrokerStartException complete) {
+      return complete;
+    }
     StartupError error = classify(cause);
     return new BrokerStartException(error, explain(error, cause), cause);
   }
@@ -55,6 +63,7 @@ public final class BrokerStartException extends IOException {
         case UNSUPPORTED_METADATA -> StartupError.UNSUPPORTED_METADATA;
         case UNSUPPORTED_MESSAGE_FORMAT -> StartupError.UNSUPPORTED_MESSAGE_FORMAT;
         case UNSUPPORTED_TOPIC_CONFIG -> StartupError.UNSUPPORTED_TOPIC_CONFIG;
+        case SINGLE_NODE_DIRECTORY -> StartupError.SINGLE_NODE_DIRECTORY;
         case UNREADABLE_METADATA_LOG -> StartupError.UNREADABLE_METADATA_LOG;
       };
     }

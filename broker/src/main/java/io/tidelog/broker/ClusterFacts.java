@@ -1,11 +1,18 @@
 package io.tidelog.broker;
 
+import io.tidelog.controller.ClusterControl;
 import io.tidelog.protocol.BrokerFacts;
+import io.tidelog.protocol.BrokerFacts.FeatureRange;
+import io.tidelog.protocol.BrokerFacts.FinalizedFeatures;
+import io.tidelog.replica.CombinedNode;
 import io.tidelog.replica.MetadataCache;
 import java.util.HashMap;
 import java.util.Map;
+import java.util.Optional;
 import org.apache.kafka.image.MetadataImage;
+import org.apache.kafka.server.common.EligibleLeaderReplicasVersion;
 import org.apache.kafka.server.common.GroupVersion;
+import org.apache.kafka.server.common.KRaftVersion;
 import org.apache.kafka.server.common.MetadataVersion;
 import org.apache.kafka.server.common.StreamsVersion;
 import org.apache.kafka.server.common.TransactionVersion;
@@ -28,9 +35,25 @@ final class ClusterFacts implements BrokerFacts {
               TransactionVersion.LATEST_PRODUCTION.featureLevel()));
 
   private final MetadataCache cache;
+  private final Optional<ClusterControl> cluster;
+  private final Map<String, FeatureRange> supported;
 
-  ClusterFacts(MetadataCache cache) {
-    this.cache = cache;
+  ClusterFacts(CombinedNode node) {
+    this.cache = node.cache();
+    this.cluster = node.cluster();
+    this.supported = cluster.isPresent() ? supportedInCluster() : SUPPORTED;
+  }
+
+  /** Dynamic quorums and eligible leader replicas ask nothing more of a broker. */
+  static Map<String, FeatureRange> supportedInCluster() {
+    Map<String, FeatureRange> features = new HashMap<>(SUPPORTED);
+    features.put(
+        KRaftVersion.FEATURE_NAME,
+        new FeatureRange((short) 0, KRaftVersion.KRAFT_VERSION_1.featureLevel()));
+    features.put(
+        EligibleLeaderReplicasVersion.FEATURE_NAME,
+        new FeatureRange((short) 0, EligibleLeaderReplicasVersion.ELRV_1.featureLevel()));
+    return Map.copyOf(features);
   }
 
   @Override
@@ -45,7 +68,7 @@ final class ClusterFacts implements BrokerFacts {
 
   @Override
   public Map<String, FeatureRange> supportedFeatures() {
-    return SUPPORTED;
+    return supported;
   }
 
   @Override
@@ -56,6 +79,9 @@ final class ClusterFacts implements BrokerFacts {
         .features()
         .metadataVersion()
         .ifPresent(version -> levels.put(MetadataVersion.FEATURE_NAME, version.featureLevel()));
+    if (cluster.isPresent() && cluster.get().kraftVersion() > 0) {
+      levels.put(KRaftVersion.FEATURE_NAME, cluster.get().kraftVersion());
+    }
     return new FinalizedFeatures(levels, image.highestOffsetAndEpoch().offset());
   }
 }

@@ -1,5 +1,6 @@
 package io.tidelog.broker;
 
+import io.tidelog.config.ClusterSettings;
 import io.tidelog.security.auth.Authentication;
 import java.util.ArrayList;
 import java.util.LinkedHashMap;
@@ -64,7 +65,8 @@ final class ListenerProtocols {
         names.remove(name);
       } else if ((name.startsWith("ssl.") || name.startsWith("sasl."))
           && !setting.getValue().isEmpty()
-          && !name.equals(CLIENT_AUTH)) {
+          && !name.equals(CLIENT_AUTH)
+          && !(name.startsWith("sasl.mechanism.") && ClusterSettings.isCluster(values))) {
         names.add(name);
       }
     }

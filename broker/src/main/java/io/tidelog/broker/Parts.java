@@ -5,12 +5,15 @@ import java.io.IOException;
 import java.util.ArrayDeque;
 import java.util.Deque;
 
-/** The components that startup has opened. They are closed in reverse order. */
-final class Parts implements Closeable {
+/**
+ * The components that startup has opened. They are closed in reverse order. Internal: not part of
+ * the released API.
+ */
+public final class Parts implements Closeable {
   private final Deque<Closeable> opened = new ArrayDeque<>();
 
   /** Registers a component and returns it. */
-  <T extends Closeable> T add(T part) {
+  public <T extends Closeable> T add(T part) {
     opened.push(part);
     return part;
   }

@@ -3,11 +3,14 @@ package io.tidelog.broker;
 import io.tidelog.net.ListenerSecurity;
 import io.tidelog.net.NetSettings;
 import io.tidelog.replica.CombinedNode;
+import io.tidelog.replica.MetadataCache;
 import io.tidelog.security.auth.Authentication;
 import java.io.Closeable;
 import java.io.IOException;
 import java.time.InstantSource;
 import java.util.HashMap;
+import java.util.LinkedHashMap;
+import java.util.List;
 import java.util.Map;
 import org.apache.kafka.common.security.auth.SecurityProtocol;
 import org.slf4j.Logger;
@@ -23,8 +26,15 @@ final class SecuredListeners implements Closeable {
   private final Authentication authentication;
 
   /** Loads the stores and JAAS configurations. Call it before any data directory changes. */
-  SecuredListeners(BrokerSettings settings, InstantSource clock) throws IOException {
-    protocols = settings.protocols().secured();
+  SecuredListeners(BrokerSettings settings, List<Listener> listeners, InstantSource clock)
+      throws IOException {
+    protocols = new LinkedHashMap<>();
+    Map<String, SecurityProtocol> secured = settings.protocols().secured();
+    for (Listener listener : listeners) {
+      if (secured.containsKey(listener.name())) {
+        protocols.put(listener.name(), secured.get(listener.name()));
+      }
+    }
     authentication =
         protocols.isEmpty() ? null : Authentication.open(protocols, settings.explicit(), clock);
   }
@@ -32,8 +42,14 @@ final class SecuredListeners implements Closeable {
   /** Takes credentials and dynamic configs from the node's metadata. */
   void follow(CombinedNode node) throws IOException {
     if (authentication != null) {
-      authentication.follow(node.cache());
-      node.controller().checkBrokerConfigsWith(authentication::validate);
+      follow(node.cache());
+      node.control().checkBrokerConfigsWith(authentication::validate);
+    }
+  }
+
+  void follow(MetadataCache cache) throws IOException {
+    if (authentication != null) {
+      authentication.follow(cache);
     }
   }
 

@@ -54,7 +54,15 @@ public enum StartupError {
   /** The metadata log cannot be read. */
   UNREADABLE_METADATA_LOG,
   /** Any other failure to read or write a data directory. */
-  IO_ERROR;
+  IO_ERROR,
+  /** The directory belongs to a single node, but the settings name other controllers. */
+  SINGLE_NODE_DIRECTORY,
+  /** Another broker of the cluster is running with this node id. */
+  DUPLICATE_NODE_ID,
+  /** The cluster has a feature at a level that this release does not support. */
+  UNSUPPORTED_FEATURE,
+  /** The node could not join its cluster for another reason, or was stopped while it waited. */
+  JOIN_FAILED;
 
   /** The code that the CLI prints, such as {@code directory-locked}. */
   public String code() {

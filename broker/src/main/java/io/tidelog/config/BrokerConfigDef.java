@@ -38,6 +38,13 @@ public final class BrokerConfigDef {
   private static final long MINUTE_MS = 60_000;
   private static final long HOUR_MS = 3_600_000;
 
+  /** The defaults that are different on a node of a cluster. */
+  private static final Map<String, String> CLUSTER_DEFAULTS =
+      Map.of(
+          "offsets.topic.replication.factor", "3",
+          "transaction.state.log.replication.factor", "3",
+          "transaction.state.log.min.isr", "2");
+
   private static final BrokerConfigDef TABLE = new BrokerConfigDef();
 
   private final Map<String, Setting> byName = new LinkedHashMap<>();
@@ -57,7 +64,8 @@ public final class BrokerConfigDef {
     metadata();
     groups();
     transactions();
-    singleNode();
+    nodes();
+    cluster();
     withoutEffect();
   }
 
@@ -73,6 +81,12 @@ public final class BrokerConfigDef {
   /** The default of a setting in the table; null if it has none. */
   public static String defaultOf(String name) {
     return TABLE.byName.get(name).defaultValue();
+  }
+
+  /** The default that a node with these settings uses; null if it has none. */
+  public static String defaultOf(String name, Map<String, String> explicit) {
+    String inCluster = CLUSTER_DEFAULTS.get(name);
+    return inCluster != null && ClusterSettings.isCluster(explicit) ? inCluster : defaultOf(name);
   }
 
   /** The names of the settings in one section. */
@@ -98,13 +112,14 @@ public final class BrokerConfigDef {
     return names;
   }
 
-  /** Whether the broker behaves as this value asks. False for an unknown name. */
+  /** Whether a single node behaves as this value asks. False for an unknown name. */
   public static boolean isHonored(String name, String value) {
     Setting setting = TABLE.byName.get(name);
     if (setting == null) {
       return value.isEmpty();
     }
-    return setting.effect() != Effect.NONE || value.equalsIgnoreCase(setting.defaultValue());
+    return (setting.effect() != Effect.NONE && setting.effect() != Effect.CLUSTER)
+        || value.equalsIgnoreCase(setting.defaultValue());
   }
 
   /** Whether the broker behaves as this value of a topic config asks. */
@@ -115,7 +130,7 @@ public final class BrokerConfigDef {
           || value.isEmpty()
           || value.equalsIgnoreCase("false");
     }
-    return settings.get(0).section() == Section.SINGLE_NODE
+    return settings.get(0).section() == Section.NODES
         ? value.equals(settings.get(0).defaultValue())
         : isHonored(settings.get(0).name(), value);
   }
@@ -202,7 +217,7 @@ public final class BrokerConfigDef {
         "controller.listener.names",
         LIST,
         "",
-        "Listeners that are not opened, because a single node needs no controller listener.");
+        "The listeners of controllers. A node of a cluster uses the first to reach them. Only a controller of a cluster opens them.");
     number(
         "num.network.threads",
         INT,
@@ -1002,31 +1017,67 @@ public final class BrokerConfigDef {
   }
 
   /** Startup rejects a value that needs a second node. */
-  private void singleNode() {
-    section = Section.SINGLE_NODE;
-    define("process.roles", LIST, "broker,controller", "Must name both roles.");
+  private void nodes() {
+    section = Section.NODES;
+    define("process.roles", LIST, "broker,controller", "`broker`, `controller` or both.");
     define(
         "controller.quorum.voters",
         LIST,
         "",
-        "At most one voter. If `node.id` is set, the voter must have that id. Its address is not used.");
-    define("controller.quorum.bootstrap.servers", LIST, "", "At most one address. It is not used.");
-    define("controller.quorum.auto.join.enable", BOOLEAN, "false", "Must be `false`.");
+        "The controllers of a static quorum, as `ID@HOST:PORT`.");
+    define(
+        "controller.quorum.bootstrap.servers",
+        LIST,
+        "",
+        "Controllers of a dynamic quorum, as `HOST:PORT`.");
+    define(
+        "controller.quorum.auto.join.enable",
+        BOOLEAN,
+        "false",
+        "Whether this controller adds itself to a dynamic quorum.");
+    define(
+        "tidelog.cluster.enable",
+        BOOLEAN,
+        "false",
+        "Runs as a node of a cluster even if the settings name no other node.");
     define(
         "inter.broker.listener.name",
         STRING,
         null,
-        "A TLS or SASL listener must be in `listeners`. It is not used.");
+        "The listener on which brokers reach each other.");
     define(
         "security.inter.broker.protocol",
         STRING,
         "PLAINTEXT",
-        "PLAINTEXT, or the protocol of a listener. It is not used.");
-    number("default.replication.factor", INT, "1", 1, MAX_INT, "Must be 1.");
-    number("offsets.topic.replication.factor", SHORT, "1", 1, Short.MAX_VALUE, "Must be 1.");
+        "Names that listener, if `inter.broker.listener.name` is not set.");
     number(
-        "transaction.state.log.replication.factor", SHORT, "1", 1, Short.MAX_VALUE, "Must be 1.");
-    number("transaction.state.log.min.isr", INT, "1", 1, MAX_INT, "Must be 1.");
+        "default.replication.factor",
+        INT,
+        "1",
+        1,
+        MAX_INT,
+        "Replicas of a new topic, unless the request gives a number.");
+    number(
+        "offsets.topic.replication.factor",
+        SHORT,
+        "1",
+        1,
+        Short.MAX_VALUE,
+        "Replicas of `__consumer_offsets`. The default is 3 in a cluster.");
+    number(
+        "transaction.state.log.replication.factor",
+        SHORT,
+        "1",
+        1,
+        Short.MAX_VALUE,
+        "Replicas of `__transaction_state`. The default is 3 in a cluster.");
+    number(
+        "transaction.state.log.min.isr",
+        INT,
+        "1",
+        1,
+        MAX_INT,
+        "`min.insync.replicas` of `__transaction_state`. The default is 2 in a cluster.");
     add(
         new Setting(
             section,
@@ -1037,7 +1088,143 @@ public final class BrokerConfigDef {
             Effect.STATIC,
             "min.insync.replicas",
             1,
-            "Must be 1."));
+            "The fewest in-sync replicas with which a produce with `acks=all` is accepted."));
+  }
+
+  private void cluster() {
+    section = Section.CLUSTER;
+    inCluster("broker.rack", STRING, null, "The rack of this broker.");
+    inCluster(
+        "metadata.log.dir",
+        STRING,
+        null,
+        "The directory of the metadata log. By default it is the first of `log.dirs`.");
+    inCluster(
+        "metadata.max.retention.bytes",
+        LONG,
+        "104857600",
+        "Older metadata segments and snapshots are deleted above this size.");
+    inCluster(
+        "metadata.max.retention.ms",
+        LONG,
+        "604800000",
+        "Metadata segments and snapshots that a snapshot replaces are deleted after this time.");
+    inCluster(
+        "sasl.mechanism.inter.broker.protocol",
+        STRING,
+        "GSSAPI",
+        "The SASL mechanism with which this node logs in to brokers.");
+    inCluster(
+        "sasl.mechanism.controller.protocol",
+        STRING,
+        "GSSAPI",
+        "The SASL mechanism with which this node logs in to controllers.");
+    inCluster(
+        "broker.heartbeat.interval.ms",
+        INT,
+        "500",
+        1,
+        "The time between the heartbeats of a broker.");
+    inCluster(
+        "broker.session.timeout.ms",
+        INT,
+        "9000",
+        1,
+        "The controller fences a broker after this time without a heartbeat.");
+    inCluster(
+        "controlled.shutdown.enable",
+        BOOLEAN,
+        "true",
+        "Whether shutdown first moves leadership to other brokers.");
+    inCluster(
+        "controller.quorum.election.timeout.ms",
+        INT,
+        "1000",
+        0,
+        "How long an election waits for votes.");
+    inCluster(
+        "controller.quorum.election.backoff.max.ms",
+        INT,
+        "1000",
+        0,
+        "The longest pause between elections.");
+    inCluster(
+        "controller.quorum.fetch.timeout.ms",
+        INT,
+        "2000",
+        0,
+        "A voter starts an election after this time without a response from the leader.");
+    inCluster(
+        "controller.quorum.request.timeout.ms",
+        INT,
+        "2000",
+        0,
+        "How long a Raft request waits for its response.");
+    inCluster(
+        "controller.quorum.retry.backoff.ms",
+        INT,
+        "20",
+        0,
+        "The pause before a failed Raft request is repeated.");
+    inCluster(
+        "controller.quorum.append.linger.ms",
+        INT,
+        "25",
+        0,
+        "How long the active controller collects records for one write.");
+    inCluster(
+        "replica.lag.time.max.ms",
+        LONG,
+        "30000",
+        1,
+        "A follower leaves the ISR after this time behind the leader.");
+    inCluster(
+        "replica.fetch.wait.max.ms",
+        INT,
+        "500",
+        0,
+        "How long a follower's fetch waits for records.");
+    inCluster(
+        "replica.fetch.min.bytes", INT, "1", 0, "The bytes that a follower's fetch waits for.");
+    inCluster(
+        "replica.fetch.max.bytes",
+        INT,
+        "1048576",
+        0,
+        "The most bytes of one partition in a follower's fetch.");
+    inCluster(
+        "replica.fetch.response.max.bytes",
+        INT,
+        "10485760",
+        0,
+        "The most bytes in a follower's fetch.");
+    inCluster("replica.fetch.backoff.ms", INT, "1000", 0, "A follower's pause after an error.");
+    inCluster(
+        "replica.socket.timeout.ms", INT, "30000", 1, "How long a follower waits for a response.");
+    inCluster(
+        "replica.socket.receive.buffer.bytes",
+        INT,
+        "65536",
+        -1,
+        "The receive buffer of a follower's connection; -1 leaves it to the operating system.");
+    inCluster(
+        "replica.high.watermark.checkpoint.interval.ms",
+        LONG,
+        "5000",
+        1,
+        "The time between checkpoints of the high watermarks.");
+    inCluster("num.replica.fetchers", INT, "1", 1, "Fetcher threads for each leader.");
+    add(
+        new Setting(
+            section,
+            "unclean.leader.election.enable",
+            BOOLEAN,
+            "false",
+            null,
+            Effect.CLUSTER,
+            "unclean.leader.election.enable",
+            1,
+            "Whether a replica outside the ISR may become leader, which loses records."));
   }
 
   /** Listed because a topic config inherits them, or because Kafka's own file sets them. */
@@ -1050,12 +1237,6 @@ public final class BrokerConfigDef {
     unused("compression.lz4.level", "compression.lz4.level", INT, "9", defaultLevel);
     unused("compression.zstd.level", "compression.zstd.level", INT, "3", defaultLevel);
     unused("log.preallocate", "preallocate", BOOLEAN, "false", "Segments are not preallocated.");
-    unused(
-        "unclean.leader.election.enable",
-        "unclean.leader.election.enable",
-        BOOLEAN,
-        "false",
-        "The only replica is always in sync.");
     unused("log.local.retention.ms", "local.retention.ms", LONG, "-2", noTiers);
     unused("log.local.retention.bytes", "local.retention.bytes", LONG, "-2", noTiers);
     unused("log.remote.copy.lag.ms", "remote.copy.lag.ms", LONG, "0", noTiers);
@@ -1070,7 +1251,6 @@ public final class BrokerConfigDef {
         "Two-phase commit is not supported.");
     unused("num.io.threads", null, INT, "8", "The network threads process requests.");
     unused("metric.reporters", null, LIST, "", "No metrics reporter is loaded.");
-    unused("metadata.log.dir", null, STRING, null, "The metadata log is in one of `log.dirs`.");
   }
 
   private void define(String name, ConfigDef.Type type, String defaultValue, String doc) {
@@ -1080,6 +1260,16 @@ public final class BrokerConfigDef {
   private void number(
       String name, ConfigDef.Type type, String defaultValue, long min, long max, String doc) {
     add(name, type, defaultValue, new Range(min, max, false), Effect.STATIC, doc);
+  }
+
+  private void inCluster(String name, ConfigDef.Type type, String defaultValue, String doc) {
+    add(name, type, defaultValue, null, Effect.CLUSTER, doc);
+  }
+
+  private void inCluster(
+      String name, ConfigDef.Type type, String defaultValue, long min, String doc) {
+    Range range = new Range(min, type == INT ? MAX_INT : MAX_LONG, false);
+    add(name, type, defaultValue, range, Effect.CLUSTER, doc);
   }
 
   /** A limit that {@link Limits} derives if it is -1. */

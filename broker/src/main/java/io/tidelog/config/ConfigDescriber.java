@@ -78,7 +78,7 @@ public final class ConfigDescriber {
       return lookup.thisBroker().name();
     }
     if (BrokerConfigDef.find(name).isPresent()) {
-      return BrokerConfigDef.defaultOf(name);
+      return lookup.defaultOf(name);
     }
     ConfigKey key = ServerConfigs.keys().get(name);
     return key == null ? null : TopicConfigs.defaultOf(key);

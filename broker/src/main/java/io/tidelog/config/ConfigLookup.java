@@ -35,6 +35,11 @@ public final class ConfigLookup {
     this.thisBroker = new ConfigResource(ConfigResource.Type.BROKER, Integer.toString(nodeId));
   }
 
+  /** The default of a setting in {@link BrokerConfigDef} on this node. */
+  String defaultOf(String name) {
+    return BrokerConfigDef.defaultOf(name, serverSettings);
+  }
+
   public static ConfigResource topic(String name) {
     return new ConfigResource(ConfigResource.Type.TOPIC, name);
   }

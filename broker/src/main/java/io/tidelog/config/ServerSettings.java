@@ -19,7 +19,7 @@ public record ServerSettings(Map<String, String> explicit) {
   /** The given value or the default of a setting in the table; null if it has neither. */
   public String text(String name) {
     String value = explicit.get(name);
-    return value == null ? BrokerConfigDef.defaultOf(name) : value.trim();
+    return value == null ? BrokerConfigDef.defaultOf(name, explicit) : value.trim();
   }
 
   public boolean flag(String name) {
@@ -48,6 +48,11 @@ public record ServerSettings(Map<String, String> explicit) {
   public Optional<String> clusterId() {
     String id = text("cluster.id");
     return id == null || id.isEmpty() ? Optional.empty() : Optional.of(id);
+  }
+
+  /** Whether this is a node of a cluster, and not a single node. */
+  public boolean isCluster() {
+    return ClusterSettings.isCluster(explicit);
   }
 
   public int partitions() {

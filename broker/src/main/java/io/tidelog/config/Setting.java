@@ -36,7 +36,8 @@ public record Setting(
     METADATA,
     GROUPS,
     TRANSACTIONS,
-    SINGLE_NODE,
+    NODES,
+    CLUSTER,
     WITHOUT_EFFECT
   }
 
@@ -46,6 +47,8 @@ public record Setting(
     STATIC,
     /** At startup, and when a client alters it. */
     DYNAMIC,
+    /** At startup, on a node of a cluster. A single node ignores it. */
+    CLUSTER,
     /** Never: the broker always behaves as the default says. */
     NONE
   }

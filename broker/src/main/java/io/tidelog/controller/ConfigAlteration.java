@@ -15,20 +15,29 @@ import org.apache.kafka.common.errors.InvalidConfigurationException;
 import org.apache.kafka.image.MetadataImage;
 import org.apache.kafka.server.common.ApiMessageAndVersion;
 
-/** Turns config edits into records. Each resource succeeds or fails individually. */
-final class ConfigAlteration {
+/**
+ * Turns config edits into records. Each resource succeeds or fails individually. Internal: not part
+ * of the released API.
+ */
+public final class ConfigAlteration {
   /** As in Kafka. */
   private static final int MAX_VALUE_LENGTH = Short.MAX_VALUE;
 
   private final ConfigRules rules;
   private volatile Consumer<Map<String, String>> brokerCheck;
 
-  ConfigAlteration(ConfigRules rules) {
+  public ConfigAlteration(ConfigRules rules) {
     this.rules = rules;
   }
 
-  void checkBrokerConfigsWith(Consumer<Map<String, String>> check) {
+  public void checkBrokerConfigsWith(Consumer<Map<String, String>> check) {
     brokerCheck = check;
+  }
+
+  /** The outcome that each edit would have. */
+  public Map<ConfigResource, Outcome<Void>> validate(
+      MetadataImage image, Map<ConfigResource, ConfigEdit> edits) {
+    return decide(image, edits).response();
   }
 
   ControllerResult<Map<ConfigResource, Outcome<Void>>> decide(

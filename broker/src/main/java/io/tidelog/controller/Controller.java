@@ -11,7 +11,6 @@ import io.tidelog.limit.Limit;
 import io.tidelog.metadata.MetadataLog;
 import io.tidelog.metadata.MetadataRecords;
 import io.tidelog.metadata.NodeIdentity;
-import java.io.Closeable;
 import java.io.IOException;
 import java.time.InstantSource;
 import java.util.ArrayList;
@@ -52,7 +51,7 @@ import org.apache.kafka.server.common.ApiMessageAndVersion;
  * moment. It fails with one of Kafka's API exceptions. It completes on the controller's thread:
  * dependent actions must be quick or run elsewhere.
  */
-public final class Controller implements Closeable {
+public final class Controller implements ControlPlane {
 
   /** Whether to apply a request or only to validate it. */
   public enum Mode {
@@ -99,7 +98,7 @@ public final class Controller implements Closeable {
     this.topicCreation = new TopicCreation(placement, configs, random);
     this.createPartitions = new CreatePartitions(placement);
     this.configAlteration = new ConfigAlteration(new ConfigRules(configs));
-    this.producerIds = new ProducerIds(queue, nodeId);
+    this.producerIds = ProducerIds.reservedIn(queue, nodeId);
     this.random = random;
   }
 
@@ -158,6 +157,7 @@ public final class Controller implements Closeable {
    *
    * @param directoryOf called on the controller's thread, so that the last of several moves wins
    */
+  @Override
   public CompletableFuture<Void> assignDirectory(
       TopicPartition partition, Function<TopicPartition, Optional<Uuid>> directoryOf) {
     return queue.submit(image -> ControllerResult.of(assignment(image, partition, directoryOf)));
@@ -184,10 +184,12 @@ public final class Controller implements Closeable {
    * Whether a change submitted now would wait for more than a few partitions to be created or
    * deleted.
    */
+  @Override
   public boolean isBusy() {
     return queue.isBusy();
   }
 
+  @Override
   public CompletableFuture<List<Outcome<CreatedTopic>>> createTopics(
       List<NewTopic> topics, Mode mode) {
     return createTopics(topics, mode, (topic, partitions) -> {});
@@ -292,6 +294,7 @@ public final class Controller implements Closeable {
   }
 
   /** Passes the dynamic configs that this broker would have to a check that may reject them. */
+  @Override
   public void checkBrokerConfigsWith(Consumer<Map<String, String>> check) {
     configAlteration.checkBrokerConfigsWith(check);
   }
@@ -337,6 +340,7 @@ public final class Controller implements Closeable {
   /**
    * An unused producer id. One call in a thousand waits for the disk; the others complete at once.
    */
+  @Override
   public CompletableFuture<Long> nextProducerId() {
     return producerIds.next();
   }

@@ -45,6 +45,11 @@ public final class DelegationTokens {
   /** By token id, so that a search by HMAC need not compute them all again. */
   private final Map<String, byte[]> hmacs = new ConcurrentHashMap<>();
 
+  /** For a broker of a cluster, which only calls {@link #withHmac}: it forwards all changes. */
+  public static DelegationTokens readOnly(ServerSettings settings, InstantSource clock) {
+    return new DelegationTokens(null, settings, clock);
+  }
+
   DelegationTokens(ControllerEventQueue queue, ServerSettings settings, InstantSource clock) {
     this.queue = queue;
     this.clock = clock;

@@ -8,7 +8,7 @@ import java.util.Map;
  *
  * @param name the topic's name
  * @param partitions the number of partitions, or {@link #DEFAULT} for num.partitions
- * @param replicationFactor 1 or {@link #DEFAULT}, because the cluster has one node
+ * @param replicationFactor the number of replicas, or {@link #DEFAULT}
  * @param assignments the manual replica assignment, or empty
  * @param configs topic configs; a null value is rejected
  */
@@ -35,6 +35,10 @@ public record NewTopic(
 
   public NewTopic withPartitions(int number) {
     return new NewTopic(name, number, replicationFactor, assignments, configs);
+  }
+
+  public NewTopic withReplicationFactor(int number) {
+    return new NewTopic(name, partitions, number, assignments, configs);
   }
 
   public NewTopic withConfigs(Map<String, String> values) {

@@ -3,44 +3,51 @@ package io.tidelog.controller;
 import io.tidelog.metadata.MetadataRecords;
 import java.util.List;
 import java.util.concurrent.CompletableFuture;
+import java.util.function.Supplier;
 import org.apache.kafka.image.MetadataImage;
 
 /**
  * Allocates producer ids and never repeats one. A block of ids is reserved in the metadata log
- * before its first id is used, and a restart skips the rest of the block.
+ * before its first id is used, and a restart skips the rest of the block. Internal: not part of the
+ * released API.
  */
-final class ProducerIds {
+public final class ProducerIds {
   private static final int BLOCK = 1000;
 
-  private final ControllerEventQueue queue;
-  private final int nodeId;
+  private final Supplier<CompletableFuture<Block>> reserve;
   private long next;
   private long end;
   private CompletableFuture<Void> refill = CompletableFuture.completedFuture(null);
 
-  ProducerIds(ControllerEventQueue queue, int nodeId) {
-    this.queue = queue;
-    this.nodeId = nodeId;
+  /** Consecutive ids. */
+  public record Block(long first, int count) {}
+
+  public ProducerIds(Supplier<CompletableFuture<Block>> reserve) {
+    this.reserve = reserve;
   }
 
-  synchronized CompletableFuture<Long> next() {
+  static ProducerIds reservedIn(ControllerEventQueue queue, int nodeId) {
+    return new ProducerIds(() -> queue.submit(image -> takeBlock(image, nodeId)));
+  }
+
+  public synchronized CompletableFuture<Long> next() {
     if (next < end) {
       return CompletableFuture.completedFuture(next++);
     }
     if (refill.isDone()) {
-      refill = queue.submit(this::takeBlock).thenAccept(this::use);
+      refill = reserve.get().thenAccept(this::use);
     }
     return refill.thenCompose(done -> next());
   }
 
-  private ControllerResult<Long> takeBlock(MetadataImage image) {
+  private static ControllerResult<Block> takeBlock(MetadataImage image, int nodeId) {
     long first = Math.max(0, image.producerIds().nextProducerId());
     return new ControllerResult<>(
-        List.of(MetadataRecords.producerIds(nodeId, first + BLOCK)), first);
+        List.of(MetadataRecords.producerIds(nodeId, first + BLOCK)), new Block(first, BLOCK));
   }
 
-  private synchronized void use(long first) {
-    next = first;
-    end = first + BLOCK;
+  private synchronized void use(Block block) {
+    next = block.first();
+    end = block.first() + block.count();
   }
 }

@@ -32,7 +32,9 @@ public final class RejectedDirectoryException extends IOException {
     /** A topic uses tiered storage or has a config value that is not supported. */
     UNSUPPORTED_TOPIC_CONFIG,
     /** The metadata log cannot be opened or read to its end. */
-    UNREADABLE_METADATA_LOG
+    UNREADABLE_METADATA_LOG,
+    /** The directory belongs to a single node, but the settings name other controllers. */
+    SINGLE_NODE_DIRECTORY
   }
 
   private final Reason reason;

@@ -34,6 +34,7 @@ import org.apache.kafka.image.ConfigurationsImage;
 import org.apache.kafka.image.MetadataImage;
 import org.apache.kafka.image.TopicImage;
 import org.apache.kafka.metadata.PartitionRegistration;
+import org.apache.kafka.metadata.Replicas;
 
 /**
  * Decides whether this node can serve the data directories that Tidelog or Kafka left. It only
@@ -51,6 +52,9 @@ public final class StartupValidator {
   private final Map<TopicPartition, TopicId> pending = new TreeMap<>();
 
   private MetadataImage validated = MetadataImage.EMPTY;
+
+  /** -1 on a single node, which has a replica of every partition. */
+  private int clusterNodeId = -1;
 
   /**
    * @param directories all data directories; they need not exist
@@ -109,18 +113,63 @@ public final class StartupValidator {
     return logSettings(configs, image, partitions.keySet());
   }
 
+  /**
+   * Validates the directories of a node of a cluster, as far as that needs no metadata.
+   *
+   * @return empty if all directories are new
+   */
+  public Optional<NodeIdentity> admitToCluster(int nodeId) throws IOException {
+    requireNotInUse();
+    Optional<NodeIdentity> identity = IdentityFiles.read(disk, directories, OptionalInt.of(nodeId));
+    IdentityFiles.requireClusterId(identity, server.clusterId());
+    for (Path directory : directories) {
+      if (!new PendingTopics(disk, directory).read().isEmpty()) {
+        throw new RejectedDirectoryException(
+            Reason.SINGLE_NODE_DIRECTORY,
+            "%s holds logs of the library that have no topic yet. Serve it once as a single node, or use another directory."
+                .formatted(directory));
+      }
+    }
+    for (Map.Entry<TopicPartition, Path> partition : partitionDirectories(identity).entrySet()) {
+      checkMessageFormat(partition.getValue());
+    }
+    return identity;
+  }
+
+  /**
+   * Validates the topics of which a node of a cluster has replicas.
+   *
+   * @param image the cluster's metadata
+   * @return the settings to open each partition's log with
+   */
+  public Function<TopicPartition, LogSettings> admitReplicas(NodeIdentity node, MetadataImage image)
+      throws IOException {
+    ConfigLookup configs = new ConfigLookup(server.explicit(), node.nodeId());
+    for (TopicImage topic : image.topics().topicsById().values()) {
+      if (topic.partitions().values().stream()
+          .anyMatch(each -> Replicas.contains(each.replicas, node.nodeId()))) {
+        checkConfigs(configs, image, topic.name());
+      }
+    }
+    validated = image;
+    clusterNodeId = node.nodeId();
+    return logSettings(configs, image, partitionDirectories(Optional.of(node)).keySet());
+  }
+
   /** After {@link #admit}: the topic id that the metadata or the library has for a partition. */
   public Function<TopicPartition, TopicId> topicIds() {
     MetadataImage image = validated;
     return partition -> {
       if (partition.equals(TopicPartition.METADATA)) {
-        return TopicId.METADATA;
+        return clusterNodeId < 0 ? TopicId.METADATA : TopicId.ZERO;
       }
       TopicImage topic = image.topics().getTopic(partition.topic());
       if (topic == null) {
         return pending.getOrDefault(partition, TopicId.ZERO);
       }
-      return topic.partitions().containsKey(partition.partition())
+      PartitionRegistration state = topic.partitions().get(partition.partition());
+      return state != null
+              && (clusterNodeId < 0 || Replicas.contains(state.replicas, clusterNodeId))
           ? Ids.topicId(topic.id())
           : TopicId.ZERO;
     };
@@ -222,7 +271,7 @@ public final class StartupValidator {
     if (ids.stream().anyMatch(id -> id != node.nodeId())) {
       throw new RejectedDirectoryException(
           Reason.MULTI_NODE_CLUSTER,
-          "%s lists the %s %s, but %s has node.id=%d. A cluster of several nodes is not supported. Use Kafka to remove the other nodes, or restore the file if its node.id is wrong."
+          "%s lists the %s %s, but %s has node.id=%d. The directory belongs to a cluster of several nodes. Start it with the settings of that cluster (see docs/cluster.md), or restore the file if its node.id is wrong."
               .formatted(source, role, new TreeSet<>(ids), node.file(), node.nodeId()));
     }
   }

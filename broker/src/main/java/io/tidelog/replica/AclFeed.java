@@ -28,7 +28,11 @@ final class AclFeed implements TopicsListener, AclMutator {
     this.controller = controller;
   }
 
-  /** Call this before the controller makes any change. */
+  /**
+   * Call this before any change is published.
+   *
+   * @param controller null in a cluster, where requests for changes go to the active controller
+   */
   static void connect(ConfiguredAuthorizer authorizer, MetadataCache cache, Controller controller) {
     AclFeed feed = new AclFeed(authorizer, controller);
     AclsImage stored = cache.image().acls();
@@ -37,7 +41,7 @@ final class AclFeed implements TopicsListener, AclMutator {
           "Stored ACLs are not enforced: the metadata log holds {} ACL(s), but the configured authorizer does not read it.",
           stored.acls().size());
     }
-    authorizer.load(stored, feed);
+    authorizer.load(stored, controller == null ? null : feed);
     cache.addListener(feed);
   }
 

@@ -6,6 +6,7 @@ import static org.apache.kafka.common.internals.Topic.isInternal;
 
 import io.tidelog.config.ServerSettings;
 import io.tidelog.config.TopicNames;
+import io.tidelog.controller.ControlPlane;
 import io.tidelog.controller.Controller;
 import io.tidelog.controller.CreatedTopic;
 import io.tidelog.controller.NewTopic;
@@ -24,12 +25,12 @@ import org.apache.kafka.common.errors.UnknownTopicOrPartitionException;
 /** Creates topics on first use, for Metadata requests and for the coordinators. Thread-safe. */
 public final class AutoTopicCreator {
   private final MetadataCache cache;
-  private final Controller controller;
+  private final ControlPlane controller;
 
   /** Clients poll while a creation is queued; they share it instead of queueing more. */
   private final Map<String, CompletableFuture<Topic>> inFlight = new ConcurrentHashMap<>();
 
-  AutoTopicCreator(MetadataCache cache, Controller controller) {
+  AutoTopicCreator(MetadataCache cache, ControlPlane controller) {
     this.cache = cache;
     this.controller = controller;
   }
@@ -98,17 +99,26 @@ public final class AutoTopicCreator {
     if (name.equals(GROUP_METADATA_TOPIC_NAME)) {
       return NewTopic.named(name)
           .withPartitions(settings.offsetsTopicPartitions())
+          .withReplicationFactor(settings.integer("offsets.topic.replication.factor"))
           .withConfigs(settings.offsetsTopicConfigs());
     }
     if (name.equals(TRANSACTION_STATE_TOPIC_NAME)) {
       return NewTopic.named(name)
           .withPartitions(settings.transactionsTopicPartitions())
+          .withReplicationFactor(settings.integer("transaction.state.log.replication.factor"))
           .withConfigs(settings.transactionsTopicConfigs());
     }
     if (isInternal(name) || !settings.createsTopicsOnDemand()) {
       throw new UnknownTopicOrPartitionException("Topic '" + name + "' does not exist.");
     }
-    return NewTopic.named(name);
+    // As in Kafka, the controller's defaults apply unless this broker has its own.
+    NewTopic topic = NewTopic.named(name);
+    if (settings.explicit().containsKey("num.partitions")) {
+      topic = topic.withPartitions(settings.partitions());
+    }
+    return settings.explicit().containsKey("default.replication.factor")
+        ? topic.withReplicationFactor(settings.integer("default.replication.factor"))
+        : topic;
   }
 
   private Topic created(String name, Outcome<CreatedTopic> outcome) {

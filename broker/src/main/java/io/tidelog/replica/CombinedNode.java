@@ -2,6 +2,8 @@ package io.tidelog.replica;
 
 import io.tidelog.config.Limits;
 import io.tidelog.config.ServerSettings;
+import io.tidelog.controller.ClusterControl;
+import io.tidelog.controller.ControlPlane;
 import io.tidelog.controller.Controller;
 import io.tidelog.metadata.MetadataLog;
 import io.tidelog.metadata.NodeIdentity;
@@ -10,28 +12,65 @@ import io.tidelog.store.LogStore;
 import io.tidelog.store.Surroundings;
 import java.io.Closeable;
 import java.io.IOException;
+import java.util.Optional;
 import java.util.SplittableRandom;
 import java.util.random.RandomGenerator;
 import org.apache.kafka.image.MetadataImage;
 
 /**
- * Connects the controller to the local replicas in one process, like a Kafka node with {@code
- * process.roles=broker,controller}.
+ * Connects a broker's control plane to its local replicas. A single node has its own controller; a
+ * node of a cluster follows the metadata log of a quorum.
  */
 public final class CombinedNode implements Closeable {
   private final MetadataCache cache;
-  private final Controller controller;
+  private final ControlPlane control;
   private final AutoTopicCreator autoCreator;
   private final LogDirAssignments logDirs;
   private final AccessControl access;
 
+  /** Null on a single node. */
+  private final ReplicaManager replicas;
+
   private CombinedNode(
-      MetadataCache cache, Controller controller, LogDirAssignments logDirs, AccessControl access) {
+      MetadataCache cache,
+      ControlPlane control,
+      LogDirAssignments logDirs,
+      AccessControl access,
+      ReplicaManager replicas) {
     this.cache = cache;
-    this.controller = controller;
-    this.autoCreator = new AutoTopicCreator(cache, controller);
+    this.control = control;
+    this.autoCreator = new AutoTopicCreator(cache, control);
     this.logDirs = logDirs;
     this.access = access;
+    this.replicas = replicas;
+  }
+
+  /**
+   * Opens the replicas of a broker that has registered with a quorum.
+   *
+   * @param cache a new one
+   * @param image the metadata, which holds that registration
+   */
+  public static CombinedNode inCluster(
+      MetadataCache cache,
+      LogStore store,
+      Surroundings around,
+      AccessControl access,
+      ClusterControl control,
+      MetadataImage image)
+      throws IOException {
+    ReplicaManager replicas = new ReplicaManager(cache, store, around, control);
+    try {
+      replicas.start(image);
+      if (access.isEnforced()) {
+        AclFeed.connect(access.authorizer().orElseThrow(), cache, null);
+      }
+    } catch (IOException | RuntimeException e) {
+      replicas.close();
+      throw e;
+    }
+    LogDirAssignments logDirs = new LogDirAssignments(store, control, cache.node());
+    return new CombinedNode(cache, control, logDirs, access, replicas);
   }
 
   /** Opens a node without an authorizer. */
@@ -83,15 +122,37 @@ public final class CombinedNode implements Closeable {
       controller.close();
       throw e;
     }
-    return new CombinedNode(cache, controller, logDirs, access);
+    return new CombinedNode(cache, controller, logDirs, access, null);
   }
 
   public MetadataCache cache() {
     return cache;
   }
 
+  public ControlPlane control() {
+    return control;
+  }
+
+  /** The control plane of a node of a cluster; empty on a single node. */
+  public Optional<ClusterControl> cluster() {
+    return replicas == null ? Optional.empty() : Optional.of((ClusterControl) control);
+  }
+
+  /** The replicas of a node of a cluster; empty on a single node. */
+  public Optional<ReplicaManager> replicas() {
+    return Optional.ofNullable(replicas);
+  }
+
+  /**
+   * The controller of a single node.
+   *
+   * @throws IllegalStateException in a cluster
+   */
   public Controller controller() {
-    return controller;
+    if (control instanceof Controller local) {
+      return local;
+    }
+    throw new IllegalStateException("A broker of a cluster has no controller of its own");
   }
 
   public AccessControl access() {
@@ -109,6 +170,9 @@ public final class CombinedNode implements Closeable {
   /** Completes the queued metadata changes and rejects new ones. */
   @Override
   public void close() {
-    controller.close();
+    control.close();
+    if (replicas != null) {
+      replicas.close();
+    }
   }
 }

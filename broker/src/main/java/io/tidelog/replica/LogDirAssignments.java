@@ -1,7 +1,7 @@
 package io.tidelog.replica;
 
 import io.tidelog.checkpoint.TopicPartition;
-import io.tidelog.controller.Controller;
+import io.tidelog.controller.ControlPlane;
 import io.tidelog.metadata.NodeIdentity;
 import io.tidelog.store.LogStore;
 import io.tidelog.store.MovingLog;
@@ -20,10 +20,10 @@ public final class LogDirAssignments {
   private static final Logger LOG = LoggerFactory.getLogger(LogDirAssignments.class);
 
   private final LogStore store;
-  private final Controller controller;
+  private final ControlPlane controller;
   private final NodeIdentity node;
 
-  LogDirAssignments(LogStore store, Controller controller, NodeIdentity node) {
+  LogDirAssignments(LogStore store, ControlPlane controller, NodeIdentity node) {
     this.store = store;
     this.controller = controller;
     this.node = node;

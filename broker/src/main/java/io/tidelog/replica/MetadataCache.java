@@ -39,7 +39,7 @@ public final class MetadataCache {
 
   private volatile MetadataImage image = MetadataImage.EMPTY;
 
-  MetadataCache(NodeIdentity node, ServerSettings settings, Limits limits) {
+  public MetadataCache(NodeIdentity node, ServerSettings settings, Limits limits) {
     this.limits = limits;
     this.node = node;
     this.settings = settings;

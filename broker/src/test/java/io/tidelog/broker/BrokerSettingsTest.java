@@ -72,7 +72,6 @@ class BrokerSettingsTest {
       value = {
         "process.roles | broker",
         "process.roles | controller",
-        "process.roles | broker,broker",
         "controller.quorum.voters | 1@a:9093,2@b:9093",
         "controller.quorum.voters | 2@b:9093",
         "controller.quorum.bootstrap.servers | a:9093,b:9093",
@@ -83,7 +82,8 @@ class BrokerSettingsTest {
         "default.replication.factor | 2",
         "min.insync.replicas | 2",
       })
-  void a_setting_that_needs_a_second_node_is_rejected(String name, String value) {
+  void a_setting_that_needs_a_cluster_is_rejected_without_the_other_settings_of_one(
+      String name, String value) {
     assertRejected(
         Map.of("node.id", "1", name, value),
         StartupError.UNSUPPORTED_REPLICATION,

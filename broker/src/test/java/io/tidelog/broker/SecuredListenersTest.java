@@ -50,7 +50,8 @@ class SecuredListenersTest {
                 "sasl.enabled.mechanisms",
                 "SCRAM-SHA-512"));
     try (CapturedLog log = CapturedLog.start();
-        SecuredListeners listeners = new SecuredListeners(settings, InstantSource.system())) {
+        SecuredListeners listeners =
+            new SecuredListeners(settings, settings.listeners(), InstantSource.system())) {
       listeners.secure(settings.net(settings.listeners().get(0)));
 
       assertThat(log.linesWith("without authentication")).hasSize(warnings);

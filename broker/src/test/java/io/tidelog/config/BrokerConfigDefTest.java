@@ -49,6 +49,7 @@ class BrokerConfigDefTest {
     different.remove("num.network.threads"); // Depends on the machine.
     assertThat(different)
         .containsExactly(
+            "broker.heartbeat.interval.ms",
             "broker.id",
             "controller.listener.names",
             "listener.security.protocol.map",

@@ -51,6 +51,8 @@ class ConfigurationDocTest {
     for (String name : TopicConfigs.keys().keySet()) {
       if (name.equals("min.insync.replicas")) {
         assertThat(page).containsPattern("higher `min.insync.replicas`.*no effect");
+      } else if (name.equals("unclean.leader.election.enable")) {
+        assertThat(page.substring(page.indexOf("### Only in a cluster"))).contains(code(name));
       } else if (LogSettings.NAMES.containsKey(name) || name.equals("internal.segment.bytes")) {
         assertThat(BrokerConfigDef.isTopicConfigHonored(name, "2")).as(name).isTrue();
       } else {
@@ -135,7 +137,7 @@ class ConfigurationDocTest {
 
   private static String range(Setting setting) {
     Setting.Range range = setting.range();
-    if (range == null || setting.section() == Section.SINGLE_NODE) {
+    if (range == null) {
       return "";
     }
     boolean isOpen = range.max() == Long.MAX_VALUE || range.max() == Integer.MAX_VALUE;

@@ -55,7 +55,7 @@ class IgnoredSettingsTest {
 
   @ParameterizedTest
   @CsvSource({
-    "replica.fetch.max.bytes, Tidelog does not implement it.",
+    "replica.fetch.max.bytes, Only a node of a cluster uses it.",
     "listener.name.inside.replica.fetch.max.bytes, Tidelog does not implement it.",
     "ssl.keystore.location, No listener with TLS or SASL uses it.",
     "listener.name.other.plain.sasl.jaas.config, No listener with TLS or SASL uses it.",

@@ -52,6 +52,10 @@ class ArrowsTest {
               "handler.admin"),
           Set.of("handler"),
           Set.of("broker", "cli.decode"),
+          Set.of("cluster.net"),
+          Set.of("cluster.raft"),
+          Set.of("cluster.broker", "cluster.controller", "cluster.fetch", "cluster.txn"),
+          Set.of("cluster"),
           Set.of("console.http"),
           Set.of("console.access", "console.cluster"),
           Set.of("console.records"),
@@ -226,6 +230,9 @@ class ArrowsTest {
         .doNotHaveFullyQualifiedName("io.tidelog.config.SettingsFile") // It is not data.
         .and()
         .doNotHaveFullyQualifiedName("io.tidelog.config.SystemLimits") // It reads /proc.
+        .and()
+        // Kafka's Raft client opens the metadata log of a cluster itself.
+        .doNotHaveFullyQualifiedName("io.tidelog.cluster.raft.RaftNode")
         .should()
         .dependOnClassesThat(
             DescribedPredicate.describe(

@@ -85,6 +85,9 @@ final class FoundLogs {
       return;
     }
     directory.found(folder);
+    if (settings.isInCluster() && folder.partition().equals(TopicPartition.METADATA)) {
+      return;
+    }
     switch (folder.state()) {
       case LIVE -> {
         directory.adoptIfMoved(folder.partition(), all);

@@ -19,6 +19,8 @@ import java.util.function.Function;
  * @param topicIds which topic a partition belongs to where its folder does not say; {@link
  *     TopicId#ZERO} if nobody knows
  * @param cleaner compaction
+ * @param isInCluster whether the store belongs to a node of a cluster, whose Raft client owns the
+ *     metadata log. Internal: not part of the released API.
  * @param files bounds on descriptors and index pages. Internal: not part of the released API.
  */
 public record StoreSettings(
@@ -30,7 +32,8 @@ public record StoreSettings(
     long reservedBytes,
     Function<TopicPartition, TopicId> topicIds,
     CleanerSettings cleaner,
-    FileLimits files) {
+    FileLimits files,
+    boolean isInCluster) {
   public static final StoreSettings DEFAULTS =
       new StoreSettings(partition -> LogSettings.DEFAULTS, 3_000, 300_000, 60_000, 2);
 
@@ -53,7 +56,8 @@ public record StoreSettings(
         reservedBytes,
         topicIds,
         cleaner,
-        FileLimits.DEFAULTS);
+        FileLimits.DEFAULTS,
+        false);
   }
 
   /**
@@ -87,7 +91,8 @@ public record StoreSettings(
         bytes,
         topicIds,
         cleaner,
-        files);
+        files,
+        isInCluster);
   }
 
   /** The same with somebody who knows the topics. */
@@ -101,7 +106,8 @@ public record StoreSettings(
         reservedBytes,
         ids,
         cleaner,
-        files);
+        files,
+        isInCluster);
   }
 
   /** The same with other settings of compaction. */
@@ -115,7 +121,8 @@ public record StoreSettings(
         reservedBytes,
         topicIds,
         other,
-        files);
+        files,
+        isInCluster);
   }
 
   /** The same with other file limits. Internal: not part of the released API. */
@@ -129,6 +136,22 @@ public record StoreSettings(
         reservedBytes,
         topicIds,
         cleaner,
-        limits);
+        limits,
+        isInCluster);
+  }
+
+  /** The same for a node of a cluster. Internal: not part of the released API. */
+  public StoreSettings inCluster() {
+    return new StoreSettings(
+        logSettings,
+        flushCheckIntervalMs,
+        retentionCheckIntervalMs,
+        checkpointIntervalMs,
+        recoveryThreads,
+        reservedBytes,
+        topicIds,
+        cleaner,
+        files,
+        true);
   }
 }

@@ -63,7 +63,7 @@ public final class Transactions implements TransactionAdmission, TopicsListener,
     this.topics = node.cache();
     this.settings = settings;
     this.limits = new TransactionLimits(topics);
-    this.ids = new SpareProducerIds(node.controller()::nextProducerId);
+    this.ids = new SpareProducerIds(node.control()::nextProducerId);
     this.markers =
         new MarkerWriter(
             topics, (partition, marker) -> offsetMarkers.get().apply(partition, marker));

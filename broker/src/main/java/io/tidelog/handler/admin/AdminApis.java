@@ -3,6 +3,7 @@ package io.tidelog.handler.admin;
 import io.tidelog.controller.Controller;
 import io.tidelog.disk.Disk;
 import io.tidelog.handler.common.AdvertisedAddress;
+import io.tidelog.handler.common.ForwardingHandler;
 import io.tidelog.metadata.NodeIdentity;
 import io.tidelog.protocol.BrokerFacts;
 import io.tidelog.protocol.Request;
@@ -13,6 +14,7 @@ import io.tidelog.replica.MetadataCache;
 import io.tidelog.security.acl.AccessControl;
 import java.time.InstantSource;
 import java.util.EnumMap;
+import java.util.List;
 import java.util.Map;
 import java.util.concurrent.Executor;
 import org.apache.kafka.common.protocol.ApiKeys;
@@ -20,6 +22,24 @@ import org.apache.kafka.common.protocol.Errors;
 
 /** The entry point of this package. Internal: not part of the released API. */
 public final class AdminApis {
+  /** In a cluster the active controller serves these. */
+  private static final List<ApiKeys> FORWARDED =
+      List.of(
+          ApiKeys.CREATE_TOPICS,
+          ApiKeys.DELETE_TOPICS,
+          ApiKeys.CREATE_PARTITIONS,
+          ApiKeys.DESCRIBE_QUORUM,
+          ApiKeys.UPDATE_FEATURES,
+          ApiKeys.ELECT_LEADERS,
+          ApiKeys.ALTER_PARTITION_REASSIGNMENTS,
+          ApiKeys.LIST_PARTITION_REASSIGNMENTS,
+          ApiKeys.UNREGISTER_BROKER,
+          ApiKeys.UNREGISTER_CONTROLLER,
+          ApiKeys.ADD_RAFT_VOTER,
+          ApiKeys.REMOVE_RAFT_VOTER,
+          ApiKeys.CREATE_ACLS,
+          ApiKeys.DELETE_ACLS);
+
   private AdminApis() {}
 
   /**
@@ -34,18 +54,13 @@ public final class AdminApis {
       InstantSource clock,
       Executor background) {
     MetadataCache cache = node.cache();
-    Controller controller = node.controller();
     AccessControl access = node.access();
     NodeIdentity identity = cache.node();
-    RaftVoterHandlers voters = new RaftVoterHandlers(identity.clusterId());
     Map<ApiKeys, RequestHandler> handlers = new EnumMap<>(ApiKeys.class);
 
     handlers.put(ApiKeys.METADATA, new MetadataHandler(cache, node.autoCreator(), address, access));
     handlers.put(
         ApiKeys.DESCRIBE_TOPIC_PARTITIONS, new DescribeTopicPartitionsHandler(cache, access));
-    handlers.put(ApiKeys.CREATE_TOPICS, new CreateTopicsHandler(cache, controller, access));
-    handlers.put(ApiKeys.DELETE_TOPICS, new DeleteTopicsHandler(cache, controller, access));
-    handlers.put(ApiKeys.CREATE_PARTITIONS, new CreatePartitionsHandler(controller, access));
     handlers.put(ApiKeys.DELETE_RECORDS, new DeleteRecordsHandler(cache, background, access));
 
     handlers.put(
@@ -56,6 +71,33 @@ public final class AdminApis {
         new AlterReplicaLogDirsHandler(cache, node.logDirs(), background));
 
     handlers.put(ApiKeys.DESCRIBE_CLUSTER, new DescribeClusterHandler(identity, address, access));
+    RequestHandler acls =
+        access.isEnforced()
+            ? AclHandler.of(access, background)
+            : AdminApis::rejectWithoutAuthorizer;
+    handlers.put(ApiKeys.DESCRIBE_ACLS, acls);
+    handlers.put(ApiKeys.CREATE_ACLS, acls);
+    handlers.put(ApiKeys.DELETE_ACLS, acls);
+    if (node.cluster().isPresent()) {
+      RequestHandler forwarding = new ForwardingHandler(node.cluster().get());
+      FORWARDED.forEach(api -> handlers.put(api, forwarding));
+    } else {
+      handlers.putAll(ofOwnController(node, facts, address, clock));
+    }
+    return handlers;
+  }
+
+  private static Map<ApiKeys, RequestHandler> ofOwnController(
+      CombinedNode node, BrokerFacts facts, AdvertisedAddress address, InstantSource clock) {
+    MetadataCache cache = node.cache();
+    Controller controller = node.controller();
+    AccessControl access = node.access();
+    NodeIdentity identity = cache.node();
+    RaftVoterHandlers voters = new RaftVoterHandlers(identity.clusterId());
+    Map<ApiKeys, RequestHandler> handlers = new EnumMap<>(ApiKeys.class);
+    handlers.put(ApiKeys.CREATE_TOPICS, new CreateTopicsHandler(cache, controller, access));
+    handlers.put(ApiKeys.DELETE_TOPICS, new DeleteTopicsHandler(cache, controller, access));
+    handlers.put(ApiKeys.CREATE_PARTITIONS, new CreatePartitionsHandler(controller, access));
     handlers.put(ApiKeys.DESCRIBE_QUORUM, new DescribeQuorumHandler(cache, address, clock));
     handlers.put(ApiKeys.UPDATE_FEATURES, new UpdateFeaturesHandler(controller, facts));
     handlers.put(ApiKeys.ELECT_LEADERS, new ElectLeadersHandler(cache));
@@ -66,13 +108,6 @@ public final class AdminApis {
     handlers.put(ApiKeys.UNREGISTER_CONTROLLER, new UnregisterControllerHandler(identity.nodeId()));
     handlers.put(ApiKeys.ADD_RAFT_VOTER, voters.adding());
     handlers.put(ApiKeys.REMOVE_RAFT_VOTER, voters.removing());
-    RequestHandler acls =
-        access.isEnforced()
-            ? AclHandler.of(access, background)
-            : AdminApis::rejectWithoutAuthorizer;
-    handlers.put(ApiKeys.DESCRIBE_ACLS, acls);
-    handlers.put(ApiKeys.CREATE_ACLS, acls);
-    handlers.put(ApiKeys.DELETE_ACLS, acls);
     return handlers;
   }
 

@@ -22,12 +22,12 @@ import org.apache.kafka.common.requests.ApiError;
 
 /** AlterConfigs: replaces all configs of a resource. Omitted configs return to their defaults. */
 final class AlterConfigsHandler implements RequestHandler {
-  private final Controller controller;
+  private final ConfigWriter writer;
   private final GroupConfigs groups;
   private final AccessControl access;
 
-  AlterConfigsHandler(Controller controller, GroupConfigs groups, AccessControl access) {
-    this.controller = controller;
+  AlterConfigsHandler(ConfigWriter writer, GroupConfigs groups, AccessControl access) {
+    this.writer = writer;
     this.groups = groups;
     this.access = access;
   }
@@ -42,7 +42,7 @@ final class AlterConfigsHandler implements RequestHandler {
                 AlterConfigsHandler::edit,
                 new ConfigAccess(access, request))
             .checkedBy(groups)
-            .apply(controller, Controller.Mode.of(requested.validateOnly())),
+            .apply(writer, request, Controller.Mode.of(requested.validateOnly())),
         errors -> response(requested, errors));
   }
 

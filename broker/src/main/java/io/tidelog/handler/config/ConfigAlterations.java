@@ -6,6 +6,7 @@ import io.tidelog.controller.Outcome;
 import io.tidelog.coordinator.group.GroupConfigs;
 import io.tidelog.handler.common.ApiErrors;
 import io.tidelog.handler.common.Unique;
+import io.tidelog.protocol.Request;
 import java.util.Collection;
 import java.util.HashMap;
 import java.util.LinkedHashMap;
@@ -78,8 +79,8 @@ record ConfigAlterations(
 
   /** Submits the edits. The result has every resource of the request. */
   CompletableFuture<Map<ConfigResource, ApiError>> apply(
-      Controller controller, Controller.Mode mode) {
-    return controller.alterConfigs(edits, mode).thenApply(this::all);
+      ConfigWriter writer, Request request, Controller.Mode mode) {
+    return writer.write(request, edits, mode).thenApply(this::all);
   }
 
   private Map<ConfigResource, ApiError> all(Map<ConfigResource, Outcome<Void>> outcomes) {

@@ -31,12 +31,12 @@ import org.apache.kafka.common.requests.IncrementalAlterConfigsRequest;
 
 /** IncrementalAlterConfigs: changes individual configs and keeps the others. */
 final class IncrementalAlterConfigsHandler implements RequestHandler {
-  private final Controller controller;
+  private final ConfigWriter writer;
   private final GroupConfigs groups;
   private final AccessControl access;
 
-  IncrementalAlterConfigsHandler(Controller controller, GroupConfigs groups, AccessControl access) {
-    this.controller = controller;
+  IncrementalAlterConfigsHandler(ConfigWriter writer, GroupConfigs groups, AccessControl access) {
+    this.writer = writer;
     this.groups = groups;
     this.access = access;
   }
@@ -52,7 +52,7 @@ final class IncrementalAlterConfigsHandler implements RequestHandler {
                 IncrementalAlterConfigsHandler::edit,
                 new ConfigAccess(access, request))
             .checkedBy(groups)
-            .apply(controller, Controller.Mode.of(requested.validateOnly())),
+            .apply(writer, request, Controller.Mode.of(requested.validateOnly())),
         errors -> response(requested, errors));
   }
 

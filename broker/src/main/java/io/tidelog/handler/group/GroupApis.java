@@ -53,7 +53,7 @@ public final class GroupApis {
     }
     if (settings.offersStreamsProtocol()) {
       FeatureGate gate = new FeatureGate(cache, StreamsVersion.FEATURE_NAME);
-      StreamsGroupHandlers streams = new StreamsGroupHandlers(groups, node.controller(), access);
+      StreamsGroupHandlers streams = new StreamsGroupHandlers(groups, node.control(), access);
       handlers.put(ApiKeys.STREAMS_GROUP_HEARTBEAT, gate.before(streams.heartbeat()));
       handlers.put(ApiKeys.STREAMS_GROUP_DESCRIBE, gate.before(streams.description()));
       handlers.put(

@@ -1,5 +1,6 @@
 package io.tidelog.handler.group;
 
+import io.tidelog.controller.ControlPlane;
 import io.tidelog.controller.Controller;
 import io.tidelog.controller.CreatedTopic;
 import io.tidelog.controller.NewTopic;
@@ -39,10 +40,10 @@ import org.apache.kafka.common.requests.StreamsGroupTopologyDescriptionUpdateReq
  */
 final class StreamsGroupHandlers {
   private final Groups groups;
-  private final Controller controller;
+  private final ControlPlane controller;
   private final AccessControl access;
 
-  StreamsGroupHandlers(Groups groups, Controller controller, AccessControl access) {
+  StreamsGroupHandlers(Groups groups, ControlPlane controller, AccessControl access) {
     this.groups = groups;
     this.controller = controller;
     this.access = access;

@@ -2,6 +2,7 @@ package io.tidelog.handler.token;
 
 import io.tidelog.controller.DelegationTokens;
 import io.tidelog.handler.common.Background;
+import io.tidelog.handler.common.ForwardingHandler;
 import io.tidelog.protocol.Request;
 import io.tidelog.protocol.RequestHandler;
 import io.tidelog.protocol.Responder;
@@ -58,16 +59,19 @@ public final class TokenApis implements RequestHandler {
     this.node = node;
     this.scheduler = around.scheduler();
     String secret = node.cache().settings().text("delegation.token.secret.key");
-    this.tokens =
-        secret == null || secret.isEmpty()
-            ? null
-            : node.controller().delegationTokens(node.cache().settings(), around.clock());
+    if (secret == null || secret.isEmpty()) {
+      this.tokens = null;
+    } else if (node.cluster().isPresent()) {
+      this.tokens = DelegationTokens.readOnly(node.cache().settings(), around.clock());
+    } else {
+      this.tokens = node.controller().delegationTokens(node.cache().settings(), around.clock());
+    }
   }
 
   /** Creates the handlers. If tokens are enabled, it also schedules the removal of expired ones. */
   public static Map<ApiKeys, RequestHandler> handlers(CombinedNode node, Surroundings around) {
     TokenApis apis = new TokenApis(node, around);
-    if (apis.tokens != null) {
+    if (apis.tokens != null && node.cluster().isEmpty()) {
       long periodMs = node.cache().settings().number("delegation.token.expiry.check.interval.ms");
       around.scheduler().every(periodMs, apis::removeExpired);
     }
@@ -93,6 +97,12 @@ public final class TokenApis implements RequestHandler {
 
   @Override
   public void handle(Request request, Responder responder) {
+    if (node.cluster().isPresent()
+        && request.apiKey().forwardable
+        && check(request) == Errors.NONE) {
+      new ForwardingHandler(node.cluster().get()).handle(request, responder);
+      return;
+    }
     switch (request.apiKey()) {
       case CREATE_DELEGATION_TOKEN -> responder.completeWhenDone(create(request));
       case RENEW_DELEGATION_TOKEN -> responder.completeWhenDone(renew(request));

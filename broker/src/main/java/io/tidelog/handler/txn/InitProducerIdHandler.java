@@ -1,6 +1,6 @@
 package io.tidelog.handler.txn;
 
-import io.tidelog.controller.Controller;
+import io.tidelog.controller.ControlPlane;
 import io.tidelog.coordinator.ProducerClaim;
 import io.tidelog.coordinator.txn.ProducerGrant;
 import io.tidelog.coordinator.txn.StartingProducer;
@@ -25,11 +25,11 @@ import org.apache.kafka.common.requests.InitProducerIdRequest;
 final class InitProducerIdHandler implements RequestHandler {
   private static final short FIRST_EPOCH = 0;
 
-  private final Controller controller;
+  private final ControlPlane controller;
   private final Transactions transactions;
   private final AccessControl access;
 
-  InitProducerIdHandler(Controller controller, Transactions transactions, AccessControl access) {
+  InitProducerIdHandler(ControlPlane controller, Transactions transactions, AccessControl access) {
     this.controller = controller;
     this.transactions = transactions;
     this.access = access;

@@ -18,8 +18,7 @@ public final class TransactionApis {
     MetadataCache cache = node.cache();
     AccessControl access = node.access();
     return Map.of(
-        ApiKeys.INIT_PRODUCER_ID,
-            new InitProducerIdHandler(node.controller(), transactions, access),
+        ApiKeys.INIT_PRODUCER_ID, new InitProducerIdHandler(node.control(), transactions, access),
         ApiKeys.ADD_PARTITIONS_TO_TXN, new AddPartitionsToTxnHandler(transactions, cache, access),
         ApiKeys.ADD_OFFSETS_TO_TXN, new AddOffsetsToTxnHandler(transactions, groups),
         ApiKeys.TXN_OFFSET_COMMIT, new TxnOffsetCommitHandler(groups, cache, access),

@@ -1,6 +1,7 @@
 package io.tidelog.metrics.snapshot;
 
 import io.tidelog.checkpoint.TopicPartition;
+import io.tidelog.controller.ClusterControl;
 import io.tidelog.coordinator.group.Groups;
 import io.tidelog.coordinator.txn.Transactions;
 import io.tidelog.disk.Disk;
@@ -34,6 +35,7 @@ import java.util.concurrent.TimeoutException;
 public final class BrokerMonitor {
   private final LogStore store;
   private final MetadataCache cache;
+  private final Optional<ClusterControl> cluster;
   private final Transactions transactions;
   private final Groups groups;
   private final BrokerMetrics metrics;
@@ -46,6 +48,7 @@ public final class BrokerMonitor {
       BrokerMetrics metrics) {
     this.store = store;
     this.cache = node.cache();
+    this.cluster = node.cluster();
     this.transactions = transactions;
     this.groups = groups;
     this.metrics = metrics;
@@ -197,6 +200,12 @@ public final class BrokerMonitor {
 
   /** Whether the broker serves clients. It waits for no other thread. */
   public Health readiness() {
-    return Health.readiness(metrics.phase(), listeners(), directories());
+    Health own = Health.readiness(metrics.phase(), listeners(), directories());
+    return own.isOk()
+        ? cluster
+            .flatMap(ClusterControl::whyNotReady)
+            .map(why -> new Health(false, why))
+            .orElse(own)
+        : own;
   }
 }

@@ -5,7 +5,7 @@
  *
  * <p>Start reading at: {@link io.tidelog.metrics.snapshot.BrokerMonitor}.
  *
- * <p>Uses: metrics, coordinator.group, coordinator.txn, replica, net, config, protocol, store,
+ * <p>Uses: controller, metrics, coordinator.group, coordinator.txn, replica, net, config, protocol, store,
  * limit, compaction, log, checkpoint, disk, Kafka's message classes, slf4j.
  *
  * <p>Threads: it runs none. Any thread except an event loop may call it. It takes no lock that an

@@ -1,0 +1,155 @@
+package io.tidelog.broker;
+
+import io.tidelog.config.ClusterSettings;
+import io.tidelog.config.Limits;
+import io.tidelog.config.ServerSettings;
+import io.tidelog.metadata.NodeIdentity;
+import io.tidelog.net.NetEvents;
+import io.tidelog.net.Server;
+import io.tidelog.protocol.BrokerFacts;
+import io.tidelog.protocol.Dispatcher;
+import io.tidelog.replica.MetadataCache;
+import io.tidelog.security.acl.AccessControl;
+import io.tidelog.store.Surroundings;
+import java.io.Closeable;
+import java.io.IOException;
+import java.net.InetSocketAddress;
+import java.nio.file.Path;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Map;
+import java.util.ServiceLoader;
+import java.util.concurrent.CompletableFuture;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+
+/** What a {@link ClusterMember} needs of its node. Internal: not part of the released API. */
+public final class ClusterHost {
+  private static final Logger LOG = LoggerFactory.getLogger(ClusterHost.class);
+
+  private final BrokerSettings settings;
+  private final Surroundings around;
+  private final Limits limits;
+  private final BrokerHooks hooks;
+  private final Parts parts;
+  private final SecuredListeners security;
+  private final List<InetSocketAddress> controllerAddresses = new ArrayList<>();
+  private final CompletableFuture<String> fault = new CompletableFuture<>();
+
+  /** Loads the key stores of the controller listeners, and changes no file. */
+  ClusterHost(
+      BrokerSettings settings, Surroundings around, Limits limits, BrokerHooks hooks, Parts parts)
+      throws IOException {
+    this.settings = settings;
+    this.around = around;
+    this.limits = limits;
+    this.hooks = hooks;
+    this.parts = parts.add(new Parts());
+    for (Listener listener : settings.controllerListeners()) {
+      Server.requireFree(settings.net(listener));
+    }
+    security =
+        this.parts.add(
+            new SecuredListeners(settings, settings.controllerListeners(), around.clock()));
+  }
+
+  ClusterMember createMember() {
+    return ServiceLoader.load(ClusterMember.Provider.class, ClusterHost.class.getClassLoader())
+        .findFirst()
+        .orElseThrow(
+            () ->
+                new InvalidSettingException(
+                    StartupError.UNSUPPORTED_REPLICATION,
+                    "The settings describe a node of a cluster, but tidelog-cluster is not on the class path."))
+        .create(this);
+  }
+
+  public ServerSettings settings() {
+    return settings.server();
+  }
+
+  public ClusterSettings cluster() {
+    return settings.cluster();
+  }
+
+  public List<Path> dataDirectories() {
+    return settings.dataDirectories();
+  }
+
+  public Surroundings around() {
+    return around;
+  }
+
+  public Limits limits() {
+    return limits;
+  }
+
+  /** The feature levels that a broker of a cluster supports. */
+  public Map<String, BrokerFacts.FeatureRange> supportedFeatures() {
+    return ClusterFacts.supportedInCluster();
+  }
+
+  /** Reports why startup is waiting. */
+  public void waiting(String reason) {
+    hooks.waiting(reason);
+  }
+
+  /** Whether the host program wants startup to give up. */
+  public boolean isCancelled() {
+    return hooks.isCancelled();
+  }
+
+  /** Stops the node after a fault that it cannot recover from. It returns at once. */
+  public void fail(String sentence, Throwable cause) {
+    if (fault.complete(sentence)) {
+      LOG.error("Node {} stops: {}", cluster().nodeId(), sentence, cause);
+    }
+  }
+
+  /** Completes with the sentence of the first {@link #fail}. */
+  public CompletableFuture<String> fault() {
+    return fault;
+  }
+
+  /**
+   * Creates and starts an authorizer for the controller, without waiting until it is ready. It is
+   * closed with the node.
+   */
+  public AccessControl openAuthorizer(NodeIdentity identity) {
+    AccessControl access = Authorization.open(settings, parts);
+    Authorization.startForController(access, settings, identity);
+    return access;
+  }
+
+  /**
+   * Opens the controller listeners.
+   *
+   * @param credentials supplies SCRAM users, delegation tokens and dynamic TLS configs
+   * @return closes the listeners
+   */
+  public Closeable listenAsController(Dispatcher dispatcher, MetadataCache credentials)
+      throws IOException {
+    security.follow(credentials);
+    Parts servers = parts.add(new Parts());
+    for (Listener listener : settings.controllerListeners()) {
+      Server server =
+          Server.start(
+              security.secure(settings.net(listener).withLoops(1)),
+              dispatcher,
+              NetEvents.NONE,
+              System::nanoTime);
+      servers.add(server::close);
+      hooks.listening(server);
+      controllerAddresses.add(server.address());
+      LOG.info(
+          "Controller listener {} is bound to {}",
+          listener.name(),
+          Broker.hostAndPort(server.address()));
+    }
+    return servers;
+  }
+
+  List<InetSocketAddress> controllerAddresses() {
+    return List.copyOf(controllerAddresses);
+  }
+}

@@ -1,0 +1,239 @@
+package io.tidelog.broker;
+
+import io.tidelog.config.ClusterSettings;
+import io.tidelog.config.Printable;
+import io.tidelog.config.ServerSettings;
+import java.net.InetSocketAddress;
+import java.util.ArrayList;
+import java.util.Collections;
+import java.util.Comparator;
+import java.util.HashMap;
+import java.util.List;
+import java.util.Locale;
+import java.util.Map;
+import java.util.Objects;
+import java.util.Optional;
+import java.util.OptionalInt;
+import java.util.Set;
+import java.util.TreeMap;
+import java.util.regex.Matcher;
+import java.util.regex.Pattern;
+import org.apache.kafka.common.Endpoint;
+import org.apache.kafka.common.security.auth.SecurityProtocol;
+
+/** Reads and validates the settings of a node of a cluster, by Kafka's rules. */
+final class ClusterParser {
+  private static final String ROLES = "process.roles";
+  private static final String NAMES = "controller.listener.names";
+  private static final String VOTERS = "controller.quorum.voters";
+  private static final String BOOTSTRAP = "controller.quorum.bootstrap.servers";
+  private static final String AUTO_JOIN = "controller.quorum.auto.join.enable";
+  private static final String ADVERTISED = "advertised.listeners";
+  private static final String INTER_BROKER = "inter.broker.listener.name";
+  private static final String PROTOCOL_MAP = "listener.security.protocol.map";
+  private static final int MAX_PORT = 65_535;
+  private static final String HOST_AND_PORT = "\\[?([\\w:.%-]+?)]?:([0-9]{1,5})";
+  private static final Pattern SERVER = Pattern.compile("(?:\\w+://)?" + HOST_AND_PORT);
+  private static final Pattern VOTER = Pattern.compile("([0-9]{1,9})@" + HOST_AND_PORT);
+
+  private final ServerSettings server;
+  private final int nodeId;
+  private final List<String> roles;
+  private final List<String> controllerNames;
+  private final Map<String, String> protocolMap;
+
+  ClusterParser(ServerSettings server, OptionalInt nodeId, Map<String, String> protocolMap) {
+    this.server = server;
+    this.protocolMap = new HashMap<>(protocolMap);
+    roles = items(ROLES);
+    if (roles.isEmpty()
+        || Set.copyOf(roles).size() < roles.size()
+        || !Set.of("broker", "controller").containsAll(roles)) {
+      throw invalid(ROLES, "expected broker, controller or broker,controller");
+    }
+    this.nodeId = nodeId.orElseThrow(() -> incomplete("node.id"));
+    controllerNames = items(NAMES).stream().map(name -> name.toUpperCase(Locale.ROOT)).toList();
+    if (controllerNames.isEmpty()) {
+      throw incomplete(NAMES);
+    }
+    if (items(VOTERS).isEmpty() && items(BOOTSTRAP).isEmpty()) {
+      throw incomplete(VOTERS + " or " + BOOTSTRAP);
+    }
+  }
+
+  boolean isBroker() {
+    return roles.contains("broker");
+  }
+
+  private boolean isController() {
+    return roles.contains("controller");
+  }
+
+  /** The controller listeners to open, in the order of controller.listener.names. */
+  List<Listener> controllerListeners() {
+    List<Listener> found = controllersIn("listeners");
+    if (!isController() && !found.isEmpty()) {
+      throw invalid("listeners", "with process.roles=broker, expected no listener in " + NAMES);
+    }
+    if (isController() && found.size() < controllerNames.size()) {
+      throw invalid("listeners", "expected each of the controller listeners " + controllerNames);
+    }
+    return found;
+  }
+
+  private List<Listener> controllersIn(String setting) {
+    return items(setting).isEmpty()
+        ? List.of()
+        : Listener.parse(setting, server.text(setting)).stream()
+            .filter(listener -> controllerNames.contains(listener.name()))
+            .sorted(Comparator.comparing(listener -> controllerNames.indexOf(listener.name())))
+            .toList();
+  }
+
+  /** The protocols of the broker listeners and of the controller listeners, opened here or not. */
+  ListenerProtocols protocols(List<Listener> brokerListeners) {
+    // Only then can a forgotten entry not leave the controllers unprotected by accident.
+    boolean isAllPlain =
+        !server.explicit().containsKey(PROTOCOL_MAP)
+            && brokerListeners.stream().allMatch(listener -> listener.name().equals("PLAINTEXT"));
+    List<Listener> all = new ArrayList<>(brokerListeners);
+    for (String name : controllerNames) {
+      if (!ListenerProtocols.NAMES.contains(protocolMap.getOrDefault(name, name))) {
+        if (!isAllPlain) {
+          throw invalid(
+              PROTOCOL_MAP, "expected the security protocol of controller listener " + name);
+        }
+        protocolMap.put(name, "PLAINTEXT");
+      }
+      all.add(new Listener(name, InetSocketAddress.createUnresolved("", 0)));
+    }
+    return new ListenerProtocols(all, protocolMap, server.explicit());
+  }
+
+  /**
+   * Call it after {@link #protocols}.
+   *
+   * @param advertised the advertised address of each broker listener that has one
+   */
+  ClusterSettings parse(List<Listener> brokerListeners, Map<String, InetSocketAddress> advertised) {
+    Map<Integer, InetSocketAddress> voters = voters();
+    if (!voters.isEmpty() && voters.containsKey(nodeId) != isController()) {
+      throw invalid(
+          VOTERS,
+          isController()
+              ? "expected this controller's node.id " + nodeId + " among the voters"
+              : "node.id " + nodeId + " belongs to a voter, but process.roles is broker");
+    }
+    if (server.flag(AUTO_JOIN) && !isController()) {
+      throw invalid(AUTO_JOIN, "only a controller can join the quorum");
+    }
+    Map<String, InetSocketAddress> ofControllers = new HashMap<>();
+    if (voters.containsKey(nodeId)) {
+      ofControllers.put(controllerNames.get(0), voters.get(nodeId));
+    }
+    controllersIn(ADVERTISED).forEach(each -> ofControllers.put(each.name(), each.address()));
+    return new ClusterSettings(
+        nodeId,
+        endpoints(brokerListeners, advertised),
+        endpoints(controllerListeners(), ofControllers),
+        route(interBrokerListener(brokerListeners), "sasl.mechanism.inter.broker.protocol"),
+        route(controllerNames.get(0), "sasl.mechanism.controller.protocol"),
+        voters,
+        bootstrapServers(),
+        Optional.ofNullable(server.text("broker.rack")).filter(rack -> !rack.isEmpty()));
+  }
+
+  private String interBrokerListener(List<Listener> brokerListeners) {
+    if (!isBroker()) {
+      return controllerNames.get(0);
+    }
+    String setting =
+        items(INTER_BROKER).isEmpty() ? "security.inter.broker.protocol" : INTER_BROKER;
+    String name = server.text(setting).toUpperCase(Locale.ROOT);
+    List<String> names = brokerListeners.stream().map(Listener::name).toList();
+    if (!names.contains(name)) {
+      throw new InvalidSettingException(
+          StartupError.INVALID_SETTING,
+          "Brokers would reach each other on listener %s, which is not a broker listener. Set %s to one of %s."
+              .formatted(Printable.of(name), INTER_BROKER, names));
+    }
+    return name;
+  }
+
+  private ClusterSettings.Route route(String listener, String mechanismSetting) {
+    return new ClusterSettings.Route(listener, protocolOf(listener), server.text(mechanismSetting));
+  }
+
+  private SecurityProtocol protocolOf(String listener) {
+    return SecurityProtocol.forName(protocolMap.getOrDefault(listener, listener));
+  }
+
+  /** Other nodes learn these addresses before the listeners are bound. */
+  private List<Endpoint> endpoints(
+      List<Listener> listeners, Map<String, InetSocketAddress> advertised) {
+    List<Endpoint> endpoints = new ArrayList<>();
+    for (Listener listener : listeners) {
+      if (listener.address().getPort() == 0) {
+        throw invalid("listeners", "a node of a cluster needs fixed ports, not port 0");
+      }
+      InetSocketAddress address = advertised.getOrDefault(listener.name(), listener.address());
+      String host = address.getHostString();
+      if (Set.of("", "0.0.0.0", "::").contains(host)) {
+        host = AdvertisedListeners.localHostName(server.explicit().getOrDefault(ADVERTISED, ""));
+      }
+      int port = address.getPort() == 0 ? listener.address().getPort() : address.getPort();
+      endpoints.add(new Endpoint(listener.name(), protocolOf(listener.name()), host, port));
+    }
+    return List.copyOf(endpoints);
+  }
+
+  private Map<Integer, InetSocketAddress> voters() {
+    Map<Integer, InetSocketAddress> voters = new TreeMap<>();
+    for (String text : items(VOTERS)) {
+      Matcher voter = VOTER.matcher(text);
+      InetSocketAddress address = voter.matches() ? address(voter.group(2), voter.group(3)) : null;
+      if (address == null || voters.put(Integer.parseInt(voter.group(1)), address) != null) {
+        throw invalid(
+            VOTERS, "expected a list of ID@HOST:PORT with each id once, such as 1@node1:9093");
+      }
+    }
+    return Collections.unmodifiableMap(voters);
+  }
+
+  private List<InetSocketAddress> bootstrapServers() {
+    List<InetSocketAddress> servers = new ArrayList<>();
+    for (String text : items(BOOTSTRAP)) {
+      Matcher form = SERVER.matcher(text);
+      InetSocketAddress address = form.matches() ? address(form.group(1), form.group(2)) : null;
+      if (address == null) {
+        throw invalid(BOOTSTRAP, "expected a list of HOST:PORT, such as node1:9093");
+      }
+      servers.add(address);
+    }
+    return List.copyOf(servers);
+  }
+
+  /** Null if nobody could connect to it. */
+  private static InetSocketAddress address(String host, String digits) {
+    int port = Integer.parseInt(digits);
+    return port == 0 || port > MAX_PORT || host.equals("0.0.0.0")
+        ? null
+        : InetSocketAddress.createUnresolved(host, port);
+  }
+
+  private List<String> items(String setting) {
+    return ClusterSettings.items(Objects.requireNonNullElse(server.text(setting), ""));
+  }
+
+  private InvalidSettingException invalid(String setting, String problem) {
+    return InvalidSettingException.of(setting, server.text(setting), problem);
+  }
+
+  private InvalidSettingException incomplete(String missing) {
+    String cause = ClusterSettings.whyCluster(server.explicit());
+    return new InvalidSettingException(
+        StartupError.UNSUPPORTED_REPLICATION,
+        "%s=%s makes this a node of a cluster, which also needs %s. See docs/cluster.md."
+            .formatted(cause, Printable.of(server.text(cause)), missing));
+  }
+}

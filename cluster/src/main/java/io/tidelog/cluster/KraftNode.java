@@ -1,0 +1,196 @@
+package io.tidelog.cluster;
+
+import io.tidelog.broker.BrokerStartException;
+import io.tidelog.broker.ClusterHost;
+import io.tidelog.broker.ClusterMember;
+import io.tidelog.broker.Parts;
+import io.tidelog.broker.StartupError;
+import io.tidelog.cluster.broker.KraftControl;
+import io.tidelog.cluster.net.NodeClients;
+import io.tidelog.cluster.net.NodeContext;
+import io.tidelog.cluster.raft.RaftNode;
+import io.tidelog.metadata.NodeIdentity;
+import io.tidelog.replica.CombinedNode;
+import io.tidelog.replica.MetadataCache;
+import io.tidelog.security.acl.AccessControl;
+import io.tidelog.store.LogStore;
+import java.io.Closeable;
+import java.io.IOException;
+import java.util.List;
+import java.util.concurrent.ScheduledExecutorService;
+import java.util.concurrent.ScheduledThreadPoolExecutor;
+import java.util.concurrent.ThreadPoolExecutor;
+import java.util.concurrent.TimeUnit;
+import org.apache.kafka.common.Uuid;
+import org.apache.kafka.common.errors.RetriableException;
+import org.apache.kafka.common.metrics.Metrics;
+import org.apache.kafka.common.protocol.Errors;
+import org.apache.kafka.common.utils.Time;
+import org.apache.kafka.common.utils.internals.ThreadUtils;
+import org.apache.kafka.image.MetadataImage;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+
+/** The steps by which a node joins a KRaft cluster and leaves it. */
+final class KraftNode implements ClusterMember {
+  private static final Logger LOG = LoggerFactory.getLogger(KraftNode.class);
+  private static final long RETRY_MS = 100;
+
+  private final ClusterHost host;
+  private final Time time = Time.SYSTEM;
+  private final StartupWait wait;
+  private final Parts parts = new Parts();
+
+  private NodeDirectories directories;
+  private NodeContext context;
+  private RaftNode raft;
+
+  /** Null without the broker role. */
+  private KraftControl control;
+
+  private long cleanShutdownEpoch;
+
+  KraftNode(ClusterHost host) {
+    this.host = host;
+    this.wait = new StartupWait(host, time);
+  }
+
+  @Override
+  public NodeIdentity start() throws IOException {
+    NodeClients clients = new NodeClients(host.settings(), host.cluster(), time);
+    directories = parts.add(new NodeDirectories(host));
+    try (QuorumProbe probe = new QuorumProbe(host, directories.clusterId(), clients, wait, time)) {
+      probe.check(directories.isNew());
+    }
+    NodeIdentity identity = directories.open();
+    context =
+        new NodeContext(host, identity, clients, time, parts.add(new Metrics(time)), startTimer());
+    beforeRaft();
+    raft = parts.add(new RaftNode(context, directories.metadata()));
+    if (host.cluster().isController()) {
+      startController();
+    }
+    parts.add(raft::resign);
+    if (host.cluster().isBroker()) {
+      control = parts.add(new KraftControl(context, raft));
+    }
+    return identity;
+  }
+
+  private ScheduledExecutorService startTimer() {
+    String name = "tidelog-node-" + host.cluster().nodeId() + "-timer";
+    ScheduledThreadPoolExecutor timer =
+        new ScheduledThreadPoolExecutor(
+            1, ThreadUtils.createThreadFactory(name, true), new ThreadPoolExecutor.DiscardPolicy());
+    timer.setRemoveOnCancelPolicy(true);
+    timer.setExecuteExistingDelayedTasksAfterShutdownPolicy(false);
+    parts.add(() -> ThreadUtils.shutdownExecutorServiceQuietly(timer, 10, TimeUnit.SECONDS));
+    return timer;
+  }
+
+  /** Writes what must be on disk before the Raft client opens the metadata log. */
+  private void beforeRaft() {}
+
+  private void startController() throws IOException {
+    throw BrokerStartException.of(
+        StartupError.UNSUPPORTED_REPLICATION,
+        "A controller of a cluster is not supported: set process.roles=broker, and name Kafka's controllers.");
+  }
+
+  @Override
+  public MetadataImage awaitMetadata() throws IOException {
+    wait.expect(quorum());
+    MetadataImage image = wait.await(control.caughtUp());
+    Rejections.checkFeatures(host, image.features());
+    cleanShutdownEpoch = directories.cleanShutdownEpoch(); // The store removes the markers.
+    directories.unlockDataDirectories();
+    return image;
+  }
+
+  private String quorum() {
+    return "the controller quorum at " + host.cluster().quorumAddresses();
+  }
+
+  @Override
+  public CombinedNode register(LogStore store, AccessControl access) throws IOException {
+    long previousEpoch = previousEpoch();
+    store.registeredAs(previousEpoch); // For a shutdown before the registration has succeeded.
+    register(
+        store.directories().stream().map(context.identity().directoryIds()::get).toList(),
+        previousEpoch);
+    store.registeredAs(control.brokerEpoch());
+    wait.expect(quorum());
+    wait.await(control.registered());
+    LOG.info(
+        "Broker {} has registered with cluster {} at epoch {}",
+        context.nodeId(),
+        context.clusterId(),
+        control.brokerEpoch());
+    MetadataCache cache = new MetadataCache(context.identity(), host.settings(), host.limits());
+    return CombinedNode.inCluster(
+        cache, store, host.around(), access, control, control.holdMetadata());
+  }
+
+  /** The epoch by which the controller knows that this broker has lost no record; else -1. */
+  private long previousEpoch() {
+    return cleanShutdownEpoch;
+  }
+
+  private void register(List<Uuid> directoryIds, long previousEpoch) throws BrokerStartException {
+    wait.expect(quorum());
+    long duplicateUntilMs = Long.MAX_VALUE;
+    while (true) {
+      Errors error =
+          wait.await(
+              control.register(directoryIds, previousEpoch).exceptionally(Errors::forException));
+      if (error == Errors.NONE) {
+        return;
+      }
+      if (error == Errors.DUPLICATE_BROKER_REGISTRATION) {
+        duplicateUntilMs =
+            Math.min(duplicateUntilMs, wait.nowMs() + Rejections.duplicateWaitMs(host.settings()));
+        if (wait.nowMs() > duplicateUntilMs) {
+          throw Rejections.duplicate(context.nodeId());
+        }
+        wait.explain(Rejections.sessionOf(context.nodeId()), "");
+      } else if (error.exception() instanceof RetriableException
+          || error == Errors.CLUSTER_AUTHORIZATION_FAILED) {
+        duplicateUntilMs = Long.MAX_VALUE;
+        wait.explain(quorum(), "The registration failed with " + error + ".");
+      } else {
+        Rejections.checkFeatures(host, raft.image().features());
+        throw BrokerStartException.of(
+            StartupError.JOIN_FAILED,
+            "The active controller rejected the registration of broker %d with %s; its log gives the reason."
+                .formatted(context.nodeId(), error));
+      }
+      wait.pause(RETRY_MS);
+    }
+  }
+
+  @Override
+  public Closeable serve(CombinedNode node, LogStore store) throws IOException {
+    Parts serving = parts.add(new Parts());
+    control.publishTo(node.replicas().orElseThrow(), store);
+    serving.add(control::stopPublishing);
+    return serving;
+  }
+
+  @Override
+  public void unfence() throws IOException {
+    wait.expect(quorum() + " to unfence it");
+    wait.await(control.unfence());
+  }
+
+  @Override
+  public void handOver() {
+    if (control != null && host.settings().flag("controlled.shutdown.enable")) {
+      control.handOver();
+    }
+  }
+
+  @Override
+  public void close() throws IOException {
+    parts.close();
+  }
+}

@@ -1,0 +1,211 @@
+package io.tidelog.cluster;
+
+import io.tidelog.broker.BrokerStartException;
+import io.tidelog.broker.ClusterHost;
+import io.tidelog.broker.StartupError;
+import io.tidelog.checkpoint.CleanShutdownMarker;
+import io.tidelog.checkpoint.PartitionFolder;
+import io.tidelog.config.ClusterSettings;
+import io.tidelog.disk.Disk;
+import io.tidelog.disk.DiskLock;
+import io.tidelog.metadata.IdentityFiles;
+import io.tidelog.metadata.Ids;
+import io.tidelog.metadata.MetadataDirectory;
+import io.tidelog.metadata.MetadataReplay;
+import io.tidelog.metadata.NodeIdentity;
+import io.tidelog.metadata.Quorum;
+import io.tidelog.metadata.RejectedDirectoryException;
+import io.tidelog.metadata.RejectedDirectoryException.Reason;
+import io.tidelog.metadata.StartupValidator;
+import io.tidelog.verify.LostMetadataException;
+import java.io.Closeable;
+import java.io.IOException;
+import java.nio.file.Path;
+import java.util.HashMap;
+import java.util.HashSet;
+import java.util.List;
+import java.util.Map;
+import java.util.Optional;
+import java.util.OptionalInt;
+import java.util.Set;
+import java.util.stream.Stream;
+import org.apache.kafka.image.ClusterImage;
+
+/**
+ * The data directories and the metadata directory of a node of a cluster: validation, locks and
+ * identity.
+ */
+final class NodeDirectories implements Closeable {
+  private static final String LOCK = ".lock";
+
+  private final ClusterHost host;
+  private final ClusterSettings cluster;
+  private final Disk disk;
+  private final List<Path> data;
+  private final Path metadata;
+  private final List<Path> all;
+  private final Optional<NodeIdentity> found;
+  private final Map<Path, DiskLock> locks = new HashMap<>();
+
+  /** Validates the directories, and changes nothing. */
+  NodeDirectories(ClusterHost host) throws IOException {
+    this.host = host;
+    this.cluster = host.cluster();
+    this.disk = host.around().disk();
+    this.data = cluster.isBroker() ? host.dataDirectories() : List.of();
+    this.metadata = findMetadataDirectory();
+    this.all = Stream.concat(Stream.of(metadata), data.stream()).distinct().toList();
+    this.found = new StartupValidator(disk, all, host.settings()).admitToCluster(cluster.nodeId());
+    if (found.isEmpty() && host.settings().clusterId().isEmpty()) {
+      throw BrokerStartException.of(
+          StartupError.INVALID_SETTING,
+          "%s is a new directory, so cluster.id must be set: the same on all nodes, such as %s for a new cluster."
+              .formatted(metadata, Ids.next(host.around().random())));
+    }
+    if (found.isPresent()) {
+      requireOwnHistory();
+    }
+  }
+
+  /** metadata.log.dir, or the data directory that has the log, or the first. */
+  private Path findMetadataDirectory() throws RejectedDirectoryException {
+    List<Path> candidates = host.dataDirectories();
+    Optional<Path> withLog =
+        candidates.stream()
+            .filter(each -> disk.isDirectory(MetadataDirectory.in(disk, each).path()))
+            .findFirst();
+    String setting = host.settings().text("metadata.log.dir");
+    if (setting == null || setting.isEmpty()) {
+      return withLog.orElse(candidates.get(0));
+    }
+    Path named = Path.of(setting);
+    Path chosen =
+        candidates.stream()
+            .filter(
+                each ->
+                    each.toAbsolutePath().normalize().equals(named.toAbsolutePath().normalize()))
+            .findFirst()
+            .orElse(named);
+    if (cluster.isBroker() && withLog.isPresent() && !withLog.get().equals(chosen)) {
+      throw new RejectedDirectoryException(
+          Reason.DUPLICATE_PARTITION,
+          "%s holds a metadata log, but metadata.log.dir is %s. Move the log there, or remove the setting."
+              .formatted(withLog.get(), chosen));
+    }
+    return chosen;
+  }
+
+  /**
+   * A quorum would overwrite the metadata log of a single node with its own, and a new quorum would
+   * not know the partitions of a node that has lost its log.
+   */
+  private void requireOwnHistory() throws IOException {
+    MetadataDirectory log = MetadataDirectory.in(disk, metadata);
+    Set<Integer> self = Set.of(cluster.nodeId());
+    boolean isOnlyVoter = cluster.voters().keySet().equals(self);
+    if (!disk.isDirectory(log.path())) {
+      if (isOnlyVoter && hasPartitions()) {
+        throw new RejectedDirectoryException(
+            Reason.MISSING_METADATA_LOG,
+            "%s is missing, but the data directories hold partitions and this node is the only voter. Restore that directory."
+                .formatted(log.path()));
+      }
+      return;
+    }
+    if (isOnlyVoter || !self.containsAll(log.readQuorumStateVoters())) {
+      return;
+    }
+    MetadataReplay replay;
+    try {
+      replay = log.read();
+    } catch (LostMetadataException | RejectedDirectoryException e) {
+      if (disk.exists(log.path().resolve(MetadataDirectory.QUORUM_STATE))) {
+        return; // A Raft client wrote it. That recovers it, or reports what is wrong.
+      }
+      throw e;
+    }
+    Quorum quorum = replay.quorum();
+    ClusterImage nodes = replay.image().cluster();
+    boolean wasAlone =
+        !replay.image().topics().isEmpty()
+            && self.containsAll(quorum.voterIds())
+            && self.containsAll(nodes.brokers().keySet())
+            && self.containsAll(nodes.controllers().keySet());
+    // The voters in the log override those in the settings.
+    boolean staysOnlyVoter = cluster.isController() && quorum.voters().isPresent();
+    if (wasAlone && !staysOnlyVoter) {
+      throw new RejectedDirectoryException(
+          Reason.SINGLE_NODE_DIRECTORY,
+          "%s holds the topics of a single node, which the controllers at %s do not know; use an empty directory, or make this node the first of a new cluster (see docs/cluster.md)."
+              .formatted(metadata, cluster.quorumAddresses()));
+    }
+  }
+
+  private boolean hasPartitions() throws IOException {
+    for (Path directory : data) {
+      if (disk.isDirectory(directory) && !PartitionFolder.live(disk, directory).isEmpty()) {
+        return true;
+      }
+    }
+    return false;
+  }
+
+  boolean isNew() {
+    return found.isEmpty();
+  }
+
+  String clusterId() {
+    return found.map(NodeIdentity::clusterId).or(host.settings()::clusterId).orElseThrow();
+  }
+
+  /** The directory that holds {@code __cluster_metadata-0}. */
+  Path metadata() {
+    return metadata;
+  }
+
+  /** Creates and locks the directories, and writes meta.properties where it is missing. */
+  NodeIdentity open() throws IOException {
+    for (Path directory : all) {
+      createDurably(directory.toAbsolutePath());
+      locks.put(directory, disk.lock(directory.resolve(LOCK)));
+    }
+    return new IdentityFiles(disk, all, host.around().random())
+        .readOrCreate(OptionalInt.of(cluster.nodeId()), Optional.of(clusterId()));
+  }
+
+  private void createDurably(Path directory) throws IOException {
+    if (!disk.isDirectory(directory)) {
+      createDurably(directory.getParent());
+      disk.createDirectories(directory);
+      disk.syncDirectory(directory.getParent());
+    }
+  }
+
+  /** The broker epoch that all clean-shutdown markers have; -1 if one lacks it. */
+  long cleanShutdownEpoch() throws IOException {
+    Set<Long> epochs = new HashSet<>();
+    for (Path directory : data) {
+      epochs.add(new CleanShutdownMarker(disk, directory).brokerEpoch().orElse(-1));
+    }
+    return epochs.size() == 1 ? epochs.iterator().next() : -1;
+  }
+
+  /** The store takes these locks itself. */
+  void unlockDataDirectories() throws IOException {
+    unlock(data);
+  }
+
+  private void unlock(List<Path> directories) throws IOException {
+    for (Path directory : directories) {
+      DiskLock lock = locks.remove(directory);
+      if (lock != null) {
+        lock.close();
+      }
+    }
+  }
+
+  @Override
+  public void close() throws IOException {
+    unlock(all);
+  }
+}

@@ -1,0 +1,209 @@
+package io.tidelog.cluster;
+
+import io.tidelog.broker.BrokerStartException;
+import io.tidelog.broker.ClusterHost;
+import io.tidelog.cluster.net.NodeClients;
+import io.tidelog.cluster.net.RequestSender;
+import io.tidelog.config.ClusterSettings;
+import java.io.Closeable;
+import java.net.InetSocketAddress;
+import java.util.ArrayList;
+import java.util.HashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.concurrent.CompletableFuture;
+import java.util.function.Supplier;
+import java.util.stream.Collectors;
+import org.apache.kafka.clients.admin.EndpointType;
+import org.apache.kafka.common.Node;
+import org.apache.kafka.common.Uuid;
+import org.apache.kafka.common.errors.RetriableException;
+import org.apache.kafka.common.message.BrokerRegistrationRequestData;
+import org.apache.kafka.common.message.DescribeClusterRequestData;
+import org.apache.kafka.common.message.FetchRequestData;
+import org.apache.kafka.common.protocol.Errors;
+import org.apache.kafka.common.requests.AbstractRequest;
+import org.apache.kafka.common.requests.AbstractResponse;
+import org.apache.kafka.common.requests.ApiVersionsRequest;
+import org.apache.kafka.common.requests.ApiVersionsResponse;
+import org.apache.kafka.common.requests.BrokerRegistrationRequest;
+import org.apache.kafka.common.requests.DescribeClusterRequest;
+import org.apache.kafka.common.requests.DescribeClusterResponse;
+import org.apache.kafka.common.requests.FetchRequest;
+import org.apache.kafka.common.utils.Time;
+import org.apache.kafka.server.common.MetadataVersion;
+import org.apache.kafka.server.fault.FaultHandlerException;
+
+/**
+ * Asks the controllers whether this node fits their cluster, before it writes any file. No request
+ * here changes anything on a controller.
+ *
+ * <p>A broker waits until a controller responds. A controller goes on if none does, because the
+ * quorum may need its vote.
+ */
+final class QuorumProbe implements Closeable {
+  private static final int TIMEOUT_MS = 2000;
+  private static final long RETRY_MS = 200;
+
+  private final ClusterHost host;
+  private final ClusterSettings cluster;
+  private final String clusterId;
+  private final StartupWait wait;
+  private final RequestSender sender;
+  private final List<Node> controllers = new ArrayList<>();
+
+  /** A response, or why there is none. */
+  private record Reply(Node node, AbstractResponse response, Throwable failure) {
+    boolean has(Errors error) {
+      return response != null && response.errorCounts().containsKey(error);
+    }
+
+    /** Null if the controller accepts this node. */
+    String problem() {
+      String address = RequestSender.addressOf(node);
+      if (failure != null) {
+        return failure instanceof RetriableException
+            ? failure.getMessage()
+            : address + ": " + failure.getMessage();
+      }
+      if (has(Errors.CLUSTER_AUTHORIZATION_FAILED)) {
+        return address + " denies this node the ClusterAction permission.";
+      }
+      return has(Errors.INCONSISTENT_CLUSTER_ID) ? address + " belongs to another cluster." : null;
+    }
+  }
+
+  QuorumProbe(
+      ClusterHost host, String clusterId, NodeClients clients, StartupWait wait, Time time) {
+    this.host = host;
+    this.cluster = host.cluster();
+    this.clusterId = clusterId;
+    this.wait = wait;
+    String name = "tidelog-node-" + cluster.nodeId() + "-probe";
+    this.sender =
+        new RequestSender(
+            name, () -> clients.toControllers(name, TIMEOUT_MS), time, FaultHandlerException::new);
+    for (InetSocketAddress address : cluster.controllers()) {
+      boolean isOwn =
+          cluster.controllerEndpoints().stream()
+              .anyMatch(
+                  own ->
+                      own.host().equals(address.getHostString())
+                          && own.port() == address.getPort());
+      if (!isOwn) {
+        controllers.add(
+            new Node(-1 - controllers.size(), address.getHostString(), address.getPort()));
+      }
+    }
+  }
+
+  /**
+   * @param isNew whether the node's directories have no identity yet
+   */
+  void check(boolean isNew) throws BrokerStartException {
+    List<Node> accepting = findControllers(isNew);
+    if (accepting.isEmpty() || !cluster.isBroker()) {
+      return;
+    }
+    for (Reply reply : ask(accepting, ApiVersionsRequest.Builder::new)) {
+      if (reply.response() instanceof ApiVersionsResponse versions) {
+        Map<String, Short> levels = new HashMap<>();
+        versions
+            .data()
+            .finalizedFeatures()
+            .forEach(each -> levels.put(each.name(), each.maxVersionLevel()));
+        Rejections.checkFeatures(host, levels);
+      }
+    }
+    // A directory that has an identity is most likely this broker after a restart.
+    if (isNew) {
+      requireFreeNodeId(accepting);
+    }
+  }
+
+  /** The controllers that have this node's cluster id. */
+  private List<Node> findControllers(boolean isNew) throws BrokerStartException {
+    String subject = "the controller quorum at " + cluster.quorumAddresses();
+    wait.expect(subject);
+    while (true) {
+      // The Raft client checks the cluster id before it rejects a fetch without partitions.
+      List<Reply> replies =
+          ask(
+              controllers,
+              () -> new FetchRequest.SimpleBuilder(new FetchRequestData().setClusterId(clusterId)));
+      List<Node> accepting =
+          replies.stream().filter(reply -> reply.problem() == null).map(Reply::node).toList();
+      List<Reply> foreign =
+          replies.stream().filter(reply -> reply.has(Errors.INCONSISTENT_CLUSTER_ID)).toList();
+      // One misconfigured controller must not keep an established voter from starting.
+      boolean isProof = isNew || !cluster.isController() || foreign.size() == replies.size();
+      if (accepting.isEmpty() && !foreign.isEmpty() && isProof) {
+        throw otherCluster(foreign.get(0).node());
+      }
+      if (!accepting.isEmpty() || cluster.isController()) {
+        return accepting;
+      }
+      wait.explain(subject, replies.stream().map(Reply::problem).collect(Collectors.joining(" ")));
+      wait.pause(RETRY_MS);
+    }
+  }
+
+  private BrokerStartException otherCluster(Node controller) throws BrokerStartException {
+    DescribeClusterRequestData request =
+        new DescribeClusterRequestData().setEndpointType(EndpointType.CONTROLLER.id());
+    Reply reply =
+        ask(List.of(controller), () -> new DescribeClusterRequest.Builder(request)).get(0);
+    String theirs =
+        reply.response() instanceof DescribeClusterResponse described && reply.has(Errors.NONE)
+            ? described.data().clusterId()
+            : null;
+    return Rejections.otherCluster(RequestSender.addressOf(controller), theirs, clusterId);
+  }
+
+  /** A controller looks for a running broker with this id before it finds the request invalid. */
+  private void requireFreeNodeId(List<Node> accepting) throws BrokerStartException {
+    BrokerRegistrationRequestData invalid =
+        new BrokerRegistrationRequestData()
+            .setBrokerId(cluster.nodeId())
+            .setClusterId(clusterId)
+            .setIncarnationId(Uuid.randomUuid())
+            .setRack(null);
+    invalid
+        .features()
+        .add(
+            new BrokerRegistrationRequestData.Feature()
+                .setName(MetadataVersion.FEATURE_NAME)
+                .setMinSupportedVersion(Short.MAX_VALUE)
+                .setMaxSupportedVersion(Short.MAX_VALUE));
+    wait.expect(Rejections.sessionOf(cluster.nodeId()));
+    long deadlineMs = wait.nowMs() + Rejections.duplicateWaitMs(host.settings());
+    while (ask(accepting, () -> new BrokerRegistrationRequest.Builder(invalid)).stream()
+        .anyMatch(reply -> reply.has(Errors.DUPLICATE_BROKER_REGISTRATION))) {
+      if (wait.nowMs() > deadlineMs) {
+        throw Rejections.duplicate(cluster.nodeId());
+      }
+      wait.pause(RETRY_MS);
+    }
+  }
+
+  private List<Reply> ask(List<Node> nodes, Supplier<AbstractRequest.Builder<?>> request)
+      throws BrokerStartException {
+    List<CompletableFuture<Reply>> sent = new ArrayList<>();
+    for (Node node : nodes) {
+      sent.add(
+          sender
+              .send(node, request.get(), TIMEOUT_MS)
+              .handle((response, failure) -> new Reply(node, response, failure)));
+    }
+    List<Reply> replies = new ArrayList<>();
+    for (CompletableFuture<Reply> reply : sent) {
+      replies.add(wait.await(reply));
+    }
+    return replies;
+  }
+
+  @Override
+  public void close() {
+    sender.close();
+  }
+}

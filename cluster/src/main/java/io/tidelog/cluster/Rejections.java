@@ -1,0 +1,84 @@
+package io.tidelog.cluster;
+
+import io.tidelog.broker.BrokerStartException;
+import io.tidelog.broker.ClusterHost;
+import io.tidelog.broker.StartupError;
+import io.tidelog.config.Printable;
+import io.tidelog.config.ServerSettings;
+import io.tidelog.protocol.BrokerFacts;
+import java.util.HashMap;
+import java.util.Map;
+import java.util.TreeMap;
+import org.apache.kafka.image.FeaturesImage;
+import org.apache.kafka.server.common.MetadataVersion;
+
+/** The rules by which a cluster and a node do not fit, with their messages. */
+final class Rejections {
+  private static final String SHARE_VERSION = "share.version";
+  private static final long KAFKA_SESSION_MS = 9000;
+
+  private Rejections() {}
+
+  /**
+   * @param finalized the cluster's feature levels
+   */
+  static void checkFeatures(ClusterHost host, Map<String, Short> finalized)
+      throws BrokerStartException {
+    for (Map.Entry<String, Short> feature : new TreeMap<>(finalized).entrySet()) {
+      BrokerFacts.FeatureRange range =
+          host.supportedFeatures()
+              .getOrDefault(feature.getKey(), new BrokerFacts.FeatureRange((short) 0, (short) 0));
+      short level = feature.getValue();
+      if (level >= range.lowest() && level <= range.highest()) {
+        continue;
+      }
+      throw BrokerStartException.of(
+          StartupError.UNSUPPORTED_FEATURE,
+          feature.getKey().equals(SHARE_VERSION)
+              ? "The cluster has share groups on, which Tidelog does not support; turn them off with: kafka-features.sh --bootstrap-controller %s disable --feature %s"
+                  .formatted(host.cluster().quorumAddresses(), SHARE_VERSION)
+              : "The cluster has %s at level %d, but this release supports levels %d to %d."
+                  .formatted(
+                      Printable.of(feature.getKey()), level, range.lowest(), range.highest()));
+    }
+  }
+
+  static void checkFeatures(ClusterHost host, FeaturesImage features) throws BrokerStartException {
+    Map<String, Short> levels = new HashMap<>(features.finalizedVersions());
+    levels.put(MetadataVersion.FEATURE_NAME, features.metadataVersionOrThrow().featureLevel());
+    checkFeatures(host, levels);
+  }
+
+  /**
+   * How long the id may be in use before that counts as another broker. The controller keeps the
+   * session of a broker that was killed, and a new active controller starts it again.
+   */
+  static long duplicateWaitMs(ServerSettings settings) {
+    String name = "broker.session.timeout.ms";
+    return 2 * (settings.explicit().containsKey(name) ? settings.number(name) : KAFKA_SESSION_MS);
+  }
+
+  static String sessionOf(int nodeId) {
+    return "the session of an earlier broker with node.id=" + nodeId + " to expire";
+  }
+
+  static BrokerStartException duplicate(int nodeId) {
+    return BrokerStartException.of(
+        StartupError.DUPLICATE_NODE_ID,
+        "Another broker of the cluster is running with node.id=%d; stop it, or give this node another id and an empty directory."
+            .formatted(nodeId));
+  }
+
+  /**
+   * @param theirs null if the controller did not say
+   */
+  static BrokerStartException otherCluster(String address, String theirs, String ours) {
+    return BrokerStartException.of(
+        StartupError.IDENTITY_MISMATCH,
+        "The controller at %s belongs to %s, but this node has cluster.id=%s; correct cluster.id or the quorum's addresses."
+            .formatted(
+                address,
+                theirs == null ? "another cluster" : "cluster " + Printable.of(theirs),
+                ours));
+  }
+}

@@ -1,0 +1,84 @@
+package io.tidelog.cluster;
+
+import io.tidelog.broker.BrokerStartException;
+import io.tidelog.broker.ClusterHost;
+import io.tidelog.broker.StartupError;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.ExecutionException;
+import java.util.concurrent.TimeUnit;
+import java.util.concurrent.TimeoutException;
+import org.apache.kafka.common.utils.Time;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+
+/**
+ * Startup's waits for other nodes. They say what they wait for, and end when the node is stopped.
+ */
+final class StartupWait {
+  private static final Logger LOG = LoggerFactory.getLogger(StartupWait.class);
+
+  private static final long POLL_MS = 50;
+  private static final long FIRST_WARNING_MS = 3000;
+  private static final long WARNING_INTERVAL_MS = 15_000;
+
+  private final ClusterHost host;
+  private final Time time;
+  private String reason = "";
+  private long nextWarningMs;
+
+  StartupWait(ClusterHost host, Time time) {
+    this.host = host;
+    this.time = time;
+  }
+
+  /** Sets what the following waits are for, such as "the controller quorum at HOST:PORT". */
+  void expect(String subject) {
+    nextWarningMs = nowMs() + FIRST_WARNING_MS;
+    explain(subject, "");
+  }
+
+  /** Like {@link #expect}, but keeps the time of the next warning. */
+  void explain(String subject, String problem) {
+    reason =
+        ("Node " + host.cluster().nodeId() + " is waiting for " + subject + ". " + problem).trim();
+    host.waiting(reason);
+  }
+
+  /** Waits for a future that does not fail. */
+  <T> T await(CompletableFuture<T> future) throws BrokerStartException {
+    while (true) {
+      if (host.fault().isDone()) {
+        throw BrokerStartException.of(StartupError.JOIN_FAILED, host.fault().join());
+      }
+      if (host.isCancelled()) {
+        throw cancelled();
+      }
+      if (nowMs() >= nextWarningMs) {
+        nextWarningMs = nowMs() + WARNING_INTERVAL_MS;
+        LOG.warn(reason);
+      }
+      try {
+        return future.get(POLL_MS, TimeUnit.MILLISECONDS);
+      } catch (TimeoutException notYet) {
+        continue;
+      } catch (ExecutionException e) {
+        throw new IllegalStateException(e.getCause());
+      } catch (InterruptedException e) {
+        // The status stays cleared: it would close the files that shutdown must still sync.
+        throw cancelled();
+      }
+    }
+  }
+
+  void pause(long millis) throws BrokerStartException {
+    await(new CompletableFuture<Void>().completeOnTimeout(null, millis, TimeUnit.MILLISECONDS));
+  }
+
+  long nowMs() {
+    return time.hiResClockMs();
+  }
+
+  private BrokerStartException cancelled() {
+    return BrokerStartException.of(StartupError.JOIN_FAILED, "Startup was stopped. " + reason);
+  }
+}

@@ -1,0 +1,261 @@
+package io.tidelog.cluster.broker;
+
+import io.tidelog.cluster.net.ControllerChannel;
+import io.tidelog.cluster.net.NodeContext;
+import java.util.List;
+import java.util.Optional;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.Future;
+import org.apache.kafka.common.Endpoint;
+import org.apache.kafka.common.Uuid;
+import org.apache.kafka.common.message.BrokerHeartbeatRequestData;
+import org.apache.kafka.common.message.BrokerHeartbeatResponseData;
+import org.apache.kafka.common.message.BrokerRegistrationRequestData;
+import org.apache.kafka.common.message.BrokerRegistrationResponseData;
+import org.apache.kafka.common.protocol.Errors;
+import org.apache.kafka.common.requests.BrokerHeartbeatRequest;
+import org.apache.kafka.common.requests.BrokerHeartbeatResponse;
+import org.apache.kafka.common.requests.BrokerRegistrationRequest;
+import org.apache.kafka.common.requests.BrokerRegistrationResponse;
+import org.apache.kafka.image.MetadataImage;
+import org.apache.kafka.server.common.MetadataVersion;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+
+/** Registers the broker and sends its heartbeats, until the controller lets it shut down. */
+final class BrokerLifecycle {
+  private static final Logger LOG = LoggerFactory.getLogger(BrokerLifecycle.class);
+
+  /** The time between heartbeats while the broker waits to be unfenced or to shut down. */
+  private static final long HURRIED_MS = 50;
+
+  private static final long ATTEMPT_MS = 2000;
+  private static final long WARNING_INTERVAL_MS = 30_000;
+
+  private final NodeContext context;
+  private final ControllerChannel channel;
+  private final MetadataFeed feed;
+  private final Uuid incarnationId = Uuid.randomUuid();
+  private final long intervalMs;
+  private final long sessionMs;
+  private final CompletableFuture<Void> unfenced = new CompletableFuture<>();
+  private final CompletableFuture<Void> mayShutDown = new CompletableFuture<>();
+
+  private volatile long epoch = -1;
+  private volatile boolean isFenced = true;
+  private volatile boolean wantsUnfence;
+  private volatile boolean wantsShutdown;
+  private volatile long lastResponseMs;
+
+  /** Guarded by this, like the following fields. Null while a heartbeat is in flight. */
+  private Future<?> next;
+
+  private boolean isStopped;
+  private boolean isLost;
+  private long nextWarningMs;
+
+  BrokerLifecycle(NodeContext context, ControllerChannel channel, MetadataFeed feed) {
+    this.context = context;
+    this.channel = channel;
+    this.feed = feed;
+    this.intervalMs = context.settings().number("broker.heartbeat.interval.ms");
+    this.sessionMs = context.settings().number("broker.session.timeout.ms");
+  }
+
+  /**
+   * Makes one attempt to register, and starts the heartbeats if it succeeds.
+   *
+   * @param previousEpoch the epoch at the last clean shutdown; -1 if records may have been lost
+   */
+  CompletableFuture<Errors> register(List<Uuid> directories, long previousEpoch) {
+    BrokerRegistrationRequestData request =
+        new BrokerRegistrationRequestData()
+            .setBrokerId(context.nodeId())
+            .setClusterId(context.clusterId())
+            .setIncarnationId(incarnationId)
+            .setRack(context.cluster().rack().orElse(null))
+            .setLogDirs(directories.stream().sorted().toList())
+            .setPreviousBrokerEpoch(previousEpoch);
+    for (Endpoint endpoint : context.cluster().brokerEndpoints()) {
+      request
+          .listeners()
+          .add(
+              new BrokerRegistrationRequestData.Listener()
+                  .setName(endpoint.listener())
+                  .setHost(endpoint.host())
+                  .setPort(endpoint.port())
+                  .setSecurityProtocol(endpoint.securityProtocol().id));
+    }
+    context
+        .host()
+        .supportedFeatures()
+        .forEach(
+            (name, range) ->
+                request
+                    .features()
+                    .add(
+                        new BrokerRegistrationRequestData.Feature()
+                            .setName(name)
+                            .setMinSupportedVersion(range.lowest())
+                            .setMaxSupportedVersion(range.highest())));
+    return channel
+        .send(new BrokerRegistrationRequest.Builder(request), Math.max(ATTEMPT_MS, sessionMs))
+        .thenApply(response -> registered(((BrokerRegistrationResponse) response).data()));
+  }
+
+  private synchronized Errors registered(BrokerRegistrationResponseData response) {
+    Errors error = Errors.forCode(response.errorCode());
+    if (error == Errors.NONE) {
+      epoch = response.brokerEpoch();
+      lastResponseMs = nowMs();
+      schedule(0);
+    }
+    return error;
+  }
+
+  /** -1 before the registration. */
+  long epoch() {
+    return epoch;
+  }
+
+  boolean isFenced() {
+    return isFenced;
+  }
+
+  /** The time since the last heartbeat that a controller accepted. */
+  long silenceMs() {
+    return nowMs() - lastResponseMs;
+  }
+
+  Optional<String> whyNotReady() {
+    if (wantsShutdown) {
+      return Optional.of("The broker is shutting down.");
+    }
+    if (silenceMs() > sessionMs) {
+      return Optional.of("The broker cannot reach the controller quorum.");
+    }
+    return isFenced ? Optional.of("The controller has fenced the broker.") : Optional.empty();
+  }
+
+  long intervalMs() {
+    return intervalMs;
+  }
+
+  /** Completes with the first heartbeat after which the broker is not fenced. */
+  CompletableFuture<Void> unfenced() {
+    return unfenced;
+  }
+
+  void askToUnfence() {
+    wantsUnfence = true;
+    hurry();
+  }
+
+  /** The future completes when other brokers lead all partitions that they can. */
+  CompletableFuture<Void> askToShutDown() {
+    wantsShutdown = true;
+    hurry();
+    return mayShutDown;
+  }
+
+  synchronized void stop() {
+    isStopped = true;
+  }
+
+  private synchronized void hurry() {
+    if (next != null) {
+      next.cancel(false);
+      schedule(0);
+    }
+  }
+
+  private synchronized void schedule(long delayMs) {
+    next = context.after(delayMs, this::beat);
+  }
+
+  private void beat() {
+    synchronized (this) {
+      if (isStopped || next == null) {
+        return;
+      }
+      next.cancel(false);
+      next = null;
+    }
+    MetadataImage image = feed.current();
+    BrokerHeartbeatRequestData request =
+        new BrokerHeartbeatRequestData()
+            .setBrokerId(context.nodeId())
+            .setBrokerEpoch(epoch)
+            .setCurrentMetadataOffset(image.offset())
+            .setWantFence(!wantsUnfence)
+            .setWantShutDown(wantsShutdown);
+    if (image
+        .features()
+        .metadataVersion()
+        .filter(MetadataVersion::isCordonedLogDirsSupported)
+        .isPresent()) {
+      request.setCordonedLogDirs(List.of());
+    }
+    channel
+        .send(new BrokerHeartbeatRequest.Builder(request), Math.max(ATTEMPT_MS, sessionMs / 2))
+        .whenComplete(
+            (response, failure) -> {
+              if (failure == null) {
+                responded(((BrokerHeartbeatResponse) response).data());
+              } else {
+                failed(failure.getMessage());
+              }
+            });
+  }
+
+  private synchronized void responded(BrokerHeartbeatResponseData response) {
+    Errors error = Errors.forCode(response.errorCode());
+    if (error == Errors.STALE_BROKER_EPOCH || error == Errors.BROKER_ID_NOT_REGISTERED) {
+      context
+          .host()
+          .fail(
+              "Broker %d is no longer registered: it was unregistered, or another node has taken its node.id."
+                  .formatted(context.nodeId()),
+              null);
+      return;
+    }
+    if (error != Errors.NONE) {
+      failed("The controller responded with " + error + ".");
+      return;
+    }
+    if (isLost) {
+      isLost = false;
+      LOG.info("Broker {} reaches the controller quorum again", context.nodeId());
+    }
+    if (response.isFenced() && !isFenced && !wantsShutdown) {
+      LOG.warn("The controller has fenced broker {}", context.nodeId());
+    }
+    lastResponseMs = nowMs();
+    isFenced = response.isFenced();
+    if (!isFenced) {
+      unfenced.complete(null);
+    }
+    if (response.shouldShutDown()) {
+      mayShutDown.complete(null);
+    } else {
+      schedule(wantsShutdown || (wantsUnfence && isFenced) ? HURRIED_MS : intervalMs);
+    }
+  }
+
+  private synchronized void failed(String problem) {
+    if (!isStopped && (!isLost || nowMs() >= nextWarningMs)) {
+      isLost = true;
+      nextWarningMs = nowMs() + WARNING_INTERVAL_MS;
+      LOG.warn(
+          "Broker {} cannot reach the controller quorum at {}. {}",
+          context.nodeId(),
+          context.cluster().quorumAddresses(),
+          problem);
+    }
+    schedule(HURRIED_MS);
+  }
+
+  private long nowMs() {
+    return context.time().hiResClockMs();
+  }
+}

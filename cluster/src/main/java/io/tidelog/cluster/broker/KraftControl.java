@@ -1,0 +1,319 @@
+package io.tidelog.cluster.broker;
+
+import io.tidelog.checkpoint.TopicPartition;
+import io.tidelog.cluster.net.ControllerChannel;
+import io.tidelog.cluster.net.NodeContext;
+import io.tidelog.cluster.net.RequestSender;
+import io.tidelog.cluster.raft.RaftNode;
+import io.tidelog.config.ConfigEdit;
+import io.tidelog.config.ConfigLookup;
+import io.tidelog.config.ConfigRules;
+import io.tidelog.controller.ClusterControl;
+import io.tidelog.controller.ConfigAlteration;
+import io.tidelog.controller.Controller;
+import io.tidelog.controller.CreatedTopic;
+import io.tidelog.controller.NewTopic;
+import io.tidelog.controller.Outcome;
+import io.tidelog.controller.ProducerIds;
+import io.tidelog.protocol.Request;
+import io.tidelog.replica.ReplicaManager;
+import io.tidelog.store.LogStore;
+import java.util.EnumMap;
+import java.util.List;
+import java.util.Map;
+import java.util.Optional;
+import java.util.OptionalInt;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.ExecutionException;
+import java.util.concurrent.TimeUnit;
+import java.util.concurrent.TimeoutException;
+import java.util.function.Consumer;
+import java.util.function.Function;
+import org.apache.kafka.common.Node;
+import org.apache.kafka.common.Uuid;
+import org.apache.kafka.common.config.ConfigResource;
+import org.apache.kafka.common.errors.NetworkException;
+import org.apache.kafka.common.message.AllocateProducerIdsRequestData;
+import org.apache.kafka.common.message.AllocateProducerIdsResponseData;
+import org.apache.kafka.common.message.AlterPartitionRequestData;
+import org.apache.kafka.common.message.AlterPartitionResponseData;
+import org.apache.kafka.common.protocol.ApiKeys;
+import org.apache.kafka.common.protocol.Errors;
+import org.apache.kafka.common.requests.AbstractRequest;
+import org.apache.kafka.common.requests.AbstractResponse;
+import org.apache.kafka.common.requests.AllocateProducerIdsRequest;
+import org.apache.kafka.common.requests.AllocateProducerIdsResponse;
+import org.apache.kafka.image.MetadataImage;
+import org.apache.kafka.metadata.BrokerRegistration;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+
+/** The control plane of a broker in a KRaft cluster. Internal: not part of the released API. */
+public final class KraftControl implements ClusterControl {
+  private static final Logger LOG = LoggerFactory.getLogger(KraftControl.class);
+
+  private static final int BROKER_REQUEST_MS = 30_000;
+  private static final long PRODUCER_IDS_MS = 5000;
+  private static final long MAX_HANDOVER_MS = 30_000;
+
+  /** A handover ends after this time without a controller, as when the whole cluster stops. */
+  private static final long HANDOVER_SILENCE_MS = 3000;
+
+  private static final long HANDOVER_POLL_MS = 50;
+
+  private final NodeContext context;
+  private final RaftNode raft;
+  private final MetadataFeed feed;
+  private final ControllerChannel heartbeats;
+  private final ControllerChannel changes;
+  private final Forwarder forwarder;
+  private final BrokerLifecycle lifecycle;
+  private final IsrProposals proposals;
+  private final TopicCreator topics;
+  private final ProducerIds producerIds = new ProducerIds(this::reserveProducerIds);
+  private final ConfigAlteration configs;
+
+  /** Guarded by itself, like the flag. */
+  private final Map<ApiKeys, RequestSender> toBrokers = new EnumMap<>(ApiKeys.class);
+
+  private boolean isClosed;
+  private volatile DirectoryAssignments directories;
+
+  public KraftControl(NodeContext context, RaftNode raft) {
+    this.context = context;
+    this.raft = raft;
+    feed = new MetadataFeed(context);
+    // A controller serves a connection's requests in order, and no request may delay a heartbeat.
+    heartbeats = new ControllerChannel(context, "heartbeats", raft::leader);
+    changes = new ControllerChannel(context, "partition-changes", raft::leader);
+    forwarder = new Forwarder(context, raft, feed);
+    lifecycle = new BrokerLifecycle(context, heartbeats, feed);
+    proposals = new IsrProposals(context, changes, lifecycle::epoch);
+    topics = new TopicCreator(context, forwarder);
+    configs =
+        new ConfigAlteration(
+            new ConfigRules(new ConfigLookup(context.settings().explicit(), context.nodeId())));
+    raft.loader().installPublishers(List.of(feed));
+  }
+
+  /** Completes with the first image that has caught up with the quorum. */
+  public CompletableFuture<MetadataImage> caughtUp() {
+    return feed.when(image -> !image.features().isEmpty());
+  }
+
+  /**
+   * Makes one attempt to register.
+   *
+   * @param previousEpoch the epoch at the last clean shutdown; -1 if records may have been lost
+   */
+  public CompletableFuture<Errors> register(List<Uuid> directoryIds, long previousEpoch) {
+    return lifecycle.register(directoryIds, previousEpoch);
+  }
+
+  /**
+   * Completes when the metadata holds this registration. Older metadata may still list the broker
+   * as a leader, although it has lost records.
+   */
+  public CompletableFuture<MetadataImage> registered() {
+    return feed.when(image -> image.cluster().brokerEpoch(context.nodeId()) == brokerEpoch());
+  }
+
+  /** Returns the current image, and keeps the changes after it for {@link #publishTo}. */
+  public MetadataImage holdMetadata() {
+    return feed.hold();
+  }
+
+  /** Applies the changes since {@link #holdMetadata}, and all later ones. */
+  public void publishTo(ReplicaManager replicas, LogStore store) {
+    DirectoryAssignments assignments =
+        new DirectoryAssignments(context, changes, feed, lifecycle::epoch, store);
+    directories = assignments;
+    feed.publishTo(
+        (delta, image) -> {
+          replicas.publish(delta, image);
+          assignments.changed(delta, image);
+        });
+    assignments.checkAll();
+  }
+
+  /** No change is applied after this returns. */
+  public void stopPublishing() {
+    feed.stop();
+  }
+
+  /** Asks to be unfenced. The future completes when this broker's metadata shows that. */
+  public CompletableFuture<?> unfence() {
+    lifecycle.askToUnfence();
+    return feed.when(image -> !isFencedIn(image))
+        .thenCombine(lifecycle.unfenced(), (image, done) -> image);
+  }
+
+  private boolean isFencedIn(MetadataImage image) {
+    BrokerRegistration registration = image.cluster().broker(context.nodeId());
+    return registration == null || registration.fenced();
+  }
+
+  /** The controlled shutdown. It returns when this broker leads no partition, or gives up. */
+  public void handOver() {
+    long startMs = context.time().hiResClockMs();
+    CompletableFuture<?> done =
+        lifecycle.askToShutDown().thenCompose(allowed -> feed.when(this::isFencedIn));
+    while (!context.host().fault().isDone()) {
+      try {
+        done.get(HANDOVER_POLL_MS, TimeUnit.MILLISECONDS);
+        LOG.info("Broker {} has handed over its partitions", context.nodeId());
+        return;
+      } catch (TimeoutException | ExecutionException notYet) {
+        long waitedMs = context.time().hiResClockMs() - startMs;
+        if (waitedMs > MAX_HANDOVER_MS
+            || lifecycle.silenceMs() > HANDOVER_SILENCE_MS + lifecycle.intervalMs()) {
+          LOG.warn(
+              "Broker {} stops without handing over its partitions: the controller did not confirm that in time",
+              context.nodeId());
+          return;
+        }
+      } catch (InterruptedException e) {
+        Thread.currentThread().interrupt();
+        return;
+      }
+    }
+  }
+
+  @Override
+  public long brokerEpoch() {
+    return lifecycle.epoch();
+  }
+
+  @Override
+  public boolean isFenced() {
+    return lifecycle.isFenced();
+  }
+
+  @Override
+  public OptionalInt activeController() {
+    return raft.client().leaderAndEpoch().leaderId();
+  }
+
+  @Override
+  public short kraftVersion() {
+    return raft.client().kraftVersion().featureLevel();
+  }
+
+  @Override
+  public Optional<String> whyNotReady() {
+    return lifecycle.whyNotReady();
+  }
+
+  @Override
+  public CompletableFuture<AlterPartitionResponseData.PartitionData> alterPartition(
+      Uuid topicId, AlterPartitionRequestData.PartitionData proposal) {
+    return proposals.propose(topicId, proposal);
+  }
+
+  @Override
+  public CompletableFuture<AbstractResponse> forward(Request request, AbstractRequest body) {
+    return forwarder.forward(request, body);
+  }
+
+  @Override
+  public Map<ConfigResource, Outcome<Void>> validateConfigs(Map<ConfigResource, ConfigEdit> edits) {
+    return configs.validate(feed.current(), edits);
+  }
+
+  @Override
+  public void checkBrokerConfigsWith(Consumer<Map<String, String>> check) {
+    configs.checkBrokerConfigsWith(check);
+  }
+
+  @Override
+  public CompletableFuture<AbstractResponse> sendToController(AbstractRequest.Builder<?> request) {
+    return forwarder.send(request, Forwarder.TIMEOUT_MS);
+  }
+
+  @Override
+  public CompletableFuture<AbstractResponse> sendToBroker(
+      int brokerId, AbstractRequest.Builder<?> request) {
+    Optional<Node> node = context.clients().broker(feed.current(), brokerId);
+    RequestSender sender;
+    synchronized (toBrokers) {
+      if (isClosed || node.isEmpty()) {
+        return CompletableFuture.failedFuture(
+            new NetworkException(
+                isClosed
+                    ? "This node is shutting down."
+                    : "Broker " + brokerId + " has no known address."));
+      }
+      sender = toBrokers.computeIfAbsent(request.apiKey(), this::newSender);
+    }
+    return sender.send(node.get(), request, BROKER_REQUEST_MS);
+  }
+
+  private RequestSender newSender(ApiKeys api) {
+    String name = context.threadPrefix() + api.name;
+    return new RequestSender(
+        name,
+        () -> context.clients().toBrokers(name, BROKER_REQUEST_MS, -1),
+        context.time(),
+        context.fatal());
+  }
+
+  @Override
+  public CompletableFuture<List<Outcome<CreatedTopic>>> createTopics(
+      List<NewTopic> wanted, Controller.Mode mode) {
+    return topics.create(wanted, mode);
+  }
+
+  @Override
+  public boolean isBusy() {
+    return raft.leader().isEmpty();
+  }
+
+  @Override
+  public CompletableFuture<Long> nextProducerId() {
+    return producerIds.next();
+  }
+
+  /** Producers repeat InitProducerId after COORDINATOR_LOAD_IN_PROGRESS. */
+  private CompletableFuture<ProducerIds.Block> reserveProducerIds() {
+    AllocateProducerIdsRequestData request =
+        new AllocateProducerIdsRequestData()
+            .setBrokerId(context.nodeId())
+            .setBrokerEpoch(brokerEpoch());
+    return changes
+        .send(new AllocateProducerIdsRequest.Builder(request), PRODUCER_IDS_MS)
+        .handle(
+            (response, failure) -> {
+              AllocateProducerIdsResponseData block =
+                  failure == null ? ((AllocateProducerIdsResponse) response).data() : null;
+              if (block == null || block.errorCode() != Errors.NONE.code()) {
+                throw Errors.COORDINATOR_LOAD_IN_PROGRESS.exception(
+                    "The controller has not granted producer ids yet.");
+              }
+              return new ProducerIds.Block(block.producerIdStart(), block.producerIdLen());
+            });
+  }
+
+  /** Completes at once: the request is repeated in the background until it succeeds. */
+  @Override
+  public CompletableFuture<Void> assignDirectory(
+      TopicPartition partition, Function<TopicPartition, Optional<Uuid>> directoryOf) {
+    directories.check(List.of(partition), 0);
+    return CompletableFuture.completedFuture(null);
+  }
+
+  @Override
+  public void close() {
+    feed.stop();
+    lifecycle.stop();
+    proposals.close();
+    heartbeats.close();
+    changes.close();
+    forwarder.close();
+    List<RequestSender> senders;
+    synchronized (toBrokers) {
+      isClosed = true;
+      senders = List.copyOf(toBrokers.values());
+    }
+    senders.forEach(RequestSender::close);
+  }
+}

@@ -1,0 +1,127 @@
+package io.tidelog.cluster.net;
+
+import java.io.Closeable;
+import java.util.List;
+import java.util.Optional;
+import java.util.Set;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.ConcurrentHashMap;
+import java.util.concurrent.Future;
+import java.util.function.Supplier;
+import org.apache.kafka.common.Node;
+import org.apache.kafka.common.errors.TimeoutException;
+import org.apache.kafka.common.errors.UnsupportedVersionException;
+import org.apache.kafka.common.protocol.Errors;
+import org.apache.kafka.common.requests.AbstractRequest;
+import org.apache.kafka.common.requests.AbstractResponse;
+
+/**
+ * Sends requests to the active controller on one connection, and repeats them when another
+ * controller takes over. Thread-safe. Internal: not part of the released API.
+ */
+public final class ControllerChannel implements Closeable {
+  private static final long RETRY_MS = 50;
+  private static final long LEADER_CHECK_MS = 100;
+
+  private final NodeContext context;
+  private final Supplier<Optional<Node>> leader;
+  private final RequestSender sender;
+  private final Set<CompletableFuture<AbstractResponse>> pending = ConcurrentHashMap.newKeySet();
+  private volatile boolean isClosed;
+
+  /**
+   * @param purpose names the thread and the client
+   * @param leader the active controller, if one is known
+   */
+  public ControllerChannel(NodeContext context, String purpose, Supplier<Optional<Node>> leader) {
+    this.context = context;
+    this.leader = leader;
+    String name = context.threadPrefix() + purpose;
+    this.sender =
+        new RequestSender(
+            name,
+            () -> context.clients().toControllers(name, 30_000),
+            context.time(),
+            context.fatal());
+  }
+
+  /**
+   * Sends a request until the active controller responds. The future fails with Kafka's
+   * TimeoutException, whose message gives the last problem, or with UnsupportedVersionException.
+   */
+  public CompletableFuture<AbstractResponse> send(
+      AbstractRequest.Builder<?> request, long timeoutMs) {
+    CompletableFuture<AbstractResponse> result = new CompletableFuture<>();
+    pending.add(result);
+    result.whenComplete((response, failure) -> pending.remove(result));
+    attempt(request, context.time().hiResClockMs() + timeoutMs, result, "The time is up.");
+    return result;
+  }
+
+  /** The number of requests that wait for a response. */
+  public int pendingCount() {
+    return pending.size();
+  }
+
+  private void attempt(
+      AbstractRequest.Builder<?> request,
+      long deadlineMs,
+      CompletableFuture<AbstractResponse> result,
+      String lastProblem) {
+    long remainingMs = deadlineMs - context.time().hiResClockMs();
+    if (isClosed || remainingMs <= 0) {
+      result.completeExceptionally(isClosed ? closed() : new TimeoutException(lastProblem));
+      return;
+    }
+    Node node = leader.get().orElse(null);
+    if (node == null) {
+      context.after(
+          RETRY_MS, () -> attempt(request, deadlineMs, result, "The quorum has no known leader."));
+      return;
+    }
+    CompletableFuture<AbstractResponse> sent = sender.send(node, request, remainingMs);
+    watch(node, sent);
+    sent.whenComplete(
+        (response, failure) -> {
+          if (failure instanceof UnsupportedVersionException) {
+            result.completeExceptionally(failure);
+          } else if (failure == null
+              && !response.errorCounts().containsKey(Errors.NOT_CONTROLLER)) {
+            result.complete(response);
+          } else {
+            String problem =
+                failure == null
+                    ? RequestSender.addressOf(node) + " is not the active controller."
+                    : failure.getMessage();
+            context.after(RETRY_MS, () -> attempt(request, deadlineMs, result, problem));
+          }
+        });
+  }
+
+  /** A controller that is cut off never responds, so a new leader ends the wait for it. */
+  private void watch(Node node, CompletableFuture<?> sent) {
+    Future<?> check =
+        context.after(
+            LEADER_CHECK_MS,
+            () -> {
+              if (leader.get().filter(now -> now.id() != node.id()).isPresent()) {
+                sender.disconnect(node);
+              }
+              if (!sent.isDone()) {
+                watch(node, sent);
+              }
+            });
+    sent.whenComplete((response, failure) -> check.cancel(false));
+  }
+
+  private static TimeoutException closed() {
+    return new TimeoutException("This node is shutting down.");
+  }
+
+  @Override
+  public void close() {
+    isClosed = true;
+    sender.close();
+    List.copyOf(pending).forEach(result -> result.completeExceptionally(closed()));
+  }
+}

@@ -1,0 +1,172 @@
+package io.tidelog.cluster.net;
+
+import io.tidelog.broker.BrokerStartException;
+import io.tidelog.broker.StartupError;
+import io.tidelog.config.ClusterSettings;
+import io.tidelog.config.ConfigProviders;
+import io.tidelog.config.ServerSettings;
+import java.util.HashMap;
+import java.util.Map;
+import java.util.Optional;
+import org.apache.kafka.clients.ApiVersions;
+import org.apache.kafka.clients.BootstrapConfiguration;
+import org.apache.kafka.clients.ManualMetadataUpdater;
+import org.apache.kafka.clients.MetadataRecoveryStrategy;
+import org.apache.kafka.clients.NetworkClient;
+import org.apache.kafka.common.Node;
+import org.apache.kafka.common.config.AbstractConfig;
+import org.apache.kafka.common.config.internals.BrokerSecurityConfigs;
+import org.apache.kafka.common.metrics.Metrics;
+import org.apache.kafka.common.network.ChannelBuilder;
+import org.apache.kafka.common.network.ChannelBuilders;
+import org.apache.kafka.common.network.ListenerName;
+import org.apache.kafka.common.network.NetworkReceive;
+import org.apache.kafka.common.network.PlaintextChannelBuilder;
+import org.apache.kafka.common.network.Selectable;
+import org.apache.kafka.common.network.Selector;
+import org.apache.kafka.common.security.JaasContext;
+import org.apache.kafka.common.security.auth.KafkaPrincipalBuilder;
+import org.apache.kafka.common.security.auth.SecurityProtocol;
+import org.apache.kafka.common.utils.Time;
+import org.apache.kafka.common.utils.internals.LogContext;
+import org.apache.kafka.image.MetadataImage;
+
+/**
+ * Creates clients for other nodes. As in Kafka, a node connects with the key store, trust store and
+ * JAAS configuration of the listener that it connects to. Internal: not part of the released API.
+ */
+public final class NodeClients {
+  private static final int RECONNECT_BACKOFF_MS = 50;
+  private static final int MAX_RECONNECT_BACKOFF_MS = 500;
+  private static final int SETUP_TIMEOUT_MS = 10_000;
+  private static final int MAX_SETUP_TIMEOUT_MS = 30_000;
+
+  /** Below the ten minutes after which a listener closes an idle connection. */
+  private static final long MAX_IDLE_MS = 540_000;
+
+  private final ServerSettings settings;
+  private final ClusterSettings cluster;
+  private final Time time;
+
+  /**
+   * @throws BrokerStartException if a key store or a JAAS configuration cannot be used
+   */
+  public NodeClients(ServerSettings settings, ClusterSettings cluster, Time time)
+      throws BrokerStartException {
+    this.settings = settings;
+    this.cluster = cluster;
+    this.time = time;
+    check(cluster.toControllers(), "sasl.mechanism.controller.protocol");
+    if (cluster.isBroker()) {
+      check(cluster.interBroker(), "sasl.mechanism.inter.broker.protocol");
+    }
+  }
+
+  private void check(ClusterSettings.Route route, String mechanismSetting)
+      throws BrokerStartException {
+    try {
+      channels(route, new LogContext()).close();
+    } catch (RuntimeException e) {
+      // Kafka's JAAS parser quotes the word that it stopped at, which may be part of a password.
+      String problem = String.valueOf(e.getMessage()).replaceAll("(?s) '.*'", "");
+      throw BrokerStartException.of(
+          StartupError.INVALID_SETTING,
+          "This node cannot connect to listener %s of other nodes with %s%s: %s"
+              .formatted(
+                  route.listener(),
+                  route.protocol(),
+                  route.protocol().name().startsWith("SASL")
+                      ? " and " + mechanismSetting + "=" + route.saslMechanism()
+                      : "",
+                  problem));
+    }
+  }
+
+  /**
+   * A client for inter-broker listeners.
+   *
+   * @param name its client id
+   * @param receiveBufferBytes -1 leaves it to the operating system
+   */
+  public NetworkClient toBrokers(String name, int requestTimeoutMs, int receiveBufferBytes) {
+    return client(cluster.interBroker(), name, requestTimeoutMs, receiveBufferBytes);
+  }
+
+  /** A client for controller listeners. */
+  public NetworkClient toControllers(String name, int requestTimeoutMs) {
+    return client(
+        cluster.toControllers(), name, requestTimeoutMs, Selectable.USE_DEFAULT_BUFFER_SIZE);
+  }
+
+  /** The inter-broker endpoint of a registered broker. */
+  public Optional<Node> broker(MetadataImage image, int brokerId) {
+    return Optional.ofNullable(image.cluster().broker(brokerId))
+        .flatMap(broker -> broker.node(cluster.interBroker().listener()));
+  }
+
+  private NetworkClient client(
+      ClusterSettings.Route route, String name, int requestTimeoutMs, int receiveBufferBytes) {
+    LogContext log = new LogContext("[" + name + "] ");
+    Selector selector =
+        new Selector(
+            NetworkReceive.UNLIMITED,
+            MAX_IDLE_MS,
+            new Metrics(time),
+            time,
+            "node",
+            Map.of(),
+            false,
+            channels(route, log),
+            log);
+    return new NetworkClient(
+        selector,
+        new ManualMetadataUpdater(),
+        name,
+        1,
+        RECONNECT_BACKOFF_MS,
+        MAX_RECONNECT_BACKOFF_MS,
+        Selectable.USE_DEFAULT_BUFFER_SIZE,
+        receiveBufferBytes,
+        requestTimeoutMs,
+        SETUP_TIMEOUT_MS,
+        MAX_SETUP_TIMEOUT_MS,
+        time,
+        true,
+        new ApiVersions(),
+        log,
+        MetadataRecoveryStrategy.NONE,
+        BootstrapConfiguration.DISABLED,
+        false);
+  }
+
+  private ChannelBuilder channels(ClusterSettings.Route route, LogContext log) {
+    ListenerName listener = new ListenerName(route.listener());
+    if (route.protocol() == SecurityProtocol.PLAINTEXT) {
+      ChannelBuilder plain = new PlaintextChannelBuilder(listener);
+      plain.configure(Map.of());
+      return plain;
+    }
+    return ChannelBuilders.clientChannelBuilder(
+        route.protocol(),
+        JaasContext.Type.SERVER,
+        securityConfig(),
+        listener,
+        route.saslMechanism(),
+        time,
+        log);
+  }
+
+  /** Serializes the principals of a listener's clients for the controller. Not thread-safe. */
+  public KafkaPrincipalBuilder principalBuilder(String listener) {
+    return ChannelBuilders.createPrincipalBuilder(
+        securityConfig().valuesWithPrefixOverride(new ListenerName(listener).configPrefix()),
+        null,
+        null);
+  }
+
+  private AbstractConfig securityConfig() {
+    Map<String, String> values = new HashMap<>(settings.explicit());
+    values.remove(ConfigProviders.SETTING); // Startup has already replaced the references.
+    return new AbstractConfig(BrokerSecurityConfigs.CONFIG_DEF, values, false);
+  }
+}

@@ -1,0 +1,87 @@
+package io.tidelog.cluster.net;
+
+import io.tidelog.broker.ClusterHost;
+import io.tidelog.config.ClusterSettings;
+import io.tidelog.config.ServerSettings;
+import io.tidelog.metadata.NodeIdentity;
+import io.tidelog.store.Surroundings;
+import java.util.concurrent.ScheduledExecutorService;
+import java.util.concurrent.ScheduledFuture;
+import java.util.concurrent.TimeUnit;
+import org.apache.kafka.common.metrics.Metrics;
+import org.apache.kafka.common.utils.Time;
+import org.apache.kafka.server.fault.FaultHandler;
+import org.apache.kafka.server.fault.FaultHandlerException;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+
+/**
+ * What all parts of a node of a cluster share. Internal: not part of the released API.
+ *
+ * @param time the real time, because other nodes measure the same timeouts
+ * @param metrics takes the metrics of Kafka's classes
+ * @param timer one thread, for work that does not block. It drops tasks after shutdown.
+ */
+public record NodeContext(
+    ClusterHost host,
+    NodeIdentity identity,
+    NodeClients clients,
+    Time time,
+    Metrics metrics,
+    ScheduledExecutorService timer) {
+  private static final Logger LOG = LoggerFactory.getLogger(NodeContext.class);
+
+  public ServerSettings settings() {
+    return host.settings();
+  }
+
+  public ClusterSettings cluster() {
+    return host.cluster();
+  }
+
+  public Surroundings around() {
+    return host.around();
+  }
+
+  public int nodeId() {
+    return identity.nodeId();
+  }
+
+  public String clusterId() {
+    return identity.clusterId();
+  }
+
+  public String threadPrefix() {
+    return "tidelog-node-" + nodeId() + "-";
+  }
+
+  /** Stops this node cleanly, from another thread. Kafka's own handler would halt the JVM. */
+  public FaultHandler fatal() {
+    return (message, cause) -> {
+      host.fail(cause == null ? message : message + ": " + cause, cause);
+      return new FaultHandlerException(message, cause);
+    };
+  }
+
+  /** Only logs. */
+  public FaultHandler logged() {
+    return (message, cause) -> {
+      LOG.error(message, cause);
+      return new FaultHandlerException(message, cause);
+    };
+  }
+
+  /** Runs a task on the timer. An exception in it stops the node. */
+  public ScheduledFuture<?> after(long delayMs, Runnable task) {
+    return timer.schedule(
+        () -> {
+          try {
+            task.run();
+          } catch (RuntimeException e) {
+            fatal().handleFault("A timer task failed", e);
+          }
+        },
+        delayMs,
+        TimeUnit.MILLISECONDS);
+  }
+}

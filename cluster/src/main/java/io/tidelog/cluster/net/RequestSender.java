@@ -1,0 +1,246 @@
+package io.tidelog.cluster.net;
+
+import java.io.Closeable;
+import java.util.ArrayDeque;
+import java.util.ArrayList;
+import java.util.Deque;
+import java.util.HashMap;
+import java.util.Iterator;
+import java.util.List;
+import java.util.Map;
+import java.util.Set;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.ConcurrentHashMap;
+import java.util.function.Consumer;
+import java.util.function.Supplier;
+import org.apache.kafka.clients.ClientResponse;
+import org.apache.kafka.clients.NetworkClient;
+import org.apache.kafka.common.Node;
+import org.apache.kafka.common.errors.AuthenticationException;
+import org.apache.kafka.common.errors.NetworkException;
+import org.apache.kafka.common.errors.TimeoutException;
+import org.apache.kafka.common.requests.AbstractRequest;
+import org.apache.kafka.common.requests.AbstractResponse;
+import org.apache.kafka.common.utils.Time;
+import org.apache.kafka.common.utils.Utils;
+import org.apache.kafka.server.fault.FaultHandler;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+
+/**
+ * Sends requests to other nodes on one thread, in order for each node. It replaces Kafka's
+ * InterBrokerSendThread, which ends the JVM after an unexpected exception. Thread-safe. Internal:
+ * not part of the released API.
+ */
+public final class RequestSender implements Closeable {
+  private static final Logger LOG = LoggerFactory.getLogger(RequestSender.class);
+  private static final long IDLE_POLL_MS = 60_000;
+
+  private final String name;
+  private final Supplier<NetworkClient> clients;
+  private final Time time;
+  private final FaultHandler faults;
+
+  /** Work for the thread. Guarded by this, like the next three fields. */
+  private List<Consumer<NetworkClient>> inbox = new ArrayList<>();
+
+  private NetworkClient client;
+  private Thread thread;
+  private boolean isClosed;
+
+  /** By node id. Only the thread uses it. */
+  private final Map<Integer, Deque<Call>> unsent = new HashMap<>();
+
+  private final Set<Call> unanswered = ConcurrentHashMap.newKeySet();
+
+  private record Call(
+      Node node,
+      AbstractRequest.Builder<?> request,
+      long deadlineMs,
+      CompletableFuture<AbstractResponse> response) {}
+
+  /**
+   * @param name of the thread, which the first request starts
+   * @param faults gets an exception that ends the thread
+   */
+  public RequestSender(
+      String name, Supplier<NetworkClient> clients, Time time, FaultHandler faults) {
+    this.name = name;
+    this.clients = clients;
+    this.time = time;
+    this.faults = faults;
+  }
+
+  /**
+   * Sends a request once. The future fails with NetworkException if the connection cannot be made
+   * or is lost, with TimeoutException, with AuthenticationException, or with
+   * UnsupportedVersionException.
+   */
+  public CompletableFuture<AbstractResponse> send(
+      Node node, AbstractRequest.Builder<?> request, long timeoutMs) {
+    Call call = new Call(node, request, time.hiResClockMs() + timeoutMs, new CompletableFuture<>());
+    synchronized (this) {
+      if (isClosed) {
+        return CompletableFuture.failedFuture(closed());
+      }
+      if (thread == null) {
+        try {
+          client = clients.get();
+        } catch (RuntimeException e) {
+          return CompletableFuture.failedFuture(
+              new NetworkException("Cannot create a client: " + e.getMessage(), e));
+        }
+        NetworkClient created = client;
+        thread = new Thread(() -> run(created), name);
+        thread.setDaemon(true);
+        thread.start();
+      }
+      unanswered.add(call);
+      post(network -> unsent.computeIfAbsent(node.id(), id -> new ArrayDeque<>()).add(call));
+    }
+    return call.response();
+  }
+
+  /** Closes the connection to a node, which fails the requests that wait for it. */
+  public void disconnect(Node node) {
+    post(network -> network.disconnect(node.idString()));
+  }
+
+  private synchronized void post(Consumer<NetworkClient> work) {
+    if (thread != null && !isClosed) {
+      inbox.add(work);
+      client.wakeup();
+    }
+  }
+
+  /** Null after {@link #close}. */
+  private synchronized List<Consumer<NetworkClient>> takeInbox() {
+    List<Consumer<NetworkClient>> work = inbox;
+    inbox = new ArrayList<>();
+    return isClosed ? null : work;
+  }
+
+  private void run(NetworkClient network) {
+    try {
+      for (List<Consumer<NetworkClient>> work = takeInbox(); work != null; work = takeInbox()) {
+        work.forEach(each -> each.accept(network));
+        long waitMs = IDLE_POLL_MS;
+        for (Deque<Call> calls : unsent.values()) {
+          waitMs = Math.min(waitMs, sendReady(network, calls));
+        }
+        unsent.values().removeIf(Deque::isEmpty);
+        poll(network, waitMs);
+      }
+    } catch (RuntimeException | Error e) {
+      faults.handleFault("Thread " + name + " failed", e);
+    } finally {
+      synchronized (this) {
+        isClosed = true;
+      }
+      Utils.closeQuietly(network, name);
+      List.copyOf(unanswered).forEach(call -> fail(call, closed()));
+    }
+  }
+
+  /** Kafka's client throws if a peer sends a malformed response. Only the requests fail then. */
+  private void poll(NetworkClient network, long waitMs) {
+    try {
+      network.poll(waitMs, time.milliseconds());
+    } catch (RuntimeException e) {
+      LOG.warn("{} closes its connections after an invalid response: {}", name, e.toString());
+      for (Call call : List.copyOf(unanswered)) {
+        network.disconnect(call.node().idString());
+        fail(call, new NetworkException("A response was invalid.", e));
+      }
+    }
+  }
+
+  /** Returns how long the thread may sleep. */
+  private long sendReady(NetworkClient network, Deque<Call> calls) {
+    long nowMs = time.milliseconds();
+    long elapsedMs = time.hiResClockMs();
+    long waitMs = IDLE_POLL_MS;
+    for (Iterator<Call> all = calls.iterator(); all.hasNext(); ) {
+      Call call = all.next();
+      Node node = call.node();
+      long remainingMs = call.deadlineMs() - elapsedMs;
+      if (call.response().isDone() || remainingMs <= 0) {
+        fail(call, new TimeoutException("No response from " + addressOf(node) + " in time."));
+      } else if (network.isReady(node, nowMs)) {
+        network.send(
+            network.newClientRequest(
+                node.idString(),
+                call.request(),
+                nowMs,
+                true,
+                (int) remainingMs,
+                response -> complete(call, response)),
+            nowMs);
+        waitMs = Math.min(waitMs, remainingMs);
+      } else {
+        network.ready(node, nowMs); // Connects, unless an attempt has just failed.
+        if (!network.connectionFailed(node)) {
+          waitMs =
+              Math.min(
+                  waitMs, Math.min(remainingMs, Math.max(10, network.pollDelayMs(node, nowMs))));
+          continue;
+        }
+        AuthenticationException rejection = network.authenticationException(node);
+        fail(
+            call,
+            rejection != null
+                ? rejection
+                : new NetworkException("Cannot connect to " + addressOf(node) + "."));
+      }
+      all.remove();
+    }
+    return waitMs;
+  }
+
+  private void complete(Call call, ClientResponse response) {
+    if (response.authenticationException() != null) {
+      fail(call, response.authenticationException());
+    } else if (response.versionMismatch() != null) {
+      fail(call, response.versionMismatch());
+    } else if (response.wasTimedOut()) {
+      fail(call, new TimeoutException("No response from " + addressOf(call.node()) + " in time."));
+    } else if (response.wasDisconnected()) {
+      fail(
+          call,
+          new NetworkException("The connection to " + addressOf(call.node()) + " was closed."));
+    } else {
+      unanswered.remove(call);
+      call.response().complete(response.responseBody());
+    }
+  }
+
+  private void fail(Call call, RuntimeException cause) {
+    unanswered.remove(call);
+    call.response().completeExceptionally(cause);
+  }
+
+  private static NetworkException closed() {
+    return new NetworkException("This node is shutting down.");
+  }
+
+  /** HOST:PORT, for messages. */
+  public static String addressOf(Node node) {
+    return Utils.formatAddress(node.host(), node.port());
+  }
+
+  /** Fails the requests that have no response yet, and waits for the thread. */
+  @Override
+  public void close() {
+    Thread running;
+    synchronized (this) {
+      running = thread;
+      if (running != null && !isClosed) {
+        client.wakeup();
+      }
+      isClosed = true;
+    }
+    if (running != null) {
+      Threads.join(running);
+    }
+  }
+}

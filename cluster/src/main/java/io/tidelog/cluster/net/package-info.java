@@ -1,0 +1,13 @@
+/**
+ * Job: connections to other nodes, with the TLS and SASL that the settings name.
+ *
+ * <p>This package is internal and may change in any release.
+ *
+ * <p>Start reading at: {@link io.tidelog.cluster.net.NodeClients}, then {@link
+ * io.tidelog.cluster.net.RequestSender}.
+ *
+ * <p>Uses: broker, config, metadata, store, Kafka's network client, slf4j.
+ *
+ * <p>Threads: each sender has one thread, from its first request on. Any thread may send.
+ */
+package io.tidelog.cluster.net;

@@ -1,0 +1,15 @@
+/**
+ * Job: starts and stops a node of a KRaft cluster: checks its directories against the cluster, then
+ * connects the Raft client, the controller and the broker.
+ *
+ * <p>This package is internal and may change in any release.
+ *
+ * <p>Start reading at: {@code KraftNode}.
+ *
+ * <p>Uses: broker, checkpoint, cluster.broker, cluster.net, cluster.raft, config, disk, metadata,
+ * protocol, replica, security.acl, store, Kafka's image and request classes, slf4j.
+ *
+ * <p>Threads: the thread that starts or closes the node. One timer thread serves all packages of
+ * this module.
+ */
+package io.tidelog.cluster;

@@ -1,0 +1,304 @@
+package io.tidelog.cluster.raft;
+
+import io.tidelog.broker.BrokerStartException;
+import io.tidelog.broker.Parts;
+import io.tidelog.broker.StartupError;
+import io.tidelog.cluster.net.NodeContext;
+import io.tidelog.cluster.net.Threads;
+import io.tidelog.config.BrokerConfigDef;
+import io.tidelog.config.ClusterSettings;
+import java.io.Closeable;
+import java.io.IOException;
+import java.net.InetSocketAddress;
+import java.nio.file.Path;
+import java.util.HashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.Optional;
+import java.util.OptionalInt;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.Future;
+import java.util.concurrent.TimeUnit;
+import java.util.concurrent.atomic.AtomicReference;
+import org.apache.kafka.common.Endpoint;
+import org.apache.kafka.common.Node;
+import org.apache.kafka.common.TopicPartition;
+import org.apache.kafka.common.Uuid;
+import org.apache.kafka.common.config.AbstractConfig;
+import org.apache.kafka.common.config.ConfigDef;
+import org.apache.kafka.common.errors.TimeoutException;
+import org.apache.kafka.common.internals.Topic;
+import org.apache.kafka.common.network.ListenerName;
+import org.apache.kafka.common.protocol.ApiMessage;
+import org.apache.kafka.common.requests.RequestContext;
+import org.apache.kafka.common.utils.Utils;
+import org.apache.kafka.common.utils.internals.LogContext;
+import org.apache.kafka.image.MetadataDelta;
+import org.apache.kafka.image.MetadataImage;
+import org.apache.kafka.image.loader.LoaderManifest;
+import org.apache.kafka.image.loader.MetadataLoader;
+import org.apache.kafka.image.publisher.MetadataPublisher;
+import org.apache.kafka.image.publisher.SnapshotEmitter;
+import org.apache.kafka.image.publisher.SnapshotGenerator;
+import org.apache.kafka.metadata.MetadataRecordSerde;
+import org.apache.kafka.raft.Endpoints;
+import org.apache.kafka.raft.FileQuorumStateStore;
+import org.apache.kafka.raft.KafkaRaftClient;
+import org.apache.kafka.raft.MetadataLogConfig;
+import org.apache.kafka.raft.QuorumConfig;
+import org.apache.kafka.raft.RaftMessage;
+import org.apache.kafka.raft.RaftRequest;
+import org.apache.kafka.raft.internals.KafkaRaftLog;
+import org.apache.kafka.server.common.ApiMessageAndVersion;
+import org.apache.kafka.server.common.Feature;
+import org.apache.kafka.server.util.KafkaScheduler;
+
+/**
+ * This node's copy of the metadata log, as a voter or an observer of the quorum, and the loader
+ * that turns it into images. The broker and the controller of a node share it. Internal: not part
+ * of the released API.
+ */
+public final class RaftNode implements Closeable {
+  private static final TopicPartition PARTITION = Topic.CLUSTER_METADATA_TOPIC_PARTITION;
+
+  /** A leader tells the voters at once that it resigns. The last voter would wait in vain. */
+  private static final int RESIGN_TIMEOUT_MS = 1000;
+
+  private final NodeContext context;
+  private final Path logDirectory;
+  private final QuorumConfig quorumConfig;
+  private final ListenerName listener;
+  private final KafkaRaftClient<ApiMessageAndVersion> client;
+  private final MetadataLoader loader;
+  private final Thread thread;
+  private final Parts parts = new Parts();
+  private final AtomicReference<String> snapshotsDisabled = new AtomicReference<>();
+  private volatile MetadataImage image = MetadataImage.EMPTY;
+
+  /**
+   * Recovers the log and starts the Raft client.
+   *
+   * @param directory the locked directory that holds {@code __cluster_metadata-0}
+   * @throws BrokerStartException if the log or the quorum state cannot be read
+   */
+  public RaftNode(NodeContext context, Path directory) throws IOException {
+    this.context = context;
+    this.logDirectory = directory.toAbsolutePath().resolve(PARTITION.toString());
+    this.listener = new ListenerName(context.cluster().toControllers().listener());
+    try {
+      quorumConfig = new QuorumConfig(config(QuorumConfig.CONFIG_DEF));
+      client = openClient(context.identity().directoryIds().get(directory));
+      loader = openLoader();
+    } catch (IOException | RuntimeException e) {
+      Utils.closeQuietly(parts, "the metadata log");
+      throw BrokerStartException.of(
+          StartupError.UNREADABLE_METADATA_LOG,
+          "%s cannot be opened: %s. If other voters have the log, move this directory away, and the node fetches it again."
+              .formatted(logDirectory, e.getMessage() == null ? e : e.getMessage()));
+    }
+    client.register(loader);
+    thread = new Thread(this::run, context.threadPrefix() + "raft");
+    thread.start();
+  }
+
+  /** The settings of one of Kafka's definitions, with Tidelog's defaults where it has any. */
+  private AbstractConfig config(ConfigDef definition) {
+    Map<String, String> values = new HashMap<>();
+    for (String name : definition.names()) {
+      String value =
+          BrokerConfigDef.find(name).isPresent()
+              ? context.settings().text(name)
+              : context.settings().explicit().get(name);
+      if (value != null) {
+        values.put(name, value);
+      }
+    }
+    return new AbstractConfig(definition, values, false);
+  }
+
+  private KafkaRaftClient<ApiMessageAndVersion> openClient(Uuid directoryId) throws IOException {
+    ClusterSettings cluster = context.cluster();
+    context.around().disk().createDirectories(logDirectory);
+    context.around().disk().syncDirectory(logDirectory.getParent());
+    KafkaScheduler scheduler = new KafkaScheduler(1, true, context.threadPrefix() + "raft-log-");
+    scheduler.startup();
+    closeLater(scheduler::shutdown);
+    KafkaRaftLog log =
+        KafkaRaftLog.createLog(
+            PARTITION,
+            Uuid.METADATA_TOPIC_ID,
+            logDirectory.toFile(),
+            context.time(),
+            scheduler,
+            new MetadataLogConfig(config(MetadataLogConfig.CONFIG_DEF)),
+            context.nodeId());
+    closeLater(log);
+    RaftChannel channel = new RaftChannel(context, quorumConfig.requestTimeoutMs());
+    closeLater(channel);
+    Map<ListenerName, InetSocketAddress> endpoints = new HashMap<>();
+    for (Endpoint endpoint : cluster.controllerEndpoints()) {
+      endpoints.put(
+          new ListenerName(endpoint.listener()),
+          InetSocketAddress.createUnresolved(endpoint.host(), endpoint.port()));
+    }
+    KafkaRaftClient<ApiMessageAndVersion> opened =
+        new KafkaRaftClient<>(
+            OptionalInt.of(context.nodeId()),
+            directoryId,
+            MetadataRecordSerde.INSTANCE,
+            channel,
+            log,
+            context.time(),
+            this::failAfter,
+            new LogContext("[Raft of node " + context.nodeId() + "] "),
+            cluster.isController(),
+            context.clusterId(),
+            cluster.bootstrapServers(),
+            Endpoints.fromInetSocketAddresses(endpoints),
+            Feature.KRAFT_VERSION.supportedVersionRange(),
+            quorumConfig);
+    closeLater(opened);
+    opened.initialize(
+        cluster.voters(),
+        new FileQuorumStateStore(
+            logDirectory.resolve(FileQuorumStateStore.DEFAULT_FILE_NAME).toFile()),
+        context.metrics(),
+        ignoresStaticVoters -> {});
+    return opened;
+  }
+
+  private <T> CompletableFuture<T> failAfter(long timeoutMs) {
+    CompletableFuture<T> future = new CompletableFuture<>();
+    Future<?> task =
+        context.after(
+            timeoutMs,
+            () -> future.completeExceptionally(new TimeoutException("The wait is over.")));
+    future.whenComplete((value, failure) -> task.cancel(false));
+    return future;
+  }
+
+  private MetadataLoader openLoader() {
+    MetadataLoader opened =
+        new MetadataLoader.Builder()
+            .setNodeId(context.nodeId())
+            .setTime(context.time())
+            .setThreadNamePrefix(context.threadPrefix())
+            .setFaultHandler(this::loadingFailed)
+            .setHighWaterMarkAccessor(client::highWatermark)
+            .build();
+    closeLater(opened);
+    SnapshotGenerator snapshots =
+        new SnapshotGenerator.Builder(
+                new SnapshotEmitter.Builder()
+                    .setNodeId(context.nodeId())
+                    .setRaftClient(client)
+                    .build())
+            .setNodeId(context.nodeId())
+            .setTime(context.time())
+            .setThreadNamePrefix(context.threadPrefix())
+            .setFaultHandler(context.logged())
+            .setMaxBytesSinceLastSnapshot(context.settings().metadataSnapshotBytes())
+            .setMaxTimeSinceLastSnapshotNs(
+                TimeUnit.MILLISECONDS.toNanos(context.settings().metadataSnapshotIntervalMs()))
+            .setDisabledReason(snapshotsDisabled)
+            .build();
+    MetadataPublisher latest =
+        new MetadataPublisher() {
+          @Override
+          public String name() {
+            return "RaftNode";
+          }
+
+          @Override
+          public void onMetadataUpdate(
+              MetadataDelta delta, MetadataImage next, LoaderManifest manifest) {
+            image = next;
+          }
+
+          @Override
+          public void close() {}
+        };
+    opened.installPublishers(List.of(latest, snapshots));
+    return opened;
+  }
+
+  /** The loader goes on after a fault, with an image that may lack a record. */
+  private RuntimeException loadingFailed(String message, Throwable cause) {
+    snapshotsDisabled.compareAndSet(null, "a metadata record could not be loaded");
+    return context.fatal().handleFault(message, cause);
+  }
+
+  private void closeLater(AutoCloseable part) {
+    parts.add(() -> Utils.closeQuietly(part, "a part of the Raft client"));
+  }
+
+  private void run() {
+    try {
+      while (client.isRunning()) {
+        client.poll();
+      }
+    } catch (RuntimeException | Error e) {
+      context.fatal().handleFault("The Raft client of " + logDirectory + " failed", e);
+    }
+  }
+
+  public KafkaRaftClient<ApiMessageAndVersion> client() {
+    return client;
+  }
+
+  public MetadataLoader loader() {
+    return loader;
+  }
+
+  public QuorumConfig quorumConfig() {
+    return quorumConfig;
+  }
+
+  /** {@code __cluster_metadata-0}. */
+  public Path logDirectory() {
+    return logDirectory;
+  }
+
+  /** The latest image. It is empty until the loader has caught up with the quorum. */
+  public MetadataImage image() {
+    return image;
+  }
+
+  /** The active controller, if this node knows one and its address. */
+  public Optional<Node> leader() {
+    OptionalInt id = client.leaderAndEpoch().leaderId();
+    return id.isPresent() ? client.voterNode(id.getAsInt(), listener) : Optional.empty();
+  }
+
+  /** Serves a request of one of the Raft APIs. */
+  public CompletableFuture<ApiMessage> handle(RequestContext origin, ApiMessage request) {
+    return handle(origin.listenerName, origin.correlationId(), origin.apiVersion(), request);
+  }
+
+  /** Serves a request of one of the Raft APIs that arrived on this listener. */
+  public CompletableFuture<ApiMessage> handle(
+      ListenerName arrivedOn, int correlationId, short version, ApiMessage request) {
+    return client
+        .handle(
+            new RaftRequest.Inbound(
+                arrivedOn, correlationId, version, request, context.time().milliseconds()))
+        .<ApiMessage>thenApply(RaftMessage::data)
+        .toCompletableFuture();
+  }
+
+  /**
+   * Gives up any leadership and stops the Raft client. The controller listeners must still be open.
+   */
+  public synchronized void resign() {
+    if (thread.isAlive()) {
+      client.shutdown(RESIGN_TIMEOUT_MS);
+      Threads.join(thread);
+    }
+  }
+
+  @Override
+  public void close() throws IOException {
+    resign();
+    parts.close();
+  }
+}

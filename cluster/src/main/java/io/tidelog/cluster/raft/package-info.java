@@ -1,0 +1,13 @@
+/**
+ * Job: runs Kafka's Raft client on the metadata log, loads images from it and writes snapshots.
+ *
+ * <p>This package is internal and may change in any release.
+ *
+ * <p>Start reading at: {@link io.tidelog.cluster.raft.RaftNode}.
+ *
+ * <p>Uses: broker, cluster.net, config, Kafka's Raft client and metadata loader.
+ *
+ * <p>Threads: one thread each for the Raft client, its requests, its log's background work, the
+ * loader and snapshots.
+ */
+package io.tidelog.cluster.raft;
