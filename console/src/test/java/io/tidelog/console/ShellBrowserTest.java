@@ -129,6 +129,21 @@ class ShellBrowserTest {
   }
 
   @Test
+  void a_keyed_list_shows_new_items_that_follow_kept_ones() {
+    BROWSER.open(console.url("/"));
+    Object shown =
+        BROWSER.script(
+            """
+            return import('/static/lib/preact.js').then(({ h, render }) => {
+              const list = document.createElement('div')
+              for (const keys of ['hedcf', 'gbfcah']) render(h('ul', null, [...keys].map((key) => h('li', { key }, key))), list)
+              return list.textContent
+            })
+            """);
+    assertThat(shown).isEqualTo("gbfcah");
+  }
+
+  @Test
   void numbers_sizes_and_durations_are_formatted_without_losing_digits() {
     BROWSER.open(console.url("/"));
     Object texts =

@@ -6,6 +6,7 @@ import com.fasterxml.jackson.core.JsonProcessingException;
 import com.fasterxml.jackson.core.StreamReadConstraints;
 import com.fasterxml.jackson.core.StreamReadFeature;
 import com.fasterxml.jackson.core.StreamWriteFeature;
+import com.fasterxml.jackson.core.exc.InputCoercionException;
 import com.fasterxml.jackson.databind.DeserializationFeature;
 import com.fasterxml.jackson.databind.JsonMappingException;
 import com.fasterxml.jackson.databind.JsonSerializer;
@@ -82,6 +83,10 @@ public final class Json {
           ? "The body must be one JSON object."
           : "Invalid value for %s: expected %s."
               .formatted(pathOf(mismatch), nameOf(mismatch.getTargetType()));
+    }
+    if (failure.getCause() instanceof InputCoercionException
+        && failure instanceof JsonMappingException inField) {
+      return "Invalid value for " + pathOf(inField) + ": the number is out of range.";
     }
     String reason =
         failure instanceof JsonProcessingException json

@@ -19,7 +19,7 @@ final class StaticFiles {
   private static final String OWN = "io/tidelog/console/web/";
   private static final String PAGE = "index.html";
   private static final String IMPORT_MAP = "<script type=\"importmap\">";
-  private static final String PREACT = "META-INF/resources/webjars/preact/10.28.0/";
+  private static final String PREACT = "META-INF/resources/webjars/preact/10.27.2/";
   private static final String UPLOT = "META-INF/resources/webjars/uplot/1.6.30/";
   private static final Map<String, String> LIBRARIES =
       Map.of(

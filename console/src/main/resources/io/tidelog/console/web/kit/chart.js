@@ -27,6 +27,16 @@ function colorOf(probe, token) {
 }
 
 /**
+ * The indexes of the values between two gaps, which no line would show.
+ * @param {uPlot} plot
+ * @param {number} line
+ */
+function isolatedPoints(plot, line) {
+  const isSet = [...plot.data[line]].map((value) => typeof value === 'number')
+  return isSet.flatMap((set, i) => (set && !isSet[i - 1] && !isSet[i + 1] ? [i] : []))
+}
+
+/**
  * @param {HTMLElement} box
  * @param {{ series: Series[], height: number, format: (value: number) => string, onCursor: (index: number | null) => void }} chart
  * @returns {uPlot.Options}
@@ -62,7 +72,7 @@ function optionsOf(box, { series, height, format, onCursor }) {
       {},
       ...series.map((line, i) => {
         const stroke = colorOf(box, tokenOf(line, i))
-        return { stroke, width: 1.75, fill: stroke.replace(')', ', 0.08)'), points: { show: false } }
+        return { stroke, width: 1.75, fill: stroke.replace(')', ', 0.08)'), points: { show: false, size: 5, fill: stroke, filter: isolatedPoints } }
       })
     ],
     hooks: { setCursor: [(plot) => onCursor(plot.cursor.idx ?? null)] }

@@ -1,0 +1,95 @@
+package io.tidelog.console.access;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import io.tidelog.console.http.Client;
+import io.tidelog.console.testing.TestConsole;
+import io.tidelog.net.ListenerSecurity;
+import io.tidelog.protocol.Peer;
+import java.io.IOException;
+import java.lang.reflect.Proxy;
+import java.net.InetSocketAddress;
+import java.nio.file.Path;
+import java.time.Instant;
+import java.util.List;
+import java.util.Map;
+import org.junit.jupiter.api.AfterAll;
+import org.junit.jupiter.api.BeforeAll;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.io.TempDir;
+
+/** The lifetime and number of sessions, on a clock that the test moves. */
+class SessionsTest {
+  private static final InetSocketAddress ADDRESS = new InetSocketAddress("127.0.0.1", 1);
+  private static final Client CLIENT = new Client(ADDRESS, ADDRESS, null, name -> null);
+  private static final Peer PEER = new Peer("test", ADDRESS, ADDRESS, "SASL_PLAINTEXT");
+  private static final Object USERS = new Object();
+
+  private static TestConsole console;
+
+  private long nowMs;
+  private int checks;
+  private final Sessions sessions =
+      new Sessions(
+          new SaslLogin(countingListener(), List.of("PLAIN")),
+          () -> Instant.ofEpochMilli(nowMs),
+          () -> USERS);
+
+  @BeforeAll
+  static void start(@TempDir Path data) throws IOException {
+    console = TestConsole.secured(data, Map.of());
+  }
+
+  @AfterAll
+  static void stop() throws IOException {
+    console.close();
+  }
+
+  private ListenerSecurity countingListener() {
+    ListenerSecurity real = console.broker().internals().secured().get("SASL_PLAINTEXT");
+    return (ListenerSecurity)
+        Proxy.newProxyInstance(
+            getClass().getClassLoader(),
+            new Class<?>[] {ListenerSecurity.class},
+            (proxy, method, args) -> {
+              checks += method.getName().equals("newAuthenticator") ? 1 : 0;
+              return method.invoke(real, args);
+            });
+  }
+
+  private String open(String user) {
+    return sessions.open(new Credential(user, user + "-secret"), PEER, CLIENT);
+  }
+
+  private boolean isOpen(String id) {
+    return sessions.find(id, PEER, CLIENT).isPresent();
+  }
+
+  @Test
+  void a_session_is_checked_again_every_minute_and_ends_after_twelve_hours() {
+    String id = open("alice");
+    nowMs = Sessions.RECHECK_MS - 1;
+    assertThat(isOpen(id)).isTrue();
+    assertThat(checks).isEqualTo(1);
+
+    nowMs = Sessions.MAX_AGE_MS - 1;
+    assertThat(isOpen(id)).isTrue();
+    assertThat(checks).isEqualTo(2);
+
+    nowMs = Sessions.MAX_AGE_MS;
+    assertThat(isOpen(id)).isFalse();
+  }
+
+  @Test
+  void a_user_with_too_many_sessions_loses_only_own_ones() {
+    String bob = open("bob");
+    String first = open("alice");
+    String second = open("alice");
+    for (int i = 1; i < Sessions.MAX_PER_USER; i++) {
+      open("alice");
+    }
+
+    assertThat(List.of(isOpen(bob), isOpen(first), isOpen(second)))
+        .containsExactly(true, false, true);
+  }
+}
