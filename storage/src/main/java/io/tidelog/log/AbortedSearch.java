@@ -11,8 +11,8 @@ import java.util.List;
 /**
  * Finds the aborted transactions that reach into a range of offsets. Each is told of by the segment
  * that holds its marker, which may come long after the range; the search ends where an entry shows
- * that everything below the end of the range had been decided. Costs a look at a number in memory
- * for each segment in which nothing was aborted.
+ * that everything below the end of the range had been decided. The last long run of segments
+ * without aborts is remembered and skipped, so a log without aborts is searched in constant time.
  */
 final class AbortedSearch {
   /** A search that may visit more segments than this is not quick. */
@@ -21,7 +21,14 @@ final class AbortedSearch {
   /** Nor is one that scans an index for more offsets than this. */
   private static final int MAX_QUICK_OFFSETS = 20_000;
 
+  /** A shorter run of segments without aborts is not worth remembering. */
+  private static final int MIN_RUN_SEGMENTS = 8;
+
   private final IndexChecker check;
+  private volatile Run knownRun;
+
+  /** Sealed segments without aborts. Truncating any of them removes or replaces the last one. */
+  private record Run(long firstBaseOffset, Segment last) {}
 
   /** Runs {@link AbortedCheck} on a segment while the log does not change. */
   @FunctionalInterface
@@ -46,16 +53,22 @@ final class AbortedSearch {
       throws IOException {
     List<AbortedTransaction> found = List.of();
     boolean isComplete = false;
+    // Read before the first segment's retirement is checked: compaction replaces that segment
+    // before it drops the aborts of its records from later ones.
+    Run known = knownRun;
+    int runFrom = index;
+    int visited = 0;
     for (int i = index; i < view.segmentCount() && !isComplete; i++) {
       Segment segment = view.segment(i);
-      if (i - index == MAX_QUICK_SEGMENTS) {
+      if (visited++ == MAX_QUICK_SEGMENTS) {
         NonBlocking.check();
       }
       if (!segment.aborted().isChecked()) {
         NonBlocking.check();
         check.run(segment, false);
       }
-      if (!segment.aborted().isEmpty()) {
+      boolean hasAborts = !segment.aborted().isEmpty();
+      if (hasAborts) {
         if (view.end() - from > MAX_QUICK_OFFSETS) {
           NonBlocking.check();
         }
@@ -65,8 +78,41 @@ final class AbortedSearch {
       if (segment.isRetired()) {
         return null;
       }
+      if (hasAborts || i == view.segmentCount() - 1) {
+        remember(view, runFrom, i - 1);
+        runFrom = i + 1;
+      } else {
+        i = skip(view, i, known);
+      }
     }
     return found;
+  }
+
+  /** The last segment of the run that contains this one, or else this one. */
+  private static int skip(LogView view, int index, Run run) {
+    if (run == null || view.segment(index).baseOffset() < run.firstBaseOffset) {
+      return index;
+    }
+    int last = view.floor(run.last.baseOffset());
+    // In an older view the run's last segment may still be the active one.
+    boolean isValid = view.segment(last) == run.last && last < view.segmentCount() - 1;
+    return isValid ? Math.max(index, last) : index;
+  }
+
+  private void remember(LogView view, int first, int last) {
+    if (last - first + 1 < MIN_RUN_SEGMENTS) {
+      return;
+    }
+    Run known = knownRun;
+    long firstBaseOffset = view.segment(first).baseOffset();
+    if (known != null && skip(view, first, known) > first) {
+      firstBaseOffset = known.firstBaseOffset;
+    }
+    if (known == null
+        || known.last != view.segment(last)
+        || known.firstBaseOffset != firstBaseOffset) {
+      knownRun = new Run(firstBaseOffset, view.segment(last));
+    }
   }
 
   private boolean collect(Segment segment, long from, long upTo, List<AbortedTransaction> found)

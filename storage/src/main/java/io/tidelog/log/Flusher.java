@@ -83,7 +83,7 @@ final class Flusher {
    */
   long flush(LogView view) throws IOException {
     missing = null;
-    unlessFull(epochs::save); // A retry writes a whole new file, so no failure is fatal.
+    IOException epochsFailure = saveEpochs();
     unlessFull(() -> orFail(producers::syncSnapshots));
     for (int i = view.floor(Math.min(recoveryPoint, indexesSyncedTo));
         i < view.segmentCount();
@@ -91,12 +91,28 @@ final class Flusher {
       sync(view, i);
     }
     syncNames(view);
+    if (epochsFailure != null) {
+      throw epochsFailure;
+    }
     lastFlushMs = clock.millis();
     if (missing == null) {
       indexesSyncedTo = view.active().baseOffset();
       recoveryPoint = Math.max(recoveryPoint, view.end());
     }
     return view.end();
+  }
+
+  /**
+   * Returns the failure, if any. It is not fatal, because a retry writes a whole new file. The
+   * segments are synced all the same, so that a broken disk closes the log.
+   */
+  private IOException saveEpochs() {
+    try {
+      unlessFull(epochs::save);
+      return null;
+    } catch (IOException e) {
+      return e;
+    }
   }
 
   /**

@@ -2,7 +2,9 @@ package io.tidelog.log;
 
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatExceptionOfType;
+import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
+import io.tidelog.disk.WouldBlockException;
 import io.tidelog.producer.ActiveProducer;
 import io.tidelog.producer.EndTransactionMarker;
 import io.tidelog.producer.EndTransactionMarker.Outcome;
@@ -289,6 +291,35 @@ class TransactionsTest {
     LogSlice slice = log.read(0, 1000, ReadUpTo.LAST_STABLE_OFFSET);
     assertThat(slice.aborted()).isEmpty();
     slice.release();
+  }
+
+  @Test
+  void a_read_committed_read_skips_segments_without_aborts_but_misses_no_later_abort()
+      throws IOException {
+    begin(FIRST);
+    for (int i = 0; i < 300; i++) {
+      log.rollIfNotEmpty();
+      Lab.append(log, SimClock.START_MS, "plain");
+    }
+    end(FIRST, Outcome.COMMIT);
+    assertThatThrownBy(() -> log.tryRead(0, 1000, ReadUpTo.LAST_STABLE_OFFSET))
+        .isInstanceOf(WouldBlockException.class);
+    assertThat(abortedAtStart()).isEmpty();
+    log.tryRead(0, 1000, ReadUpTo.LAST_STABLE_OFFSET).release(); // It now visits two segments.
+    log.truncateTo(150);
+    end(FIRST, Outcome.ABORT);
+    for (int i = 0; i < 200; i++) {
+      log.rollIfNotEmpty();
+      Lab.append(log, SimClock.START_MS, "plain");
+    }
+    assertThat(abortedAtStart()).containsExactly(FIRST.id());
+    assertThat(abortedAtStart()).containsExactly(FIRST.id());
+  }
+
+  private List<Long> abortedAtStart() throws IOException {
+    LogSlice slice = log.read(0, 1000, ReadUpTo.LAST_STABLE_OFFSET);
+    slice.release();
+    return slice.aborted().stream().map(aborted -> aborted.producerId()).toList();
   }
 
   @Test
