@@ -2,7 +2,6 @@ package io.tidelog.console.metrics;
 
 import static java.nio.charset.StandardCharsets.UTF_8;
 
-import io.prometheus.metrics.model.snapshots.Labels;
 import io.tidelog.console.metrics.Exposition.Row;
 import io.tidelog.metrics.snapshot.GroupLag;
 import io.tidelog.metrics.snapshot.GroupLags;

@@ -1,128 +1,162 @@
 package io.tidelog.console.metrics;
 
-import io.prometheus.metrics.config.EscapingScheme;
-import io.prometheus.metrics.expositionformats.PrometheusTextFormatWriter;
-import io.prometheus.metrics.model.snapshots.ClassicHistogramBuckets;
-import io.prometheus.metrics.model.snapshots.CounterSnapshot;
-import io.prometheus.metrics.model.snapshots.CounterSnapshot.CounterDataPointSnapshot;
-import io.prometheus.metrics.model.snapshots.Exemplars;
-import io.prometheus.metrics.model.snapshots.GaugeSnapshot;
-import io.prometheus.metrics.model.snapshots.GaugeSnapshot.GaugeDataPointSnapshot;
-import io.prometheus.metrics.model.snapshots.HistogramSnapshot;
-import io.prometheus.metrics.model.snapshots.HistogramSnapshot.HistogramDataPointSnapshot;
-import io.prometheus.metrics.model.snapshots.Labels;
-import io.prometheus.metrics.model.snapshots.MetricMetadata;
-import io.prometheus.metrics.model.snapshots.MetricSnapshot;
-import io.prometheus.metrics.model.snapshots.MetricSnapshots;
+import static java.nio.charset.StandardCharsets.UTF_8;
+
 import io.tidelog.metrics.Distribution;
-import java.io.BufferedOutputStream;
 import java.io.IOException;
 import java.io.OutputStream;
-import java.util.ArrayList;
+import java.math.BigDecimal;
 import java.util.List;
 import java.util.function.Function;
 import java.util.function.ToDoubleFunction;
+import java.util.stream.IntStream;
 
 /**
- * Writes metric families with Prometheus's text writer, which also escapes label values. Each
- * family is written at once, so that only one is in memory. A family without rows is left out.
+ * Streams metric families in Prometheus's text format, version 0.0.4. Names and help texts are
+ * constants that need no escaping. A family without rows is left out.
  */
 final class Exposition {
   static final String CONTENT_TYPE = "text/plain; version=0.0.4; charset=utf-8";
   static final double NANOS_PER_SECOND = 1e9;
   static final double MS_PER_SECOND = 1e3;
 
-  private static final String COUNTER_SUFFIX = "_total";
   private static final int BUFFER_BYTES = 32 << 10;
+  private static final List<String> BOUNDS_SECONDS =
+      IntStream.range(0, Distribution.BUCKETS).mapToObj(Exposition::boundOf).toList();
 
   /** One value of a row type, with the labels that all its families share. */
   record Row<T>(Labels labels, T value) {}
 
-  private final PrometheusTextFormatWriter writer = PrometheusTextFormatWriter.create();
-  private final Buffer buffer;
+  private final OutputStream target;
+  private final byte[] buffer = new byte[BUFFER_BYTES];
+  private int length;
 
   Exposition(OutputStream target) {
-    this.buffer = new Buffer(target);
+    this.target = target;
   }
 
   static <T> List<Row<T>> rows(List<T> values, Function<T, Labels> labels) {
     return values.stream().map(value -> new Row<>(labels.apply(value), value)).toList();
   }
 
+  private static String boundOf(int bucket) {
+    double nanos = Distribution.upperBoundNanos(bucket);
+    return Double.isInfinite(nanos)
+        ? "+Inf"
+        : BigDecimal.valueOf((long) nanos, 9).stripTrailingZeros().toPlainString();
+  }
+
   void gauge(String name, String help, double value) throws IOException {
-    gauge(name, help, List.of(new Row<>(Labels.EMPTY, value)), Double::doubleValue);
+    head(name, "gauge", help);
+    sample(name.getBytes(UTF_8), Labels.EMPTY, value);
   }
 
   <T> void gauge(String name, String help, List<Row<T>> rows, ToDoubleFunction<T> value)
       throws IOException {
-    List<GaugeDataPointSnapshot> points = new ArrayList<>(rows.size());
-    for (Row<T> row : rows) {
-      points.add(new GaugeDataPointSnapshot(value.applyAsDouble(row.value), row.labels, null));
+    if (!rows.isEmpty()) {
+      head(name, "gauge", help);
+      samples(name, rows, value);
     }
-    write(new GaugeSnapshot(new MetricMetadata(name, help), points));
   }
 
   void counter(String name, String help, double value) throws IOException {
-    counter(name, help, List.of(new Row<>(Labels.EMPTY, value)), Double::doubleValue);
+    head(name, "counter", help);
+    sample(name.getBytes(UTF_8), Labels.EMPTY, value);
   }
 
-  /**
-   * @param name ends in {@code _total}
-   */
   <T> void counter(String name, String help, List<Row<T>> rows, ToDoubleFunction<T> value)
       throws IOException {
-    List<CounterDataPointSnapshot> points = new ArrayList<>(rows.size());
-    for (Row<T> row : rows) {
-      points.add(new CounterDataPointSnapshot(value.applyAsDouble(row.value), row.labels, null, 0));
+    if (!rows.isEmpty()) {
+      head(name, "counter", help);
+      samples(name, rows, value);
     }
-    String stem = name.substring(0, name.lastIndexOf(COUNTER_SUFFIX));
-    write(new CounterSnapshot(new MetricMetadata(stem, help), points));
+  }
+
+  /** A summary without quantiles. */
+  <T> void summary(
+      String name,
+      String help,
+      List<Row<T>> rows,
+      ToDoubleFunction<T> count,
+      ToDoubleFunction<T> sum)
+      throws IOException {
+    if (!rows.isEmpty()) {
+      head(name, "summary", help);
+      for (Row<T> row : rows) {
+        totals(name, row.labels, count.applyAsDouble(row.value), sum.applyAsDouble(row.value));
+      }
+    }
   }
 
   /** A histogram in seconds. */
   <T> void histogram(String name, String help, List<Row<T>> rows, Function<T, Distribution> value)
       throws IOException {
-    List<HistogramDataPointSnapshot> points = new ArrayList<>(rows.size());
+    if (rows.isEmpty()) {
+      return;
+    }
+    head(name, "histogram", help);
+    byte[] bucket = (name + "_bucket").getBytes(UTF_8);
     for (Row<T> row : rows) {
       Distribution durations = value.apply(row.value);
-      double sumSeconds = durations.sumNanos() / NANOS_PER_SECOND;
-      points.add(
-          new HistogramDataPointSnapshot(
-              buckets(durations), sumSeconds, row.labels, Exemplars.EMPTY, 0));
+      double count = 0;
+      for (int i = 0; i < Distribution.BUCKETS; i++) {
+        count += durations.countIn(i);
+        sample(bucket, row.labels.add("le", BOUNDS_SECONDS.get(i)), count);
+      }
+      totals(name, row.labels, count, durations.sumNanos() / NANOS_PER_SECOND);
     }
-    write(new HistogramSnapshot(new MetricMetadata(name, help), points));
   }
 
-  private static ClassicHistogramBuckets buckets(Distribution durations) {
-    double[] boundsSeconds = new double[Distribution.BUCKETS];
-    long[] counts = new long[Distribution.BUCKETS];
-    for (int i = 0; i < Distribution.BUCKETS; i++) {
-      boundsSeconds[i] = Distribution.upperBoundNanos(i) / NANOS_PER_SECOND;
-      counts[i] = durations.countIn(i);
+  /** Writes what is buffered. */
+  void flush() throws IOException {
+    target.write(buffer, 0, length);
+    length = 0;
+  }
+
+  private void head(String name, String type, String help) throws IOException {
+    put(("# HELP " + name + " " + help + "\n# TYPE " + name + " " + type + "\n").getBytes(UTF_8));
+  }
+
+  private void totals(String name, Labels labels, double count, double sum) throws IOException {
+    sample((name + "_count").getBytes(UTF_8), labels, count);
+    sample((name + "_sum").getBytes(UTF_8), labels, sum);
+  }
+
+  private <T> void samples(String name, List<Row<T>> rows, ToDoubleFunction<T> value)
+      throws IOException {
+    byte[] encoded = name.getBytes(UTF_8);
+    for (Row<T> row : rows) {
+      sample(encoded, row.labels, value.applyAsDouble(row.value));
     }
-    return ClassicHistogramBuckets.of(boundsSeconds, counts);
   }
 
-  void write(MetricSnapshot family) throws IOException {
-    // The names are valid as they are, and this scheme spares the writer a copy of each series.
-    writer.write(buffer, MetricSnapshots.of(family), EscapingScheme.ALLOW_UTF8);
-  }
-
-  void finish() throws IOException {
-    buffer.finish();
-  }
-
-  /** The writer flushes after each family, which would cost a chunk and a system call each. */
-  private static final class Buffer extends BufferedOutputStream {
-    Buffer(OutputStream target) {
-      super(target, BUFFER_BYTES);
+  private void sample(byte[] name, Labels labels, double value) throws IOException {
+    put(name);
+    if (!labels.isEmpty()) {
+      put('{');
+      put(labels.text());
+      put('}');
     }
+    put(' ');
+    long whole = (long) value;
+    put(((double) whole == value ? Long.toString(whole) : Double.toString(value)).getBytes(UTF_8));
+    put('\n');
+  }
 
-    @Override
-    public void flush() {}
+  private void put(char ascii) throws IOException {
+    if (length == buffer.length) {
+      flush();
+    }
+    buffer[length++] = (byte) ascii;
+  }
 
-    void finish() throws IOException {
-      super.flush();
+  private void put(byte[] bytes) throws IOException {
+    if (bytes.length > buffer.length - length) {
+      flush();
+      target.write(bytes);
+    } else {
+      System.arraycopy(bytes, 0, buffer, length, bytes.length);
+      length += bytes.length;
     }
   }
 }

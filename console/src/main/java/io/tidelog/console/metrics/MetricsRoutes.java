@@ -17,6 +17,8 @@ public final class MetricsRoutes {
   private static final int OK = 200;
   private static final int UNAVAILABLE = 503;
   private static final int GZIP_BUFFER_BYTES = 16 << 10;
+  private static final Pattern GZIP =
+      Pattern.compile("(?i)\\bgzip\\b(?!\\s*;\\s*q=0(\\.0*)?\\s*(,|$))");
 
   private final BrokerInternals broker;
 
@@ -68,9 +70,7 @@ public final class MetricsRoutes {
   }
 
   private static boolean acceptsGzip(String acceptEncoding) {
-    return Pattern.compile("(?i)\\bgzip\\b(?!\\s*;\\s*q=0(\\.0*)?\\s*(,|$))")
-        .matcher(acceptEncoding)
-        .find();
+    return GZIP.matcher(acceptEncoding).find();
   }
 
   private synchronized Scraper scraper() {

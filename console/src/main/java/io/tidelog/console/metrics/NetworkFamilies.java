@@ -1,6 +1,5 @@
 package io.tidelog.console.metrics;
 
-import io.prometheus.metrics.model.snapshots.Labels;
 import io.tidelog.console.metrics.Exposition.Row;
 import io.tidelog.metrics.ListenerStats;
 import io.tidelog.metrics.LoopStats;

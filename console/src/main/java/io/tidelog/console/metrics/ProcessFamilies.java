@@ -3,9 +3,6 @@ package io.tidelog.console.metrics;
 import static java.nio.charset.StandardCharsets.ISO_8859_1;
 
 import com.sun.management.UnixOperatingSystemMXBean;
-import io.prometheus.metrics.model.snapshots.Labels;
-import io.prometheus.metrics.model.snapshots.SummarySnapshot;
-import io.prometheus.metrics.model.snapshots.SummarySnapshot.SummaryDataPointSnapshot;
 import io.tidelog.console.metrics.Exposition.Row;
 import io.tidelog.disk.Disk;
 import io.tidelog.disk.DiskFile;
@@ -36,6 +33,10 @@ final class ProcessFamilies {
       Exposition.rows(
           ManagementFactory.getPlatformMXBeans(BufferPoolMXBean.class),
           pool -> Labels.of("pool", pool.getName()));
+  private final List<Row<GarbageCollectorMXBean>> collectors =
+      Exposition.rows(
+          ManagementFactory.getGarbageCollectorMXBeans(),
+          collector -> Labels.of("gc", collector.getName()));
 
   ProcessFamilies(Disk disk) {
     this.disk = disk;
@@ -89,19 +90,12 @@ final class ProcessFamilies {
         "jvm_threads_current",
         "Live threads.",
         ManagementFactory.getThreadMXBean().getThreadCount());
-    SummarySnapshot.Builder collections =
-        SummarySnapshot.builder()
-            .name("jvm_gc_collection_seconds")
-            .help("Time spent in garbage collection.");
-    for (GarbageCollectorMXBean collector : ManagementFactory.getGarbageCollectorMXBeans()) {
-      collections.dataPoint(
-          SummaryDataPointSnapshot.builder()
-              .labels(Labels.of("gc", collector.getName()))
-              .count(collector.getCollectionCount())
-              .sum(collector.getCollectionTime() / Exposition.MS_PER_SECOND)
-              .build());
-    }
-    out.write(collections.build());
+    out.summary(
+        "jvm_gc_collection_seconds",
+        "Time spent in garbage collection.",
+        collectors,
+        GarbageCollectorMXBean::getCollectionCount,
+        collector -> collector.getCollectionTime() / Exposition.MS_PER_SECOND);
   }
 
   /** Counting needs a descriptor itself, and the JDK throws an Error if none is left. */

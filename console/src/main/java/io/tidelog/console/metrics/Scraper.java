@@ -35,6 +35,6 @@ final class Scraper {
     StorageFamilies.write(out, monitor);
     BudgetFamilies.write(out, monitor);
     process.write(out);
-    out.finish();
+    out.flush();
   }
 }

@@ -1,6 +1,5 @@
 package io.tidelog.console.metrics;
 
-import io.prometheus.metrics.model.snapshots.Labels;
 import io.tidelog.console.metrics.Exposition.Row;
 import io.tidelog.metrics.Traffic;
 import io.tidelog.metrics.snapshot.PartitionStats;
@@ -20,10 +19,10 @@ final class TopicFamilies {
     out.gauge(
         "kafka_topic_partitions", "Partitions of the topic.", byTopic, t -> t.partitions().size());
     List<Row<PartitionStats>> partitions = new ArrayList<>();
-    for (TopicStats topic : topics) {
-      for (PartitionStats partition : topic.partitions()) {
+    for (Row<TopicStats> topic : byTopic) {
+      for (PartitionStats partition : topic.value().partitions()) {
         String index = Integer.toString(partition.index());
-        partitions.add(new Row<>(Labels.of("partition", index, "topic", topic.name()), partition));
+        partitions.add(new Row<>(topic.labels().add("partition", index), partition));
       }
     }
     writePartitions(out, partitions);

@@ -8,6 +8,7 @@ import static org.awaitility.Awaitility.await;
 import io.tidelog.console.testing.TestConsole;
 import io.tidelog.log.ReadUpTo;
 import io.tidelog.metrics.LoopStats;
+import java.io.ByteArrayOutputStream;
 import java.io.IOException;
 import java.io.InputStream;
 import java.net.URI;
@@ -21,6 +22,7 @@ import java.util.TreeMap;
 import java.util.TreeSet;
 import java.util.regex.Pattern;
 import java.util.stream.Collectors;
+import java.util.stream.IntStream;
 import java.util.zip.GZIPInputStream;
 import org.apache.kafka.clients.admin.Admin;
 import org.apache.kafka.clients.admin.NewTopic;
@@ -152,9 +154,9 @@ class MetricsRoutesTest {
     String group = "consumergroup=\"a\\\"} 1\\nfake_metric{b=\\\"\\\\ü<b>\"";
     assertThat(scrape().lines())
         .contains(
-            "kafka_consumergroup_lag{" + group + ",partition=\"0\",topic=\"orders\"} 2.0",
-            "kafka_consumergroup_lag{" + group + ",partition=\"1\",topic=\"orders\"} -1.0",
-            "kafka_consumergroup_lag_sum{" + group + ",topic=\"orders\"} 2.0")
+            "kafka_consumergroup_lag{" + group + ",topic=\"orders\",partition=\"0\"} 2",
+            "kafka_consumergroup_lag{" + group + ",topic=\"orders\",partition=\"1\"} -1",
+            "kafka_consumergroup_lag_sum{" + group + ",topic=\"orders\"} 2")
         .noneMatch(line -> line.startsWith("fake_metric"));
   }
 
@@ -167,11 +169,24 @@ class MetricsRoutesTest {
   }
 
   @Test
+  void a_scrape_of_many_buffers_loses_no_byte() throws IOException {
+    List<Integer> numbers = IntStream.range(0, 20_000).boxed().toList();
+    ByteArrayOutputStream bytes = new ByteArrayOutputStream();
+    Exposition out = new Exposition(bytes);
+    out.gauge("m", "Help.", Exposition.rows(numbers, n -> Labels.of("n", "ü" + n)), n -> n / 2.0);
+    out.flush();
+    StringBuilder expected = new StringBuilder("# HELP m Help.\n# TYPE m gauge\n");
+    numbers.forEach(
+        n -> expected.append("m{n=\"ü" + n + "\"} " + n / 2 + (n % 2 == 0 ? "\n" : ".5\n")));
+    assertThat(bytes.toByteArray()).isEqualTo(expected.toString().getBytes(UTF_8));
+  }
+
+  @Test
   void a_corrupt_range_names_its_partition() throws Exception {
     assertThat(scrape().lines().filter(line -> line.matches("tidelog_\\w*corrupt_ranges.*")))
         .containsExactly(
-            "tidelog_corrupt_ranges 1.0",
-            "tidelog_partition_corrupt_ranges{partition=\"0\",topic=\"orders\"} 1.0");
+            "tidelog_corrupt_ranges 1",
+            "tidelog_partition_corrupt_ranges{topic=\"orders\",partition=\"0\"} 1");
   }
 
   @Test
@@ -180,9 +195,9 @@ class MetricsRoutesTest {
     console.producer().send(new ProducerRecord<>("brief", "value")).get();
     var offsets = Map.of(new TopicPartition("brief", 0), new OffsetAndMetadata(0));
     console.admin().alterConsumerGroupOffsets("briefly", offsets).all().get();
-    assertThat(scrape()).contains("messagesin_total{topic=\"brief\"} 1.0");
+    assertThat(scrape()).contains("messagesin_total{topic=\"brief\"} 1\n");
     console.admin().deleteTopics(List.of("brief")).all().get();
-    assertThat(scrape()).doesNotContain("\"brief\"").contains("messagesin_total 1.0");
+    assertThat(scrape()).doesNotContain("\"brief\"").contains("messagesin_total 1\n");
   }
 
   @Test
@@ -233,7 +248,7 @@ class MetricsRoutesTest {
             .hasCauseInstanceOf(AuthorizationException.class);
       }
       assertThat(secured.get("/metrics").text())
-          .contains("tidelog_denied_requests_total{request=\"CreateTopics\"} 1.0")
+          .contains("tidelog_denied_requests_total{request=\"CreateTopics\"} 1\n")
           .containsPattern("successful_authentication_total\\{.*} [1-9]")
           .doesNotContainPattern("failed_authentication_total\\{.*} [1-9]");
       try (Admin guess = admin(secured, "wrong")) {
