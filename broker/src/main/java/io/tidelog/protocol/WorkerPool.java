@@ -19,9 +19,7 @@ public final class WorkerPool {
   private static final long IDLE_SECONDS = 30;
   private static final long SHUTDOWN_SECONDS = 60;
 
-  /** A task runs at least this long before it yields, since yielding costs two hand-offs. */
-  private static final long SLICE_NANOS = 2_000_000;
-
+  private final long sliceNanos;
   private final ThreadPoolExecutor executor;
 
   private static final class Worker extends Thread {
@@ -67,7 +65,11 @@ public final class WorkerPool {
     }
   }
 
-  WorkerPool(String namePrefix, int threads) {
+  /**
+   * @param sliceNanos how long a task runs at least before it yields
+   */
+  WorkerPool(String namePrefix, int threads, long sliceNanos) {
+    this.sliceNanos = sliceNanos;
     AtomicInteger started = new AtomicInteger();
     executor =
         new ThreadPoolExecutor(
@@ -115,7 +117,7 @@ public final class WorkerPool {
   /** Whether the calling task has had its time while others wait, or the pool shuts down. */
   public boolean shouldYield() {
     long startNanos = ((Worker) Thread.currentThread()).taskStartNanos;
-    return executor.isShutdown() || (queued() > 0 && System.nanoTime() - startNanos > SLICE_NANOS);
+    return executor.isShutdown() || (queued() > 0 && System.nanoTime() - startNanos >= sliceNanos);
   }
 
   /** The number of tasks that wait for a thread. */

@@ -11,15 +11,19 @@ public final class Workers implements Closeable {
   /** Kafka's default for num.io.threads. */
   private static final int DISK_THREADS = 8;
 
+  /** Yielding costs two hand-offs, which is more than a step that finds its data cached. */
+  private static final long DISK_SLICE_NANOS = 2_000_000;
+
   /** Each may hold the buffers for the largest batch, and the loops need processors too. */
   private static final int MAX_COMPUTE_THREADS = 8;
 
-  private final WorkerPool disk = new WorkerPool("tidelog-disk-", DISK_THREADS);
+  private final WorkerPool disk = new WorkerPool("tidelog-disk-", DISK_THREADS, DISK_SLICE_NANOS);
   private final WorkerPool compute =
       new WorkerPool(
           "tidelog-compute-",
           Math.max(
-              2, Math.min(MAX_COMPUTE_THREADS, Runtime.getRuntime().availableProcessors() / 2)));
+              2, Math.min(MAX_COMPUTE_THREADS, Runtime.getRuntime().availableProcessors() / 2)),
+          0);
 
   /** For work that waits: for the disk, or for a partition's lock. */
   public WorkerPool disk() {

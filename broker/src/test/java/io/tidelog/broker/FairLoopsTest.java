@@ -320,7 +320,6 @@ class FairLoopsTest extends WithHeldWork {
     List<DataClient> busy = occupyComputeWorkers(first);
     client.wire().send(client.produceRequest(topic, 0, Batches.of("v")));
     requireBystanderIsServed();
-    Thread.sleep(5); // At least a worker's time slice.
     first.release();
 
     assertThat(produced(client).errorCode()).isZero();

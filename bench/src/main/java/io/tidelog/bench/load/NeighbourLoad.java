@@ -38,9 +38,6 @@ public record NeighbourLoad(Neighbour neighbour, Function<RunningServer, Path> d
   private static final Figure RATE = Figure.of("neighbour", "requests/s");
   private static final double NS_PER_MS = 1e6;
 
-  /** Lets the deletion of a topic finish before the other broker is measured. */
-  private static final long SETTLE_MS = 500;
-
   @Override
   public String name() {
     return neighbour.toString();
@@ -116,7 +113,6 @@ public record NeighbourLoad(Neighbour neighbour, Function<RunningServer, Path> d
         pageCache.used(done.bytes());
         topic.delete();
         topic = newTopic();
-        Thread.sleep(SETTLE_MS);
       }
       return new Sample()
           .with(MEDIAN, latencies.getValueAtPercentile(50) / NS_PER_MS)
