@@ -28,6 +28,7 @@ import java.net.InetSocketAddress;
 import java.time.InstantSource;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.Optional;
 import java.util.SplittableRandom;
 import java.util.concurrent.CompletableFuture;
 import org.slf4j.Logger;
@@ -90,6 +91,12 @@ public final class Broker implements AutoCloseable {
    * @throws BrokerStartException if it cannot start, with the reason and a stable code
    */
   public static Broker start(BrokerSettings settings) throws BrokerStartException {
+    return start(settings, BrokerHooks.NONE);
+  }
+
+  /** Starts a broker on the real disk and clock. Internal: not part of the released API. */
+  public static Broker start(BrokerSettings settings, BrokerHooks hooks)
+      throws BrokerStartException {
     return start(
         settings,
         new Surroundings(
@@ -97,7 +104,8 @@ public final class Broker implements AutoCloseable {
             InstantSource.system(),
             new SplittableRandom(),
             ThreadScheduler.start(BACKGROUND_THREADS, LOG::error),
-            new LoggedEvents()));
+            new LoggedEvents()),
+        hooks);
   }
 
   /**
@@ -366,6 +374,11 @@ public final class Broker implements AutoCloseable {
   /** The cluster's id. */
   public String clusterId() {
     return clusterId;
+  }
+
+  /** Why a node of a cluster does not serve it now. Internal: not part of the released API. */
+  public Optional<String> whyNotReady() {
+    return member == null ? Optional.empty() : member.whyNotReady();
   }
 
   /**

@@ -6,6 +6,7 @@ import io.tidelog.security.acl.AccessControl;
 import io.tidelog.store.LogStore;
 import java.io.Closeable;
 import java.io.IOException;
+import java.util.Optional;
 import org.apache.kafka.image.MetadataImage;
 
 /**
@@ -40,6 +41,9 @@ public interface ClusterMember extends Closeable {
 
   /** Waits until the controller has unfenced the broker. The listeners are open. */
   void unfence() throws IOException;
+
+  /** Why the node does not serve its cluster now, as a sentence; empty if it does. */
+  Optional<String> whyNotReady();
 
   /**
    * The controlled shutdown: waits, for a limited time, until other brokers lead the partitions.

@@ -4,15 +4,22 @@ import io.tidelog.broker.Broker;
 import io.tidelog.broker.BrokerSettings;
 import io.tidelog.broker.StartupError;
 import io.tidelog.cli.terminal.CommandException;
+import io.tidelog.config.ClusterSettings;
 import io.tidelog.console.Console;
 import io.tidelog.console.ConsoleSettings;
+import io.tidelog.console.HealthOnly;
 import java.io.IOException;
+import java.util.Optional;
 import java.util.concurrent.CountDownLatch;
 
 /** The console and the metrics address of {@code tidelog serve}. */
 final class ServedConsole implements AutoCloseable {
   private final ConsoleSettings settings;
   private Console console;
+  private HealthOnly health;
+
+  /** Null until it has started. */
+  private volatile Broker controller;
 
   /**
    * Checks the settings and the ports, so that a mistake is reported before the broker starts.
@@ -23,6 +30,10 @@ final class ServedConsole implements AutoCloseable {
     try {
       settings = new ConsoleSettings(broker);
       settings.requireFreePorts();
+      Console.tuneJdk();
+      if (ClusterSettings.isCluster(broker.explicit())) {
+        health = new HealthOnly(settings, this::whyNotReady);
+      }
     } catch (IllegalArgumentException e) {
       throw CommandException.usage(
           ServeSettings.withCode(StartupError.INVALID_SETTING, e.getMessage()));
@@ -31,9 +42,23 @@ final class ServedConsole implements AutoCloseable {
     }
   }
 
+  private Optional<String> whyNotReady() {
+    Broker started = controller;
+    return started == null
+        ? Optional.of("The node is waiting to join its cluster.")
+        : started.whyNotReady();
+  }
+
   /** Starts now that the broker is ready. When this returns, the broker may be closed. */
   void serveUntil(CountDownLatch asked, Broker broker) throws InterruptedException {
-    Console.tuneJdk();
+    if (!broker.isBroker()) {
+      controller = broker;
+      asked.await();
+      return;
+    }
+    if (health != null) {
+      health.close();
+    }
     try {
       console = Console.start(broker.internals(), settings);
     } catch (IOException e) {
@@ -53,6 +78,9 @@ final class ServedConsole implements AutoCloseable {
 
   @Override
   public void close() {
+    if (health != null) {
+      health.close();
+    }
     if (console != null) {
       console.close();
     }

@@ -1,17 +1,21 @@
 package io.tidelog.cli;
 
 import io.tidelog.broker.Broker;
+import io.tidelog.broker.BrokerHooks;
 import io.tidelog.broker.BrokerSettings;
 import io.tidelog.broker.BrokerStartException;
+import io.tidelog.broker.StartupError;
 import io.tidelog.cli.terminal.CommandException;
 import io.tidelog.cli.terminal.ExitCode;
 import io.tidelog.cli.terminal.StopRequest;
 import io.tidelog.cli.terminal.Streams;
+import io.tidelog.config.ClusterSettings;
 import io.tidelog.console.ConsoleSettings;
 import java.io.IOException;
 import java.net.InetSocketAddress;
 import java.util.Map;
 import java.util.StringJoiner;
+import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CountDownLatch;
 import org.slf4j.LoggerFactory;
 
@@ -53,7 +57,11 @@ final class Serving {
     // The console closes last, so that its health checks report the shutdown.
     try (ServedConsole console =
             wantsConsole(settings.explicit()) ? new ServedConsole(settings) : null;
-        Broker broker = Broker.start(settings)) {
+        Broker broker = Broker.start(settings, new StopHook(asked))) {
+      CompletableFuture<String> failure = broker.failure();
+      if (ClusterSettings.isCluster(settings.explicit())) {
+        failure.thenRun(asked::countDown);
+      }
       streams.out().println(ready(broker, settings));
       streams.out().flush();
       if (console == null) {
@@ -61,7 +69,13 @@ final class Serving {
       } else {
         console.serveUntil(asked, broker);
       }
+      if (failure.isDone()) {
+        throw CommandException.failed("The node has stopped. " + failure.join());
+      }
     } catch (BrokerStartException e) {
+      if (e.error() == StartupError.JOIN_FAILED && asked.getCount() == 0) {
+        return ExitCode.OK;
+      }
       throw CommandException.unreachable(ServeSettings.withCode(e.error(), e.getMessage()));
     } catch (IOException e) {
       throw CommandException.failed("Shutdown was not clean: " + e.getMessage());
@@ -69,6 +83,14 @@ final class Serving {
       Thread.currentThread().interrupt();
     }
     return ExitCode.OK;
+  }
+
+  /** Lets the stop signal end the wait for a quorum. */
+  private record StopHook(CountDownLatch asked) implements BrokerHooks {
+    @Override
+    public boolean isCancelled() {
+      return asked.getCount() == 0;
+    }
   }
 
   /** The names are constants, so a broker without a console loads none of its classes. */

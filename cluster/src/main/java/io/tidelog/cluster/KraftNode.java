@@ -17,6 +17,7 @@ import io.tidelog.store.LogStore;
 import java.io.Closeable;
 import java.io.IOException;
 import java.util.List;
+import java.util.Optional;
 import java.util.concurrent.ScheduledExecutorService;
 import java.util.concurrent.ScheduledThreadPoolExecutor;
 import java.util.concurrent.ThreadPoolExecutor;
@@ -180,6 +181,16 @@ final class KraftNode implements ClusterMember {
   public void unfence() throws IOException {
     wait.expect(quorum() + " to unfence it");
     wait.await(control.unfence());
+  }
+
+  @Override
+  public Optional<String> whyNotReady() {
+    if (control != null) {
+      return control.whyNotReady();
+    }
+    return raft.leader().isPresent() && !raft.image().features().isEmpty()
+        ? Optional.empty()
+        : Optional.of("The controller quorum has no leader.");
   }
 
   @Override

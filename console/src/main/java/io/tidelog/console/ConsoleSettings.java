@@ -52,6 +52,10 @@ public final class ConsoleSettings {
         text(METRICS_ADDRESS).isEmpty()
             ? null
             : parseAddress(METRICS_ADDRESS, text(METRICS_ADDRESS));
+    if (console != null && protocols.isEmpty()) {
+      throw new IllegalArgumentException(
+          "A node without the broker role has no console." + INSTEAD);
+    }
     listener = console == null ? null : chooseListener();
     if (console != null) {
       checkAccess();

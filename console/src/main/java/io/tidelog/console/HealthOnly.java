@@ -1,0 +1,76 @@
+package io.tidelog.console;
+
+import io.tidelog.console.access.Gate;
+import io.tidelog.console.access.SiteCheck;
+import io.tidelog.console.access.SiteCheck.Scope;
+import io.tidelog.console.http.Reply;
+import io.tidelog.console.http.Routes;
+import io.tidelog.console.server.Site;
+import io.tidelog.console.server.Site.Mode;
+import io.tidelog.console.server.WebServer;
+import io.tidelog.net.ListenException;
+import java.io.IOException;
+import java.net.InetSocketAddress;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Optional;
+import java.util.function.Supplier;
+
+/**
+ * Serves /healthz and /readyz while there is no broker: on a node that waits for its quorum, and on
+ * one that is only a controller. Internal: not part of the released API.
+ */
+public final class HealthOnly implements AutoCloseable {
+  private static final String TEXT = "text/plain; charset=utf-8";
+
+  private final List<WebServer> servers = new ArrayList<>();
+
+  /**
+   * Listens on the metrics address, and on the console's unless that has the TLS of a listener.
+   *
+   * @param whyNotReady a sentence that anybody may read; empty if the node is ready
+   */
+  public HealthOnly(ConsoleSettings settings, Supplier<Optional<String>> whyNotReady)
+      throws IOException {
+    Routes routes = new Routes();
+    routes.health(
+        "/healthz", "Returns 200.", call -> Reply.text(200, TEXT, "The node is running.\n"));
+    routes.health(
+        "/readyz",
+        "Returns 200 while the node serves its cluster.",
+        call ->
+            whyNotReady
+                .get()
+                .map(why -> Reply.text(503, TEXT, why + "\n"))
+                .orElseGet(() -> Reply.text(200, TEXT, "The node is ready.\n")));
+    try {
+      if (settings.metrics() != null) {
+        serve(settings, settings.metrics(), routes);
+      }
+      if (settings.console() != null && !settings.usesTls()) {
+        serve(settings, settings.console(), routes);
+      }
+    } catch (ListenException e) {
+      close();
+      throw ConsoleSettings.cannotStart("health checks' address", e);
+    }
+  }
+
+  private void serve(ConsoleSettings settings, InetSocketAddress address, Routes routes)
+      throws ListenException {
+    Scope scope = ConsoleSettings.isLoopback(address) ? Scope.LOOPBACK : Scope.ANY_NAME;
+    Site site =
+        new Site(
+            Mode.METRICS_ONLY,
+            routes.all(),
+            new SiteCheck(scope, settings.hostsOf(address)),
+            Gate.open());
+    servers.add(WebServer.start(address, null, site, System::nanoTime));
+  }
+
+  @Override
+  public void close() {
+    servers.forEach(WebServer::close);
+    servers.clear();
+  }
+}
