@@ -55,7 +55,7 @@ final class LogOverviews {
   /** The last stable offset is null while the search for open transactions runs. */
   record Offsets(String logStart, String lastStable, String highWatermark, String logEnd) {}
 
-  /** One or more consecutive segments on the timeline, with the state of the last one. */
+  /** One or more consecutive segments in the same state, on the timeline. */
   record Block(String baseOffset, String endOffset, int segments, long sizeBytes, State state) {}
 
   record File(String name, long sizeBytes) {}
@@ -206,14 +206,18 @@ final class LogOverviews {
       long nowMs) {
 
     List<Block> timeline() {
-      List<InspectedSegment> all = log.segments();
-      int closed = all.size() - 1;
-      int perBlock = Math.max(1, (closed + MAX_BLOCKS - 2) / (MAX_BLOCKS - 1));
+      int count = log.segments().size();
+      // A change of state ends a block early, and each state occurs in one stretch.
+      int fullBlocks = MAX_BLOCKS - State.values().length;
+      int perBlock = (count + fullBlocks - 1) / fullBlocks;
       List<Block> blocks = new ArrayList<>();
-      for (int from = 0; from < closed; from += perBlock) {
-        blocks.add(block(from, Math.min(closed, from + perBlock)));
+      int from = 0;
+      for (int to = 1; to <= count; to++) {
+        if (to == count || to - from == perBlock || state(to) != state(from)) {
+          blocks.add(block(from, to));
+          from = to;
+        }
       }
-      blocks.add(block(closed, all.size()));
       return blocks;
     }
 
@@ -224,7 +228,7 @@ final class LogOverviews {
           Long.toString(log.endOf(part.get(part.size() - 1))),
           part.size(),
           part.stream().mapToLong(InspectedSegment::sizeBytes).sum(),
-          state(to - 1));
+          state(from));
     }
 
     private State state(int index) {

@@ -110,7 +110,8 @@ class BytesBrowserTest {
     BROWSER.clickText("Run verify");
     BROWSER.awaitText(".findings", "batch-damaged");
     BROWSER.find(".timeline-pin.tone-bad");
-    BROWSER.script("document.getAnimations().forEach((animation) => animation.finish())");
+    BROWSER.script(
+        "document.querySelectorAll('.reveal').forEach((step) => step.style.animation = 'none')");
     BROWSER.screenshot("log");
 
     BROWSER.click(".findings a");

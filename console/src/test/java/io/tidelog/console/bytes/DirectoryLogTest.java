@@ -161,6 +161,8 @@ class DirectoryLogTest {
     assertThat(log.get("timeline").size()).isBetween(24, LogOverviews.MAX_BLOCKS);
     assertThat(column(log.get("timeline"), "segments").stream().mapToInt(Integer::parseInt).sum())
         .isEqualTo(MANY);
+    JsonNode last = log.get("timeline").get(log.get("timeline").size() - 1);
+    assertThat(last.get("segments").asInt()).as("the active segment stands alone").isOne();
     assertThat(log.at("/segments/selected").asText()).isEqualTo("550");
     assertThat(column(log.at("/segments/rows"), "baseOffset")).hasSize(10).contains("550");
     assertThat(column(log.at("/segments/rows"), "state")).containsOnly("DELETABLE");

@@ -21,6 +21,7 @@ import io.tidelog.disk.NioDisk;
 import io.tidelog.log.LogSlice;
 import io.tidelog.log.PartitionLog;
 import io.tidelog.log.ReadUpTo;
+import io.tidelog.testkit.Sample;
 import java.io.IOException;
 import java.nio.ByteBuffer;
 import java.nio.file.Path;
@@ -244,7 +245,7 @@ class LiveLogTest {
             });
     new Thread(writer).start();
     try {
-      for (int run = 0; run < Integer.getInteger("verify.runs", 8); run++) {
+      for (int run = 0; run < (Sample.isLongRun() ? 150 : 8); run++) {
         rounds.release(3);
         JsonNode status = Logs.verify(console, topic);
         assertThat(status.get("state").asText()).as(status.toString()).isEqualTo("DONE");

@@ -31,6 +31,18 @@ function branchesOf(view) {
 }
 
 /**
+ * The size of a branch. A record may reach beyond the window, so its length field decides.
+ * @param {ByteField[]} fields
+ */
+function sizeOf(fields) {
+  const [first] = fields
+  if (first.record === null) {
+    return plural(fields.reduce((sum, field) => sum + field.size, 0), 'byte')
+  }
+  return first.name === 'length' ? plural(first.size + Number(first.value), 'byte') : 'continued'
+}
+
+/**
  * The fields as a tree. The branch of the selected byte opens by itself.
  * @param {{ view: import('./types.js').View, selection: Selection, onSelect: (to: Selection) => void }} props
  */
@@ -57,7 +69,7 @@ export function FieldTree({ view, selection, onSelect }) {
           onClick=${() => setToggled({ ...toggled, [title]: !isOpen })}
         >
           <${Icon} name=${isOpen ? 'down' : 'right'} /><span class="grow">${title}</span>
-          <span class="muted small">${plural(fields.reduce((sum, it) => sum + it.size, 0), 'byte')}</span>
+          <span class="muted small">${sizeOf(fields)}</span>
         </button>
         ${isOpen &&
         html`<ul>

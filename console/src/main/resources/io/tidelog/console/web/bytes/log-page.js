@@ -78,12 +78,12 @@ function OffsetStats({ log: { offsets, live, openTransactions } }) {
       label="Last stable offset"
       value=${offsets.lastStable ?? '…'}
       tone=${openTransactions ? 'warn' : undefined}
-      hint=${openTransactions ? `Held by ${plural(openTransactions, 'open transaction')}` : 'read_committed consumers stop here'}
+      hint=${openTransactions ? `Held by ${plural(openTransactions, 'open transaction')}` : 'read_committed stops here'}
     />
     <${Stat}
       label="High watermark"
       value=${offsets.highWatermark}
-      hint=${live ? 'Other consumers stop here' : 'Without a broker: the log end offset'}
+      hint=${live ? 'read_uncommitted stops here' : 'Without a broker: the log end offset'}
     />
     <${Stat} label="Log end offset" value=${offsets.logEnd} hint="The next record gets this offset" />
   <//>`
@@ -143,7 +143,13 @@ export function LogPage({ params }) {
         <${SegmentDetails} segment=${segment} live=${log.live} />
       </div>
       ${log.readable &&
-      html`<${Batches} key=${segment.baseOffset} partition=${params} segment=${segment} query=${query} onPage=${setQuery} />`}
+      html`<${Batches}
+        key=${segment.baseOffset}
+        partition=${params}
+        segment=${segment}
+        query=${query}
+        onPage=${(/** @type {Record<string, string | null>} */ page) => setQuery({ ...page, segment: segment.baseOffset })}
+      />`}
       ${log.compaction && html`<${CompactionCard} compaction=${log.compaction} />`}
     </div>`
   }

@@ -19,7 +19,7 @@ import { STATES } from './timeline.js'
 /** @typedef {import('./types.js').Partition} Partition */
 /** @typedef {{ segmentBytes: number, from: number, to: number, batches: BatchRow[] }} BatchList */
 
-const BATCHES_PER_PAGE = 15
+const BATCHES_PER_PAGE = 12
 
 /** @type {Record<string, string>} */
 const FILES = {
