@@ -125,7 +125,7 @@ final class Fields {
   }
 
   private static String numberNote(RecordBatch batch, RecordFields.Field field) {
-    boolean isNull = field.number() < 0;
+    boolean isNull = field.number() == -1;
     return switch (field.name()) {
       case "timestampDelta" ->
           batch.timestampType() == TimestampType.LOG_APPEND_TIME

@@ -109,7 +109,7 @@ export function ByteView({ view, selection: wanted, onSelect, flips = [], onFlip
           view.decompressed.size > 0 &&
           html`<h3 class="hex-title">
               Decompressed records${' '}
-              <span class="muted small">${plural(view.decompressed.size, 'byte')}, after ${view.codec}</span>
+              <span class="muted small">${plural(view.decompressed.size, 'byte')} before compression with ${view.codec}</span>
             </h3>
             <${HexGrid}
               label="Decompressed records"
