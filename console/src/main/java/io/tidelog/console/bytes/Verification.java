@@ -2,7 +2,6 @@ package io.tidelog.console.bytes;
 
 import io.tidelog.checkpoint.TopicId;
 import io.tidelog.log.LogSettings;
-import io.tidelog.metadata.repair.SavedConfigs;
 import io.tidelog.producer.OffsetRange;
 import io.tidelog.segment.SegmentFiles;
 import io.tidelog.verify.Finding;
@@ -186,8 +185,6 @@ final class Verification implements Runnable {
       int partitions = log.partition().partition() + 1;
       TopicFacts facts = new TopicFacts(id, partitions, cleanup, settings.indexIntervalBytes());
       options = options.withTopics(topic -> Optional.of(facts));
-    } else {
-      options = options.withTopicsFrom(SavedConfigs::topics);
     }
     return Verifier.verify(log.folder().disk(), log.folder().directory(), options);
   }
