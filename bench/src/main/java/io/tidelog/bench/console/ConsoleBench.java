@@ -18,6 +18,7 @@ import java.io.IOException;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.List;
+import java.util.Map;
 
 /** Measures a broker with its console beside the same broker without it. */
 public final class ConsoleBench {
@@ -64,7 +65,7 @@ public final class ConsoleBench {
     try {
       bench.measureStart();
       bench.measureCpu();
-      new LargeBroker(bench.withConsole(), isTrial, report).measure();
+      new LargeBroker(bench.withConsole(Map.of("TIDELOG_HEAP", "256m")), isTrial, report).measure();
     } catch (Exception e) {
       report.failed("the run", e);
     }
@@ -74,13 +75,13 @@ public final class ConsoleBench {
     System.exit(report.isWhole() ? 0 : 1);
   }
 
-  private TidelogWithConsole withConsole() throws IOException {
-    return new TidelogWithConsole(plain, Ports.free());
+  private TidelogWithConsole withConsole(Map<String, String> environment) throws IOException {
+    return new TidelogWithConsole(plain, Ports.free(), environment);
   }
 
   private void measureStart() throws Exception {
     Pairs pairs = new Pairs(isTrial ? Plan.TRY : START_PLAN);
-    for (Comparison row : pairs.run(new Start(), withConsole(), plain)) {
+    for (Comparison row : pairs.run(new Start(), withConsole(Map.of()), plain)) {
       Figure figure = Figure.of(row.figure().name(), row.figure().unit()).besideBaseline();
       if (figure.name().equals("first record")) {
         report.add(new Comparison("console-start", figure.atMost(1.05), row.ours(), row.theirs()));
@@ -91,7 +92,7 @@ public final class ConsoleBench {
   @SuppressWarnings("try") // The poller works in the background.
   private void measureCpu() throws Exception {
     Plan plan = isTrial ? Plan.TRY : CPU_PLAN;
-    TidelogWithConsole console = withConsole();
+    TidelogWithConsole console = withConsole(Map.of());
     try (Scratch scratch = new Scratch();
         Serving with = Serving.start(console, scratch.folder("with"), plan);
         Serving without = Serving.start(plain, scratch.folder("without"), plan)) {

@@ -65,6 +65,8 @@ final class LargeBroker {
     paths.put("scrape", "/metrics");
     paths.put("readyz", "/readyz");
     paths.put("overview", "/api/overview");
+    paths.put("traffic", "/api/broker/traffic");
+    paths.put("broker", "/api/broker");
     paths.put("topics", "/api/topics");
     paths.put("topic", "/api/topics/" + WIDE);
     paths.put("partitions", "/api/topics/" + WIDE + "/partitions");
@@ -74,6 +76,7 @@ final class LargeBroker {
     paths.put("groups", "/api/groups");
     paths.put("group", "/api/group?id=" + GROUP);
     paths.put("transactions", "/api/transactions");
+    paths.put("open-txns", "/api/transactions/open");
     paths.put("log", log + "/log");
     paths.put("batches", log + "/batches?segment=0&position=0");
     paths.put("lookup", log + "/lookup?offset=" + middle);

@@ -10,13 +10,15 @@ import java.net.HttpURLConnection;
 import java.net.Proxy;
 import java.net.URI;
 import java.nio.file.Path;
+import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.locks.LockSupport;
 
 /** Tidelog with {@code --console} on a loopback port. */
-record TidelogWithConsole(TidelogServer plain, int consolePort) implements Server {
+record TidelogWithConsole(TidelogServer plain, int consolePort, Map<String, String> environment)
+    implements Server {
   private static final int TIMEOUT_MS = 30_000;
 
   @Override
@@ -31,9 +33,11 @@ record TidelogWithConsole(TidelogServer plain, int consolePort) implements Serve
 
   @Override
   public ProcessBuilder command(Path directory, int port) {
-    ProcessBuilder command = plain.command(directory, port);
-    command.command().addAll(List.of("--console", "127.0.0.1:" + consolePort));
-    return command;
+    List<String> command = new ArrayList<>(plain.command(directory, port).command());
+    command.addAll(List.of("--console", "127.0.0.1:" + consolePort));
+    ProcessBuilder process = new ProcessBuilder(command);
+    process.environment().putAll(environment);
+    return process;
   }
 
   @Override
