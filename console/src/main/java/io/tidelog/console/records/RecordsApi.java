@@ -64,7 +64,7 @@ public final class RecordsApi {
         .param("q", "The text to search for.")
         .param("in", "Where to search: all, key, value or headers.")
         .param("matchCase", "Makes the search case-sensitive.")
-        .param("committed", "Leaves out markers, and the records of aborted and open transactions.")
+        .param("committed", "Only the records that a read_committed consumer gets.")
         .param("bytes", "The most bytes to return of each key and value. The default is 2048.")
         .example("/api/topics/orders/records?limit=10");
     routes

@@ -45,7 +45,7 @@ final class TopicScan {
       PartitionData partition = query.partitions().get(i);
       long low = Math.max(partition.startOffset(), floors == null ? 0 : floors[i]);
       long position = positions == null ? query.startIn(partition) : positions[i];
-      ends[i] = partition.readLimit();
+      ends[i] = query.onlyCommitted() ? partition.offsets().stable() : partition.readLimit();
       scans.add(
           new PartitionScan(
               partition, query, records, budget, position, Math.min(low, ends[i]), ends[i]));

@@ -193,6 +193,9 @@ class RecordsApiTest {
           .containsExactly("committed", "", "aborted", "", "open");
       assertThat(column(records, "/control")).containsExactly("", "commit", "", "abort", "");
       assertThat(values("/api/topics/pay/records?committed")).containsExactly("kept");
+      // A tail from this head must still get the open record once it commits.
+      assertThat(clients.get("/api/topics/pay/records?committed").get("head").asText())
+          .isEqualTo("4");
 
       JsonNode transaction = clients.get("/api/transactions?open").at("/transactions/0");
       assertThat(transaction.get("state").asText()).isEqualTo("Ongoing");

@@ -1,4 +1,27 @@
-import { api, Async, Badge, Button, Card, Checkbox, Dialog, Field, formatBytes, formatDuration, html, Notice, Page, SearchBox, Table, toast, url, useAction, useApi, useQuery, useSession, useState } from '../kit/index.js'
+import {
+  api,
+  Async,
+  Badge,
+  Button,
+  Card,
+  Checkbox,
+  Dialog,
+  Field,
+  formatBytes,
+  formatDuration,
+  html,
+  Notice,
+  Page,
+  SearchBox,
+  Table,
+  toast,
+  url,
+  useAction,
+  useApi,
+  useQuery,
+  useSession,
+  useState
+} from '../kit/index.js'
 import { onValue } from './lists.js'
 
 /** @typedef {import('./types.js').Config} Config */
@@ -7,7 +30,14 @@ import { onValue } from './lists.js'
 const SOURCES = { topic: 'this topic', broker: 'this broker', cluster: 'cluster default', startup: 'startup setting', default: 'default' }
 
 /** A change to one of these can make the broker delete records. */
-const DELETES_RECORDS = ['cleanup.policy', 'retention.ms', 'retention.bytes', 'delete.retention.ms', 'min.compaction.lag.ms', 'max.compaction.lag.ms']
+const DELETES_RECORDS = [
+  'cleanup.policy',
+  'retention.ms',
+  'retention.bytes',
+  'delete.retention.ms',
+  'min.compaction.lag.ms',
+  'max.compaction.lag.ms'
+]
 
 /** The value in familiar units, or '' if that adds nothing. @param {string} name @param {string | null} value */
 function inUnits(name, value) {
@@ -21,7 +51,8 @@ function inUnits(name, value) {
 function Value({ config }) {
   if (config.sensitive) return html`<${Badge}>hidden<//>`
   if (!config.value) return html`<span class="muted">${config.value === null ? 'not set' : 'empty'}</span>`
-  return html`<span class="mono break">${config.value}</span> <span class="muted small nowrap">${inUnits(config.name, config.value)}</span>`
+  const units = inUnits(config.name, config.value)
+  return html`<span class="mono break">${config.value}</span> ${units && html`<span class="muted small nowrap">(${units})</span>`}`
 }
 
 /** @param {{result: ReturnType<typeof useApi>, onEdit?: (config: Config) => void}} props */
@@ -30,24 +61,38 @@ function ConfigTable({ result, onEdit }) {
   const text = (query.q ?? '').toLowerCase()
   /** @param {Config} config */
   const isSet = (config) => config.source !== 'default'
+  /** @param {Config} config */
+  const isShown = (config) => config.name.includes(text) && (isSet(config) || query.set !== 'true')
   /** @type {import('../kit/index.js').Column<Config>[]} */
   const columns = [
-    { title: 'Name', cell: (row) => html`<span class="mono break">${row.name}</span>` },
+    {
+      title: 'Name',
+      cell: (row) => html`<span class="mono">${row.name.split('.').map((word, i) => html`${i > 0 && '.'}<wbr />${word}`)}</span>`
+    },
     { title: 'Value', cell: (row) => html`<${Value} config=${row} />` },
-    { title: 'Source', wide: true, cell: (row) => (isSet(row) ? html`<${Badge} tone="info">${SOURCES[row.source]}<//>` : html`<span class="muted">default</span>`) },
+    {
+      title: 'Source',
+      wide: true,
+      cell: (row) => (isSet(row) ? html`<${Badge} tone="info">${SOURCES[row.source]}<//>` : html`<span class="muted">default</span>`)
+    }
   ]
   if (onEdit) {
-    columns.push({ title: 'Edit', numeric: true, cell: (row) => html`<${Button} small kind="quiet" icon="edit" label=${`Edit ${row.name}`} onClick=${() => onEdit(row)} />` })
+    columns.push({
+      title: 'Edit',
+      numeric: true,
+      cell: (row) => html`<${Button} small kind="quiet" icon="edit" label=${`Edit ${row.name}`} onClick=${() => onEdit(row)} />`
+    })
   }
   return html`<div class="stack">
     <div class="toolbar">
       <${SearchBox} label="Filter configs" value=${query.q ?? ''} onChange=${(/** @type {string} */ q) => setQuery({ q })} />
-      <${Checkbox} label="Hide defaults" checked=${query.set === 'true'} onChange=${(/** @type {boolean} */ on) => setQuery({ set: on ? 'true' : null })} />
+      <${Checkbox} label="Hide defaults" checked=${query.set === 'true'}
+        onChange=${(/** @type {boolean} */ on) => setQuery({ set: on ? 'true' : null })} />
     </div>
     <${Async} of=${result}>
       ${(/** @type {{configs: Config[]}} */ { configs }) => html`<${Card} flush>
         <${Table} label="Configs" columns=${columns} rowKey="name" empty="No config matches."
-          rows=${configs.filter((row) => row.name.includes(text) && (isSet(row) || query.set !== 'true')).sort((a, b) => Number(isSet(b)) - Number(isSet(a)))}
+          rows=${configs.filter(isShown).sort((a, b) => Number(isSet(b)) - Number(isSet(a)))}
           detail=${(/** @type {Config} */ row) => html`<p class="config-doc">${row.documentation ?? 'No description.'}</p>`} />
       <//>`}
     <//>
@@ -72,7 +117,9 @@ export function TopicConfigs({ topic }) {
     setEdited(null)
     result.reload()
   }
-  return html`${mode === 'directory' && html`<${Notice} tone="info">A data directory does not record the broker's startup settings, which may override the defaults shown here.<//>`}
+  return html`${mode === 'directory' && html`<${Notice} tone="info">
+      A data directory does not record the broker's startup settings, which may override the defaults shown here.
+    <//>`}
     <${ConfigTable} result=${result} onEdit=${writable ? setEdited : undefined} />
     ${edited && html`<${EditDialog} address=${address} config=${edited} onClose=${() => setEdited(null)} onDone=${done} />`}`
 }
@@ -88,14 +135,17 @@ function EditDialog({ address, config, onClose, onDone }) {
     toast(`Changed ${config.name}.`, 'good')
     onDone()
   })
-  return html`<${Dialog} title=${config.name} submitLabel="Save" onSubmit=${save.run} onClose=${onClose} busy=${save.busy} error=${save.error} disabled=${mayDelete && !isConfirmed}>
+  return html`<${Dialog} title=${config.name} submitLabel="Save" onSubmit=${save.run} onClose=${onClose} busy=${save.busy}
+    error=${save.error} disabled=${mayDelete && !isConfirmed}>
     <div class="stack">
       <p class="muted small config-doc">${config.documentation}</p>
       <${Field} label="Value" hint=${inUnits(config.name, value) || `Type: ${config.type}`}>
         <input class="mono" value=${value} disabled=${isRemoved} onInput=${onValue(setValue)} autofocus spellcheck=${false} />
       <//>
-      ${config.source === 'topic' && html`<${Checkbox} label="Remove this value and use the broker's" checked=${isRemoved} onChange=${setRemoved} />`}
-      ${mayDelete && html`<${Checkbox} label="I understand that this change can delete records" checked=${isConfirmed} onChange=${setConfirmed} />`}
+      ${config.source === 'topic' && html`<${Checkbox} label="Remove this value and use the broker's" checked=${isRemoved}
+        onChange=${setRemoved} />`}
+      ${mayDelete && html`<${Checkbox} label="I understand that this change can delete records" checked=${isConfirmed}
+        onChange=${setConfirmed} />`}
     </div>
   <//>`
 }

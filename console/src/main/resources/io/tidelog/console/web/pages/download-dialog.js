@@ -6,7 +6,10 @@ const MAX_RECORDS = 100_000
 const MAX_PAYLOAD_BYTES = 2 * 1024 * 1024
 const MAX_FILE_BYTES = 200 * 1024 * 1024
 
-/** Saves the records that match the filters as JSON lines. @param {{topic: string, params: import('./record-reader.js').Params, onClose: () => void}} props */
+/**
+ * Saves the records that match the filters as JSON lines.
+ * @param {{topic: string, params: import('./record-reader.js').Params, onClose: () => void}} props
+ */
 export function DownloadDialog({ topic, params, onClose }) {
   const [limit, setLimit] = useState('1000')
   const [progress, setProgress] = useState({ records: 0, share: 0 })
@@ -17,13 +20,18 @@ export function DownloadDialog({ topic, params, onClose }) {
     /** @type {Blob[]} */
     const parts = []
     let size = 0
-    const found = await readRecords({ ...params, bytes: MAX_PAYLOAD_BYTES }, wanted, controller.signal, ({ records, passed, remaining }, page) => {
-      const part = new Blob(page.records.map((record) => `${JSON.stringify(record)}\n`))
-      parts.push(part)
-      size += part.size
-      setProgress({ records: records.length, share: Math.max(records.length / wanted, passed / (passed + remaining || 1)) })
-      return size < MAX_FILE_BYTES
-    })
+    const found = await readRecords(
+      { ...params, bytes: MAX_PAYLOAD_BYTES },
+      wanted,
+      controller.signal,
+      ({ records, passed, remaining }, page) => {
+        const part = new Blob(page.records.map((record) => `${JSON.stringify(record)}\n`))
+        parts.push(part)
+        size += part.size
+        setProgress({ records: records.length, share: Math.max(records.length / wanted, passed / (passed + remaining || 1)) })
+        return size < MAX_FILE_BYTES
+      }
+    )
     save(new Blob(parts, { type: 'application/x-ndjson' }), `${topic}.jsonl`)
     toast(`Downloaded ${plural(found.records.length, 'record')}.${found.remaining > 0 ? ' The topic has more.' : ''}`, 'good')
     onClose()
@@ -31,8 +39,11 @@ export function DownloadDialog({ topic, params, onClose }) {
   return html`<${Dialog} title="Download records" submitLabel="Save" onSubmit=${download.run} onClose=${onClose} error=${download.error}
     disabled=${download.busy || !(Number.isInteger(wanted) && wanted >= 1 && wanted <= MAX_RECORDS)}>
     <div class="stack">
-      <p>The file has the records that match the filters, one JSON object on each line. It ends at 200 MiB. A key or value over 2 MiB is truncated and marked.</p>
-      <${Field} label="Most records" hint="Up to 100,000."><input type="number" min="1" max=${MAX_RECORDS} value=${limit} onInput=${onValue(setLimit)} autofocus /><//>
+      <p>The file has the records that match the filters, one JSON object on each line.${' '}
+        It ends at 200 MiB. A key or value over 2 MiB is truncated and marked.</p>
+      <${Field} label="Most records" hint="Up to 100,000.">
+        <input type="number" min="1" max=${MAX_RECORDS} value=${limit} onInput=${onValue(setLimit)} autofocus />
+      <//>
       ${download.busy && html`<${Progress} label=${plural(progress.records, 'record')} value=${progress.share} />`}
     </div>
   <//>`

@@ -1,4 +1,23 @@
-import { Async, Badge, Button, Card, Chart, formatCompact, formatCount, html, Page, Stat, Stats, Table, url, useApi, useMemo, useQuery, useSession, useState } from '../kit/index.js'
+import {
+  Async,
+  Badge,
+  Button,
+  Card,
+  Chart,
+  formatCompact,
+  formatCount,
+  html,
+  Page,
+  Stat,
+  Stats,
+  Table,
+  url,
+  useApi,
+  useMemo,
+  useQuery,
+  useSession,
+  useState
+} from '../kit/index.js'
 import { DeleteGroupDialog, ResetDialog } from './group-dialogs.js'
 import { groupKind, groupName, GroupState, StoredGroupsNotice } from './groups.js'
 import { groupApi, PartitionList, recordsUrl, TopicLink } from './links.js'
@@ -6,7 +25,8 @@ import { formatOffset, Pager, useList, usePolling } from './lists.js'
 
 /**
  * @typedef {import('./types.js').Long | null} Offset
- * @typedef {{id: string, instanceId: string | null, clientId: string, host: string, assignment: import('./types.js').TopicPartitions[]}} Member
+ * @typedef {{id: string, instanceId: string | null, clientId: string, host: string,
+ *   assignment: import('./types.js').TopicPartitions[]}} Member
  * @typedef {{topic: string, partition: number, committedOffset: Offset, startOffset: Offset, endOffset: Offset, lag: Offset,
  *   memberId: string | null, clientId: string | null}} OffsetRow
  * @typedef {{id: string, type: string, protocol: string, state: string, lag: Offset, members: Member[] | null,
@@ -16,15 +36,23 @@ import { formatOffset, Pager, useList, usePolling } from './lists.js'
 const MAX_SAMPLES = 450
 const MAX_GRAPHED_TOPICS = 6
 
-/** The lag of each visited group since this tab was loaded. @type {Map<string, {time: number, group: Pick<GroupDetail, 'lag' | 'topics'>}[]>} */
+/**
+ * The lag of each visited group since this tab was loaded.
+ * @type {Map<string, {time: number, group: Pick<GroupDetail, 'lag' | 'topics'>}[]>}
+ */
 const histories = new Map()
 
 /** @type {import('../kit/index.js').Column<Member>[]} */
 const MEMBER_COLUMNS = [
-  { title: 'Client id', cell: (row) => html`<span class="break">${row.clientId}</span> ${row.instanceId !== null && html`<${Badge} tone="info">static: ${row.instanceId}<//>`}` },
+  {
+    title: 'Client id',
+    cell: (row) =>
+      html`<span class="break">${row.clientId}</span> ${row.instanceId !== null && html`<${Badge}
+        tone="info">static: ${row.instanceId}<//>`}`
+  },
   { title: 'Host', wide: true, cell: (row) => row.host.replace(/^\//, '') },
   { title: 'Member id', wide: true, cell: (row) => html`<span class="mono small break">${row.id}</span>` },
-  { title: 'Assignment', cell: (row) => html`<${PartitionList} topics=${row.assignment} />` },
+  { title: 'Assignment', cell: (row) => html`<${PartitionList} topics=${row.assignment} />` }
 ]
 
 /** @type {import('../kit/index.js').Column<OffsetRow>[]} */
@@ -37,11 +65,16 @@ const OFFSET_COLUMNS = [
     cell: ({ topic, partition, committedOffset, startOffset }) =>
       committedOffset === null
         ? '–'
-        : html`${BigInt(committedOffset) < BigInt(startOffset ?? 0) && html`<${Badge} tone="warn">below log start<//>`} <a href=${recordsUrl(topic, partition, committedOffset)}>${String(committedOffset)}</a>`,
+        : html`${BigInt(committedOffset) < BigInt(startOffset ?? 0) && html`<${Badge} tone="warn">below log start<//> `}
+            <a href=${recordsUrl(topic, partition, committedOffset)}>${String(committedOffset)}</a>`
   },
   { title: 'End offset', numeric: true, wide: true, cell: (row) => formatOffset(row.endOffset) },
   { title: 'Lag', sortKey: 'lag', numeric: true, cell: (row) => formatCount(row.lag) },
-  { title: 'Consumer', wide: true, cell: (row) => (row.clientId === null ? html`<span class="muted">none</span>` : html`<span class="break">${row.clientId}</span>`) },
+  {
+    title: 'Consumer',
+    wide: true,
+    cell: (row) => (row.clientId === null ? html`<span class="muted">none</span>` : html`<span class="break">${row.clientId}</span>`)
+  }
 ]
 
 export function Group() {
@@ -58,10 +91,14 @@ function GroupPage({ id }) {
   /** @type {GroupDetail | undefined} */
   const group = result.data ?? undefined
   const close = () => setDialog('')
-  const actions = writable && group && html`
+  const actions =
+    writable &&
+    group &&
+    html`
     <${Button} icon="refresh" onClick=${() => setDialog('reset')}>Reset offsets<//>
     <${Button} icon="trash" onClick=${() => setDialog('delete')}>Delete<//>`
-  return html`<${Page} title=${groupName(id)} crumbs=${[{ label: 'Groups', href: '/groups' }]} actions=${actions} badges=${group && html`<${GroupState} state=${group.state} />`}>
+  return html`<${Page} title=${groupName(id)} crumbs=${[{ label: 'Groups', href: '/groups' }]} actions=${actions}
+    badges=${group && html`<${GroupState} state=${group.state} />`}>
     <${Async} of=${result}>
       ${(/** @type {GroupDetail} */ data) => html`<div class="stack">
         <${StoredGroupsNotice} />
@@ -77,7 +114,8 @@ function GroupPage({ id }) {
             empty=${data.members ? 'The group has no members.' : 'The broker does not show you the members of this group.'} />
         <//>
         <${Card} title="Offsets" flush>
-          <${Table} label="Offsets" rows=${data.offsets} rowKey=${(/** @type {OffsetRow} */ row) => `${row.topic}:${row.partition}`} columns=${OFFSET_COLUMNS} empty="The group has no committed offsets." ...${list.table} />
+          <${Table} label="Offsets" rows=${data.offsets} rowKey=${(/** @type {OffsetRow} */ row) => `${row.topic}:${row.partition}`}
+            columns=${OFFSET_COLUMNS} empty="The group has no committed offsets." ...${list.table} />
           <${Pager} list=${list} total=${data.total} />
         <//>
       </div>`}
@@ -101,7 +139,10 @@ function LagGraph({ group }) {
   const topics = group.topics.length > 1 ? group.topics.slice(0, MAX_GRAPHED_TOPICS) : []
   const series = [
     { label: 'Total', values: samples.map((sample) => value(sample.group.lag)) },
-    ...topics.map(({ topic }) => ({ label: topic, values: samples.map((sample) => value(sample.group.topics.find((one) => one.topic === topic)?.lag)) })),
+    ...topics.map(({ topic }) => ({
+      label: topic,
+      values: samples.map((sample) => value(sample.group.topics.find((one) => one.topic === topic)?.lag))
+    }))
   ]
   return html`<${Card} title="Lag" subtitle="Sampled while this page is open.">
     <${Chart} label="Lag" height=${170} times=${samples.map(({ time }) => time)} series=${series} format=${formatCompact} />

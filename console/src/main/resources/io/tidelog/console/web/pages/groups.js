@@ -29,14 +29,16 @@ const COLUMNS = [
     title: 'Topics',
     wide: true,
     cell: (row) => html`${row.topics.slice(0, SHOWN_TOPICS).map((topic, i) => html`${i > 0 && ', '}<${TopicLink} topic=${topic} />`)}
-      ${row.topicCount > SHOWN_TOPICS && html`<span class="muted"> and ${row.topicCount - SHOWN_TOPICS} more</span>`}`,
+      ${row.topicCount > SHOWN_TOPICS && html`<span class="muted"> and ${row.topicCount - SHOWN_TOPICS} more</span>`}`
   },
   { title: 'Members', numeric: true, wide: true, cell: (row) => formatCount(row.members) },
-  { title: 'Lag', sortKey: 'lag', numeric: true, cell: (row) => formatCount(row.lag) },
+  { title: 'Lag', sortKey: 'lag', numeric: true, cell: (row) => formatCount(row.lag) }
 ]
 
 export function StoredGroupsNotice() {
-  return useSession().mode === 'directory' ? html`<${Notice} tone="info">No broker is asked. States and members are the last that __consumer_offsets recorded.<//>` : null
+  return useSession().mode === 'directory'
+    ? html`<${Notice} tone="info">No broker is asked. States and members are the last that __consumer_offsets recorded.<//>`
+    : null
 }
 
 export function Groups() {
@@ -50,7 +52,8 @@ export function GroupList({ topic }) {
   const empty = list.text ? 'No group matches the filter.' : topic ? 'No group has committed an offset in this topic.' : 'No groups yet.'
   return html`<div class="stack">
     <${StoredGroupsNotice} />
-    <div class="toolbar"><${SearchBox} label="Filter groups" value=${list.query.q ?? ''} onChange=${(/** @type {string} */ q) => list.filter({ q })} /></div>
+    <div class="toolbar"><${SearchBox} label="Filter groups" value=${list.query.q ?? ''}
+      onChange=${(/** @type {string} */ q) => list.filter({ q })} /></div>
     <${Async} of=${groups}>
       ${(/** @type {{groups: GroupRow[], total: number}} */ data) => html`<${Card} flush>
         <${Table} label="Groups" rows=${data.groups} rowKey="id" columns=${COLUMNS} empty=${empty} ...${list.table} />

@@ -16,5 +16,5 @@ export const routes = [
   { path: '/topics/:topic', component: Topic },
   { path: '/groups', component: Groups, nav: { label: 'Groups', icon: 'groups', order: 30 } },
   { path: '/groups/view', component: Group },
-  { path: '/transactions', component: Transactions, nav: { label: 'Transactions', icon: 'transactions', order: 40 } },
+  { path: '/transactions', component: Transactions, nav: { label: 'Transactions', icon: 'transactions', order: 40 } }
 ]

@@ -19,7 +19,8 @@ export const logUrl = (topic, partition) => url('/topics/:topic/partitions/:part
 
 /** The byte view of an entry's batch. @param {string} topic @param {import('./types.js').Entry} entry */
 export function bytesUrl(topic, entry) {
-  const place = 'segment' in entry && entry.segment !== null ? { segment: entry.segment, position: entry.position } : { offset: entry.offset }
+  const place =
+    'segment' in entry && entry.segment !== null ? { segment: entry.segment, position: entry.position } : { offset: entry.offset }
   return url('/topics/:topic/partitions/:partition/batch', { topic, partition: entry.partition, ...place })
 }
 
@@ -31,7 +32,9 @@ export function TopicLink({ topic }) {
 /** Partitions by topic, with runs shortened: `orders 0–3, 7`. @param {{topics: import('./types.js').TopicPartitions[]}} props */
 export function PartitionList({ topics }) {
   if (topics.length === 0) return html`<span class="muted">–</span>`
-  return topics.map(({ topic, partitions }) => html`<div key=${topic}><${TopicLink} topic=${topic} /> <span class="muted">${runs(partitions)}</span></div>`)
+  return topics.map(
+    ({ topic, partitions }) => html`<div key=${topic}><${TopicLink} topic=${topic} /> <span class="muted">${runs(partitions)}</span></div>`
+  )
 }
 
 /** @param {number[]} sorted */

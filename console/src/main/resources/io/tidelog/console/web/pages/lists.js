@@ -30,8 +30,8 @@ export function useList(defaultSort) {
       pageSize: PAGE_SIZE,
       sorted,
       /** @param {string} key @param {boolean} descending */
-      onSort: (key, descending) => setQuery({ sort: key, desc: descending ? 'true' : null, page: null }),
-    },
+      onSort: (key, descending) => setQuery({ sort: key, desc: descending ? 'true' : null, page: null })
+    }
   }
 }
 

@@ -1,4 +1,27 @@
-import { Async, Badge, Button, Card, Chart, Facts, formatBytes, formatCount, formatDuration, formatPercent, formatRate, html, Notice, Page, plural, Segmented, Stat, Stats, Table, useApi, useQuery, useSession } from '../kit/index.js'
+import {
+  Async,
+  Badge,
+  Button,
+  Card,
+  Chart,
+  Facts,
+  formatBytes,
+  formatCount,
+  formatDuration,
+  formatPercent,
+  formatRate,
+  html,
+  Notice,
+  Page,
+  plural,
+  Segmented,
+  Stat,
+  Stats,
+  Table,
+  useApi,
+  useQuery,
+  useSession
+} from '../kit/index.js'
 import { TopicLink } from './links.js'
 import { usePolling } from './lists.js'
 
@@ -19,7 +42,7 @@ import { usePolling } from './lists.js'
 const WINDOWS = [
   { value: '1', label: '1 min' },
   { value: '5', label: '5 min' },
-  { value: '15', label: '15 min' },
+  { value: '15', label: '15 min' }
 ]
 
 /** @param {number} bytes */
@@ -29,7 +52,7 @@ const formatByteRate = (bytes) => formatRate(bytes, 'B')
 const TOPIC_COLUMNS = [
   { title: 'Topic', cell: (row) => html`<${TopicLink} topic=${row.name} />` },
   { title: 'Partitions', numeric: true, wide: true, cell: (row) => formatCount(row.partitions) },
-  { title: 'Size', numeric: true, cell: (row) => formatBytes(row.sizeBytes) },
+  { title: 'Size', numeric: true, cell: (row) => formatBytes(row.sizeBytes) }
 ]
 
 /** @type {import('../kit/index.js').Column<ApiRow>[]} */
@@ -38,7 +61,7 @@ const API_COLUMNS = [
   { title: 'Requests', numeric: true, cell: (row) => formatCount(row.requests) },
   { title: 'Errors', numeric: true, wide: true, cell: (row) => formatCount(row.errors) },
   { title: 'Median', numeric: true, wide: true, cell: (row) => formatDuration(row.p50) },
-  { title: 'p99', numeric: true, cell: (row) => formatDuration(row.p99) },
+  { title: 'p99', numeric: true, cell: (row) => formatDuration(row.p99) }
 ]
 
 export function Overview() {
@@ -58,19 +81,26 @@ export function Overview() {
           <${Stat} label="Topics" value=${formatCount(data.topics)} />
           <${Stat} label="Partitions" value=${formatCount(data.partitions)} />
           <${Stat} label="Size on disk" value=${formatBytes(data.sizeBytes)} />
-          ${state && html`<${Stat} label="Connections" value=${formatCount(state.listeners.reduce((sum, one) => sum + one.connections, 0))} />`}
+          ${state && html`<${Stat} label="Connections"
+            value=${formatCount(state.listeners.reduce((sum, one) => sum + one.connections, 0))} />`}
           ${state && html`<${Stat} label="Uptime" value=${formatDuration(state.now - state.started)} />`}
         <//>
-        ${isLive && (data.mayDescribeCluster ? html`<${Traffic} />` : html`<${Notice} tone="info">Traffic and the broker's state need the permission Describe on the cluster.<//>`)}
+        ${isLive && (data.mayDescribeCluster
+          ? html`<${Traffic} />`
+          : html`<${Notice} tone="info">Traffic and the broker's state need the permission Describe on the cluster.<//>`)}
         <div class="overview-cards">
           <${Card} title="Largest topics" flush actions=${html`<a href="/topics">All topics</a>`}>
             <${Table} label="Largest topics" rows=${data.largestTopics} rowKey="name" columns=${TOPIC_COLUMNS} empty="No topics yet." />
           <//>
           <${Identity} totals=${data} state=${state} />
           ${state && html`<${Capacity} state=${state} />`}
-          ${state && html`<${Card} title="Requests since startup" subtitle="A fetch includes its wait for records." flush>
-            <${Table} label="Requests" rows=${state.apis} rowKey="name" columns=${API_COLUMNS} pageSize=${8} empty="No client has sent a request yet." />
-          <//>`}
+          ${
+            state &&
+            html`<${Card} title="Requests since startup" subtitle="A fetch includes its wait for records." flush>
+            <${Table} label="Requests" rows=${state.apis} rowKey="name" columns=${API_COLUMNS} pageSize=${8}
+              empty="No client has sent a request yet." />
+          <//>`
+          }
         </div>
       </div>`}
     <//>
@@ -84,9 +114,12 @@ function Traffic() {
   return html`<section class="stack" aria-label="Traffic">
     <div class="row">
       <h2 class="grow section-title">Traffic</h2>
-      <${Segmented} label="Time range" options=${WINDOWS} value=${minutes} onChange=${(/** @type {string} */ value) => setQuery({ minutes: value })} />
+      <${Segmented} label="Time range" options=${WINDOWS} value=${minutes}
+        onChange=${(/** @type {string} */ value) => setQuery({ minutes: value })} />
     </div>
-    <${Async} of=${traffic}>${(/** @type {{samples: Sample[]}} */ data) => html`<${Graphs} all=${data.samples} windowMs=${Number(minutes) * 60_000} />`}<//>
+    <${Async} of=${traffic}>
+      ${(/** @type {{samples: Sample[]}} */ data) => html`<${Graphs} all=${data.samples} windowMs=${Number(minutes) * 60_000} />`}
+    <//>
   </section>`
 }
 
@@ -100,10 +133,20 @@ function Graphs({ all, windowMs }) {
       series=${lines.map(([label, field]) => ({ label, values: samples.map((sample) => sample[field]) }))} />
   <//>`
   return html`<div class="overview-cards">
-    ${graph('Throughput', formatByteRate, [['In', 'bytesIn'], ['Out', 'bytesOut']])}
+    ${graph('Throughput', formatByteRate, [
+      ['In', 'bytesIn'],
+      ['Out', 'bytesOut']
+    ])}
     ${graph('Records', formatRate, [['In', 'recordsIn']])}
-    ${graph('Produce latency', formatDuration, [['Median', 'produceP50'], ['p99', 'produceP99']])}
-    ${graph('Requests', formatRate, [['Produce', 'produceRequests'], ['Fetch', 'fetchRequests'], ['Other', 'otherRequests']])}
+    ${graph('Produce latency', formatDuration, [
+      ['Median', 'produceP50'],
+      ['p99', 'produceP99']
+    ])}
+    ${graph('Requests', formatRate, [
+      ['Produce', 'produceRequests'],
+      ['Fetch', 'fetchRequests'],
+      ['Other', 'otherRequests']
+    ])}
   </div>`
 }
 
@@ -113,12 +156,18 @@ function Identity({ totals, state }) {
   const items = [
     ['Cluster id', html`<span class="mono break">${totals.clusterId ?? 'unknown'}</span>`],
     ['Node id', totals.nodeId ?? 'unknown'],
-    ...(session.mode === 'directory' ? session.directories.map((path) => ['Directory', html`<span class="mono break">${path}</span>`]) : []),
+    ...(session.mode === 'directory'
+      ? session.directories.map((path) => ['Directory', html`<span class="mono break">${path}</span>`])
+      : []),
     ...(state?.listeners ?? []).map((one) => [
       'Listener',
-      `${one.name === one.protocol ? one.name : `${one.name} (${one.protocol})`}, ${plural(one.connections, 'connection')}${one.failedLogins > 0 ? `, ${plural(one.failedLogins, 'failed login')}` : ''}`,
+      [
+        one.name === one.protocol ? one.name : `${one.name} (${one.protocol})`,
+        plural(one.connections, 'connection'),
+        ...(one.failedLogins > 0 ? [plural(one.failedLogins, 'failed login')] : [])
+      ].join(', ')
     ]),
-    ['Console', session.writable ? 'Writable' : 'Read-only'],
+    ['Console', session.writable ? 'Writable' : 'Read-only']
   ]
   return html`<${Card} title=${session.mode === 'broker' ? 'Broker' : 'Data directory'}><${Facts} items=${items} /><//>`
 }
@@ -127,10 +176,15 @@ function Identity({ totals, state }) {
 function Capacity({ state }) {
   return html`<${Card} title="Disks and budgets">
     <div class="stack">
-      ${state.directories.map((disk) => html`<${Meter} name=${disk.path} used=${disk.totalBytes - disk.freeBytes} limit=${disk.totalBytes} format=${formatBytes}
-        problem=${disk.failure ?? (disk.full ? 'full' : null)} />`)}
-      ${state.budgets.map((budget) => html`<${Meter} name=${budget.name} used=${budget.used} limit=${Number(budget.limit)}
-        format=${/bytes|memory/.test(budget.name) ? formatBytes : formatCount} problem=${budget.rejections > 0 ? `reached ${plural(budget.rejections, 'time')}` : null} />`)}
+      ${state.directories.map(
+        (disk) => html`<${Meter} name=${disk.path} used=${disk.totalBytes - disk.freeBytes} limit=${disk.totalBytes} format=${formatBytes}
+        problem=${disk.failure ?? (disk.full ? 'full' : null)} />`
+      )}
+      ${state.budgets.map(
+        (budget) => html`<${Meter} name=${budget.name} used=${budget.used} limit=${Number(budget.limit)}
+        format=${/bytes|memory/.test(budget.name) ? formatBytes : formatCount}
+          problem=${budget.rejections > 0 ? `reached ${plural(budget.rejections, 'time')}` : null} />`
+      )}
     </div>
   <//>`
 }

@@ -11,7 +11,9 @@ const JSON_TOKEN = /"(?:[^"\\]|\\.)*"|[{}[\],:]|[^\s{}[\],:"]+/g
 
 /** @param {Payload} payload */
 function bytesOf(payload) {
-  return payload.text === undefined ? Uint8Array.from(atob(payload.base64 ?? ''), (c) => c.charCodeAt(0)) : new TextEncoder().encode(payload.text)
+  return payload.text === undefined
+    ? Uint8Array.from(atob(payload.base64 ?? ''), (c) => c.charCodeAt(0))
+    : new TextEncoder().encode(payload.text)
 }
 
 /** @param {Payload} payload */
@@ -61,7 +63,8 @@ export function Highlighted({ text, part }) {
 /** @param {{payload: Payload, format: string}} props */
 export function Contents({ payload, format }) {
   if (format === 'json') return html`<${JsonText} text=${textOf(payload)} />`
-  return html`<pre class=${format === 'hex' ? 'code payload' : 'code payload payload-wrapped'} tabindex="0">${format === 'hex' ? hexDump(bytesOf(payload)) : textOf(payload)}</pre>`
+  if (format === 'hex') return html`<pre class="code payload" tabindex="0">${hexDump(bytesOf(payload))}</pre>`
+  return html`<pre class="code payload payload-wrapped" tabindex="0">${textOf(payload)}</pre>`
 }
 
 /** @param {Uint8Array} bytes */

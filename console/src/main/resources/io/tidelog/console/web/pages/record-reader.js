@@ -36,7 +36,7 @@ export async function readRecords(params, wanted, signal, onPage, before = NOTHI
       cursor: page.cursor,
       head: found.head ?? page.head,
       passed: found.passed + Number(page.passed),
-      remaining: Number(page.remaining),
+      remaining: Number(page.remaining)
     }
     if (onPage?.(found, page) === false || found.remaining === 0 || found.records.length >= wanted) return found
   }
@@ -60,7 +60,7 @@ async function tail(params, signal, setState) {
         ...state,
         busy: false,
         records: found.records.length === 0 ? state.records : found.records.concat(state.records).slice(0, MAX_TAIL_RECORDS),
-        skipped: state.skipped + (isFirst ? 0 : found.remaining),
+        skipped: state.skipped + (isFirst ? 0 : found.remaining)
       }))
     }
     await new Promise((resolve) => setTimeout(resolve, TAIL_INTERVAL_MS))
@@ -99,10 +99,11 @@ export function useRecords(params, pageSize, isTail) {
   return {
     ...state,
     reload: () => start(NOTHING),
-    resume: () => start({ records: state.records, cursor: state.cursor, head: state.head, passed: state.passed, remaining: state.remaining }),
+    resume: () =>
+      start({ records: state.records, cursor: state.cursor, head: state.head, passed: state.passed, remaining: state.remaining }),
     cancel: () => {
       running.current?.abort()
       setState((last) => ({ ...last, busy: false }))
-    },
+    }
   }
 }

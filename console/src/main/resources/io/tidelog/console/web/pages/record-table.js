@@ -1,4 +1,21 @@
-import { Badge, Button, CopyButton, ErrorNotice, Facts, formatBytes, formatCount, formatTime, html, Notice, plural, Segmented, Table, url, useApi, useState } from '../kit/index.js'
+import {
+  Badge,
+  Button,
+  CopyButton,
+  ErrorNotice,
+  Facts,
+  formatBytes,
+  formatCount,
+  formatTime,
+  html,
+  Notice,
+  plural,
+  Segmented,
+  Table,
+  url,
+  useApi,
+  useState
+} from '../kit/index.js'
 import { bytesUrl, logUrl, recordsUrl } from './links.js'
 import { Contents, formatFor, hexOf, Highlighted, JsonText, Preview, textOf } from './payload.js'
 
@@ -20,14 +37,28 @@ export function RecordTable({ topic, records, format, highlight }) {
   /** @type {import('../kit/index.js').Column<Entry>[]} */
   const columns = [
     { title: 'Partition', numeric: true, wide: true, cell: (row) => row.partition },
-    { title: 'Offset', numeric: true, cell: (row) => (isStored(row) || row.lastOffset === row.offset ? String(row.offset) : `${row.offset}–${row.lastOffset}`) },
-    { title: 'Timestamp', wide: true, cell: (row) => (isStored(row) ? html`<span class="nowrap num muted">${formatTime(row.timestamp)}</span>` : '') },
+    {
+      title: 'Offset',
+      numeric: true,
+      cell: (row) => (isStored(row) || row.lastOffset === row.offset ? String(row.offset) : `${row.offset}–${row.lastOffset}`)
+    },
+    {
+      title: 'Timestamp',
+      wide: true,
+      cell: (row) => (isStored(row) ? html`<span class="nowrap num muted">${formatTime(row.timestamp)}</span>` : '')
+    },
     { title: 'Key', cell: (row) => html`<div class="record-key">${row.kind === 'record' && keyOf(row, format, highlight)}</div>` },
-    { title: 'Value', cell: (row) => html`<div class="record-value">${isStored(row) ? valueOf(row, format, highlight) : problemOf(topic, row)}</div>` },
+    {
+      title: 'Value',
+      cell: (row) => html`<div class="record-value">${isStored(row) ? valueOf(row, format, highlight) : problemOf(topic, row)}</div>`
+    }
   ]
   return html`<div class="records">
-    <${Table} label="Records" rows=${records} columns=${columns} pageSize=${500} rowKey=${(/** @type {Entry} */ row) => `${row.partition}:${row.offset}`}
-      detail=${(/** @type {Entry} */ row) => (isStored(row) ? html`<${RecordDetail} topic=${topic} listed=${row} format=${format} />` : html`<${RangeDetail} topic=${topic} range=${row} />`)} />
+    <${Table} label="Records" rows=${records} columns=${columns} pageSize=${500}
+      rowKey=${(/** @type {Entry} */ row) => `${row.partition}:${row.offset}`}
+      detail=${(/** @type {Entry} */ row) => (isStored(row)
+        ? html`<${RecordDetail} topic=${topic} listed=${row} format=${format} />`
+        : html`<${RangeDetail} topic=${topic} range=${row} />`)} />
   </div>`
 }
 
@@ -38,7 +69,9 @@ const decodedOf = (record, format) => (format === 'auto' && record.decoded && !r
 function keyOf(record, format, highlight) {
   const decoded = decodedOf(record, format)
   if (decoded) return html`<${Highlighted} text=${[decoded.type, ...Object.values(decoded.key ?? {})].join(' ')} part=${highlight} />`
-  return record.key ? html`<${Preview} payload=${record.key} format=${format} highlight=${highlight} />` : html`<span class="record-null">null</span>`
+  return record.key
+    ? html`<${Preview} payload=${record.key} format=${format} highlight=${highlight} />`
+    : html`<span class="record-null">null</span>`
 }
 
 /** @param {StoredRecord} record @param {string} format @param {string} [highlight] */
@@ -48,25 +81,35 @@ function valueOf(record, format, highlight) {
   const value = decoded
     ? html`<${Highlighted} text=${JSON.stringify(decoded.value)} part=${highlight} />`
     : record.value && html`<${Preview} payload=${record.value} format=${format} highlight=${highlight} />`
-  return html`${record.transaction === 'aborted' && html`<${Badge} tone="warn">aborted<//>`}${record.transaction === 'open' && html`<${Badge} tone="info">uncommitted<//>`}${record.value ? value : html`<${Badge}>tombstone<//>`}`
+  return html`${record.transaction === 'aborted' && html`<${Badge} tone="warn">aborted<//>`}
+    ${record.transaction === 'open' && html`<${Badge} tone="info">uncommitted<//>`}
+    ${record.value ? value : html`<${Badge}>tombstone<//>`}`
 }
 
 /** @param {string} topic @param {UnreadableRange} range */
 function problemOf(topic, range) {
-  return html`<${Badge} tone=${range.kind === 'corrupt' ? 'bad' : 'warn'}>${range.kind}<//><a href=${bytesUrl(topic, range)}>View bytes</a> ${range.reason}`
+  return html`<${Badge} tone=${range.kind === 'corrupt' ? 'bad' : 'warn'}>${range.kind}<//>
+    <a href=${bytesUrl(topic, range)}>View bytes</a> · ${range.reason}`
 }
 
 /** @param {{topic: string, range: UnreadableRange}} props */
 function RangeDetail({ topic, range }) {
-  return html`<${Notice} tone=${range.kind === 'corrupt' ? 'bad' : 'warn'} title=${`Offsets ${range.offset} to ${range.lastOffset} of partition ${range.partition} cannot be shown`}>
-    Reason: ${range.reason}. See <a href=${bytesUrl(topic, range)}>the bytes</a> or <a href=${logUrl(topic, range.partition)}>the partition's log</a>.
+  return html`<${Notice} tone=${range.kind === 'corrupt' ? 'bad' : 'warn'}
+    title=${`Offsets ${range.offset} to ${range.lastOffset} of partition ${range.partition} cannot be shown`}>
+    Reason: ${range.reason}. See <a href=${bytesUrl(topic, range)}>the bytes</a> or${' '}
+    <a href=${logUrl(topic, range.partition)}>the partition's log</a>.
   <//>`
 }
 
-/** The list has only the start of a large record, so more of it is loaded here. @param {{topic: string, listed: StoredRecord, format: string}} props */
+/**
+ * The list has only the start of a large record, so more of it is loaded here.
+ * @param {{topic: string, listed: StoredRecord, format: string}} props
+ */
 function RecordDetail({ topic, listed, format }) {
   const { partition, offset } = listed
-  const isPartial = [listed.key, listed.value, ...listed.headers.map(({ value }) => value)].some((payload) => payload?.truncated) || listed.headers.length < listed.headerCount
+  const isPartial =
+    [listed.key, listed.value, ...listed.headers.map(({ value }) => value)].some((payload) => payload?.truncated) ||
+    listed.headers.length < listed.headerCount
   const more = useApi(isPartial ? url('/api/topics/:topic/records', { topic, partition, offset, limit: 1, bytes: DETAIL_BYTES }) : null)
   /** @type {Entry | undefined} */
   const loaded = more.data?.records[0]
@@ -79,16 +122,18 @@ function RecordDetail({ topic, listed, format }) {
     ['Compression', record.compression],
     ...(record.producerId === undefined ? [] : [['Producer id', String(record.producerId)]]),
     ...(record.transaction ? [['Transaction', record.transaction]] : []),
-    ...(record.decoded ? [['Type', record.decoded.type ?? `Not decoded: ${record.decoded.error}`]] : []),
+    ...(record.decoded ? [['Type', record.decoded.type ?? `Not decoded: ${record.decoded.error}`]] : [])
   ]
   /** @param {'key' | 'value'} part @param {string} title */
   const section = (part, title) =>
     decoded && record[part]
       ? html`<section><h3>${title}</h3><${JsonText} text=${JSON.stringify(decoded[part])} /></section>`
-      : html`<${PayloadSection} key=${part + format} title=${title} payload=${record[part]} format=${format} href=${url('/api/topics/:topic/raw', { topic, partition, offset, part })} />`
+      : html`<${PayloadSection} key=${part + format} title=${title} payload=${record[part]} format=${format}
+        href=${url('/api/topics/:topic/raw', { topic, partition, offset, part })} />`
   return html`<div class="record-detail">
     <div class="stack">
-      ${more.error && html`<${ErrorNotice} error=${more.error} retry=${more.reload} />`} ${section('key', 'Key')} ${section('value', 'Value')}
+      ${more.error && html`<${ErrorNotice} error=${more.error} retry=${more.reload} />`}
+      ${section('key', 'Key')} ${section('value', 'Value')}
       ${record.headerCount > 0 && html`<${Headers} record=${record} format=${format} />`}
     </div>
     <div class="stack">
@@ -104,9 +149,14 @@ function RecordDetail({ topic, listed, format }) {
 /** @param {{title: string, payload: Payload | null, format: string, href: string}} props */
 function PayloadSection({ title, payload, format, href }) {
   const [chosen, setChosen] = useState(format)
-  if (!payload || payload.size === 0) return html`<section><h3>${title} <span class="muted small">${payload ? 'empty' : 'null'}</span></h3></section>`
+  if (!payload || payload.size === 0)
+    return html`<section><h3>${title} <span class="muted small">${payload ? 'empty' : 'null'}</span></h3></section>`
   const shown = formatFor(payload, chosen)
-  const options = [...(formatFor(payload, 'auto') === 'json' ? [{ value: 'json', label: 'JSON' }] : []), { value: 'text', label: 'Text' }, { value: 'hex', label: 'Hex' }]
+  const options = [
+    ...(formatFor(payload, 'auto') === 'json' ? [{ value: 'json', label: 'JSON' }] : []),
+    { value: 'text', label: 'Text' },
+    { value: 'hex', label: 'Hex' }
+  ]
   return html`<section>
     <div class="row">
       <h3 class="grow">${title} <span class="muted small">${formatBytes(payload.size)}</span></h3>
@@ -127,7 +177,8 @@ function Headers({ record, format }) {
   return html`<section>
     <h3>Headers</h3>
     <dl class="record-headers">
-      ${record.headers.map(({ key, value }) => html`<dt>${key}</dt><dd>${value ? text(value) : html`<span class="record-null">null</span>`}</dd>`)}
+      ${record.headers.map(({ key, value }) => html`<dt>${key}</dt>
+        <dd>${value ? text(value) : html`<span class="record-null">null</span>`}</dd>`)}
     </dl>
     ${missing > 0 && html`<p class="muted small">Not shown: ${plural(missing, 'more header')}.</p>`}
   </section>`

@@ -1,4 +1,23 @@
-import { Badge, Button, Card, Checkbox, Empty, ErrorNotice, Field, formatCount, html, Loading, plural, Progress, Segmented, useEffect, useQuery, useRef, useSession, useState } from '../kit/index.js'
+import {
+  Badge,
+  Button,
+  Card,
+  Checkbox,
+  Empty,
+  ErrorNotice,
+  Field,
+  formatCount,
+  html,
+  Loading,
+  plural,
+  Progress,
+  Segmented,
+  useEffect,
+  useQuery,
+  useRef,
+  useSession,
+  useState
+} from '../kit/index.js'
 import { DownloadDialog } from './download-dialog.js'
 import { onValue, toLocalInput } from './lists.js'
 import { useRecords } from './record-reader.js'
@@ -14,7 +33,7 @@ const PAGE_SIZE = 50
 const FORMATS = [
   { value: 'auto', label: 'Auto' },
   { value: 'text', label: 'Text' },
-  { value: 'hex', label: 'Hex' },
+  { value: 'hex', label: 'Hex' }
 ]
 
 /** @param {{topic: TopicRow}} props */
@@ -37,25 +56,34 @@ export function Records({ topic }) {
     setQuery({ cursor: reader.cursor }, { push: true })
   }
   return html`<div class="stack">
-    <${Filters} topic=${topic} query=${query} isTail=${isTail} apply=${apply} />
+    <${Filters} query=${query} isTail=${isTail} apply=${apply} />
     <${Card} flush>
       <div class="records-bar">
         <${Status} reader=${reader} isSearch=${Boolean(q)} isTail=${isTail} />
-        <${Segmented} label="Format" options=${FORMATS} value=${format} onChange=${(/** @type {string} */ value) => setQuery({ format: value === 'auto' ? null : value })} />
-        ${isLive && html`<${Button} small icon=${isTail ? 'pause' : 'play'} onClick=${() => apply({ tail: isTail ? null : 'true', order: null, offset: null, time: null })}>${isTail ? 'Stop tail' : 'Live tail'}<//>`}
+        <${Segmented} label="Format" options=${FORMATS} value=${format}
+          onChange=${(/** @type {string} */ value) => setQuery({ format: value === 'auto' ? null : value })} />
+        ${isLive && html`<${Button} small icon=${isTail ? 'pause' : 'play'}
+          onClick=${() => apply({ tail: isTail ? null : 'true', order: null, offset: null, time: null })}>${isTail ? 'Stop tail' : 'Live tail'}<//>`}
         <${Button} small icon="download" onClick=${() => setDownloading(true)}>Download<//>
         <${Button} small icon="refresh" label="Refresh" onClick=${reader.reload} />
       </div>
       ${reader.error ? html`<div class="records-notice"><${ErrorNotice} error=${reader.error} retry=${reader.reload} /></div>` : null}
-      ${reader.records.length > 0
-        ? html`<${RecordTable} topic=${topic.name} records=${reader.records} format=${format} highlight=${q} />`
-        : html`<${NoRecords} reader=${reader} query=${query} isTail=${isTail} />`}
-      ${!isTail && (cursor || reader.remaining > 0) && html`<nav class="list-pager" aria-label="Pages">
+      ${
+        reader.records.length > 0
+          ? html`<${RecordTable} topic=${topic.name} records=${reader.records} format=${format} highlight=${q} />`
+          : html`<${NoRecords} reader=${reader} query=${query} isTail=${isTail} />`
+      }
+      ${
+        !isTail &&
+        (cursor || reader.remaining > 0) &&
+        html`<nav class="list-pager" aria-label="Pages">
         <span class="grow"></span>
         <${Button} small disabled=${!cursor} onClick=${() => apply({})}>First<//>
-        <${Button} small icon="left" disabled=${!previous.current.has(cursor ?? '')} onClick=${() => setQuery({ cursor: previous.current.get(cursor ?? '') ?? null }, { push: true })}>Previous<//>
+        <${Button} small icon="left" disabled=${!previous.current.has(cursor ?? '')}
+          onClick=${() => setQuery({ cursor: previous.current.get(cursor ?? '') ?? null }, { push: true })}>Previous<//>
         <${Button} small icon="right" disabled=${reader.busy || reader.remaining === 0} onClick=${next}>Next<//>
-      </nav>`}
+      </nav>`
+      }
     <//>
     ${isDownloading && html`<${DownloadDialog} topic=${topic.name} params=${params} onClose=${() => setDownloading(false)} />`}
   </div>`
@@ -71,12 +99,15 @@ function formOf(query) {
     q: query.q ?? '',
     in: query.in ?? 'all',
     matchCase: query.matchCase === 'true',
-    committed: query.committed === 'true',
+    committed: query.committed === 'true'
   }
 }
 
-/** Selects and checkboxes apply at once; typed values apply with Enter or the button. @param {{topic: TopicRow, query: Query, isTail: boolean, apply: (changes: Record<string, string | null>) => void}} props */
-function Filters({ topic, query, isTail, apply }) {
+/**
+ * Selects and checkboxes apply at once; typed values apply with Enter or the button.
+ * @param {{query: Query, isTail: boolean, apply: (changes: Record<string, string | null>) => void}} props
+ */
+function Filters({ query, isTail, apply }) {
   const [form, setForm] = useState(() => formOf(query))
   useEffect(() => setForm(formOf(query)), [JSON.stringify({ ...query, cursor: null, format: null })])
   /** @param {Partial<typeof form>} changes */
@@ -94,7 +125,7 @@ function Filters({ topic, query, isTail, apply }) {
       q: next.q,
       in: next.in === 'all' ? null : next.in,
       matchCase: next.matchCase ? 'true' : null,
-      committed: next.committed ? 'true' : null,
+      committed: next.committed ? 'true' : null
     })
   }
   const onSubmit = (/** @type {Event} */ event) => {
@@ -102,7 +133,7 @@ function Filters({ topic, query, isTail, apply }) {
     submit({})
   }
   return html`<form class="toolbar record-filters" aria-label="Record filters" onSubmit=${onSubmit}>
-    <${Field} label="Partition"><input class="short" type="number" min="0" placeholder=${`All ${topic.partitions}`} value=${form.partition}
+    <${Field} label="Partition"><input class="short" type="number" min="0" placeholder="All" value=${form.partition}
       onInput=${onValue((partition) => edit({ partition }))} onChange=${onValue((partition) => submit({ partition }))} /><//>
     <${Field} label="Start">
       <select value=${form.start} disabled=${isTail} onChange=${onValue((start) => submit({ start }))}>
@@ -112,9 +143,17 @@ function Filters({ topic, query, isTail, apply }) {
         <option value="time">From a time</option>
       </select>
     <//>
-    ${form.start === 'offset' && html`<${Field} label="Offset"><input class="medium" inputmode="numeric" pattern="\\s*[0-9]*\\s*" value=${form.offset} onInput=${onValue((offset) => edit({ offset }))} /><//>`}
-    ${form.start === 'time' && html`<${Field} label="Local time"><input type="datetime-local" step="1" required value=${form.time} onInput=${onValue((time) => edit({ time }))} /><//>`}
-    <div class="record-search"><${Field} label="Search"><input type="search" placeholder="Text in a record" maxlength="4096" value=${form.q} onInput=${onValue((q) => edit({ q }))} spellcheck=${false} /><//></div>
+    ${form.start === 'offset' && html`<${Field} label="Offset">
+      <input class="medium" inputmode="numeric" pattern="\\s*[0-9]*\\s*" value=${form.offset}
+        onInput=${onValue((offset) => edit({ offset }))} />
+    <//>`}
+    ${form.start === 'time' && html`<${Field} label="Local time">
+      <input type="datetime-local" step="1" required value=${form.time} onInput=${onValue((time) => edit({ time }))} />
+    <//>`}
+    <div class="record-search"><${Field} label="Search">
+      <input type="search" placeholder="Text in a record" maxlength="4096" value=${form.q} onInput=${onValue((q) => edit({ q }))}
+        spellcheck=${false} />
+    <//></div>
     <${Field} label="In">
       <select value=${form.in} onChange=${onValue((scope) => submit({ in: scope }))}>
         <option value="all">Everything</option>
@@ -126,7 +165,8 @@ function Filters({ topic, query, isTail, apply }) {
     <${Button} type="submit" icon="search">Apply<//>
     <div class="row record-options">
       <${Checkbox} label="Match case" checked=${form.matchCase} onChange=${(/** @type {boolean} */ matchCase) => submit({ matchCase })} />
-      <${Checkbox} label="Only committed records" checked=${form.committed} onChange=${(/** @type {boolean} */ committed) => submit({ committed })} />
+      <${Checkbox} label="Only committed records" checked=${form.committed}
+        onChange=${(/** @type {boolean} */ committed) => submit({ committed })} />
     </div>
   </form>`
 }
@@ -140,14 +180,16 @@ function Status({ reader, isSearch, isTail }) {
   if (reader.error) {
     content = null
   } else if (isTail) {
-    content = html`<${Badge} tone="good">Live<//> <span class="muted">${plural(count, 'record')}${reader.skipped > 0 ? `; ${formatCount(reader.skipped)} skipped to keep up` : ''}</span>`
+    content = html`<${Badge} tone="good">Live<//>
+      <span class="muted">${plural(count, 'record')}${reader.skipped > 0 ? `; ${formatCount(reader.skipped)} skipped to keep up` : ''}</span>`
   } else if (isSearch && reader.busy) {
     content = html`<div class="records-progress"><${Progress} label="Searching" value=${total > 0 ? reader.passed / total : null} /></div>
       <span class="muted">${total > 0 ? searched : 'Searching'}</span><${Button} small onClick=${reader.cancel}>Cancel<//>`
   } else if (isSearch && count < PAGE_SIZE && (reader.remaining > 0 || reader.cursor === undefined)) {
     content = html`<span class="muted">Cancelled: ${searched}</span><${Button} small onClick=${reader.resume}>Continue<//>`
   } else if (!reader.busy) {
-    content = html`<span class="muted">${isSearch ? searched : `${plural(count, 'record')}${reader.remaining > 0 ? `, ${formatCount(reader.remaining)} more offsets` : ''}`}</span>`
+    const more = reader.remaining > 0 ? `, ${plural(reader.remaining, 'more offset')}` : ''
+    content = html`<span class="muted">${isSearch ? searched : plural(count, 'record') + more}</span>`
   }
   return html`<div class="row grow records-status" role="status">${content}</div>`
 }
@@ -157,6 +199,8 @@ function NoRecords({ reader, query, isTail }) {
   if (reader.error) return null
   if (reader.busy) return html`<${Loading} />`
   if (isTail) return html`<${Empty} icon="clock" title="Waiting for records" />`
-  if (query.q) return html`<${Empty} icon="search" title=${reader.remaining > 0 || reader.cursor === undefined ? 'No result so far' : 'No record matches'} />`
+  if (query.q)
+    return html`<${Empty} icon="search"
+      title=${reader.remaining > 0 || reader.cursor === undefined ? 'No result so far' : 'No record matches'} />`
   return html`<${Empty} icon="topics" title=${query.offset || query.time || query.cursor ? 'No records from here on' : 'No records'} />`
 }

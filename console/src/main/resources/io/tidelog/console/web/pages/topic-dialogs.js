@@ -31,15 +31,20 @@ export function CreateTopicDialog({ onClose }) {
     await api.post('/api/topics', {
       name: topic,
       partitions: partitions === '' ? null : Number(partitions),
-      configs: { ...(policy ? { 'cleanup.policy': policy } : {}), ...Object.fromEntries(parsePairs(configs)) },
+      configs: { ...(policy ? { 'cleanup.policy': policy } : {}), ...Object.fromEntries(parsePairs(configs)) }
     })
     toast(`Created topic ${topic}.`, 'good')
     navigate(topicUrl(topic))
   })
-  return html`<${Dialog} title="Create a topic" submitLabel="Create" onSubmit=${create.run} onClose=${onClose} busy=${create.busy} error=${create.error} disabled=${name.trim() === ''}>
+  return html`<${Dialog} title="Create a topic" submitLabel="Create" onSubmit=${create.run} onClose=${onClose} busy=${create.busy}
+    error=${create.error} disabled=${name.trim() === ''}>
     <div class="stack">
-      <${Field} label="Name" hint="Letters, digits, dots, underscores and hyphens."><input value=${name} onInput=${onValue(setName)} maxlength="249" autofocus spellcheck=${false} /><//>
-      <${Field} label="Partitions" hint="They can be added later, but never removed."><input type="number" min="1" placeholder="The broker's default" value=${partitions} onInput=${onValue(setPartitions)} /><//>
+      <${Field} label="Name" hint="Letters, digits, dots, underscores and hyphens.">
+        <input value=${name} onInput=${onValue(setName)} maxlength="249" autofocus spellcheck=${false} />
+      <//>
+      <${Field} label="Partitions" hint="They can be added later, but never removed.">
+        <input type="number" min="1" placeholder="The broker's default" value=${partitions} onInput=${onValue(setPartitions)} />
+      <//>
       <${Field} label="Cleanup policy">
         <select value=${policy} onChange=${onValue(setPolicy)}>
           <option value="">The broker's default</option>
@@ -48,7 +53,10 @@ export function CreateTopicDialog({ onClose }) {
           <option value="compact,delete">compact and delete</option>
         </select>
       <//>
-      <${Field} label="Other configs" hint="One name=value on each line."><textarea class="mono" rows="3" placeholder="retention.ms=86400000" value=${configs} onInput=${onValue(setConfigs)} spellcheck=${false}></textarea><//>
+      <${Field} label="Other configs" hint="One name=value on each line.">
+        <textarea class="mono" rows="3" placeholder="retention.ms=86400000" value=${configs} onInput=${onValue(setConfigs)}
+          spellcheck=${false}></textarea>
+      <//>
     </div>
   <//>`
 }
@@ -61,10 +69,15 @@ export function AddPartitionsDialog({ topic, onClose, onDone }) {
     toast(`${topic.name} now has ${count} partitions.`, 'good')
     onDone()
   })
-  return html`<${Dialog} title="Add partitions" submitLabel="Add" onSubmit=${add.run} onClose=${onClose} busy=${add.busy} error=${add.error} disabled=${!(Number(count) > topic.partitions)}>
+  return html`<${Dialog} title="Add partitions" submitLabel="Add" onSubmit=${add.run} onClose=${onClose} busy=${add.busy} error=${add.error}
+    disabled=${!(Number(count) > topic.partitions)}>
     <div class="stack">
-      <${Field} label="New total" hint=${`The topic has ${plural(topic.partitions, 'partition')}.`}><input type="number" min=${topic.partitions + 1} value=${count} onInput=${onValue(setCount)} autofocus /><//>
-      <${Notice} tone="warn">This cannot be undone. A key may go to another partition than before, so its records may be consumed out of order.<//>
+      <${Field} label="New total" hint=${`The topic has ${plural(topic.partitions, 'partition')}.`}>
+        <input type="number" min=${topic.partitions + 1} value=${count} onInput=${onValue(setCount)} autofocus />
+      <//>
+      <${Notice} tone="warn">
+        This cannot be undone. A key may go to another partition than before, so its records may be consumed out of order.
+      <//>
     </div>
   <//>`
 }
@@ -77,10 +90,14 @@ export function DeleteTopicDialog({ topic, onClose }) {
     toast(`Deleted topic ${topic.name}.`, 'good')
     navigate('/topics')
   })
-  return html`<${Dialog} title="Delete the topic" submitLabel="Delete topic" danger onSubmit=${remove.run} onClose=${onClose} busy=${remove.busy} error=${remove.error} disabled=${typed !== topic.name}>
+  return html`<${Dialog} title="Delete the topic" submitLabel="Delete topic" danger onSubmit=${remove.run} onClose=${onClose}
+    busy=${remove.busy} error=${remove.error} disabled=${typed !== topic.name}>
     <div class="stack">
-      <p>This deletes <strong class="break">${topic.name}</strong> with ${plural(topic.partitions, 'partition')} and ${formatBytes(topic.sizeBytes)} of records. It cannot be undone.</p>
-      <${Field} label="Type the topic's name to confirm"><input value=${typed} onInput=${onValue(setTyped)} autofocus autocomplete="off" spellcheck=${false} /><//>
+      <p>This deletes <strong class="break">${topic.name}</strong> with ${plural(topic.partitions, 'partition')} and${' '}
+        ${formatBytes(topic.sizeBytes)} of records. It cannot be undone.</p>
+      <${Field} label="Type the topic's name to confirm">
+        <input value=${typed} onInput=${onValue(setTyped)} autofocus autocomplete="off" spellcheck=${false} />
+      <//>
     </div>
   <//>`
 }

@@ -1,4 +1,22 @@
-import { Async, Badge, Button, Card, formatBytes, formatCount, html, navigate, Page, plural, Table, Tabs, url, useApi, useQuery, useSession, useState } from '../kit/index.js'
+import {
+  Async,
+  Badge,
+  Button,
+  Card,
+  formatBytes,
+  formatCount,
+  html,
+  navigate,
+  Page,
+  plural,
+  Table,
+  Tabs,
+  url,
+  useApi,
+  useQuery,
+  useSession,
+  useState
+} from '../kit/index.js'
 import { TopicConfigs } from './configs.js'
 import { GroupList } from './groups.js'
 import { logUrl, recordsUrl, topicUrl } from './links.js'
@@ -28,7 +46,7 @@ export function Topic({ params: { topic: name } }) {
     { id: 'records', label: 'Records' },
     { id: 'partitions', label: 'Partitions', count: topic?.partitions },
     { id: 'groups', label: 'Groups' },
-    { id: 'configs', label: 'Configs' },
+    { id: 'configs', label: 'Configs' }
   ]
   const tab = tabs.find(({ id }) => id === query.tab)?.id ?? 'records'
   const dialogProps = {
@@ -38,18 +56,26 @@ export function Topic({ params: { topic: name } }) {
       setDialog('')
       setChanges(changes + 1)
       result.reload()
-    },
+    }
   }
-  const actions = writable && topic && !topic.internal && html`
+  const actions =
+    writable &&
+    topic &&
+    !topic.internal &&
+    html`
     <${Button} kind="primary" icon="plus" onClick=${() => setDialog('produce')}>Produce<//>
     <${Button} onClick=${() => setDialog('partitions')}>Add partitions<//>
     <${Button} icon="trash" onClick=${() => setDialog('delete')}>Delete<//>`
-  const subtitle = topic && `${plural(topic.partitions, 'partition')} · ${formatCount(topic.offsets)} offsets · ${formatBytes(topic.sizeBytes)}${topic.id ? ` · id ${topic.id}` : ''}`
+  const subtitle =
+    topic &&
+    html`${plural(topic.partitions, 'partition')} · ${plural(topic.offsets, 'offset')} · ${formatBytes(topic.sizeBytes)}
+    ${topic.id && html` · <span class="nowrap">id ${topic.id}</span>`}`
   return html`<${Page} title=${name} subtitle=${subtitle} crumbs=${[{ label: 'Topics', href: '/topics' }]} actions=${actions}
     badges=${topic && html`<${TopicBadges} topic=${topic} />`}>
     <${Async} of=${result}>
       ${(/** @type {TopicRow} */ data) => html`<div class="stack">
-        <${Tabs} label="Topic" tabs=${tabs} value=${tab} onChange=${(/** @type {string} */ id) => navigate(topicUrl(name, id === 'records' ? undefined : id))} />
+        <${Tabs} label="Topic" tabs=${tabs} value=${tab}
+          onChange=${(/** @type {string} */ id) => navigate(topicUrl(name, id === 'records' ? undefined : id))} />
         ${tab === 'records' && html`<${Records} key=${changes} topic=${data} />`}
         ${tab === 'partitions' && html`<${Partitions} key=${changes} topic=${name} />`}
         ${tab === 'groups' && html`<${GroupList} topic=${name} />`}
@@ -71,16 +97,28 @@ function Partitions({ topic }) {
     {
       title: 'Partition',
       sortKey: 'partition',
-      cell: (row) => html`${row.partition} ${row.error && html`<${Badge} tone="bad">offline<//> <span class="small break">${row.error}</span>`}
-        ${row.lastStableOffset !== row.endOffset && html`<${Badge} tone="info">open transaction<//>`}`,
+      cell: (
+        row
+      ) => html`${row.partition} ${row.error && html`<${Badge} tone="bad">offline<//> <span class="small break">${row.error}</span>`}
+        ${row.lastStableOffset !== row.endOffset && html`<${Badge} tone="info">open transaction<//>`}`
     },
     { title: 'Start offset', numeric: true, wide: true, cell: (row) => formatOffset(row.startOffset) },
     { title: 'Last stable offset', numeric: true, wide: true, cell: (row) => formatOffset(row.lastStableOffset) },
     { title: 'End offset', numeric: true, cell: (row) => formatOffset(row.endOffset) },
-    { title: 'Offsets', sortKey: 'offsets', numeric: true, wide: true, cell: (row) => (row.endOffset === null ? '–' : formatCount(String(BigInt(row.endOffset) - BigInt(row.startOffset ?? 0)))) },
+    {
+      title: 'Offsets',
+      sortKey: 'offsets',
+      numeric: true,
+      wide: true,
+      cell: (row) => (row.endOffset === null ? '–' : formatCount(String(BigInt(row.endOffset) - BigInt(row.startOffset ?? 0))))
+    },
     { title: 'Segments', numeric: true, wide: true, cell: (row) => formatCount(row.segments) },
     { title: 'Size', sortKey: 'size', numeric: true, cell: (row) => formatBytes(row.sizeBytes) },
-    { title: 'Open', numeric: true, cell: (row) => html`<a href=${recordsUrl(topic, row.partition)}>Records</a> · <a href=${logUrl(topic, row.partition)}>Log</a>` },
+    {
+      title: 'Open',
+      numeric: true,
+      cell: (row) => html`<a href=${recordsUrl(topic, row.partition)}>Records</a> · <a href=${logUrl(topic, row.partition)}>Log</a>`
+    }
   ]
   return html`<${Async} of=${partitions}>
     ${(/** @type {{partitions: PartitionRow[], total: number}} */ data) => html`<${Card} flush>

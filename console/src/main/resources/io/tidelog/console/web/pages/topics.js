@@ -1,4 +1,21 @@
-import { Async, Badge, Button, Card, Checkbox, formatBytes, formatCount, html, Page, plural, SearchBox, Table, url, useApi, useSession, useState } from '../kit/index.js'
+import {
+  Async,
+  Badge,
+  Button,
+  Card,
+  Checkbox,
+  formatBytes,
+  formatCount,
+  html,
+  Page,
+  plural,
+  SearchBox,
+  Table,
+  url,
+  useApi,
+  useSession,
+  useState
+} from '../kit/index.js'
 import { TopicLink } from './links.js'
 import { Pager, useList, usePolling } from './lists.js'
 import { CreateTopicDialog } from './topic-dialogs.js'
@@ -10,12 +27,13 @@ const COLUMNS = [
   { title: 'Topic', sortKey: 'name', cell: (row) => html`<${TopicLink} topic=${row.name} /> <${TopicBadges} topic=${row} />` },
   { title: 'Partitions', sortKey: 'partitions', numeric: true, cell: (row) => formatCount(row.partitions) },
   { title: 'Offsets', sortKey: 'offsets', numeric: true, wide: true, cell: (row) => formatCount(row.offsets) },
-  { title: 'Size', sortKey: 'size', numeric: true, cell: (row) => formatBytes(row.sizeBytes) },
+  { title: 'Size', sortKey: 'size', numeric: true, cell: (row) => formatBytes(row.sizeBytes) }
 ]
 
 /** @param {{topic: TopicRow}} props */
 export function TopicBadges({ topic }) {
-  return html`${topic.internal && html`<${Badge}>internal<//>`} ${topic.offlinePartitions > 0 && html`<${Badge} tone="bad">${topic.offlinePartitions} offline<//>`}`
+  return html`${topic.internal && html`<${Badge}>internal<//> `}
+    ${topic.offlinePartitions > 0 && html`<${Badge} tone="bad">${topic.offlinePartitions} offline<//>`}`
 }
 
 export function Topics() {
@@ -28,7 +46,8 @@ export function Topics() {
     <div class="stack">
       <div class="toolbar">
         <${SearchBox} label="Filter topics" value=${list.query.q ?? ''} onChange=${(/** @type {string} */ q) => list.filter({ q })} />
-        <${Checkbox} label="Show internal topics" checked=${list.query.internal === 'true'} onChange=${(/** @type {boolean} */ on) => list.filter({ internal: on ? 'true' : null })} />
+        <${Checkbox} label="Show internal topics" checked=${list.query.internal === 'true'}
+          onChange=${(/** @type {boolean} */ on) => list.filter({ internal: on ? 'true' : null })} />
       </div>
       <${Async} of=${topics}>
         ${(/** @type {{topics: TopicRow[], total: number}} */ data) => html`<${Card} flush>

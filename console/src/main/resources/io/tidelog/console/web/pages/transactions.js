@@ -1,4 +1,18 @@
-import { Async, Badge, Card, Checkbox, formatAgo, formatCount, formatDuration, html, Page, SearchBox, Table, url, useApi } from '../kit/index.js'
+import {
+  Async,
+  Badge,
+  Card,
+  Checkbox,
+  formatAgo,
+  formatCount,
+  formatDuration,
+  html,
+  Page,
+  SearchBox,
+  Table,
+  url,
+  useApi
+} from '../kit/index.js'
 import { logUrl, PartitionList, recordsUrl } from './links.js'
 import { Pager, useList, usePolling } from './lists.js'
 
@@ -22,17 +36,24 @@ export function Transactions() {
   const columns = (now) => [
     { title: 'Transactional id', sortKey: 'id', cell: (row) => html`<span class="break">${row.id}</span>` },
     { title: 'State', sortKey: 'state', cell: (row) => html`<${Badge} tone=${TONES[row.state] ?? 'neutral'}>${row.state}<//>` },
-    { title: 'Open for', sortKey: 'started', numeric: true, cell: (row) => (row.started === null ? '–' : formatDuration(Math.max(0, now - row.started))) },
+    {
+      title: 'Open for',
+      sortKey: 'started',
+      numeric: true,
+      cell: (row) => (row.started === null ? '–' : formatDuration(Math.max(0, now - row.started)))
+    },
     { title: 'Timeout', numeric: true, wide: true, cell: (row) => formatDuration(row.timeoutMs) },
     { title: 'Producer id', numeric: true, wide: true, cell: (row) => String(row.producerId) },
     { title: 'Epoch', numeric: true, wide: true, cell: (row) => row.producerEpoch },
-    { title: 'Partitions', wide: true, cell: (row) => html`<${PartitionList} topics=${row.partitions} />` },
+    { title: 'Partitions', wide: true, cell: (row) => html`<${PartitionList} topics=${row.partitions} />` }
   ]
   return html`<${Page} title="Transactions" subtitle="Each transactional id with the state of its current or last transaction.">
     <div class="stack">
       <div class="toolbar">
-        <${SearchBox} label="Filter transactional ids" value=${list.query.q ?? ''} onChange=${(/** @type {string} */ q) => list.filter({ q })} />
-        <${Checkbox} label="Only open transactions" checked=${list.query.open === 'true'} onChange=${(/** @type {boolean} */ on) => list.filter({ open: on ? 'true' : null })} />
+        <${SearchBox} label="Filter transactional ids" value=${list.query.q ?? ''}
+          onChange=${(/** @type {string} */ q) => list.filter({ q })} />
+        <${Checkbox} label="Only open transactions" checked=${list.query.open === 'true'}
+          onChange=${(/** @type {boolean} */ on) => list.filter({ open: on ? 'true' : null })} />
       </div>
       <${Async} of=${transactions}>
         ${(/** @type {{transactions: Transaction[], total: number, now: number}} */ data) => html`<${Card} flush>
@@ -41,7 +62,9 @@ export function Transactions() {
           <${Pager} list=${list} total=${data.total} />
         <//>`}
       <//>
-      <${Async} of=${open}>${(/** @type {{open: Open[], total: number, now: number}} */ data) => data.total > 0 && html`<${OpenInPartitions} ...${data} />`}<//>
+      <${Async} of=${open}>
+        ${(/** @type {{open: Open[], total: number, now: number}} */ data) => data.total > 0 && html`<${OpenInPartitions} ...${data} />`}
+      <//>
     </div>
   <//>`
 }
@@ -50,19 +73,38 @@ export function Transactions() {
 function OpenInPartitions({ open, total, now }) {
   /** @type {import('../kit/index.js').Column<Open>[]} */
   const columns = [
-    { title: 'Partition', cell: (row) => html`<a class="break" href=${logUrl(row.topic, row.partition)}>${row.topic}-${row.partition}</a>` },
-    { title: 'Transactional id', cell: (row) => (row.transactionalId === null ? html`<${Badge} tone="warn">unknown<//>` : html`<span class="break">${row.transactionalId}</span>`) },
+    {
+      title: 'Partition',
+      cell: (row) => html`<a class="break" href=${logUrl(row.topic, row.partition)}>${row.topic}-${row.partition}</a>`
+    },
+    {
+      title: 'Transactional id',
+      cell: (row) =>
+        row.transactionalId === null ? html`<${Badge} tone="warn">unknown<//>` : html`<span class="break">${row.transactionalId}</span>`
+    },
     { title: 'Producer id', numeric: true, wide: true, cell: (row) => String(row.producerId) },
-    { title: 'First offset', numeric: true, cell: (row) => html`<a href=${recordsUrl(row.topic, row.partition, row.firstOffset)}>${String(row.firstOffset)}</a>` },
-    { title: 'Offsets held back', numeric: true, wide: true, cell: (row) => formatCount(String(BigInt(row.endOffset) - BigInt(row.firstOffset))) },
-    { title: 'Last write', numeric: true, wide: true, cell: (row) => formatAgo(row.lastTimestamp, now) },
+    {
+      title: 'First offset',
+      numeric: true,
+      cell: (row) => html`<a href=${recordsUrl(row.topic, row.partition, row.firstOffset)}>${String(row.firstOffset)}</a>`
+    },
+    {
+      title: 'Offsets held back',
+      numeric: true,
+      wide: true,
+      cell: (row) => formatCount(String(BigInt(row.endOffset) - BigInt(row.firstOffset)))
+    },
+    { title: 'Last write', numeric: true, wide: true, cell: (row) => formatAgo(row.lastTimestamp, now) }
   ]
   const subtitle = [
     'A read_committed consumer stops at the first offset of the oldest one.',
     total > open.length ? `These are the oldest ${formatCount(open.length)} of ${formatCount(total)}.` : '',
-    open.some((row) => row.transactionalId === null) ? 'An id that stays unknown is hidden from you, or the transaction is hanging: see tidelog transactions list.' : '',
+    open.some((row) => row.transactionalId === null)
+      ? 'An id that stays unknown is hidden from you, or the transaction is hanging: see tidelog transactions list.'
+      : ''
   ]
   return html`<${Card} title="Open transactions by partition" subtitle=${subtitle.join(' ')} flush>
-    <${Table} label="Open transactions" rows=${open} rowKey=${(/** @type {Open} */ row) => `${row.topic}:${row.partition}:${row.producerId}`} columns=${columns} pageSize=${20} />
+    <${Table} label="Open transactions" rows=${open}
+      rowKey=${(/** @type {Open} */ row) => `${row.topic}:${row.partition}:${row.producerId}`} columns=${columns} pageSize=${20} />
   <//>`
 }
