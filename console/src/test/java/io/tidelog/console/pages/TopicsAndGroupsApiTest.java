@@ -267,11 +267,13 @@ class TopicsAndGroupsApiTest {
     Path docs = Files.isDirectory(Path.of("docs")) ? Path.of("docs") : Path.of("../docs");
     try (var pages = Files.newDirectoryStream(docs, "console*.md")) {
       for (Path page : pages) {
-        manual.append(Files.readString(page));
+        // The storage page abbreviates the path of a partition.
+        manual.append(
+            Files.readString(page).replace(" P/", " /api/topics/{topic}/partitions/{partition}/"));
       }
     }
     Set<String> documented = new TreeSet<>();
-    Pattern.compile("(?m)^(?:\\||#+) `((?:GET|POST|PUT|PATCH|DELETE) /api[^`?]*)")
+    Pattern.compile("`((?:GET|POST|PUT|PATCH|DELETE) /api[^`?]*)")
         .matcher(manual)
         .results()
         .forEach(route -> documented.add(route.group(1)));
