@@ -85,7 +85,7 @@ public final class Limits {
         define(
             "partitions",
             "tidelog.max.partitions",
-            heap / (20 * KIB),
+            Math.min(heap / (20 * KIB), 25_000),
             "Delete topics, or " + RAISE);
     metadataBytes =
         define(

@@ -81,7 +81,13 @@ final class FrameReader {
     if (buffer == null) {
       return begin();
     }
-    return frameStart + frameBytes() <= buffer.bytes().capacity() || move();
+    ByteBuffer bytes = buffer.bytes();
+    // A huge frame fills its buffer first. Otherwise it would outgrow one buffer after another.
+    boolean isFilling =
+        bytes.capacity() >= MAX_USUAL_BYTES
+            && frameBytes() > bytes.capacity()
+            && bytes.position() < bytes.capacity();
+    return frameStart + frameBytes() <= bytes.capacity() || isFilling || move();
   }
 
   /**

@@ -20,6 +20,27 @@ class FrameReaderTest {
   private final FrameReader reader = new FrameReader(pool, MAX_FRAME_BYTES);
 
   @Test
+  void a_huge_frame_allocates_less_than_four_times_its_size() throws Exception {
+    byte[] frame = new byte[24 << 20];
+    long[] allocated = {0};
+    BufferPool counting =
+        new BufferPool(
+            1L << 30,
+            capacity -> {
+              allocated[0] += capacity;
+              return ByteBuffer.allocate(capacity);
+            });
+    FrameReader huge = new FrameReader(counting, frame.length);
+    Arriving stream = Arriving.of(List.of(frame), 1 << 20);
+    while (!huge.hasNext()) {
+      assertThat(huge.makeRoom()).isTrue();
+      huge.read(stream);
+    }
+    assertThat(huge.next().remaining()).isEqualTo(frame.length);
+    assertThat(allocated[0]).isLessThan(4L * frame.length);
+  }
+
+  @Test
   void any_frames_in_any_pieces_come_out_as_they_went_in() throws Exception {
     for (long seed = 0; seed < 200; seed++) {
       Random random = new Random(seed);
