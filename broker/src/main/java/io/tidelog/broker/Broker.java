@@ -177,7 +177,7 @@ public final class Broker implements AutoCloseable {
     CombinedNode node = storage.node();
     NodeIdentity identity = node.cache().node();
     Authorization.start(access, settings, identity);
-    node.cache().addListener(new LoggedChanges());
+    node.cache().addListener(new LoggedChanges(member != null));
     security.follow(node);
     Transactions transactions = parts.add(Transactions.over(node, settings.transactions(), around));
     Groups groups = parts.add(Groups.over(node, settings.groups(), transactions, around));

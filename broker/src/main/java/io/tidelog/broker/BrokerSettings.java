@@ -90,12 +90,13 @@ public final class BrokerSettings {
             ? new ListenerProtocols(listeners, protocols, values)
             : parser.protocols(listeners);
     withoutEffect = listenerProtocols.withoutEffect(ignored);
-    advertised = parseAdvertised();
+    Map<String, InetSocketAddress> named = parseAdvertised();
     UnsupportedSettings.checkSecurity(values);
     if (parser == null) {
       UnsupportedSettings.checkReplication(server);
     }
-    cluster = parser == null ? null : parser.parse(listeners, advertised);
+    cluster = parser == null ? null : parser.parse(listeners, named);
+    advertised = cluster == null ? named : ClusterParser.advertisedBy(cluster);
     try {
       groups = GroupSettings.of(values);
       transactions = TransactionSettings.of(values);

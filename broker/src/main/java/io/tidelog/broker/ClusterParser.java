@@ -143,6 +143,17 @@ final class ClusterParser {
         Optional.ofNullable(server.text("broker.rack")).filter(rack -> !rack.isEmpty()));
   }
 
+  /** Other brokers return these addresses too, so none may depend on a client's connection. */
+  static Map<String, InetSocketAddress> advertisedBy(ClusterSettings cluster) {
+    Map<String, InetSocketAddress> byName = new HashMap<>();
+    for (Endpoint endpoint : cluster.brokerEndpoints()) {
+      byName.put(
+          endpoint.listener(),
+          InetSocketAddress.createUnresolved(endpoint.host(), endpoint.port()));
+    }
+    return Map.copyOf(byName);
+  }
+
   private String interBrokerListener(List<Listener> brokerListeners) {
     if (!isBroker()) {
       return controllerNames.get(0);

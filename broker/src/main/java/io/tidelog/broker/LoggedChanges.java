@@ -22,6 +22,20 @@ import org.slf4j.LoggerFactory;
 final class LoggedChanges implements TopicsListener {
   private static final Logger LOG = LoggerFactory.getLogger(LoggedChanges.class);
 
+  /** The topic configs that have an effect only in a cluster. */
+  private static final Set<String> OF_REPLICATION =
+      Set.of(
+          "min.insync.replicas",
+          "unclean.leader.election.enable",
+          "leader.replication.throttled.replicas",
+          "follower.replication.throttled.replicas");
+
+  private final boolean isCluster;
+
+  LoggedChanges(boolean isCluster) {
+    this.isCluster = isCluster;
+  }
+
   @Override
   public void changed(MetadataDelta delta, MetadataImage image) {
     if (!LOG.isInfoEnabled()) {
@@ -65,7 +79,7 @@ final class LoggedChanges implements TopicsListener {
     }
   }
 
-  private static void logConfigs(
+  private void logConfigs(
       ConfigResource resource, Map<String, String> old, Map<String, String> configs) {
     Set<String> names = new TreeSet<>(old.keySet());
     names.addAll(configs.keySet());
@@ -82,12 +96,13 @@ final class LoggedChanges implements TopicsListener {
   }
 
   /** Only broker configs can be secret. */
-  private static String set(ConfigResource resource, String name, String value) {
+  private String set(ConfigResource resource, String name, String value) {
     if (resource.type() == ConfigResource.Type.BROKER && ServerConfigs.isSensitive(name)) {
       return "=[hidden]";
     }
     boolean isIgnored =
         resource.type() == ConfigResource.Type.TOPIC
+            && !(isCluster && OF_REPLICATION.contains(name))
             && !BrokerConfigDef.isTopicConfigHonored(name, value);
     return "=" + Printable.of(value) + (isIgnored ? " (no effect)" : "");
   }

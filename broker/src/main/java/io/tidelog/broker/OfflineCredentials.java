@@ -2,6 +2,7 @@ package io.tidelog.broker;
 
 import io.tidelog.checkpoint.PartitionFolder;
 import io.tidelog.checkpoint.TopicPartition;
+import io.tidelog.config.ClusterSettings;
 import io.tidelog.config.Limits;
 import io.tidelog.config.ServerSettings;
 import io.tidelog.controller.ChangePublisher;
@@ -20,6 +21,7 @@ import java.io.IOException;
 import java.nio.file.Path;
 import java.time.InstantSource;
 import java.util.Optional;
+import java.util.Set;
 import java.util.SplittableRandom;
 import java.util.concurrent.CompletionException;
 import org.apache.kafka.common.message.AlterUserScramCredentialsRequestData;
@@ -73,6 +75,12 @@ public final class OfflineCredentials {
   private static Controller open(BrokerSettings settings, Surroundings around, Parts parts)
       throws IOException {
     ServerSettings server = settings.server();
+    ClusterSettings cluster = settings.cluster();
+    if (cluster != null && !cluster.voters().keySet().equals(Set.of(cluster.nodeId()))) {
+      throw BrokerStartException.of(
+          StartupError.MULTI_NODE_CLUSTER,
+          "The settings describe a node of a cluster, whose users are stored by its quorum. Add the user through a running broker.");
+    }
     StartupValidator validator =
         new StartupValidator(around.disk(), settings.dataDirectories(), server);
     StoreSettings storeSettings =

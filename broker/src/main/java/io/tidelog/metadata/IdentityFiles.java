@@ -97,6 +97,17 @@ public final class IdentityFiles {
    */
   public NodeIdentity readOrCreate(OptionalInt configuredNodeId, Optional<String> newClusterId)
       throws IOException {
+    return readOrCreate(configuredNodeId, newClusterId, false);
+  }
+
+  /** The same for a node of a cluster. It marks the directories; a single node removes the mark. */
+  public NodeIdentity readOrCreateInCluster(int nodeId, String newClusterId) throws IOException {
+    return readOrCreate(OptionalInt.of(nodeId), Optional.of(newClusterId), true);
+  }
+
+  private NodeIdentity readOrCreate(
+      OptionalInt configuredNodeId, Optional<String> newClusterId, boolean isInCluster)
+      throws IOException {
     Map<Path, MetaProperties> found = find(disk, directories, configuredNodeId);
     Optional<MetaProperties> first = found.values().stream().findFirst();
     String clusterId =
@@ -107,8 +118,15 @@ public final class IdentityFiles {
     Map<Path, Uuid> directoryIds = new LinkedHashMap<>();
     for (Path directory : directories) {
       MetaProperties file = found.get(directory);
-      if (file == null || file.directoryId().isEmpty()) {
+      boolean isChanged = file == null || file.directoryId().isEmpty();
+      if (isChanged) {
         file = complete(file, clusterId, nodeId);
+      }
+      if (file.isInCluster() != isInCluster) {
+        file = file.withInCluster(isInCluster);
+        isChanged = true;
+      }
+      if (isChanged) {
         file.write(disk, directory);
       }
       directoryIds.put(directory, Ids.uuid(file.directoryId().orElseThrow()));

@@ -26,7 +26,6 @@ import java.util.HashSet;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
-import java.util.OptionalInt;
 import java.util.Set;
 import java.util.stream.Stream;
 import org.apache.kafka.image.ClusterImage;
@@ -112,14 +111,16 @@ final class NodeDirectories implements Closeable {
       }
       return;
     }
-    if (isOnlyVoter || !self.containsAll(log.readQuorumStateVoters())) {
+    Set<Integer> lastVoters = log.readQuorumStateVoters();
+    if (isOnlyVoter || !self.containsAll(lastVoters)) {
       return;
     }
+    boolean hadRaftClient = disk.exists(log.path().resolve(MetadataDirectory.QUORUM_STATE));
     MetadataReplay replay;
     try {
       replay = log.read();
     } catch (LostMetadataException | RejectedDirectoryException e) {
-      if (disk.exists(log.path().resolve(MetadataDirectory.QUORUM_STATE))) {
+      if (hadRaftClient) {
         return; // A Raft client wrote it. That recovers it, or reports what is wrong.
       }
       throw e;
@@ -127,7 +128,8 @@ final class NodeDirectories implements Closeable {
     Quorum quorum = replay.quorum();
     ClusterImage nodes = replay.image().cluster();
     boolean wasAlone =
-        !replay.image().topics().isEmpty()
+        replay.end() > 0
+            && (!hadRaftClient || !lastVoters.isEmpty() || !quorum.voterIds().isEmpty())
             && self.containsAll(quorum.voterIds())
             && self.containsAll(nodes.brokers().keySet())
             && self.containsAll(nodes.controllers().keySet());
@@ -136,7 +138,7 @@ final class NodeDirectories implements Closeable {
     if (wasAlone && !staysOnlyVoter) {
       throw new RejectedDirectoryException(
           Reason.SINGLE_NODE_DIRECTORY,
-          "%s holds the topics of a single node, which the controllers at %s do not know; use an empty directory, or make this node the first of a new cluster (see docs/cluster.md)."
+          "%s holds the metadata of a single node, which the controllers at %s do not know; use an empty directory, or make this node the first of a new cluster (see docs/cluster.md)."
               .formatted(metadata, cluster.quorumAddresses()));
     }
   }
@@ -170,7 +172,7 @@ final class NodeDirectories implements Closeable {
       locks.put(directory, disk.lock(directory.resolve(LOCK)));
     }
     return new IdentityFiles(disk, all, host.around().random())
-        .readOrCreate(OptionalInt.of(cluster.nodeId()), Optional.of(clusterId()));
+        .readOrCreateInCluster(cluster.nodeId(), clusterId());
   }
 
   private void createDurably(Path directory) throws IOException {

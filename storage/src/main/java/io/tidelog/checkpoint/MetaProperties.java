@@ -43,8 +43,35 @@ public record MetaProperties(
   private static final String BROKER_ID = "broker.id";
   private static final String DIRECTORY_ID = "directory.id";
 
+  /** Among the others: true while the directory's last broker was a Tidelog node of a cluster. */
+  private static final String IN_CLUSTER = "tidelog.cluster";
+
   public MetaProperties {
     others = Map.copyOf(others);
+  }
+
+  /** Whether the directory holds replicas of a cluster. Internal: not part of the released API. */
+  public boolean isInCluster() {
+    return Boolean.parseBoolean(others.get(IN_CLUSTER));
+  }
+
+  /** The same with or without that mark. Internal: not part of the released API. */
+  public MetaProperties withInCluster(boolean isInCluster) {
+    Map<String, String> next = new TreeMap<>(others);
+    next.compute(IN_CLUSTER, (key, old) -> isInCluster ? "true" : null);
+    return new MetaProperties(clusterId, nodeId, directoryId, next);
+  }
+
+  /**
+   * Whether this directory has a readable file with that mark. Internal: not part of the released
+   * API.
+   */
+  public static boolean isInCluster(Disk disk, Path dataDirectory) {
+    try {
+      return read(disk, dataDirectory).filter(MetaProperties::isInCluster).isPresent();
+    } catch (IOException reportedElsewhere) {
+      return false;
+    }
   }
 
   /**

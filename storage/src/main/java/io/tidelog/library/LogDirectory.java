@@ -1,5 +1,6 @@
 package io.tidelog.library;
 
+import io.tidelog.checkpoint.MetaProperties;
 import io.tidelog.checkpoint.PendingTopics;
 import io.tidelog.checkpoint.TopicId;
 import io.tidelog.checkpoint.TopicPartition;
@@ -56,6 +57,11 @@ public final class LogDirectory implements Closeable {
   private volatile boolean isClosed;
 
   private LogDirectory(Path path, Durability durability, Surroundings around) throws IOException {
+    if (MetaProperties.isInCluster(around.disk(), path)) {
+      throw new IOException(
+          path
+              + " belongs to a node of a cluster, and its replicas must stay equal to the others. Use a Kafka client.");
+    }
     this.settings = settings(durability);
     this.clock = around.clock();
     this.random = new SplittableRandom(around.random().nextLong());

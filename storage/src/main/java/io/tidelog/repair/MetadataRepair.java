@@ -1,5 +1,6 @@
 package io.tidelog.repair;
 
+import io.tidelog.checkpoint.MetaProperties;
 import io.tidelog.checkpoint.TopicPartition;
 import io.tidelog.disk.Disk;
 import io.tidelog.repair.RepairStep.Kind;
@@ -43,6 +44,10 @@ final class MetadataRepair {
    */
   List<RepairStep> steps(Target log, List<RepairStep> usual, List<Finding> findings)
       throws IOException {
+    // A rebuilt log would differ from the quorum's. A node without one fetches it again.
+    if (MetaProperties.isInCluster(log.disk(), log.folder().toAbsolutePath().getParent())) {
+      return List.of();
+    }
     boolean isSomethingLost =
         findings.stream().anyMatch(finding -> LOST.contains(finding.kind()))
             || usual.stream().anyMatch(step -> LEAVING_OUT.contains(step.kind()));

@@ -1,5 +1,6 @@
 package io.tidelog.repair;
 
+import io.tidelog.checkpoint.MetaProperties;
 import io.tidelog.checkpoint.PartitionFolder;
 import io.tidelog.checkpoint.TopicPartition;
 import io.tidelog.disk.Disk;
@@ -150,6 +151,7 @@ final class Planner {
         steps.add(folder(finding.file(), checkpoints));
       } else if (finding.kind() == FindingKind.METADATA_LOST
           && directory.equals(finding.file().getParent())
+          && !MetaProperties.isInCluster(disk, directory)
           && !disk.exists(finding.file())) {
         steps.add(MetadataRepair.folder(disk, finding.file(), checkpoints));
       }

@@ -5,7 +5,8 @@
  *
  * <p>Start reading at: {@link io.tidelog.cluster.raft.RaftNode}.
  *
- * <p>Uses: broker, cluster.net, config, Kafka's Raft client and metadata loader.
+ * <p>Uses: broker, cluster.net, config, disk, metadata, store, Kafka's Raft client and metadata
+ * loader.
  *
  * <p>Threads: one thread each for the Raft client, its requests, its log's background work, the
  * loader and snapshots.
