@@ -81,6 +81,7 @@ class DirectoryRoundTripIT {
     assertThat(left.offsets())
         .containsEntry("open-0", "0 to 1")
         .containsEntry("open-0 stable", "to 0");
+    DirectoryConsole.assertShows(data, left, GROUPS);
 
     Served byTidelog;
     try (BrokerProcess tidelog = tidelog(data)) {

@@ -15,7 +15,7 @@ import java.util.concurrent.Semaphore;
 /** The bytes of one request and its response. All waits for the client go through the workers. */
 final class Exchange implements AutoCloseable {
   /** For the large bodies that are on their way from and to all clients of one address. */
-  static final int MEMORY_BYTES = 64 << 20;
+  static final int MEMORY_BYTES = (int) Math.min(64 << 20, Runtime.getRuntime().maxMemory() / 8);
 
   /** A body of this size needs no reservation. It is also the most that one write sends. */
   private static final int CHUNK_BYTES = 64 << 10;
