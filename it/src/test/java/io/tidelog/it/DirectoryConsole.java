@@ -56,7 +56,7 @@ final class DirectoryConsole {
   }
 
   private void compareWith(Served served, List<String> groups) throws Exception {
-    assertThat(send("GET", "/api/topics?internal").get("topics").findValuesAsText("name"))
+    assertThat(send("GET", "/api/topics").get("topics").findValuesAsText("name"))
         .containsExactlyInAnyOrderElementsOf(served.topics().keySet());
     assertThat(send("GET", "/api/groups").get("groups").findValuesAsText("id")).containsAll(groups);
     assertThat(send("GET", "/api/transactions?open").findValuesAsText("state")).contains("Ongoing");
