@@ -4,8 +4,8 @@
  *
  * <p>Start reading at: {@link io.tidelog.console.Console}.
  *
- * <p>Uses: console.pages, console.server, console.access, console.http, console.metrics, broker,
- * replica, net, security.acl, config, protocol, store, disk, slf4j.
+ * <p>Uses: console.pages, console.bytes, console.metrics, console.server, console.access,
+ * console.http, broker, replica, metadata, net, security.acl, config, store, disk, slf4j.
  *
  * <p>Threads: one thread starts and closes a console. Its servers have threads of their own.
  */
