@@ -1,6 +1,6 @@
 /**
  * Job: the API behind the playground, the byte view and the log of a partition. The broker's own
- * classes make every decision: the validator, the index search, retention, the compaction plan and
+ * classes make every decision: the validator, the index search, the compaction plan and
  * verify. This package bounds the work of a request and shapes the results. It writes no file.
  *
  * <p>Start reading at: {@link io.tidelog.console.bytes.BytesRoutes}, then {@link
