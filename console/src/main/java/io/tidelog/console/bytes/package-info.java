@@ -1,13 +1,13 @@
 /**
  * Job: the API behind the playground, the byte view and the log of a partition. The broker's own
- * classes make every decision: the validator, the index search, the compaction plan and
+ * classes make every decision: the validator, the index search, retention, the compaction plan and
  * verify. This package bounds the work of a request and shapes the results. It writes no file.
  *
  * <p>Start reading at: {@link io.tidelog.console.bytes.BytesRoutes}, then {@link
  * io.tidelog.console.bytes.ByteView} and {@link io.tidelog.console.bytes.Lookup}.
  *
  * <p>Uses: console.cluster, console.http, broker, handler.common, security.acl, checkpoint,
- * compaction, explain, log, producer, recovery, retention, segment, store, verify, record,
+ * compaction, explain, log, producer, recovery, segment, store, verify, record,
  * record.compress, disk, Kafka's error codes and compression streams, slf4j.
  *
  * <p>Threads: a request runs on a console thread and opens segment files for itself. At most one
