@@ -16,13 +16,15 @@ import org.junit.jupiter.api.io.TempDir;
 class ServeInClusterTest {
   @TempDir Path directory;
 
-  private static int statusOf(String url) throws IOException, InterruptedException {
+  private static int statusOf(String url) throws IOException {
     while (true) {
       HttpURLConnection connection = (HttpURLConnection) URI.create(url).toURL().openConnection();
       try {
         return connection.getResponseCode();
       } catch (ConnectException notListeningYet) {
-        Thread.sleep(20);
+        if (Thread.interrupted()) {
+          throw notListeningYet;
+        }
       } finally {
         connection.disconnect();
       }

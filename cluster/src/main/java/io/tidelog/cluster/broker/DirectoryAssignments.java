@@ -13,7 +13,11 @@ import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 import java.util.Set;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.ConcurrentHashMap;
 import java.util.function.LongSupplier;
+import java.util.stream.Collectors;
+import org.apache.kafka.common.DirectoryId;
 import org.apache.kafka.common.Uuid;
 import org.apache.kafka.common.message.AssignReplicasToDirsRequestData;
 import org.apache.kafka.common.protocol.Errors;
@@ -29,14 +33,16 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Tells the controller which data directory holds each local replica. It treats a replica as
- * offline while the metadata has a directory that the broker did not register, as after a disk was
- * replaced.
+ * Tells the controller which data directory holds each local replica. The controller treats a
+ * replica as offline while its directory is not one that the broker registered: it leads nothing
+ * and leaves the ISR. So a replica whose log a disk failure has closed is assigned to the LOST
+ * directory.
  */
 final class DirectoryAssignments {
   private static final Logger LOG = LoggerFactory.getLogger(DirectoryAssignments.class);
   private static final long ATTEMPT_MS = 10_000;
   private static final long RETRY_MS = 1000;
+  private static final long FAILURE_SCAN_MS = 1000;
 
   private final NodeContext context;
   private final ControllerChannel channel;
@@ -48,6 +54,14 @@ final class DirectoryAssignments {
   private final Set<TopicPartition> unchecked = new LinkedHashSet<>();
 
   private boolean isSending;
+
+  /** Completes when the controller has the assignments that startup found. */
+  private final CompletableFuture<Void> started = new CompletableFuture<>();
+
+  private final Set<TopicPartition> withdrawn = ConcurrentHashMap.newKeySet();
+
+  /** Only the timer uses it. */
+  private Set<TopicPartition> failed = Set.of();
 
   DirectoryAssignments(
       NodeContext context,
@@ -62,8 +76,42 @@ final class DirectoryAssignments {
     this.store = store;
   }
 
-  void checkAll() {
-    check(store.partitions().stream().map(PartitionLog::topicPartition).toList(), 0);
+  /** Checks all replicas, and starts to watch for failed logs. */
+  synchronized void start() {
+    store.partitions().forEach(log -> unchecked.add(log.topicPartition()));
+    isSending = true;
+    context.after(0, this::send);
+    context.after(0, this::scanForFailures);
+  }
+
+  /**
+   * The controller elects a broker when it unfences it, but only for replicas that are online then.
+   */
+  CompletableFuture<Void> started() {
+    return started;
+  }
+
+  private void scanForFailures() {
+    Set<TopicPartition> before = failed;
+    failed =
+        store.partitions().stream()
+            .filter(PartitionLog::isClosed)
+            .map(PartitionLog::topicPartition)
+            .collect(Collectors.toSet());
+    if (!failed.equals(before)) {
+      check(before, 0);
+      check(failed, 0);
+    }
+    context.after(FAILURE_SCAN_MS, this::scanForFailures);
+  }
+
+  void setOffline(TopicPartition partition, boolean isOffline) {
+    if (isOffline) {
+      withdrawn.add(partition);
+    } else {
+      withdrawn.remove(partition);
+    }
+    check(List.of(partition), 0);
   }
 
   /** Checks the partitions of a change, after it was applied. */
@@ -102,8 +150,14 @@ final class DirectoryAssignments {
     }
     return store
         .find(partition)
-        .map(log -> context.identity().directoryIds().get(log.directory().getParent()))
+        .map(this::directoryOf)
         .filter(actual -> !actual.equals(state.directory(context.nodeId())));
+  }
+
+  private Uuid directoryOf(PartitionLog log) {
+    return log.isClosed() || withdrawn.contains(log.topicPartition())
+        ? DirectoryId.LOST
+        : context.identity().directoryIds().get(log.directory().getParent());
   }
 
   private synchronized List<TopicPartition> nextBatch() {
@@ -162,8 +216,11 @@ final class DirectoryAssignments {
             });
   }
 
-  private synchronized void finished(List<TopicPartition> failed) {
+  private synchronized void finished(List<TopicPartition> unsent) {
     isSending = false;
-    check(failed, failed.isEmpty() ? 0 : RETRY_MS);
+    check(unsent, unsent.isEmpty() ? 0 : RETRY_MS);
+    if (!isSending) {
+      started.complete(null);
+    }
   }
 }

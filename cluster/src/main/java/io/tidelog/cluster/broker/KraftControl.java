@@ -133,7 +133,16 @@ public final class KraftControl implements ClusterControl {
           replicas.publish(delta, image);
           assignments.changed(delta, image);
         });
-    assignments.checkAll();
+    assignments.start();
+  }
+
+  /**
+   * Reports a local replica as offline, or as online again. The controller moves the leadership
+   * away from an offline replica, and removes it from the ISR unless it is the last member. This
+   * returns at once, and the metadata shows the result.
+   */
+  public void setOffline(TopicPartition partition, boolean isOffline) {
+    directories.setOffline(partition, isOffline);
   }
 
   /** No change is applied after this returns. */
@@ -143,7 +152,7 @@ public final class KraftControl implements ClusterControl {
 
   /** Asks to be unfenced. The future completes when this broker's metadata shows that. */
   public CompletableFuture<?> unfence() {
-    lifecycle.askToUnfence();
+    directories.started().thenRun(() -> context.after(0, lifecycle::askToUnfence));
     return feed.when(image -> !isFencedIn(image))
         .thenCombine(lifecycle.unfenced(), (image, done) -> image);
   }

@@ -8,6 +8,7 @@ import io.tidelog.config.ServerSettings;
 import java.util.HashMap;
 import java.util.Map;
 import java.util.Optional;
+import java.util.concurrent.atomic.AtomicLong;
 import org.apache.kafka.clients.ApiVersions;
 import org.apache.kafka.clients.BootstrapConfiguration;
 import org.apache.kafka.clients.ManualMetadataUpdater;
@@ -15,6 +16,7 @@ import org.apache.kafka.clients.MetadataRecoveryStrategy;
 import org.apache.kafka.clients.NetworkClient;
 import org.apache.kafka.common.Node;
 import org.apache.kafka.common.config.AbstractConfig;
+import org.apache.kafka.common.config.SslConfigs;
 import org.apache.kafka.common.config.internals.BrokerSecurityConfigs;
 import org.apache.kafka.common.metrics.Metrics;
 import org.apache.kafka.common.network.ChannelBuilder;
@@ -47,6 +49,8 @@ public final class NodeClients {
   private final ServerSettings settings;
   private final ClusterSettings cluster;
   private final Time time;
+  private final AtomicLong dynamicVersion = new AtomicLong();
+  private volatile Map<String, String> dynamic = Map.of();
 
   /**
    * @throws BrokerStartException if a key store or a JAAS configuration cannot be used
@@ -146,27 +150,52 @@ public final class NodeClients {
       plain.configure(Map.of());
       return plain;
     }
-    return ChannelBuilders.clientChannelBuilder(
-        route.protocol(),
-        JaasContext.Type.SERVER,
-        securityConfig(),
-        listener,
-        route.saslMechanism(),
-        time,
-        log);
+    ChannelBuilder secure =
+        ChannelBuilders.clientChannelBuilder(
+            route.protocol(),
+            JaasContext.Type.SERVER,
+            securityConfig(settings.explicit()),
+            listener,
+            route.saslMechanism(),
+            time,
+            log);
+    return route.protocol() == SecurityProtocol.SASL_PLAINTEXT
+        ? secure
+        : new RenewingChannels(secure, dynamicVersion::get, () -> withDynamicStores(listener));
+  }
+
+  /** Takes this node's dynamic broker configs. New connections load the stores that they name. */
+  public void reconfigure(Map<String, String> configs) {
+    dynamic = configs;
+    dynamicVersion.incrementAndGet();
+  }
+
+  private Map<String, ?> withDynamicStores(ListenerName listener) {
+    Map<String, String> values = new HashMap<>(settings.explicit());
+    dynamic.forEach(
+        (name, value) -> {
+          if (SslConfigs.RECONFIGURABLE_CONFIGS.stream().anyMatch(name::endsWith)) {
+            values.put(name, value);
+          }
+        });
+    if (values.containsKey(ConfigProviders.SETTING)) {
+      values.putAll(ConfigProviders.resolve(values));
+    }
+    return securityConfig(values).valuesWithPrefixOverride(listener.configPrefix());
   }
 
   /** Serializes the principals of a listener's clients for the controller. Not thread-safe. */
   public KafkaPrincipalBuilder principalBuilder(String listener) {
     return ChannelBuilders.createPrincipalBuilder(
-        securityConfig().valuesWithPrefixOverride(new ListenerName(listener).configPrefix()),
+        securityConfig(settings.explicit())
+            .valuesWithPrefixOverride(new ListenerName(listener).configPrefix()),
         null,
         null);
   }
 
-  private AbstractConfig securityConfig() {
-    Map<String, String> values = new HashMap<>(settings.explicit());
-    values.remove(ConfigProviders.SETTING); // Startup has already replaced the references.
+  private static AbstractConfig securityConfig(Map<String, String> resolved) {
+    Map<String, String> values = new HashMap<>(resolved);
+    values.remove(ConfigProviders.SETTING);
     return new AbstractConfig(BrokerSecurityConfigs.CONFIG_DEF, values, false);
   }
 }

@@ -26,6 +26,7 @@ import org.apache.kafka.common.TopicPartition;
 import org.apache.kafka.common.Uuid;
 import org.apache.kafka.common.config.AbstractConfig;
 import org.apache.kafka.common.config.ConfigDef;
+import org.apache.kafka.common.config.ConfigResource;
 import org.apache.kafka.common.errors.TimeoutException;
 import org.apache.kafka.common.internals.Topic;
 import org.apache.kafka.common.network.ListenerName;
@@ -213,6 +214,11 @@ public final class RaftNode implements Closeable {
           public void onMetadataUpdate(
               MetadataDelta delta, MetadataImage next, LoaderManifest manifest) {
             image = next;
+            ConfigResource self =
+                new ConfigResource(ConfigResource.Type.BROKER, Integer.toString(context.nodeId()));
+            if (delta.configsDelta() != null && delta.configsDelta().changes().containsKey(self)) {
+              context.clients().reconfigure(next.configs().configMapForResource(self));
+            }
           }
 
           @Override
