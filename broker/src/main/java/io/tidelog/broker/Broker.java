@@ -201,8 +201,10 @@ public final class Broker implements AutoCloseable {
         new BrokerInternals(settings, around, components, apis.dispatcher(), security.byName());
     Dispatcher dispatcher = hooks.beforeListening(components, internals.dispatcher());
     Quotas quotas = Quotas.over(node.cache(), around.clock(), dispatcher);
+    List<Closeable> waits = new ArrayList<>(List.of(metrics, apis, transactions, groups));
     if (member != null) {
-      parts.add(member.serve(node, store));
+      // No metadata change may reach a coordinator that is already closed.
+      waits.add(1, parts.add(member.serve(node, store)));
     }
     List<InetSocketAddress> addresses = listen(settings, security, quotas, metrics, hooks, parts);
     if (member != null) {
@@ -211,7 +213,6 @@ public final class Broker implements AutoCloseable {
     transactions.resume();
     metrics.started();
     LOG.info("Node {} started with data directories {}", identity.nodeId(), store.directories());
-    List<Closeable> waits = List.of(metrics, apis, transactions, groups);
     Broker broker = new Broker(identity.clusterId(), internals, member, waits, parts, addresses);
     return host == null ? broker : broker.stoppedBy(host);
   }

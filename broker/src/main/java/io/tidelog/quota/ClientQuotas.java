@@ -6,6 +6,8 @@ import io.tidelog.protocol.Request;
 import io.tidelog.protocol.Responder;
 import java.time.InstantSource;
 import java.util.List;
+import org.apache.kafka.common.requests.AddPartitionsToTxnRequest;
+import org.apache.kafka.common.requests.FetchRequest;
 import org.apache.kafka.image.ClientQuotasImage;
 
 /** The four quotas of users and client ids. Thread-safe. */
@@ -41,6 +43,10 @@ final class ClientQuotas {
 
   /** Passes the request on, and meters it if a quota applies to it. */
   void dispatch(Request request, Responder responder, Dispatcher next) {
+    if (isFromBroker(request)) {
+      next.dispatch(request, responder);
+      return;
+    }
     ClientQuota.Account usage =
         switch (request.apiKey()) {
           case PRODUCE -> produce.of(request);
@@ -55,5 +61,15 @@ final class ClientQuotas {
     } else {
       new MeteredRequest(request, responder, usage, time).dispatchTo(next);
     }
+  }
+
+  /** A default quota must not slow replication. The handlers require ClusterAction for these. */
+  private static boolean isFromBroker(Request request) {
+    return switch (request.apiKey()) {
+      case FETCH -> request.body(FetchRequest.class).isFromFollower();
+      case ADD_PARTITIONS_TO_TXN ->
+          request.version() >= AddPartitionsToTxnRequest.EARLIEST_BROKER_VERSION;
+      default -> false;
+    };
   }
 }

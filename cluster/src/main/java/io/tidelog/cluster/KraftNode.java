@@ -174,6 +174,9 @@ final class KraftNode implements ClusterMember {
     Parts serving = parts.add(new Parts());
     control.publishTo(node.replicas().orElseThrow(), store);
     serving.add(control::stopPublishing);
+    if (node.access().isEnforced()) {
+      control.warnIfControllerHasNoAuthorizer();
+    }
     return serving;
   }
 

@@ -31,6 +31,8 @@ import java.util.function.Consumer;
 import java.util.function.Function;
 import org.apache.kafka.common.Node;
 import org.apache.kafka.common.Uuid;
+import org.apache.kafka.common.acl.AccessControlEntryFilter;
+import org.apache.kafka.common.acl.AclBindingFilter;
 import org.apache.kafka.common.config.ConfigResource;
 import org.apache.kafka.common.errors.NetworkException;
 import org.apache.kafka.common.message.AllocateProducerIdsRequestData;
@@ -43,6 +45,10 @@ import org.apache.kafka.common.requests.AbstractRequest;
 import org.apache.kafka.common.requests.AbstractResponse;
 import org.apache.kafka.common.requests.AllocateProducerIdsRequest;
 import org.apache.kafka.common.requests.AllocateProducerIdsResponse;
+import org.apache.kafka.common.requests.DescribeAclsRequest;
+import org.apache.kafka.common.resource.PatternType;
+import org.apache.kafka.common.resource.ResourcePatternFilter;
+import org.apache.kafka.common.resource.ResourceType;
 import org.apache.kafka.image.MetadataImage;
 import org.apache.kafka.metadata.BrokerRegistration;
 import org.slf4j.Logger;
@@ -186,6 +192,25 @@ public final class KraftControl implements ClusterControl {
         return;
       }
     }
+  }
+
+  /**
+   * The controller authorizes forwarded requests, so an authorizer here alone does not protect
+   * them.
+   */
+  public void warnIfControllerHasNoAuthorizer() {
+    AclBindingFilter none =
+        new AclBindingFilter(
+            new ResourcePatternFilter(ResourceType.CLUSTER, "none", PatternType.LITERAL),
+            AccessControlEntryFilter.ANY);
+    sendToController(new DescribeAclsRequest.Builder(none))
+        .thenAccept(
+            response -> {
+              if (response.errorCounts().containsKey(Errors.SECURITY_DISABLED)) {
+                LOG.warn(
+                    "This broker has an authorizer, but the active controller has none, so any client can create and delete topics. Set authorizer.class.name on the controllers too.");
+              }
+            });
   }
 
   @Override

@@ -9,6 +9,7 @@ import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.Future;
 import java.util.function.Supplier;
 import org.apache.kafka.common.Node;
+import org.apache.kafka.common.errors.InvalidRequestException;
 import org.apache.kafka.common.errors.TimeoutException;
 import org.apache.kafka.common.errors.UnsupportedVersionException;
 import org.apache.kafka.common.protocol.Errors;
@@ -83,7 +84,8 @@ public final class ControllerChannel implements Closeable {
     watch(node, sent);
     sent.whenComplete(
         (response, failure) -> {
-          if (failure instanceof UnsupportedVersionException) {
+          if (failure instanceof UnsupportedVersionException
+              || failure instanceof InvalidRequestException) {
             result.completeExceptionally(failure);
           } else if (failure == null
               && !response.errorCounts().containsKey(Errors.NOT_CONTROLLER)) {

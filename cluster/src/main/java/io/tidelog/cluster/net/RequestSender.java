@@ -17,6 +17,7 @@ import org.apache.kafka.clients.ClientResponse;
 import org.apache.kafka.clients.NetworkClient;
 import org.apache.kafka.common.Node;
 import org.apache.kafka.common.errors.AuthenticationException;
+import org.apache.kafka.common.errors.InvalidRequestException;
 import org.apache.kafka.common.errors.NetworkException;
 import org.apache.kafka.common.errors.TimeoutException;
 import org.apache.kafka.common.requests.AbstractRequest;
@@ -167,15 +168,7 @@ public final class RequestSender implements Closeable {
       if (call.response().isDone() || remainingMs <= 0) {
         fail(call, new TimeoutException("No response from " + addressOf(node) + " in time."));
       } else if (network.isReady(node, nowMs)) {
-        network.send(
-            network.newClientRequest(
-                node.idString(),
-                call.request(),
-                nowMs,
-                true,
-                (int) remainingMs,
-                response -> complete(call, response)),
-            nowMs);
+        transmit(network, call, (int) remainingMs);
         waitMs = Math.min(waitMs, remainingMs);
       } else {
         network.ready(node, nowMs); // Connects, unless an attempt has just failed.
@@ -195,6 +188,26 @@ public final class RequestSender implements Closeable {
       all.remove();
     }
     return waitMs;
+  }
+
+  private void transmit(NetworkClient network, Call call, int timeoutMs) {
+    long nowMs = time.milliseconds();
+    try {
+      network.send(
+          network.newClientRequest(
+              call.node().idString(),
+              call.request(),
+              nowMs,
+              true,
+              timeoutMs,
+              response -> complete(call, response)),
+          nowMs);
+    } catch (RuntimeException unwritable) {
+      fail(
+          call,
+          new InvalidRequestException(
+              "The request cannot be written: " + unwritable.getMessage(), unwritable));
+    }
   }
 
   private void complete(Call call, ClientResponse response) {
