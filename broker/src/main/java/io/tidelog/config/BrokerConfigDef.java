@@ -41,9 +41,14 @@ public final class BrokerConfigDef {
   /** The defaults that are different on a node of a cluster. */
   private static final Map<String, String> CLUSTER_DEFAULTS =
       Map.of(
-          "offsets.topic.replication.factor", "3",
-          "transaction.state.log.replication.factor", "3",
-          "transaction.state.log.min.isr", "2");
+          "offsets.topic.replication.factor",
+          "3",
+          "transaction.state.log.replication.factor",
+          "3",
+          "transaction.state.log.min.isr",
+          "2",
+          "replica.socket.receive.buffer.bytes",
+          "-1");
 
   private static final BrokerConfigDef TABLE = new BrokerConfigDef();
 
@@ -1206,7 +1211,7 @@ public final class BrokerConfigDef {
         INT,
         "65536",
         -1,
-        "The receive buffer of a follower's connection; -1 leaves it to the operating system.");
+        "The receive buffer of a follower's connection; -1, the default in a cluster, leaves it to the operating system.");
     inCluster(
         "replica.high.watermark.checkpoint.interval.ms",
         LONG,

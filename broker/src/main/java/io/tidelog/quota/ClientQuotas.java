@@ -6,12 +6,13 @@ import io.tidelog.protocol.Request;
 import io.tidelog.protocol.Responder;
 import java.time.InstantSource;
 import java.util.List;
-import org.apache.kafka.common.requests.AddPartitionsToTxnRequest;
 import org.apache.kafka.common.requests.FetchRequest;
 import org.apache.kafka.image.ClientQuotasImage;
 
 /** The four quotas of users and client ids. Thread-safe. */
 final class ClientQuotas {
+  private static final short FIRST_ADD_PARTITIONS_OF_BROKERS = 4;
+
   private final ClientQuota produce;
   private final ClientQuota fetch;
   private final ClientQuota requestTime;
@@ -67,8 +68,7 @@ final class ClientQuotas {
   private static boolean isFromBroker(Request request) {
     return switch (request.apiKey()) {
       case FETCH -> request.body(FetchRequest.class).isFromFollower();
-      case ADD_PARTITIONS_TO_TXN ->
-          request.version() >= AddPartitionsToTxnRequest.EARLIEST_BROKER_VERSION;
+      case ADD_PARTITIONS_TO_TXN -> request.version() >= FIRST_ADD_PARTITIONS_OF_BROKERS;
       default -> false;
     };
   }

@@ -96,6 +96,11 @@ public final class NodeClients {
     return client(cluster.interBroker(), name, requestTimeoutMs, receiveBufferBytes);
   }
 
+  /** Builds connections to inter-broker listeners, for a caller with its own selector. */
+  public ChannelBuilder channelsToBrokers(String name) {
+    return channels(cluster.interBroker(), new LogContext("[" + name + "] "));
+  }
+
   /** A client for controller listeners. */
   public NetworkClient toControllers(String name, int requestTimeoutMs) {
     return client(
