@@ -19,6 +19,7 @@ import io.tidelog.replica.MetadataCache;
 import io.tidelog.security.acl.AccessControl;
 import io.tidelog.store.FileLimits;
 import io.tidelog.store.LogStore;
+import io.tidelog.store.ReplicaSettings;
 import io.tidelog.store.StoreSettings;
 import io.tidelog.store.Surroundings;
 import io.tidelog.store.ThreadScheduler;
@@ -252,7 +253,10 @@ public final class Broker implements AutoCloseable {
         settings
             .store(validator.admitReplicas(identity, member.awaitMetadata()))
             .withTopicIds(validator.topicIds())
-            .inCluster();
+            .inCluster(
+                new ReplicaSettings(
+                    settings.server().number("replica.high.watermark.checkpoint.interval.ms"),
+                    settings.server().text("tidelog.durability").equalsIgnoreCase("fsync")));
     LogStore store = parts.add(openStore(settings, storeSettings, host.around(), host.limits()));
     parts.add(member); // Again, so that the metadata log is closed while the store has the locks.
     return new Storage(store, parts.add(member.register(store, access)));

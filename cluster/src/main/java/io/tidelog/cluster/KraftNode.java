@@ -49,8 +49,6 @@ final class KraftNode implements ClusterMember {
   /** Null without the broker role. */
   private KraftControl control;
 
-  private long cleanShutdownEpoch;
-
   KraftNode(ClusterHost host) {
     this.host = host;
     this.wait = new StartupWait(host, time);
@@ -103,7 +101,6 @@ final class KraftNode implements ClusterMember {
     wait.expect(quorum());
     MetadataImage image = wait.await(control.caughtUp());
     Rejections.checkFeatures(host, image.features());
-    cleanShutdownEpoch = directories.cleanShutdownEpoch(); // The store removes the markers.
     directories.unlockDataDirectories();
     return image;
   }
@@ -114,7 +111,7 @@ final class KraftNode implements ClusterMember {
 
   @Override
   public CombinedNode register(LogStore store, AccessControl access) throws IOException {
-    long previousEpoch = previousEpoch();
+    long previousEpoch = store.previousBrokerEpoch();
     store.registeredAs(previousEpoch); // For a shutdown before the registration has succeeded.
     register(
         store.directories().stream().map(context.identity().directoryIds()::get).toList(),
@@ -130,11 +127,6 @@ final class KraftNode implements ClusterMember {
     MetadataCache cache = new MetadataCache(context.identity(), host.settings(), host.limits());
     return CombinedNode.inCluster(
         cache, store, host.around(), access, control, control.holdMetadata());
-  }
-
-  /** The epoch by which the controller knows that this broker has lost no record; else -1. */
-  private long previousEpoch() {
-    return cleanShutdownEpoch;
   }
 
   private void register(List<Uuid> directoryIds, long previousEpoch) throws BrokerStartException {

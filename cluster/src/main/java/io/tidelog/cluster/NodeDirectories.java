@@ -3,7 +3,6 @@ package io.tidelog.cluster;
 import io.tidelog.broker.BrokerStartException;
 import io.tidelog.broker.ClusterHost;
 import io.tidelog.broker.StartupError;
-import io.tidelog.checkpoint.CleanShutdownMarker;
 import io.tidelog.checkpoint.PartitionFolder;
 import io.tidelog.config.ClusterSettings;
 import io.tidelog.disk.Disk;
@@ -22,7 +21,6 @@ import java.io.Closeable;
 import java.io.IOException;
 import java.nio.file.Path;
 import java.util.HashMap;
-import java.util.HashSet;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
@@ -181,15 +179,6 @@ final class NodeDirectories implements Closeable {
       disk.createDirectories(directory);
       disk.syncDirectory(directory.getParent());
     }
-  }
-
-  /** The broker epoch that all clean-shutdown markers have; -1 if one lacks it. */
-  long cleanShutdownEpoch() throws IOException {
-    Set<Long> epochs = new HashSet<>();
-    for (Path directory : data) {
-      epochs.add(new CleanShutdownMarker(disk, directory).brokerEpoch().orElse(-1));
-    }
-    return epochs.size() == 1 ? epochs.iterator().next() : -1;
   }
 
   /** The store takes these locks itself. */

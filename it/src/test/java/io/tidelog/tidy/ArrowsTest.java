@@ -36,7 +36,7 @@ class ArrowsTest {
           Set.of("store", "explain", "verify"),
           Set.of("repair", "library", "protocol", "config", "inspect"),
           Set.of("metadata", "net", "security.acl"),
-          Set.of("controller", "metadata.repair", "metrics"),
+          Set.of("controller", "metadata.repair", "metrics", "replication"),
           Set.of("replica"),
           Set.of("coordinator", "quota", "security.auth"),
           Set.of("coordinator.txn"),

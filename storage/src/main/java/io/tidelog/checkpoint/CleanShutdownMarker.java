@@ -21,6 +21,12 @@ import java.util.regex.Pattern;
 public final class CleanShutdownMarker {
   public static final String FILE_NAME = ".kafka_cleanshutdown";
 
+  /**
+   * A file of the same format that a broker in fsync mode writes when it registers. It says that a
+   * crash in that epoch lost nothing replicated. Internal: not part of the released API.
+   */
+  public static final String FSYNC_FILE_NAME = "fsync-broker-epoch";
+
   private static final int MAX_BYTES = 4096;
   private static final Pattern BROKER_EPOCH =
       Pattern.compile("\"brokerEpoch\"\\s*:\\s*(-?[0-9]{1,18})\\b");
@@ -28,7 +34,16 @@ public final class CleanShutdownMarker {
   private final StateFile file;
 
   public CleanShutdownMarker(Disk disk, Path dataDirectory) {
-    this.file = new StateFile(disk, dataDirectory.resolve(FILE_NAME), MAX_BYTES);
+    this(disk, dataDirectory, FILE_NAME);
+  }
+
+  private CleanShutdownMarker(Disk disk, Path dataDirectory, String name) {
+    this.file = new StateFile(disk, dataDirectory.resolve(name), MAX_BYTES);
+  }
+
+  /** The file {@value #FSYNC_FILE_NAME}. Internal: not part of the released API. */
+  public static CleanShutdownMarker ofFsyncMode(Disk disk, Path dataDirectory) {
+    return new CleanShutdownMarker(disk, dataDirectory, FSYNC_FILE_NAME);
   }
 
   /** Its existence alone says that the stop was clean, whatever its contents. */

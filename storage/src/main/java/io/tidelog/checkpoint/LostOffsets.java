@@ -20,13 +20,28 @@ import java.util.List;
 public final class LostOffsets {
   public static final String FILE_NAME = "lost-offsets-checkpoint";
 
+  /**
+   * A file of the same format, with the offsets that a replica still has to fetch again. Internal:
+   * not part of the released API.
+   */
+  public static final String MISSING_FILE_NAME = "missing-offsets-checkpoint";
+
   private final CheckpointLines<LostRange> lines;
 
   public LostOffsets(Disk disk, Path partitionDirectory) {
-    Path file = partitionDirectory.resolve(FILE_NAME);
+    this(disk, partitionDirectory, FILE_NAME);
+  }
+
+  private LostOffsets(Disk disk, Path partitionDirectory, String name) {
+    Path file = partitionDirectory.resolve(name);
     this.lines =
         new CheckpointLines<>(
             new StateFile(disk, file, CheckpointLines.maxBytes()), new RangeFormat());
+  }
+
+  /** The file {@value #MISSING_FILE_NAME}. Internal: not part of the released API. */
+  public static LostOffsets missing(Disk disk, Path partitionDirectory) {
+    return new LostOffsets(disk, partitionDirectory, MISSING_FILE_NAME);
   }
 
   /**

@@ -1,8 +1,8 @@
 package io.tidelog.log;
 
 /**
- * What moves the high watermark. The one place where "written" becomes "acknowledged": at once,
- * after a group fsync, or, one day, after replication.
+ * What moves the high watermark of a single node: the append itself, or a group fsync. The high
+ * watermark of a replica is set from outside, by {@link PartitionLog#raiseHighWatermark}.
  */
 public interface Commitment {
 

@@ -11,7 +11,7 @@ import java.util.function.LongConsumer;
 
 /**
  * Makes a view of a log durable and tracks the recovery point. Guarded by the log's flush lock,
- * except for {@link #recoveryPoint} and {@link #isDue}.
+ * except for {@link #recoveryPoint}, {@link #syncedEnd} and {@link #isDue}.
  */
 final class Flusher {
   private static final long NO_NAMES = -1;
@@ -23,6 +23,9 @@ final class Flusher {
 
   private volatile long recoveryPoint;
   private volatile long lastFlushMs;
+
+  /** The records below this offset are durable, even if a full disk holds the recovery point. */
+  private volatile long syncedEnd;
 
   /** The indexes of segments with a lower base offset are durable. */
   private long indexesSyncedTo;
@@ -39,6 +42,7 @@ final class Flusher {
     this.epochs = contents.epochs();
     this.producers = contents.producers();
     this.recoveryPoint = contents.recoveryPoint();
+    this.syncedEnd = contents.recoveryPoint();
     this.indexesSyncedTo = baseBefore(contents.recoveryPoint(), contents.segments());
     this.lastFlushMs = clock.millis();
   }
@@ -57,6 +61,10 @@ final class Flusher {
   /** Offset below which all is durable. */
   long recoveryPoint() {
     return recoveryPoint;
+  }
+
+  long syncedEnd() {
+    return syncedEnd;
   }
 
   /** Whether flush.messages or flush.ms ask for a flush. */
@@ -95,6 +103,7 @@ final class Flusher {
       throw epochsFailure;
     }
     lastFlushMs = clock.millis();
+    syncedEnd = view.end();
     if (missing == null) {
       indexesSyncedTo = view.active().baseOffset();
       recoveryPoint = Math.max(recoveryPoint, view.end());
@@ -204,9 +213,17 @@ final class Flusher {
     namesSyncedTo = view.active().baseOffset();
   }
 
+  /** The log is empty now, and its only segment is durable. */
+  void restarted(LogView view) {
+    moved(view);
+    recoveryPoint = view.end();
+    syncedEnd = view.end();
+  }
+
   /** The log is about to be truncated. */
   void truncateTo(long end, long activeBase) {
     recoveryPoint = Math.min(recoveryPoint, end);
+    syncedEnd = Math.min(syncedEnd, end);
     indexesSyncedTo = Math.min(indexesSyncedTo, activeBase);
     namesSyncedTo = NO_NAMES;
   }

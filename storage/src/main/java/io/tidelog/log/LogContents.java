@@ -12,6 +12,9 @@ import java.util.List;
  * @param recoveryPoint offset below which all is durable
  * @param epochs leader epochs up to the end
  * @param producers producer state at the end
+ * @param highWatermark the end offset, except in a replica. Internal: not part of the released API.
+ * @param lost what a replica has to fetch again; null on a single node. Internal: not part of the
+ *     released API.
  */
 public record LogContents(
     List<Segment> segments,
@@ -19,4 +22,18 @@ public record LogContents(
     long end,
     long recoveryPoint,
     LeaderEpochs epochs,
-    LogProducers producers) {}
+    LogProducers producers,
+    long highWatermark,
+    LostRanges lost) {
+
+  /** The contents of a log on a single node. */
+  public LogContents(
+      List<Segment> segments,
+      long start,
+      long end,
+      long recoveryPoint,
+      LeaderEpochs epochs,
+      LogProducers producers) {
+    this(segments, start, end, recoveryPoint, epochs, producers, end, null);
+  }
+}

@@ -51,6 +51,11 @@ public interface LogHost {
     return Optional.empty();
   }
 
+  /** Empty unless the logs are replicas. Internal: not part of the released API. */
+  default Optional<ReplicaHost> replicaHost() {
+    return Optional.empty();
+  }
+
   /** What moves the high watermark of logs with this durability. */
   Commitment commitment(Durability durability);
 }

@@ -18,7 +18,9 @@ import io.tidelog.segment.TxnIndex;
 import java.io.IOException;
 import java.util.ArrayList;
 import java.util.Collection;
+import java.util.HashMap;
 import java.util.List;
+import java.util.Map;
 import java.util.Optional;
 import java.util.OptionalLong;
 import java.util.function.Consumer;
@@ -75,6 +77,72 @@ public final class LogProducers {
     states.removeExpired(cutoffMs);
     syncedTo = log.end();
     tellDoubts(repairs);
+  }
+
+  /**
+   * Sets the high watermark for {@link #restore}: a transaction whose marker is above it stays
+   * unstable. Internal: not part of the released API.
+   */
+  public void commitTo(long highWatermark) {
+    states.stableBelow(highWatermark);
+  }
+
+  /** Durably forgets all producers, for a log that restarts at another offset. */
+  void clear() throws IOException {
+    snapshots.deleteBelow(Long.MAX_VALUE);
+    snapshots.restore(states, new OffsetRange(0, 0), Long.MIN_VALUE);
+    syncedTo = 0;
+  }
+
+  /**
+   * Rebuilds the transaction indexes and snapshots from a segment on, after batches were restored
+   * in it. It stops at the first snapshot that is right, or at a segment that still lacks offsets.
+   *
+   * @param lost the ranges that the log still lacks
+   */
+  void rebuildFrom(
+      LogView view, int first, List<OffsetRange> lost, long cutoffMs, Consumer<String> repairs)
+      throws IOException {
+    List<Segment> segments = view.segmentList();
+    LogProducers then = before(segments.get(first).baseOffset(), segments.subList(0, first));
+    for (int i = first; i < segments.size(); i++) {
+      Segment segment = segments.get(i);
+      long end = view.endOf(i);
+      segment.aborted().replace(sink -> then.replay(segment, end, end, sink));
+      segment.aborted().checked();
+      if (lost.stream().anyMatch(r -> r.start() < end && r.end() > segment.baseOffset())) {
+        return;
+      }
+      if (i + 1 < segments.size()) {
+        then.states.removeExpired(cutoffMs);
+        if (snapshots.at(end).filter(then::agreesWith).isPresent()) {
+          return;
+        }
+        snapshots.deleteAt(List.of(end));
+        snapshots.write(end, then.states);
+        snapshots.sync(end);
+      }
+    }
+    snapshots.deleteAt(snapshots.offsetsAfter(view.active().baseOffset()));
+    long synced = syncedTo;
+    restore(segments, new OffsetRange(view.start(), view.end()), cutoffMs, repairs);
+    syncedTo = synced;
+  }
+
+  /** A snapshot may also have producers that have expired since, but no other open transaction. */
+  private boolean agreesWith(List<ProducerState> snapshot) {
+    Map<Long, ProducerState> others = new HashMap<>();
+    snapshot.forEach(state -> others.put(state.producerId(), state));
+    for (ProducerState state : states.all()) {
+      ProducerState other = others.remove(state.producerId());
+      if (other == null
+          || other.epoch() != state.epoch()
+          || other.lastOffset() != state.lastOffset()
+          || !other.transactionStart().equals(state.transactionStart())) {
+        return false;
+      }
+    }
+    return others.values().stream().allMatch(other -> other.transactionStart().isEmpty());
   }
 
   private void tellDoubts(Consumer<String> repairs) {

@@ -37,6 +37,10 @@ public final class LogRewrite {
     if (log.recoveryPoint() < upTo) {
       log.flush();
     }
+    if (log.isReplica()) {
+      // A replica's recovery takes a gap beyond the checkpointed recovery point for a lost write.
+      around.host().saveRecoveryPoint(log);
+    }
     List<Segment> closed = List.of(log.view().segments());
     return new LogRewrite(
         log,

@@ -254,6 +254,16 @@ public final class LogSettings {
     return compaction;
   }
 
+  /** The same settings with fsync durability. */
+  LogSettings withFsync() {
+    if (durability == Durability.FSYNC) {
+      return this;
+    }
+    Map<String, String> changed = new TreeMap<>(values);
+    changed.put("tidelog.durability", "fsync");
+    return new LogSettings(changed, endsAtDamage);
+  }
+
   public Durability durability() {
     return durability;
   }

@@ -166,6 +166,10 @@ public final class Offer {
     batch.stampLeaderEpoch(leaderEpoch);
   }
 
+  int leaderEpoch() {
+    return leaderEpoch;
+  }
+
   /** The validated batch. */
   RecordBatch batch() {
     return batch;

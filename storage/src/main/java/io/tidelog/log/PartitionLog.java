@@ -7,6 +7,7 @@ import io.tidelog.disk.DiskFullException;
 import io.tidelog.disk.NonBlocking;
 import io.tidelog.disk.WouldBlockException;
 import io.tidelog.limit.Limit;
+import io.tidelog.log.ReplicaRole.Kind;
 import io.tidelog.producer.ActiveProducer;
 import io.tidelog.producer.EndTransactionMarker;
 import io.tidelog.producer.FirstBatch;
@@ -30,6 +31,8 @@ import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 import java.util.concurrent.TimeUnit;
+import java.util.concurrent.atomic.AtomicBoolean;
+import java.util.concurrent.atomic.AtomicReference;
 import java.util.concurrent.locks.ReentrantLock;
 import java.util.function.Function;
 import java.util.stream.Collectors;
@@ -41,6 +44,9 @@ import java.util.stream.Collectors;
  * <p>An append validates its batches outside the lock. Under the lock it checks producer state,
  * rolls if necessary, assigns offsets, writes, and publishes the next view. Readers see nothing of
  * a batch before that, and the bytes of a failed write are truncated.
+ *
+ * <p>In a cluster the log is a replica. It then has a role in a leader epoch, every change names
+ * that epoch and is checked against it under the lock, and the high watermark is set from outside.
  *
  * <p>Lock order: {@code flushLock}, then {@code lock}. A flush holds only the first and an append
  * only the second, so appends continue during an fsync. Listeners are called after the change, with
@@ -73,6 +79,17 @@ public final class PartitionLog {
   /** Held to publish a view. Guards the producer state and the end of the active segment. */
   private final ReentrantLock lock = new ReentrantLock();
 
+  /** Null on a single node. */
+  private final ReplicaHost replicaHost;
+
+  /** Null on a single node, and for a log that could not be opened. */
+  private final LostRanges lost;
+
+  /** Null on a single node. Changed under the lock. */
+  private volatile ReplicaRole role;
+
+  private final AtomicReference<Raise> deferredRaise = new AtomicReference<>();
+  private final AtomicBoolean isRestoring = new AtomicBoolean();
   private volatile LogSettings settings;
   private volatile LogView view;
   private volatile LogClosedException closed;
@@ -96,7 +113,10 @@ public final class PartitionLog {
     this.identity = identity;
     this.around = around;
     this.host = around.host();
-    this.settings = settings;
+    this.replicaHost = host.replicaHost().orElse(null);
+    this.lost = contents.lost();
+    this.role = replicaHost == null ? null : ReplicaRole.INITIAL;
+    this.settings = effective(settings);
     this.epochs = contents.epochs();
     this.producers = contents.producers();
     this.flusher = new Flusher(around.disk(), around.clock(), contents);
@@ -107,7 +127,7 @@ public final class PartitionLog {
     this.reader = new LogReader(identity.topicPartition.toString(), abortedSearch);
     this.cached = new CachedData(around.clock());
     Segment[] segments = contents.segments().toArray(Segment[]::new);
-    this.view = viewOf(segments, contents.start(), contents.end(), contents.end());
+    this.view = viewOf(segments, contents.start(), contents.highWatermark(), contents.end());
     rollRule.drawJitter(settings);
   }
 
@@ -137,7 +157,14 @@ public final class PartitionLog {
 
   /** Applies new settings to the next append, roll, retention run and flush. */
   public void apply(LogSettings next) {
-    settings = next;
+    settings = effective(next);
+    if (ledEpoch() >= 0) {
+      syncSoon();
+    }
+  }
+
+  private LogSettings effective(LogSettings wanted) {
+    return replicaHost != null && replicaHost.forcesFsync() ? wanted.withFsync() : wanted;
   }
 
   /** The offset below which everything is durable. */
@@ -148,7 +175,7 @@ public final class PartitionLog {
   /** The log start offset that a checkpoint must hold: the current one, or a pending newer one. */
   public long startToSave() {
     long pending = pendingStart; // Read first: it is cleared only after the view is published.
-    return Math.max(pending, view.start());
+    return pending == NO_PENDING_START ? view.start() : pending;
   }
 
   /** Read-only descriptions of the segments, by ascending base offset. The last one is active. */
@@ -279,7 +306,8 @@ public final class PartitionLog {
     }
   }
 
-  void notifyListeners() {
+  /** Calls the listeners, for a change outside the log. Internal: not part of the released API. */
+  public void notifyListeners() {
     for (LogListener listener : listeners.snapshot()) {
       listener.moved(this);
     }
@@ -462,6 +490,9 @@ public final class PartitionLog {
   /** Checks producer state and free space. Returns false for a duplicate, which it accepts. */
   private boolean admit(Offer offer) throws IOException {
     requireOpen();
+    if (role != null) {
+      requireRole(Kind.LEADER, offer.leaderEpoch());
+    }
     Optional<WrittenBatch> duplicate = offer.checkAgainst(producers);
     if (duplicate.isPresent()) {
       offer.accept(Appended.again(duplicate.get(), view.start()));
@@ -475,7 +506,8 @@ public final class PartitionLog {
 
   /** Any doubt ends a run, so that shared writes produce the same files as single appends. */
   private boolean canJoin(BatchRun run, Offer offer) throws IOException {
-    return rollRule.allowsAfter(run, view.active(), offer.batch(), settings)
+    return (role == null || role.is(Kind.LEADER, offer.leaderEpoch()))
+        && rollRule.allowsAfter(run, view.active(), offer.batch(), settings)
         && isNextInSequence(run, offer)
         && host.takeKnownRoom(view.directory(), offer.batch().sizeBytes());
   }
@@ -526,7 +558,8 @@ public final class PartitionLog {
   private Appended publishBatch(RecordBatch batch) throws IOException {
     LogView before = view;
     BrokenInvariant.check(
-        batch.baseOffset() == before.end(),
+        batch.baseOffset() == before.end()
+            || (batch.baseOffset() > before.end() && role != null && role.kind() == Kind.FOLLOWER),
         "base offset of an appended batch == end offset",
         batch.baseOffset(),
         before.end());
@@ -541,7 +574,10 @@ public final class PartitionLog {
       }
     }
     long end = batch.nextOffset();
-    long highWatermark = commitment().highWatermarkAfter(before.highWatermark(), end);
+    long highWatermark =
+        role == null
+            ? commitment().highWatermarkAfter(before.highWatermark(), end)
+            : before.highWatermark();
     long stable = lastStableOffset(before.start(), highWatermark);
     publish(before.withEnd(end, before.active().sizeBytes(), highWatermark, stable));
     return Appended.now(batch, before.start());
@@ -612,7 +648,14 @@ public final class PartitionLog {
    * @throws io.tidelog.segment.CorruptLogException the segment is corrupt at this offset
    */
   public LogSlice read(long offset, int maxBytes, ReadUpTo upTo) throws IOException {
-    return query(now -> reader.read(now, new LogReader.Request(offset, maxBytes, upTo)));
+    return query(now -> read(now, new LogReader.Request(offset, maxBytes, upTo)));
+  }
+
+  private LogSlice read(LogView now, LogReader.Request request) throws IOException {
+    if (lost != null) {
+      lost.requirePresent(now, request.offset());
+    }
+    return reader.read(now, request);
   }
 
   /** Like {@link #read}, but empty if the first batch does not fit in {@code maxBytes}. */
@@ -634,7 +677,7 @@ public final class PartitionLog {
   public LogSlice tryRead(long offset, int maxBytes, ReadUpTo upTo) throws IOException {
     NonBlocking scope = NonBlocking.begin();
     try {
-      return query(now -> reader.read(now, new LogReader.Request(offset, maxBytes, upTo, cached)));
+      return query(now -> read(now, new LogReader.Request(offset, maxBytes, upTo, cached)));
     } finally {
       scope.end();
     }
@@ -959,6 +1002,12 @@ public final class PartitionLog {
       if (plan.fileEnd() < after.end()) {
         roll(); // Offsets below the log start offset must not be assigned again.
       }
+      if (lost != null) {
+        lost.removeMissing(after.end(), Long.MAX_VALUE);
+      }
+      if (replicaHost != null && after.highWatermark() < before.highWatermark()) {
+        replicaHost.saveHighWatermark(this); // The old one would cover the next appends.
+      }
     } catch (IOException e) {
       fail(e);
       throw e;
@@ -1001,6 +1050,489 @@ public final class PartitionLog {
     }
   }
 
+  // ---- Replica roles. Internal: none of these methods is part of the released API.
+
+  /** Whether the log belongs to a node of a cluster. */
+  public boolean isReplica() {
+    return replicaHost != null;
+  }
+
+  /** The leader epoch in which this replica leads now, or -1. */
+  public int ledEpoch() {
+    ReplicaRole now = role;
+    return now != null && now.kind() == Kind.LEADER ? now.epoch() : -1;
+  }
+
+  /**
+   * Whether records that were appended in a leader epoch are committed. The high watermark alone
+   * cannot tell: a later leader may have put other records at their offsets.
+   *
+   * @param endOffset the offset after the last of them
+   */
+  public CommitStatus commitStatus(int leaderEpoch, long endOffset) {
+    long highWatermark = view.highWatermark();
+    ReplicaRole now = role;
+    if (now == null) {
+      return highWatermark >= endOffset ? CommitStatus.COMMITTED : CommitStatus.PENDING;
+    }
+    CommitStatus status = now.commitStatus(leaderEpoch, endOffset, highWatermark);
+    return status == CommitStatus.PENDING && isClosed() ? CommitStatus.FENCED : status;
+  }
+
+  /** How far this replica counts as a copy: its end offset, or with fsync what it has synced. */
+  public long durableEnd() {
+    return settings.durability() == Durability.FSYNC ? flusher.syncedEnd() : view.end();
+  }
+
+  /**
+   * Accepts appends of this leader epoch from now on, and of no other.
+   *
+   * @return the offset at which the epoch begins
+   * @throws FencedLogException the replica has followed in this epoch or has seen a later one
+   */
+  public long becomeLeader(int leaderEpoch) {
+    long start;
+    lock.lock();
+    try {
+      changeRole(Kind.LEADER, leaderEpoch);
+      start = view.end();
+      if (closed == null) {
+        epochs.note(leaderEpoch, start);
+      }
+    } finally {
+      lock.unlock();
+    }
+    syncSoon();
+    notifyListeners();
+    return start;
+  }
+
+  private void syncSoon() {
+    if (closed == null && durableEnd() < view.end()) {
+      commitment().written(this, 1);
+    }
+  }
+
+  /**
+   * Accepts only the batches of this epoch's leader from now on.
+   *
+   * @throws FencedLogException the replica has led in this epoch or has seen a later one
+   */
+  public void becomeFollower(int leaderEpoch) {
+    lock.lock();
+    try {
+      changeRole(Kind.FOLLOWER, leaderEpoch);
+      if (closed == null) {
+        epochs.truncateTo(view.end(), view.start()); // Drops an epoch in which it wrote nothing.
+      }
+    } finally {
+      lock.unlock();
+    }
+    notifyListeners();
+  }
+
+  private void changeRole(Kind kind, int leaderEpoch) {
+    if (role == null) {
+      throw new IllegalStateException(topicPartition() + " is not a replica");
+    }
+    if (!role.mayBecome(kind, leaderEpoch)) {
+      throw new FencedLogException(
+          "%s cannot %s in leader epoch %d: it has had another role in epoch %d"
+              .formatted(
+                  topicPartition(),
+                  kind == Kind.LEADER ? "lead" : "follow",
+                  leaderEpoch,
+                  role.epoch()));
+    }
+    role = role.become(kind, leaderEpoch, view.highWatermark());
+  }
+
+  /** Ends the current role: no append is accepted until the next one. */
+  public void resign() {
+    resign(Integer.MAX_VALUE);
+  }
+
+  /** Ends the role in a leader epoch. Has no effect if the replica is in a later one. */
+  public void resign(int leaderEpoch) {
+    lock.lock();
+    try {
+      if (role == null || role.kind() == Kind.NONE || role.epoch() > leaderEpoch) {
+        return;
+      }
+      role = role.become(Kind.NONE, role.epoch(), view.highWatermark());
+    } finally {
+      lock.unlock();
+    }
+    notifyListeners();
+  }
+
+  private void requireRole(Kind kind, int leaderEpoch) {
+    if (role == null || !role.is(kind, leaderEpoch)) {
+      throw new FencedLogException(
+          "%s: rejected a change in leader epoch %d, because this replica is %s"
+              .formatted(topicPartition(), leaderEpoch, role));
+    }
+  }
+
+  /**
+   * Raises the high watermark to an offset, or to the end offset if that is lower. Has no effect
+   * unless the replica has a role in this leader epoch.
+   */
+  public void raiseHighWatermark(int leaderEpoch, long offset) {
+    LogView seen = view;
+    if (Math.min(offset, seen.end()) <= seen.highWatermark()) {
+      return;
+    }
+    lock.lock();
+    raiseAndUnlock(leaderEpoch, offset);
+  }
+
+  private void raiseAndUnlock(int leaderEpoch, long offset) {
+    try {
+      if (closed != null || role.kind() == Kind.NONE || role.epoch() != leaderEpoch) {
+        return;
+      }
+      advanceHighWatermark(offset);
+    } finally {
+      lock.unlock();
+    }
+    notifyListeners();
+  }
+
+  /**
+   * Like {@link #raiseHighWatermark}, but never waits long for the lock. If a roll or a restore
+   * holds it, a background thread raises the high watermark afterwards.
+   */
+  public void raiseHighWatermarkSoon(int leaderEpoch, long offset) {
+    if (offset <= view.highWatermark()) {
+      return;
+    }
+    if (deferredRaise.get() == null && tryLock()) {
+      raiseAndUnlock(leaderEpoch, offset);
+    } else if (deferredRaise.getAndAccumulate(new Raise(leaderEpoch, offset), Raise::later)
+        == null) {
+      host.later(0, this::raiseDeferred);
+    }
+  }
+
+  /** A high watermark that waits for the lock. */
+  private record Raise(int leaderEpoch, long offset) {
+    static Raise later(Raise old, Raise next) {
+      boolean isOldLater =
+          old != null
+              && (old.leaderEpoch == next.leaderEpoch
+                  ? old.offset > next.offset
+                  : old.leaderEpoch > next.leaderEpoch);
+      return isOldLater ? old : next;
+    }
+  }
+
+  private void raiseDeferred() {
+    lock.lock();
+    Raise raise = deferredRaise.getAndSet(null);
+    raiseAndUnlock(raise.leaderEpoch, raise.offset);
+  }
+
+  // ---- Follower. Internal: none of these methods is part of the released API.
+
+  /**
+   * Appends the records of a fetch at the end offset, with their offsets and leader epochs,
+   * straight from the buffer. An incomplete last batch is ignored. After an exception the log may
+   * have some of the batches.
+   *
+   * @throws FencedLogException the replica does not follow in this epoch
+   * @throws io.tidelog.record.InvalidBatchException the first batch is invalid
+   * @throws NoRoomException the batches would use the disk reserve
+   */
+  public void appendAsFollower(int leaderEpoch, ByteBuffer records) throws IOException {
+    List<RecordBatch> batches = FetchedBatches.of(records, leaderEpoch);
+    if (batches.isEmpty()) {
+      return;
+    }
+    RecordBatch first = batches.get(0);
+    LogView before = view;
+    if (first.baseOffset() < before.end()) {
+      if (before.start() < before.end() || first.nextOffset() <= before.end()) {
+        throw FetchedBatches.invalid(first, "the log already ends at offset " + before.end());
+      }
+      restartAt(leaderEpoch, first.baseOffset()); // The log start offset is inside this batch.
+    }
+    try {
+      for (int next = 0; next < batches.size(); ) {
+        next = appendFetched(leaderEpoch, batches, next);
+      }
+      flushIfDue();
+    } finally {
+      notifyListeners();
+    }
+  }
+
+  /** Appends the batches from an index on that share one write, and returns the next index. */
+  private int appendFetched(int leaderEpoch, List<RecordBatch> batches, int first)
+      throws IOException {
+    RecordBatch head = batches.get(first);
+    if (head.lastOffset() - view.end() > Integer.MAX_VALUE) {
+      skipTo(leaderEpoch, head.baseOffset());
+    }
+    lock.lock();
+    try {
+      requireOpen();
+      requireRole(Kind.FOLLOWER, leaderEpoch);
+      if (!rollRule.allowsFetched(view.active(), head, settings, 0, 0)) {
+        roll();
+      }
+      Segment active = view.active();
+      int end = first;
+      int bytes = 0;
+      boolean hasGap = false;
+      long next = view.end();
+      do {
+        RecordBatch batch = batches.get(end++);
+        hasGap |= batch.baseOffset() > next;
+        next = batch.nextOffset();
+        bytes += batch.sizeBytes();
+      } while (end < batches.size()
+          && rollRule.allowsFetched(active, batches.get(end), settings, bytes, end - first));
+      if (hasGap) {
+        replicaHost.allowGaps(this);
+      }
+      if (!topicPartition().topic().startsWith("__")) { // Coordinators may use the reserve.
+        host.takeRoom(view.directory(), bytes);
+      }
+      writeFetched(active, batches.subList(first, end));
+      return end;
+    } finally {
+      lock.unlock();
+    }
+  }
+
+  private void writeFetched(Segment active, List<RecordBatch> run) throws IOException {
+    cached.appending(view.end(), around.clock().millis());
+    try {
+      active.writeAhead(FetchedBatches.bytes(run.get(0), run.get(run.size() - 1)));
+      if (view.start() == view.end()) { // The first epoch also records the log start offset.
+        epochs.note(run.get(0).leaderEpoch(), view.start());
+      }
+      for (RecordBatch batch : run) {
+        active.note(batch);
+        publishBatch(batch);
+      }
+    } catch (IOException | RuntimeException e) {
+      try {
+        active.cutExcess();
+      } catch (IOException alsoFailed) {
+        e.addSuppressed(alsoFailed); // The segment truncates again before its next write.
+      }
+      throw e;
+    }
+  }
+
+  /** Starts a segment after a gap that is too wide for the offsets of one segment. */
+  private void skipTo(int leaderEpoch, long offset) throws IOException {
+    exclusively(
+        () -> {
+          requireRole(Kind.FOLLOWER, leaderEpoch);
+          replicaHost.allowGaps(this);
+          view.active().seal();
+          producers.takeSnapshot(offset);
+          LogView next = view.withActive(Segment.create(segmentSetting(directory()), offset));
+          publish(next.withEnd(offset, 0, next.highWatermark(), next.stable()));
+          sync();
+          host.saveRecoveryPoint(this); // Otherwise recovery takes the gap for a lost write.
+        });
+  }
+
+  /**
+   * Like {@link #truncateTo}, but an offset below the log start offset restarts the log there.
+   *
+   * @throws FencedLogException the replica does not follow in this epoch
+   */
+  public void truncateAsFollower(int leaderEpoch, long offset) throws IOException {
+    try {
+      exclusively(
+          () -> {
+            requireRole(Kind.FOLLOWER, leaderEpoch);
+            long end = offset;
+            for (OffsetRange range : lostRanges()) {
+              if (range.start() < offset && offset <= range.end()) {
+                end = range.start(); // The log must not end with offsets that it lacks.
+              }
+            }
+            if (end < view.start()) {
+              restart(end);
+            } else {
+              truncate(end);
+            }
+          });
+    } finally {
+      notifyListeners();
+    }
+  }
+
+  /**
+   * Durably deletes all records and continues at an offset, which may be below the log start
+   * offset.
+   *
+   * @throws FencedLogException the replica does not follow in this epoch
+   */
+  public void restartAt(int leaderEpoch, long offset) throws IOException {
+    try {
+      exclusively(
+          () -> {
+            requireRole(Kind.FOLLOWER, leaderEpoch);
+            restart(offset);
+          });
+    } finally {
+      notifyListeners();
+    }
+  }
+
+  /** A crash leaves a prefix of the old log, or an empty log at the old or the new start offset. */
+  private void restart(long offset) throws IOException {
+    LogView before = view;
+    flusher.truncateTo(before.start(), 0);
+    host.saveRecoveryPoint(this);
+    host.cutting(this, Math.min(offset, before.start()));
+    try {
+      disposal.setAside(
+          before.segmentList(), SegmentDisposal.Order.NEWEST_FIRST, settings.fileDeleteDelayMs());
+      producers.clear();
+      epochs.truncateTo(0);
+      epochs.save();
+      lost.removeMissing(0, Long.MAX_VALUE);
+      around.disk().syncDirectory(before.directory());
+      flusher.truncateTo(offset, 0);
+      host.saveRecoveryPoint(this);
+      pendingStart = offset;
+      host.saveStart(this);
+      Segment empty = Segment.create(segmentSetting(before.directory()), offset);
+      view = viewOf(new Segment[] {empty}, offset, offset, offset);
+      empty.syncLog();
+      around.disk().syncDirectory(before.directory());
+      flusher.restarted(view);
+      replicaHost.saveHighWatermark(this);
+    } catch (IOException e) {
+      fail(e);
+      throw e;
+    } finally {
+      pendingStart = NO_PENDING_START;
+    }
+  }
+
+  // ---- Lost ranges. Internal: none of these methods is part of the released API.
+
+  /**
+   * The missing and the known corrupt ranges of a replica, by ascending offset. Does not read the
+   * disk. Empty on a single node.
+   */
+  public List<OffsetRange> lostRanges() {
+    return lost == null ? List.of() : lost.all(view, replicaHost.corruptionReports());
+  }
+
+  /** The first offset of {@link #lostRanges}, or -1. */
+  public long firstLostOffset() {
+    List<OffsetRange> ranges = lostRanges();
+    return ranges.isEmpty() ? -1 : ranges.get(0).start();
+  }
+
+  /** Whether some of the lost ranges are missing, as opposed to corrupt. */
+  public boolean hasMissingOffsets() {
+    return lost != null && lost.isMissingFrom(view.start());
+  }
+
+  /**
+   * For the last copy of a partition: records its missing ranges as lost for good, so that reads
+   * skip them as on a single node. Corrupt ranges stay until {@code tidelog repair} removes them.
+   */
+  public void giveUpMissing() throws IOException {
+    if (hasMissingOffsets()) {
+      exclusively(
+          () -> {
+            for (OffsetRange range : lost.giveUpMissing()) {
+              host.noticed(
+                  "%s: no other replica can supply %s; consumers skip these records"
+                      .formatted(topicPartition(), range.describe()));
+            }
+          });
+    }
+  }
+
+  LogSurroundings beginRestore() throws LogChangedException {
+    if (!isRestoring.compareAndSet(false, true)) {
+      throw new LogChangedException(topicPartition() + " is already restoring a range");
+    }
+    return around;
+  }
+
+  void endRestore() {
+    isRestoring.set(false);
+  }
+
+  /** Puts a restored segment file in place. */
+  @FunctionalInterface
+  interface Restored {
+    Segment install(Segment.Setting setting) throws IOException;
+  }
+
+  /**
+   * Replaces a sealed segment, or adds one after it, and rebuilds what is derived from its batches.
+   * The range is recorded as missing meanwhile, so that it is restored again after a crash.
+   *
+   * @param oldEnd the base offset of the segment that followed it when the restore began
+   * @param replacedTo the offset up to which the old bytes are dropped
+   * @param file null if no byte changes
+   */
+  void completeRestore(Segment old, long oldEnd, OffsetRange range, long replacedTo, Restored file)
+      throws IOException {
+    try {
+      exclusively(
+          () -> {
+            int index = view.floor(old.baseOffset());
+            if (view.segment(index) != old || old == view.active() || view.endOf(index) != oldEnd) {
+              throw RangeRestore.changed(this);
+            }
+            sync();
+            host.saveRecoveryPoint(this); // Recovery must not truncate at the rest of the range.
+            host.cutting(this, range.start()); // The restored records are not compacted.
+            lost.addMissing(range.start(), replacedTo);
+            try {
+              installRestored(index, range, file);
+            } catch (IOException e) {
+              fail(e);
+              throw e;
+            }
+          });
+      host.repaired(
+          "%s: restored %s from another replica".formatted(topicPartition(), range.describe()));
+    } finally {
+      notifyListeners();
+    }
+  }
+
+  private void installRestored(int index, OffsetRange range, Restored file) throws IOException {
+    if (file != null) {
+      Segment old = view.segment(index);
+      Segment fresh = file.install(segmentSetting(directory()));
+      List<Segment> segments = new ArrayList<>(view.segmentList());
+      segments.add(index + 1, fresh);
+      if (old.isRetired()) {
+        segments.remove(index);
+      }
+      publish(view.withSegments(segments.toArray(Segment[]::new)));
+      if (old.isRetired()) {
+        old.unpin();
+      }
+    }
+    producers.rebuildFrom(
+        view,
+        view.floor(range.start()),
+        LostRanges.without(lostRanges(), range.start(), range.end()),
+        producerCutoffMs(),
+        host::repaired);
+    advanceHighWatermark(view.highWatermark()); // The last stable offset may have changed.
+    lost.removeMissing(range.start(), range.end());
+  }
+
   // ---- Compaction
 
   /**
@@ -1015,6 +1547,9 @@ public final class PartitionLog {
     flushLock.lock();
     try {
       indexOfRange(openView(), range);
+      if (hasMissingOffsets()) {
+        throw new LogChangedException(topicPartition() + " has missing offsets");
+      }
       // Open the old files before the new segment takes their names.
       for (Segment segment : old) {
         if (!segment.pin()) {
@@ -1112,7 +1647,10 @@ public final class PartitionLog {
     try {
       exclusively(
           () -> {
-            advanceHighWatermark(sync());
+            if (hasMissingOffsets()) {
+              throw new IOException(topicPartition() + " has missing offsets to restore first");
+            }
+            commitSynced(sync());
             rollIfNotEmpty();
             epochs.save();
             epochs.copyTo(new LeaderEpochCheckpoint(around.disk(), copy));
@@ -1140,6 +1678,9 @@ public final class PartitionLog {
       producers.moveTo(ProducerSnapshots.open(around.disk(), directory));
       epochs.moveTo(new LeaderEpochCheckpoint(around.disk(), directory));
       flusher.moved(after);
+      if (lost != null) {
+        lost.movedTo(directory);
+      }
       publish(after);
     } catch (IOException e) {
       fail(e);
@@ -1187,7 +1728,7 @@ public final class PartitionLog {
   /** Flushes and advances the high watermark for {@link GroupSync}, which then notifies. */
   void syncAndCommit() {
     try {
-      advanceHighWatermark(sync());
+      commitSynced(sync());
     } catch (LogClosedException closedMeanwhile) {
       // There is nothing to commit.
     } catch (IOException e) {
@@ -1202,6 +1743,13 @@ public final class PartitionLog {
           "%s: flush failed and will be retried; acknowledgements are delayed: %s"
               .formatted(topicPartition(), failure.getMessage()));
       host.later(RETRY_MS, () -> commitment().written(this, 1));
+    }
+  }
+
+  /** On a single node, what is durable is committed. */
+  private void commitSynced(long offset) {
+    if (role == null) {
+      advanceHighWatermark(offset);
     }
   }
 
@@ -1242,7 +1790,7 @@ public final class PartitionLog {
       throw new IOException(closed.getMessage(), cause);
     }
     try {
-      flusher.finish(view, this::advanceHighWatermark);
+      flusher.finish(view, this::commitSynced);
     } catch (SyncFailedException e) {
       closed = new LogClosedException(closed.getMessage() + "; its final flush failed", e);
       throw e;

@@ -38,6 +38,20 @@ final class RollRule {
         && !isSpent(active, batch, settings, run.sizeBytes(), run.batches().size());
   }
 
+  /**
+   * Whether a fetched batch may go to the active segment.
+   *
+   * @param bytesBefore the size of the batches that share its write and precede it
+   */
+  boolean allowsFetched(
+      Segment active, RecordBatch batch, LogSettings settings, int bytesBefore, int batchesBefore)
+      throws IOException {
+    return active.canHold(batch.lastOffset())
+        && (active.sizeBytes() == 0
+            ? batchesBefore == 0
+            : !isSpent(active, batch, settings, bytesBefore, batchesBefore));
+  }
+
   private boolean isSpent(
       Segment active, RecordBatch batch, LogSettings settings, int bytesBefore, int batchesBefore)
       throws IOException {

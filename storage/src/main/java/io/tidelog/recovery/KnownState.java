@@ -63,6 +63,13 @@ public record KnownState(
     return recoveryPoint == 0 && highWatermark == UNKNOWN && start <= 0;
   }
 
+  /** A replica's high watermark lags, so it is no evidence against the recovery point. */
+  KnownState ofReplica() {
+    return highWatermark == UNKNOWN || highWatermark >= recoveryPoint
+        ? this
+        : new KnownState(stop, recoveryPoint, recoveryPoint, start, deletedBelow);
+  }
+
   /** The same with another start. */
   KnownState startingAt(HeardStart heard) {
     return new KnownState(stop, recoveryPoint, highWatermark, heard.start(), heard.deletedBelow());

@@ -53,14 +53,14 @@ final class Leftovers {
         }
       }
     }
-    for (String name : useless) {
-      disk.delete(directory.resolve(name));
-    }
     for (long base : leftovers.missing) {
       Long next = leftovers.logs.higher(base);
       if (next != null) {
-        losses.lacksSegment(base, next);
+        losses.lacksSegment(base, next); // A replica records it before the evidence is deleted.
       }
+    }
+    for (String name : useless) {
+      disk.delete(directory.resolve(name));
     }
   }
 

@@ -7,6 +7,7 @@ import io.tidelog.log.LogContents;
 import io.tidelog.log.LogProducers;
 import io.tidelog.log.LogSettings;
 import io.tidelog.log.LogSurroundings;
+import io.tidelog.log.LostRanges;
 import io.tidelog.log.OutOfService;
 import io.tidelog.log.PartitionLog;
 import io.tidelog.producer.OffsetRange;
@@ -38,12 +39,34 @@ public final class LogOpener {
       KnownState known,
       Listing listing)
       throws IOException {
+    if (around.host().replicaHost().isEmpty()) {
+      return open(identity, around, settings, known, listing, null);
+    }
+    LostRanges lost = LostRanges.open(around.disk(), identity.directory(), listing.names());
+    Segment.Setting setting = around.segmentSetting(identity.directory(), settings);
+    Listing whole = MissingRanges.keepStart(listing, known.ofReplica(), setting, lost);
+    return open(identity, around, settings, known, whole, lost);
+  }
+
+  /**
+   * @param lost null on a single node
+   */
+  private static PartitionLog open(
+      PartitionLog.Identity identity,
+      LogSurroundings around,
+      LogSettings settings,
+      KnownState known,
+      Listing listing,
+      LostRanges lost)
+      throws IOException {
     Consumer<String> warnings = around.host()::repaired;
     PartitionDirectory directory = new PartitionDirectory(listing);
-    KnownState state = LogStartOffsetResolver.reconcile(directory, known, warnings);
+    KnownState state =
+        LogStartOffsetResolver.reconcile(
+            directory, lost == null ? known : known.ofReplica(), warnings);
     TopicPartition partition = identity.topicPartition();
     Segment.Setting setting = around.segmentSetting(identity.directory(), settings);
-    LossReport losses = new LossReport(around.disk(), identity.directory(), state, warnings);
+    LossReport losses = new LossReport(around.disk(), identity.directory(), state, warnings, lost);
     EpochRecovery epochRecovery = EpochRecovery.open(listing, warnings);
     LeaderEpochs epochs = epochRecovery.epochs();
     LogProducers producers =
@@ -71,9 +94,19 @@ public final class LogOpener {
       epochs.truncateTo(end, start);
       epochs.advanceTo(start);
       aborted.check(segments, end);
+      long highWatermark = end;
+      if (lost != null) {
+        highWatermark = Math.max(start, Math.min(known.highWatermark(), end));
+        producers.commitTo(highWatermark);
+      }
       producers.restore(
           segments, offsets, settings.producerCutoffMs(around.clock().millis()), warnings);
-      if (!settings.compacts()) {
+      if (lost != null) {
+        if (segments.size() > 1 && !mayHaveGaps(identity, around, settings)) {
+          MissingRanges.findGaps(segments, start, losses);
+        }
+        lost.retain(offsets);
+      } else if (!settings.compacts()) {
         losses.watchForGaps(segments, partition);
       }
       long durableTo = isClean ? end : Math.min(state.recoveryPoint(), end);
@@ -81,7 +114,7 @@ public final class LogOpener {
           identity,
           around,
           settings,
-          new LogContents(segments, start, end, durableTo, epochs, producers));
+          new LogContents(segments, start, end, durableTo, epochs, producers, highWatermark, lost));
     } catch (IOException | RuntimeException e) {
       for (Segment segment : segments) {
         segment.unpin();
@@ -115,6 +148,14 @@ public final class LogOpener {
                 identity.topicPartition(),
                 ProducerSnapshots.among(List.of(), around.disk(), directory)));
     return new OutOfService(identity, around, settings).because(why, contents);
+  }
+
+  private static boolean mayHaveGaps(
+      PartitionLog.Identity identity, LogSurroundings around, LogSettings settings) {
+    return RecoveryRules.mayHaveGaps(
+        identity.topicPartition(),
+        settings.compacts(),
+        SavedOffsets.cleanerOffsets(around.disk(), identity.directory()));
   }
 
   private static List<Segment> openSegments(Segment.Setting setting, NavigableSet<Long> baseOffsets)

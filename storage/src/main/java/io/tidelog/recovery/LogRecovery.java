@@ -27,7 +27,7 @@ import java.util.List;
  *
  * <p>Whatever is truncated is kept in a {@code .cut} file, unless it is a torn append. Offsets that
  * were durable are never reused: if their records are lost, the log continues after them in a new
- * segment.
+ * segment. A replica also records them as missing, and its follower fetches them again.
  */
 final class LogRecovery {
   private final TopicPartition partition;
@@ -188,7 +188,8 @@ final class LogRecovery {
           new Scanned(
               rereadSegment(i).baseOffset(), scan.nextOffset(), scan.damage(), scan.tail()));
     }
-    Gaps gaps = hasGap && mayHaveGaps() ? Gaps.COMPACTED : Gaps.UNEXPECTED;
+    // A replica checkpoints its recovery point before it compacts, and rolls before a copied gap.
+    Gaps gaps = hasGap && !losses.isReplica() && mayHaveGaps() ? Gaps.COMPACTED : Gaps.UNEXPECTED;
     return RecoveryPlan.of(
         directory,
         partition,
@@ -302,8 +303,8 @@ final class LogRecovery {
     if (known.start() < end) {
       losses.endsEarly(lastScan().nextOffset(), end);
     }
-    // Its .txnindex may be the only record of aborts in earlier segments.
-    if (last.sizeBytes() == 0 && !disk.exists(last.aborted().path())) {
+    // Its .txnindex may be the only record of aborts in earlier segments. A replica refills it.
+    if (last.sizeBytes() == 0 && !losses.isReplica() && !disk.exists(last.aborted().path())) {
       removeLast();
       delete(last);
     } else {
@@ -325,6 +326,11 @@ final class LogRecovery {
     losses.endsBelowStart(end, start, copies.insteadOf(segments));
     while (!segments.isEmpty()) {
       delete(segments.remove(0));
+    }
+    if (losses.isReplica() && known.start() < start) {
+      losses.endsEarly(known.start(), start);
+      continueAt(known.start());
+      last().seal();
     }
     return continueAt(start);
   }

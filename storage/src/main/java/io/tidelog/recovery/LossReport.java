@@ -3,6 +3,7 @@ package io.tidelog.recovery;
 import io.tidelog.checkpoint.OffsetCheckpoint.Kind;
 import io.tidelog.checkpoint.TopicPartition;
 import io.tidelog.disk.Disk;
+import io.tidelog.log.LostRanges;
 import io.tidelog.segment.Segment;
 import io.tidelog.segment.SegmentFiles;
 import java.io.IOException;
@@ -26,10 +27,15 @@ final class LossReport {
   private final KnownState known;
   private final Consumer<String> warnings;
 
+  /** Where a replica records the ranges; null on a single node. */
+  private final LostRanges lost;
+
   /** The end offsets of the gaps that startup has logged. */
   private final Set<Long> reported = new HashSet<>();
 
-  LossReport(Disk disk, Path directory, KnownState known, Consumer<String> warnings) {
+  LossReport(
+      Disk disk, Path directory, KnownState known, Consumer<String> warnings, LostRanges lost) {
+    this.lost = lost;
     this.disk = disk;
     this.directory = directory;
     this.known = known;
@@ -41,9 +47,37 @@ final class LossReport {
     return "offsets %d to %d are missing. %s".formatted(from, to - 1, RESTORE);
   }
 
+  /** The same for a replica. */
+  static String toRestore(long from, long to) {
+    return "offsets %d to %d are missing and will be fetched from another replica"
+        .formatted(from, to - 1);
+  }
+
+  boolean isReplica() {
+    return lost != null;
+  }
+
+  /** Records and reports a gap after a segment of a replica, unless it is known or given up. */
+  void hasGap(Segment segment, long end, long next) throws IOException {
+    if (end < next && !PartitionDirectory.list(disk, directory).isGivenUp(end, next)) {
+      record(segment.toString(), end, next);
+    }
+  }
+
+  private void record(String where, long from, long to) throws IOException {
+    lost.addMissing(from, to);
+    if (reported.add(to)) {
+      warnings.accept(where + ": " + toRestore(from, to));
+    }
+  }
+
   /** Reports a log that ends below its recovery point; does nothing if it does not. */
-  void endsEarly(long end, long continuesAt) {
+  void endsEarly(long end, long continuesAt) throws IOException {
     if (end >= known.recoveryPoint()) {
+      return;
+    }
+    if (isReplica()) {
+      record(directory.toString(), end, continuesAt);
       return;
     }
     reported.add(continuesAt);
@@ -85,8 +119,12 @@ final class LossReport {
    * Reports an index without its segment. That is normal beyond the recovery point after a crash,
    * and below the log start offset.
    */
-  void lacksSegment(long baseOffset, long nextBaseOffset) {
+  void lacksSegment(long baseOffset, long nextBaseOffset) throws IOException {
     if (known.shouldHave(baseOffset, nextBaseOffset)) {
+      if (isReplica()) {
+        record(directory.toString(), Math.max(baseOffset, known.start()), nextBaseOffset);
+        return;
+      }
       reported.add(nextBaseOffset);
       warnings.accept(
           "%s is missing, but its index exists: %s"

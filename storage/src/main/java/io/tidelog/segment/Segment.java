@@ -198,6 +198,12 @@ public final class Segment implements TimedSegment {
     file().write(bytes, sizeBytes);
   }
 
+  /** The same for batches that are adjacent in a buffer. Internal: not part of the released API. */
+  public void writeAhead(ByteBuffer batches) throws IOException {
+    cutFailedWrite();
+    file().write(batches, sizeBytes);
+  }
+
   private static ByteBuffer bytesOf(RecordBatch batch) {
     return batch.buffer().slice(batch.position(), batch.sizeBytes());
   }

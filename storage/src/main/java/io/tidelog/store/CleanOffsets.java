@@ -80,7 +80,12 @@ final class CleanOffsets {
    */
   synchronized void begin(PartitionLog log, long offset) throws IOException {
     if (offsets.putIfAbsent(log.topicPartition(), offset) == null) {
-      save();
+      try {
+        save();
+      } catch (IOException e) {
+        offsets.remove(log.topicPartition());
+        throw e;
+      }
     }
   }
 

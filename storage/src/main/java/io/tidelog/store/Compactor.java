@@ -196,6 +196,7 @@ public final class Compactor implements Closeable {
     return log.settings().compacts()
         && (settings.schedule() == CleanerSettings.Schedule.WHEN_DUE || isRequested(log))
         && !log.isClosed()
+        && !log.hasMissingOffsets()
         && !running.containsKey(partition)
         && !isMoving.test(partition)
         && failures.isDue(Task.COMPACTION, log)

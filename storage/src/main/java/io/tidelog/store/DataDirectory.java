@@ -37,6 +37,7 @@ final class DataDirectory implements Closeable {
   private final Path path;
   private final DiskLock lock;
   private final CleanShutdownMarker marker;
+  private final CleanShutdownMarker fsyncMarker;
   private final OffsetCheckpoint recoveryPoints;
   private final OffsetCheckpoint starts;
   private final OffsetCheckpoint highWatermarks;
@@ -53,6 +54,14 @@ final class DataDirectory implements Closeable {
   private volatile long brokerEpoch = -1;
   private long unsavedBytes;
 
+  /** Whether the logs are replicas, whose high watermarks are restored at startup. */
+  private volatile boolean hasReplicas;
+
+  /** What the two checkpoints of replicas hold; null if that is unknown. Guarded by this. */
+  private Map<TopicPartition, Long> savedRecoveryPoints;
+
+  private Map<TopicPartition, Long> savedHighWatermarks;
+
   /** Whether the checkpoints name logs that were deleted since they were written. */
   private volatile boolean namesGone;
 
@@ -64,6 +73,7 @@ final class DataDirectory implements Closeable {
     this.lock = lock;
     this.served = served;
     this.marker = new CleanShutdownMarker(disk, path);
+    this.fsyncMarker = CleanShutdownMarker.ofFsyncMode(disk, path);
     this.recoveryPoints = new OffsetCheckpoint(disk, path, Kind.RECOVERY_POINT);
     this.starts = new OffsetCheckpoint(disk, path, Kind.LOG_START);
     this.highWatermarks = new OffsetCheckpoint(disk, path, Kind.HIGH_WATERMARK);
@@ -252,13 +262,19 @@ final class DataDirectory implements Closeable {
   }
 
   private boolean endsEarly(PartitionLog log) {
-    return log.recoveryPoint() < saved.of(log.topicPartition()).recoveryPoint();
+    return log.recoveryPoint() < saved.of(log.topicPartition()).recoveryPoint()
+        || (hasReplicas
+            && log.view().highWatermark()
+                < saved.of(Kind.HIGH_WATERMARK).getOrDefault(log.topicPartition(), 0L));
   }
 
   /** Makes the checkpoints list exactly the logs that are here now. */
   void rewriteCheckpoints() throws IOException {
     saveStarts();
     saveRecoveryPoints();
+    if (hasReplicas) {
+      saveHighWatermarks();
+    }
     namesGone = false;
   }
 
@@ -288,13 +304,52 @@ final class DataDirectory implements Closeable {
     brokerEpoch = epoch;
   }
 
+  /**
+   * Makes this a directory of replicas. Call it before {@link #markInUse}.
+   *
+   * @return the last broker epoch if the broker ended it without losing a write; otherwise -1
+   */
+  long openReplicas() throws IOException {
+    hasReplicas = true;
+    return (marker.exists() ? marker : fsyncMarker).brokerEpoch().orElse(-1);
+  }
+
+  /** Records that a crash in this broker epoch loses nothing replicated; -1 withdraws that. */
+  void markFsyncEpoch(long epoch) throws IOException {
+    if (epoch < 0) {
+      fsyncMarker.remove();
+    } else if (fsyncMarker.brokerEpoch().orElse(-1) != epoch) {
+      fsyncMarker.write(epoch);
+    }
+  }
+
   /** The last step of a clean shutdown. */
   void markStopped() throws IOException {
     marker.write(brokerEpoch);
   }
 
   synchronized void saveRecoveryPoints() throws IOException {
-    recoveryPoints.write(offsets(PartitionLog::recoveryPoint));
+    Map<TopicPartition, Long> now = offsets(PartitionLog::recoveryPoint);
+    savedRecoveryPoints = null;
+    recoveryPoints.write(now);
+    savedRecoveryPoints = hasReplicas ? now : null;
+  }
+
+  synchronized void saveHighWatermarks() throws IOException {
+    Map<TopicPartition, Long> now = offsets(log -> log.view().highWatermark());
+    savedHighWatermarks = null;
+    highWatermarks.write(now);
+    savedHighWatermarks = hasReplicas ? now : null;
+  }
+
+  /** Writes the recovery points and the high watermarks, each only if it has changed. */
+  synchronized void saveReplicaOffsets() throws IOException {
+    if (!offsets(PartitionLog::recoveryPoint).equals(savedRecoveryPoints)) {
+      saveRecoveryPoints();
+    }
+    if (!offsets(log -> log.view().highWatermark()).equals(savedHighWatermarks)) {
+      saveHighWatermarks();
+    }
   }
 
   /** Counts newly durable bytes and returns whether it is time for a checkpoint. */
@@ -308,7 +363,7 @@ final class DataDirectory implements Closeable {
     unsavedBytes = 0;
     saveRecoveryPoints();
     saveStarts();
-    highWatermarks.write(offsets(log -> log.view().highWatermark()));
+    saveHighWatermarks();
   }
 
   /** Writes the log start offsets that are above 0. */

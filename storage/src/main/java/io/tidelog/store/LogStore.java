@@ -19,11 +19,13 @@ import java.time.InstantSource;
 import java.util.ArrayList;
 import java.util.Collection;
 import java.util.Comparator;
+import java.util.HashSet;
 import java.util.List;
 import java.util.Map;
 import java.util.Objects;
 import java.util.Optional;
 import java.util.Queue;
+import java.util.Set;
 import java.util.SplittableRandom;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.ConcurrentLinkedQueue;
@@ -60,6 +62,7 @@ public final class LogStore implements Closeable {
   private final BackgroundTasks backgroundTasks;
   private final FileCache fileCache;
   private final TaskFailures failures;
+  private volatile long previousBrokerEpoch = -1;
   private boolean closed;
 
   private LogStore(
@@ -84,7 +87,8 @@ public final class LogStore implements Closeable {
             around.clock(),
             around.random(),
             validations,
-            new StoreHost(around, placing, space, logs, cleanOffsets, fileCache));
+            new StoreHost(
+                around, placing, space, logs, cleanOffsets, fileCache, settings.replicas()));
     this.moves = new LogMoves(around, logSurroundings, placing, cleanOffsets);
     this.compactor =
         new Compactor(
@@ -155,6 +159,9 @@ public final class LogStore implements Closeable {
     try {
       new FoundLogs(settings, around, store.logSurroundings, logs).open(directories);
       store.cleanOffsets.read();
+      if (settings.isInCluster()) {
+        store.openReplicas();
+      }
       store.refreshCheckpoints();
       for (DataDirectory directory : directories) {
         directory.markInUse();
@@ -164,9 +171,40 @@ public final class LogStore implements Closeable {
       throw e;
     }
     store.backgroundTasks.start(settings);
+    if (settings.isInCluster()) {
+      around
+          .scheduler()
+          .every(
+              settings.replicas().orElseThrow().checkpointIntervalMs(), store::saveReplicaOffsets);
+    }
     store.compactor.goBy(settings.cleaner());
     store.space.lookFromNowOn(around.scheduler());
     return store;
+  }
+
+  private void openReplicas() throws IOException {
+    Set<Long> epochs = new HashSet<>();
+    for (DataDirectory directory : directories) {
+      epochs.add(directory.openReplicas());
+    }
+    boolean isWhole =
+        logs.values().stream().noneMatch(log -> log.isClosed() || log.firstLostOffset() >= 0);
+    previousBrokerEpoch = isWhole && epochs.size() == 1 ? epochs.iterator().next() : -1;
+    if (!isWhole) {
+      for (DataDirectory directory : directories) {
+        directory.markFsyncEpoch(-1);
+      }
+    }
+  }
+
+  private void saveReplicaOffsets() {
+    for (DataDirectory directory : directories) {
+      try {
+        directory.saveReplicaOffsets();
+      } catch (IOException reportedWithTheOtherCheckpoints) {
+        // An old high watermark is safe, and the next run tries again.
+      }
+    }
   }
 
   private void refreshCheckpoints() throws IOException {
@@ -220,6 +258,31 @@ public final class LogStore implements Closeable {
   /** Sets the broker epoch that the clean-shutdown marker records. The default is -1. */
   public void registeredAs(long brokerEpoch) {
     directories.forEach(directory -> directory.registeredAs(brokerEpoch));
+    if (settings.isInCluster()) {
+      boolean isFsync = settings.replicas().orElseThrow().isFsync();
+      for (DataDirectory directory : directories) {
+        try {
+          directory.markFsyncEpoch(isFsync ? brokerEpoch : -1);
+        } catch (IOException e) {
+          around
+              .events()
+              .happened(
+                  StoreEvents.Kind.FAILED,
+                  "The broker epoch could not be saved, so a crash will count as a loss of data: "
+                      + e.getMessage());
+        }
+      }
+    }
+  }
+
+  /**
+   * The broker epoch to register with, by which the controller knows that the replicas have all the
+   * records that they had in it. That is so after a clean shutdown, and after a crash in fsync
+   * mode, unless recovery found a corrupt or missing range. Otherwise it is -1. Internal: not part
+   * of the released API.
+   */
+  public long previousBrokerEpoch() {
+    return previousBrokerEpoch;
   }
 
   /**

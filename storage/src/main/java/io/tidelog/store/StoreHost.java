@@ -7,11 +7,13 @@ import io.tidelog.log.GroupSync;
 import io.tidelog.log.LogHost;
 import io.tidelog.log.NoRoomException;
 import io.tidelog.log.PartitionLog;
+import io.tidelog.log.ReplicaHost;
 import io.tidelog.segment.FileCache;
 import java.io.IOException;
 import java.nio.file.Path;
 import java.util.Map;
 import java.util.Optional;
+import java.util.concurrent.atomic.AtomicLong;
 
 /** What logs ask of the store. */
 final class StoreHost implements LogHost {
@@ -22,6 +24,8 @@ final class StoreHost implements LogHost {
   private final CleanOffsets cleanOffsets;
   private final GroupSync groupSync;
   private final FileCache fileCache;
+  private final Optional<ReplicaHost> replicaHost;
+  private final AtomicLong repairs = new AtomicLong();
 
   /**
    * @param served the logs in service; the store changes it
@@ -33,7 +37,10 @@ final class StoreHost implements LogHost {
       DiskSpace space,
       Map<TopicPartition, PartitionLog> served,
       CleanOffsets cleanOffsets,
-      FileCache fileCache) {
+      FileCache fileCache,
+      Optional<ReplicaSettings> replicas) {
+    this.replicaHost =
+        replicas.isEmpty() ? Optional.empty() : Optional.of(new Replicas(replicas.get()));
     this.fileCache = fileCache;
     this.around = around;
     this.placing = placing;
@@ -90,6 +97,7 @@ final class StoreHost implements LogHost {
 
   @Override
   public void repaired(String sentence) {
+    repairs.incrementAndGet();
     around.events().happened(StoreEvents.Kind.REPAIRED, sentence);
   }
 
@@ -101,6 +109,44 @@ final class StoreHost implements LogHost {
   @Override
   public Optional<FileCache> fileCache() {
     return Optional.of(fileCache);
+  }
+
+  @Override
+  public Optional<ReplicaHost> replicaHost() {
+    return replicaHost;
+  }
+
+  private final class Replicas implements ReplicaHost {
+    private final ReplicaSettings settings;
+
+    Replicas(ReplicaSettings settings) {
+      this.settings = settings;
+    }
+
+    @Override
+    public boolean forcesFsync() {
+      return settings.isFsync();
+    }
+
+    /** Recovery and the tools accept gaps in a log that has an entry in the cleaner checkpoint. */
+    @Override
+    public void allowGaps(PartitionLog log) throws IOException {
+      if (served.get(log.topicPartition()) == log) {
+        cleanOffsets.begin(log, log.view().start());
+      }
+    }
+
+    @Override
+    public void saveHighWatermark(PartitionLog log) throws IOException {
+      if (served.get(log.topicPartition()) == log) {
+        placing.of(log).saveHighWatermarks();
+      }
+    }
+
+    @Override
+    public long corruptionReports() {
+      return repairs.get();
+    }
   }
 
   @Override

@@ -3,6 +3,7 @@ package io.tidelog.store;
 import io.tidelog.checkpoint.TopicId;
 import io.tidelog.checkpoint.TopicPartition;
 import io.tidelog.log.LogSettings;
+import java.util.Optional;
 import java.util.function.Function;
 
 /**
@@ -19,7 +20,7 @@ import java.util.function.Function;
  * @param topicIds which topic a partition belongs to where its folder does not say; {@link
  *     TopicId#ZERO} if nobody knows
  * @param cleaner compaction
- * @param isInCluster whether the store belongs to a node of a cluster, whose Raft client owns the
+ * @param replicas present if the store belongs to a node of a cluster, whose Raft client owns the
  *     metadata log. Internal: not part of the released API.
  * @param files bounds on descriptors and index pages. Internal: not part of the released API.
  */
@@ -33,7 +34,7 @@ public record StoreSettings(
     Function<TopicPartition, TopicId> topicIds,
     CleanerSettings cleaner,
     FileLimits files,
-    boolean isInCluster) {
+    Optional<ReplicaSettings> replicas) {
   public static final StoreSettings DEFAULTS =
       new StoreSettings(partition -> LogSettings.DEFAULTS, 3_000, 300_000, 60_000, 2);
 
@@ -57,7 +58,7 @@ public record StoreSettings(
         topicIds,
         cleaner,
         FileLimits.DEFAULTS,
-        false);
+        Optional.empty());
   }
 
   /**
@@ -92,7 +93,7 @@ public record StoreSettings(
         topicIds,
         cleaner,
         files,
-        isInCluster);
+        replicas);
   }
 
   /** The same with somebody who knows the topics. */
@@ -107,7 +108,7 @@ public record StoreSettings(
         ids,
         cleaner,
         files,
-        isInCluster);
+        replicas);
   }
 
   /** The same with other settings of compaction. */
@@ -122,7 +123,7 @@ public record StoreSettings(
         topicIds,
         other,
         files,
-        isInCluster);
+        replicas);
   }
 
   /** The same with other file limits. Internal: not part of the released API. */
@@ -137,11 +138,16 @@ public record StoreSettings(
         topicIds,
         cleaner,
         limits,
-        isInCluster);
+        replicas);
   }
 
   /** The same for a node of a cluster. Internal: not part of the released API. */
   public StoreSettings inCluster() {
+    return inCluster(ReplicaSettings.DEFAULTS);
+  }
+
+  /** The same for a node of a cluster. Internal: not part of the released API. */
+  public StoreSettings inCluster(ReplicaSettings settings) {
     return new StoreSettings(
         logSettings,
         flushCheckIntervalMs,
@@ -152,6 +158,11 @@ public record StoreSettings(
         topicIds,
         cleaner,
         files,
-        true);
+        Optional.of(settings));
+  }
+
+  /** Whether the logs are replicas. Internal: not part of the released API. */
+  public boolean isInCluster() {
+    return replicas.isPresent();
   }
 }

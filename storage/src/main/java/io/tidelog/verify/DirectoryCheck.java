@@ -24,6 +24,7 @@ final class DirectoryCheck {
       Set.of(
           MetaProperties.FILE_NAME,
           CleanShutdownMarker.FILE_NAME,
+          CleanShutdownMarker.FSYNC_FILE_NAME,
           PendingTopics.FILE_NAME,
           ".lock");
 

@@ -26,6 +26,7 @@ final class FolderCheck {
           LeaderEpochCheckpoint.FILE_NAME,
           PartitionMetadata.FILE_NAME,
           LostOffsets.FILE_NAME,
+          LostOffsets.MISSING_FILE_NAME,
           LossTimes.FILE_NAME);
   private static final List<String> CACHES =
       List.of(SegmentFiles.OFFSET_INDEX, SegmentFiles.TIME_INDEX, SegmentFiles.TXN_INDEX);

@@ -1,0 +1,272 @@
+package io.tidelog.replication;
+
+import io.tidelog.checkpoint.TopicId;
+import io.tidelog.log.EpochEnd;
+import io.tidelog.log.LogClosedException;
+import io.tidelog.log.LogListener;
+import io.tidelog.log.LogView;
+import io.tidelog.log.OffsetOutOfRangeException;
+import io.tidelog.log.PartitionLog;
+import java.io.IOException;
+import java.util.Arrays;
+import java.util.List;
+import java.util.function.Function;
+import java.util.function.IntPredicate;
+import org.apache.kafka.common.Uuid;
+import org.apache.kafka.common.message.AlterPartitionRequestData;
+import org.apache.kafka.common.message.AlterPartitionResponseData;
+import org.apache.kafka.common.protocol.Errors;
+import org.apache.kafka.metadata.PartitionRegistration;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+
+/**
+ * The leader of a partition in one leader epoch. It feeds {@link LeaderRules}, raises the log's
+ * high watermark and sends the ISR proposals. Thread-safe; it calls the log and the controller
+ * without holding its own lock. Only {@link #begin} and {@link #close} wait for the log's lock.
+ */
+public final class Leader {
+  private static final Logger LOG = LoggerFactory.getLogger(Leader.class);
+
+  private final PartitionLog log;
+  private final LeaderHost host;
+  private final int leaderEpoch;
+  private final long epochStartOffset;
+
+  /** Guarded by this. */
+  private final LeaderRules rules;
+
+  private final LogListener listener = moved -> onLogChange();
+
+  /** The ISR that the host has been told of. Guarded by this. */
+  private int[] reportedIsr;
+
+  /** The log's durable end when the rules last ran. */
+  private volatile long seenDurableEnd = -1;
+
+  private volatile boolean isUnderMinIsr;
+  private volatile boolean isClosed;
+
+  private Leader(PartitionLog log, LeaderRules.Start start, LeaderRules rules) {
+    this.log = log;
+    this.host = start.host();
+    this.leaderEpoch = start.state().leaderEpoch;
+    this.epochStartOffset = start.startOffset();
+    this.rules = rules;
+    this.reportedIsr = rules.isr();
+  }
+
+  /**
+   * Makes a replica the leader in the epoch of the given state.
+   *
+   * @param minIsr min.insync.replicas; it is capped at the number of replicas
+   * @throws io.tidelog.log.FencedLogException the replica has had another role in this epoch or a
+   *     later one
+   */
+  public static Leader begin(
+      PartitionLog log, int nodeId, PartitionRegistration state, int minIsr, LeaderHost host) {
+    return begin(log, nodeId, state, minIsr, host, LeaderRules::new);
+  }
+
+  static Leader begin(
+      PartitionLog log,
+      int nodeId,
+      PartitionRegistration state,
+      int minIsr,
+      LeaderHost host,
+      Function<LeaderRules.Start, LeaderRules> rules) {
+    long startOffset = log.becomeLeader(state.leaderEpoch);
+    LeaderRules.Start start =
+        new LeaderRules.Start(nodeId, state, minIsr, startOffset, log.view().highWatermark(), host);
+    Leader leader = new Leader(log, start, rules.apply(start));
+    log.addListener(leader.listener);
+    if (state.replicas.length == 1) {
+      giveUpMissing(log);
+    }
+    leader.advance();
+    return leader;
+  }
+
+  private static void giveUpMissing(PartitionLog log) {
+    try {
+      log.giveUpMissing();
+    } catch (IOException | LogClosedException e) {
+      LOG.warn("{}: could not record its lost offsets: {}", log.topicPartition(), e.getMessage());
+    }
+  }
+
+  /**
+   * Where a fetcher's log has diverged from this one.
+   *
+   * @param lastFetchedEpoch the leader epoch of the record before the fetch offset, or -1
+   * @return null if it has not; otherwise the last epoch that both may share, and its end offset
+   * @throws OffsetOutOfRangeException this log cannot tell
+   */
+  public static EpochEnd diverging(PartitionLog log, int lastFetchedEpoch, long fetchOffset) {
+    if (lastFetchedEpoch < 0) {
+      return null;
+    }
+    LogView view = log.view();
+    EpochEnd end = log.endOfEpoch(lastFetchedEpoch);
+    if (end.endOffset() < 0 || fetchOffset < view.start()) {
+      throw new OffsetOutOfRangeException(
+          log.topicPartition().toString(), fetchOffset, view.start(), view.end());
+    }
+    return end.epoch() < lastFetchedEpoch || end.endOffset() < fetchOffset ? end : null;
+  }
+
+  public int leaderEpoch() {
+    return leaderEpoch;
+  }
+
+  /** The log end offset when this epoch began. */
+  public long epochStartOffset() {
+    return epochStartOffset;
+  }
+
+  /** Applies a change of the partition or of min.insync.replicas within this leader epoch. */
+  public void update(PartitionRegistration state, int minIsr) {
+    if (state.leaderEpoch != leaderEpoch) {
+      throw new IllegalArgumentException(
+          "%s: the leader of epoch %d got the state of epoch %d"
+              .formatted(log.topicPartition(), leaderEpoch, state.leaderEpoch));
+    }
+    synchronized (this) {
+      rules.update(state, minIsr);
+    }
+    advance();
+  }
+
+  /**
+   * Records a follower's fetch. The caller has checked the leader epoch and {@link #diverging}.
+   *
+   * @param brokerEpoch the follower's, or -1 if the request has none
+   * @return the error for the response
+   */
+  public Errors onFetch(int replicaId, long brokerEpoch, long fetchOffset, long logStartOffset) {
+    boolean hasStartMoved;
+    synchronized (this) {
+      LeaderRules.Replica follower = rules.follower(replicaId);
+      if (follower == null) {
+        return Errors.UNKNOWN_LEADER_EPOCH; // Its metadata is ahead of ours, so it must retry.
+      }
+      if (isClosed || rules.isStale(follower, brokerEpoch)) {
+        return Errors.NOT_LEADER_OR_FOLLOWER;
+      }
+      LogView view = log.view();
+      if (fetchOffset < view.start() || fetchOffset > view.end()) {
+        return Errors.OFFSET_OUT_OF_RANGE;
+      }
+      hasStartMoved = follower.startOffset != logStartOffset;
+      follower.startOffset = logStartOffset;
+      rules.onFetch(follower, brokerEpoch, fetchOffset, view.end());
+    }
+    advance();
+    if (hasStartMoved) {
+      log.notifyListeners();
+    }
+    return Errors.NONE;
+  }
+
+  /** Removes lagging followers from the ISR, and repeats a proposal that failed. */
+  public void tick() {
+    synchronized (this) {
+      rules.onTick(log.view().end());
+    }
+    advance();
+  }
+
+  private void onLogChange() {
+    if (log.durableEnd() != seenDurableEnd) {
+      advance();
+    }
+  }
+
+  /** Runs the rules and carries out what they decide. */
+  private void advance() {
+    long highWatermark;
+    AlterPartitionRequestData.PartitionData proposal;
+    int[] before;
+    int[] after;
+    synchronized (this) {
+      if (isClosed) {
+        return;
+      }
+      long durableEnd = log.durableEnd();
+      seenDurableEnd = durableEnd;
+      isUnderMinIsr = rules.isUnderMinIsr();
+      highWatermark = rules.advanceHighWatermark(log.view().end(), durableEnd);
+      proposal = rules.takeProposal();
+      before = reportedIsr;
+      after = rules.isr();
+      reportedIsr = after;
+    }
+    log.raiseHighWatermarkSoon(leaderEpoch, highWatermark);
+    if (!Arrays.equals(before, after)) {
+      host.isrChanged(log, before.clone(), after.clone());
+    }
+    if (proposal != null) {
+      send(proposal);
+    }
+  }
+
+  @SuppressWarnings("FutureReturnValueIgnored") // the callback handles both outcomes
+  private void send(AlterPartitionRequestData.PartitionData proposal) {
+    TopicId id = log.topicId();
+    host.alterPartition(
+            new Uuid(id.high(), id.low()),
+            proposal.duplicate().setPartitionIndex(log.topicPartition().partition()))
+        .whenComplete((response, failure) -> onResponse(proposal, response));
+  }
+
+  /**
+   * @param response null if the request failed
+   */
+  private void onResponse(
+      AlterPartitionRequestData.PartitionData proposal,
+      AlterPartitionResponseData.PartitionData response) {
+    synchronized (this) {
+      rules.onResponse(
+          proposal,
+          response != null
+              ? response
+              : new AlterPartitionResponseData.PartitionData()
+                  .setErrorCode(Errors.NETWORK_EXCEPTION.code()));
+    }
+    advance();
+  }
+
+  /** Whether the ISR is smaller than min.insync.replicas. The high watermark then stands still. */
+  public boolean isUnderMinIsr() {
+    return isUnderMinIsr;
+  }
+
+  /** False while an earlier leader may have reported a higher high watermark than this one has. */
+  public boolean isHighWatermarkCurrent() {
+    return log.view().highWatermark() >= epochStartOffset;
+  }
+
+  /**
+   * The lowest log start offset of this replica and the live followers; -1 until all of those have
+   * fetched. The log's listeners are called when a follower's start offset changes.
+   */
+  public synchronized long lowWatermark(IntPredicate isAlive) {
+    return rules.lowWatermark(log.view().start(), isAlive);
+  }
+
+  /** The ISR that the controller is known to have. */
+  public synchronized int[] isr() {
+    return rules.isr().clone();
+  }
+
+  public synchronized List<FollowerProgress> followers() {
+    return rules.progress();
+  }
+
+  /** Ends the leadership: appends are rejected, and waits for uncommitted records are fenced. */
+  public void close() {
+    isClosed = true;
+    log.removeListener(listener);
+    log.resign(leaderEpoch);
+  }
+}

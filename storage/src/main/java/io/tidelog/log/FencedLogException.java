@@ -1,0 +1,15 @@
+package io.tidelog.log;
+
+/**
+ * The replica does not have the role or the leader epoch that an operation needs. Nothing was
+ * changed.
+ *
+ * <p>Internal: not part of the released API.
+ */
+public final class FencedLogException extends RuntimeException {
+  private static final long serialVersionUID = 1L;
+
+  public FencedLogException(String message) {
+    super(message);
+  }
+}

@@ -1,0 +1,23 @@
+package io.tidelog.log;
+
+import java.io.IOException;
+
+/**
+ * What a replica's log needs from its store, beyond {@link LogHost}.
+ *
+ * <p>Internal: not part of the released API.
+ */
+public interface ReplicaHost {
+
+  /** Whether every log uses fsync durability, whatever its own settings say. */
+  boolean forcesFsync();
+
+  /** Durably records that a log may have gaps, before it copies one from its leader. */
+  void allowGaps(PartitionLog log) throws IOException;
+
+  /** Makes a log's high watermark durable. */
+  void saveHighWatermark(PartitionLog log) throws IOException;
+
+  /** A number that changes whenever corruption is found in any log. */
+  long corruptionReports();
+}

@@ -1,0 +1,78 @@
+package io.tidelog.recovery;
+
+import io.tidelog.log.LostRanges;
+import io.tidelog.segment.CorruptLogException;
+import io.tidelog.segment.Extent;
+import io.tidelog.segment.Segment;
+import io.tidelog.segment.SoundWalk;
+import java.io.IOException;
+import java.util.List;
+
+/**
+ * Finds the offsets that a replica has lost with its files. A single node can only report them and
+ * continue; a replica records them, so that it can fetch them again.
+ */
+final class MissingRanges {
+  private MissingRanges() {}
+
+  /**
+   * Puts an empty segment in the place of lost first segments. Otherwise the log start offset would
+   * move up, and the records would count as deleted.
+   *
+   * @return the files afterwards
+   */
+  static Listing keepStart(
+      Listing listing, KnownState known, Segment.Setting setting, LostRanges lost)
+      throws IOException {
+    long start = Math.max(0, known.start());
+    if (!listing.logs().isEmpty()) {
+      HeardStart heard = LogStartOffsetResolver.resolve(new PartitionDirectory(listing), known);
+      if (!heard.lacksLogs()) {
+        return listing;
+      }
+      start = heard.missingFrom();
+      lost.addMissing(start, heard.firstLog());
+      setting
+          .repairs()
+          .accept(listing.folder() + ": " + LossReport.toRestore(start, heard.firstLog()));
+    } else if (known.recoveryPoint() == 0 && start == 0 && listing.names().isEmpty()) {
+      return listing; // A new partition.
+    }
+    Segment empty = Segment.create(setting, start);
+    try {
+      empty.seal();
+      empty.syncIndexes();
+    } finally {
+      empty.unpin();
+    }
+    listing.disk().syncDirectory(listing.folder());
+    return Listing.of(listing.disk(), listing.folder());
+  }
+
+  /**
+   * Records the gaps between the segments of a log that cannot have any. This reads the last batch
+   * headers of each segment, because a follower must not copy such a gap.
+   */
+  static void findGaps(List<Segment> segments, long start, LossReport losses) throws IOException {
+    for (int i = 0; i + 1 < segments.size(); i++) {
+      Segment segment = segments.get(i);
+      long next = segments.get(i + 1).baseOffset();
+      if (next > start && !endsAt(segment, next)) {
+        long end = segment.baseOffset();
+        SoundWalk walk = segment.batches().walkFrom(end, new Extent(segment.sizeBytes(), next));
+        while (walk.next()) {
+          end = walk.batch().nextOffset();
+        }
+        losses.hasGap(segment, Math.max(start, end), next);
+      }
+    }
+  }
+
+  private static boolean endsAt(Segment segment, long offset) throws IOException {
+    try {
+      return segment.batches().endByHeaders(segment.sizeBytes()) == offset;
+    } catch (CorruptLogException foundAgainByTheWalk) {
+      return false;
+    }
+  }
+}
