@@ -1178,6 +1178,23 @@ public final class BrokerConfigDef {
         0,
         "How long the active controller collects records for one write.");
     inCluster(
+        "metadata.max.idle.interval.ms",
+        INT,
+        "500",
+        0,
+        "The time between the empty records that the active controller writes; 0 turns them off.");
+    inCluster(
+        "auto.leader.rebalance.enable",
+        BOOLEAN,
+        "true",
+        "Whether the active controller moves leadership back to preferred replicas.");
+    inCluster(
+        "leader.imbalance.check.interval.seconds",
+        LONG,
+        "300",
+        1,
+        "The time between the checks for partitions that their preferred replica does not lead.");
+    inCluster(
         "replica.lag.time.max.ms",
         LONG,
         "30000",

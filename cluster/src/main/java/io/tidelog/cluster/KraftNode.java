@@ -6,6 +6,7 @@ import io.tidelog.broker.ClusterMember;
 import io.tidelog.broker.Parts;
 import io.tidelog.broker.StartupError;
 import io.tidelog.cluster.broker.KraftControl;
+import io.tidelog.cluster.controller.ControllerNode;
 import io.tidelog.cluster.net.NodeClients;
 import io.tidelog.cluster.net.NodeContext;
 import io.tidelog.cluster.raft.RaftNode;
@@ -67,7 +68,7 @@ final class KraftNode implements ClusterMember {
     beforeRaft();
     raft = parts.add(new RaftNode(context, directories.metadata()));
     if (host.cluster().isController()) {
-      startController();
+      parts.add(ControllerNode.start(context, raft));
     }
     parts.add(raft::resign);
     if (host.cluster().isBroker()) {
@@ -88,12 +89,8 @@ final class KraftNode implements ClusterMember {
   }
 
   /** Writes what must be on disk before the Raft client opens the metadata log. */
-  private void beforeRaft() {}
-
-  private void startController() throws IOException {
-    throw BrokerStartException.of(
-        StartupError.UNSUPPORTED_REPLICATION,
-        "A controller of a cluster is not supported: set process.roles=broker, and name Kafka's controllers.");
+  private void beforeRaft() throws IOException {
+    new FirstVoter(context, directories.metadata(), wait).foundQuorumIfNew();
   }
 
   @Override

@@ -102,7 +102,7 @@ final class QuorumProbe implements Closeable {
    */
   void check(boolean isNew) throws BrokerStartException {
     List<Node> accepting = findControllers(isNew);
-    if (accepting.isEmpty() || !cluster.isBroker()) {
+    if (accepting.isEmpty()) {
       return;
     }
     for (Reply reply : ask(accepting, ApiVersionsRequest.Builder::new)) {
@@ -116,7 +116,7 @@ final class QuorumProbe implements Closeable {
       }
     }
     // A directory that has an identity is most likely this broker after a restart.
-    if (isNew) {
+    if (isNew && cluster.isBroker()) {
       requireFreeNodeId(accepting);
     }
   }

@@ -1,6 +1,7 @@
 package io.tidelog.handler.admin;
 
 import io.tidelog.controller.Controller;
+import io.tidelog.controller.Outcome;
 import io.tidelog.disk.Disk;
 import io.tidelog.handler.common.AdvertisedAddress;
 import io.tidelog.handler.common.ForwardingHandler;
@@ -16,7 +17,10 @@ import java.time.InstantSource;
 import java.util.EnumMap;
 import java.util.List;
 import java.util.Map;
+import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.Executor;
+import java.util.function.ObjIntConsumer;
+import org.apache.kafka.common.Uuid;
 import org.apache.kafka.common.protocol.ApiKeys;
 import org.apache.kafka.common.protocol.Errors;
 
@@ -41,6 +45,25 @@ public final class AdminApis {
           ApiKeys.DELETE_ACLS);
 
   private AdminApis() {}
+
+  /** Deletes topics, as {@link Controller#deleteTopics(List, ObjIntConsumer)} does. */
+  public interface TopicDeleter {
+    CompletableFuture<List<Outcome<Void>>> deleteTopics(
+        List<Uuid> ids, ObjIntConsumer<String> quota);
+  }
+
+  /** DeleteTopics, for a controller of a cluster. */
+  public static RequestHandler deleteTopics(
+      MetadataCache cache, TopicDeleter deleter, AccessControl access) {
+    return new DeleteTopicsHandler(cache, deleter, access);
+  }
+
+  /** The one handler of DescribeAcls, CreateAcls and DeleteAcls. */
+  public static RequestHandler acls(AccessControl access, Executor background) {
+    return access.isEnforced()
+        ? AclHandler.of(access, background)
+        : AdminApis::rejectWithoutAuthorizer;
+  }
 
   /**
    * @param facts supplies the supported feature levels
@@ -71,10 +94,7 @@ public final class AdminApis {
         new AlterReplicaLogDirsHandler(cache, node.logDirs(), background));
 
     handlers.put(ApiKeys.DESCRIBE_CLUSTER, new DescribeClusterHandler(identity, address, access));
-    RequestHandler acls =
-        access.isEnforced()
-            ? AclHandler.of(access, background)
-            : AdminApis::rejectWithoutAuthorizer;
+    RequestHandler acls = acls(access, background);
     handlers.put(ApiKeys.DESCRIBE_ACLS, acls);
     handlers.put(ApiKeys.CREATE_ACLS, acls);
     handlers.put(ApiKeys.DELETE_ACLS, acls);
@@ -96,7 +116,8 @@ public final class AdminApis {
     RaftVoterHandlers voters = new RaftVoterHandlers(identity.clusterId());
     Map<ApiKeys, RequestHandler> handlers = new EnumMap<>(ApiKeys.class);
     handlers.put(ApiKeys.CREATE_TOPICS, new CreateTopicsHandler(cache, controller, access));
-    handlers.put(ApiKeys.DELETE_TOPICS, new DeleteTopicsHandler(cache, controller, access));
+    handlers.put(
+        ApiKeys.DELETE_TOPICS, new DeleteTopicsHandler(cache, controller::deleteTopics, access));
     handlers.put(ApiKeys.CREATE_PARTITIONS, new CreatePartitionsHandler(controller, access));
     handlers.put(ApiKeys.DESCRIBE_QUORUM, new DescribeQuorumHandler(cache, address, clock));
     handlers.put(ApiKeys.UPDATE_FEATURES, new UpdateFeaturesHandler(controller, facts));

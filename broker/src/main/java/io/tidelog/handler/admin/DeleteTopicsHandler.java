@@ -1,6 +1,5 @@
 package io.tidelog.handler.admin;
 
-import io.tidelog.controller.Controller;
 import io.tidelog.handler.common.ApiErrors;
 import io.tidelog.handler.common.Unique;
 import io.tidelog.protocol.Request;
@@ -8,7 +7,6 @@ import io.tidelog.protocol.RequestHandler;
 import io.tidelog.protocol.RequestQuota;
 import io.tidelog.protocol.Responder;
 import io.tidelog.replica.MetadataCache;
-import io.tidelog.replica.Topic;
 import io.tidelog.security.acl.AccessControl;
 import io.tidelog.security.acl.Permission;
 import java.util.ArrayList;
@@ -26,6 +24,8 @@ import org.apache.kafka.common.message.DeleteTopicsResponseData.DeletableTopicRe
 import org.apache.kafka.common.protocol.Errors;
 import org.apache.kafka.common.requests.ApiError;
 import org.apache.kafka.common.requests.DeleteTopicsRequest;
+import org.apache.kafka.image.TopicImage;
+import org.apache.kafka.image.TopicsImage;
 
 /**
  * DeleteTopics, by name or id: each topic succeeds or fails separately. The response waits until
@@ -35,12 +35,12 @@ final class DeleteTopicsHandler implements RequestHandler {
   private static final short FIRST_VERSION_WITH_DELETION_DISABLED = 3;
 
   private final MetadataCache cache;
-  private final Controller controller;
+  private final AdminApis.TopicDeleter deleter;
   private final AccessControl access;
 
-  DeleteTopicsHandler(MetadataCache cache, Controller controller, AccessControl access) {
+  DeleteTopicsHandler(MetadataCache cache, AdminApis.TopicDeleter deleter, AccessControl access) {
     this.cache = cache;
-    this.controller = controller;
+    this.deleter = deleter;
     this.access = access;
   }
 
@@ -70,7 +70,7 @@ final class DeleteTopicsHandler implements RequestHandler {
       Responder responder) {
     List<Uuid> ids = accepted.stream().map(DeletableTopicResult::topicId).toList();
     responder.completeWhenDone(
-        controller.deleteTopics(ids, RequestQuota.mutationsOf(request)),
+        deleter.deleteTopics(ids, RequestQuota.mutationsOf(request)),
         outcomes -> {
           DeleteTopicsResponseData body = new DeleteTopicsResponseData();
           for (int i = 0; i < accepted.size(); i++) {
@@ -120,20 +120,21 @@ final class DeleteTopicsHandler implements RequestHandler {
   }
 
   private DeletableTopicResult find(DeleteTopicState state) {
+    TopicsImage topics = cache.image().topics();
     boolean hasId = !state.topicId().equals(Uuid.ZERO_UUID);
     if (state.name() == null) {
       return hasId
-          ? found(state, cache.find(state.topicId()), Errors.UNKNOWN_TOPIC_ID)
+          ? found(state, topics.getTopic(state.topicId()), Errors.UNKNOWN_TOPIC_ID)
           : invalid(state, "Neither topic name nor id were specified.");
     }
     return hasId
         ? invalid(state, "You may not specify both topic name and topic id.")
-        : found(state, cache.find(state.name()), Errors.UNKNOWN_TOPIC_OR_PARTITION);
+        : found(state, topics.getTopic(state.name()), Errors.UNKNOWN_TOPIC_OR_PARTITION);
   }
 
   private static DeletableTopicResult found(
-      DeleteTopicState state, Optional<Topic> topic, Errors ifMissing) {
-    return topic
+      DeleteTopicState state, TopicImage topic, Errors ifMissing) {
+    return Optional.ofNullable(topic)
         .map(known -> new DeletableTopicResult().setName(known.name()).setTopicId(known.id()))
         .orElseGet(() -> with(blank(state), new ApiError(ifMissing)));
   }

@@ -224,7 +224,7 @@ public final class ConfiguredAuthorizer implements AccessControl, Closeable {
    */
   private boolean decide(
       Request request, Permission permission, String resource, boolean logsDenial) {
-    assert ApiRules.of(request.apiKey()).declares(permission)
+    assert ControllerRules.declaresAnywhere(request.apiKey(), permission)
         : "ApiRules does not declare " + permission + " for " + request.apiKey();
     if (!isCacheable) {
       return ask(request, permission, resource, logsDenial);

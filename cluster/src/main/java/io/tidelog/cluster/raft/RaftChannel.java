@@ -6,6 +6,8 @@ import java.util.Map;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
 import java.util.concurrent.atomic.AtomicInteger;
+import java.util.function.BiConsumer;
+import org.apache.kafka.common.Node;
 import org.apache.kafka.common.errors.AuthenticationException;
 import org.apache.kafka.common.errors.UnsupportedVersionException;
 import org.apache.kafka.common.message.AddRaftVoterRequestData;
@@ -48,6 +50,7 @@ final class RaftChannel implements NetworkChannel {
   private final int requestTimeoutMs;
   private final RequestSender sender;
   private final AtomicInteger correlationIds = new AtomicInteger();
+  private volatile BiConsumer<Node, Throwable> observer = (node, failure) -> {};
   private volatile long nextWarningMs = Long.MIN_VALUE;
 
   RaftChannel(NodeContext context, int requestTimeoutMs) {
@@ -62,6 +65,11 @@ final class RaftChannel implements NetworkChannel {
                     .toControllers("raft-client-" + context.nodeId(), requestTimeoutMs),
             context.time(),
             context.fatal());
+  }
+
+  /** Reports the end of each request: its destination, and its failure or null. */
+  void observe(BiConsumer<Node, Throwable> outcomes) {
+    observer = outcomes;
   }
 
   @Override
@@ -92,6 +100,7 @@ final class RaftChannel implements NetworkChannel {
    */
   private ApiMessage data(
       RaftRequest.Outbound request, AbstractResponse response, Throwable failure) {
+    observer.accept(request.destination(), failure);
     ApiKeys api = ApiKeys.forId(request.data().apiKey());
     if (failure instanceof UnsupportedVersionException) {
       return RaftUtil.errorResponse(api, Errors.UNSUPPORTED_VERSION);

@@ -165,6 +165,9 @@ public final class RaftNode implements Closeable {
             logDirectory.resolve(FileQuorumStateStore.DEFAULT_FILE_NAME).toFile()),
         context.metrics(),
         ignoresStaticVoters -> {});
+    if (cluster.isController()) {
+      channel.observe(new LeaderWatch(context, opened, listener)::requestEnded);
+    }
     return opened;
   }
 

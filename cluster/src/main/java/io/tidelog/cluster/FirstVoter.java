@@ -1,0 +1,170 @@
+package io.tidelog.cluster;
+
+import io.tidelog.broker.BrokerStartException;
+import io.tidelog.checkpoint.PartitionFolder;
+import io.tidelog.cluster.controller.Bootstrap;
+import io.tidelog.cluster.net.NodeContext;
+import io.tidelog.cluster.net.RequestSender;
+import io.tidelog.config.ClusterSettings;
+import io.tidelog.disk.Disk;
+import io.tidelog.metadata.MetadataDirectory;
+import io.tidelog.metadata.RejectedDirectoryException;
+import java.io.IOException;
+import java.net.InetSocketAddress;
+import java.nio.file.Path;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.OptionalInt;
+import org.apache.kafka.common.Endpoint;
+import org.apache.kafka.common.Node;
+import org.apache.kafka.common.Uuid;
+import org.apache.kafka.common.internals.Topic;
+import org.apache.kafka.common.message.FetchRequestData;
+import org.apache.kafka.common.requests.AbstractResponse;
+import org.apache.kafka.common.requests.FetchRequest;
+import org.apache.kafka.common.requests.FetchResponse;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+
+/**
+ * Starts a new dynamic quorum without a format step. The first of the bootstrap servers becomes its
+ * only voter, and the other controllers join it.
+ *
+ * <p>A first server that has lost its disk looks the same, and must not start a second quorum. So
+ * it waits until all other bootstrap servers have confirmed that they have never seen an election.
+ */
+final class FirstVoter {
+  private static final Logger LOG = LoggerFactory.getLogger(FirstVoter.class);
+  private static final int TIMEOUT_MS = 2000;
+  private static final long RETRY_MS = 100;
+
+  private final NodeContext context;
+  private final ClusterSettings cluster;
+  private final Disk disk;
+  private final Path directory;
+  private final StartupWait wait;
+
+  /**
+   * @param directory the locked directory that holds the metadata log, or will
+   */
+  FirstVoter(NodeContext context, Path directory, StartupWait wait) {
+    this.context = context;
+    this.cluster = context.cluster();
+    this.disk = context.around().disk();
+    this.directory = directory;
+    this.wait = wait;
+  }
+
+  /** Writes the first voter set, if this node is the first of a quorum that does not exist yet. */
+  void foundQuorumIfNew() throws IOException {
+    if (!cluster.isController() || !cluster.voters().isEmpty() || hasMetadata()) {
+      return;
+    }
+    Endpoint own = cluster.controllerEndpoints().get(0);
+    InetSocketAddress first = cluster.bootstrapServers().get(0);
+    if (!first.getHostString().equalsIgnoreCase(own.host()) || first.getPort() != own.port()) {
+      LOG.info(
+          "Controller {} has no metadata log and joins the quorum at {}. A new quorum starts at the controller that advertises the first of these addresses.",
+          context.nodeId(),
+          cluster.quorumAddresses());
+    } else if (areOthersNew()) {
+      requireNoPartitions();
+      Bootstrap.writeFirstVoter(context, directory);
+      LOG.info("Controller {} is the first voter of a new quorum", context.nodeId());
+    }
+  }
+
+  /** A controller that waited for a leader in vain has left an empty segment. */
+  private boolean hasMetadata() throws IOException {
+    MetadataDirectory log = MetadataDirectory.in(disk, directory);
+    if (!disk.isDirectory(log.path())) {
+      return false;
+    }
+    for (String name : disk.list(log.path())) {
+      if (name.endsWith(".log") && disk.sizeBytes(log.path().resolve(name)) > 0) {
+        return true;
+      }
+    }
+    return !log.snapshots().isEmpty();
+  }
+
+  /** A new quorum would not know these partitions, and the broker would delete them. */
+  private void requireNoPartitions() throws IOException {
+    for (Path data : context.host().dataDirectories()) {
+      if (disk.isDirectory(data) && !PartitionFolder.live(disk, data).isEmpty()) {
+        throw new RejectedDirectoryException(
+            RejectedDirectoryException.Reason.MISSING_METADATA_LOG,
+            "%s holds partitions, but none of the controllers at %s has a metadata log. Restore %s, or list the other controllers in controller.quorum.bootstrap.servers."
+                .formatted(
+                    data, cluster.quorumAddresses(), MetadataDirectory.in(disk, directory).path()));
+      }
+    }
+  }
+
+  private boolean areOthersNew() throws BrokerStartException {
+    List<Node> silent = new ArrayList<>();
+    for (InetSocketAddress server : cluster.bootstrapServers()) {
+      if (!server.equals(cluster.bootstrapServers().get(0))) {
+        silent.add(new Node(-1 - silent.size(), server.getHostString(), server.getPort()));
+      }
+    }
+    String name = context.threadPrefix() + "first-voter";
+    String subject = "all of the controllers at " + cluster.quorumAddresses();
+    wait.expect(subject);
+    try (RequestSender sender =
+        new RequestSender(
+            name,
+            () -> context.clients().toControllers(name, TIMEOUT_MS),
+            context.time(),
+            context.fatal())) {
+      while (true) {
+        for (Node node : List.copyOf(silent)) {
+          OptionalInt epoch =
+              wait.await(
+                  sender
+                      .send(node, epochRequest(), TIMEOUT_MS)
+                      .handle((response, failure) -> epochIn(response)));
+          if (epoch.orElse(0) > 0) {
+            return false;
+          }
+          if (epoch.isPresent()) {
+            silent.remove(node);
+          }
+        }
+        if (silent.isEmpty()) {
+          return true;
+        }
+        wait.explain(
+            subject,
+            "It has no metadata log, and starts a new quorum only if they have none either. "
+                + RequestSender.addressOf(silent.get(0))
+                + " has not responded.");
+        wait.pause(RETRY_MS);
+      }
+    }
+  }
+
+  /** Every controller responds to a fetch with its Raft epoch, also with an error. */
+  private FetchRequest.SimpleBuilder epochRequest() {
+    FetchRequestData request = new FetchRequestData().setClusterId(context.clusterId());
+    FetchRequestData.FetchPartition partition =
+        new FetchRequestData.FetchPartition().setCurrentLeaderEpoch(0).setLastFetchedEpoch(0);
+    request
+        .topics()
+        .add(
+            new FetchRequestData.FetchTopic()
+                .setTopic(Topic.CLUSTER_METADATA_TOPIC_NAME)
+                .setTopicId(Uuid.METADATA_TOPIC_ID)
+                .setPartitions(List.of(partition)));
+    return new FetchRequest.SimpleBuilder(request);
+  }
+
+  /** Empty without a response, or if the controller has rejected this node. */
+  private static OptionalInt epochIn(AbstractResponse response) {
+    if (!(response instanceof FetchResponse fetch) || fetch.data().responses().isEmpty()) {
+      return OptionalInt.empty();
+    }
+    int epoch = fetch.data().responses().get(0).partitions().get(0).currentLeader().leaderEpoch();
+    return epoch < 0 ? OptionalInt.empty() : OptionalInt.of(epoch);
+  }
+}

@@ -1,0 +1,235 @@
+package io.tidelog.cluster.controller;
+
+import io.tidelog.cluster.net.NodeContext;
+import io.tidelog.cluster.raft.RaftNode;
+import io.tidelog.handler.admin.AdminApis;
+import io.tidelog.handler.config.ControllerConfigApis;
+import io.tidelog.protocol.Request;
+import io.tidelog.protocol.RequestHandler;
+import io.tidelog.security.acl.AccessControl;
+import java.util.AbstractMap.SimpleEntry;
+import java.util.EnumMap;
+import java.util.HashMap;
+import java.util.Map;
+import java.util.Set;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.Executor;
+import java.util.function.Function;
+import org.apache.kafka.clients.admin.AlterConfigOp.OpType;
+import org.apache.kafka.clients.admin.EndpointType;
+import org.apache.kafka.common.config.ConfigResource;
+import org.apache.kafka.common.message.DescribeClusterRequestData;
+import org.apache.kafka.common.message.DescribeClusterResponseData;
+import org.apache.kafka.common.message.DescribeClusterResponseData.DescribeClusterBroker;
+import org.apache.kafka.common.message.IncrementalAlterConfigsRequestData;
+import org.apache.kafka.common.message.UnregisterBrokerResponseData;
+import org.apache.kafka.common.message.UnregisterControllerResponseData;
+import org.apache.kafka.common.protocol.ApiKeys;
+import org.apache.kafka.common.protocol.ApiMessage;
+import org.apache.kafka.common.protocol.Errors;
+import org.apache.kafka.common.requests.AlterClientQuotasRequest;
+import org.apache.kafka.common.requests.AlterClientQuotasResponse;
+import org.apache.kafka.common.requests.AlterConfigsRequest;
+import org.apache.kafka.common.requests.AlterPartitionReassignmentsRequest;
+import org.apache.kafka.common.requests.AlterUserScramCredentialsRequest;
+import org.apache.kafka.common.requests.ApiError;
+import org.apache.kafka.common.requests.DescribeClusterRequest;
+import org.apache.kafka.common.requests.ElectLeadersRequest;
+import org.apache.kafka.common.requests.IncrementalAlterConfigsRequest;
+import org.apache.kafka.common.requests.ListPartitionReassignmentsRequest;
+import org.apache.kafka.common.requests.UnregisterBrokerRequest;
+import org.apache.kafka.common.requests.UnregisterControllerRequest;
+import org.apache.kafka.common.requests.UpdateFeaturesRequest;
+import org.apache.kafka.controller.QuorumController;
+import org.apache.kafka.image.MetadataImage;
+import org.apache.kafka.metadata.ControllerRegistration;
+import org.apache.kafka.server.common.MetadataVersion;
+
+/** The admin APIs of a controller, except those for topics and delegation tokens. */
+final class AdminHandlers {
+  private final NodeContext context;
+  private final RaftNode raft;
+  private final QuorumController controller;
+  private final ControllerImage image;
+  private final AccessControl access;
+
+  AdminHandlers(
+      NodeContext context,
+      RaftNode raft,
+      QuorumController controller,
+      ControllerImage image,
+      AccessControl access) {
+    this.context = context;
+    this.raft = raft;
+    this.controller = controller;
+    this.image = image;
+    this.access = access;
+  }
+
+  /** A new map. */
+  Map<ApiKeys, RequestHandler> handlers(boolean isForwarded) {
+    Executor background = context.around().scheduler()::execute;
+    Map<ApiKeys, RequestHandler> handlers =
+        new EnumMap<>(
+            ControllerConfigApis.handlers(
+                image.cache(),
+                access,
+                (request, resources) ->
+                    image.whenVisible(alterConfigs(request, resources, isForwarded)),
+                isForwarded,
+                background));
+    RequestHandler acls = AdminApis.acls(access, background);
+    handlers.put(ApiKeys.DESCRIBE_ACLS, acls);
+    handlers.put(ApiKeys.CREATE_ACLS, acls);
+    handlers.put(ApiKeys.DELETE_ACLS, acls);
+    handlers.put(
+        ApiKeys.DESCRIBE_CLUSTER,
+        (request, responder) -> responder.complete(describeCluster(request)));
+    handlers.put(
+        ApiKeys.LIST_PARTITION_REASSIGNMENTS,
+        (request, responder) ->
+            responder.completeWhenDone(
+                controller.listPartitionReassignments(
+                    Contexts.of(request),
+                    request.body(ListPartitionReassignmentsRequest.class).data())));
+    handlers.put(ApiKeys.ALTER_PARTITION_REASSIGNMENTS, change(this::reassign));
+    handlers.put(ApiKeys.ELECT_LEADERS, change(this::electLeaders));
+    handlers.put(ApiKeys.UPDATE_FEATURES, change(this::updateFeatures));
+    handlers.put(ApiKeys.ALTER_CLIENT_QUOTAS, change(this::alterQuotas));
+    handlers.put(ApiKeys.ALTER_USER_SCRAM_CREDENTIALS, change(this::alterCredentials));
+    handlers.put(ApiKeys.UNREGISTER_BROKER, change(this::unregisterBroker));
+    handlers.put(ApiKeys.UNREGISTER_CONTROLLER, change(this::unregisterController));
+    return handlers;
+  }
+
+  private RequestHandler change(Function<Request, CompletableFuture<? extends ApiMessage>> call) {
+    return (request, responder) ->
+        responder.completeWhenDone(image.whenVisible(call.apply(request)));
+  }
+
+  private CompletableFuture<? extends ApiMessage> reassign(Request request) {
+    AlterPartitionReassignmentsRequest body =
+        request.body(AlterPartitionReassignmentsRequest.class);
+    return controller.alterPartitionReassignments(
+        Contexts.of(request, context.time(), body.data().timeoutMs(), partitions -> {}),
+        body.data());
+  }
+
+  private CompletableFuture<? extends ApiMessage> electLeaders(Request request) {
+    ElectLeadersRequest body = request.body(ElectLeadersRequest.class);
+    return controller.electLeaders(
+        Contexts.of(request, context.time(), body.data().timeoutMs(), partitions -> {}),
+        body.data());
+  }
+
+  private CompletableFuture<? extends ApiMessage> updateFeatures(Request request) {
+    return controller.updateFeatures(
+        Contexts.of(request), request.body(UpdateFeaturesRequest.class).data());
+  }
+
+  private CompletableFuture<? extends ApiMessage> alterQuotas(Request request) {
+    AlterClientQuotasRequest body = request.body(AlterClientQuotasRequest.class);
+    return controller
+        .alterClientQuotas(Contexts.of(request), body.entries(), body.validateOnly())
+        .thenApply(errors -> AlterClientQuotasResponse.fromQuotaEntities(errors, 0).data());
+  }
+
+  private CompletableFuture<? extends ApiMessage> alterCredentials(Request request) {
+    return controller.alterUserScramCredentials(
+        Contexts.of(request), request.body(AlterUserScramCredentialsRequest.class).data());
+  }
+
+  private CompletableFuture<? extends ApiMessage> unregisterBroker(Request request) {
+    int id = request.body(UnregisterBrokerRequest.class).data().brokerId();
+    return controller
+        .unregisterBroker(Contexts.of(request), id)
+        .thenApply(done -> new UnregisterBrokerResponseData());
+  }
+
+  private CompletableFuture<? extends ApiMessage> unregisterController(Request request) {
+    int id = request.body(UnregisterControllerRequest.class).data().controllerId();
+    return controller
+        .unregisterController(Contexts.of(request), id)
+        .thenApply(done -> new UnregisterControllerResponseData());
+  }
+
+  /** Passes on the steps, not their result, so that concurrent changes do not undo each other. */
+  private CompletableFuture<Map<ConfigResource, ApiError>> alterConfigs(
+      Request request, Set<ConfigResource> resources, boolean isForwarded) {
+    if (request.body() instanceof AlterConfigsRequest whole) {
+      Map<ConfigResource, Map<String, String>> wanted = new HashMap<>();
+      for (var part : whole.data().resources()) {
+        Map<String, String> configs = new HashMap<>();
+        part.configs().forEach(config -> configs.put(config.name(), config.value()));
+        wanted.put(resource(part.resourceType(), part.resourceName()), configs);
+      }
+      wanted.keySet().retainAll(resources);
+      return controller.legacyAlterConfigs(
+          Contexts.of(request), wanted, whole.validateOnly(), isForwarded);
+    }
+    IncrementalAlterConfigsRequestData body =
+        request.body(IncrementalAlterConfigsRequest.class).data();
+    Map<ConfigResource, Map<String, Map.Entry<OpType, String>>> changes = new HashMap<>();
+    for (var part : body.resources()) {
+      Map<String, Map.Entry<OpType, String>> steps = new HashMap<>();
+      for (var config : part.configs()) {
+        steps.put(
+            config.name(),
+            new SimpleEntry<>(OpType.forId(config.configOperation()), config.value()));
+      }
+      changes.put(resource(part.resourceType(), part.resourceName()), steps);
+    }
+    changes.keySet().retainAll(resources);
+    return controller.incrementalAlterConfigs(
+        Contexts.of(request), changes, body.validateOnly(), isForwarded);
+  }
+
+  private static ConfigResource resource(byte type, String name) {
+    return new ConfigResource(ConfigResource.Type.forId(type), name);
+  }
+
+  /** Lists the registered controllers, for clients with bootstrap.controllers. */
+  private DescribeClusterResponseData describeCluster(Request request) {
+    DescribeClusterRequestData requested = request.body(DescribeClusterRequest.class).data();
+    MetadataImage current = image.current();
+    DescribeClusterResponseData body = new DescribeClusterResponseData();
+    if (requested.endpointType() == EndpointType.BROKER.id()) {
+      // Version 0 does not know the precise error.
+      Errors error =
+          request.version() == 0 ? Errors.INVALID_REQUEST : Errors.MISMATCHED_ENDPOINT_TYPE;
+      return body.setErrorCode(error.code())
+          .setErrorMessage(
+              "This endpoint is of type CONTROLLER, but the request is for one of type BROKER.");
+    }
+    if (requested.endpointType() != EndpointType.CONTROLLER.id()) {
+      return body.setErrorCode(Errors.UNSUPPORTED_ENDPOINT_TYPE.code())
+          .setErrorMessage("Endpoint type " + requested.endpointType() + " is not supported.");
+    }
+    if (!current
+        .features()
+        .metadataVersion()
+        .map(MetadataVersion::isControllerRegistrationSupported)
+        .orElse(true)) {
+      throw Errors.UNSUPPORTED_VERSION.exception(
+          "Controllers do not register at the cluster's metadata.version.");
+    }
+    for (ControllerRegistration each : current.cluster().controllers().values()) {
+      each.node(request.listenerName())
+          .ifPresent(
+              node ->
+                  body.brokers()
+                      .add(
+                          new DescribeClusterBroker()
+                              .setBrokerId(node.id())
+                              .setHost(node.host())
+                              .setPort(node.port())));
+    }
+    int leader = raft.client().leaderAndEpoch().leaderId().orElse(-1);
+    if (requested.includeClusterAuthorizedOperations()) {
+      body.setClusterAuthorizedOperations(access.clusterOperations(request));
+    }
+    return body.setClusterId(context.clusterId())
+        .setEndpointType(EndpointType.CONTROLLER.id())
+        .setControllerId(body.brokers().find(leader) == null ? -1 : leader);
+  }
+}

@@ -1,0 +1,219 @@
+package io.tidelog.cluster.controller;
+
+import io.tidelog.cluster.controller.FailureDetector.Port;
+import io.tidelog.cluster.net.NodeContext;
+import java.io.Closeable;
+import java.io.IOException;
+import java.net.ConnectException;
+import java.net.InetSocketAddress;
+import java.net.NoRouteToHostException;
+import java.net.Proxy;
+import java.net.Socket;
+import java.net.SocketTimeoutException;
+import java.util.Collections;
+import java.util.Locale;
+import java.util.Map;
+import java.util.OptionalLong;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.ExecutorService;
+import java.util.concurrent.SynchronousQueue;
+import java.util.concurrent.ThreadPoolExecutor;
+import java.util.concurrent.TimeUnit;
+import java.util.function.Supplier;
+import org.apache.kafka.common.Endpoint;
+import org.apache.kafka.common.errors.NotControllerException;
+import org.apache.kafka.common.message.BrokerHeartbeatRequestData;
+import org.apache.kafka.common.message.BrokerRegistrationRequestData;
+import org.apache.kafka.common.message.RequestHeaderData;
+import org.apache.kafka.common.security.auth.KafkaPrincipal;
+import org.apache.kafka.common.utils.Time;
+import org.apache.kafka.common.utils.internals.ThreadUtils;
+import org.apache.kafka.controller.ControllerRequestContext;
+import org.apache.kafka.controller.QuorumController;
+import org.apache.kafka.metadata.BrokerHeartbeatReply;
+import org.apache.kafka.metadata.BrokerRegistration;
+import org.apache.kafka.metadata.BrokerRegistrationReply;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+
+/**
+ * Passes registrations and heartbeats to the controller, and ends the session of a broker that has
+ * crashed or shut down. Its partitions then get new leaders, and it can register again at once.
+ */
+final class BrokerSessions implements Closeable {
+  private static final Logger LOG = LoggerFactory.getLogger(BrokerSessions.class);
+  private static final long CHECK_INTERVAL_MS = 100;
+
+  /** Long enough for the kernel to repeat a lost SYN. */
+  private static final int CONNECT_TIMEOUT_MS = 2000;
+
+  private final NodeContext context;
+  private final QuorumController controller;
+  private final ControllerImage image;
+  private final Clock clock;
+  private final String interBrokerListener;
+  private final FailureDetector detector;
+
+  /** At most one thread for each broker. It drops probes after shutdown. */
+  private final ExecutorService probes;
+
+  BrokerSessions(
+      NodeContext context, QuorumController controller, ControllerImage image, Clock clock) {
+    this.context = context;
+    this.controller = controller;
+    this.image = image;
+    this.clock = clock;
+    String name = context.settings().text("inter.broker.listener.name");
+    interBrokerListener =
+        (name == null || name.isEmpty()
+                ? context.settings().text("security.inter.broker.protocol")
+                : name)
+            .toUpperCase(Locale.ROOT);
+    probes =
+        new ThreadPoolExecutor(
+            0,
+            Integer.MAX_VALUE,
+            5,
+            TimeUnit.SECONDS,
+            new SynchronousQueue<>(),
+            ThreadUtils.createThreadFactory(context.threadPrefix() + "probe-%d", true),
+            new ThreadPoolExecutor.DiscardPolicy());
+    detector =
+        new FailureDetector(
+            context.time()::hiResClockMs,
+            context.settings().number("broker.session.timeout.ms"),
+            broker -> CompletableFuture.supplyAsync(() -> probe(broker), probes),
+            this::fence);
+    context.after(CHECK_INTERVAL_MS, this::check);
+  }
+
+  private void check() {
+    if (!probes.isShutdown()) {
+      detector.check(image.current().cluster().brokers(), controller.curClaimEpoch());
+      context.after(CHECK_INTERVAL_MS, this::check);
+    }
+  }
+
+  CompletableFuture<BrokerRegistrationReply> register(
+      ControllerRequestContext origin, BrokerRegistrationRequestData request) {
+    BrokerRegistration old = image.current().cluster().broker(request.brokerId());
+    if (old != null
+        && !old.incarnationId().equals(request.incarnationId())
+        && !Collections.disjoint(old.directories(), request.logDirs())) {
+      detector.restarted(old.id(), old.epoch());
+    }
+    return controller.registerBroker(origin, request);
+  }
+
+  CompletableFuture<BrokerHeartbeatReply> heartbeat(
+      ControllerRequestContext origin, BrokerHeartbeatRequestData request) {
+    detector.heard(request.brokerId(), request.brokerEpoch());
+    return controller
+        .processBrokerHeartbeat(origin, request)
+        .thenApply(
+            reply -> {
+              if (reply.shouldShutDown()) {
+                endSession(request.brokerId(), request.brokerEpoch());
+              }
+              return reply;
+            });
+  }
+
+  /** Connects only to the listener that other nodes use too, and sends nothing. */
+  private Port probe(BrokerRegistration broker) {
+    Map<String, Endpoint> listeners = broker.listeners();
+    Endpoint endpoint =
+        listeners.size() == 1
+            ? listeners.values().iterator().next()
+            : listeners.get(interBrokerListener);
+    if (endpoint == null) {
+      return Port.UNKNOWN;
+    }
+    try (Socket socket = new Socket(Proxy.NO_PROXY)) {
+      socket.connect(new InetSocketAddress(endpoint.host(), endpoint.port()), CONNECT_TIMEOUT_MS);
+      return Port.OPEN;
+    } catch (ConnectException | NoRouteToHostException | SocketTimeoutException e) {
+      return Port.GONE;
+    } catch (IOException | IllegalArgumentException e) {
+      return Port.UNKNOWN;
+    }
+  }
+
+  private void fence(BrokerRegistration broker) {
+    if (!broker.fenced()) {
+      LOG.warn(
+          "Fencing broker {}: its heartbeat is overdue and its port accepts no connection",
+          broker.id());
+    }
+    endSession(broker.id(), broker.epoch());
+  }
+
+  /**
+   * QuorumController has no call for this. A heartbeat can ask for fencing, but would also renew
+   * the session, so this one is dated a session timeout ago.
+   */
+  private void endSession(int brokerId, long brokerEpoch) {
+    BrokerHeartbeatRequestData last =
+        new BrokerHeartbeatRequestData()
+            .setBrokerId(brokerId)
+            .setBrokerEpoch(brokerEpoch)
+            .setWantFence(true)
+            .setCordonedLogDirs(null);
+    ControllerRequestContext origin =
+        new ControllerRequestContext(
+            new RequestHeaderData(), KafkaPrincipal.ANONYMOUS, OptionalLong.empty());
+    try {
+      clock.backdated(() -> controller.processBrokerHeartbeat(origin, last));
+    } catch (NotControllerException e) {
+      LOG.debug("The next active controller decides about broker {}", brokerId);
+    }
+  }
+
+  @Override
+  public void close() {
+    probes.shutdown();
+  }
+
+  /** The controller's clock. It dates a heartbeat on the thread that passes it in. */
+  static final class Clock implements Time {
+    private final Time real;
+    private final long sessionNs;
+    private final ThreadLocal<Boolean> isBackdated = ThreadLocal.withInitial(() -> false);
+
+    Clock(NodeContext context) {
+      real = context.time();
+      sessionNs =
+          TimeUnit.MILLISECONDS.toNanos(context.settings().number("broker.session.timeout.ms") + 1);
+    }
+
+    void backdated(Runnable call) {
+      isBackdated.set(true);
+      try {
+        call.run();
+      } finally {
+        isBackdated.remove();
+      }
+    }
+
+    @Override
+    public long nanoseconds() {
+      return real.nanoseconds() - (isBackdated.get() ? sessionNs : 0);
+    }
+
+    @Override
+    public long milliseconds() {
+      return real.milliseconds();
+    }
+
+    @Override
+    public void sleep(long millis) {
+      real.sleep(millis);
+    }
+
+    @Override
+    public void waitObject(Object monitor, Supplier<Boolean> condition, long deadlineMs)
+        throws InterruptedException {
+      real.waitObject(monitor, condition, deadlineMs);
+    }
+  }
+}

@@ -1,0 +1,16 @@
+/**
+ * Job: runs Kafka's QuorumController behind the controller listeners, and detects failed brokers.
+ *
+ * <p>This package is internal and may change in any release.
+ *
+ * <p>Start reading at: {@link io.tidelog.cluster.controller.ControllerNode}, then {@code
+ * ControllerApis}.
+ *
+ * <p>Uses: broker, cluster.net, cluster.raft, config, controller, coordinator.group, disk, handler,
+ * handler.admin, handler.common, handler.config, limit, metadata, protocol, quota, replica,
+ * security.acl, Kafka's controller and request classes, slf4j.
+ *
+ * <p>Threads: handlers run on the listener's event loop. The controller's thread decides every
+ * change. The loader's thread publishes images. Short-lived threads probe brokers.
+ */
+package io.tidelog.cluster.controller;

@@ -1,0 +1,63 @@
+package io.tidelog.cluster.controller;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import java.io.Closeable;
+import java.io.DataInputStream;
+import java.io.IOException;
+import java.net.Socket;
+import java.nio.ByteBuffer;
+import java.nio.charset.StandardCharsets;
+import org.apache.kafka.common.message.SaslAuthenticateRequestData;
+import org.apache.kafka.common.message.SaslHandshakeRequestData;
+import org.apache.kafka.common.protocol.ApiKeys;
+import org.apache.kafka.common.protocol.ApiMessage;
+import org.apache.kafka.common.protocol.Errors;
+import org.apache.kafka.common.requests.AbstractResponse;
+import org.apache.kafka.common.requests.RequestHeader;
+import org.apache.kafka.common.requests.RequestUtils;
+import org.apache.kafka.common.utils.Utils;
+
+/** A blocking connection to a listener, for requests that no client library sends. */
+final class Wire implements Closeable {
+  private final Socket socket;
+
+  Wire(String address) throws IOException {
+    socket = new Socket(Utils.getHost(address), Utils.getPort(address));
+    socket.setTcpNoDelay(true);
+  }
+
+  void logIn(String user, String password) throws IOException {
+    send(new SaslHandshakeRequestData().setMechanism("PLAIN"));
+    byte[] token = ("\0" + user + "\0" + password).getBytes(StandardCharsets.UTF_8);
+    assertThat(send(new SaslAuthenticateRequestData().setAuthBytes(token)).errorCounts())
+        .containsOnlyKeys(Errors.NONE);
+  }
+
+  static RequestHeader header(ApiMessage body) {
+    ApiKeys api = ApiKeys.forId(body.apiKey());
+    return new RequestHeader(api, api.latestVersion(false), "test", 7);
+  }
+
+  /** The header and the body, at the latest version. */
+  static ByteBuffer serialize(ApiMessage body) {
+    RequestHeader header = header(body);
+    return RequestUtils.serialize(header.data(), header.headerVersion(), body, header.apiVersion());
+  }
+
+  AbstractResponse send(ApiMessage body) throws IOException {
+    ByteBuffer request = serialize(body);
+    int size = request.remaining();
+    socket
+        .getOutputStream()
+        .write(ByteBuffer.allocate(Integer.BYTES + size).putInt(size).put(request).array());
+    DataInputStream in = new DataInputStream(socket.getInputStream());
+    return AbstractResponse.parseResponse(
+        ByteBuffer.wrap(in.readNBytes(in.readInt())), header(body));
+  }
+
+  @Override
+  public void close() throws IOException {
+    socket.close();
+  }
+}
