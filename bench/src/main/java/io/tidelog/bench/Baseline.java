@@ -14,7 +14,10 @@ import io.tidelog.bench.server.TidelogServer;
 import io.tidelog.bench.verify.VerifyBench;
 import java.nio.file.Path;
 import java.time.Duration;
+import java.util.ArrayList;
+import java.util.LinkedHashMap;
 import java.util.List;
+import java.util.Map;
 import java.util.Set;
 
 /**
@@ -31,9 +34,12 @@ public final class Baseline {
   private static final Plan PLAN =
       new Plan(
           "baseline",
-          31,
+          11,
           new Plan.Times(Duration.ofSeconds(6), Duration.ofMillis(500), Duration.ZERO),
           Plan.FULL.sizes());
+
+  /** Two processes of one build can differ by 5 %, so each round has new ones. */
+  private static final int ROUNDS = 3;
 
   private Baseline() {}
 
@@ -49,22 +55,31 @@ public final class Baseline {
     Path otherLauncher = Path.of(args[3]);
     Server current = new TidelogServer(launcher);
     Server other = new TidelogServer(otherLauncher);
-    Report report = Report.begin(Path.of(args[1]), "baseline, " + PLAN.pairs() + " pairs");
-    add(report, new Pairs(PLAN).run(new Start(), current, other));
-    try (Scratch scratch = new Scratch();
-        RunningServer ours = RunningServer.startNew(current, scratch.folder("current"));
-        RunningServer theirs = RunningServer.startNew(other, scratch.folder("baseline"))) {
-      Loads.runIn(ours, PLAN);
-      Loads.runIn(theirs, PLAN);
-      for (Load.OfRequests load : Choice.of(LOADS, PLAN).ofRequests()) {
-        add(report, new Pairs(PLAN).run(load, ours, theirs));
+    Report report = Report.begin(Path.of(args[1]), "baseline, " + ROUNDS + " rounds of " + PLAN.pairs() + " pairs");
+    Map<String, Comparison> rows = new LinkedHashMap<>();
+    for (int round = 0; round < ROUNDS; round++) {
+      for (Comparison row : measureLoads(current, other)) {
+        rows.merge(row.load() + row.figure(), row, Comparison::plus);
       }
     }
+    add(report, List.copyOf(rows.values()));
     if (!List.of(args).contains("broker")) {
       add(report, VerifyBench.beside(launcher, otherLauncher));
     }
     report.write(Path.of(args[2]), PLAN.name());
     System.exit(0);
+  }
+
+  private static List<Comparison> measureLoads(Server current, Server other) throws Exception {
+    List<Comparison> rows = new ArrayList<>(new Pairs(PLAN).run(new Start(), current, other));
+    try (Scratch scratch = new Scratch();
+        RunningServer ours = RunningServer.startNew(current, scratch.folder("current"));
+        RunningServer theirs = RunningServer.startNew(other, scratch.folder("baseline"))) {
+      for (Load.OfRequests load : Choice.of(LOADS, PLAN).ofRequests()) {
+        rows.addAll(new Pairs(PLAN).run(load, ours, theirs));
+      }
+    }
+    return rows;
   }
 
   private static void add(Report report, List<Comparison> rows) {

@@ -2,6 +2,7 @@ package io.tidelog.bench.result;
 
 import java.util.ArrayList;
 import java.util.List;
+import java.util.stream.Stream;
 
 /**
  * One row of the table: pairs of values, each pair from two runs right after one another. What
@@ -29,6 +30,15 @@ public record Comparison(String load, Figure figure, List<Double> ours, List<Dou
       ratios.add(ours.get(i) / theirs.get(i));
     }
     return ratios;
+  }
+
+  /** This row with the pairs of another run of the same load. */
+  public Comparison plus(Comparison more) {
+    return new Comparison(
+        load,
+        figure,
+        Stream.concat(ours.stream(), more.ours.stream()).toList(),
+        Stream.concat(theirs.stream(), more.theirs.stream()).toList());
   }
 
   /** The median of the ratios. */
