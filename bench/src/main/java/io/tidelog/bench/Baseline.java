@@ -55,7 +55,9 @@ public final class Baseline {
     Path otherLauncher = Path.of(args[3]);
     Server current = new TidelogServer(launcher);
     Server other = new TidelogServer(otherLauncher);
-    Report report = Report.begin(Path.of(args[1]), "baseline, " + ROUNDS + " rounds of " + PLAN.pairs() + " pairs");
+    Report report =
+        Report.begin(
+            Path.of(args[1]), "baseline, " + ROUNDS + " rounds of " + PLAN.pairs() + " pairs");
     Map<String, Comparison> rows = new LinkedHashMap<>();
     for (int round = 0; round < ROUNDS; round++) {
       for (Comparison row : measureLoads(current, other)) {

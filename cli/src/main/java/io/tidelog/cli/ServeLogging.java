@@ -2,6 +2,7 @@ package io.tidelog.cli;
 
 import io.tidelog.cli.terminal.CommandException;
 import io.tidelog.cli.terminal.StampedLog;
+import java.io.File;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Locale;
@@ -95,9 +96,22 @@ record ServeLogging(Map<String, String> properties, boolean isJson) {
 
   /** Takes effect for the loggers that are created afterwards. */
   void apply() {
+    nameProvider();
     System.getProperties().putAll(properties);
     if (isJson && System.err instanceof StampedLog log) {
       log.useJson();
+    }
+  }
+
+  /**
+   * Without a name, SLF4J opens every jar to search for providers, which takes a tenth of startup.
+   * A class path with more than Tidelog's jar may bring another provider, so it is still searched.
+   */
+  private static void nameProvider() {
+    if (!System.getProperty("java.class.path", "").contains(File.pathSeparator)) {
+      System.getProperties()
+          .putIfAbsent("slf4j.provider", "org.slf4j.simple.SimpleServiceProvider");
+      System.getProperties().putIfAbsent("slf4j.internal.verbosity", "WARN");
     }
   }
 }

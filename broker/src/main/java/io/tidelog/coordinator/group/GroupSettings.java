@@ -23,15 +23,24 @@ public final class GroupSettings {
   private static final String PROTOCOLS = "group.coordinator.rebalance.protocols";
   private static final List<String> SUPPORTED_PROTOCOLS = List.of("classic", "consumer", "streams");
 
-  private final GroupCoordinatorConfig config;
-  private final ShareGroupConfig shareConfig;
+  private final Map<String, String> given;
   private final Set<String> protocols;
 
-  private GroupSettings(
-      GroupCoordinatorConfig config, ShareGroupConfig shareConfig, Set<String> protocols) {
-    this.config = config;
-    this.shareConfig = shareConfig;
-    this.protocols = protocols;
+  /** Null until first needed: Kafka's table of group configs takes a tenth of startup to load. */
+  private GroupCoordinatorConfig config;
+
+  private GroupSettings(Map<String, String> given) {
+    this.given = new HashMap<>(given);
+    this.given.putIfAbsent(PROTOCOLS, BrokerConfigDef.defaultOf(PROTOCOLS));
+    // Defaults need no validation.
+    this.protocols =
+        protocols(
+            given.isEmpty()
+                ? List.of(BrokerConfigDef.defaultOf(PROTOCOLS).split(","))
+                : values().getList(PROTOCOLS));
+    if (!given.isEmpty()) {
+      config();
+    }
   }
 
   /**
@@ -42,18 +51,8 @@ public final class GroupSettings {
   public static GroupSettings of(Map<String, String> serverSettings) {
     Map<String, String> ours = new HashMap<>(serverSettings);
     ours.keySet().retainAll(names());
-    ours.putIfAbsent(PROTOCOLS, BrokerConfigDef.defaultOf(PROTOCOLS));
     try {
-      AbstractConfig values = new AbstractConfig(GroupCoordinatorConfig.CONFIG_DEF, ours, false);
-      return new GroupSettings(
-          new GroupCoordinatorConfig(values) {
-            @Override
-            public int cachedBufferMaxBytes() {
-              return StateWriter.cachedBufferBytes(super.cachedBufferMaxBytes());
-            }
-          },
-          ShareGroupConfig.fromProps(Map.of()),
-          protocols(values));
+      return new GroupSettings(ours);
     } catch (ConfigException e) {
       throw new IllegalArgumentException(e.getMessage(), e);
     }
@@ -68,9 +67,9 @@ public final class GroupSettings {
     return GroupCoordinatorConfig.CONFIG_DEF.configKeys().get(name);
   }
 
-  private static Set<String> protocols(AbstractConfig values) {
+  private static Set<String> protocols(List<String> names) {
     Set<String> wanted = new TreeSet<>();
-    values.getList(PROTOCOLS).forEach(protocol -> wanted.add(protocol.toLowerCase(Locale.ROOT)));
+    names.forEach(protocol -> wanted.add(protocol.toLowerCase(Locale.ROOT)));
     for (String protocol : wanted) {
       if (!SUPPORTED_PROTOCOLS.contains(protocol)) {
         throw new IllegalArgumentException(
@@ -91,11 +90,24 @@ public final class GroupSettings {
     return protocols.contains("streams");
   }
 
-  GroupCoordinatorConfig config() {
+  private AbstractConfig values() {
+    return new AbstractConfig(GroupCoordinatorConfig.CONFIG_DEF, given, false);
+  }
+
+  synchronized GroupCoordinatorConfig config() {
+    if (config == null) {
+      config =
+          new GroupCoordinatorConfig(values()) {
+            @Override
+            public int cachedBufferMaxBytes() {
+              return StateWriter.cachedBufferBytes(super.cachedBufferMaxBytes());
+            }
+          };
+    }
     return config;
   }
 
   ShareGroupConfig shareConfig() {
-    return shareConfig;
+    return ShareGroupConfig.fromProps(Map.of());
   }
 }
