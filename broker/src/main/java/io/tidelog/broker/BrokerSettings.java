@@ -7,6 +7,7 @@ import io.tidelog.config.ClusterSettings;
 import io.tidelog.config.ConfigProviders;
 import io.tidelog.config.ConnectionLimits;
 import io.tidelog.config.IgnoredSettings;
+import io.tidelog.config.ReplicaSelectors;
 import io.tidelog.config.ServerSettings;
 import io.tidelog.config.Setting;
 import io.tidelog.config.SettingsFile;
@@ -102,6 +103,9 @@ public final class BrokerSettings {
       transactions = TransactionSettings.of(values);
       cleaner = CleanerConfigs.settings(values);
       new ConnectionLimits(values).check();
+      if (cluster != null) {
+        ReplicaSelectors.find(values);
+      }
     } catch (IllegalArgumentException invalid) {
       throw new InvalidSettingException(StartupError.INVALID_SETTING, invalid.getMessage());
     }

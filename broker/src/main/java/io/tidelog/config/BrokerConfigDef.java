@@ -1235,6 +1235,11 @@ public final class BrokerConfigDef {
         "5000",
         1,
         "The time between checkpoints of the high watermarks.");
+    inCluster(
+        "replica.selector.class",
+        STRING,
+        null,
+        "Chooses the replica that a consumer reads. With `org.apache.kafka.common.replica.RackAwareReplicaSelector` it is one in the consumer's `client.rack`.");
     inCluster("num.replica.fetchers", INT, "1", 1, "Fetcher threads for each leader.");
     add(
         new Setting(

@@ -59,13 +59,7 @@ public final class BrokerApis implements Closeable {
     Executor background = around.scheduler()::execute;
     fetch =
         new FetchApis(
-            cache,
-            node.access(),
-            address,
-            config.fetchSessionSlots(),
-            config.fetchMaxBytes(),
-            around,
-            workers);
+            node, address, config.fetchSessionSlots(), config.fetchMaxBytes(), around, workers);
     SlowRequests slow = new SlowRequests(cache, workers);
     dispatcher =
         new RequestDispatcher(

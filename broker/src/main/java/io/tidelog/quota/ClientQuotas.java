@@ -42,6 +42,11 @@ final class ClientQuotas {
     }
   }
 
+  /** A default quota must not slow replication, which has its own throttle. */
+  private static boolean isReplication(Request request) {
+    return request.body() instanceof FetchRequest fetch && fetch.isFromFollower();
+  }
+
   /** Passes the request on, and meters it if a quota applies to it. */
   void dispatch(Request request, Responder responder, Dispatcher next) {
     if (isFromBroker(request)) {
@@ -57,7 +62,7 @@ final class ClientQuotas {
         };
     ClientQuota.Account time =
         MeteredRequest.isTimeExempt(request) ? null : requestTime.of(request);
-    if (usage == null && time == null) {
+    if ((usage == null && time == null) || isReplication(request)) {
       next.dispatch(request, responder);
     } else {
       new MeteredRequest(request, responder, usage, time).dispatchTo(next);

@@ -3,42 +3,55 @@ package io.tidelog.replica;
 import io.tidelog.log.LogListener;
 import io.tidelog.log.PartitionLog;
 import java.util.concurrent.CompletableFuture;
-import org.apache.kafka.common.errors.KafkaStorageException;
+import org.apache.kafka.common.protocol.Errors;
 
-/** Waits until a log's high watermark has passed an offset. Produce and the coordinators use it. */
+/** Waits until a partition's high watermark has passed an offset within one leader epoch. */
 public final class HighWatermarkWaiter implements LogListener {
+  private final Partition partition;
   private final long offset;
   private final CompletableFuture<Void> passed = new CompletableFuture<>();
 
-  private HighWatermarkWaiter(long offset) {
+  private HighWatermarkWaiter(Partition partition, long offset) {
+    this.partition = partition;
     this.offset = offset;
   }
 
-  /**
-   * Completes when the high watermark is above {@code offset}, on the thread that advanced it.
-   * Fails with KafkaStorageException if the log is closed first. Cancel the future to stop waiting.
-   */
+  /** {@link Partition#awaitCommit} in the epoch that the log leads now. */
   public static CompletableFuture<Void> await(PartitionLog log, long offset) {
-    if (log.view().highWatermark() > offset) {
-      return CompletableFuture.completedFuture(null);
+    return await(new Partition(log.topicPartition().partition(), log.ledEpoch(), log), offset);
+  }
+
+  static CompletableFuture<Void> await(Partition partition, long offset) {
+    PartitionLog log = partition.log();
+    HighWatermarkWaiter waiter = new HighWatermarkWaiter(partition, offset);
+    waiter.moved(log);
+    if (!waiter.passed.isDone()) {
+      log.addListener(waiter);
+      CompletableFuture<?> unused =
+          waiter.passed.whenComplete((done, failure) -> log.removeListener(waiter));
+      waiter.moved(log); // It may have advanced before the listener was added.
     }
-    HighWatermarkWaiter waiter = new HighWatermarkWaiter(offset);
-    log.addListener(waiter);
-    CompletableFuture<?> unused =
-        waiter.passed.whenComplete((done, failure) -> log.removeListener(waiter));
-    waiter.moved(log); // It may have advanced before the listener was added.
     return waiter.passed;
   }
 
   @Override
   public void moved(PartitionLog log) {
-    if (log.view().highWatermark() > offset) {
+    Errors result = partition.commitResult(offset);
+    if (result == Errors.NONE) {
       passed.complete(null);
-    } else if (log.isClosed()) {
+    } else if (result != Errors.REQUEST_TIMED_OUT) {
       passed.completeExceptionally(
-          new KafkaStorageException(
-              "The log of %s was closed before offset %d was committed."
-                  .formatted(log.topicPartition(), offset)));
+          result.exception(
+              "Offset %d of %s is not acknowledged: %s."
+                  .formatted(offset, log.topicPartition(), reason(result))));
     }
+  }
+
+  private static String reason(Errors result) {
+    return switch (result) {
+      case NOT_LEADER_OR_FOLLOWER -> "the leader epoch has ended";
+      case NOT_ENOUGH_REPLICAS_AFTER_APPEND -> "the ISR is smaller than min.insync.replicas";
+      default -> "the log was closed";
+    };
   }
 }

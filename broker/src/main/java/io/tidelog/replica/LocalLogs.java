@@ -19,10 +19,13 @@ import java.util.HashSet;
 import java.util.List;
 import java.util.Optional;
 import java.util.Set;
+import java.util.function.Predicate;
 import java.util.stream.Collectors;
 import org.apache.kafka.common.Uuid;
 import org.apache.kafka.image.MetadataImage;
 import org.apache.kafka.image.TopicImage;
+import org.apache.kafka.metadata.PartitionRegistration;
+import org.apache.kafka.metadata.Replicas;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
@@ -58,9 +61,19 @@ final class LocalLogs {
    * is moved out of the way.
    */
   List<NewPartition> missing(TopicImage topic, LogSettings settings) throws IOException {
+    return missing(topic, settings, state -> true);
+  }
+
+  /** Like {@link #missing(TopicImage, LogSettings)}, among the partitions of this broker. */
+  List<NewPartition> missing(
+      TopicImage topic, LogSettings settings, Predicate<PartitionRegistration> isAssigned)
+      throws IOException {
     TopicId id = Ids.topicId(topic.id());
     List<NewPartition> missing = new ArrayList<>();
     for (int index = 0; index < topic.partitions().size(); index++) {
+      if (!isAssigned.test(topic.partitions().get(index))) {
+        continue;
+      }
       TopicPartition name = new TopicPartition(topic.name(), index);
       Optional<PartitionLog> found = store.find(name);
       if (found.isPresent() && found.get().topicId().equals(id)) {
@@ -133,6 +146,62 @@ final class LocalLogs {
     return new Topic(topic.name(), topic.id(), partitions, traffic);
   }
 
+  /** Prepares the log of a partition for serving. Returns null if there is none. */
+  PartitionLog take(TopicImage topic, int index) {
+    PartitionLog log = store.find(new TopicPartition(topic.name(), index)).orElse(null);
+    if (log == null || !log.topicId().equals(Ids.topicId(topic.id()))) {
+      return null;
+    }
+    log.limitProducers(producerStates);
+    return log;
+  }
+
+  /** Deletes the logs of replicas that have moved to other brokers. */
+  void deleteReassigned(List<PartitionLog> reassigned) {
+    if (reassigned.isEmpty()) {
+      return;
+    }
+    List<TopicPartition> names = reassigned.stream().map(PartitionLog::topicPartition).toList();
+    LOG.info("Deleting the replicas of {}, which are no longer assigned to this broker", names);
+    try {
+      store.deleteAll(names);
+    } catch (IOException e) {
+      LOG.error("Could not delete {}: {}. The deletion will be retried.", names, e.getMessage());
+    }
+  }
+
+  /**
+   * Removes the logs that a cluster took from this broker while it was down. Records of an unknown
+   * topic are only set aside, because a quorum that has lost its metadata knows no topic either.
+   */
+  void removeUnassigned(MetadataImage image, int nodeId) throws IOException {
+    List<PartitionLog> reassigned = new ArrayList<>();
+    for (PartitionLog log : store.partitions()) {
+      TopicImage topic = image.topics().getTopic(Ids.uuid(log.topicId()));
+      PartitionRegistration state =
+          topic == null || !topic.name().equals(log.topicPartition().topic())
+              ? null
+              : topic.partitions().get(log.topicPartition().partition());
+      if (state != null) {
+        if (!Replicas.contains(state.replicas, nodeId)) {
+          reassigned.add(log);
+        }
+      } else if (log.view().end() == 0 && hasOnlyNewFiles(log)) {
+        LOG.info("Deleting {}, which is empty and not in the metadata", log.directory());
+        store.delete(log.topicPartition());
+      } else {
+        Path directory = log.directory();
+        Path stray = store.setAside(log);
+        LOG.warn(
+            "{} has topic id {}, which is not in the cluster's metadata. It was renamed to {}. Delete it if its topic was deleted.",
+            directory,
+            log.topicId(),
+            stray);
+      }
+    }
+    deleteReassigned(reassigned);
+  }
+
   /**
    * Deletes the logs of deleted topics. After a disk error the store and the next startup retry.
    */
@@ -140,7 +209,7 @@ final class LocalLogs {
     try {
       store.deleteAll(
           topics.stream()
-              .flatMap(topic -> topic.partitions().stream())
+              .flatMap(topic -> topic.localPartitions().stream())
               .map(partition -> partition.log().topicPartition())
               .toList());
     } catch (IOException e) {
@@ -189,9 +258,11 @@ final class LocalLogs {
 
   /** Whether nothing was ever appended to a log and its directory holds no other files. */
   private boolean isUnused(PartitionLog log) throws IOException {
-    return log.view().end() == 0
-        && log.latestEpoch() < 0
-        && disk.list(log.directory()).stream()
-            .allMatch(name -> NEW_FILES.stream().anyMatch(name::endsWith));
+    return log.view().end() == 0 && log.latestEpoch() < 0 && hasOnlyNewFiles(log);
+  }
+
+  private boolean hasOnlyNewFiles(PartitionLog log) throws IOException {
+    return disk.list(log.directory()).stream()
+        .allMatch(name -> NEW_FILES.stream().anyMatch(name::endsWith));
   }
 }

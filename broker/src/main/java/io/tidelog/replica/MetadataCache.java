@@ -3,6 +3,7 @@ package io.tidelog.replica;
 import io.tidelog.config.ConfigLookup;
 import io.tidelog.config.Limits;
 import io.tidelog.config.ServerSettings;
+import io.tidelog.log.PartitionLog;
 import io.tidelog.metadata.NodeIdentity;
 import io.tidelog.metrics.TopicTraffic;
 import java.util.Collection;
@@ -14,6 +15,7 @@ import java.util.Optional;
 import java.util.Set;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.CopyOnWriteArrayList;
+import java.util.concurrent.atomic.AtomicInteger;
 import org.apache.kafka.common.Uuid;
 import org.apache.kafka.image.MetadataDelta;
 import org.apache.kafka.image.MetadataImage;
@@ -32,12 +34,14 @@ public final class MetadataCache {
   private final Map<String, Topic> byName = new ConcurrentHashMap<>();
   private final Map<Uuid, Topic> byId = new ConcurrentHashMap<>();
   private final List<TopicsListener> listeners = new CopyOnWriteArrayList<>();
+  private final Set<PartitionLog> lastCopies = ConcurrentHashMap.newKeySet();
   private final TopicTraffic totalTraffic = new TopicTraffic();
 
   /** Oldest first. Guarded by this. */
   private final Set<String> deletedNames = new LinkedHashSet<>();
 
   private volatile MetadataImage image = MetadataImage.EMPTY;
+  private final AtomicInteger partitionsVersion = new AtomicInteger();
 
   public MetadataCache(NodeIdentity node, ServerSettings settings, Limits limits) {
     this.limits = limits;
@@ -67,6 +71,23 @@ public final class MetadataCache {
   /** The published state of the metadata log: topics, configs and features. */
   public MetadataImage image() {
     return image;
+  }
+
+  /**
+   * A number that changes after a cluster's metadata has replaced a {@link Partition}. Whoever
+   * keeps one reads this first, and looks the partition up again when it differs.
+   */
+  public int partitionsVersion() {
+    return partitionsVersion.get();
+  }
+
+  void partitionsChanged() {
+    partitionsVersion.incrementAndGet();
+  }
+
+  /** The logs with lost offsets that no other replica can restore. Self-healing fills the set. */
+  public Set<PartitionLog> lastCopies() {
+    return lastCopies;
   }
 
   public NodeIdentity node() {

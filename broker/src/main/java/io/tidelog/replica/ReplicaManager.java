@@ -1,37 +1,312 @@
 package io.tidelog.replica;
 
+import io.tidelog.config.ConfigLookup;
+import io.tidelog.config.ConfigValue;
 import io.tidelog.controller.ClusterControl;
+import io.tidelog.log.LogSettings;
+import io.tidelog.log.PartitionLog;
 import io.tidelog.store.LogStore;
+import io.tidelog.store.NewPartition;
+import io.tidelog.store.Scheduler;
 import io.tidelog.store.Surroundings;
 import java.io.Closeable;
 import java.io.IOException;
+import java.util.ArrayList;
+import java.util.Collection;
+import java.util.HashSet;
+import java.util.LinkedHashSet;
 import java.util.List;
+import java.util.Map;
+import java.util.Objects;
+import java.util.Set;
+import java.util.concurrent.CopyOnWriteArrayList;
+import org.apache.kafka.common.Uuid;
+import org.apache.kafka.common.config.ConfigResource;
+import org.apache.kafka.common.config.TopicConfig;
 import org.apache.kafka.image.MetadataDelta;
 import org.apache.kafka.image.MetadataImage;
+import org.apache.kafka.image.TopicImage;
+import org.apache.kafka.metadata.PartitionRegistration;
+import org.apache.kafka.metadata.Replicas;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
 
 /**
- * Applies the metadata of a cluster to this broker. It hosts no replicas yet. Internal: not part of
- * the released API.
+ * Applies the metadata of a cluster to this broker: it creates and deletes the local replicas,
+ * gives each its role, and fills the {@link MetadataCache}. A replica whose log cannot be created,
+ * for example on a full disk, stays offline and is retried. Internal: not part of the released API.
  */
 public final class ReplicaManager implements Closeable {
-  private final MetadataCache cache;
+  private static final Logger LOG = LoggerFactory.getLogger(ReplicaManager.class);
+  private static final long MAX_TICK_MS = 1000;
+  private static final long RETRY_MS = 5000;
 
-  @SuppressWarnings("UnusedVariable")
+  private final MetadataCache cache;
+  private final ConfigLookup configs;
+  private final int nodeId;
+  private final Scheduler scheduler;
+  private final LocalLogs logs;
+  private final DynamicCleanerConfig cleaner;
+  private final Roles roles;
+  private final ReplicationThrottle leaderThrottle;
+  private final ReplicationThrottle followerThrottle;
+  private final List<ReplicaListener> listeners = new CopyOnWriteArrayList<>();
+
+  /** The topics with a replica whose log could not be created. Guarded by this, like the flag. */
+  private final Set<Uuid> incomplete = new HashSet<>();
+
+  private boolean isClosed;
+
+  /**
+   * A topic with the configs of its local replicas.
+   *
+   * @param settings null if it has no local replica, or if the engine rejects its configs
+   */
+  private record Configured(TopicImage topic, LogSettings settings, int minIsr) {}
+
   ReplicaManager(MetadataCache cache, LogStore store, Surroundings around, ClusterControl control) {
     this.cache = cache;
+    this.configs = cache.configs();
+    this.nodeId = cache.node().nodeId();
+    this.scheduler = around.scheduler();
+    this.logs = new LocalLogs(store, around.disk(), cache.limits().producerStates());
+    this.cleaner = new DynamicCleanerConfig(store.compactor(), configs);
+    this.roles = new Roles(cache, around, control);
+    this.leaderThrottle = new ReplicationThrottle("leader", nodeId, roles::nowMs);
+    this.followerThrottle = new ReplicationThrottle("follower", nodeId, roles::nowMs);
   }
 
-  /** Applies the first image. */
-  void start(MetadataImage image) throws IOException {
+  /** Applies the first image, which holds this broker's current registration. */
+  synchronized void start(MetadataImage image) throws IOException {
+    logs.removeUnassigned(image, nodeId);
     cache.setImage(image);
+    cleaner.follow(image.configs());
+    followThrottles(image);
+    apply(image.topics().topicsById().keySet(), image);
+    scheduler.every(Math.max(1, Math.min(MAX_TICK_MS, roles.maxLagMs() / 4)), this::tick);
+    scheduler.every(RETRY_MS, this::retry);
   }
 
   /** Applies a change. One thread at a time calls it, in order. */
-  public void publish(MetadataDelta delta, MetadataImage image) throws IOException {
+  public synchronized void publish(MetadataDelta delta, MetadataImage image) throws IOException {
+    if (isClosed) {
+      return;
+    }
+    // First, so that a request that a role change fences can name the new leader.
     cache.setImage(image);
-    cache.notifyListeners(delta, List.of());
+    Set<Uuid> changed = new LinkedHashSet<>();
+    List<Topic> deleted = List.of();
+    if (delta.topicsDelta() != null) {
+      deleted = delete(delta.topicsDelta().deletedTopicIds());
+      changed.addAll(delta.topicsDelta().changedTopics().keySet());
+    }
+    if (delta.configsDelta() != null) {
+      changed.addAll(reconfigure(delta.configsDelta().changes().keySet(), image));
+    }
+    apply(changed, image);
+    cache.notifyListeners(delta, deleted);
   }
 
+  private List<Topic> delete(Set<Uuid> ids) {
+    List<Topic> deleted = cache.remove(ids);
+    if (deleted.isEmpty()) {
+      return deleted;
+    }
+    cache.partitionsChanged();
+    for (Topic topic : deleted) {
+      for (Partition partition : topic.localPartitions()) {
+        Roles.end(partition);
+        listeners.forEach(listener -> listener.removed(topic, partition));
+      }
+    }
+    logs.delete(deleted);
+    return deleted;
+  }
+
+  /** Applies changed broker configs, and returns the topics whose configs may have changed. */
+  private Collection<Uuid> reconfigure(Set<ConfigResource> changed, MetadataImage image) {
+    followThrottles(image);
+    if (changed.contains(configs.thisBroker()) || changed.contains(ConfigLookup.ALL_BROKERS)) {
+      cleaner.follow(image.configs());
+      return image.topics().topicsById().keySet();
+    }
+    return changed.stream()
+        .filter(resource -> resource.type() == ConfigResource.Type.TOPIC)
+        .map(resource -> image.topics().getTopic(resource.name()))
+        .filter(Objects::nonNull)
+        .map(TopicImage::id)
+        .toList();
+  }
+
+  private void followThrottles(MetadataImage image) {
+    leaderThrottle.follow(configs, image.configs());
+    followerThrottle.follow(configs, image.configs());
+  }
+
+  /** Brings these topics up to the image. It is harmless for a topic that has not changed. */
+  private void apply(Collection<Uuid> ids, MetadataImage image) {
+    List<Configured> topics =
+        ids.stream()
+            .map(image.topics()::getTopic)
+            .filter(Objects::nonNull)
+            .map(topic -> configure(topic, image))
+            .toList();
+    createLogs(topics);
+    List<PartitionLog> reassigned = new ArrayList<>();
+    for (Configured topic : topics) {
+      Topic old = cache.find(topic.topic.id()).orElse(null);
+      Topic next = withRoles(old, topic);
+      cache.put(next);
+      cache.partitionsChanged();
+      announce(old, next, reassigned);
+    }
+    listeners.forEach(listener -> listener.published(image));
+    logs.deleteReassigned(reassigned);
+  }
+
+  private Configured configure(TopicImage topic, MetadataImage image) {
+    if (topic.partitions().values().stream().noneMatch(this::isAssigned)) {
+      return new Configured(topic, null, 1);
+    }
+    Map<String, String> own =
+        image.configs().configMapForResource(ConfigLookup.topic(topic.name()));
+    List<ConfigValue> set =
+        configs.ofTopic(image.configs(), own, TopicConfig.MIN_IN_SYNC_REPLICAS_CONFIG);
+    int minIsr = Integer.MAX_VALUE; // With an invalid value, all replicas must be in sync.
+    try {
+      minIsr = set.isEmpty() ? 1 : Integer.parseInt(set.get(0).value().trim());
+      return new Configured(topic, configs.logSettings(image.configs(), own), minIsr);
+    } catch (IllegalArgumentException rejected) {
+      LOG.error(
+          "The configs of topic {} cannot be applied: {}. Its replicas keep their previous configs, and new ones stay offline.",
+          topic.name(),
+          rejected.getMessage());
+      return new Configured(topic, null, minIsr);
+    }
+  }
+
+  private boolean isAssigned(PartitionRegistration state) {
+    return Replicas.contains(state.replicas, nodeId);
+  }
+
+  private void createLogs(List<Configured> topics) {
+    List<Configured> local = topics.stream().filter(topic -> topic.settings != null).toList();
+    try {
+      List<NewPartition> missing = new ArrayList<>();
+      for (Configured topic : local) {
+        missing.addAll(logs.missing(topic.topic, topic.settings, this::isAssigned));
+      }
+      logs.create(missing);
+    } catch (IOException e) {
+      LOG.error(
+          "Could not create the logs of new replicas: {}. They are offline until a retry succeeds.",
+          e.getMessage());
+      local.forEach(topic -> incomplete.add(topic.topic.id()));
+    }
+  }
+
+  private Topic withRoles(Topic old, Configured configured) {
+    TopicImage topic = configured.topic;
+    List<Partition> partitions = new ArrayList<>(topic.partitions().size());
+    for (int index = 0; index < topic.partitions().size(); index++) {
+      PartitionRegistration state = topic.partitions().get(index);
+      Partition before = partitionOf(old, index);
+      PartitionLog log = null;
+      if (isAssigned(state)) {
+        log = before != null && before.isLocal() ? before.log() : logs.take(topic, index);
+      }
+      if (log != null && configured.settings != null) {
+        log.apply(configured.settings);
+      }
+      partitions.add(roles.next(before, index, state, log, configured.minIsr));
+    }
+    return new Topic(topic.name(), topic.id(), partitions, cache.trafficOf(topic.id()));
+  }
+
+  private static Partition partitionOf(Topic topic, int index) {
+    return topic == null ? null : topic.partition(index).orElse(null);
+  }
+
+  /** Notifies the listeners of a topic's new roles, and collects the logs that it has lost. */
+  private void announce(Topic old, Topic topic, List<PartitionLog> reassigned) {
+    for (Partition partition : topic.partitions()) {
+      Partition before = partitionOf(old, partition.index());
+      if (Roles.continues(before, partition.state(), partition.log())) {
+        continue;
+      }
+      if (partition.isLocal()) {
+        listeners.forEach(listener -> announce(listener, topic, partition));
+      } else if (before != null && before.isLocal()) {
+        listeners.forEach(listener -> listener.removed(topic, before));
+        reassigned.add(before.log());
+      }
+    }
+  }
+
+  private static void announce(ReplicaListener listener, Topic topic, Partition partition) {
+    if (partition.isLeader()) {
+      listener.becameLeader(topic, partition);
+    } else {
+      listener.becameFollower(topic, partition);
+    }
+  }
+
+  /** It takes no lock of this class, so a slow metadata change does not delay an ISR change. */
+  private void tick() {
+    for (Topic topic : cache.all()) {
+      for (Partition partition : topic.partitions()) {
+        if (partition.leader() != null) {
+          partition.leader().tick();
+        }
+      }
+    }
+  }
+
+  private synchronized void retry() {
+    if (!isClosed && !incomplete.isEmpty()) {
+      List<Uuid> ids = List.copyOf(incomplete);
+      incomplete.clear();
+      apply(ids, cache.image());
+      cache.notifyListeners(new MetadataDelta.Builder().setImage(cache.image()).build(), List.of());
+    }
+  }
+
+  /** Passes the current role of every local replica to the listener, and then every change. */
+  public synchronized void addListener(ReplicaListener listener) {
+    for (Topic topic : cache.all()) {
+      topic.localPartitions().forEach(partition -> announce(listener, topic, partition));
+    }
+    listener.published(cache.image());
+    listeners.add(listener);
+  }
+
+  /** A change in progress may still notify the listener. */
+  public void removeListener(ReplicaListener listener) {
+    listeners.remove(listener);
+  }
+
+  public ReplicationThrottle leaderThrottle() {
+    return leaderThrottle;
+  }
+
+  public ReplicationThrottle followerThrottle() {
+    return followerThrottle;
+  }
+
+  /** How often a replica has left the ISR of a partition that this broker led. */
+  public long isrShrinks() {
+    return roles.shrinks();
+  }
+
+  /** How often a replica has joined the ISR of a partition that this broker led. */
+  public long isrExpands() {
+    return roles.expands();
+  }
+
+  /** Ends all roles. The store closes the logs. */
   @Override
-  public void close() {}
+  public synchronized void close() {
+    isClosed = true;
+    cache.all().forEach(topic -> topic.partitions().forEach(Roles::end));
+  }
 }

@@ -10,7 +10,7 @@ import org.apache.kafka.common.Uuid;
  *
  * @param name 1 to 249 characters
  * @param id never reused
- * @param partitions ordered by index, from 0 without gaps
+ * @param partitions ordered by index, from 0 without gaps, also those on other brokers
  * @param traffic its counters, which all views of the topic share
  */
 public record Topic(String name, Uuid id, List<Partition> partitions, TopicTraffic traffic) {
@@ -25,6 +25,16 @@ public record Topic(String name, Uuid id, List<Partition> partitions, TopicTraff
 
   public int partitionCount() {
     return partitions.size();
+  }
+
+  /** The partitions of which this broker has a replica. */
+  public List<Partition> localPartitions() {
+    return partitions.stream().filter(Partition::isLocal).toList();
+  }
+
+  /** The partitions that this broker leads. */
+  public List<Partition> ledPartitions() {
+    return partitions.stream().filter(Partition::isLeader).toList();
   }
 
   /** The partition with this index, if it exists. */

@@ -1,16 +1,18 @@
 /**
  * Job: applies the metadata image to the local partition logs, and gives handlers and coordinators
- * the topics with their logs. It also holds the waiter for the high watermark.
+ * the topics with their logs. In a cluster it also gives each local replica its role.
  *
  * <p>This package is internal and may change in any release.
  *
  * <p>Start reading at: {@link io.tidelog.replica.CombinedNode}, then {@link
- * io.tidelog.replica.MetadataCache} and {@code MetadataPublisher}.
+ * io.tidelog.replica.MetadataCache}. {@code MetadataPublisher} fills it on a single node, and
+ * {@link io.tidelog.replica.ReplicaManager} in a cluster.
  *
- * <p>Uses: limit, checkpoint, config, controller, disk, log, metadata, metrics, security.acl,
- * store, Kafka's image classes, slf4j.
+ * <p>Uses: limit, checkpoint, config, controller, disk, log, metadata, metrics, replication,
+ * security.acl, store, Kafka's image classes, slf4j.
  *
  * <p>Threads: any thread may read the cache. After startup only the controller's thread changes it
- * and calls its listeners.
+ * and calls its listeners. In a cluster the metadata thread does, under the replica manager's lock,
+ * and a background thread drives the leaders' timers.
  */
 package io.tidelog.replica;

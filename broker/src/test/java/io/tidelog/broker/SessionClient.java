@@ -11,6 +11,7 @@ import org.apache.kafka.common.message.FetchRequestData;
 import org.apache.kafka.common.message.FetchRequestData.FetchPartition;
 import org.apache.kafka.common.message.FetchRequestData.FetchTopic;
 import org.apache.kafka.common.message.FetchRequestData.ForgottenTopic;
+import org.apache.kafka.common.message.FetchRequestData.ReplicaState;
 import org.apache.kafka.common.message.FetchResponseData;
 import org.apache.kafka.common.message.FetchResponseData.PartitionData;
 import org.apache.kafka.common.protocol.ApiKeys;
@@ -30,6 +31,8 @@ final class SessionClient implements Closeable {
   private int maxWaitMs;
   private int minBytes = 1;
   private byte isolation;
+  private ReplicaState replica = new ReplicaState();
+  private String rack = "";
 
   SessionClient(RawClient wire) {
     this.wire = wire;
@@ -58,6 +61,16 @@ final class SessionClient implements Closeable {
   SessionClient waiting(int maxWait, int bytes) {
     maxWaitMs = maxWait;
     minBytes = bytes;
+    return this;
+  }
+
+  SessionClient asFollower(int replicaId, long brokerEpoch) {
+    replica = new ReplicaState().setReplicaId(replicaId).setReplicaEpoch(brokerEpoch);
+    return this;
+  }
+
+  SessionClient inRack(String rackId) {
+    rack = rackId;
     return this;
   }
 
@@ -125,6 +138,8 @@ final class SessionClient implements Closeable {
             .setMinBytes(minBytes)
             .setMaxBytes(maxBytes)
             .setIsolationLevel(isolation)
+            .setReplicaState(replica)
+            .setRackId(rack)
             .setSessionId(sessionId)
             .setSessionEpoch(epoch)
             .setTopics(List.copyOf(named))

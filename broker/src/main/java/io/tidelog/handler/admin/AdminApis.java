@@ -78,7 +78,6 @@ public final class AdminApis {
       Executor background) {
     MetadataCache cache = node.cache();
     AccessControl access = node.access();
-    NodeIdentity identity = cache.node();
     Map<ApiKeys, RequestHandler> handlers = new EnumMap<>(ApiKeys.class);
 
     handlers.put(ApiKeys.METADATA, new MetadataHandler(cache, node.autoCreator(), address, access));
@@ -93,7 +92,7 @@ public final class AdminApis {
         ApiKeys.ALTER_REPLICA_LOG_DIRS,
         new AlterReplicaLogDirsHandler(cache, node.logDirs(), background));
 
-    handlers.put(ApiKeys.DESCRIBE_CLUSTER, new DescribeClusterHandler(identity, address, access));
+    handlers.put(ApiKeys.DESCRIBE_CLUSTER, new DescribeClusterHandler(cache, address, access));
     RequestHandler acls = acls(access, background);
     handlers.put(ApiKeys.DESCRIBE_ACLS, acls);
     handlers.put(ApiKeys.CREATE_ACLS, acls);

@@ -80,13 +80,15 @@ final class AlterReplicaLogDirsHandler implements RequestHandler {
     if (target.isEmpty()) {
       return Errors.LOG_DIR_NOT_FOUND;
     }
-    PartitionLookup found = PartitionLookup.byName(cache, topic, index);
+    PartitionLookup found = PartitionLookup.byName(cache, topic, index).orFollower();
     if (found.isUsable()) {
       logDirs.move(found.log().topicPartition(), target.get());
     } else if (TopicPartition.problemWithTopic(topic).isEmpty() && index >= 0) {
       logDirs.place(new TopicPartition(topic, index), target.get());
     }
-    return found.error();
+    return found.error() == Errors.NOT_LEADER_OR_FOLLOWER
+        ? Errors.REPLICA_NOT_AVAILABLE
+        : found.error();
   }
 
   /** The directory of the future replica has the longest name. */

@@ -1,5 +1,6 @@
 package io.tidelog.handler.admin;
 
+import io.tidelog.handler.admin.DelayedDeleteRecords.Pending;
 import io.tidelog.handler.common.Background;
 import io.tidelog.handler.common.LogErrors;
 import io.tidelog.handler.common.PartitionLookup;
@@ -11,7 +12,10 @@ import io.tidelog.replica.MetadataCache;
 import io.tidelog.security.acl.AccessControl;
 import io.tidelog.security.acl.Permission;
 import java.io.IOException;
+import java.util.ArrayList;
+import java.util.List;
 import java.util.concurrent.Executor;
+import java.util.concurrent.RejectedExecutionException;
 import org.apache.kafka.common.message.DeleteRecordsRequestData;
 import org.apache.kafka.common.message.DeleteRecordsRequestData.DeleteRecordsPartition;
 import org.apache.kafka.common.message.DeleteRecordsRequestData.DeleteRecordsTopic;
@@ -23,7 +27,7 @@ import org.apache.kafka.common.requests.DeleteRecordsRequest;
 
 /**
  * DeleteRecords: advances log start offsets. The response waits until the new offsets are on disk,
- * so they survive a crash.
+ * so they survive a crash. In a cluster it also waits for the live followers.
  */
 final class DeleteRecordsHandler implements RequestHandler {
   private static final long NO_LOW_WATERMARK = -1;
@@ -45,25 +49,37 @@ final class DeleteRecordsHandler implements RequestHandler {
 
   @Override
   public void handle(Request request, Responder responder) {
-    Background.run(diskWork, responder, () -> responder.complete(respond(request)));
+    Background.run(diskWork, responder, () -> respond(request, responder));
   }
 
-  private DeleteRecordsResponseData respond(Request request) {
+  private void respond(Request request, Responder responder) {
     DeleteRecordsRequestData requested = request.body(DeleteRecordsRequest.class).data();
     DeleteRecordsResponseData response = new DeleteRecordsResponseData();
+    List<Pending> pending = new ArrayList<>(0);
     for (DeleteRecordsTopic topic : requested.topics()) {
       DeleteRecordsTopicResult results = new DeleteRecordsTopicResult().setName(topic.name());
       response.topics().add(results);
       boolean isAllowed = access.allows(request, Permission.DELETE_TOPIC, topic.name());
       for (DeleteRecordsPartition partition : topic.partitions()) {
-        results.partitions().add(delete(topic.name(), partition, isAllowed));
+        results.partitions().add(delete(topic.name(), partition, isAllowed, pending));
       }
     }
-    return response;
+    if (pending.isEmpty()) {
+      responder.complete(response);
+      return;
+    }
+    DelayedDeleteRecords delayed =
+        new DelayedDeleteRecords(
+            cache, pending, response, request.loop(), responder, requested.timeoutMs());
+    try {
+      request.loop().execute(delayed::start);
+    } catch (RejectedExecutionException loopEnded) {
+      request.releaseBuffer();
+    }
   }
 
   private DeleteRecordsPartitionResult delete(
-      String topic, DeleteRecordsPartition partition, boolean isAllowed) {
+      String topic, DeleteRecordsPartition partition, boolean isAllowed, List<Pending> pending) {
     DeleteRecordsPartitionResult result =
         new DeleteRecordsPartitionResult()
             .setPartitionIndex(partition.partitionIndex())
@@ -80,7 +96,10 @@ final class DeleteRecordsHandler implements RequestHandler {
       if (rejection != Errors.NONE) {
         return result.setErrorCode(rejection.code());
       }
-      advance(found.log(), partition.offset());
+      long offset = advance(found.log(), partition.offset());
+      if (found.partition().leader() != null) {
+        pending.add(new Pending(found.partition(), offset, result));
+      }
       return result.setLowWatermark(found.log().view().start());
     } catch (IOException | RuntimeException thrown) {
       return result.setErrorCode(errors.of(thrown, found).code());
@@ -95,11 +114,14 @@ final class DeleteRecordsHandler implements RequestHandler {
     return compactsOnly ? Errors.POLICY_VIOLATION : Errors.NONE;
   }
 
-  private static void advance(PartitionLog log, long offset) throws IOException {
+  /** Returns the offset that the request stands for. */
+  private static long advance(PartitionLog log, long offset) throws IOException {
     if (offset < DeleteRecordsRequest.HIGH_WATERMARK) {
       throw Errors.OFFSET_OUT_OF_RANGE.exception();
     }
-    log.advanceStart(
-        offset == DeleteRecordsRequest.HIGH_WATERMARK ? log.view().highWatermark() : offset);
+    long start =
+        offset == DeleteRecordsRequest.HIGH_WATERMARK ? log.view().highWatermark() : offset;
+    log.advanceStart(start);
+    return start;
   }
 }

@@ -58,7 +58,7 @@ final class DescribeLogDirsHandler implements RequestHandler {
     // Read first, or a move that finishes meanwhile would show only the old directory.
     Collection<MovingLog> moves = logDirs.moving();
     for (Topic topic : cache.all()) {
-      for (Partition partition : topic.partitions()) {
+      for (Partition partition : topic.localPartitions()) {
         if (wanted.contains(topic.name(), partition.index())) {
           add(held.get(partition.log().directory().getParent()), topic, partition);
         }

@@ -55,6 +55,7 @@ final class DescribeTopicPartitionsHandler implements RequestHandler {
     Start start = start(requested, names);
     Page page =
         new Page(
+            request.listenerName(),
             Math.max(1, Math.min(requested.responsePartitionLimit(), MAX_PARTITIONS_PER_PAGE)));
     Set<String> visible = names.tailSet(start.topic, true);
     List<String> denied = new ArrayList<>();
@@ -115,9 +116,11 @@ final class DescribeTopicPartitionsHandler implements RequestHandler {
   private final class Page {
     private final DescribeTopicPartitionsResponseData response =
         new DescribeTopicPartitionsResponseData();
+    private final String listener;
     private int remaining;
 
-    Page(int remaining) {
+    Page(String listener, int remaining) {
+      this.listener = listener;
       this.remaining = remaining;
     }
 
@@ -157,6 +160,10 @@ final class DescribeTopicPartitionsHandler implements RequestHandler {
     }
 
     private DescribeTopicPartitionsResponsePartition describe(Partition partition) {
+      if (partition.state() != null) {
+        return new ClusterView(cache.image(), listener)
+            .description(partition.index(), partition.state());
+      }
       int node = cache.node().nodeId();
       return new DescribeTopicPartitionsResponsePartition()
           .setPartitionIndex(partition.index())

@@ -1,7 +1,7 @@
 package io.tidelog.handler.admin;
 
 import io.tidelog.handler.common.AdvertisedAddress;
-import io.tidelog.metadata.NodeIdentity;
+import io.tidelog.handler.common.Brokers;
 import io.tidelog.protocol.Request;
 import io.tidelog.protocol.RequestHandler;
 import io.tidelog.protocol.RequestQuota;
@@ -19,6 +19,7 @@ import java.util.List;
 import java.util.Optional;
 import java.util.Set;
 import java.util.concurrent.CompletableFuture;
+import org.apache.kafka.common.Node;
 import org.apache.kafka.common.Uuid;
 import org.apache.kafka.common.errors.InvalidRequestException;
 import org.apache.kafka.common.message.MetadataRequestData.MetadataRequestTopic;
@@ -31,7 +32,7 @@ import org.apache.kafka.common.requests.MetadataRequest;
 import org.apache.kafka.common.resource.ResourceType;
 
 /**
- * Metadata: describes this broker and the requested topics.
+ * Metadata: describes the brokers and the requested topics.
  *
  * <p>A missing topic is created if the client and the settings allow it. The response normally
  * waits for the creation, which saves the client a retry. If the controller is busy or the topic
@@ -47,6 +48,7 @@ final class MetadataHandler implements RequestHandler {
   private final AutoTopicCreator autoCreator;
   private final AdvertisedAddress address;
   private final AccessControl access;
+  private final boolean isCluster;
 
   MetadataHandler(
       MetadataCache cache,
@@ -57,6 +59,7 @@ final class MetadataHandler implements RequestHandler {
     this.autoCreator = autoCreator;
     this.address = address;
     this.access = access;
+    this.isCluster = cache.settings().isCluster();
   }
 
   @Override
@@ -73,7 +76,7 @@ final class MetadataHandler implements RequestHandler {
     if (metadata.isAllTopics()) {
       return cache.all().stream()
           .filter(topic -> access.allowsQuietly(request, Permission.DESCRIBE_TOPIC, topic.name()))
-          .map(topic -> done(describe(topic)))
+          .map(topic -> done(describe(request, topic)))
           .toList();
     }
     checkTopics(metadata);
@@ -113,7 +116,7 @@ final class MetadataHandler implements RequestHandler {
         .map(
             topic ->
                 access.allows(request, Permission.DESCRIBE_TOPIC, topic.name())
-                    ? describe(topic)
+                    ? describe(request, topic)
                     : missing(null, Errors.TOPIC_AUTHORIZATION_FAILED).setTopicId(id))
         .orElseGet(() -> missing(null, Errors.UNKNOWN_TOPIC_ID).setTopicId(id));
   }
@@ -128,7 +131,7 @@ final class MetadataHandler implements RequestHandler {
     }
     Optional<Topic> existing = cache.find(name);
     if (existing.isPresent()) {
-      return done(describe(existing.get()));
+      return done(describe(request, existing.get()));
     }
     if (!mayCreate) {
       return done(missing(name, errorForMissing(name)));
@@ -152,7 +155,7 @@ final class MetadataHandler implements RequestHandler {
     return creation.handle(
         (topic, failure) ->
             failure == null
-                ? describe(topic)
+                ? describe(request, topic)
                 : missing(name, Errors.forException(Errors.maybeUnwrapException(failure))));
   }
 
@@ -167,17 +170,9 @@ final class MetadataHandler implements RequestHandler {
       Request request,
       MetadataRequest metadata,
       List<CompletableFuture<MetadataResponseTopic>> topics) {
-    InetSocketAddress advertised = address.of(request.peer());
-    NodeIdentity node = cache.node();
     MetadataResponseData response =
-        new MetadataResponseData().setClusterId(node.clusterId()).setControllerId(node.nodeId());
-    response
-        .brokers()
-        .add(
-            new MetadataResponseBroker()
-                .setNodeId(node.nodeId())
-                .setHost(advertised.getHostString())
-                .setPort(advertised.getPort()));
+        new MetadataResponseData().setClusterId(cache.node().clusterId());
+    addBrokers(request, response);
     topics.forEach(topic -> response.topics().add(topic.join()));
     if (metadata.version() >= FIRST_VERSION_WITH_OPERATIONS) {
       if (metadata.data().includeTopicAuthorizedOperations()) {
@@ -197,19 +192,41 @@ final class MetadataHandler implements RequestHandler {
     return response;
   }
 
-  /** This node is the leader and the only replica of every partition. */
-  private MetadataResponseTopic describe(Topic topic) {
+  private void addBrokers(Request request, MetadataResponseData response) {
+    int nodeId = cache.node().nodeId();
+    if (isCluster) {
+      List<Node> alive = Brokers.alive(cache.image(), request.listenerName());
+      response.setControllerId(ClusterView.controllerId(alive, nodeId));
+      for (Node node : alive) {
+        response.brokers().add(broker(node.id(), node.host(), node.port()).setRack(node.rack()));
+      }
+    } else {
+      InetSocketAddress own = address.of(request.peer());
+      response.setControllerId(nodeId);
+      response.brokers().add(broker(nodeId, own.getHostString(), own.getPort()));
+    }
+  }
+
+  private static MetadataResponseBroker broker(int id, String host, int port) {
+    return new MetadataResponseBroker().setNodeId(id).setHost(host).setPort(port);
+  }
+
+  /** A single node is the leader and the only replica of every partition. */
+  private MetadataResponseTopic describe(Request request, Topic topic) {
+    ClusterView cluster = isCluster ? new ClusterView(cache.image(), request.listenerName()) : null;
     int nodeId = cache.node().nodeId();
     List<Integer> replicas = List.of(nodeId);
     List<MetadataResponsePartition> partitions = new ArrayList<>(topic.partitionCount());
     for (Partition partition : topic.partitions()) {
       partitions.add(
-          new MetadataResponsePartition()
-              .setPartitionIndex(partition.index())
-              .setLeaderId(nodeId)
-              .setLeaderEpoch(partition.leaderEpoch())
-              .setReplicaNodes(replicas)
-              .setIsrNodes(replicas));
+          cluster != null
+              ? cluster.metadata(partition.index(), partition.state(), request.version())
+              : new MetadataResponsePartition()
+                  .setPartitionIndex(partition.index())
+                  .setLeaderId(nodeId)
+                  .setLeaderEpoch(partition.leaderEpoch())
+                  .setReplicaNodes(replicas)
+                  .setIsrNodes(replicas));
     }
     return new MetadataResponseTopic()
         .setName(topic.name())

@@ -3,12 +3,14 @@ package io.tidelog.handler.common;
 import io.tidelog.checkpoint.TopicPartition;
 import io.tidelog.coordinator.TransactionErrors;
 import io.tidelog.disk.DiskFullException;
+import io.tidelog.log.FencedLogException;
 import io.tidelog.log.LogClosedException;
 import io.tidelog.log.NoRoomException;
 import io.tidelog.log.OffsetOutOfRangeException;
 import io.tidelog.producer.ProducerStateException;
 import io.tidelog.record.InvalidBatchException;
 import io.tidelog.replica.MetadataCache;
+import io.tidelog.replica.Topic;
 import io.tidelog.segment.CorruptLogException;
 import io.tidelog.segment.LostOffsetsException;
 import java.io.IOException;
@@ -16,6 +18,7 @@ import java.util.Map;
 import java.util.concurrent.ConcurrentHashMap;
 import org.apache.kafka.common.errors.ApiException;
 import org.apache.kafka.common.protocol.Errors;
+import org.apache.kafka.metadata.PartitionRegistration;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
@@ -44,6 +47,9 @@ public final class LogErrors {
   public Errors of(Exception thrown, PartitionLookup found) {
     if (thrown instanceof ApiException) {
       return Errors.forException(thrown);
+    }
+    if (thrown instanceof FencedLogException) {
+      return Errors.NOT_LEADER_OR_FOLLOWER;
     }
     if (thrown instanceof InvalidBatchException) {
       return Errors.CORRUPT_MESSAGE;
@@ -80,11 +86,32 @@ public final class LogErrors {
     return Errors.UNKNOWN_SERVER_ERROR;
   }
 
-  /** The error code for a closed log: either its topic was deleted or its disk failed. */
+  /**
+   * Like {@link #of}, for a consumer's read. If another replica may have the lost offsets, the
+   * consumer retries until that one leads or this one is restored.
+   */
+  public Errors ofConsumerRead(Exception thrown, PartitionLookup found) {
+    PartitionRegistration state = found.partition().state();
+    if (thrown instanceof LostOffsetsException && state != null) {
+      boolean isLastCopy = state.replicas.length == 1 || cache.lastCopies().contains(found.log());
+      if (!isLastCopy || !found.partition().isLeader()) {
+        return Errors.NOT_LEADER_OR_FOLLOWER;
+      }
+    }
+    return of(thrown, found);
+  }
+
+  /**
+   * The error code for a closed log: its topic was deleted, it was reassigned, or its disk failed.
+   */
   public Errors ofClosedLog(PartitionLookup found) {
-    return cache.find(found.topic().id()).isEmpty()
-        ? found.unknownTopicError()
-        : Errors.KAFKA_STORAGE_ERROR;
+    Topic topic = cache.find(found.topic().id()).orElse(null);
+    if (topic == null) {
+      return found.unknownTopicError();
+    }
+    return topic.partitions().get(found.partition().index()).log() == found.log()
+        ? Errors.KAFKA_STORAGE_ERROR
+        : Errors.NOT_LEADER_OR_FOLLOWER;
   }
 
   /** Clients retry, so one line per partition and interval is enough. */

@@ -41,6 +41,9 @@ final class DelayedFetch implements FetchedPartitions.Waiter {
   private EventLoop.Timeout timeout;
   private boolean isDone;
 
+  /** Whether the timeout was shortened, because a follower has new offsets to learn. */
+  private boolean isHurried;
+
   /** The fetch responds with its current or next pass, however few bytes that has. */
   private boolean isExpired;
 
@@ -75,7 +78,8 @@ final class DelayedFetch implements FetchedPartitions.Waiter {
    */
   void start(FetchPass first) {
     isExpired = params.maxWaitMs() <= 0;
-    timeout = loop.schedule(this::completeNow, params.maxWaitMs());
+    isHurried = first.hasNewOffsetsForFollower();
+    timeout = loop.schedule(this::completeNow, isHurried ? hurriedMs() : params.maxWaitMs());
     purgatory.fetches.add(this);
     responder.whenAbandoned(this::abandon);
     context.partitions().setWaiter(this);
@@ -136,10 +140,19 @@ final class DelayedFetch implements FetchedPartitions.Waiter {
       complete(pass);
     } else {
       pass.discard();
+      if (!isHurried && pass.hasNewOffsetsForFollower()) {
+        isHurried = true;
+        timeout.cancel();
+        timeout = loop.schedule(this::completeNow, hurriedMs());
+      }
       if (mayHaveMissedAppend) {
         tryComplete();
       }
     }
+  }
+
+  private int hurriedMs() {
+    return Math.min(params.maxWaitMs(), params.replicas().offsetsDelayMs());
   }
 
   private void returnToLoop(FetchPass pass, Throwable failure) {

@@ -3,12 +3,14 @@ package io.tidelog.handler.fetch;
 import io.tidelog.handler.common.AdvertisedAddress;
 import io.tidelog.protocol.RequestHandler;
 import io.tidelog.protocol.Workers;
+import io.tidelog.replica.CombinedNode;
 import io.tidelog.replica.MetadataCache;
 import io.tidelog.security.acl.AccessControl;
 import io.tidelog.store.Surroundings;
 import java.io.Closeable;
 import java.util.Map;
 import java.util.SplittableRandom;
+import java.util.function.LongSupplier;
 import org.apache.kafka.common.protocol.ApiKeys;
 
 /** The entry point of this package. Internal: not part of the released API. */
@@ -16,29 +18,45 @@ public final class FetchApis implements Closeable {
   private final DelayedFetch.Purgatory purgatory = new DelayedFetch.Purgatory();
   private final Map<ApiKeys, RequestHandler> handlers;
 
+  /** Null on a single node. */
+  private final ReplicaReads replicas;
+
   /**
    * @param sessionSlots max.incremental.fetch.session.cache.slots
    * @param maxBytes fetch.max.bytes
    */
   public FetchApis(
-      MetadataCache cache,
-      AccessControl access,
+      CombinedNode node,
       AdvertisedAddress address,
       int sessionSlots,
       int maxBytes,
       Surroundings around,
       Workers workers) {
+    MetadataCache cache = node.cache();
+    AccessControl access = node.access();
+    LongSupplier elapsedMs = () -> around.scheduler().elapsedMs(around.clock());
+    replicas =
+        node.replicas().isEmpty()
+            ? null
+            : new ReplicaReads(cache, node.replicas().get().leaderThrottle(), elapsedMs);
     FetchSessions sessions =
         new FetchSessions(
             sessionSlots,
             cache.limits(),
-            () -> around.scheduler().elapsedMs(around.clock()),
+            elapsedMs,
             new SplittableRandom(around.random().nextLong()));
     handlers =
         Map.of(
             ApiKeys.FETCH,
                 new FetchHandler(
-                    cache, address, sessions, purgatory, maxBytes, access, workers.disk()),
+                    cache,
+                    address,
+                    sessions,
+                    purgatory,
+                    maxBytes,
+                    access,
+                    workers.disk(),
+                    replicas),
             ApiKeys.LIST_OFFSETS,
                 new ListOffsetsHandler(cache, around.scheduler()::execute, access),
             ApiKeys.OFFSET_FOR_LEADER_EPOCH, new OffsetForLeaderEpochHandler(cache, access));
@@ -52,5 +70,8 @@ public final class FetchApis implements Closeable {
   @Override
   public void close() {
     purgatory.close();
+    if (replicas != null) {
+      replicas.close();
+    }
   }
 }

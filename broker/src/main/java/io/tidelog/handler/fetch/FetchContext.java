@@ -36,12 +36,16 @@ sealed interface FetchContext {
   }
 
   /** A full fetch. Its response opens a session if a slot is available. */
-  record Full(FetchSessions sessions, FetchSession.Naming naming, FetchedPartitions partitions)
+  record Full(
+      FetchSessions sessions,
+      FetchSession.Naming naming,
+      FetchedPartitions partitions,
+      boolean isFollower)
       implements FetchContext {
     @Override
     public FetchResponseData complete(FetchPass pass) {
       FetchResponseData response = pass.commit();
-      int id = sessions.open(naming, partitions);
+      int id = sessions.open(naming, partitions, isFollower);
       if (id == FetchSessions.NONE) {
         partitions.release();
       }

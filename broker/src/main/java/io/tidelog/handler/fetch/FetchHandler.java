@@ -8,6 +8,7 @@ import io.tidelog.protocol.Responder;
 import io.tidelog.protocol.WorkerPool;
 import io.tidelog.replica.MetadataCache;
 import io.tidelog.security.acl.AccessControl;
+import io.tidelog.security.acl.Permission;
 import org.apache.kafka.common.message.FetchResponseData;
 import org.apache.kafka.common.protocol.Errors;
 import org.apache.kafka.common.requests.FetchMetadata;
@@ -26,9 +27,11 @@ final class FetchHandler implements RequestHandler {
   private final LogErrors errors;
   private final AccessControl access;
   private final WorkerPool readers;
+  private final ReplicaReads replicas;
 
   /**
    * @param maxBytes fetch.max.bytes; only the first batch of a response may exceed it
+   * @param replicas null on a single node
    */
   FetchHandler(
       MetadataCache cache,
@@ -37,7 +40,8 @@ final class FetchHandler implements RequestHandler {
       DelayedFetch.Purgatory purgatory,
       int maxBytes,
       AccessControl access,
-      WorkerPool readers) {
+      WorkerPool readers,
+      ReplicaReads replicas) {
     this.cache = cache;
     this.address = address;
     this.sessions = sessions;
@@ -46,6 +50,7 @@ final class FetchHandler implements RequestHandler {
     this.errors = new LogErrors(cache);
     this.access = access;
     this.readers = readers;
+    this.replicas = replicas;
   }
 
   @Override
@@ -54,7 +59,7 @@ final class FetchHandler implements RequestHandler {
     Isolation.check(fetch.data().isolationLevel());
     FetchSessions.check(fetch.metadata().sessionId());
     if (fetch.metadata().isFull()) {
-      serve(request, responder, fullContext(fetch));
+      serve(request, responder, fullContext(request, fetch));
       return;
     }
     FetchSession session = sessions.find(fetch.metadata().sessionId());
@@ -70,15 +75,21 @@ final class FetchHandler implements RequestHandler {
   }
 
   /** A full fetch lists all of its partitions, and closes the client's previous session. */
-  private FetchContext fullContext(FetchRequest fetch) {
+  private FetchContext fullContext(Request request, FetchRequest fetch) {
     FetchMetadata metadata = fetch.metadata();
     if (metadata.sessionId() != FetchSessions.NONE) {
       sessions.close(metadata.sessionId());
     }
     FetchedPartitions partitions = FetchedPartitions.of(fetch.data());
-    return metadata.epoch() == FetchMetadata.FINAL_EPOCH
-        ? new FetchContext.Sessionless(partitions)
-        : new FetchContext.Full(sessions, FetchSession.Naming.at(fetch.version()), partitions);
+    if (metadata.epoch() == FetchMetadata.FINAL_EPOCH) {
+      return new FetchContext.Sessionless(partitions);
+    }
+    boolean isFollower =
+        replicas != null
+            && fetch.isFromFollower()
+            && access.allowsQuietly(request, Permission.CLUSTER_ACTION);
+    return new FetchContext.Full(
+        sessions, FetchSession.Naming.at(fetch.version()), partitions, isFollower);
   }
 
   /** An incremental fetch that removes the last partition closes its session. */
@@ -104,14 +115,15 @@ final class FetchHandler implements RequestHandler {
     }
     FetchParams params =
         new FetchParams(
+            request,
             request.body(FetchRequest.class),
             maxBytes,
-            cache.node().nodeId(),
+            cache,
             address,
-            request.peer(),
-            access.isEnforced() ? new FetchAccess(access, request) : null);
+            access.isEnforced() ? new FetchAccess(access, request) : null,
+            replicas);
     context.partitions().lookUp(cache, params.bound());
-    FetchPass pass = context.newPass(params, errors).read();
+    FetchPass pass = context.newPass(params, errors).readFirst();
     boolean isFinal =
         pass.isSatisfied() || params.maxWaitMs() <= 0 || context.partitions().count() == 0;
     if (isFinal && !pass.hasDeferred()) {

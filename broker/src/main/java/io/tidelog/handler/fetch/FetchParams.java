@@ -1,9 +1,13 @@
 package io.tidelog.handler.fetch;
 
 import io.tidelog.handler.common.AdvertisedAddress;
+import io.tidelog.handler.common.Brokers;
 import io.tidelog.log.ReadUpTo;
-import io.tidelog.protocol.Peer;
+import io.tidelog.protocol.Request;
+import io.tidelog.replica.MetadataCache;
 import java.net.InetSocketAddress;
+import java.util.Optional;
+import org.apache.kafka.common.Node;
 import org.apache.kafka.common.protocol.Errors;
 import org.apache.kafka.common.requests.FetchRequest;
 
@@ -11,16 +15,18 @@ import org.apache.kafka.common.requests.FetchRequest;
  * The inputs of a fetch that are the same for all of its partitions.
  *
  * @param brokerMaxBytes fetch.max.bytes
- * @param nodeId this broker, which a response may name as the current leader
  * @param access null if there is no authorizer
+ * @param replicas null on a single node
  */
 record FetchParams(
+    Request origin,
     FetchRequest request,
     int brokerMaxBytes,
-    int nodeId,
+    MetadataCache cache,
     AdvertisedAddress address,
-    Peer peer,
-    FetchAccess access) {
+    FetchAccess access,
+    ReplicaReads replicas) {
+  private static final short FIRST_VERSION_WITH_FOLLOWER_READS = 11;
   static final short FIRST_VERSION_WITH_TOPIC_IDS = 13;
 
   /** The limit for records in the response. Even 0 allows the first batch. */
@@ -38,7 +44,7 @@ record FetchParams(
   }
 
   ReadUpTo bound() {
-    return Isolation.bound(request.data().isolationLevel());
+    return isReplication() ? ReadUpTo.LOG_END : Isolation.bound(request.data().isolationLevel());
   }
 
   /** NONE if the client may read the partition. */
@@ -50,11 +56,26 @@ record FetchParams(
     return request.isFromFollower();
   }
 
+  /** Whether a follower fetches from a broker of a cluster. */
+  boolean isReplication() {
+    return replicas != null && request.isFromFollower();
+  }
+
+  /** Whether a follower may serve this fetch (KIP-392). */
+  boolean mayReadFollower() {
+    return !isFromFollower() && version() >= FIRST_VERSION_WITH_FOLLOWER_READS;
+  }
+
   short version() {
     return request.version();
   }
 
-  InetSocketAddress leaderAddress() {
-    return address.of(peer);
+  /** The address of a broker for this client. */
+  Optional<Node> endpointOf(int brokerId) {
+    if (replicas != null) {
+      return Brokers.find(cache.image(), brokerId, origin.listenerName());
+    }
+    InetSocketAddress own = address.of(origin.peer());
+    return Optional.of(new Node(brokerId, own.getHostString(), own.getPort()));
   }
 }

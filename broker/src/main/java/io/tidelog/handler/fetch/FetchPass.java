@@ -1,6 +1,7 @@
 package io.tidelog.handler.fetch;
 
 import io.tidelog.disk.WouldBlockException;
+import io.tidelog.handler.common.Brokers;
 import io.tidelog.handler.common.LogErrors;
 import io.tidelog.handler.common.PartitionLookup;
 import io.tidelog.log.EpochEnd;
@@ -10,8 +11,9 @@ import io.tidelog.log.PartitionLog;
 import io.tidelog.log.ReadUpTo;
 import io.tidelog.protocol.SliceRecords;
 import io.tidelog.record.RecordBatch;
+import io.tidelog.replica.Partition;
+import io.tidelog.replication.Leader;
 import java.io.IOException;
-import java.net.InetSocketAddress;
 import java.util.ArrayList;
 import java.util.LinkedHashMap;
 import java.util.List;
@@ -26,6 +28,8 @@ import org.apache.kafka.common.message.FetchResponseData.PartitionData;
 import org.apache.kafka.common.protocol.Errors;
 import org.apache.kafka.common.record.internal.MemoryRecords;
 import org.apache.kafka.common.requests.FetchResponse;
+import org.apache.kafka.metadata.PartitionRegistration;
+import org.apache.kafka.metadata.Replicas;
 
 /**
  * One read of a fetch's partitions, in order, and the response that it builds. The first partition
@@ -34,6 +38,9 @@ import org.apache.kafka.common.requests.FetchResponse;
  *
  * <p>A pass runs on an event loop. From the first partition whose records may be cold, it defers
  * all reads. A worker then calls {@link #readDeferred}, and the loop {@link #collectDeferred}.
+ *
+ * <p>The first pass of a follower's fetch also reports the follower's offsets to each leader, which
+ * may advance the high watermark.
  *
  * <p>The response pins file slices, so every pass must end in {@link #commit} or {@link #discard}.
  */
@@ -73,6 +80,12 @@ final class FetchPass {
   private int reads;
   private int bytes;
   private boolean mustRespond;
+  private boolean hasNewOffsetsForFollower;
+
+  /** Whether the leaders learn the follower's offsets, and whether those of idle partitions do. */
+  private boolean reportsProgress;
+
+  private boolean reportsIdle;
 
   FetchPass(
       FetchParams params, FetchedPartitions partitions, boolean isIncremental, LogErrors errors) {
@@ -80,6 +93,16 @@ final class FetchPass {
     this.partitions = partitions;
     this.isIncremental = isIncremental;
     this.errors = errors;
+  }
+
+  /** The first read of a request. */
+  FetchPass readFirst() {
+    if (params.isReplication()) {
+      ReplicaReads replicas = params.replicas();
+      reportsProgress = true;
+      reportsIdle = partitions.isProgressDue(replicas.nowMs(), replicas.progressIntervalMs());
+    }
+    return read();
   }
 
   FetchPass read() {
@@ -117,9 +140,12 @@ final class FetchPass {
   /** Puts the results of the deferred reads into the response. */
   void collectDeferred() {
     for (Deferred done : deferred) {
-      if (done.failure != null) {
+      if (hasLostLeadership(done.partition)) {
         release(done.read.data());
-        addError(done.partition, errors.of(done.failure, done.partition.found()));
+        addError(done.partition, Errors.NOT_LEADER_OR_FOLLOWER);
+      } else if (done.failure != null) {
+        release(done.read.data());
+        addError(done.partition, errorOf(done.failure, done.partition));
       } else if (!done.mustInclude && done.read.data().records().sizeInBytes() == 0) {
         included.remove(done.partition);
       }
@@ -131,10 +157,15 @@ final class FetchPass {
     return mustRespond || bytes >= params.minBytes();
   }
 
+  /** Whether a follower's session has not seen a high watermark or log start offset. */
+  boolean hasNewOffsetsForFollower() {
+    return hasNewOffsetsForFollower;
+  }
+
   /** Returns the response, and records that the client has seen its offsets. */
   FetchResponseData commit() {
     partitions.markSent(included);
-    included.forEach(FetchPass::count);
+    included.forEach(this::count);
     // Consecutive partitions of one topic share a topic entry.
     FetchedPartition.Key lastKey = null;
     List<PartitionData> lastTopic = null;
@@ -156,11 +187,18 @@ final class FetchPass {
     return response;
   }
 
-  private static void count(FetchedPartition partition, PartitionData data) {
-    if (partition.found().topic() != null) {
-      boolean hasError = data.errorCode() != Errors.NONE.code();
-      partition.found().topic().traffic().fetched(data.records().sizeInBytes(), hasError);
+  /** As in Kafka, replication is not part of a topic's outgoing bytes. */
+  private void count(FetchedPartition partition, PartitionData data) {
+    PartitionLookup found = partition.found();
+    if (found.topic() == null) {
+      return;
     }
+    int sizeBytes = data.records().sizeInBytes();
+    if (params.isReplication()) {
+      params.replicas().sentToFollower(found, sizeBytes);
+      sizeBytes = 0;
+    }
+    found.topic().traffic().fetched(sizeBytes, data.errorCode() != Errors.NONE.code());
   }
 
   /** Releases the file slices of a response that will not be sent. */
@@ -180,7 +218,7 @@ final class FetchPass {
       addDenial(partition, denial);
       return;
     }
-    if (isIncremental && partition.isUnchanged()) {
+    if (isIncremental && partition.isUnchanged() && !reportsIdle) {
       return;
     }
     partition.markUnchanged();
@@ -190,10 +228,16 @@ final class FetchPass {
         readPartition(partition, partition.found().log());
         return;
       } catch (IOException | RuntimeException thrown) {
-        error = errors.of(thrown, partition.found());
+        error = errorOf(thrown, partition);
       }
     }
     addError(partition, error);
+  }
+
+  private Errors errorOf(Exception thrown, FetchedPartition partition) {
+    return params.isReplication()
+        ? errors.of(thrown, partition.found())
+        : errors.ofConsumerRead(thrown, partition.found());
   }
 
   private Errors check(FetchedPartition partition) {
@@ -203,11 +247,33 @@ final class FetchPass {
     if (!found.isUsable()) {
       return found.error();
     }
-    if (params.isFromFollower()) {
-      // Every partition has one replica, so there are no followers.
+    if (params.isFromFollower() && !isAssigned(found.partition())) {
       return clientEpoch < 0 ? Errors.NOT_LEADER_OR_FOLLOWER : Errors.UNKNOWN_LEADER_EPOCH;
     }
-    return found.log().isClosed() ? errors.ofClosedLog(found) : Errors.NONE;
+    if (found.log().isClosed()) {
+      return errors.ofClosedLog(found);
+    }
+    // A waiting consumer of a former leader gets the error too, so that it finds the new one.
+    boolean mayRead =
+        found.partition().isLeader() ? found.partition().isStillLeader() : params.mayReadFollower();
+    return mayRead ? Errors.NONE : Errors.NOT_LEADER_OR_FOLLOWER;
+  }
+
+  /** Whether the fetching broker has another replica. A single node has no followers. */
+  private boolean isAssigned(Partition partition) {
+    int replicaId = params.request().replicaId();
+    return partition.state() != null
+        && replicaId != params.cache().node().nodeId()
+        && Replicas.contains(partition.state().replicas, replicaId);
+  }
+
+  /** A log that has lost its role may have been truncated, so a follower must not get its reads. */
+  private boolean hasLostLeadership(FetchedPartition partition) {
+    if (!params.isReplication()) {
+      return false;
+    }
+    PartitionLookup found = partition.found();
+    return !found.isUsable() || !found.partition().isStillLeader();
   }
 
   private void readPartition(FetchedPartition partition, PartitionLog log) throws IOException {
@@ -217,15 +283,30 @@ final class FetchPass {
     EpochEndOffset diverging = requested.lastFetchedEpoch() < 0 ? null : divergence(partition);
     // As in Kafka, a diverging epoch takes precedence over an offset beyond the log end.
     if (offset < view.start() || (diverging == null && offset > view.end())) {
-      addError(partition, Errors.OFFSET_OUT_OF_RANGE);
+      addError(
+          partition,
+          hasLostLeadership(partition)
+              ? Errors.NOT_LEADER_OR_FOLLOWER
+              : Errors.OFFSET_OUT_OF_RANGE);
       return;
     }
-    boolean isBehind = diverging == null && offset < view.bound(params.bound());
+    int preferred = FetchResponse.INVALID_PREFERRED_REPLICA_ID;
+    if (params.replicas() != null && diverging == null) {
+      if (reportsProgress) {
+        reportProgress(partition);
+        view = log.view();
+      } else if (params.mayReadFollower()) {
+        preferred = params.replicas().preferredReplica(params.origin(), partition.found(), offset);
+      }
+    }
+    boolean isRedirect = diverging != null || preferred >= 0;
+    boolean isBehind = !isRedirect && offset < view.bound(params.bound());
     if (isBehind && Math.min(requested.partitionMaxBytes(), params.maxBytes()) < 0) {
       addError(partition, Errors.UNKNOWN_SERVER_ERROR); // Kafka's error for a negative limit.
       return;
     }
-    boolean mustInclude = !isIncremental || diverging != null || !partition.wasSent(view);
+    boolean mustInclude = !isIncremental || isRedirect || !partition.wasSent(view);
+    hasNewOffsetsForFollower |= isIncremental && mustInclude && params.isReplication();
     if (!isBehind && !mustInclude) {
       return;
     }
@@ -236,7 +317,7 @@ final class FetchPass {
             .setAbortedTransactions(
                 params.bound() == ReadUpTo.LAST_STABLE_OFFSET ? List.of() : null)
             .setRecords(MemoryRecords.EMPTY);
-    if (isBehind) {
+    if (isBehind && !isThrottled(partition)) {
       // The slice is empty if the last offsets of the log are lost. The fetch then waits for the
       // next append: an invented empty batch would make some clients loop.
       PartitionRead read = new PartitionRead(log, requested, params.bound(), data);
@@ -247,27 +328,57 @@ final class FetchPass {
         return;
       }
     }
-    if (diverging != null) {
+    if (isRedirect) {
       mustRespond = true;
-      data.setDivergingEpoch(diverging);
+      data.setPreferredReadReplica(preferred);
+      if (diverging != null) {
+        data.setDivergingEpoch(diverging);
+      }
     }
-    if (mustInclude || data.records().sizeInBytes() > 0) {
+    if (hasLostLeadership(partition)) {
+      release(data);
+      addError(partition, Errors.NOT_LEADER_OR_FOLLOWER);
+    } else if (mustInclude || data.records().sizeInBytes() > 0) {
       included.put(partition, data);
     }
+  }
+
+  private void reportProgress(FetchedPartition partition) {
+    FetchPartition requested = partition.requested();
+    Leader leader = partition.found().partition().leader();
+    leader
+        .onFetch(
+            params.request().replicaId(),
+            params.request().replicaEpoch(),
+            requested.fetchOffset(),
+            requested.logStartOffset())
+        .maybeThrow();
+  }
+
+  private boolean isThrottled(FetchedPartition partition) {
+    return params.isReplication()
+        && params.replicas().mustPause(partition.found(), params.request().replicaId());
   }
 
   /** The point where the reader's log diverges from this one; null if it does not. */
   private static EpochEndOffset divergence(FetchedPartition partition) {
     FetchPartition requested = partition.requested();
+    PartitionLog log = partition.found().log();
+    if (log.isReplica()) {
+      EpochEnd end = Leader.diverging(log, requested.lastFetchedEpoch(), requested.fetchOffset());
+      return end == null ? null : toResponse(end);
+    }
     EpochEnd end = partition.found().endOfEpoch(requested.lastFetchedEpoch());
     if (end.equals(EpochEnd.UNKNOWN)) {
       throw Errors.OFFSET_OUT_OF_RANGE.exception();
     }
     boolean matches =
         end.epoch() == requested.lastFetchedEpoch() && end.endOffset() >= requested.fetchOffset();
-    return matches
-        ? null
-        : new EpochEndOffset().setEpoch(end.epoch()).setEndOffset(end.endOffset());
+    return matches ? null : toResponse(end);
+  }
+
+  private static EpochEndOffset toResponse(EpochEnd end) {
+    return new EpochEndOffset().setEpoch(end.epoch()).setEndOffset(end.endOffset());
   }
 
   /** Returns false if a worker must read. Reads keep their order, which the byte limit needs. */
@@ -304,7 +415,9 @@ final class FetchPass {
     }
     boolean isLeaderError =
         error == Errors.NOT_LEADER_OR_FOLLOWER || error == Errors.FENCED_LEADER_EPOCH;
-    if (isLeaderError && params.version() >= FIRST_VERSION_WITH_LEADER_HINT) {
+    if (isLeaderError
+        && params.version() >= FIRST_VERSION_WITH_LEADER_HINT
+        && partition.found().partition() != null) {
       addLeaderHint(partition, data);
     }
     included.put(partition, data);
@@ -325,18 +438,30 @@ final class FetchPass {
 
   /** Saves the client a Metadata request (KIP-951). */
   private void addLeaderHint(FetchedPartition partition, PartitionData data) {
-    data.currentLeader()
-        .setLeaderId(params.nodeId())
-        .setLeaderEpoch(partition.found().partition().leaderEpoch());
-    if (response.nodeEndpoints().isEmpty() && !params.isFromFollower()) {
-      InetSocketAddress address = params.leaderAddress();
-      response
-          .nodeEndpoints()
-          .add(
-              new NodeEndpoint()
-                  .setNodeId(params.nodeId())
-                  .setHost(address.getHostString())
-                  .setPort(address.getPort()));
+    PartitionLookup found = partition.found();
+    int leaderId = params.cache().node().nodeId();
+    int leaderEpoch = found.partition().leaderEpoch();
+    if (params.replicas() != null) {
+      PartitionRegistration state =
+          Brokers.withLeader(params.cache().image(), found.topic().id(), data.partitionIndex());
+      if (state == null) {
+        return;
+      }
+      leaderId = state.leader;
+      leaderEpoch = state.leaderEpoch;
+    }
+    data.currentLeader().setLeaderId(leaderId).setLeaderEpoch(leaderEpoch);
+    if (response.nodeEndpoints().find(leaderId) == null && !params.isFromFollower()) {
+      params
+          .endpointOf(leaderId)
+          .map(
+              node ->
+                  new NodeEndpoint()
+                      .setNodeId(node.id())
+                      .setHost(node.host())
+                      .setPort(node.port())
+                      .setRack(node.rack()))
+          .ifPresent(response.nodeEndpoints()::add);
     }
   }
 }

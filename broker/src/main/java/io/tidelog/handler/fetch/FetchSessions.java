@@ -16,7 +16,10 @@ import org.apache.kafka.common.protocol.Errors;
  * The cache of fetch sessions. When all slots are taken, a new session evicts one that has been
  * idle for two minutes. Failing that, it evicts the smallest session that is older than two
  * minutes, if the new one is larger. Otherwise the client gets no session and keeps sending full
- * fetches. The same happens while the sessions together hold too many partitions. Thread-safe.
+ * fetches. The same happens while the sessions together hold too many partitions.
+ *
+ * <p>A follower's new session evicts any consumer's, and is itself evicted only when it is idle.
+ * Thread-safe.
  */
 final class FetchSessions {
   /** The session id of a fetch without a session. */
@@ -54,10 +57,12 @@ final class FetchSessions {
   private static final class Slot {
     private final FetchSession session;
     private final long openedMs;
+    private final boolean isFollower;
     private long usedMs;
     private int size;
 
-    Slot(FetchSession session, int size, long nowMs) {
+    Slot(FetchSession session, int size, long nowMs, boolean isFollower) {
+      this.isFollower = isFollower;
       this.session = session;
       this.size = size;
       this.openedMs = nowMs;
@@ -92,7 +97,7 @@ final class FetchSessions {
   }
 
   /** Opens a session and returns its id, or {@link #NONE} if no slot is available. */
-  int open(FetchSession.Naming naming, FetchedPartitions partitions) {
+  int open(FetchSession.Naming naming, FetchedPartitions partitions, boolean isFollower) {
     int size = partitions.count();
     if (hasImpossibleName(partitions)) {
       return NONE;
@@ -101,9 +106,10 @@ final class FetchSessions {
     int id = NONE;
     synchronized (this) {
       long nowMs = elapsedMs.getAsLong();
-      if (makeRoom(size, nowMs, evicted)) {
+      if (makeRoom(size, nowMs, isFollower, evicted)) {
         id = unusedId();
-        byLastUse.put(id, new Slot(new FetchSession(id, naming, partitions), size, nowMs));
+        byLastUse.put(
+            id, new Slot(new FetchSession(id, naming, partitions), size, nowMs, isFollower));
         sessionLimit.add(1);
         partitionLimit.add(size);
       }
@@ -120,12 +126,13 @@ final class FetchSessions {
   }
 
   /** Evicts sessions for a new one, and returns whether it fits. */
-  private boolean makeRoom(int size, long nowMs, List<Slot> evicted) {
+  private boolean makeRoom(int size, long nowMs, boolean isFollower, List<Slot> evicted) {
     if (slots == 0) {
       return false;
     }
     while (byLastUse.size() >= slots || !partitionLimit.hasRoomFor(size)) {
-      Slot candidate = size > partitionLimit.max() ? null : evictionCandidate(size, nowMs);
+      Slot candidate =
+          size > partitionLimit.max() ? null : evictionCandidate(size, nowMs, isFollower);
       if (candidate == null) {
         Limit reached = partitionLimit.hasRoomFor(size) ? sessionLimit : partitionLimit;
         reached.reject("a fetch session with " + size + " partition(s)");
@@ -137,13 +144,16 @@ final class FetchSessions {
     return true;
   }
 
-  private Slot evictionCandidate(int size, long nowMs) {
+  private Slot evictionCandidate(int size, long nowMs, boolean isFollower) {
     if (byLastUse.isEmpty()) {
       return null;
     }
     Slot leastUsed = byLastUse.values().iterator().next();
     if (nowMs - leastUsed.usedMs > EVICTION_AGE_MS) {
       return leastUsed;
+    }
+    if (isFollower) {
+      return byLastUse.values().stream().filter(slot -> !slot.isFollower).findFirst().orElse(null);
     }
     boolean isLarger = !evictable.isEmpty() && evictable.first().size < size;
     return isLarger ? evictable.first() : null;
@@ -183,7 +193,7 @@ final class FetchSessions {
       evictable.remove(slot);
       slot.size = size;
     }
-    if (slot.usedMs - slot.openedMs > EVICTION_AGE_MS) {
+    if (!slot.isFollower && slot.usedMs - slot.openedMs > EVICTION_AGE_MS) {
       evictable.add(slot);
     }
     return true;

@@ -4,6 +4,7 @@ import io.tidelog.handler.common.PartitionLookup;
 import io.tidelog.log.LogListener;
 import io.tidelog.log.LogView;
 import io.tidelog.log.PartitionLog;
+import io.tidelog.log.ReadUpTo;
 import io.tidelog.replica.MetadataCache;
 import java.util.concurrent.atomic.AtomicReference;
 import org.apache.kafka.common.Uuid;
@@ -81,13 +82,20 @@ final class FetchedPartition {
     return found;
   }
 
-  /** Looks the partition up for a new request, unless the last result is still valid. */
-  void lookUp(MetadataCache cache) {
-    if (isUnchanged() || (found != null && found.isUsable() && !found.log().isClosed())) {
+  /**
+   * Looks the partition up for a new request, unless the last result is still valid. Any local
+   * replica is usable; the pass checks its role.
+   *
+   * @param mayBeReplaced whether a cluster's metadata has changed partitions since the last call
+   */
+  @SuppressWarnings("ReferenceEquality") // The cache keeps the value of an unchanged partition.
+  void lookUp(MetadataCache cache, boolean mayBeReplaced) {
+    if ((isUnchanged() || (found != null && found.isUsable() && !found.log().isClosed()))
+        && (!mayBeReplaced || key.lookUpIn(cache).partition() == found.partition())) {
       return;
     }
     unwatch();
-    found = key.lookUpIn(cache);
+    found = key.lookUpIn(cache).orFollower();
     if (found.isUsable()) {
       topicName = found.topic().name();
     } else if (topicName != null && isReplaced(cache)) {
@@ -132,9 +140,9 @@ final class FetchedPartition {
   }
 
   /** Watches the log. The caller must read it afterwards, or it may miss an append. */
-  void watch() {
+  void watch(ReadUpTo bound) {
     if ((watch == null || watch.hasEnded()) && found.isUsable()) {
-      watch = new Watch(found.log(), onChange);
+      watch = new Watch(found.log(), onChange, bound);
       watch.begin();
     }
   }
@@ -162,9 +170,25 @@ final class FetchedPartition {
     private final Runnable onChange;
     private final AtomicReference<State> state = new AtomicReference<>(State.CHANGED);
 
-    Watch(PartitionLog log, Runnable onChange) {
+    /** Null unless a consumer reads a replica. Then appends alone are no change. */
+    private final LogView seen;
+
+    private final int ledEpoch;
+
+    Watch(PartitionLog log, Runnable onChange, ReadUpTo bound) {
       this.log = log;
       this.onChange = onChange;
+      this.seen = log.isReplica() && bound != ReadUpTo.LOG_END ? log.view() : null;
+      this.ledEpoch = seen == null ? -1 : log.ledEpoch();
+    }
+
+    private boolean looksTheSame() {
+      LogView now = log.view();
+      return now.highWatermark() == seen.highWatermark()
+          && now.stable() == seen.stable()
+          && now.start() == seen.start()
+          && log.ledEpoch() == ledEpoch
+          && !log.isClosed();
     }
 
     void begin() {
@@ -183,8 +207,10 @@ final class FetchedPartition {
 
     @Override
     public void moved(PartitionLog moved) {
-      end();
-      onChange.run();
+      if (seen == null || !looksTheSame()) {
+        end();
+        onChange.run();
+      }
     }
   }
 }

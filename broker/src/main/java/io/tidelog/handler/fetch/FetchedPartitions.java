@@ -32,6 +32,8 @@ final class FetchedPartitions {
   private final AtomicReference<Waiter> waiter = new AtomicReference<>();
   private ReadUpTo bound = ReadUpTo.HIGH_WATERMARK;
   private boolean isReleased;
+  private int partitionsVersion;
+  private long progressDueMs = Long.MIN_VALUE;
 
   static FetchedPartitions of(FetchRequestData requested) {
     FetchedPartitions partitions = new FetchedPartitions();
@@ -86,12 +88,24 @@ final class FetchedPartitions {
   synchronized void lookUp(MetadataCache cache, ReadUpTo next) {
     boolean isOtherBound = bound != next;
     bound = next;
+    int version = cache.partitionsVersion();
+    boolean mayBeReplaced = partitionsVersion != version;
+    partitionsVersion = version;
     for (FetchedPartition partition : byKey.values()) {
-      partition.lookUp(cache);
+      partition.lookUp(cache, mayBeReplaced);
       if (isOtherBound) {
-        partition.markChanged();
+        partition.unwatch();
       }
     }
+  }
+
+  /** Returns true at most once per interval. */
+  synchronized boolean isProgressDue(long nowMs, long intervalMs) {
+    if (nowMs < progressDueMs) {
+      return false;
+    }
+    progressDueMs = nowMs + intervalMs;
+    return true;
   }
 
   /** Visits every partition, in order. */
@@ -103,7 +117,7 @@ final class FetchedPartitions {
   synchronized void visitAndWatch(Consumer<FetchedPartition> visitor) {
     for (FetchedPartition partition : byKey.values()) {
       if (!isReleased) {
-        partition.watch();
+        partition.watch(bound);
       }
       visitor.accept(partition);
     }

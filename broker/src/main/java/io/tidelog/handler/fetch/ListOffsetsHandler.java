@@ -10,6 +10,7 @@ import io.tidelog.protocol.Request;
 import io.tidelog.protocol.RequestHandler;
 import io.tidelog.protocol.Responder;
 import io.tidelog.replica.MetadataCache;
+import io.tidelog.replication.Leader;
 import io.tidelog.security.acl.AccessControl;
 import io.tidelog.security.acl.Permission;
 import java.io.IOException;
@@ -32,6 +33,7 @@ import org.apache.kafka.common.requests.ListOffsetsRequest;
  */
 final class ListOffsetsHandler implements RequestHandler {
   private static final short FIRST_VERSION_WITH_LEADER_EPOCH = 4;
+  private static final short FIRST_VERSION_WITH_OFFSET_NOT_AVAILABLE = 5;
 
   private final MetadataCache cache;
   private final LogErrors errors;
@@ -102,21 +104,42 @@ final class ListOffsetsHandler implements RequestHandler {
     if (requested.version() < firstVersionWith(partition.timestamp())) {
       return response.setErrorCode(Errors.UNSUPPORTED_VERSION.code());
     }
+    boolean needsLeader = requested.replicaId() != ListOffsetsRequest.DEBUGGING_REPLICA_ID;
     PartitionLookup found =
         PartitionLookup.byName(cache, topic, index).checkEpoch(partition.currentLeaderEpoch());
+    found = needsLeader ? found : found.orFollower();
     if (!found.isUsable()) {
       return response.setErrorCode(found.error().code());
     }
     try {
-      OffsetAtTime result = find(found, partition.timestamp(), bound(requested));
+      ReadUpTo bound = bound(requested);
+      Leader leader = found.partition().leader();
+      boolean isBoundStale =
+          leader != null && bound != ReadUpTo.LOG_END && !leader.isHighWatermarkCurrent();
+      OffsetAtTime result = find(found, partition.timestamp(), bound);
+      if (needsLeader && !found.partition().isStillLeader()) {
+        return response.setErrorCode(Errors.NOT_LEADER_OR_FOLLOWER.code());
+      }
+      if (isBoundStale && dependsOnBound(partition.timestamp(), result)) {
+        return response.setErrorCode(
+            requested.version() >= FIRST_VERSION_WITH_OFFSET_NOT_AVAILABLE
+                ? Errors.OFFSET_NOT_AVAILABLE.code()
+                : Errors.LEADER_NOT_AVAILABLE.code());
+      }
       response.setTimestamp(result.timestampMs()).setOffset(result.offset());
       if (requested.version() >= FIRST_VERSION_WITH_LEADER_EPOCH) {
         response.setLeaderEpoch(result.leaderEpoch());
       }
       return response;
     } catch (IOException | RuntimeException thrown) {
-      return response.setErrorCode(errors.of(thrown, found).code());
+      return response.setErrorCode(errors.ofConsumerRead(thrown, found).code());
     }
+  }
+
+  /** A new leader's high watermark may be below one that the previous leader has returned. */
+  private static boolean dependsOnBound(long timestamp, OffsetAtTime result) {
+    boolean isSearch = timestamp >= 0 || timestamp == ListOffsetsRequest.MAX_TIMESTAMP;
+    return timestamp == ListOffsetsRequest.LATEST_TIMESTAMP || (isSearch && result.offset() < 0);
   }
 
   private static ListOffsetsPartitionResponse unknown(ListOffsetsPartition partition) {

@@ -67,6 +67,9 @@ final class OffsetForLeaderEpochHandler implements RequestHandler {
     }
     try {
       EpochEnd end = found.endOfEpoch(requested.leaderEpoch());
+      if (!found.partition().isStillLeader()) {
+        return response.setErrorCode(Errors.NOT_LEADER_OR_FOLLOWER.code());
+      }
       return response.setLeaderEpoch(end.epoch()).setEndOffset(end.endOffset());
     } catch (RuntimeException thrown) {
       return response.setErrorCode(errors.of(thrown, found).code());

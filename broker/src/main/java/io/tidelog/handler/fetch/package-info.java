@@ -5,13 +5,14 @@
  * <p>A fetch flows one way: {@code FetchHandler}, {@code DelayedFetch}, {@code FetchContext},
  * {@code FetchSessions}, {@code FetchSession}, {@code FetchPass}, {@code FetchedPartitions}, {@code
  * FetchedPartition}, {@code PartitionRead}. Each class uses only later ones. An append wakes a
- * delayed fetch through {@code FetchedPartitions.Waiter}.
+ * delayed fetch through {@code FetchedPartitions.Waiter}. {@code ReplicaReads} has the policies
+ * that only a cluster needs.
  *
  * <p>Start reading at: {@link io.tidelog.handler.fetch.FetchHandler}, then {@link
  * io.tidelog.handler.fetch.FetchPass}.
  *
  * <p>Uses: config, limit, disk, handler.common, log, metadata, metrics, protocol, replica,
- * security.acl, segment, store, Kafka's message and request classes, slf4j.
+ * replication, security.acl, segment, store, Kafka's message and request classes, slf4j.
  *
  * <p>Threads: a fetch runs on its event loop, except for reads of cold data, which a disk worker
  * does without touching the session. A session outlives connections and may move between loops, so

@@ -1,62 +1,100 @@
 package io.tidelog.handler.produce;
 
+import io.tidelog.log.LogListener;
+import io.tidelog.log.PartitionLog;
 import io.tidelog.protocol.EventLoop;
 import io.tidelog.protocol.Responder;
 import java.util.List;
-import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.RejectedExecutionException;
-import org.apache.kafka.common.message.ProduceResponseData;
 
 /**
- * Holds a produce response until the high watermark has passed each batch, its log has closed, or
- * the request has timed out. Runs on one event loop.
+ * Holds a produce response until each batch is committed, its leader epoch has ended or its log has
+ * closed, or until the request times out. The response needs all of its batches, so this listens
+ * only to the log of the first one that is pending.
+ *
+ * <p>Any thread may call {@link #moved}. The rest runs on the request's event loop.
  */
-final class DelayedProduce {
+final class DelayedProduce implements LogListener, Runnable {
   private final List<PartitionAppend> appends;
-  private final ProduceResponseData response;
-  private final Responder responder;
-  private final CompletableFuture<?>[] waits;
+  private final EventLoop loop;
+  private final Runnable respond;
   private EventLoop.Timeout timeout;
   private boolean isDone;
 
-  DelayedProduce(List<PartitionAppend> appends, ProduceResponseData response, Responder responder) {
+  /** The batch whose log has this listener; null once nothing is awaited. Written under this. */
+  private volatile PartitionAppend awaited;
+
+  /** The index of the batch after the awaited one. Guarded by this. */
+  private int next;
+
+  /**
+   * @param respond runs on the loop when no batch is pending, or after the timeout
+   */
+  DelayedProduce(List<PartitionAppend> appends, EventLoop loop, Runnable respond) {
     this.appends = appends;
-    this.response = response;
-    this.responder = responder;
-    this.waits = new CompletableFuture<?>[appends.size()];
+    this.loop = loop;
+    this.respond = respond;
   }
 
-  void start(EventLoop loop, long timeoutMs) {
-    for (int i = 0; i < waits.length; i++) {
-      waits[i] = appends.get(i).whenAcknowledged();
-    }
-    timeout = loop.schedule(this::complete, timeoutMs);
+  void start(Responder responder, long timeoutMs) {
+    timeout = loop.schedule(this, timeoutMs);
+    awaitNext();
     responder.whenAbandoned(this::cancel);
-    CompletableFuture<?> unused =
-        CompletableFuture.allOf(waits).whenComplete((done, failure) -> completeOn(loop));
   }
 
-  private void completeOn(EventLoop loop) {
+  @Override
+  public void moved(PartitionLog log) {
+    PartitionAppend append = awaited;
+    if (append != null && !append.awaitsCommit()) {
+      finished(append);
+    }
+  }
+
+  private synchronized void finished(PartitionAppend append) {
+    if (awaited == append) {
+      stopListening();
+      awaitNext();
+    }
+  }
+
+  private synchronized void awaitNext() {
+    while (next < appends.size()) {
+      PartitionAppend append = appends.get(next++);
+      if (append.awaitsCommit()) {
+        awaited = append;
+        append.log().addListener(this);
+        if (append.awaitsCommit()) { // The log may have moved before the listener was added.
+          return;
+        }
+        stopListening();
+      }
+    }
     try {
-      loop.execute(this::complete);
+      loop.execute(this);
     } catch (RejectedExecutionException loopEnded) {
       // The connection closed with its loop.
     }
   }
 
-  private void complete() {
+  private synchronized void stopListening() {
+    if (awaited != null) {
+      awaited.log().removeListener(this);
+      awaited = null;
+    }
+  }
+
+  /** Responds with the results as they are. */
+  @Override
+  public void run() {
     if (!isDone) {
       cancel();
-      appends.forEach(PartitionAppend::failIfUnacknowledged);
-      responder.complete(response);
+      respond.run();
     }
   }
 
   private void cancel() {
     isDone = true;
     timeout.cancel();
-    for (CompletableFuture<?> wait : waits) {
-      wait.cancel(false);
-    }
+    stopListening();
   }
 }

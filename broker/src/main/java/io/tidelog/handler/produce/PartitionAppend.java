@@ -7,6 +7,7 @@ import io.tidelog.handler.common.LogErrors;
 import io.tidelog.handler.common.PartitionLookup;
 import io.tidelog.log.Appended;
 import io.tidelog.log.DecompressionLimit;
+import io.tidelog.log.Durability;
 import io.tidelog.log.Offer;
 import io.tidelog.log.PartitionLog;
 import io.tidelog.producer.FirstBatch;
@@ -15,11 +16,10 @@ import io.tidelog.producer.TransactionGuard;
 import io.tidelog.record.Compression;
 import io.tidelog.record.InvalidBatchException;
 import io.tidelog.record.RecordBatch;
-import io.tidelog.replica.HighWatermarkWaiter;
 import java.io.IOException;
 import java.util.List;
-import java.util.concurrent.CompletableFuture;
 import org.apache.kafka.common.TopicPartition;
+import org.apache.kafka.common.Uuid;
 import org.apache.kafka.common.errors.ApiException;
 import org.apache.kafka.common.errors.InvalidRequiredAcksException;
 import org.apache.kafka.common.errors.InvalidTopicException;
@@ -38,7 +38,7 @@ import org.apache.kafka.common.protocol.Errors;
  */
 final class PartitionAppend {
   private static final short FIRST_VERSION_WITH_ZSTD = 7;
-  private static final long NOT_APPENDED = -1;
+  private static final long NOT_AWAITED = -1;
 
   private final PartitionLookup found;
   private final SentBatch batch;
@@ -52,7 +52,11 @@ final class PartitionAppend {
   /** Not null from the moment that the batch may be appended until its result is collected. */
   private Offer offer;
 
-  private long lastOffset = NOT_APPENDED;
+  /** Whether the response waits for the high watermark. */
+  private boolean needsCommit;
+
+  /** The last offset of the appended batch, if the response waits for its commit. */
+  private long awaitedOffset = NOT_AWAITED;
 
   PartitionAppend(PartitionLookup found, PartitionProduceData data, LogErrors errors) {
     this.found = found;
@@ -82,6 +86,10 @@ final class PartitionAppend {
     }
     try {
       checkRequest(acks, version);
+      needsCommit = needsCommit(acks);
+      if (needsCommit) {
+        found.partition().requireMinIsr();
+      }
       if (batch.isTransactional()) {
         RecordBatch header = batch.header();
         FirstBatch first =
@@ -118,6 +126,11 @@ final class PartitionAppend {
       throw new InvalidTopicException(
           "Clients cannot produce to the internal topic " + found.topic().name() + ".");
     }
+  }
+
+  /** With fsync, acks=1 also promises that the batch survives a power loss and an election. */
+  private boolean needsCommit(short acks) {
+    return acks == -1 || (acks == 1 && log().settings().durability() == Durability.FSYNC);
   }
 
   private void createOffer(TransactionGuard verifiedGuard) {
@@ -157,7 +170,8 @@ final class PartitionAppend {
     }
     try {
       Appended appended = offer.outcome();
-      lastOffset = appended.lastOffset();
+      long lastOffset = appended.lastOffset();
+      awaitedOffset = needsCommit ? lastOffset : NOT_AWAITED;
       response
           .setBaseOffset(appended.baseOffset())
           .setLogAppendTimeMs(appended.logAppendTimeMs())
@@ -170,21 +184,21 @@ final class PartitionAppend {
     offer = null;
   }
 
-  /** Whether the batch is in the log but the high watermark has not passed it yet. */
-  boolean awaitsHighWatermark() {
-    return lastOffset != NOT_APPENDED && log().view().highWatermark() <= lastOffset;
+  /** Whether the response must still wait for the high watermark. Any thread may ask. */
+  boolean awaitsCommit() {
+    return awaitedOffset != NOT_AWAITED
+        && found.partition().commitResult(awaitedOffset) == Errors.REQUEST_TIMED_OUT;
   }
 
-  /** Completes when the high watermark passes the batch, and fails if the log closes first. */
-  CompletableFuture<Void> whenAcknowledged() {
-    return HighWatermarkWaiter.await(log(), lastOffset);
-  }
-
-  /** The response cannot wait any longer. */
-  void failIfUnacknowledged() {
-    if (awaitsHighWatermark()) {
-      Errors error = log().isClosed() ? errors.ofClosedLog(found) : Errors.REQUEST_TIMED_OUT;
-      response.setErrorCode(error.code());
+  /** Ends the wait: the response gets an error unless the batch is committed. */
+  void collectCommit() {
+    if (awaitedOffset == NOT_AWAITED) {
+      return;
+    }
+    Errors error = found.partition().commitResult(awaitedOffset);
+    if (error != Errors.NONE) {
+      response.setErrorCode(
+          (error == Errors.KAFKA_STORAGE_ERROR ? errors.ofClosedLog(found) : error).code());
     }
   }
 
@@ -222,6 +236,10 @@ final class PartitionAppend {
 
   SentBatch batch() {
     return batch;
+  }
+
+  Uuid topicId() {
+    return found.topic().id();
   }
 
   TopicPartition name() {

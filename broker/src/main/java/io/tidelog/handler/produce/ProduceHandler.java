@@ -40,7 +40,7 @@ final class ProduceHandler implements RequestHandler {
   @Override
   public void handle(Request request, Responder responder) {
     AppendQueue queue = queues.computeIfAbsent(request.loop(), newQueue);
-    new ProduceOperation(request, responder, transactions, faults, access, queue)
-        .start(cache, errors);
+    new ProduceOperation(request, responder, transactions, faults, access, queue, cache)
+        .start(errors);
   }
 }

@@ -1,6 +1,7 @@
 package io.tidelog.handler.produce;
 
 import io.tidelog.coordinator.txn.Transactions;
+import io.tidelog.handler.common.Brokers;
 import io.tidelog.handler.common.LogErrors;
 import io.tidelog.handler.common.PartitionLookup;
 import io.tidelog.limit.Limit;
@@ -21,22 +22,26 @@ import org.apache.kafka.common.message.ProduceRequestData;
 import org.apache.kafka.common.message.ProduceRequestData.PartitionProduceData;
 import org.apache.kafka.common.message.ProduceRequestData.TopicProduceData;
 import org.apache.kafka.common.message.ProduceResponseData;
+import org.apache.kafka.common.message.ProduceResponseData.NodeEndpoint;
 import org.apache.kafka.common.message.ProduceResponseData.PartitionProduceResponse;
 import org.apache.kafka.common.message.ProduceResponseData.TopicProduceResponse;
 import org.apache.kafka.common.protocol.Errors;
 import org.apache.kafka.common.requests.ProduceRequest;
+import org.apache.kafka.image.MetadataImage;
+import org.apache.kafka.metadata.PartitionRegistration;
 
 /**
  * One Produce request, from partition lookup to response. Its batches are appended in the current
  * round of the event loop, except those that wait for {@link TransactionVerification} or need an
  * {@link AppendJob}.
  *
- * <p>acks=0 gets no response, and a failure closes the connection. acks=1 and acks=all are the same
- * on one node: the response waits until the high watermark has passed each batch. That is immediate
- * unless the topic requires an fsync.
+ * <p>acks=0 gets no response, and a failure closes the connection. With acks=all the response waits
+ * until the high watermark has passed each batch, which on a single node is immediate. If the topic
+ * requires an fsync, acks=1 waits in the same way.
  */
 final class ProduceOperation implements AppendQueue.Entry {
   private static final short FIRST_VERSION_WITH_TOPIC_IDS = 13;
+  private static final short FIRST_VERSION_WITH_LEADER_HINT = 10;
 
   private final Request request;
   private final ProduceRequestData data;
@@ -48,6 +53,7 @@ final class ProduceOperation implements AppendQueue.Entry {
   private final List<PartitionAppend> appends = new ArrayList<>();
   private final AccessControl access;
   private final AppendQueue queue;
+  private final MetadataCache cache;
 
   ProduceOperation(
       Request request,
@@ -55,7 +61,8 @@ final class ProduceOperation implements AppendQueue.Entry {
       Transactions transactions,
       PeerFaults faults,
       AccessControl access,
-      AppendQueue queue) {
+      AppendQueue queue,
+      MetadataCache cache) {
     this.request = request;
     this.data = request.body(ProduceRequest.class).data();
     this.acks = data.acks();
@@ -64,10 +71,11 @@ final class ProduceOperation implements AppendQueue.Entry {
     this.faults = faults;
     this.access = access;
     this.queue = queue;
+    this.cache = cache;
   }
 
-  void start(MetadataCache cache, LogErrors errors) {
-    lookUpPartitions(cache, errors);
+  void start(LogErrors errors) {
+    lookUpPartitions(errors);
     limitDecompression(cache.limits().requestDecompressedBytes());
     try {
       checkTransactionalBatches();
@@ -145,7 +153,7 @@ final class ProduceOperation implements AppendQueue.Entry {
     responder.fail(cause);
   }
 
-  private void lookUpPartitions(MetadataCache cache, LogErrors errors) {
+  private void lookUpPartitions(LogErrors errors) {
     for (TopicProduceData topic : data.topicData()) {
       TopicProduceResponse topicResponse =
           new TopicProduceResponse()
@@ -234,7 +242,7 @@ final class ProduceOperation implements AppendQueue.Entry {
       finishWithoutResponse();
       return;
     }
-    List<PartitionAppend> unacknowledged = new ArrayList<>(0);
+    boolean mustWait = false;
     for (PartitionAppend append : appends) {
       PartitionProduceResponse result = append.response();
       if (result.errorMessage() != null) {
@@ -243,16 +251,47 @@ final class ProduceOperation implements AppendQueue.Entry {
             Errors.forCode(result.errorCode()).name(),
             () -> "Rejected " + request + " for " + append.name() + ": " + result.errorMessage());
       }
-      if (append.awaitsHighWatermark()) {
-        unacknowledged.add(append);
+      mustWait = mustWait || append.awaitsCommit();
+    }
+    if (mustWait) {
+      request.releaseBuffer();
+      new DelayedProduce(appends, request.loop(), this::complete)
+          .start(responder, data.timeoutMs());
+    } else {
+      complete();
+    }
+  }
+
+  private void complete() {
+    for (PartitionAppend append : appends) {
+      append.collectCommit();
+      if (append.response().errorCode() == Errors.NOT_LEADER_OR_FOLLOWER.code()
+          && request.version() >= FIRST_VERSION_WITH_LEADER_HINT) {
+        addLeaderHint(append);
       }
     }
-    if (unacknowledged.isEmpty()) {
-      responder.complete(response);
-    } else {
-      request.releaseBuffer();
-      new DelayedProduce(unacknowledged, response, responder)
-          .start(request.loop(), data.timeoutMs());
+    responder.complete(response);
+  }
+
+  /** Saves the client a Metadata request (KIP-951). */
+  private void addLeaderHint(PartitionAppend append) {
+    MetadataImage image = cache.image();
+    PartitionProduceResponse result = append.response();
+    PartitionRegistration state = Brokers.withLeader(image, append.topicId(), result.index());
+    if (state == null) {
+      return;
+    }
+    result.currentLeader().setLeaderId(state.leader).setLeaderEpoch(state.leaderEpoch);
+    if (response.nodeEndpoints().find(state.leader) == null) {
+      Brokers.find(image, state.leader, request.listenerName())
+          .map(
+              node ->
+                  new NodeEndpoint()
+                      .setNodeId(node.id())
+                      .setHost(node.host())
+                      .setPort(node.port())
+                      .setRack(node.rack()))
+          .ifPresent(response.nodeEndpoints()::add);
     }
   }
 

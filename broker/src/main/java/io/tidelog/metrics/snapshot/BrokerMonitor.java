@@ -22,11 +22,14 @@ import java.nio.file.Path;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.Comparator;
+import java.util.IntSummaryStatistics;
 import java.util.List;
 import java.util.Optional;
 import java.util.concurrent.ExecutionException;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.TimeoutException;
+import org.apache.kafka.metadata.BrokerRegistration;
+import org.apache.kafka.metadata.PartitionRegistration;
 
 /**
  * Reads the current state of a broker. It keeps no state and applies no ACLs. Counters count from
@@ -71,14 +74,48 @@ public final class BrokerMonitor {
     return new TopicStats(
         topic.name(),
         topic.traffic().read(),
-        topic.partitions().stream()
+        topic.partitionCount(),
+        topic.localPartitions().stream()
             .map(partition -> PartitionStats.of(partition, isOffline(topic, partition)))
             .toList());
   }
 
-  /** Deletion and shutdown close logs too, so both are ruled out afterwards. */
+  /** Deletion, reassignment and shutdown close logs too, so they are ruled out afterwards. */
   private boolean isOffline(Topic topic, Partition partition) {
-    return partition.log().isClosed() && cache.find(topic.id()).isPresent() && !isShuttingDown();
+    return partition.log().isClosed()
+        && cache
+            .find(topic.id())
+            .filter(now -> now.partitions().get(partition.index()).log() == partition.log())
+            .isPresent()
+        && !isShuttingDown();
+  }
+
+  public ClusterStats cluster() {
+    if (cluster.isEmpty()) {
+      return ClusterStats.SINGLE_NODE;
+    }
+    int nodeId = cache.node().nodeId();
+    IntSummaryStatistics unfenced =
+        cache.image().cluster().brokers().values().stream()
+            .filter(broker -> !broker.fenced())
+            .mapToInt(BrokerRegistration::id)
+            .summaryStatistics();
+    int leaderless = 0;
+    int underReplicated = 0;
+    for (Topic topic : cache.all()) {
+      for (Partition partition : topic.partitions()) {
+        PartitionRegistration state = partition.state();
+        leaderless += state.leader < 0 ? 1 : 0;
+        // As in Kafka, a replica that a reassignment adds is not expected to be in sync.
+        int expected = state.replicas.length - state.addingReplicas.length;
+        underReplicated += partition.isLeader() && partition.isr(nodeId).length < expected ? 1 : 0;
+      }
+    }
+    return new ClusterStats(
+        (int) unfenced.getCount(),
+        cluster.get().activeController().orElse(-1) == nodeId,
+        unfenced.getMin() == nodeId ? leaderless : 0,
+        underReplicated);
   }
 
   private boolean isShuttingDown() {
@@ -151,7 +188,7 @@ public final class BrokerMonitor {
   private List<PartitionLog> failedLogs() {
     List<PartitionLog> failed = new ArrayList<>();
     for (Topic topic : cache.all()) {
-      for (Partition partition : topic.partitions()) {
+      for (Partition partition : topic.localPartitions()) {
         if (isOffline(topic, partition)) {
           failed.add(partition.log());
         }

@@ -20,7 +20,8 @@ public record PartitionStats(
     long sizeBytes,
     int segments,
     int corruptRanges,
-    boolean isOffline) {
+    boolean isOffline,
+    boolean isLeader) {
 
   static PartitionStats of(Partition partition, boolean isOffline) {
     LogView view = partition.log().view();
@@ -39,6 +40,7 @@ public record PartitionStats(
         sizeBytes,
         segments.size(),
         corruptRanges,
-        isOffline);
+        isOffline,
+        partition.isLeader());
   }
 }

@@ -97,7 +97,8 @@ class FetchSessionsTest {
   @Test
   void without_slots_there_is_no_session() {
     FetchSessions none = new FetchSessions(0, limits, clock::millis, new SplittableRandom(1));
-    assertThat(none.open(FetchSession.Naming.BY_ID, partitions(3))).isEqualTo(FetchSessions.NONE);
+    assertThat(none.open(FetchSession.Naming.BY_ID, partitions(3), false))
+        .isEqualTo(FetchSessions.NONE);
   }
 
   @Test
@@ -110,8 +111,23 @@ class FetchSessionsTest {
     assertThat(sessions.count()).isEqualTo(2);
   }
 
+  @Test
+  void a_follower_evicts_a_consumer_but_no_consumer_evicts_a_follower() {
+    int consumer = open(5);
+    int other = open(5);
+    int first = sessions.open(FetchSession.Naming.BY_ID, partitions(1), true);
+    int second = sessions.open(FetchSession.Naming.BY_ID, partitions(1), true);
+    assertThat(sessions.find(consumer)).isNull();
+    assertThat(sessions.find(other)).isNull();
+
+    clock.advanceMs(TWO_MINUTES_MS + 1);
+    use(first, 1);
+    use(second, 1);
+    assertThat(open(100)).isEqualTo(FetchSessions.NONE);
+  }
+
   private int open(int size) {
-    return sessions.open(FetchSession.Naming.BY_ID, partitions(size));
+    return sessions.open(FetchSession.Naming.BY_ID, partitions(size), false);
   }
 
   private void use(int id, int size) {

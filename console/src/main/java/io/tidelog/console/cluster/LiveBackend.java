@@ -72,7 +72,7 @@ final class LiveBackend implements Backend {
   private TopicData view(Topic topic) {
     List<PartitionData> partitions = new ArrayList<>(topic.partitionCount());
     topic
-        .partitions()
+        .localPartitions()
         .forEach(partition -> partitions.add(new LivePartition(disk, partition.log())));
     return new TopicData(topic.name(), topic.id().toString(), topic.isInternal(), partitions);
   }

@@ -27,7 +27,7 @@ final class Scraper {
   void writeTo(OutputStream target) throws IOException {
     Exposition out = new Exposition(target);
     List<TopicStats> topics = monitor.topics();
-    TopicFamilies.write(out, monitor.totalTraffic(), topics);
+    TopicFamilies.write(out, monitor.totalTraffic(), topics, monitor.cluster());
     RequestFamilies.write(out, monitor.apis());
     network.write(out, monitor.listeners());
     CoordinatorFamilies.writeGroups(out, monitor.groups(GROUPS_WAIT));

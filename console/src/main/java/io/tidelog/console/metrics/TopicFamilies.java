@@ -2,6 +2,7 @@ package io.tidelog.console.metrics;
 
 import io.tidelog.console.metrics.Exposition.Row;
 import io.tidelog.metrics.Traffic;
+import io.tidelog.metrics.snapshot.ClusterStats;
 import io.tidelog.metrics.snapshot.PartitionStats;
 import io.tidelog.metrics.snapshot.TopicStats;
 import java.io.IOException;
@@ -12,12 +13,13 @@ import java.util.List;
 final class TopicFamilies {
   private TopicFamilies() {}
 
-  static void write(Exposition out, Traffic total, List<TopicStats> topics) throws IOException {
+  static void write(Exposition out, Traffic total, List<TopicStats> topics, ClusterStats cluster)
+      throws IOException {
     List<Row<TopicStats>> byTopic =
         Exposition.rows(topics, topic -> Labels.of("topic", topic.name()));
     writeTraffic(out, total, byTopic);
     out.gauge(
-        "kafka_topic_partitions", "Partitions of the topic.", byTopic, t -> t.partitions().size());
+        "kafka_topic_partitions", "Partitions of the topic.", byTopic, TopicStats::partitionCount);
     List<Row<PartitionStats>> partitions = new ArrayList<>();
     for (Row<TopicStats> topic : byTopic) {
       for (PartitionStats partition : topic.value().partitions()) {
@@ -26,7 +28,7 @@ final class TopicFamilies {
       }
     }
     writePartitions(out, partitions);
-    writeCluster(out, topics.size(), partitions);
+    writeCluster(out, topics.size(), partitions, cluster);
   }
 
   /** Dashboards select the total with topic="" and the others with topic!="". */
@@ -79,20 +81,22 @@ final class TopicFamilies {
 
   private static void writePartitions(Exposition out, List<Row<PartitionStats>> rows)
       throws IOException {
+    // Only the leader reports offsets, so that a sum over brokers counts each partition once.
+    List<Row<PartitionStats>> led = rows.stream().filter(row -> row.value().isLeader()).toList();
     out.gauge(
         "kafka_topic_partition_current_offset",
         "The high watermark.",
-        rows,
+        led,
         PartitionStats::highWatermark);
     out.gauge(
         "kafka_topic_partition_oldest_offset",
         "The log start offset.",
-        rows,
+        led,
         PartitionStats::startOffset);
     out.gauge(
         "kafka_cluster_partition_laststableoffsetlag",
         "The high watermark minus the last stable offset.",
-        rows,
+        led,
         partition -> partition.highWatermark() - partition.lastStableOffset());
     out.gauge(
         "kafka_log_log_size",
@@ -117,32 +121,37 @@ final class TopicFamilies {
         PartitionStats::corruptRanges);
   }
 
-  /** One node is broker and controller, and holds the only replica of each partition. */
-  private static void writeCluster(Exposition out, int topics, List<Row<PartitionStats>> partitions)
+  private static void writeCluster(
+      Exposition out, int topics, List<Row<PartitionStats>> partitions, ClusterStats cluster)
       throws IOException {
     double offline = (double) partitions.stream().filter(row -> row.value().isOffline()).count();
-    out.gauge("kafka_brokers", "Brokers in the cluster.", 1);
+    out.gauge("kafka_brokers", "Brokers in the cluster.", cluster.brokers());
     out.gauge(
-        "kafka_controller_kafkacontroller_activecontrollercount", "1 on the active controller.", 1);
+        "kafka_controller_kafkacontroller_activecontrollercount",
+        "1 on the active controller.",
+        cluster.isActiveController() ? 1 : 0);
     out.gauge(
         "kafka_controller_kafkacontroller_globaltopiccount",
         "Topics, including internal ones.",
         topics);
     out.gauge(
         "kafka_controller_kafkacontroller_offlinepartitionscount",
-        "Partitions that a disk failure has closed.",
-        offline);
+        "Partitions that have no leader, or that a disk failure has closed.",
+        offline + cluster.leaderlessPartitions());
     out.gauge(
         "kafka_server_replicamanager_partitioncount",
         "Partitions on this broker.",
         partitions.size());
     out.gauge(
         "kafka_server_replicamanager_leadercount",
-        "Partitions that this broker serves.",
-        partitions.size() - offline);
+        "Partitions that this broker leads.",
+        (double)
+            partitions.stream()
+                .filter(row -> row.value().isLeader() && !row.value().isOffline())
+                .count());
     out.gauge(
         "kafka_server_replicamanager_underreplicatedpartitions",
         "Partitions with a replica that is not in sync.",
-        0);
+        cluster.underReplicatedPartitions());
   }
 }

@@ -1,0 +1,56 @@
+package io.tidelog.handler.common;
+
+import java.util.Comparator;
+import java.util.List;
+import java.util.Optional;
+import org.apache.kafka.common.Node;
+import org.apache.kafka.common.Uuid;
+import org.apache.kafka.image.MetadataImage;
+import org.apache.kafka.image.TopicImage;
+import org.apache.kafka.metadata.BrokerRegistration;
+import org.apache.kafka.metadata.PartitionRegistration;
+
+/**
+ * Finds the brokers of a cluster as the clients of one listener see them. Internal: not part of the
+ * released API.
+ */
+public final class Brokers {
+  private Brokers() {}
+
+  /** Whether the broker is registered and not fenced. */
+  public static boolean isAlive(MetadataImage image, int id) {
+    BrokerRegistration broker = image.cluster().broker(id);
+    return broker != null && !broker.fenced();
+  }
+
+  /** The endpoint of a broker that is alive and has this listener. */
+  public static Optional<Node> find(MetadataImage image, int id, String listenerName) {
+    return isAlive(image, id) ? image.cluster().broker(id).node(listenerName) : Optional.empty();
+  }
+
+  /** The brokers that are alive and have this listener, by id. */
+  public static List<Node> alive(MetadataImage image, String listenerName) {
+    return registered(image, listenerName).stream()
+        .filter(node -> isAlive(image, node.id()))
+        .toList();
+  }
+
+  /** Like {@link #alive}, but with the fenced brokers. */
+  public static List<Node> registered(MetadataImage image, String listenerName) {
+    return image.cluster().brokers().values().stream()
+        .flatMap(broker -> broker.node(listenerName).stream())
+        .sorted(Comparator.comparingInt(Node::id))
+        .toList();
+  }
+
+  /**
+   * The state of a partition, for the leader hint of an error response (KIP-951).
+   *
+   * @return null if the partition does not exist or has no leader
+   */
+  public static PartitionRegistration withLeader(MetadataImage image, Uuid topicId, int index) {
+    TopicImage topic = image.topics().getTopic(topicId);
+    PartitionRegistration state = topic == null ? null : topic.partitions().get(index);
+    return state == null || state.leader < 0 ? null : state;
+  }
+}

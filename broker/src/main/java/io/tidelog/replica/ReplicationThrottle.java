@@ -1,0 +1,114 @@
+package io.tidelog.replica;
+
+import io.tidelog.config.ConfigLookup;
+import io.tidelog.config.ConfigValue;
+import java.util.Arrays;
+import java.util.HashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.Set;
+import java.util.function.LongSupplier;
+import java.util.stream.Collectors;
+import org.apache.kafka.common.config.ConfigResource;
+import org.apache.kafka.image.ConfigurationsImage;
+
+/**
+ * Limits the replication traffic of a reassignment on one side, the leader's or the follower's. It
+ * follows Kafka's dynamic configs {@code SIDE.replication.throttled.rate} of the broker and {@code
+ * SIDE.replication.throttled.replicas} of each topic. Thread-safe. Internal: not part of the
+ * released API.
+ */
+public final class ReplicationThrottle {
+  private static final String ALL_REPLICAS = "*";
+
+  /** A throttled fetch waits for replica.fetch.wait.max.ms, and must not lose that time's bytes. */
+  private static final double BURST_SECONDS = 2;
+
+  private final String rateConfig;
+  private final String replicasConfig;
+  private final int nodeId;
+  private final LongSupplier nowMs;
+
+  /** The entries "partition:broker" or "*" by topic. Empty while there is no rate. */
+  private volatile Map<String, Set<String>> throttled = Map.of();
+
+  /** Guarded by this, like the next two. */
+  private long bytesPerSecond = Long.MAX_VALUE;
+
+  private double creditBytes;
+  private long refilledMs;
+
+  /**
+   * @param side "leader" or "follower"
+   */
+  ReplicationThrottle(String side, int nodeId, LongSupplier nowMs) {
+    this.rateConfig = side + ".replication.throttled.rate";
+    this.replicasConfig = side + ".replication.throttled.replicas";
+    this.nodeId = nodeId;
+    this.nowMs = nowMs;
+  }
+
+  /** Whether the bytes of this broker's replica count towards the rate. */
+  public boolean isThrottled(String topic, int partition) {
+    Set<String> entries = throttled.get(topic);
+    return entries != null
+        && (entries.contains(ALL_REPLICAS) || entries.contains(partition + ":" + nodeId));
+  }
+
+  /** Whether throttled replicas that are not in sync must pause. */
+  public synchronized boolean isExceeded() {
+    refill();
+    return creditBytes < 0;
+  }
+
+  /** Counts bytes of a throttled replica, whether or not it is in sync. */
+  public synchronized void record(long bytes) {
+    refill();
+    creditBytes -= bytes;
+  }
+
+  private void refill() {
+    long now = nowMs.getAsLong();
+    double earned = bytesPerSecond * (Math.max(0, now - refilledMs) / 1000.0);
+    creditBytes = Math.min(creditBytes + earned, bytesPerSecond * BURST_SECONDS);
+    refilledMs = now;
+  }
+
+  void follow(ConfigLookup lookup, ConfigurationsImage configs) {
+    long rate = rate(lookup.ofServer(configs, List.of(rateConfig)));
+    synchronized (this) {
+      if (rate != bytesPerSecond) {
+        bytesPerSecond = rate;
+        creditBytes = 0;
+        refilledMs = nowMs.getAsLong();
+      }
+    }
+    throttled = rate == Long.MAX_VALUE ? Map.of() : entriesByTopic(configs);
+  }
+
+  /** A controller stores broker configs unchecked, so an invalid rate is no limit. */
+  private static long rate(List<ConfigValue> values) {
+    try {
+      long rate = values.isEmpty() ? -1 : Long.parseLong(values.get(0).value().trim());
+      return rate < 0 ? Long.MAX_VALUE : rate;
+    } catch (NumberFormatException invalid) {
+      return Long.MAX_VALUE;
+    }
+  }
+
+  private Map<String, Set<String>> entriesByTopic(ConfigurationsImage configs) {
+    Map<String, Set<String>> byTopic = new HashMap<>();
+    configs
+        .resourceData()
+        .forEach(
+            (resource, image) -> {
+              String list = image.data().get(replicasConfig);
+              if (resource.type() == ConfigResource.Type.TOPIC && list != null) {
+                byTopic.put(
+                    resource.name(),
+                    Arrays.stream(list.split(",")).map(String::trim).collect(Collectors.toSet()));
+              }
+            });
+    return byTopic;
+  }
+}

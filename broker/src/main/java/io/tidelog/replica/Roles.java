@@ -1,0 +1,148 @@
+package io.tidelog.replica;
+
+import io.tidelog.controller.ClusterControl;
+import io.tidelog.log.FencedLogException;
+import io.tidelog.log.LogClosedException;
+import io.tidelog.log.PartitionLog;
+import io.tidelog.replication.Follower;
+import io.tidelog.replication.Leader;
+import io.tidelog.replication.LeaderHost;
+import io.tidelog.store.Surroundings;
+import java.util.Arrays;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.atomic.LongAdder;
+import org.apache.kafka.common.Uuid;
+import org.apache.kafka.common.message.AlterPartitionRequestData;
+import org.apache.kafka.common.message.AlterPartitionResponseData;
+import org.apache.kafka.metadata.BrokerRegistration;
+import org.apache.kafka.metadata.PartitionRegistration;
+import org.apache.kafka.metadata.Replicas;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+
+/** Begins and ends the roles of local replicas, and connects their leaders to the cluster. */
+final class Roles implements LeaderHost {
+  private static final Logger LOG = LoggerFactory.getLogger(Roles.class);
+
+  private final MetadataCache cache;
+  private final Surroundings around;
+  private final ClusterControl control;
+  private final int nodeId;
+  private final long maxLagMs;
+  private final LongAdder shrinks = new LongAdder();
+  private final LongAdder expands = new LongAdder();
+
+  Roles(MetadataCache cache, Surroundings around, ClusterControl control) {
+    this.cache = cache;
+    this.around = around;
+    this.control = control;
+    this.nodeId = cache.node().nodeId();
+    this.maxLagMs = cache.settings().number("replica.lag.time.max.ms");
+  }
+
+  /**
+   * Gives a replica the role that the metadata calls for.
+   *
+   * @param old the previous value; null for a new partition
+   * @param log null if this broker has no replica
+   */
+  Partition next(
+      Partition old, int index, PartitionRegistration state, PartitionLog log, int minIsr) {
+    int epoch = state.leaderEpoch;
+    if (continues(old, state, log)) {
+      if (old.leader() != null) {
+        old.leader().update(state, minIsr);
+      }
+      return state.equals(old.state())
+          ? old
+          : new Partition(index, epoch, log, state, old.leader(), old.follower());
+    }
+    if (old != null) {
+      end(old);
+    }
+    try {
+      if (log != null && state.leader == nodeId) {
+        Leader leader = Leader.begin(log, nodeId, state, minIsr, this);
+        return new Partition(index, epoch, log, state, leader, null);
+      }
+      if (log != null && state.leader >= 0) {
+        return new Partition(index, epoch, log, state, null, Follower.begin(log, epoch));
+      }
+    } catch (LogClosedException | FencedLogException failed) {
+      LOG.error("A replica has no role in leader epoch {}: {}", epoch, failed.getMessage());
+    }
+    return new Partition(index, epoch, log, state, null, null);
+  }
+
+  /** Whether a partition keeps its log and its role. */
+  static boolean continues(Partition old, PartitionRegistration state, PartitionLog log) {
+    return old != null
+        && old.log() == log
+        && old.leaderEpoch() == state.leaderEpoch
+        && old.state().leader == state.leader;
+  }
+
+  /** Fences the appends and waits of the partition's epoch. */
+  static void end(Partition partition) {
+    if (partition.leader() != null) {
+      partition.leader().close();
+    }
+    if (partition.follower() != null) {
+      partition.follower().close();
+    }
+  }
+
+  @Override
+  public long nowMs() {
+    return around.scheduler().elapsedMs(around.clock());
+  }
+
+  @Override
+  public long maxLagMs() {
+    return maxLagMs;
+  }
+
+  @Override
+  public long eligibleEpoch(int brokerId) {
+    BrokerRegistration broker = cache.image().cluster().broker(brokerId);
+    return broker == null || broker.fenced() || broker.inControlledShutdown() ? -1 : broker.epoch();
+  }
+
+  @Override
+  public long brokerEpoch() {
+    return control.brokerEpoch();
+  }
+
+  @Override
+  public CompletableFuture<AlterPartitionResponseData.PartitionData> alterPartition(
+      Uuid topicId, AlterPartitionRequestData.PartitionData proposal) {
+    return control.alterPartition(topicId, proposal);
+  }
+
+  @Override
+  public void isrChanged(PartitionLog log, int[] before, int[] after) {
+    if (lacksAny(after, before)) {
+      shrinks.increment();
+    }
+    if (lacksAny(before, after)) {
+      expands.increment();
+    }
+    LOG.info(
+        "The ISR of {} changed from {} to {}",
+        log.topicPartition(),
+        Arrays.toString(before),
+        Arrays.toString(after));
+  }
+
+  private static boolean lacksAny(int[] ids, int[] wanted) {
+    return Arrays.stream(wanted).anyMatch(id -> !Replicas.contains(ids, id));
+  }
+
+  long shrinks() {
+    return shrinks.sum();
+  }
+
+  long expands() {
+    return expands.sum();
+  }
+}

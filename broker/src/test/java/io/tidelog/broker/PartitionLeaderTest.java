@@ -1,0 +1,341 @@
+package io.tidelog.broker;
+
+import static io.tidelog.broker.ScriptedCluster.change;
+import static org.apache.kafka.common.config.ConfigResource.Type.BROKER;
+import static org.apache.kafka.common.config.ConfigResource.Type.TOPIC;
+import static org.assertj.core.api.Assertions.assertThat;
+
+import io.tidelog.net.RawClient;
+import io.tidelog.replica.Topic;
+import java.io.IOException;
+import java.util.List;
+import java.util.Map;
+import org.apache.kafka.common.message.DeleteRecordsRequestData;
+import org.apache.kafka.common.message.DeleteRecordsRequestData.DeleteRecordsPartition;
+import org.apache.kafka.common.message.DeleteRecordsRequestData.DeleteRecordsTopic;
+import org.apache.kafka.common.message.DeleteRecordsResponseData.DeleteRecordsPartitionResult;
+import org.apache.kafka.common.message.FetchRequestData.FetchPartition;
+import org.apache.kafka.common.message.FetchResponseData.PartitionData;
+import org.apache.kafka.common.message.ProduceResponseData;
+import org.apache.kafka.common.message.ProduceResponseData.PartitionProduceResponse;
+import org.apache.kafka.common.protocol.Errors;
+import org.apache.kafka.common.replica.RackAwareReplicaSelector;
+import org.apache.kafka.common.requests.DeleteRecordsRequest;
+import org.apache.kafka.common.requests.DeleteRecordsResponse;
+import org.apache.kafka.common.requests.FetchResponse;
+import org.apache.kafka.common.requests.ListOffsetsRequest;
+import org.apache.kafka.common.requests.ProduceResponse;
+import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Test;
+
+/**
+ * What producers, consumers and followers get from the leader of a partition with three replicas.
+ */
+class PartitionLeaderTest {
+  /** Longer than a client waits, so only a wake-up passes the test. */
+  private static final int FOREVER_MS = 600_000;
+
+  private static final long MAX_LAG_MS = 30_000;
+
+  private ScriptedCluster cluster;
+  private Topic topic;
+  private DataClient client;
+  private SessionClient second;
+  private SessionClient third;
+
+  @BeforeEach
+  void start() throws IOException {
+    cluster =
+        new ScriptedCluster(
+            Map.of("replica.selector.class", RackAwareReplicaSelector.class.getName()));
+    topic = cluster.create("orders", 1, 2, 3);
+    client = cluster.client().acks(1).timeoutMs(FOREVER_MS);
+    second = cluster.follower(2);
+    third = cluster.follower(3);
+  }
+
+  @AfterEach
+  void stop() throws IOException {
+    cluster.close();
+  }
+
+  @Test
+  void acks_1_responds_at_once_and_consumers_wait_for_the_whole_isr() throws Exception {
+    assertThat(produce("a", "b").errorCode()).isZero();
+    assertThat(Batches.values(client.fetch(topic, 0, 0))).isEmpty();
+    DataClient waiting = cluster.client().waiting(FOREVER_MS, 1);
+    cluster.dispatch(() -> waiting.wire().send(waiting.fetchRequest(topic, 0, 0)));
+
+    assertThat(Batches.values(fetch(second, 0))).containsExactly("a", "b");
+    assertThat(fetch(second, 2).highWatermark()).isZero();
+    assertThat(fetch(third, 2).highWatermark()).isEqualTo(2);
+
+    FetchResponse woken = (FetchResponse) waiting.wire().receive();
+    assertThat(Batches.values(SessionClient.partitions(woken.data()).get(0)))
+        .containsExactly("a", "b");
+    assertThat(topic.traffic().read().bytesOut()).isEqualTo(Batches.of("a", "b").sizeInBytes());
+  }
+
+  @Test
+  void acks_all_times_out_until_every_in_sync_follower_has_the_batch() throws Exception {
+    client.acks(-1).timeoutMs(1);
+    assertThat(error(produce("a").errorCode())).isEqualTo(Errors.REQUEST_TIMED_OUT);
+    fetch(second, 1);
+    fetch(third, 1);
+
+    DataClient producer = appendWithAcksAll("b", 1);
+    fetch(second, 2);
+    assertThat(producer.wire().available()).isZero();
+    fetch(third, 2);
+    assertThat(result(producer).errorCode()).isZero();
+  }
+
+  @Test
+  void a_waiting_follower_wakes_on_an_append_and_on_a_new_high_watermark() throws Exception {
+    fetch(second, 0);
+    cluster.dispatch(() -> second.waiting(FOREVER_MS, 1).send());
+    produce("a");
+    assertThat(Batches.values(receive(second))).containsExactly("a");
+
+    cluster.dispatch(() -> second.name(topic, at(1)).send());
+    fetch(third, 1);
+    assertThat(receive(second).highWatermark()).isEqualTo(1);
+  }
+
+  @Test
+  void losing_the_leadership_fails_waiting_requests_and_names_the_new_leader() throws Exception {
+    DataClient producer = appendWithAcksAll("a", 0);
+    cluster.dispatch(() -> second.waiting(FOREVER_MS, 1).name(topic, at(1)).send());
+
+    cluster.publish(change(topic).setLeader(2));
+
+    ProduceResponseData response = ((ProduceResponse) producer.wire().receive()).data();
+    PartitionProduceResponse result = first(response);
+    assertThat(error(result.errorCode())).isEqualTo(Errors.NOT_LEADER_OR_FOLLOWER);
+    assertThat(result.currentLeader().leaderId()).isEqualTo(2);
+    assertThat(result.currentLeader().leaderEpoch()).isEqualTo(1);
+    assertThat(response.nodeEndpoints().find(2).host()).isEqualTo("broker-2");
+    assertThat(error(receive(second).errorCode())).isEqualTo(Errors.NOT_LEADER_OR_FOLLOWER);
+    assertThat(error(produce("b").errorCode())).isEqualTo(Errors.NOT_LEADER_OR_FOLLOWER);
+    assertThat(cluster.current(topic).log().view().end()).isEqualTo(1);
+  }
+
+  @Test
+  void a_session_follows_the_partition_into_a_new_epoch() throws Exception {
+    fetch(second, 0);
+    cluster.publish(change(topic).setLeader(1));
+    PartitionData fenced = SessionClient.partitions(second.fetch()).get(0);
+    assertThat(error(fenced.errorCode())).isEqualTo(Errors.FENCED_LEADER_EPOCH);
+    assertThat(fenced.currentLeader().leaderEpoch()).isEqualTo(1);
+
+    produce("a");
+    assertThat(Batches.values(fetch(second, 0))).containsExactly("a");
+  }
+
+  @Test
+  void acks_all_is_rejected_below_min_isr_until_a_follower_returns() throws Exception {
+    cluster.configure(TOPIC, "orders", "min.insync.replicas", "2");
+    cluster.advanceMs(MAX_LAG_MS + 1);
+    ScriptedCluster.Proposal shrink = cluster.nextProposal();
+    assertThat(shrink.isr()).containsExactly(1);
+    cluster.accept(shrink);
+
+    client.acks(-1);
+    assertThat(error(produce("a").errorCode())).isEqualTo(Errors.NOT_ENOUGH_REPLICAS);
+    assertThat(cluster.current(topic).log().view().end()).isZero();
+
+    fetch(second, 0);
+    cluster.accept(cluster.nextProposal());
+    DataClient producer = appendWithAcksAll("b", 0);
+    fetch(second, 1);
+    assertThat(result(producer).errorCode()).isZero();
+    assertThat(cluster.replicas().isrShrinks()).isEqualTo(1);
+    assertThat(cluster.replicas().isrExpands()).isEqualTo(1);
+  }
+
+  @Test
+  void an_idle_session_keeps_its_follower_in_the_isr() throws Exception {
+    fetch(second, 0);
+    for (int i = 0; i < 3; i++) {
+      second.waiting(1, 1).fetch();
+      cluster.advanceMs(MAX_LAG_MS / 2);
+    }
+    assertThat(cluster.nextProposal().isr()).containsExactly(1, 2);
+  }
+
+  @Test
+  void a_follower_that_is_ahead_gets_the_diverging_epoch_and_commits_nothing() throws Exception {
+    produce("a");
+    cluster.publish(change(topic).setLeader(1).setIsr(List.of(1, 2)));
+    produce("b", "c");
+
+    for (long offset : List.of(3L, 9L)) {
+      PartitionData response = fetch(second, at(offset).setLastFetchedEpoch(0));
+      assertThat(response.divergingEpoch().endOffset()).isEqualTo(1);
+      assertThat(response.highWatermark()).isZero();
+      assertThat(Batches.values(response)).isEmpty();
+    }
+    assertThat(error(fetch(second, 9).errorCode())).isEqualTo(Errors.OFFSET_OUT_OF_RANGE);
+  }
+
+  @Test
+  void a_broker_without_a_replica_cannot_fetch_as_a_follower() throws Exception {
+    produce("a");
+    assertThat(error(fetch(cluster.follower(4), 0).errorCode()))
+        .isEqualTo(Errors.UNKNOWN_LEADER_EPOCH);
+  }
+
+  @Test
+  void a_new_leader_withholds_the_latest_offset_until_its_high_watermark_is_current()
+      throws Exception {
+    produce("a");
+    cluster.publish(change(topic).setLeader(1));
+    long latest = ListOffsetsRequest.LATEST_TIMESTAMP;
+    assertThat(error(client.listOffsets(topic, 0, latest).errorCode()))
+        .isEqualTo(Errors.OFFSET_NOT_AVAILABLE);
+    assertThat(error(client.listOffsets(topic, 0, 0).errorCode()))
+        .isEqualTo(Errors.OFFSET_NOT_AVAILABLE);
+    assertThat(client.listOffsets(topic, 0, ListOffsetsRequest.EARLIEST_TIMESTAMP).offset())
+        .isZero();
+
+    fetch(second, 1);
+    fetch(third, 1);
+    assertThat(client.listOffsets(topic, 0, latest).offset()).isEqualTo(1);
+  }
+
+  @Test
+  void delete_records_waits_for_the_live_followers() throws Exception {
+    produce("a", "b");
+    fetch(second, 2);
+    fetch(third, 2);
+    RawClient admin = cluster.connect();
+    admin.send(deleteRecords(1));
+    assertThat(error(deleted(admin).errorCode())).isEqualTo(Errors.REQUEST_TIMED_OUT);
+
+    admin.send(deleteRecords(FOREVER_MS));
+    fetch(second, at(2).setLogStartOffset(2));
+    cluster.publish(ScriptedCluster.registration(3).setFenced(true));
+    DeleteRecordsPartitionResult result = deleted(admin);
+    assertThat(result.errorCode()).isZero();
+    assertThat(result.lowWatermark()).isEqualTo(2);
+  }
+
+  @Test
+  void the_throttle_pauses_only_followers_that_are_out_of_sync() throws Exception {
+    cluster.publish(change(topic).setIsr(List.of(1, 2)));
+    cluster.configure(BROKER, "1", "leader.replication.throttled.rate", "1000");
+    cluster.configure(TOPIC, "orders", "leader.replication.throttled.replicas", "0:2, 0:1");
+    client.produce(topic, 0, Batches.sized(1, 3000));
+
+    assertThat(Batches.offsets(fetch(second, 0))).hasSize(1);
+    assertThat(Batches.offsets(fetch(second, 0))).hasSize(1);
+    assertThat(Batches.offsets(fetch(second, 1))).isEmpty();
+    assertThat(Batches.offsets(fetch(third, 0))).isEmpty();
+    cluster.advanceMs(5000);
+    assertThat(third.fetch().responses()).isEmpty();
+    cluster.advanceMs(2000);
+    assertThat(Batches.offsets(SessionClient.partitions(third.fetch()).get(0))).hasSize(1);
+  }
+
+  @Test
+  void a_consumer_is_sent_to_the_in_sync_replica_of_its_rack() throws Exception {
+    produce("a");
+    fetch(second, 1);
+    fetch(third, 1);
+    cluster.publish(change(topic).setIsr(List.of(1, 2)));
+
+    PartitionData redirected = fetch(new SessionClient(cluster.connect()).inRack("rack-2"), 0);
+    assertThat(redirected.preferredReadReplica()).isEqualTo(2);
+    assertThat(Batches.values(redirected)).isEmpty();
+    for (String rack : List.of("", "rack-1", "rack-3")) {
+      PartitionData served = fetch(new SessionClient(cluster.connect()).inRack(rack), 0);
+      assertThat(served.preferredReadReplica()).isEqualTo(-1);
+      assertThat(Batches.values(served)).containsExactly("a");
+    }
+  }
+
+  @Test
+  void a_follower_serves_committed_records_to_consumers_that_know_read_replicas() throws Exception {
+    produce("a");
+    fetch(second, 1);
+    fetch(third, 1);
+    produce("b");
+    cluster.publish(change(topic).setLeader(2));
+
+    assertThat(Batches.values(client.fetch(topic, 0, 0))).containsExactly("a");
+    assertThat(error(client.fetchVersion(10).fetch(topic, 0, 0).errorCode()))
+        .isEqualTo(Errors.NOT_LEADER_OR_FOLLOWER);
+    assertThat(error(fetch(third, 0).errorCode())).isEqualTo(Errors.NOT_LEADER_OR_FOLLOWER);
+    assertThat(error(client.listOffsets(topic, 0, -1).errorCode()))
+        .isEqualTo(Errors.NOT_LEADER_OR_FOLLOWER);
+  }
+
+  @Test
+  void an_unclean_leader_reports_its_recovery() throws Exception {
+    cluster.publish(change(topic).setLeader(1).setIsr(List.of(1)).setLeaderRecoveryState((byte) 1));
+    cluster.advanceMs(1000);
+    fetch(second, 0);
+    assertThat(cluster.nextProposal().wanted().leaderRecoveryState()).isZero();
+  }
+
+  private PartitionProduceResponse produce(String... values) throws IOException {
+    return client.produce(topic, 0, Batches.of(values));
+  }
+
+  /** Returns the producer once its batch is in the log. */
+  private DataClient appendWithAcksAll(String value, long offset) throws IOException {
+    DataClient producer = cluster.client().timeoutMs(FOREVER_MS);
+    producer.wire().send(producer.produceRequest(topic, 0, Batches.of(value)));
+    PartitionData copied = fetch(cluster.follower(2).waiting(FOREVER_MS, 1), offset);
+    assertThat(Batches.values(copied)).containsExactly(value);
+    return producer;
+  }
+
+  private static PartitionProduceResponse result(DataClient producer) throws IOException {
+    return first(((ProduceResponse) producer.wire().receive()).data());
+  }
+
+  private static PartitionProduceResponse first(ProduceResponseData response) {
+    return response.responses().iterator().next().partitionResponses().get(0);
+  }
+
+  private FetchPartition at(long offset) {
+    return SessionClient.at(0, offset)
+        .setLogStartOffset(0)
+        .setCurrentLeaderEpoch(cluster.current(topic).leaderEpoch());
+  }
+
+  private PartitionData fetch(SessionClient reader, long offset) throws IOException {
+    return fetch(reader, at(offset));
+  }
+
+  /** A full fetch, which opens a new session. */
+  private PartitionData fetch(SessionClient reader, FetchPartition wanted) throws IOException {
+    reader.session(reader.sessionId(), 0).name(topic, wanted).send();
+    return receive(reader);
+  }
+
+  private static PartitionData receive(SessionClient reader) throws IOException {
+    return SessionClient.partitions(reader.receive()).get(0);
+  }
+
+  private static DeleteRecordsRequest deleteRecords(int timeoutMs) {
+    DeleteRecordsTopic all =
+        new DeleteRecordsTopic()
+            .setName("orders")
+            .setPartitions(List.of(new DeleteRecordsPartition().setOffset(-1)));
+    return new DeleteRecordsRequest.Builder(
+            new DeleteRecordsRequestData().setTimeoutMs(timeoutMs).setTopics(List.of(all)))
+        .build();
+  }
+
+  private static DeleteRecordsPartitionResult deleted(RawClient admin) throws IOException {
+    DeleteRecordsResponse response = (DeleteRecordsResponse) admin.receive();
+    return response.data().topics().find("orders").partitions().find(0);
+  }
+
+  private static Errors error(short code) {
+    return Errors.forCode(code);
+  }
+}

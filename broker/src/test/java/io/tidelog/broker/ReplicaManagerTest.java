@@ -1,0 +1,236 @@
+package io.tidelog.broker;
+
+import static io.tidelog.broker.ScriptedCluster.DATA;
+import static io.tidelog.broker.ScriptedCluster.change;
+import static io.tidelog.broker.ScriptedCluster.reassignment;
+import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatThrownBy;
+import static org.assertj.core.api.Assertions.tuple;
+
+import io.tidelog.replica.Partition;
+import io.tidelog.replica.ReplicaListener;
+import io.tidelog.replica.Topic;
+import java.io.IOException;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Map;
+import java.util.concurrent.CompletableFuture;
+import org.apache.kafka.common.Node;
+import org.apache.kafka.common.Uuid;
+import org.apache.kafka.common.config.ConfigResource;
+import org.apache.kafka.common.errors.NotLeaderOrFollowerException;
+import org.apache.kafka.common.message.DescribeClusterRequestData;
+import org.apache.kafka.common.message.DescribeLogDirsRequestData;
+import org.apache.kafka.common.message.DescribeTopicPartitionsRequestData;
+import org.apache.kafka.common.message.FetchResponseData.PartitionData;
+import org.apache.kafka.common.message.MetadataResponseData.MetadataResponsePartition;
+import org.apache.kafka.common.metadata.RemoveTopicRecord;
+import org.apache.kafka.common.metadata.TopicRecord;
+import org.apache.kafka.common.protocol.Errors;
+import org.apache.kafka.common.requests.DescribeClusterRequest;
+import org.apache.kafka.common.requests.DescribeClusterResponse;
+import org.apache.kafka.common.requests.DescribeLogDirsRequest;
+import org.apache.kafka.common.requests.DescribeLogDirsResponse;
+import org.apache.kafka.common.requests.DescribeTopicPartitionsRequest;
+import org.apache.kafka.common.requests.DescribeTopicPartitionsResponse;
+import org.apache.kafka.common.requests.MetadataRequest;
+import org.apache.kafka.common.requests.MetadataResponse;
+import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Test;
+
+/** How a broker's replicas and descriptions follow the metadata of its cluster. */
+class ReplicaManagerTest {
+  private ScriptedCluster cluster;
+  private DataClient client;
+
+  @BeforeEach
+  void start() throws IOException {
+    cluster = new ScriptedCluster(Map.of());
+    client = cluster.client().acks(1);
+  }
+
+  @AfterEach
+  void stop() throws IOException {
+    cluster.close();
+  }
+
+  @Test
+  void a_listener_learns_each_role_once() throws IOException {
+    Topic topic = cluster.create("orders", 1, 2);
+    cluster.create("elsewhere", 2, 3);
+    List<String> events = new ArrayList<>();
+    cluster
+        .replicas()
+        .addListener(
+            new ReplicaListener() {
+              @Override
+              public void becameLeader(Topic of, Partition partition) {
+                events.add("leads " + partition.leaderEpoch());
+              }
+
+              @Override
+              public void becameFollower(Topic of, Partition partition) {
+                events.add(partition.follower() == null ? "waits" : "follows");
+              }
+
+              @Override
+              public void removed(Topic of, Partition old) {
+                events.add(old.log().isClosed() ? "too late" : "removed");
+              }
+            });
+
+    cluster.publish(change(topic).setIsr(List.of(1)));
+    cluster.configure(ConfigResource.Type.TOPIC, "orders", "retention.ms", "1234");
+    assertThat(cluster.current(topic).log().settings().retentionMs()).isEqualTo(1234);
+    cluster.publish(change(topic).setLeader(-1));
+    cluster.publish(change(topic).setLeader(2).setIsr(List.of(2)));
+    cluster.publish(reassignment(topic, 2, 3));
+    assertThat(directories()).noneMatch("orders-0"::equals);
+    cluster.publish(reassignment(topic, 1));
+    cluster.publish(new RemoveTopicRecord().setTopicId(topic.id()));
+
+    assertThat(events)
+        .containsExactly("leads 0", "waits", "follows", "removed", "leads 4", "removed");
+  }
+
+  @Test
+  void a_wait_for_a_commit_ends_with_its_epoch() throws IOException {
+    Topic topic = cluster.create("orders", 1, 2);
+    client.produce(topic, 0, Batches.of("a"));
+    Partition old = cluster.current(topic);
+    CompletableFuture<Void> waiting = old.awaitCommit(0);
+    assertThat(waiting).isNotDone();
+
+    cluster.publish(change(topic).setLeader(1).setIsr(List.of(1)));
+
+    assertThat(cluster.current(topic).awaitCommit(0)).isCompleted();
+    for (CompletableFuture<Void> stale : List.of(waiting, old.awaitCommit(0))) {
+      assertThatThrownBy(() -> stale.getNow(null))
+          .hasCauseInstanceOf(NotLeaderOrFollowerException.class);
+    }
+  }
+
+  @Test
+  void a_topic_that_is_recreated_in_one_change_starts_empty() throws IOException {
+    Topic old = cluster.create("orders", 1);
+    client.produce(old, 0, Batches.of("a"));
+    Topic next = new Topic("orders", Uuid.randomUuid(), List.of());
+
+    cluster.publish(
+        new RemoveTopicRecord().setTopicId(old.id()),
+        new TopicRecord().setName("orders").setTopicId(next.id()),
+        ScriptedCluster.partition(next.id(), 1));
+
+    assertThat(client.produce(old, 0, Batches.of("b")).errorCode())
+        .isEqualTo(Errors.UNKNOWN_TOPIC_ID.code());
+    assertThat(client.produce(next, 0, Batches.of("c")).baseOffset()).isZero();
+  }
+
+  @Test
+  void startup_deletes_reassigned_replicas_and_sets_those_of_unknown_topics_aside()
+      throws IOException {
+    Topic kept = cluster.create("kept", 1);
+    Topic moved = cluster.create("moved", 1);
+    Topic deleted = cluster.create("deleted", 1);
+    for (Topic topic : List.of(kept, moved, deleted)) {
+      client.produce(topic, 0, Batches.of("a"));
+    }
+    cluster.stop();
+    cluster.publish(reassignment(moved, 2), new RemoveTopicRecord().setTopicId(deleted.id()));
+    cluster.start();
+
+    assertThat(directories())
+        .anyMatch(name -> name.matches("moved-0\\..*-delete"))
+        .anyMatch(name -> name.matches("deleted-0\\..*-stray"));
+    assertThat(Batches.values(cluster.client().fetch(kept, 0, 0))).containsExactly("a");
+  }
+
+  @Test
+  void a_replica_that_cannot_be_created_is_offline_until_a_retry_succeeds() throws IOException {
+    cluster.disk().failWhen(call -> true);
+    Topic topic = cluster.create("orders", 1);
+    cluster.disk().heal();
+    assertThat(client.produce(topic, 0, Batches.of("a")).errorCode())
+        .isEqualTo(Errors.KAFKA_STORAGE_ERROR.code());
+
+    cluster.advanceMs(5000);
+    assertThat(client.produce(topic, 0, Batches.of("a")).errorCode()).isZero();
+  }
+
+  @Test
+  void a_partition_on_other_brokers_has_no_log_and_redirects_clients() throws IOException {
+    Topic topic = cluster.create("elsewhere", 3, 2);
+    cluster.create("here", 2, 1);
+
+    PartitionData fetched = client.fetch(topic, 0, 0);
+    assertThat(fetched.errorCode()).isEqualTo(Errors.NOT_LEADER_OR_FOLLOWER.code());
+    assertThat(fetched.currentLeader().leaderId()).isEqualTo(3);
+    assertThat(client.produce(topic, 0, Batches.of("a")).currentLeader().leaderId()).isEqualTo(3);
+    var all = new DescribeLogDirsRequest.Builder(new DescribeLogDirsRequestData().setTopics(null));
+    var directories = client.wire().call(all.build(), DescribeLogDirsResponse.class).data();
+    assertThat(directories.results().get(0).topics())
+        .extracting(held -> held.name())
+        .containsExactly("here");
+  }
+
+  @Test
+  void descriptions_show_fenced_brokers_as_offline() throws IOException {
+    Topic topic = cluster.create("orders", 2, 3);
+    cluster.publish(
+        ScriptedCluster.registration(3).setFenced(true), change(topic).setIsr(List.of(2)));
+
+    MetadataResponse metadata = metadata();
+    assertThat(metadata.brokers())
+        .extracting(Node::id, Node::host, Node::rack)
+        .containsExactly(tuple(1, "broker-1", "rack-1"), tuple(2, "broker-2", "rack-2"));
+    MetadataResponsePartition partition = partitionOf(metadata);
+    assertThat(partition.leaderId()).isEqualTo(2);
+    assertThat(partition.replicaNodes()).containsExactly(2, 3);
+    assertThat(partition.isrNodes()).containsExactly(2);
+    assertThat(partition.offlineReplicas()).containsExactly(3);
+
+    var withFenced = new DescribeClusterRequestData().setIncludeFencedBrokers(true);
+    var request = new DescribeClusterRequest.Builder(withFenced).build();
+    assertThat(client.wire().call(request, DescribeClusterResponse.class).data().brokers())
+        .extracting(broker -> broker.isFenced())
+        .containsExactly(false, false, true);
+
+    cluster.publish(
+        change(topic).setLeader(-1).setIsr(List.of()).setEligibleLeaderReplicas(List.of(2)));
+    assertThat(partitionOf(metadata()).errorCode()).isEqualTo(Errors.LEADER_NOT_AVAILABLE.code());
+    var pages = new DescribeTopicPartitionsRequest(new DescribeTopicPartitionsRequestData());
+    var page = client.wire().call(pages, DescribeTopicPartitionsResponse.class).data();
+    var described = page.topics().find("orders").partitions().get(0);
+    assertThat(described.leaderId()).isEqualTo(-1);
+    assertThat(described.eligibleLeaderReplicas()).containsExactly(2);
+  }
+
+  @Test
+  void a_selector_class_that_is_missing_is_rejected_with_the_settings() {
+    Map<String, String> settings =
+        Map.of(
+            "process.roles", "broker",
+            "node.id", "1",
+            "log.dirs", "/data",
+            "listeners", "PLAINTEXT://127.0.0.1:19092",
+            "controller.listener.names", "CONTROLLER",
+            "controller.quorum.voters", "2@127.0.0.1:19093",
+            "replica.selector.class", "com.example.Missing");
+    assertThatThrownBy(() -> BrokerSettings.of(settings))
+        .isInstanceOf(InvalidSettingException.class)
+        .hasMessageContaining("\"com.example.Missing\" for replica.selector.class");
+  }
+
+  private MetadataResponse metadata() throws IOException {
+    return client.wire().call(MetadataRequest.Builder.allTopics().build(), MetadataResponse.class);
+  }
+
+  private static MetadataResponsePartition partitionOf(MetadataResponse metadata) {
+    return metadata.data().topics().find("orders").partitions().get(0);
+  }
+
+  private List<String> directories() throws IOException {
+    return cluster.disk().list(DATA);
+  }
+}
