@@ -63,6 +63,7 @@ public final class RequestDispatcher implements Dispatcher {
     // fields. A JoinGroup may wait for minutes, and must not hold receive memory that long.
     if (api != ApiKeys.PRODUCE) {
       request.releaseBuffer();
+      RepeatedEntries.check(request);
     }
     handlers.get(api).handle(request, responder);
   }

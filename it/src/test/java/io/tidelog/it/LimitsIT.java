@@ -357,28 +357,28 @@ class LimitsIT {
 
   @Test
   @Order(10)
-  void large_requests_that_wait_share_a_limit() throws Exception {
+  void large_fetches_that_wait_leave_memory_for_other_requests() throws Exception {
     List<Client> waiting = new ArrayList<>();
     try {
       for (int i = 0; i < 30; i++) {
         waiting.add(new Client());
         waiting.get(i).send(fetch("rest", 1_000, 600_000), 11);
       }
-      await().until(() -> log().contains("would exceed tidelog.max.request.memory.bytes"));
+      await().until(() -> log().contains("would exceed half of tidelog.max.request.memory.bytes"));
       another_client_goes_on();
+      await()
+          .ignoreExceptions()
+          .untilAsserted(
+              () -> {
+                try (Client later = new Client()) {
+                  assertThat(later.error(fetch("rest", 1_000, 0), 11)).isEqualTo(Errors.NONE);
+                }
+              });
     } finally {
       for (Client one : waiting) {
         one.close();
       }
     }
-    await()
-        .ignoreExceptions()
-        .untilAsserted(
-            () -> {
-              try (Client later = new Client()) {
-                assertThat(later.error(fetch("rest", 1_000, 0), 11)).isEqualTo(Errors.NONE);
-              }
-            });
   }
 
   @Test

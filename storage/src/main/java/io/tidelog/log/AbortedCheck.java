@@ -41,7 +41,13 @@ final class AbortedCheck {
     List<AbortedTransaction> expected =
         !found.isEmpty() || mayHoldMarkers(index) ? replay(index) : List.of();
     if (!visible(found).equals(visible(expected))) {
-      segment.aborted().replace(expected::forEach);
+      // Compaction retires a segment without the log's lock, and then reuses its file names.
+      synchronized (segment) {
+        if (segment.isRetired()) {
+          return;
+        }
+        segment.aborted().replace(expected::forEach);
+      }
       repairs.accept(
           "%s does not match the transaction markers in the segment (aborted transactions: %d in the index, %d in the segment); the index was rebuilt"
               .formatted(segment.aborted().path(), found.size(), expected.size()));

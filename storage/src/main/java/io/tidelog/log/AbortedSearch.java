@@ -63,17 +63,24 @@ final class AbortedSearch {
       if (visited++ == MAX_QUICK_SEGMENTS) {
         NonBlocking.check();
       }
-      if (!segment.aborted().isChecked()) {
-        NonBlocking.check();
-        check.run(segment, false);
-      }
-      boolean hasAborts = !segment.aborted().isEmpty();
-      if (hasAborts) {
-        if (view.end() - from > MAX_QUICK_OFFSETS) {
+      boolean hasAborts = false;
+      try {
+        if (!segment.aborted().isChecked() && !segment.isRetired()) {
           NonBlocking.check();
+          check.run(segment, false);
         }
-        found = found.isEmpty() ? new ArrayList<>() : found;
-        isComplete = collect(segment, from, upTo, found);
+        hasAborts = !segment.aborted().isEmpty();
+        if (hasAborts) {
+          if (view.end() - from > MAX_QUICK_OFFSETS) {
+            NonBlocking.check();
+          }
+          found = found.isEmpty() ? new ArrayList<>() : found;
+          isComplete = collect(segment, from, upTo, found);
+        }
+      } catch (IOException e) {
+        if (!segment.isRetired()) {
+          throw e;
+        }
       }
       if (segment.isRetired()) {
         return null;
@@ -121,6 +128,9 @@ final class AbortedSearch {
     try {
       return segment.aborted().collect(from, upTo, found);
     } catch (CorruptLogException takenAway) {
+      if (segment.isRetired()) {
+        throw takenAway; // Pages are read by file name, and the file was renamed.
+      }
       NonBlocking.check();
       found.subList(before, found.size()).clear();
       check.run(segment, true);

@@ -19,6 +19,7 @@ final class MeteredCodecs implements Codecs, Unpacker {
   private Compression codec;
   private Unpacker unpacker;
   private long batchBytes;
+  private int largestBufferBytes;
 
   MeteredCodecs(Codecs codecs) {
     this.codecs = codecs;
@@ -29,6 +30,16 @@ final class MeteredCodecs implements Codecs, Unpacker {
     budget = nextBudget;
     limit = nextLimit;
     batchBytes = 0;
+  }
+
+  /** What the current batch has decompressed to so far. */
+  long batchBytes() {
+    return batchBytes;
+  }
+
+  /** About the size of the largest buffer that decompression has ever needed. */
+  int largestBufferBytes() {
+    return largestBufferBytes;
   }
 
   /** Charges the batch to its limit, and lets go of its request. */
@@ -61,6 +72,10 @@ final class MeteredCodecs implements Codecs, Unpacker {
     unpacker.read(target);
     int bytes = target.position() - before;
     batchBytes += bytes;
+    // A snappy batch may be a single block, which the codec holds whole.
+    long blockBytes = codec == Compression.SNAPPY ? Math.min(batchBytes, Integer.MAX_VALUE) : 0;
+    largestBufferBytes =
+        Math.max(largestBufferBytes, Math.max(target.capacity(), (int) blockBytes));
     if (limit != null) {
       limit.check(batchBytes);
     }

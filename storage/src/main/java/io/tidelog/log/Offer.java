@@ -110,7 +110,8 @@ public final class Offer {
   /** Makes the offer pending, rejects it, or defers it. */
   void validate(Validation validation, LogSettings settings, long nowMs) {
     // Validation stamps the buffer, after which the batch would no longer pass as a client's.
-    boolean isValidated = isDeferred() && batch != null;
+    // A rebuilt batch is validated again, because its validator has been reused.
+    boolean isValidated = isDeferred() && batch != null && !isRebuilt();
     appended = null;
     rejection = null;
     isOverBudget = false;
@@ -180,9 +181,13 @@ public final class Offer {
   }
 
   /** Whether validation rebuilt the batch, for example to recompress it. */
-  @SuppressWarnings("ReferenceEquality") // compares buffers, not their contents
   boolean isInValidatorBuffer() {
-    return isPending() && batch.buffer() != produced;
+    return isPending() && isRebuilt();
+  }
+
+  @SuppressWarnings("ReferenceEquality") // compares buffers, not their contents
+  private boolean isRebuilt() {
+    return batch.buffer() != produced;
   }
 
   void accept(Appended where) {

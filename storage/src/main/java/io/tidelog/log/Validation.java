@@ -15,16 +15,19 @@ import java.util.function.Consumer;
  * in its buffer, so it goes back only after the batch was written.
  */
 final class Validation implements AutoCloseable {
+  private static final int MAX_KEPT_BYTES = 4 << 20;
+
   private final Consumer<Validation> home;
   private final MeteredCodecs codecs;
   private final BatchValidator validator;
   private final BatchTimes times;
+  private boolean hadLargeBatch;
 
   Validation(Consumer<Validation> home, Codecs codecs) {
     this.home = home;
     this.codecs = new MeteredCodecs(codecs);
     this.validator = new BatchValidator(this.codecs);
-    this.times = new BatchTimes(codecs);
+    this.times = new BatchTimes(this.codecs);
   }
 
   /**
@@ -49,8 +52,16 @@ final class Validation implements AutoCloseable {
       Origin origin = isFromClient ? Origin.CLIENT : Origin.BROKER;
       return validator.validate(produced, origin, rules, nowMs).batch();
     } finally {
+      hadLargeBatch |=
+          produced.remaining() > MAX_KEPT_BYTES
+              || (codecs.batchBytes() > MAX_KEPT_BYTES && rules.packing().isPresent());
       codecs.end();
     }
+  }
+
+  /** Whether it may refer to a large buffer: its own, or the receive buffer of its last batch. */
+  boolean isOversized() {
+    return hadLargeBatch || codecs.largestBufferBytes() > MAX_KEPT_BYTES;
   }
 
   /** Recompression never fits: at a high level even a small batch takes milliseconds. */

@@ -31,6 +31,11 @@ public final class Validations implements AutoCloseable {
   }
 
   private void giveBack(Validation validation) {
+    // It may stay idle for ever, and its direct memory is also the memory for receiving requests.
+    if (validation.isOversized()) {
+      validation.free();
+      return;
+    }
     synchronized (idle) {
       idle.addLast(validation);
     }

@@ -9,11 +9,13 @@ import io.tidelog.producer.ActiveProducer;
 import io.tidelog.producer.EndTransactionMarker;
 import io.tidelog.producer.EndTransactionMarker.Outcome;
 import io.tidelog.producer.FirstBatch;
+import io.tidelog.producer.ProducerSnapshots;
 import io.tidelog.producer.ProducerStateException;
 import io.tidelog.producer.ProducerStateException.Reason;
 import io.tidelog.producer.TransactionGuard;
 import io.tidelog.producer.TransactionProtocol;
 import io.tidelog.record.Compression;
+import io.tidelog.segment.Segment;
 import io.tidelog.store.Lab;
 import io.tidelog.store.Produced;
 import io.tidelog.store.Produced.Producer;
@@ -29,6 +31,8 @@ import java.util.OptionalLong;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.ValueSource;
 
 /** The rules by which transactions begin and end in a partition. */
 class TransactionsTest {
@@ -101,6 +105,41 @@ class TransactionsTest {
         .extracting(ProducerStateException::reason)
         .isEqualTo(reason);
     assertThat(log.view().end()).isEqualTo(end);
+  }
+
+  /** As during a compaction swap, whose new segment takes over the file names. */
+  @ParameterizedTest
+  @ValueSource(booleans = {false, true})
+  void a_search_for_aborts_never_rebuilds_the_index_of_a_retired_segment(boolean isRetiredLate)
+      throws IOException {
+    begin(FIRST);
+    end(FIRST, Outcome.ABORT);
+    log.rollIfNotEmpty();
+    log.flush();
+    Segment old = log.view().segment(0);
+    assertThat(old.pin()).isTrue();
+    lab.harmed();
+    disk.delete(old.aborted().path());
+    if (!isRetiredLate) {
+      old.retire();
+    }
+    LogProducers producers =
+        new LogProducers(Lab.ORDERS, ProducerSnapshots.open(disk, log.directory()));
+    List<String> repairs = new ArrayList<>();
+    AbortedSearch search =
+        new AbortedSearch(
+            (segment, discard) -> {
+              assertThat(isRetiredLate).isTrue();
+              segment.retire();
+              segment.aborted().lose();
+              new AbortedCheck(log.view(), producers, log.settings(), SimClock.START_MS)
+                  .check(segment, repairs::add);
+            });
+
+    assertThat(search.between(log.view(), 0, 0, 2)).isNull();
+    assertThat(disk.exists(old.aborted().path())).isFalse();
+    assertThat(repairs).isEmpty();
+    old.unpin();
   }
 
   @Test

@@ -1,0 +1,91 @@
+package io.tidelog.handler;
+
+import io.tidelog.protocol.Request;
+import java.util.HashMap;
+import java.util.List;
+import java.util.Map;
+import org.apache.kafka.common.errors.InvalidRequestException;
+import org.apache.kafka.common.message.DescribeProducersRequestData.TopicRequest;
+import org.apache.kafka.common.message.OffsetFetchRequestData.OffsetFetchRequestGroup;
+import org.apache.kafka.common.message.OffsetFetchRequestData.OffsetFetchRequestTopics;
+import org.apache.kafka.common.requests.ConsumerGroupDescribeRequest;
+import org.apache.kafka.common.requests.DescribeGroupsRequest;
+import org.apache.kafka.common.requests.DescribeProducersRequest;
+import org.apache.kafka.common.requests.DescribeTransactionsRequest;
+import org.apache.kafka.common.requests.OffsetFetchRequest;
+import org.apache.kafka.common.requests.StreamsGroupDescribeRequest;
+
+/**
+ * Rejects a request that names one group, transactional id or partition again and again. These APIs
+ * return stored state for each mention, so a small request could otherwise fill the heap.
+ */
+final class RepeatedEntries {
+  /** Kafka responds to every mention, so an accidental duplicate must keep working. */
+  static final int MAX_MENTIONS = 3;
+
+  private final Map<Object, Integer> mentions = new HashMap<>();
+
+  /**
+   * @param group null if the API has none
+   * @param topic a name or an id
+   */
+  private record Partition(String group, Object topic, int index) {}
+
+  private RepeatedEntries() {}
+
+  /**
+   * @throws InvalidRequestException if an entry occurs too often
+   */
+  static void check(Request request) {
+    switch (request.apiKey()) {
+      case DESCRIBE_GROUPS -> checkIds(request.body(DescribeGroupsRequest.class).data().groups());
+      case CONSUMER_GROUP_DESCRIBE ->
+          checkIds(request.body(ConsumerGroupDescribeRequest.class).data().groupIds());
+      case STREAMS_GROUP_DESCRIBE ->
+          checkIds(request.body(StreamsGroupDescribeRequest.class).data().groupIds());
+      case DESCRIBE_TRANSACTIONS ->
+          checkIds(request.body(DescribeTransactionsRequest.class).data().transactionalIds());
+      case DESCRIBE_PRODUCERS -> checkProducers(request.body(DescribeProducersRequest.class));
+      case OFFSET_FETCH -> checkOffsets(request.body(OffsetFetchRequest.class));
+      default -> {}
+    }
+  }
+
+  private static void checkIds(List<String> ids) {
+    ids.forEach(new RepeatedEntries()::count);
+  }
+
+  private static void checkProducers(DescribeProducersRequest request) {
+    RepeatedEntries entries = new RepeatedEntries();
+    for (TopicRequest topic : request.data().topics()) {
+      for (int index : topic.partitionIndexes()) {
+        entries.count(new Partition(null, topic.name(), index));
+      }
+    }
+  }
+
+  private static void checkOffsets(OffsetFetchRequest request) {
+    RepeatedEntries entries = new RepeatedEntries();
+    boolean byId = OffsetFetchRequest.useTopicIds(request.version());
+    for (OffsetFetchRequestGroup group : request.groups()) {
+      if (OffsetFetchRequest.requestAllOffsets(group)) {
+        entries.count(group.groupId());
+        continue;
+      }
+      for (OffsetFetchRequestTopics topic : group.topics()) {
+        for (int index : topic.partitionIndexes()) {
+          entries.count(
+              new Partition(group.groupId(), byId ? topic.topicId() : topic.name(), index));
+        }
+      }
+    }
+  }
+
+  private void count(Object entry) {
+    if (mentions.merge(entry, 1, Integer::sum) > MAX_MENTIONS) {
+      throw new InvalidRequestException(
+          "The request names one group, transactional id or partition more than %d times."
+              .formatted(MAX_MENTIONS));
+    }
+  }
+}
