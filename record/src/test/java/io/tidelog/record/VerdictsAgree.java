@@ -28,7 +28,7 @@ final class VerdictsAgree {
      * further than the last record, and stores what not every consumer can read.
      */
     PACKED_RECORD_LENGTH(
-        "length is .* more than (its fields need|the \\d+ allowed)"
+        "length is .* more than its fields need|it decompresses to .* more than the \\d+ allowed"
             + "|length is .* (expected 6 or more|bytes (are )?left)"
             + "|data ends within a varint"
             + "|header count is .* bytes left for headers"
