@@ -7,6 +7,8 @@ import io.tidelog.broker.Parts;
 import io.tidelog.broker.StartupError;
 import io.tidelog.cluster.broker.KraftControl;
 import io.tidelog.cluster.controller.ControllerNode;
+import io.tidelog.cluster.fetch.Fetchers;
+import io.tidelog.cluster.fetch.Healer;
 import io.tidelog.cluster.net.NodeClients;
 import io.tidelog.cluster.net.NodeContext;
 import io.tidelog.cluster.raft.RaftNode;
@@ -163,6 +165,8 @@ final class KraftNode implements ClusterMember {
     Parts serving = parts.add(new Parts());
     control.publishTo(node.replicas().orElseThrow(), store);
     serving.add(control::stopPublishing);
+    serving.add(Fetchers.start(context, node));
+    serving.add(Healer.start(context, node, control::setOffline));
     if (node.access().isEnforced()) {
       control.warnIfControllerHasNoAuthorizer();
     }

@@ -6,9 +6,9 @@
  *
  * <p>Start reading at: {@code KraftNode}.
  *
- * <p>Uses: broker, checkpoint, cluster.broker, cluster.controller, cluster.net, cluster.raft,
- * config, disk, metadata, protocol, replica, security.acl, store, verify, Kafka's image and request
- * classes, slf4j.
+ * <p>Uses: broker, checkpoint, cluster.broker, cluster.controller, cluster.fetch, cluster.net,
+ * cluster.raft, config, disk, metadata, protocol, replica, security.acl, store, verify, Kafka's
+ * image and request classes, slf4j.
  *
  * <p>Threads: the thread that starts or closes the node. One timer thread serves all packages of
  * this module.

@@ -1,0 +1,40 @@
+package io.tidelog.cluster.fetch;
+
+import java.util.Optional;
+import org.apache.kafka.common.Node;
+import org.apache.kafka.common.message.FetchRequestData;
+
+/** What a fetcher needs from its broker. Thread-safe. */
+interface FetchHost {
+  FetchSettings settings();
+
+  /** A monotonic time. */
+  long nowMs();
+
+  int nodeId();
+
+  long brokerEpoch();
+
+  /** The version of Fetch that all brokers of the cluster support. */
+  short fetchVersion();
+
+  /** The inter-broker endpoint of a broker. */
+  Optional<Node> endpoint(int brokerId);
+
+  boolean isThrottled(String topic, int partition);
+
+  boolean isThrottleExceeded();
+
+  void recordThrottled(long bytes);
+
+  /** A request from this broker as a follower, with no partition yet. */
+  default FetchRequestData newFetch(short version) {
+    FetchRequestData request = new FetchRequestData().setMaxBytes(settings().responseBytes());
+    return version < 15
+        ? request.setReplicaId(nodeId())
+        : request.setReplicaState(
+            new FetchRequestData.ReplicaState()
+                .setReplicaId(nodeId())
+                .setReplicaEpoch(brokerEpoch()));
+  }
+}

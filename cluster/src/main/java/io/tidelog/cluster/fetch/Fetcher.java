@@ -1,0 +1,425 @@
+package io.tidelog.cluster.fetch;
+
+import io.tidelog.cluster.net.RequestSender;
+import io.tidelog.log.LogClosedException;
+import io.tidelog.replication.Follower;
+import java.io.IOException;
+import java.net.SocketTimeoutException;
+import java.util.ArrayList;
+import java.util.Comparator;
+import java.util.HashSet;
+import java.util.List;
+import java.util.Map;
+import java.util.PriorityQueue;
+import java.util.Queue;
+import java.util.Set;
+import java.util.concurrent.ConcurrentLinkedQueue;
+import java.util.concurrent.Semaphore;
+import java.util.concurrent.TimeUnit;
+import org.apache.kafka.common.Node;
+import org.apache.kafka.common.message.FetchRequestData;
+import org.apache.kafka.common.message.FetchResponseData;
+import org.apache.kafka.common.message.FetchResponseData.FetchableTopicResponse;
+import org.apache.kafka.common.message.FetchResponseData.PartitionData;
+import org.apache.kafka.common.protocol.Errors;
+import org.apache.kafka.common.requests.FetchResponse;
+import org.apache.kafka.common.requests.ListOffsetsRequest;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+
+/**
+ * Fetches a set of partitions from one leader, one request at a time. {@link Follower} decides what
+ * a response means for a log; this class decides what is requested, and when.
+ *
+ * <p>Partitions are added and removed only between requests. So a response always reaches the
+ * Follower of the epoch that requested it, and the log fences that Follower if the epoch has ended.
+ */
+final class Fetcher implements Runnable {
+  private static final Logger LOG = LoggerFactory.getLogger(Fetcher.class);
+  private static final long THROTTLE_CHECK_MS = 100;
+  private static final long POSITION_CHECK_MS = 1000;
+  private static final long IDLE_MS = 60_000;
+
+  /** Fewer errors in a row are normal while a metadata change reaches all brokers. */
+  private static final int QUIET_FAILURES = 8;
+
+  private final int leaderId;
+  private final FetchHost host;
+  private final FetchSettings settings;
+  private final LeaderClient client;
+
+  private final Queue<Change> changes = new ConcurrentLinkedQueue<>();
+  private final Semaphore wakeUps = new Semaphore(0);
+  private volatile boolean hasAdditions;
+  private volatile boolean isStopped;
+
+  /** Each of them is in the session or is paused, unless its epoch has ended. */
+  private final Set<FollowedPartition> assigned = new HashSet<>();
+
+  private final FetchSession session = new FetchSession();
+  private final Queue<FollowedPartition> paused =
+      new PriorityQueue<>(Comparator.comparingLong(partition -> partition.resumeAtMs));
+  private final List<FollowedPartition> fetched = new ArrayList<>();
+  private final List<FollowedPartition> outOfRange = new ArrayList<>();
+  private Node leader;
+  private long nowMs;
+  private long responses;
+  private long mayAbandonAtMs = Long.MIN_VALUE;
+  private long checkPositionsAtMs = Long.MIN_VALUE;
+  private int failures;
+  private boolean hasReportedFailure;
+
+  private record Change(FollowedPartition partition, boolean isAdded) {}
+
+  Fetcher(int leaderId, FetchHost host, LeaderClient client) {
+    this.leaderId = leaderId;
+    this.host = host;
+    this.settings = host.settings();
+    this.client = client;
+  }
+
+  // ---- For other threads
+
+  void add(FollowedPartition partition) {
+    changes.add(new Change(partition, true));
+    hasAdditions = true;
+  }
+
+  void remove(FollowedPartition partition) {
+    changes.add(new Change(partition, false));
+  }
+
+  /** Ends a wait if partitions were added. */
+  void wakeUp() {
+    if (hasAdditions) {
+      wakeUps.release();
+      client.wakeUp();
+    }
+  }
+
+  /** The thread ends after the append that it is in, if any. */
+  void stop() {
+    isStopped = true;
+    wakeUps.release();
+    client.cancel();
+  }
+
+  // ---- The fetcher's thread
+
+  @Override
+  public void run() {
+    try (client) {
+      while (!isStopped) {
+        long pauseMs = step();
+        if (pauseMs > 0 && wakeUps.tryAcquire(pauseMs, TimeUnit.MILLISECONDS)) {
+          wakeUps.drainPermits();
+        }
+      }
+    } catch (InterruptedException e) {
+      throw new IllegalStateException("A fetcher was interrupted", e);
+    }
+  }
+
+  /** Sends at most one Fetch and applies its response. Returns how long to pause. */
+  long step() {
+    nowMs = host.nowMs();
+    applyChanges();
+    resumeDue();
+    if (nowMs >= checkPositionsAtMs) {
+      checkPositions();
+    }
+    if (session.isEmpty()) {
+      return untilResumeMs(IDLE_MS);
+    }
+    try {
+      if (leader == null) {
+        leader =
+            host.endpoint(leaderId)
+                .orElseThrow(() -> new IOException("It has no inter-broker listener"));
+      }
+      fetch();
+      return 0;
+    } catch (IOException e) {
+      return failed(e);
+    }
+  }
+
+  private void applyChanges() {
+    hasAdditions = false;
+    for (Change change = changes.poll(); change != null; change = changes.poll()) {
+      if (change.isAdded) {
+        assigned.add(change.partition);
+        resume(change.partition);
+      } else {
+        drop(change.partition);
+      }
+    }
+  }
+
+  private void resumeDue() {
+    if (untilResumeMs(1) > 0) {
+      return;
+    }
+    List<FollowedPartition> due = new ArrayList<>();
+    while (untilResumeMs(1) == 0) {
+      due.add(paused.remove());
+    }
+    due.sort(FetchSession.FAIR_ORDER);
+    due.stream().filter(assigned::contains).forEach(this::resume);
+  }
+
+  /** Retention and the discovery of a corrupt range change a position without a response. */
+  private void checkPositions() {
+    checkPositionsAtMs = nowMs + POSITION_CHECK_MS;
+    for (FollowedPartition partition : List.copyOf(session.members())) {
+      try {
+        if (partition.updatePosition()) {
+          session.put(partition);
+        }
+      } catch (RuntimeException e) {
+        failed(partition, e);
+      }
+    }
+  }
+
+  private long untilResumeMs(long atMostMs) {
+    return paused.isEmpty()
+        ? atMostMs
+        : Math.max(0, Math.min(atMostMs, paused.peek().resumeAtMs - nowMs));
+  }
+
+  private void resume(FollowedPartition partition) {
+    if (isThrottled(partition) && host.isThrottleExceeded()) {
+      pause(partition, THROTTLE_CHECK_MS);
+      return;
+    }
+    try {
+      partition.updatePosition();
+      session.put(partition);
+    } catch (RuntimeException e) {
+      failed(partition, e);
+    }
+  }
+
+  /** As in Kafka, the throttle never holds back a replica that has caught up. */
+  private boolean isThrottled(FollowedPartition partition) {
+    return partition.follower.lag() != 0
+        && host.isThrottled(partition.topic, partition.key.index());
+  }
+
+  private void fetch() throws IOException {
+    short version = host.fetchVersion();
+    FetchRequestData request =
+        host.newFetch(version)
+            .setMinBytes(settings.minBytes())
+            .setMaxWaitMs((int) untilResumeMs(settings.maxWaitMs()));
+    session.fill(request, settings.partitionBytes());
+    FetchResponseData response =
+        (FetchResponseData) client.call(leader, request, version, this::shouldAbandon);
+    nowMs = host.nowMs();
+    if (response == null) {
+      session.restart();
+      mayAbandonAtMs = nowMs + settings.maxWaitMs();
+      return;
+    }
+    session.accept(response);
+    if (response.errorCode() != Errors.NONE.code()) {
+      throw new IOException("It responded with " + Errors.forCode(response.errorCode()));
+    }
+    succeeded();
+    apply(response);
+    if (!outOfRange.isEmpty()) {
+      resolveOutOfRange();
+    }
+  }
+
+  /**
+   * A new leader commits nothing until its followers fetch, so a new partition does not wait for an
+   * idle request to end. That costs a new connection and a full request, hence the limit.
+   */
+  private boolean shouldAbandon() {
+    return hasAdditions && host.nowMs() >= mayAbandonAtMs;
+  }
+
+  private void apply(FetchResponseData response) {
+    responses++;
+    long throttledBytes = 0;
+    for (FetchableTopicResponse topic : response.responses()) {
+      for (PartitionData data : topic.partitions()) {
+        FollowedPartition partition = session.member(topic.topicId(), data.partitionIndex());
+        if (partition == null || isStopped) {
+          continue;
+        }
+        int bytes = FetchResponse.recordsSize(data);
+        if (bytes > 0) {
+          partition.servedIn = responses;
+          throttledBytes += host.isThrottled(partition.topic, data.partitionIndex()) ? bytes : 0;
+        }
+        apply(partition, data);
+      }
+    }
+    // The next request acknowledges these records. All writes come first, to share disk flushes.
+    fetched.forEach(this::syncAndAdvance);
+    fetched.clear();
+    if (throttledBytes > 0) {
+      throttle(throttledBytes);
+    }
+  }
+
+  private void apply(FollowedPartition partition, PartitionData data) {
+    try {
+      Follower.Next next = partition.follower.onFetch(partition.fetchOffset, data);
+      if (next != Follower.Next.FETCH) {
+        follow(partition, next, Errors.forCode(data.errorCode()));
+      } else if (FetchResponse.isDivergingEpoch(data)) {
+        advanceOrBackOff(partition, "The leader reports a divergence that truncation does not end");
+      } else {
+        fetched.add(partition);
+      }
+    } catch (IOException | RuntimeException e) {
+      failed(partition, e);
+    }
+  }
+
+  private void follow(FollowedPartition partition, Follower.Next next, Errors error) {
+    switch (next) {
+      case LIST_OFFSETS -> outOfRange.add(partition);
+      case STOP -> drop(partition);
+      default -> backOff(partition, partition.follower.problem(), error == Errors.NONE);
+    }
+  }
+
+  private void syncAndAdvance(FollowedPartition partition) {
+    if (isStopped) {
+      return;
+    }
+    try {
+      partition.follower.sync();
+      if (partition.updatePosition()) {
+        session.put(partition);
+      }
+      partition.failures = 0;
+      if (partition.reported != null) {
+        partition.reported = null;
+        LOG.info("{} is fetched from broker {} again", partition, leaderId);
+      }
+    } catch (IOException | RuntimeException e) {
+      failed(partition, e);
+    }
+  }
+
+  /** The same request would get the same response at once. */
+  private void advanceOrBackOff(FollowedPartition partition, String problem) {
+    if (partition.updatePosition()) {
+      session.put(partition);
+    } else {
+      backOff(partition, problem, false);
+    }
+  }
+
+  private void throttle(long bytes) {
+    host.recordThrottled(bytes);
+    if (host.isThrottleExceeded()) {
+      for (FollowedPartition partition : List.copyOf(session.members())) {
+        if (isThrottled(partition) && !outOfRange.contains(partition)) {
+          pause(partition, THROTTLE_CHECK_MS);
+        }
+      }
+    }
+  }
+
+  /** OFFSET_OUT_OF_RANGE does not say where the leader's log begins and ends. */
+  private void resolveOutOfRange() throws IOException {
+    List<FollowedPartition> partitions = List.copyOf(outOfRange);
+    outOfRange.clear();
+    LeaderOffsets offsets = new LeaderOffsets(client, leader, host.nodeId(), partitions);
+    Map<FollowedPartition, Long> starts = offsets.at(ListOffsetsRequest.EARLIEST_TIMESTAMP);
+    Map<FollowedPartition, Long> ends = offsets.at(ListOffsetsRequest.LATEST_TIMESTAMP);
+    for (FollowedPartition partition : partitions) {
+      if (!starts.containsKey(partition) || !ends.containsKey(partition)) {
+        backOff(partition, "ListOffsets failed with " + offsets.errorOf(partition), false);
+        continue;
+      }
+      try {
+        Follower.Next next =
+            partition.follower.onLeaderOffsets(starts.get(partition), ends.get(partition));
+        if (next == Follower.Next.FETCH || next == Follower.Next.LIST_OFFSETS) {
+          advanceOrBackOff(partition, "The leader rejects an offset that is within its log");
+        } else {
+          follow(partition, next, Errors.NONE);
+        }
+      } catch (IOException | RuntimeException e) {
+        failed(partition, e);
+      }
+    }
+  }
+
+  // ---- Errors
+
+  private void failed(FollowedPartition partition, Exception e) {
+    if (e instanceof LogClosedException || partition.follower.log().isClosed()) {
+      drop(partition); // It was deleted, or the store has logged the disk failure.
+      return;
+    }
+    if (e instanceof RuntimeException && partition.reported == null) {
+      LOG.error("Replication of {} failed with an internal error", partition, e);
+    }
+    backOff(partition, e.toString(), true);
+  }
+
+  /**
+   * @param isLocal whether this broker rejected the records, which is never normal
+   */
+  private void backOff(FollowedPartition partition, String problem, boolean isLocal) {
+    partition.failures++;
+    if (partition.reported == null && (isLocal || partition.failures > QUIET_FAILURES)) {
+      partition.reported = problem;
+      LOG.warn(
+          "{} cannot be fetched from broker {} at offset {}, and is retried: {}",
+          partition,
+          leaderId,
+          partition.fetchOffset,
+          problem);
+    }
+    pause(partition, settings.backoffAfter(partition.failures));
+  }
+
+  private void pause(FollowedPartition partition, long pauseMs) {
+    session.remove(partition);
+    partition.resumeAtMs = nowMs + pauseMs;
+    paused.add(partition);
+  }
+
+  private void drop(FollowedPartition partition) {
+    assigned.remove(partition);
+    session.remove(partition);
+  }
+
+  private long failed(IOException e) {
+    session.restart();
+    failures++;
+    if (!isStopped && !hasReportedFailure && (failures > QUIET_FAILURES || isUnusual(e))) {
+      hasReportedFailure = true;
+      LOG.warn(
+          "Fetching from broker {}{} failed and is retried: {}",
+          leaderId,
+          leader == null ? "" : " at " + RequestSender.addressOf(leader),
+          e.getMessage() == null ? "The connection was closed" : e.getMessage());
+    }
+    leader = null; // It may have registered with another address.
+    return settings.backoffAfter(failures);
+  }
+
+  /** A timeout or a failed login is not the ordinary sign of a leader that has stopped. */
+  private static boolean isUnusual(IOException e) {
+    return e instanceof SocketTimeoutException || e.getCause() != null;
+  }
+
+  private void succeeded() {
+    failures = 0;
+    if (hasReportedFailure) {
+      hasReportedFailure = false;
+      LOG.info("Fetching from broker {} works again", leaderId);
+    }
+  }
+}

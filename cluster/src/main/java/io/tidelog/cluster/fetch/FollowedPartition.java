@@ -1,0 +1,56 @@
+package io.tidelog.cluster.fetch;
+
+import io.tidelog.replication.Follower;
+import org.apache.kafka.common.Uuid;
+
+/** A partition in one leader epoch. Only the thread of its fetcher uses the mutable fields. */
+final class FollowedPartition {
+  /** How requests and responses name a partition. */
+  record Key(Uuid topicId, int index) {}
+
+  final Key key;
+  final String topic;
+  final Follower follower;
+
+  /** The position in the latest request that named this partition. */
+  long fetchOffset;
+
+  int lastFetchedEpoch;
+  long logStartOffset;
+
+  /** The number of the last response that had records for it. */
+  long servedIn;
+
+  /** Errors in a row. */
+  int failures;
+
+  /** While it is paused: when it is fetched again. */
+  long resumeAtMs;
+
+  /** The problem that was last logged, or null. */
+  String reported;
+
+  FollowedPartition(Key key, String topic, Follower follower) {
+    this.key = key;
+    this.topic = topic;
+    this.follower = follower;
+  }
+
+  /** Takes the position from the log, and returns whether it has changed. */
+  boolean updatePosition() {
+    long offset = follower.fetchOffset();
+    int epoch = follower.lastFetchedEpoch();
+    long start = follower.logStartOffset();
+    boolean hasChanged =
+        offset != fetchOffset || epoch != lastFetchedEpoch || start != logStartOffset;
+    fetchOffset = offset;
+    lastFetchedEpoch = epoch;
+    logStartOffset = start;
+    return hasChanged;
+  }
+
+  @Override
+  public String toString() {
+    return topic + "-" + key.index;
+  }
+}

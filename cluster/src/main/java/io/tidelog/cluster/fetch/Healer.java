@@ -1,0 +1,220 @@
+package io.tidelog.cluster.fetch;
+
+import io.tidelog.checkpoint.TopicPartition;
+import io.tidelog.cluster.fetch.HealingReplica.State;
+import io.tidelog.cluster.net.NodeContext;
+import io.tidelog.controller.ClusterControl;
+import io.tidelog.log.LogClosedException;
+import io.tidelog.log.PartitionLog;
+import io.tidelog.producer.OffsetRange;
+import io.tidelog.replica.CombinedNode;
+import io.tidelog.replica.MetadataCache;
+import io.tidelog.replica.Partition;
+import io.tidelog.replica.Topic;
+import java.io.Closeable;
+import java.io.IOException;
+import java.util.HashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.Set;
+import java.util.concurrent.ConcurrentHashMap;
+import java.util.function.BiConsumer;
+import java.util.stream.Collectors;
+import org.apache.kafka.common.message.AssignReplicasToDirsRequestData;
+import org.apache.kafka.common.requests.AssignReplicasToDirsRequest;
+import org.apache.kafka.metadata.LeaderConstants;
+import org.apache.kafka.metadata.PartitionRegistration;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+
+/**
+ * Watches the local replicas for corrupt or missing ranges, and carries out what {@link
+ * HealingReplica} decides. A leader cannot remove itself from the ISR, so a replica is reported as
+ * offline, as after a disk failure. Internal: not part of the released API.
+ */
+public final class Healer implements Closeable {
+  private static final Logger LOG = LoggerFactory.getLogger(Healer.class);
+  private static final long SCAN_MS = 500;
+
+  private final NodeContext context;
+  private final MetadataCache cache;
+  private final ClusterControl control;
+  private final BiConsumer<TopicPartition, Boolean> setOffline;
+  private final long waitMs;
+
+  /** Guarded by this, like the next two fields. */
+  private final Map<PartitionLog, HealingReplica> healing = new HashMap<>();
+
+  /** The replicas that have been offline, and the partition epoch of the last election request. */
+  private final Map<PartitionLog, Integer> withdrawn = new HashMap<>();
+
+  private boolean isClosed;
+
+  /** The logs whose loss is being written to disk. */
+  private final Set<PartitionLog> givingUp = ConcurrentHashMap.newKeySet();
+
+  private Healer(
+      NodeContext context, CombinedNode node, BiConsumer<TopicPartition, Boolean> setOffline) {
+    this.context = context;
+    this.cache = node.cache();
+    this.control = node.cluster().orElseThrow();
+    this.setOffline = setOffline;
+    this.waitMs = context.settings().number("replica.lag.time.max.ms");
+  }
+
+  /**
+   * @param setOffline reports a replica to the controller as offline, or as online again
+   */
+  public static Healer start(
+      NodeContext context, CombinedNode node, BiConsumer<TopicPartition, Boolean> setOffline) {
+    Healer healer = new Healer(context, node, setOffline);
+    healer.scan();
+    return healer;
+  }
+
+  private synchronized void scan() {
+    if (isClosed) {
+      return;
+    }
+    List.copyOf(healing.keySet()).stream().filter(PartitionLog::isClosed).forEach(this::forget);
+    withdrawn.keySet().removeIf(PartitionLog::isClosed);
+    for (Topic topic : cache.all()) {
+      for (Partition partition : topic.partitions()) {
+        if (partition.isLocal() && !partition.log().isClosed()) {
+          check(partition);
+          requestElection(topic, partition);
+        }
+      }
+    }
+    context.after(SCAN_MS, this::scan);
+  }
+
+  private void check(Partition partition) {
+    PartitionLog log = partition.log();
+    List<OffsetRange> lost = log.firstLostOffset() < 0 ? List.of() : log.lostRanges();
+    HealingReplica replica = healing.get(log);
+    if (lost.isEmpty()) {
+      if (replica != null) {
+        if (replica.state() == State.OFFLINE) {
+          LOG.info("{} has no corrupt or missing range any more", log.topicPartition());
+        }
+        forget(log);
+      }
+      return;
+    }
+    State before = replica == null ? null : replica.state();
+    if (replica == null) {
+      replica = new HealingReplica(context.nodeId(), waitMs);
+      healing.put(log, replica);
+    }
+    State state =
+        replica.update(partition.state(), lost, canReportOffline(), context.time().hiResClockMs());
+    if (state != before) {
+      enter(state, log, lost);
+    }
+    if (state == State.LAST_COPY && partition.isLeader() && log.hasMissingOffsets()) {
+      giveUpMissing(log);
+    }
+  }
+
+  private boolean canReportOffline() {
+    return cache.image().features().metadataVersionOrThrow().isDirectoryAssignmentSupported();
+  }
+
+  private void enter(State state, PartitionLog log, List<OffsetRange> lost) {
+    setOffline.accept(log.topicPartition(), state == State.OFFLINE);
+    if (state == State.OFFLINE) {
+      withdrawn.putIfAbsent(log, -1);
+    }
+    if (state == State.LAST_COPY) {
+      cache.lastCopies().add(log);
+    } else {
+      cache.lastCopies().remove(log);
+    }
+    LOG.warn(
+        "{} cannot read {}. {}",
+        log.topicPartition(),
+        lost.stream().limit(3).map(OffsetRange::describe).collect(Collectors.joining(", "))
+            + (lost.size() > 3 ? " and " + (lost.size() - 3) + " more ranges" : ""),
+        switch (state) {
+          case OFFLINE -> "This replica is offline until it has fetched them from another one.";
+          case WAITING -> "It waits for another replica to join the ISR.";
+          case LAST_COPY ->
+              "No replica in the ISR has them. Restore the files, or run `tidelog repair`.";
+        });
+  }
+
+  private void forget(PartitionLog log) {
+    healing.remove(log);
+    cache.lastCopies().remove(log);
+    setOffline.accept(log.topicPartition(), false);
+  }
+
+  private void giveUpMissing(PartitionLog log) {
+    if (!givingUp.add(log)) {
+      return;
+    }
+    context
+        .around()
+        .scheduler()
+        .execute(
+            () -> {
+              try {
+                log.giveUpMissing();
+              } catch (IOException | LogClosedException e) {
+                LOG.debug("Recording the loss in {} failed and is repeated", log, e);
+              } finally {
+                givingUp.remove(log);
+              }
+            });
+  }
+
+  /**
+   * The last members of an ISR can go offline at the same time. The controller holds no election
+   * when one of them is online again, but it does when that assignment is repeated.
+   */
+  private void requestElection(Topic topic, Partition partition) {
+    PartitionRegistration state = partition.state();
+    if (state.leader != LeaderConstants.NO_LEADER
+        || HealingReplica.isOffline(state, context.nodeId())) {
+      return;
+    }
+    Integer requestedIn = withdrawn.replace(partition.log(), state.partitionEpoch);
+    if (requestedIn == null || requestedIn == state.partitionEpoch) {
+      return;
+    }
+    AssignReplicasToDirsRequestData.TopicData replica =
+        new AssignReplicasToDirsRequestData.TopicData().setTopicId(topic.id());
+    replica
+        .partitions()
+        .add(
+            new AssignReplicasToDirsRequestData.PartitionData()
+                .setPartitionIndex(partition.index()));
+    AssignReplicasToDirsRequestData request =
+        new AssignReplicasToDirsRequestData()
+            .setBrokerId(context.nodeId())
+            .setBrokerEpoch(control.brokerEpoch());
+    request
+        .directories()
+        .add(
+            new AssignReplicasToDirsRequestData.DirectoryData()
+                .setId(state.directory(context.nodeId()))
+                .setTopics(List.of(replica)));
+    control
+        .sendToController(new AssignReplicasToDirsRequest.Builder(request))
+        .exceptionally(
+            failure -> {
+              requestAgain(partition.log());
+              return null;
+            });
+  }
+
+  private synchronized void requestAgain(PartitionLog log) {
+    withdrawn.replace(log, -1);
+  }
+
+  @Override
+  public synchronized void close() {
+    isClosed = true;
+  }
+}

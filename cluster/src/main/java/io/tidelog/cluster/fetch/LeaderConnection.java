@@ -1,0 +1,233 @@
+package io.tidelog.cluster.fetch;
+
+import java.io.Closeable;
+import java.io.IOException;
+import java.net.InetSocketAddress;
+import java.net.SocketTimeoutException;
+import java.net.StandardSocketOptions;
+import java.net.UnknownHostException;
+import java.nio.ByteBuffer;
+import java.nio.channels.SelectionKey;
+import java.nio.channels.Selector;
+import java.nio.channels.SocketChannel;
+import java.util.function.BooleanSupplier;
+import java.util.function.Supplier;
+import org.apache.kafka.common.Node;
+import org.apache.kafka.common.network.ChannelBuilder;
+import org.apache.kafka.common.network.ChannelMetadataRegistry;
+import org.apache.kafka.common.network.CipherInformation;
+import org.apache.kafka.common.network.ClientInformation;
+import org.apache.kafka.common.network.KafkaChannel;
+import org.apache.kafka.common.network.NetworkReceive;
+import org.apache.kafka.common.network.NetworkSend;
+import org.apache.kafka.common.protocol.ApiKeys;
+import org.apache.kafka.common.protocol.ApiMessage;
+import org.apache.kafka.common.protocol.ByteBufferAccessor;
+import org.apache.kafka.common.protocol.SendBuilder;
+import org.apache.kafka.common.requests.RequestHeader;
+import org.apache.kafka.common.requests.ResponseHeader;
+import org.apache.kafka.common.utils.Time;
+import org.apache.kafka.common.utils.Utils;
+
+/**
+ * A blocking connection to another broker, with one request at a time. Kafka's channel does TLS and
+ * SASL. Kafka's NetworkClient is not used, because it allocates each response in the heap.
+ */
+final class LeaderConnection implements LeaderClient {
+  /** Kafka's SASL client reserves the highest correlation ids. */
+  private static final int CORRELATION_MASK = (1 << 30) - 1;
+
+  private final String clientId;
+  private final Supplier<ChannelBuilder> builders;
+  private final FetchSettings settings;
+  private final Time time;
+  private final ReceiveBuffer buffer;
+  private final Selector selector;
+
+  private ChannelBuilder builder;
+  private Node connectedTo;
+  private SocketChannel socket;
+  private KafkaChannel channel;
+  private int correlationId;
+  private long deadlineMs;
+  private volatile boolean isCancelled;
+
+  LeaderConnection(
+      String clientId, Supplier<ChannelBuilder> builders, FetchSettings settings, Time time)
+      throws IOException {
+    this.clientId = clientId;
+    this.builders = builders;
+    this.settings = settings;
+    this.time = time;
+    this.buffer = new ReceiveBuffer(time);
+    this.selector = Selector.open();
+  }
+
+  @Override
+  public ApiMessage call(Node leader, ApiMessage request, short version, BooleanSupplier isObsolete)
+      throws IOException {
+    boolean isUsable = false;
+    try {
+      deadlineMs = time.hiResClockMs() + settings.timeoutMs() + settings.maxWaitMs();
+      if (!leader.equals(connectedTo)) {
+        connect(leader);
+      } else if (channel.maybeBeginClientReauthentication(time::nanoseconds)) {
+        authenticate();
+      }
+      ApiKeys api = ApiKeys.forId(request.apiKey());
+      correlationId = (correlationId + 1) & CORRELATION_MASK;
+      send(new RequestHeader(api, version, clientId, correlationId), request);
+      ByteBuffer frame = receive(isObsolete);
+      if (frame == null) {
+        return null;
+      }
+      ApiMessage response = parse(frame, api, version);
+      isUsable = true;
+      return response;
+    } catch (RuntimeException e) { // A failed login, or a response that cannot be parsed.
+      throw new IOException(e.getMessage() == null ? e.toString() : e.getMessage(), e);
+    } finally {
+      if (!isUsable) {
+        disconnect();
+      }
+    }
+  }
+
+  private void connect(Node leader) throws IOException {
+    disconnect();
+    if (builder == null) {
+      builder = builders.get();
+    }
+    InetSocketAddress address = new InetSocketAddress(leader.host(), leader.port());
+    if (address.isUnresolved()) {
+      throw new UnknownHostException("The host name is unknown");
+    }
+    socket = SocketChannel.open();
+    socket.configureBlocking(false);
+    socket.setOption(StandardSocketOptions.TCP_NODELAY, true);
+    socket.setOption(StandardSocketOptions.SO_KEEPALIVE, true);
+    if (settings.receiveBufferBytes() > 0) {
+      socket.setOption(StandardSocketOptions.SO_RCVBUF, settings.receiveBufferBytes());
+    }
+    SelectionKey key = socket.register(selector, SelectionKey.OP_CONNECT);
+    socket.connect(address);
+    channel =
+        builder.buildChannel(
+            leader.idString(), key, settings.maxFrameBytes(), buffer, new NoMetadata());
+    while (!channel.finishConnect()) {
+      await();
+    }
+    authenticate();
+    connectedTo = leader;
+  }
+
+  private void authenticate() throws IOException {
+    channel.prepare();
+    while (!channel.ready()) {
+      await();
+      channel.prepare();
+    }
+  }
+
+  private void send(RequestHeader header, ApiMessage request) throws IOException {
+    channel.setSend(new NetworkSend(channel.id(), SendBuilder.buildRequestSend(header, request)));
+    channel.write();
+    while (channel.maybeCompleteSend() == null) {
+      await();
+      channel.write();
+    }
+  }
+
+  /** Null if the request became obsolete before its response began. */
+  private ByteBuffer receive(BooleanSupplier isObsolete) throws IOException {
+    while (true) {
+      await();
+      channel.read();
+      NetworkReceive complete = channel.maybeCompleteReceive();
+      if (complete != null) {
+        return complete.payload();
+      }
+      if (channel.currentReceive().bytesRead() == 0 && isObsolete.getAsBoolean()) {
+        return null;
+      }
+    }
+  }
+
+  private ApiMessage parse(ByteBuffer frame, ApiKeys api, short version) throws IOException {
+    int received = ResponseHeader.parse(frame, api.responseHeaderVersion(version)).correlationId();
+    if (received != correlationId) {
+      throw new IOException(
+          "The response has correlation id %d instead of %d".formatted(received, correlationId));
+    }
+    ApiMessage response = api.messageType.newResponse();
+    response.read(new ByteBufferAccessor(frame), version);
+    return response;
+  }
+
+  /** Waits until the socket may be ready, or for {@link #wakeUp}. */
+  private void await() throws IOException {
+    long remainingMs = deadlineMs - time.hiResClockMs();
+    if (isCancelled) {
+      throw new IOException("The request was cancelled");
+    }
+    if (remainingMs <= 0) {
+      throw new SocketTimeoutException("No response within replica.socket.timeout.ms");
+    }
+    if (!channel.hasBytesBuffered()) {
+      selector.select(key -> {}, remainingMs);
+    }
+  }
+
+  @Override
+  public void wakeUp() {
+    selector.wakeup();
+  }
+
+  @Override
+  public void cancel() {
+    isCancelled = true;
+    selector.wakeup();
+  }
+
+  private void disconnect() {
+    if (socket == null) {
+      return;
+    }
+    Utils.closeQuietly(channel, clientId);
+    Utils.closeQuietly(socket, clientId);
+    // A registered socket is closed only by its selector's next operation.
+    Utils.closeQuietly((Closeable) selector::selectNow, clientId);
+    channel = null;
+    socket = null;
+    connectedTo = null;
+  }
+
+  @Override
+  public void close() {
+    disconnect();
+    Utils.closeQuietly(selector, clientId);
+    Utils.closeQuietly(builder, clientId);
+  }
+
+  /** Kafka's channels report these facts for metrics that a follower does not have. */
+  private static final class NoMetadata implements ChannelMetadataRegistry {
+    @Override
+    public void registerCipherInformation(CipherInformation cipher) {}
+
+    @Override
+    public CipherInformation cipherInformation() {
+      return null;
+    }
+
+    @Override
+    public void registerClientInformation(ClientInformation client) {}
+
+    @Override
+    public ClientInformation clientInformation() {
+      return null;
+    }
+
+    @Override
+    public void close() {}
+  }
+}

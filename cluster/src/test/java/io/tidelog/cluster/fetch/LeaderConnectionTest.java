@@ -1,0 +1,165 @@
+package io.tidelog.cluster.fetch;
+
+import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatThrownBy;
+
+import io.tidelog.broker.Broker;
+import io.tidelog.broker.BrokerSettings;
+import io.tidelog.testkit.security.TestAuthority;
+import java.io.DataOutputStream;
+import java.io.IOException;
+import java.net.InetAddress;
+import java.net.ServerSocket;
+import java.net.Socket;
+import java.nio.file.Path;
+import java.util.HashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.concurrent.ExecutorService;
+import java.util.concurrent.Executors;
+import java.util.concurrent.Future;
+import java.util.concurrent.atomic.AtomicBoolean;
+import org.apache.kafka.clients.ClientUtils;
+import org.apache.kafka.clients.admin.AdminClientConfig;
+import org.apache.kafka.common.Node;
+import org.apache.kafka.common.message.MetadataRequestData;
+import org.apache.kafka.common.message.MetadataResponseData;
+import org.apache.kafka.common.protocol.ApiMessage;
+import org.apache.kafka.common.utils.Time;
+import org.apache.kafka.common.utils.internals.LogContext;
+import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.io.TempDir;
+
+class LeaderConnectionTest {
+  private static final short VERSION = 12;
+  private static final String LOGIN =
+      "org.apache.kafka.common.security.plain.PlainLoginModule required ";
+
+  private final ExecutorService thread = Executors.newSingleThreadExecutor();
+
+  @AfterEach
+  void stopThread() {
+    thread.shutdown();
+  }
+
+  private static LeaderConnection connection(Map<String, String> security) throws IOException {
+    Map<String, String> all = new HashMap<>(security);
+    all.put("bootstrap.servers", "127.0.0.1:1"); // Required, and not used.
+    return new LeaderConnection(
+        "test",
+        () ->
+            ClientUtils.createChannelBuilder(
+                new AdminClientConfig(all), Time.SYSTEM, new LogContext()),
+        new FetchSettings(1, 0, 1, 1 << 20, 1 << 20, 10, 600_000, -1, 2 << 20),
+        Time.SYSTEM);
+  }
+
+  private static Node at(int port) {
+    return new Node(1, "127.0.0.1", port);
+  }
+
+  private static ServerSocket listen() throws IOException {
+    return new ServerSocket(0, 1, InetAddress.getByName("127.0.0.1"));
+  }
+
+  @Test
+  void it_logs_in_over_tls_and_again_when_the_session_expires(@TempDir Path root) throws Exception {
+    TestAuthority authority = new TestAuthority("CN=cluster");
+    Path keys = authority.issue("CN=localhost").writeKeyStore(root.resolve("key.p12"), "PKCS12");
+    Path trust = authority.writeTrustStore(root.resolve("trust.p12"), "PKCS12");
+    Map<String, String> server =
+        Map.of(
+            "log.dirs",
+            root.resolve("data").toString(),
+            "listeners",
+            "SASL_SSL://127.0.0.1:0",
+            "sasl.enabled.mechanisms",
+            "PLAIN",
+            "listener.name.sasl_ssl.plain.sasl.jaas.config",
+            LOGIN + "user_node=\"secret\";",
+            "connections.max.reauth.ms",
+            "3000",
+            "ssl.keystore.location",
+            keys.toString(),
+            "ssl.keystore.password",
+            TestAuthority.PASSWORD);
+    Map<String, String> client = new HashMap<>();
+    client.put("security.protocol", "SASL_SSL");
+    client.put("sasl.mechanism", "PLAIN");
+    client.put("ssl.truststore.location", trust.toString());
+    client.put("ssl.truststore.password", TestAuthority.PASSWORD);
+    client.put("sasl.jaas.config", LOGIN + "username=\"node\" password=\"secret\";");
+    // Larger than a TLS record and than the first buffer, in both directions.
+    MetadataRequestData request = new MetadataRequestData().setAllowAutoTopicCreation(false);
+    for (int i = 0; i < 1000; i++) {
+      request
+          .topics()
+          .add(new MetadataRequestData.MetadataRequestTopic().setName("x".repeat(200) + i));
+    }
+
+    try (Broker broker = Broker.start(BrokerSettings.of(server))) {
+      try (LeaderConnection connection = connection(client)) {
+        for (long pauseMs : List.of(0L, 0L, 3100L)) {
+          Thread.sleep(pauseMs);
+          ApiMessage response = connection.call(at(broker.port()), request, VERSION, () -> false);
+          assertThat(((MetadataResponseData) response).topics()).hasSize(1000);
+        }
+      }
+      client.put("sasl.jaas.config", LOGIN + "username=\"node\" password=\"wrong\";");
+      try (LeaderConnection connection = connection(client)) {
+        assertThatThrownBy(() -> connection.call(at(broker.port()), request, VERSION, () -> false))
+            .isInstanceOf(IOException.class)
+            .hasMessageContaining("Authentication failed");
+      }
+    }
+  }
+
+  private Future<ApiMessage> call(
+      LeaderConnection connection, ServerSocket server, AtomicBoolean isObsolete) {
+    return thread.submit(
+        () ->
+            connection.call(
+                at(server.getLocalPort()), new MetadataRequestData(), VERSION, isObsolete::get));
+  }
+
+  @Test
+  void a_request_without_a_response_ends_when_it_is_obsolete_or_cancelled() throws Exception {
+    try (ServerSocket server = listen();
+        LeaderConnection connection = connection(Map.of())) {
+      AtomicBoolean isObsolete = new AtomicBoolean();
+      Future<ApiMessage> first = call(connection, server, isObsolete);
+      try (Socket silent = server.accept()) {
+        assertThat(silent.getInputStream().read()).isZero();
+        isObsolete.set(true);
+        connection.wakeUp();
+
+        assertThat(first.get()).isNull();
+        assertThat(silent.getInputStream().readAllBytes()).isNotEmpty();
+      }
+
+      Future<ApiMessage> second = call(connection, server, new AtomicBoolean());
+      try (Socket silent = server.accept()) {
+        assertThat(silent.getInputStream().read()).isZero();
+        connection.cancel();
+
+        assertThatThrownBy(second::get).hasMessageContaining("cancelled");
+      }
+    }
+  }
+
+  @Test
+  void a_response_above_the_limit_is_rejected_unread() throws Exception {
+    try (ServerSocket server = listen();
+        LeaderConnection connection = connection(Map.of())) {
+      Future<ApiMessage> call = call(connection, server, new AtomicBoolean());
+      try (Socket peer = server.accept()) {
+        new DataOutputStream(peer.getOutputStream()).writeInt(Integer.MAX_VALUE);
+
+        assertThatThrownBy(call::get)
+            .hasCauseInstanceOf(IOException.class)
+            .hasMessageContaining("larger than 2097152");
+      }
+    }
+  }
+}
