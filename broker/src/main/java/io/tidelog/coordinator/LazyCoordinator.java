@@ -2,8 +2,10 @@ package io.tidelog.coordinator;
 
 import io.tidelog.replica.CombinedNode;
 import io.tidelog.replica.Partition;
+import io.tidelog.replica.ReplicaListener;
 import io.tidelog.replica.Topic;
 import java.io.Closeable;
+import java.util.List;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionException;
 import java.util.concurrent.ExecutionException;
@@ -13,14 +15,21 @@ import java.util.concurrent.Executors;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.TimeoutException;
 import java.util.function.BiFunction;
+import org.apache.kafka.common.Uuid;
 import org.apache.kafka.common.errors.ApiException;
 import org.apache.kafka.common.errors.CoordinatorNotAvailableException;
+import org.apache.kafka.common.errors.NotCoordinatorException;
+import org.apache.kafka.common.utils.Utils;
+import org.apache.kafka.image.MetadataImage;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
  * Starts a coordinator on first use: creates its topic if necessary, starts it and loads its logs.
  * If the topic is deleted, the next request starts a new coordinator.
+ *
+ * <p>In a cluster it also starts when this broker first leads a partition of the topic, and serves
+ * only the partitions that it leads.
  *
  * @param <C> the running coordinator
  */
@@ -36,7 +45,10 @@ public final class LazyCoordinator<C extends LazyCoordinator.Hosted> implements 
     default void isCurrent() {}
 
     /** Loads a partition and serves it. */
-    void lead(Partition partition);
+    LedPartitions.Led lead(Partition partition);
+
+    /** Unloads a partition whose load has settled. Its pending requests get NOT_COORDINATOR. */
+    void resign(int partition);
 
     /**
      * Completes when all partitions are loaded, or when loading takes too long to hold requests.
@@ -56,6 +68,7 @@ public final class LazyCoordinator<C extends LazyCoordinator.Hosted> implements 
   private final String threadName;
   private final BiFunction<Topic, Executor, C> factory;
   private final ExecutorService executor;
+  private final boolean isInCluster;
 
   /** Held while a coordinator is started or stopped. */
   private final Object lifecycle = new Object();
@@ -65,6 +78,11 @@ public final class LazyCoordinator<C extends LazyCoordinator.Hosted> implements 
 
   /** Null or failed if the next call must start a coordinator. */
   private CompletableFuture<C> started;
+
+  /** Of the running coordinator of a cluster, else null. Guarded by this, like the next field. */
+  private Elections elections;
+
+  private Uuid topicId;
 
   /**
    * @param name the name in log lines, such as "group coordinator"
@@ -83,6 +101,7 @@ public final class LazyCoordinator<C extends LazyCoordinator.Hosted> implements 
     this.topicName = topicName;
     this.threadName = threadName;
     this.factory = factory;
+    this.isInCluster = node.cluster().isPresent();
     this.executor =
         Executors.newSingleThreadExecutor(
             work -> {
@@ -94,7 +113,8 @@ public final class LazyCoordinator<C extends LazyCoordinator.Hosted> implements 
 
   /**
    * Starts the coordinator if necessary, and completes when it accepts requests. Fails with
-   * CoordinatorNotAvailableException.
+   * CoordinatorNotAvailableException, or in a cluster that lacks the topic with
+   * NotCoordinatorException.
    */
   public synchronized CompletableFuture<C> started() {
     if (closed) {
@@ -102,6 +122,10 @@ public final class LazyCoordinator<C extends LazyCoordinator.Hosted> implements 
           new CoordinatorNotAvailableException("The broker is shutting down."));
     }
     if (started == null || started.isCompletedExceptionally()) {
+      if (isInCluster && !hasTopic()) {
+        return CompletableFuture.failedFuture(
+            new NotCoordinatorException(topicName + " does not exist yet."));
+      }
       started =
           node.autoCreator()
               .findOrCreate(topicName)
@@ -115,6 +139,64 @@ public final class LazyCoordinator<C extends LazyCoordinator.Hosted> implements 
   /** Whether the coordinator's topic exists. Without it the coordinator has no state. */
   public boolean hasTopic() {
     return node.cache().find(topicName).isPresent();
+  }
+
+  public boolean isInCluster() {
+    return isInCluster;
+  }
+
+  /** Whether this broker leads a partition of the topic. */
+  public boolean leadsAny() {
+    return node.cache()
+        .find(topicName)
+        .filter(topic -> !topic.ledPartitions().isEmpty())
+        .isPresent();
+  }
+
+  /** The index of the partition that holds the state of a group id or a transactional id. */
+  public static int partitionFor(String key, int partitionCount) {
+    return Utils.abs(key.hashCode()) % partitionCount;
+  }
+
+  /**
+   * Creates the topic if necessary, without starting the coordinator. Fails with
+   * CoordinatorNotAvailableException.
+   */
+  public CompletableFuture<Topic> topic() {
+    return node.autoCreator()
+        .findOrCreate(topicName)
+        .exceptionally(
+            failure -> {
+              Throwable cause = TransactionErrors.cause(failure);
+              throw new CoordinatorNotAvailableException(
+                  topicName + " could not be created: " + cause.getMessage(), cause);
+            });
+  }
+
+  /** From now on, loads and unloads partitions as their leaders change. Only for a cluster. */
+  public void followLeadership() {
+    node.replicas()
+        .orElseThrow()
+        .addListener(
+            new ReplicaListener() {
+              @Override
+              public void published(MetadataImage image) {
+                leadersChanged();
+              }
+            });
+  }
+
+  private void leadersChanged() {
+    updateElections();
+    if (leadsAny()) {
+      CompletableFuture<?> unused = started();
+    }
+  }
+
+  private synchronized void updateElections() {
+    if (elections != null) {
+      elections.follow(node.cache().find(topicId).map(Topic::ledPartitions).orElse(List.of()));
+    }
   }
 
   /** The running coordinator, or null. */
@@ -131,7 +213,11 @@ public final class LazyCoordinator<C extends LazyCoordinator.Hosted> implements 
       }
       C hosted = factory.apply(topic, executor);
       attach(hosted);
-      topic.partitions().forEach(hosted::lead);
+      if (isInCluster) {
+        elect(hosted, topic.id());
+      } else {
+        topic.partitions().forEach(hosted::lead);
+      }
       return hosted;
     }
   }
@@ -139,6 +225,19 @@ public final class LazyCoordinator<C extends LazyCoordinator.Hosted> implements 
   private synchronized void attach(C hosted) {
     running = hosted;
     hosted.isCurrent();
+  }
+
+  private synchronized void elect(C hosted, Uuid id) {
+    elections = new Elections(hosted);
+    topicId = id;
+    updateElections();
+  }
+
+  private synchronized void stopElections() {
+    if (elections != null) {
+      elections.stop();
+      elections = null;
+    }
   }
 
   private C notAvailable(Throwable failure) {
@@ -156,6 +255,9 @@ public final class LazyCoordinator<C extends LazyCoordinator.Hosted> implements 
   public synchronized void deleted(Topic topic) {
     if (topic.name().equals(topicName)) {
       started = null;
+      if (isInCluster) {
+        leadersChanged();
+      }
     }
   }
 
@@ -182,10 +284,17 @@ public final class LazyCoordinator<C extends LazyCoordinator.Hosted> implements 
   private void stop() {
     C now = running;
     running = null;
-    if (now != null) {
-      awaitFinish(now);
-      now.close();
+    if (now == null) {
+      return;
     }
+    if (isInCluster) {
+      // The followers may be gone, so pending writes are left to the next leader.
+      stopElections();
+      CompletableFuture<?> unused = now.finish();
+    } else {
+      awaitFinish(now);
+    }
+    now.close();
   }
 
   private void awaitFinish(C stopping) {

@@ -16,9 +16,9 @@ public final class LedPartitions {
   private static final long LOAD_TIMEOUT_MS = 1_000;
 
   /**
-   * @param settled completes when the partition is loaded or has failed to load
+   * @param settled completes when the partition is loaded, or its load has failed or is abandoned
    */
-  record Led(Partition partition, CompletableFuture<Void> settled) {}
+  public record Led(Partition partition, CompletableFuture<Void> settled) {}
 
   private final Map<Integer, Led> byIndex = new ConcurrentHashMap<>();
 
@@ -49,6 +49,12 @@ public final class LedPartitions {
   public CompletableFuture<Void> allSettled() {
     return CompletableFuture.allOf(
         byIndex.values().stream().map(Led::settled).toArray(CompletableFuture<?>[]::new));
+  }
+
+  /** Whether this partition is led, and is no longer loading. */
+  public boolean isSettled(int index) {
+    Led led = byIndex.get(index);
+    return led != null && led.settled.isDone();
   }
 
   Optional<Led> find(TopicPartition partition) {

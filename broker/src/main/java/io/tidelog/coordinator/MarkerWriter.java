@@ -1,18 +1,21 @@
 package io.tidelog.coordinator;
 
+import io.tidelog.log.FencedLogException;
 import io.tidelog.log.LogClosedException;
-import io.tidelog.log.PartitionLog;
 import io.tidelog.producer.EndTransactionMarker;
 import io.tidelog.producer.ProducerStateException;
-import io.tidelog.replica.HighWatermarkWaiter;
 import io.tidelog.replica.MetadataCache;
 import io.tidelog.replica.Partition;
 import java.io.IOException;
+import java.util.Collection;
+import java.util.HashMap;
+import java.util.Map;
 import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
 import java.util.function.BiFunction;
 import org.apache.kafka.common.TopicPartition;
 import org.apache.kafka.common.errors.KafkaStorageException;
+import org.apache.kafka.common.errors.NotLeaderOrFollowerException;
 import org.apache.kafka.common.errors.UnknownTopicOrPartitionException;
 import org.apache.kafka.common.internals.Topic;
 
@@ -35,7 +38,27 @@ public final class MarkerWriter {
   }
 
   /**
-   * Writes a marker and completes when it is below the high watermark. Never throws.
+   * Writes a transaction's markers, each on the broker that leads its partition now. The futures
+   * are those of {@link #write}; cancel them to stop waiting.
+   *
+   * @param others null on a single node
+   */
+  public Map<TopicPartition, CompletableFuture<Void>> writeAll(
+      Collection<TopicPartition> partitions, EndTransactionMarker marker, OtherBrokers others) {
+    Map<TopicPartition, CompletableFuture<Void>> writes = new HashMap<>();
+    if (others != null) {
+      writes.putAll(others.write(partitions.stream().filter(others::lead).toList(), marker));
+    }
+    for (TopicPartition partition : partitions) {
+      if (!writes.containsKey(partition)) {
+        writes.put(partition, write(partition, marker));
+      }
+    }
+    return writes;
+  }
+
+  /**
+   * Writes a marker on this broker and completes when it is below the high watermark. Never throws.
    *
    * <p>Fails with UnknownTopicOrPartitionException if the partition does not exist, and with
    * InvalidProducerEpochException or TransactionCoordinatorFencedException if it has seen a newer
@@ -56,16 +79,18 @@ public final class MarkerWriter {
       return CompletableFuture.failedFuture(
           new UnknownTopicOrPartitionException("Partition " + name + " does not exist."));
     }
+    partition.get().requireMinIsr();
     return name.topic().equals(Topic.GROUP_METADATA_TOPIC_NAME)
         ? offsets.apply(name, marker)
         : append(partition.get(), marker);
   }
 
   private static CompletableFuture<Void> append(Partition partition, EndTransactionMarker marker) {
-    PartitionLog log = partition.log();
     try {
-      return HighWatermarkWaiter.await(
-          log, log.appendMarker(marker, partition.leaderEpoch()).lastOffset());
+      return partition.awaitCommit(
+          partition.log().appendMarker(marker, partition.leaderEpoch()).lastOffset());
+    } catch (FencedLogException e) {
+      return CompletableFuture.failedFuture(new NotLeaderOrFollowerException(e.getMessage(), e));
     } catch (ProducerStateException rejected) {
       return CompletableFuture.failedFuture(TransactionErrors.of(rejected));
     } catch (IOException | LogClosedException e) {

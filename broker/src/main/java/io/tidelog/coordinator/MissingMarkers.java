@@ -11,7 +11,8 @@ import org.apache.kafka.coordinator.common.runtime.CoordinatorPlayback;
 
 /**
  * Ends the transactions whose markers may have been in a gap of a coordinator's log. They get the
- * outcome that a read_committed consumer sees, not that of the producer's next transaction.
+ * outcome that a read_committed consumer sees, not that of the producer's next transaction. It does
+ * nothing in a cluster, where only markers end transactions.
  */
 final class MissingMarkers {
   private final PartitionLog log;
@@ -30,6 +31,9 @@ final class MissingMarkers {
 
   /** Call before each batch is replayed. */
   void before(RecordBatch batch) throws IOException {
+    if (log.isReplica()) {
+      return;
+    }
     if (batch.baseOffset() > next) {
       gapEnd = batch.baseOffset();
     }

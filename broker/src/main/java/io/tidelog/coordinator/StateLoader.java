@@ -1,10 +1,12 @@
 package io.tidelog.coordinator;
 
 import io.tidelog.coordinator.LedPartitions.Led;
+import io.tidelog.replica.Partition;
 import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.Executor;
 import java.util.function.BooleanSupplier;
+import java.util.function.IntFunction;
 import org.apache.kafka.common.TopicPartition;
 import org.apache.kafka.common.errors.NotLeaderOrFollowerException;
 import org.apache.kafka.common.utils.Time;
@@ -18,6 +20,9 @@ import org.slf4j.LoggerFactory;
  * Loads a coordinator's state from the partitions that this broker starts to lead, one at a time on
  * the executor. A load stops early if leadership is lost or the loader is closed.
  *
+ * <p>In a cluster a load first waits until the whole log is committed: the new leader's high
+ * watermark may be below writes that the previous leader has acknowledged.
+ *
  * @param <U> the coordinator's record type
  */
 public final class StateLoader<U> implements CoordinatorLoader<U> {
@@ -27,7 +32,7 @@ public final class StateLoader<U> implements CoordinatorLoader<U> {
   private final Executor executor;
   private final Time time;
   private final int bufferBytes;
-  private final Deserializer<U> records;
+  private final IntFunction<Deserializer<U>> records;
   private volatile boolean closed;
 
   /**
@@ -35,6 +40,18 @@ public final class StateLoader<U> implements CoordinatorLoader<U> {
    */
   public StateLoader(
       LedPartitions led, Executor executor, Time time, int bufferBytes, Deserializer<U> records) {
+    this(led, executor, time, bufferBytes, (int partition) -> records);
+  }
+
+  /**
+   * @param records supplies the deserializer of each load, by partition
+   */
+  public StateLoader(
+      LedPartitions led,
+      Executor executor,
+      Time time,
+      int bufferBytes,
+      IntFunction<Deserializer<U>> records) {
     this.led = led;
     this.executor = executor;
     this.time = time;
@@ -52,26 +69,53 @@ public final class StateLoader<U> implements CoordinatorLoader<U> {
       return result;
     }
     Led target = found.get();
-    BooleanSupplier wanted = () -> !closed && led.find(partition).equals(found);
+    Partition source = target.partition();
+    BooleanSupplier wanted =
+        () -> !closed && led.find(partition).equals(found) && !isFenced(source);
     long askedMs = time.milliseconds();
     StateReplay<U> replay =
-        new StateReplay<>(target.partition().log(), playback, records, bufferBytes);
-    executor.execute(
+        new StateReplay<>(source.log(), playback, records.apply(source.index()), bufferBytes);
+    Runnable load =
         () -> {
           try {
             long startMs = time.milliseconds();
-            if (!replay.run(wanted)) {
+            if (hasOtherCopy(source)) {
+              replay.failOnCorruption();
+            }
+            if (!replay.run(wanted) || isFenced(source)) {
               throw notLed(partition);
             }
             result.complete(replay.summary(askedMs, startMs, time.milliseconds()));
           } catch (Throwable e) {
             giveUp(target, result, e);
           }
-        });
+        };
+    if (source.log().isReplica()) {
+      // The wait fails if the log is fenced, and also if the ISR is too small after the commit.
+      CompletableFuture<?> unused =
+          source
+              .awaitCommit(source.log().view().end() - 1)
+              .whenCompleteAsync((committed, failure) -> load.run(), executor);
+    } else {
+      executor.execute(load);
+    }
     return result;
   }
 
+  private static boolean isFenced(Partition partition) {
+    return !partition.isStillLeader() || (partition.leader() != null && partition.log().isClosed());
+  }
+
+  private static boolean hasOtherCopy(Partition partition) {
+    return partition.leader() != null && partition.leader().isr().length > 1;
+  }
+
   private static void giveUp(Led target, CompletableFuture<LoadSummary> result, Throwable cause) {
+    if (isFenced(target.partition())) {
+      // The partition will be unloaded. The runtime could apply a failure to its next load.
+      target.settled().complete(null);
+      return;
+    }
     if (!(cause instanceof NotLeaderOrFollowerException)) {
       LOG.error(
           "Could not load the coordinator state from {}, so its groups or transactions are unavailable: {}",

@@ -43,6 +43,7 @@ final class StateReplay<U> {
   private long committed;
   private long recordCount;
   private long sizeBytes;
+  private boolean skipsCorruption = true;
 
   StateReplay(
       PartitionLog log, CoordinatorPlayback<U> playback, Deserializer<U> records, int bufferBytes) {
@@ -51,6 +52,11 @@ final class StateReplay<U> {
     this.records = records;
     this.bufferBytes = bufferBytes;
     this.missing = new MissingMarkers(log, playback);
+  }
+
+  /** For a log of which another broker has a copy: that broker should serve the state instead. */
+  void failOnCorruption() {
+    skipsCorruption = false;
   }
 
   /**
@@ -90,6 +96,9 @@ final class StateReplay<U> {
       }
       return read.sizeInBytes() == 0 ? end : offset;
     } catch (LostOffsetsException lost) {
+      if (!skipsCorruption) {
+        throw lost;
+      }
       LOG.error(
           "Skipped a corrupt range while loading {}: {}", log.topicPartition(), lost.getMessage());
       return Math.min(lost.stretch().part().endOffset(), end);

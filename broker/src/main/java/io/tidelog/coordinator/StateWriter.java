@@ -1,7 +1,10 @@
 package io.tidelog.coordinator;
 
 import io.tidelog.config.SystemLimits;
+import io.tidelog.coordinator.LedPartitions.Led;
 import io.tidelog.log.AppendSource;
+import io.tidelog.log.CommitStatus;
+import io.tidelog.log.FencedLogException;
 import io.tidelog.log.LogClosedException;
 import io.tidelog.log.LogListener;
 import io.tidelog.log.PartitionLog;
@@ -21,7 +24,7 @@ import java.util.Set;
 import java.util.WeakHashMap;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ConcurrentHashMap;
-import java.util.function.Consumer;
+import java.util.function.ObjIntConsumer;
 import org.apache.kafka.common.TopicPartition;
 import org.apache.kafka.common.errors.KafkaStorageException;
 import org.apache.kafka.common.errors.NotLeaderOrFollowerException;
@@ -41,6 +44,9 @@ import org.slf4j.LoggerFactory;
  *
  * <p>The coordinator predicts the end offset of each append and reloads the partition if it is
  * wrong. The prediction holds because clients may not produce to this topic.
+ *
+ * <p>In a cluster, appends and the high watermark are bound to the leader epoch in which the state
+ * was loaded.
  */
 public final class StateWriter implements PartitionWriter {
   private static final Logger LOG = LoggerFactory.getLogger(StateWriter.class);
@@ -52,7 +58,7 @@ public final class StateWriter implements PartitionWriter {
 
   private final LedPartitions led;
   private final TransactionAdmission admission;
-  private final Consumer<MemoryRecords> written;
+  private final ObjIntConsumer<MemoryRecords> written;
   private final Set<TopicPartition> unwritable = ConcurrentHashMap.newKeySet();
 
   /** Keyed by max.message.bytes, the only config that the coordinator reads. */
@@ -68,14 +74,14 @@ public final class StateWriter implements PartitionWriter {
    * @param admission consulted before the first batch of a transaction is written
    */
   public StateWriter(LedPartitions led, TransactionAdmission admission) {
-    this(led, admission, records -> {});
+    this(led, admission, (records, partition) -> {});
   }
 
   /**
-   * @param written receives each batch after it was appended
+   * @param written receives each batch after it was appended, and its partition
    */
   public StateWriter(
-      LedPartitions led, TransactionAdmission admission, Consumer<MemoryRecords> written) {
+      LedPartitions led, TransactionAdmission admission, ObjIntConsumer<MemoryRecords> written) {
     this.written = written;
     this.led = led;
     this.admission = admission;
@@ -93,8 +99,9 @@ public final class StateWriter implements PartitionWriter {
   /** The coordinator calls this once it has loaded the partition. */
   @Override
   public void registerListener(TopicPartition partition, Listener listener) {
-    PartitionLog log = led.require(partition).log();
-    HighWatermarkWatch watch = new HighWatermarkWatch(partition, log, listener);
+    Partition source = led.require(partition);
+    PartitionLog log = source.log();
+    HighWatermarkWatch watch = new HighWatermarkWatch(partition, source, listener);
     watches.put(listener, watch);
     log.addListener(watch);
     watch.moved(log);
@@ -105,14 +112,29 @@ public final class StateWriter implements PartitionWriter {
   public void deregisterListener(TopicPartition partition, Listener listener) {
     HighWatermarkWatch watch = watches.remove(listener);
     if (watch != null) {
-      watch.log.removeListener(watch);
+      watch.stop();
     }
   }
 
+  /** While a new leader epoch is loading, a write can only come from the previous one's state. */
+  private Partition writable(TopicPartition partition) {
+    Led found = led.find(partition).orElse(null);
+    if (found == null || (found.partition().log().isReplica() && !found.settled().isDone())) {
+      throw new NotLeaderOrFollowerException("This broker is not the leader of " + partition);
+    }
+    return found.partition();
+  }
+
+  /**
+   * The coordinator calls this before each batch. It is the place to require min.insync.replicas,
+   * because the coordinator logs a stack trace for each append that fails with that error.
+   */
   @Override
   public LogConfig config(TopicPartition partition) {
+    Partition target = writable(partition);
+    target.requireMinIsr();
     return configs.computeIfAbsent(
-        led.require(partition).log().settings().maxMessageBytes(),
+        target.log().settings().maxMessageBytes(),
         maxBatchBytes -> new LogConfig(Map.of("max.message.bytes", maxBatchBytes)));
   }
 
@@ -130,7 +152,7 @@ public final class StateWriter implements PartitionWriter {
       VerificationGuard guard,
       MemoryRecords records,
       short transactionVersion) {
-    Partition target = led.require(partition);
+    Partition target = writable(partition);
     int limitBytes = target.log().settings().maxMessageBytes();
     if (records.sizeInBytes() > limitBytes) {
       throw new RecordTooLargeException(
@@ -140,7 +162,7 @@ public final class StateWriter implements PartitionWriter {
     try {
       long end = append(target, records, guard, transactionVersion);
       unwritable.remove(partition);
-      written.accept(records);
+      written.accept(records, target.index());
       return end;
     } catch (InvalidBatchException e) {
       if (e.reason() == InvalidBatchException.Reason.TOO_LARGE) {
@@ -149,7 +171,7 @@ public final class StateWriter implements PartitionWriter {
       throw e;
     } catch (ProducerStateException rejected) {
       throw TransactionErrors.of(rejected);
-    } catch (LogClosedException e) {
+    } catch (LogClosedException | FencedLogException e) {
       throw new NotLeaderOrFollowerException(e.getMessage(), e);
     } catch (IOException e) {
       if (unwritable.add(partition)) {
@@ -209,6 +231,8 @@ public final class StateWriter implements PartitionWriter {
           .thenApply(rejected -> guardOf(rejected.get(partition), guard.get()));
     } catch (ProducerStateException rejected) {
       return CompletableFuture.failedFuture(TransactionErrors.of(rejected));
+    } catch (LogClosedException | FencedLogException e) {
+      return CompletableFuture.failedFuture(new NotLeaderOrFollowerException(e.getMessage(), e));
     }
   }
 
@@ -234,20 +258,30 @@ public final class StateWriter implements PartitionWriter {
   /** Reports each increase of the high watermark once and in order, although the callers race. */
   private static final class HighWatermarkWatch implements LogListener {
     private final TopicPartition partition;
-    private final PartitionLog log;
+    private final Partition source;
     private final Listener listener;
     private long reported = 0;
 
-    HighWatermarkWatch(TopicPartition partition, PartitionLog log, Listener listener) {
+    HighWatermarkWatch(TopicPartition partition, Partition source, Listener listener) {
       this.partition = partition;
-      this.log = log;
+      this.source = source;
       this.listener = listener;
+    }
+
+    /** Nothing is reported after this returns. */
+    void stop() {
+      source.log().removeListener(this);
+      synchronized (this) {
+        reported = Long.MAX_VALUE;
+      }
     }
 
     @Override
     public synchronized void moved(PartitionLog moved) {
       long highWatermark = moved.view().highWatermark();
-      if (highWatermark > reported) {
+      // After the epoch has ended, these offsets may hold the records of another leader.
+      if (highWatermark > reported
+          && moved.commitStatus(source.leaderEpoch(), highWatermark) == CommitStatus.COMMITTED) {
         reported = highWatermark;
         listener.onHighWatermarkUpdated(partition, highWatermark);
       }

@@ -5,6 +5,7 @@ import java.util.HashMap;
 import java.util.Iterator;
 import java.util.Map;
 import java.util.function.LongSupplier;
+import java.util.function.Predicate;
 import org.apache.kafka.common.message.JoinGroupRequestData;
 import org.apache.kafka.common.message.JoinGroupRequestData.JoinGroupRequestProtocol;
 import org.apache.kafka.common.message.JoinGroupResponseData;
@@ -112,6 +113,17 @@ final class ClassicMembers {
       if (member.deadlineMs < nowMs) {
         all.remove();
         release(member);
+      }
+    }
+  }
+
+  /** Forgets the members of the matching groups. */
+  synchronized void forget(Predicate<String> groupIds) {
+    for (Iterator<Map.Entry<Key, Member>> all = members.entrySet().iterator(); all.hasNext(); ) {
+      Map.Entry<Key, Member> entry = all.next();
+      if (groupIds.test(entry.getKey().groupId)) {
+        release(entry.getValue());
+        all.remove();
       }
     }
   }

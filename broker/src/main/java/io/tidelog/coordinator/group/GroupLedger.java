@@ -21,9 +21,9 @@ import org.apache.kafka.coordinator.group.generated.OffsetCommitValue;
 import org.apache.kafka.coordinator.group.generated.StreamsGroupMetadataKey;
 
 /**
- * Estimates the heap of Kafka's group coordinator, which reports none, from the records that it
- * loads and writes: the last record of each key stands for one piece of its state. Every key starts
- * with its type (2 bytes) and the group id (a length of 2 bytes, then UTF-8).
+ * Estimates the heap of one shard of Kafka's group coordinator, which reports none, from the
+ * records that it loads and writes: the last record of each key stands for one piece of its state.
+ * Every key starts with its type (2 bytes) and the group id (a length of 2 bytes, then UTF-8).
  *
  * <p>Keys are kept as 64-bit hashes. Thread-safe.
  */
@@ -45,11 +45,13 @@ final class GroupLedger {
   private static final short STREAMS_GROUP = new StreamsGroupMetadataKey().apiKey();
   private static final int GROUP_ID_AT = 2 * Short.BYTES;
 
-  private final GroupCoordinatorRecordSerde serde = new GroupCoordinatorRecordSerde();
+  private static final GroupCoordinatorRecordSerde SERDE = new GroupCoordinatorRecordSerde();
+
   private final Limits limits;
   private final Set<Long> groups = ConcurrentHashMap.newKeySet();
   private final Map<Long, Long> offsetBytes = new ConcurrentHashMap<>();
   private final Map<Long, Long> memberBytes = new ConcurrentHashMap<>();
+  private boolean isReleased;
 
   GroupLedger(Limits limits) {
     this.limits = limits;
@@ -69,7 +71,10 @@ final class GroupLedger {
    *
    * @param value null for a tombstone
    */
-  void count(ByteBuffer key, ByteBuffer value) {
+  synchronized void count(ByteBuffer key, ByteBuffer value) {
+    if (isReleased) {
+      return;
+    }
     int start = key.position();
     short type = key.getShort(start);
     long group = hash(key, start + GROUP_ID_AT, key.getShort(start + Short.BYTES));
@@ -92,16 +97,30 @@ final class GroupLedger {
     }
   }
 
+  /** Subtracts the shard from the limits, and counts nothing more. */
+  synchronized void release() {
+    isReleased = true;
+    limits.groups().add(-groups.size());
+    groups.clear();
+    release(offsetBytes, limits.committedOffsetBytes());
+    release(memberBytes, limits.groupMemberBytes());
+  }
+
+  private static void release(Map<Long, Long> counted, Limit limit) {
+    limit.add(-counted.values().stream().mapToLong(Long::longValue).sum());
+    counted.clear();
+  }
+
   private static void replace(Map<Long, Long> counted, long key, long bytes, Limit limit) {
     Long before = bytes == 0 ? counted.remove(key) : counted.put(key, bytes);
     limit.add(bytes - (before == null ? 0 : before));
   }
 
-  private String metadataOf(ByteBuffer key, ByteBuffer value) {
+  private static String metadataOf(ByteBuffer key, ByteBuffer value) {
     if (value.remaining() <= SHORT_METADATA_CHARS) {
       return null;
     }
-    ApiMessage message = serde.deserialize(key.duplicate(), value.duplicate()).value().message();
+    ApiMessage message = SERDE.deserialize(key.duplicate(), value.duplicate()).value().message();
     return message instanceof OffsetCommitValue commit ? commit.metadata() : null;
   }
 
@@ -135,8 +154,8 @@ final class GroupLedger {
     return memberBytes.getOrDefault(hash(key, 0, key.remaining()), 0L);
   }
 
-  private ByteBuffer serialize(ApiMessage key) {
-    return ByteBuffer.wrap(serde.serializeKey(CoordinatorRecord.tombstone(key)));
+  private static ByteBuffer serialize(ApiMessage key) {
+    return ByteBuffer.wrap(SERDE.serializeKey(CoordinatorRecord.tombstone(key)));
   }
 
   /** Without the type, because both types of key name the same offset. */

@@ -2,9 +2,13 @@ package io.tidelog.coordinator.group;
 
 import io.tidelog.config.Limits;
 import io.tidelog.config.Printable;
+import io.tidelog.coordinator.LazyCoordinator;
+import io.tidelog.coordinator.LedPartitions;
 import io.tidelog.limit.Limit;
 import java.util.List;
+import java.util.Map;
 import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.ConcurrentHashMap;
 import java.util.function.LongSupplier;
 import java.util.function.Supplier;
 import org.apache.kafka.common.errors.GroupMaxSizeReachedException;
@@ -16,11 +20,13 @@ import org.apache.kafka.common.message.OffsetCommitRequestData;
 import org.apache.kafka.common.message.StreamsGroupHeartbeatRequestData;
 import org.apache.kafka.common.message.TxnOffsetCommitRequestData;
 import org.apache.kafka.common.protocol.ObjectSerializationCache;
+import org.apache.kafka.common.record.internal.MemoryRecords;
 
 /**
  * Rejects the requests that would grow the group coordinator beyond its limits, before it sees
- * them. A request that adds nothing always passes. The methods throw one of Kafka's API exceptions.
- * Thread-safe.
+ * them. A request that adds nothing always passes, and so does one for a partition that is not
+ * loaded here, which the coordinator rejects with a retriable error. The methods throw one of
+ * Kafka's API exceptions. Thread-safe.
  */
 final class GroupLimits {
   /** The coordinator parses a subscription into objects that can be this many times as large. */
@@ -34,19 +40,52 @@ final class GroupLimits {
   private static final int JOIN_EPOCH = 0;
 
   private final Limits limits;
-  private final GroupLedger ledger;
+  private final LedPartitions led;
+  private final int partitionCount;
+  private final Map<Integer, GroupLedger> ledgers = new ConcurrentHashMap<>();
   private final ClassicMembers classicMembers;
 
   private record Offset(String topic, int partition, String metadata) {}
 
-  GroupLimits(Limits limits, LongSupplier elapsedMs) {
+  GroupLimits(Limits limits, LedPartitions led, int partitionCount, LongSupplier elapsedMs) {
     this.limits = limits;
-    this.ledger = new GroupLedger(limits);
+    this.led = led;
+    this.partitionCount = partitionCount;
     this.classicMembers = new ClassicMembers(limits.groupMemberBytes(), elapsedMs);
   }
 
-  GroupLedger ledger() {
-    return ledger;
+  /** Starts to count a partition from zero, and returns the ledger for its records. */
+  GroupLedger loading(int partition) {
+    GroupLedger fresh = new GroupLedger(limits);
+    GroupLedger previous = ledgers.put(partition, fresh);
+    if (previous != null) {
+      previous.release();
+    }
+    return fresh;
+  }
+
+  /** Counts a batch that was appended. */
+  void written(MemoryRecords records, int partition) {
+    GroupLedger ledger = ledgers.get(partition);
+    if (ledger != null) {
+      ledger.written(records);
+    }
+  }
+
+  /** Frees what the groups of a partition have counted. */
+  void unloaded(int partition) {
+    GroupLedger ledger = ledgers.remove(partition);
+    if (ledger != null) {
+      ledger.release();
+    }
+    classicMembers.forget(
+        groupId -> LazyCoordinator.partitionFor(groupId, partitionCount) == partition);
+  }
+
+  /** Null unless the group's partition is loaded. */
+  private GroupLedger ledgerOf(String groupId) {
+    int partition = LazyCoordinator.partitionFor(groupId, partitionCount);
+    return led.isSettled(partition) ? ledgers.get(partition) : null;
   }
 
   ClassicMembers classicMembers() {
@@ -60,10 +99,13 @@ final class GroupLimits {
       Supplier<CompletableFuture<JoinGroupResponseData>> join) {
     Limit memory = limits.groupMemberBytes();
     long bytes = ClassicMembers.bytesOf(request, clientId);
-    checkGroup(request.groupId());
-    checkMember(request.groupId(), classicMembers.growthOf(request, bytes));
-    if (bytes > USUAL_BATCH_BYTES) {
-      checkMember(request.groupId(), bytes * SUBSCRIPTION_EXPANSION);
+    GroupLedger ledger = ledgerOf(request.groupId());
+    if (ledger != null) {
+      checkGroup(ledger, request.groupId());
+      checkMember(request.groupId(), classicMembers.growthOf(request, bytes));
+      if (bytes > USUAL_BATCH_BYTES) {
+        checkMember(request.groupId(), bytes * SUBSCRIPTION_EXPANSION);
+      }
     }
     CompletableFuture<JoinGroupResponseData> joining = join.get();
     memory.add(bytes);
@@ -83,11 +125,15 @@ final class GroupLimits {
     if (request.memberEpoch() < JOIN_EPOCH || (!isJoin && topics == null && regex == null)) {
       return;
     }
+    GroupLedger ledger = ledgerOf(request.groupId());
+    if (ledger == null) {
+      return;
+    }
     long size = regex == null ? 0 : regex.length();
     for (String topic : topics == null ? List.<String>of() : topics) {
       size += topic.length() + 1;
     }
-    checkGroup(request.groupId());
+    checkGroup(ledger, request.groupId());
     checkMember(
         request.groupId(),
         GroupLedger.memberRecordBytes(size)
@@ -95,8 +141,9 @@ final class GroupLimits {
   }
 
   void check(StreamsGroupHeartbeatRequestData request, int version) {
-    if (request.memberEpoch() == JOIN_EPOCH) {
-      checkGroup(request.groupId());
+    GroupLedger ledger = ledgerOf(request.groupId());
+    if (ledger != null && request.memberEpoch() == JOIN_EPOCH) {
+      checkGroup(ledger, request.groupId());
       int size = request.size(new ObjectSerializationCache(), (short) version);
       checkMember(request.groupId(), GroupLedger.memberRecordBytes(size));
     }
@@ -131,7 +178,11 @@ final class GroupLimits {
   }
 
   private void checkOffsets(String groupId, List<Offset> offsets) {
-    checkGroup(groupId);
+    GroupLedger ledger = ledgerOf(groupId);
+    if (ledger == null) {
+      return;
+    }
+    checkGroup(ledger, groupId);
     Limit memory = limits.committedOffsetBytes();
     long ifAllAreNew = 0;
     for (Offset offset : offsets) {
@@ -152,7 +203,7 @@ final class GroupLimits {
     }
   }
 
-  private void checkGroup(String groupId) {
+  private void checkGroup(GroupLedger ledger, String groupId) {
     if (!limits.groups().hasRoomFor(1) && !ledger.hasGroup(groupId)) {
       throw new PolicyViolationException(limits.groups().reject("the new " + name(groupId)));
     }

@@ -61,7 +61,8 @@ import org.apache.kafka.server.common.TransactionVersion;
 /**
  * The broker's entry point to the group coordinator. The first call creates {@code
  * __consumer_offsets} if necessary, starts the coordinator and loads its logs. Session timeouts and
- * offset expiry count from then on.
+ * offset expiry count from then on. In a cluster it serves the groups of the partitions that this
+ * broker leads, and other groups get NOT_COORDINATOR.
  *
  * <p>Each method passes a request to Kafka's coordinator and returns its response, which carries
  * the errors. A future fails only with one of Kafka's API exceptions, such as
@@ -110,12 +111,20 @@ public final class Groups implements TopicsListener, Closeable {
     Groups groups = new Groups(node, settings, transactions, surroundings);
     transactions.setOffsetMarkerWriter(groups::completeTransaction);
     node.cache().addListener(groups);
+    if (groups.host.isInCluster()) {
+      groups.host.followLeadership();
+    }
     return groups;
   }
 
   /** Starts the coordinator if necessary, and completes when it accepts requests. */
   public CompletableFuture<Void> ready() {
     return host.started().thenApply(groups -> null);
+  }
+
+  /** Returns {@code __consumer_offsets}, and creates it if necessary. */
+  public CompletableFuture<Topic> topic() {
+    return host.topic();
   }
 
   public CompletableFuture<JoinGroupResponseData> join(
@@ -201,6 +210,9 @@ public final class Groups implements TopicsListener, Closeable {
 
   public CompletableFuture<ListGroupsResponseData> list(
       AuthorizableRequestContext from, ListGroupsRequestData request) {
+    if (host.isInCluster() && !host.leadsAny()) {
+      return CompletableFuture.completedFuture(new ListGroupsResponseData());
+    }
     return call(groups -> groups.listGroups(from, request));
   }
 
@@ -229,20 +241,31 @@ public final class Groups implements TopicsListener, Closeable {
         new ProducerClaim(request.transactionalId(), request.producerId(), request.producerEpoch());
     PartitionVerificationMode rule =
         PartitionVerificationMode.ofOffsetCommit(from.requestVersion());
-    return offsetsOf(request.groupId())
-        .thenCompose(offsets -> unended.endBefore(producer, offsets, rule))
-        .thenCompose(
-            ended ->
-                limited(
-                    (groups, limits) -> {
-                      limits.check(request);
-                      return groups.commitTransactionalOffsets(
-                          from, request, BufferSupplier.NO_CACHING);
-                    }));
+    CompletableFuture<Void> earlierEnded =
+        host.isInCluster()
+            ? CompletableFuture.completedFuture(null)
+            : offsetsOf(request.groupId())
+                .thenCompose(offsets -> unended.endBefore(producer, offsets, rule));
+    return earlierEnded.thenCompose(
+        ended ->
+            limited(
+                (groups, limits) -> {
+                  limits.check(request);
+                  return groups.commitTransactionalOffsets(
+                      from, request, BufferSupplier.NO_CACHING);
+                }));
   }
 
   /** The partition of {@code __consumer_offsets} that holds a group's offsets. */
   public CompletableFuture<TopicPartition> offsetsOf(String groupId) {
+    if (host.isInCluster()) {
+      return topic()
+          .thenApply(
+              offsets ->
+                  new TopicPartition(
+                      OFFSETS_TOPIC,
+                      LazyCoordinator.partitionFor(groupId, offsets.partitionCount())));
+    }
     return host.started()
         .thenApply(
             groups ->
@@ -320,7 +343,7 @@ public final class Groups implements TopicsListener, Closeable {
     RunningGroups now = host.current();
     if (now != null) {
       now.metadataChanged(delta, () -> image);
-    } else if (MetadataFeed.deletesTopics(delta) && host.hasTopic()) {
+    } else if (MetadataFeed.deletesTopics(delta) && host.leadsAny()) {
       CompletableFuture<?> unused =
           host.started().thenAccept(groups -> groups.metadataChanged(delta, topics::image));
     }

@@ -18,7 +18,8 @@ import org.apache.kafka.common.errors.CoordinatorNotAvailableException;
 
 /**
  * Commits pending offsets whose transaction marker was lost. The log treats such a transaction as
- * committed once its producer starts another one, but the group coordinator needs a marker.
+ * committed once its producer starts another one, but the group coordinator needs a marker. Only
+ * for a single node.
  */
 record LostOffsetMarkers(
     MetadataCache topics, TransactionAdmission admission, MarkerWriter markers) {

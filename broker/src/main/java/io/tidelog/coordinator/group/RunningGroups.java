@@ -13,7 +13,6 @@ import io.tidelog.replica.Partition;
 import io.tidelog.replica.Topic;
 import io.tidelog.security.acl.AccessControl;
 import io.tidelog.store.Surroundings;
-import java.nio.ByteBuffer;
 import java.util.Map;
 import java.util.Optional;
 import java.util.OptionalInt;
@@ -26,9 +25,11 @@ import org.apache.kafka.common.message.ListGroupsRequestData;
 import org.apache.kafka.common.metrics.Metrics;
 import org.apache.kafka.coordinator.common.runtime.CoordinatorRecord;
 import org.apache.kafka.coordinator.common.runtime.CoordinatorRuntimeMetricsImpl;
+import org.apache.kafka.coordinator.common.runtime.Deserializer;
 import org.apache.kafka.coordinator.group.GroupConfigManager;
 import org.apache.kafka.coordinator.group.GroupCoordinator;
 import org.apache.kafka.coordinator.group.GroupCoordinatorConfig;
+import org.apache.kafka.coordinator.group.GroupCoordinatorRecordSerde;
 import org.apache.kafka.coordinator.group.GroupCoordinatorService;
 import org.apache.kafka.coordinator.group.metrics.GroupCoordinatorMetrics;
 import org.apache.kafka.image.MetadataDelta;
@@ -40,7 +41,10 @@ import org.apache.kafka.server.util.PartitionMetadataClient;
 final class RunningGroups implements LazyCoordinator.Hosted {
   private final MetadataCache topics;
   private final LedPartitions led = new LedPartitions();
-  private final MissedDeletions missed = new MissedDeletions();
+
+  /** Null in a cluster, where a topic that this broker does not know may be new. */
+  private final MissedDeletions missed;
+
   private final Metrics metrics = new Metrics();
   private final MetricsRegistry registry = new MetricsRegistry();
   private final ClockTimer timer;
@@ -49,25 +53,27 @@ final class RunningGroups implements LazyCoordinator.Hosted {
   private final MetadataFeed feed;
 
   private RunningGroups(
+      int partitionCount,
       MetadataCache topics,
       AccessControl access,
       GroupSettings settings,
       TransactionAdmission admission,
       Surroundings around,
       Executor executor) {
-
     this.topics = topics;
+    missed = topics.settings().isCluster() ? null : new MissedDeletions();
     GroupCoordinatorConfig config = settings.config();
     ClockTime time = new ClockTime(around.clock());
     timer = new ClockTimer(time, around.scheduler());
-    limits = new GroupLimits(topics.limits(), timer::nowMs);
+    limits = new GroupLimits(topics.limits(), led, partitionCount, timer::nowMs);
     coordinator =
         new GroupCoordinatorService.Builder(topics.node().nodeId(), config)
             .withTime(time)
             .withTimer(timer)
-            .withWriter(new StateWriter(led, admission, limits.ledger()::written))
+            .withWriter(new StateWriter(led, admission, limits::written))
             .withLoader(
-                new StateLoader<>(led, executor, time, config.offsetsLoadBufferSize(), this::load))
+                new StateLoader<CoordinatorRecord>(
+                    led, executor, time, config.offsetsLoadBufferSize(), this::deserializerOf))
             .withCoordinatorRuntimeMetrics(
                 new CoordinatorRuntimeMetricsImpl(
                     metrics, GroupCoordinatorMetrics.METRICS_GROUP, false))
@@ -92,7 +98,9 @@ final class RunningGroups implements LazyCoordinator.Hosted {
       TransactionAdmission admission,
       Surroundings around,
       Executor executor) {
-    RunningGroups groups = new RunningGroups(topics, access, settings, admission, around, executor);
+    RunningGroups groups =
+        new RunningGroups(
+            offsets.partitionCount(), topics, access, settings, admission, around, executor);
     groups.coordinator.startup(offsets::partitionCount);
     return groups;
   }
@@ -103,11 +111,17 @@ final class RunningGroups implements LazyCoordinator.Hosted {
     feed.open(topics::image);
   }
 
-  private CoordinatorRecord load(ByteBuffer key, ByteBuffer value) {
-    CoordinatorRecord record =
-        missed.deserialize(key.duplicate(), value == null ? null : value.duplicate());
-    limits.ledger().count(key, value);
-    return record;
+  /** Reads the records of one load, and counts them. */
+  private Deserializer<CoordinatorRecord> deserializerOf(int partition) {
+    Deserializer<CoordinatorRecord> records =
+        missed == null ? new GroupCoordinatorRecordSerde() : missed;
+    GroupLedger ledger = limits.loading(partition);
+    return (key, value) -> {
+      CoordinatorRecord record =
+          records.deserialize(key.duplicate(), value == null ? null : value.duplicate());
+      ledger.count(key, value);
+      return record;
+    };
   }
 
   GroupLimits limits() {
@@ -119,20 +133,24 @@ final class RunningGroups implements LazyCoordinator.Hosted {
   }
 
   @Override
-  public void lead(Partition partition) {
-    led.add(partition);
+  public LedPartitions.Led lead(Partition partition) {
+    LedPartitions.Led added = led.add(partition);
     coordinator.onElection(partition.index(), partition.leaderEpoch());
+    return added;
   }
 
-  /** Unloads the groups of a partition that this broker no longer leads at this epoch. */
-  void resign(int partition, int leaderEpoch) {
+  @Override
+  public void resign(int partition) {
     led.remove(partition);
-    coordinator.onResignation(partition, OptionalInt.of(leaderEpoch));
+    limits.unloaded(partition);
+    coordinator.onResignation(partition, OptionalInt.empty());
   }
 
   @Override
   public CompletableFuture<Void> settled() {
-    CompletableFuture<?> unused = led.allSettled().thenRun(this::dropOffsetsOfGoneTopics);
+    if (missed != null) {
+      CompletableFuture<?> unused = led.allSettled().thenRun(this::dropOffsetsOfGoneTopics);
+    }
     return led.settled(timer);
   }
 

@@ -4,7 +4,6 @@ import io.tidelog.coordinator.ClockTime;
 import io.tidelog.coordinator.ClockTimer;
 import io.tidelog.coordinator.LazyCoordinator;
 import io.tidelog.coordinator.LedPartitions;
-import io.tidelog.coordinator.MarkerWriter;
 import io.tidelog.coordinator.StateLoader;
 import io.tidelog.coordinator.StateWriter;
 import io.tidelog.coordinator.TransactionErrors;
@@ -14,6 +13,7 @@ import io.tidelog.replica.Topic;
 import io.tidelog.store.Surroundings;
 import java.time.Duration;
 import java.util.List;
+import java.util.OptionalInt;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionException;
 import java.util.concurrent.Executor;
@@ -49,31 +49,36 @@ final class RunningTransactions implements LazyCoordinator.Hosted {
 
   private final Topic topic;
   private final MetadataCache topics;
+  private final boolean isInCluster;
   private final TransactionExpiry expiry;
   private final ClockTime time;
   private final ClockTimer timer;
   private final LedPartitions led = new LedPartitions();
   private final Metrics metrics = new Metrics();
   private final CoordinatorRuntime<TransactionShard, TransactionRecord> runtime;
-  private final TransactionCompleter completions;
+  private final TransactionCompleter.Markers markers;
 
   private RunningTransactions(
       Topic topic,
       MetadataCache topics,
       TransactionSettings settings,
       SpareProducerIds ids,
-      MarkerWriter markers,
+      TransactionCompleter.Markers markers,
       Surroundings around,
       Executor executor) {
     this.topic = topic;
+    this.markers = markers;
     this.topics = topics;
+    isInCluster = topics.settings().isCluster();
     expiry = new TransactionExpiry(this::transactionVersion, ids::take, settings.idExpirationMs());
     time = new ClockTime(around.clock());
     timer = new ClockTimer(time, around.scheduler());
     runtime = runtime(executor, settings.loadBufferBytes());
-    completions =
-        new TransactionCompleter(
-            markers, timer, id -> led.require(partitionOf(id)).leaderEpoch(), this::complete);
+  }
+
+  private TransactionCompleter completerOf(TopicPartition partition) {
+    return new TransactionCompleter(
+        markers, timer, led.require(partition).leaderEpoch(), this::complete);
   }
 
   private CoordinatorRuntime<TransactionShard, TransactionRecord> runtime(
@@ -99,7 +104,9 @@ final class RunningTransactions implements LazyCoordinator.Hosted {
                             "__transaction_state does not accept transactional writes"))))
         .withLoader(new StateLoader<>(led, executor, time, loadBufferBytes, format))
         .withCoordinatorShardBuilderSupplier(
-            () -> new TransactionShard.Builder(topics.limits(), timer::nowMs, this::resume))
+            () ->
+                new TransactionShard.Builder(
+                    topics.limits(), timer::nowMs, this::completerOf, this::resume))
         .withCoordinatorRuntimeMetrics(runtimeMetrics)
         .withCoordinatorMetrics(new NoShardMetrics())
         .withSerializer(format)
@@ -114,7 +121,7 @@ final class RunningTransactions implements LazyCoordinator.Hosted {
       MetadataCache topics,
       TransactionSettings settings,
       SpareProducerIds ids,
-      MarkerWriter markers,
+      TransactionCompleter.Markers markers,
       Surroundings around,
       Executor executor) {
     RunningTransactions transactions =
@@ -136,9 +143,16 @@ final class RunningTransactions implements LazyCoordinator.Hosted {
   }
 
   @Override
-  public void lead(Partition partition) {
-    led.add(partition);
+  public LedPartitions.Led lead(Partition partition) {
+    LedPartitions.Led added = led.add(partition);
     runtime.scheduleLoadOperation(name(partition.index()), partition.leaderEpoch());
+    return added;
+  }
+
+  @Override
+  public void resign(int partition) {
+    led.remove(partition);
+    runtime.scheduleUnloadOperation(name(partition), OptionalInt.empty());
   }
 
   @Override
@@ -151,7 +165,7 @@ final class RunningTransactions implements LazyCoordinator.Hosted {
   }
 
   private TopicPartition partitionOf(String transactionalId) {
-    return name(Utils.abs(transactionalId.hashCode()) % topic.partitionCount());
+    return name(LazyCoordinator.partitionFor(transactionalId, topic.partitionCount()));
   }
 
   /** The finalized level of the feature {@code transaction.version}. */
@@ -180,7 +194,7 @@ final class RunningTransactions implements LazyCoordinator.Hosted {
         shard -> {
           Decision<T> decision = decide.apply(shard);
           return completing(
-              decision.next().stream().toList(), decision.records(), decision.response());
+              shard, decision.next().stream().toList(), decision.records(), decision.response());
         });
   }
 
@@ -190,9 +204,13 @@ final class RunningTransactions implements LazyCoordinator.Hosted {
    * producer's next transaction.
    */
   private <T> CoordinatorResult<T, TransactionRecord> completing(
-      List<TransactionMetadata> states, List<TransactionRecord> records, T response) {
+      TransactionShard shard,
+      List<TransactionMetadata> states,
+      List<TransactionRecord> records,
+      T response) {
     CompletableFuture<Void> committed = new CompletableFuture<>();
-    CompletableFuture<?> unused = committed.thenRun(() -> states.forEach(completions::committed));
+    CompletableFuture<?> unused =
+        committed.thenRun(() -> states.forEach(shard.completer()::committed));
     return new CoordinatorResult<>(
         records, response, committed, /* replayRecords= */ true, /* isAtomic= */ true);
   }
@@ -211,7 +229,10 @@ final class RunningTransactions implements LazyCoordinator.Hosted {
     return runtime.scheduleReadAllOperation(what, operation);
   }
 
-  /** Moves a transaction whose markers are all written to its COMPLETE state. */
+  /**
+   * Moves a transaction whose markers are all written to its COMPLETE state. A retry after a
+   * timeout may find the producer's next transaction, which must not be completed.
+   */
   private CompletableFuture<?> complete(TransactionMetadata ending) {
     return change(
         "complete",
@@ -219,9 +240,7 @@ final class RunningTransactions implements LazyCoordinator.Hosted {
         shard ->
             shard
                 .find(ending.transactionalId())
-                .filter(TransactionShard::isEnding)
-                .filter(state -> state.producerId() == ending.producerId())
-                .filter(state -> state.producerEpoch() == ending.producerEpoch())
+                .filter(ending::equals)
                 .map(
                     state ->
                         Decision.<Void>move(
@@ -231,13 +250,15 @@ final class RunningTransactions implements LazyCoordinator.Hosted {
 
   /** Completes the transactions that were in a PREPARE state when the partition was loaded. */
   private void resume(TopicPartition loaded, TransactionShard shard) {
-    shard.reconcile(new TransactionRecovery(topics), led.require(loaded).log().view().end());
+    if (!isInCluster) {
+      shard.reconcile(new TransactionRecovery(topics), led.require(loaded).log().view().end());
+    }
     CompletableFuture<?> unused = runtime.scheduleWriteOperation("resume", loaded, this::decided);
   }
 
   /** Starts the markers of all transactions in a PREPARE state, unless they are in progress. */
   private CoordinatorResult<Void, TransactionRecord> decided(TransactionShard shard) {
-    return completing(shard.select(TransactionShard::isEnding), List.of(), null);
+    return completing(shard, shard.select(TransactionShard::isEnding), List.of(), null);
   }
 
   /** Runs the periodic checks now. Completes when their changes are committed. */

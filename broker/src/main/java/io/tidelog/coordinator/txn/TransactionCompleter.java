@@ -1,16 +1,16 @@
 package io.tidelog.coordinator.txn;
 
-import io.tidelog.coordinator.MarkerWriter;
 import io.tidelog.coordinator.TransactionErrors;
 import io.tidelog.producer.EndTransactionMarker;
 import io.tidelog.producer.EndTransactionMarker.Outcome;
 import io.tidelog.producer.TransactionProtocol;
+import java.util.Collection;
+import java.util.List;
 import java.util.Map;
 import java.util.Set;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.function.Function;
-import java.util.function.ToIntFunction;
 import org.apache.kafka.common.TopicPartition;
 import org.apache.kafka.common.protocol.Errors;
 import org.apache.kafka.coordinator.transaction.TransactionMetadata;
@@ -21,29 +21,36 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Completes prepared transactions: writes a marker to every partition, then the COMPLETE state. A
- * failed write is retried until it succeeds, the partition is deleted or the coordinator stops. The
- * next coordinator then resumes the transaction. Thread-safe.
+ * Completes the prepared transactions of one shard: writes a marker to every partition, then the
+ * COMPLETE state. A failed write is retried until it succeeds, the partition is deleted or the
+ * shard is unloaded. The next coordinator then resumes the transaction. Thread-safe.
  */
 final class TransactionCompleter {
   private static final Logger LOG = LoggerFactory.getLogger(TransactionCompleter.class);
   private static final long FIRST_BACKOFF_MS = 50;
   private static final long MAX_BACKOFF_MS = 1_000;
 
-  private final MarkerWriter markers;
+  /** Starts one attempt to write a marker to each of these partitions. */
+  interface Markers {
+    Map<TopicPartition, CompletableFuture<Void>> write(
+        Collection<TopicPartition> partitions, EndTransactionMarker marker);
+  }
+
+  private final Markers markers;
   private final Timer timer;
-  private final ToIntFunction<String> coordinatorEpoch;
+  private final int coordinatorEpoch;
   private final Function<TransactionMetadata, CompletableFuture<?>> complete;
   private final Map<String, Completion> inProgress = new ConcurrentHashMap<>();
+  private volatile boolean isStopped;
 
   /**
-   * @param coordinatorEpoch the coordinator epoch for a transactional id
+   * @param coordinatorEpoch the leader epoch in which the shard was loaded
    * @param complete writes the COMPLETE state of a transaction
    */
   TransactionCompleter(
-      MarkerWriter markers,
+      Markers markers,
       Timer timer,
-      ToIntFunction<String> coordinatorEpoch,
+      int coordinatorEpoch,
       Function<TransactionMetadata, CompletableFuture<?>> complete) {
     this.markers = markers;
     this.timer = timer;
@@ -65,6 +72,13 @@ final class TransactionCompleter {
     }
   }
 
+  /** Gives up all transactions. Markers that are not sent yet are dropped. */
+  void stop() {
+    isStopped = true;
+    inProgress.values().forEach(Completion::cancel);
+    inProgress.clear();
+  }
+
   private void begin(TransactionMetadata ending) {
     Completion completion = new Completion(ending);
     if (inProgress.putIfAbsent(ending.transactionalId(), completion) == null) {
@@ -76,7 +90,7 @@ final class TransactionCompleter {
     return new EndTransactionMarker(
         ending.producerId(),
         ending.producerEpoch(),
-        coordinatorEpoch.applyAsInt(ending.transactionalId()),
+        coordinatorEpoch,
         ending.state() == TransactionState.PREPARE_COMMIT ? Outcome.COMMIT : Outcome.ABORT,
         TransactionProtocol.ofLevel(ending.clientTransactionVersion().featureLevel()));
   }
@@ -88,6 +102,7 @@ final class TransactionCompleter {
     private final Set<TopicPartition> left = ConcurrentHashMap.newKeySet();
     private long backoffMs = FIRST_BACKOFF_MS;
     private volatile boolean isRejected;
+    private volatile Map<TopicPartition, CompletableFuture<Void>> attempt = Map.of();
 
     Completion(TransactionMetadata ending) {
       this.ending = ending;
@@ -96,18 +111,25 @@ final class TransactionCompleter {
     }
 
     void write() {
+      if (isStopped) {
+        return;
+      }
+      attempt = markers.write(List.copyOf(left), marker);
       CompletableFuture<?>[] writes =
-          left.stream()
-              .map(
-                  partition ->
-                      markers
-                          .write(partition, marker)
-                          .handle((done, failure) -> note(partition, failure)))
+          attempt.entrySet().stream()
+              .map(each -> each.getValue().handle((done, failure) -> note(each.getKey(), failure)))
               .toArray(CompletableFuture<?>[]::new);
       CompletableFuture<?> unused = CompletableFuture.allOf(writes).thenRun(this::proceed);
     }
 
+    void cancel() {
+      attempt.values().forEach(write -> write.cancel(false));
+    }
+
     private Void note(TopicPartition partition, Throwable failure) {
+      if (isStopped) {
+        return null;
+      }
       Errors error =
           failure == null ? Errors.NONE : Errors.forException(TransactionErrors.cause(failure));
       switch (error) {
@@ -115,7 +137,7 @@ final class TransactionCompleter {
         case INVALID_PRODUCER_EPOCH, TRANSACTION_COORDINATOR_FENCED -> {
           isRejected = true;
           LOG.warn(
-              "{} cannot complete until the next startup, because {} rejected its marker: {}",
+              "{} is left to the next coordinator, because {} rejected its marker: {}",
               this,
               partition,
               TransactionErrors.cause(failure).getMessage());
@@ -134,7 +156,7 @@ final class TransactionCompleter {
     }
 
     private void proceed() {
-      if (isRejected) {
+      if (isRejected || isStopped) {
         return;
       }
       if (left.isEmpty()) {
@@ -145,6 +167,9 @@ final class TransactionCompleter {
     }
 
     private void finish() {
+      if (isStopped) {
+        return;
+      }
       CompletableFuture<?> unused =
           complete
               .apply(ending)

@@ -52,7 +52,7 @@ final class TransactionLimits {
       if (!state.topicPartitions().contains(partition)) {
         added++;
         // The marker creates a producer state even without a batch, and cannot be rejected.
-        if (isOverfull && !knowsProducer(partition, state.producerId())) {
+        if (isOverfull && addsProducer(partition, state.producerId())) {
           throw new PolicyViolationException(
               producers.reject(partition + " for " + name(state.transactionalId())));
         }
@@ -64,12 +64,15 @@ final class TransactionLimits {
     }
   }
 
-  private boolean knowsProducer(TopicPartition name, long producerId) {
+  /** A partition that is on other brokers does not count against this broker's limit. */
+  private boolean addsProducer(TopicPartition name, long producerId) {
     return topics
         .find(name.topic())
         .flatMap(topic -> topic.partition(name.partition()))
-        .flatMap(partition -> partition.log().activeProducer(producerId))
-        .isPresent();
+        .map(
+            partition ->
+                partition.isLocal() && partition.log().activeProducer(producerId).isEmpty())
+        .orElse(true);
   }
 
   private static String name(String transactionalId) {

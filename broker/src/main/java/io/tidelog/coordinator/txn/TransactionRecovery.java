@@ -21,7 +21,7 @@ import org.slf4j.LoggerFactory;
 /**
  * Reconciles loaded transactions with the partitions after corruption. If the record that added a
  * partition, or the marker in it, is lost, the transaction stays open there and the producer's next
- * commit would include its records.
+ * commit would include its records. Only for a single node, which has all partitions.
  */
 final class TransactionRecovery {
   private static final Logger LOG = LoggerFactory.getLogger(TransactionRecovery.class);

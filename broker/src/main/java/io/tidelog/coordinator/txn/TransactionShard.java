@@ -11,6 +11,7 @@ import java.util.Optional;
 import java.util.Set;
 import java.util.function.BiConsumer;
 import java.util.function.Consumer;
+import java.util.function.Function;
 import java.util.function.LongSupplier;
 import java.util.function.Predicate;
 import org.apache.kafka.common.TopicPartition;
@@ -40,6 +41,7 @@ final class TransactionShard implements CoordinatorShard<TransactionRecord> {
 
   private final TimelineHashMap<String, TransactionMetadata> states;
   private final Consumer<TransactionShard> whenLoaded;
+  private final TransactionCompleter completer;
   private final Use ids;
   private final Use partitions;
   private final LongSupplier elapsedMs;
@@ -60,7 +62,9 @@ final class TransactionShard implements CoordinatorShard<TransactionRecord> {
       SnapshotRegistry snapshots,
       Limits limits,
       LongSupplier elapsedMs,
+      TransactionCompleter completer,
       Consumer<TransactionShard> whenLoaded) {
+    this.completer = completer;
     this.ids = new Use(snapshots, limits.transactionalIds());
     this.partitions = new Use(snapshots, limits.transactionPartitions());
     this.elapsedMs = elapsedMs;
@@ -106,8 +110,13 @@ final class TransactionShard implements CoordinatorShard<TransactionRecord> {
     return began == null ? nowMs - open.txnStartTimestamp() : elapsedMs.getAsLong() - began;
   }
 
+  TransactionCompleter completer() {
+    return completer;
+  }
+
   @Override
   public void onUnloaded() {
+    completer.stop();
     ids.release();
     partitions.release();
   }
@@ -217,18 +226,22 @@ final class TransactionShard implements CoordinatorShard<TransactionRecord> {
   static final class Builder
       implements CoordinatorShardBuilder<TransactionShard, TransactionRecord> {
     private final BiConsumer<TopicPartition, TransactionShard> whenLoaded;
+    private final Function<TopicPartition, TransactionCompleter> completers;
     private final Limits limits;
     private final LongSupplier elapsedMs;
     private SnapshotRegistry snapshots;
     private TopicPartition partition;
 
     /**
+     * @param completers called for each partition before it is loaded
      * @param whenLoaded called for each partition after it is loaded
      */
     Builder(
         Limits limits,
         LongSupplier elapsedMs,
+        Function<TopicPartition, TransactionCompleter> completers,
         BiConsumer<TopicPartition, TransactionShard> whenLoaded) {
+      this.completers = completers;
       this.limits = limits;
       this.elapsedMs = elapsedMs;
       this.whenLoaded = whenLoaded;
@@ -275,7 +288,11 @@ final class TransactionShard implements CoordinatorShard<TransactionRecord> {
     public TransactionShard build() {
       TopicPartition loaded = partition;
       return new TransactionShard(
-          snapshots, limits, elapsedMs, shard -> whenLoaded.accept(loaded, shard));
+          snapshots,
+          limits,
+          elapsedMs,
+          completers.apply(loaded),
+          shard -> whenLoaded.accept(loaded, shard));
     }
   }
 }

@@ -2,6 +2,7 @@ package io.tidelog.coordinator.txn;
 
 import io.tidelog.coordinator.LazyCoordinator;
 import io.tidelog.coordinator.MarkerWriter;
+import io.tidelog.coordinator.OtherBrokers;
 import io.tidelog.coordinator.PartitionVerificationMode;
 import io.tidelog.coordinator.ProducerClaim;
 import io.tidelog.coordinator.TransactionAdmission;
@@ -14,6 +15,7 @@ import io.tidelog.replica.TopicsListener;
 import io.tidelog.store.Surroundings;
 import java.io.Closeable;
 import java.util.ArrayList;
+import java.util.Collection;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
@@ -41,7 +43,8 @@ import org.apache.kafka.server.common.TransactionVersion;
  *
  * <p>The first call creates {@code __transaction_state} if necessary, loads its logs and completes
  * the prepared transactions. As in Kafka, only FindCoordinator and InitProducerId create the topic;
- * other requests get NOT_COORDINATOR until it exists.
+ * other requests get NOT_COORDINATOR until it exists. In a cluster it serves the transactional ids
+ * of the partitions that this broker leads, and passes verifications on to the other coordinators.
  *
  * <p>A rejection is an error in the response; the futures do not fail.
  */
@@ -59,6 +62,9 @@ public final class Transactions implements TransactionAdmission, TopicsListener,
       offsetMarkers = new AtomicReference<>();
   private final LazyCoordinator<RunningTransactions> host;
 
+  /** Null on a single node. */
+  private final OtherBrokers others;
+
   private Transactions(CombinedNode node, TransactionSettings settings, Surroundings around) {
     this.topics = node.cache();
     this.settings = settings;
@@ -67,6 +73,7 @@ public final class Transactions implements TransactionAdmission, TopicsListener,
     this.markers =
         new MarkerWriter(
             topics, (partition, marker) -> offsetMarkers.get().apply(partition, marker));
+    this.others = node.cluster().isEmpty() ? null : new OtherBrokers(topics, node.cluster().get());
     this.host =
         new LazyCoordinator<>(
             node,
@@ -74,7 +81,13 @@ public final class Transactions implements TransactionAdmission, TopicsListener,
             TRANSACTIONS_TOPIC,
             "tidelog-transactions",
             (topic, executor) ->
-                RunningTransactions.start(topic, topics, settings, ids, markers, around, executor));
+                RunningTransactions.start(
+                    topic, topics, settings, ids, this::writeMarkers, around, executor));
+  }
+
+  private Map<TopicPartition, CompletableFuture<Void>> writeMarkers(
+      Collection<TopicPartition> partitions, EndTransactionMarker marker) {
+    return markers.writeAll(partitions, marker, others);
   }
 
   /**
@@ -91,9 +104,13 @@ public final class Transactions implements TransactionAdmission, TopicsListener,
 
   /**
    * Starts the coordinator if its logs hold records, so that open transactions complete or time
-   * out.
+   * out. In a cluster it starts once this broker leads a partition. Call it once.
    */
   public void resume() {
+    if (host.isInCluster()) {
+      host.followLeadership();
+      return;
+    }
     boolean holdsAny =
         topics.find(TRANSACTIONS_TOPIC).stream()
             .flatMap(topic -> topic.partitions().stream())
@@ -116,6 +133,11 @@ public final class Transactions implements TransactionAdmission, TopicsListener,
   /** Starts the coordinator if necessary, and completes when it accepts requests. */
   public CompletableFuture<Void> ready() {
     return host.started().thenApply(running -> null);
+  }
+
+  /** Returns {@code __transaction_state}, and creates it if necessary. */
+  public CompletableFuture<Topic> topic() {
+    return host.topic();
   }
 
   /**
@@ -208,8 +230,19 @@ public final class Transactions implements TransactionAdmission, TopicsListener,
     if (rule != PartitionVerificationMode.ADD && !settings.verifiesPartitions()) {
       return CompletableFuture.completedFuture(Map.of());
     }
-    if (!host.hasTopic()) {
+    Optional<Topic> states = topics.find(TRANSACTIONS_TOPIC);
+    if (states.isEmpty()) {
       return CompletableFuture.completedFuture(all(partitions, Errors.COORDINATOR_NOT_AVAILABLE));
+    }
+    if (others != null && producer.isNamed()) {
+      int index =
+          LazyCoordinator.partitionFor(producer.transactionalId(), states.get().partitionCount());
+      TopicPartition state = new TopicPartition(TRANSACTIONS_TOPIC, index);
+      if (others.lead(state)) {
+        return others
+            .admit(producer, state, partitions, rule)
+            .thenApply(errors -> rejections(errors, rule));
+      }
     }
     return rule == PartitionVerificationMode.ADD
         ? addPartitions(producer, partitions, TransactionVersion.TV_2)
@@ -370,7 +403,7 @@ public final class Transactions implements TransactionAdmission, TopicsListener,
             });
   }
 
-  /** Skips a partition that failed to load. */
+  /** Skips a partition that failed to load or has just moved. */
   private static List<TransactionMetadata> unlessNotServed(Throwable failure) {
     Errors error = TransactionErrors.of(failure);
     if (error == Errors.NOT_COORDINATOR) {
@@ -388,7 +421,11 @@ public final class Transactions implements TransactionAdmission, TopicsListener,
   }
 
   @Override
-  public void changed(MetadataDelta delta, MetadataImage image) {}
+  public void changed(MetadataDelta delta, MetadataImage image) {
+    if (others != null && delta.topicsDelta() != null) {
+      others.leadersChanged();
+    }
+  }
 
   @Override
   public void deleted(Topic topic) {

@@ -1,11 +1,15 @@
 package io.tidelog.handler.group;
 
+import io.tidelog.coordinator.LazyCoordinator;
 import io.tidelog.coordinator.group.Groups;
 import io.tidelog.coordinator.txn.Transactions;
 import io.tidelog.handler.common.AdvertisedAddress;
+import io.tidelog.handler.common.Brokers;
 import io.tidelog.protocol.Request;
 import io.tidelog.protocol.RequestHandler;
 import io.tidelog.protocol.Responder;
+import io.tidelog.replica.MetadataCache;
+import io.tidelog.replica.Topic;
 import io.tidelog.security.acl.AccessControl;
 import io.tidelog.security.acl.Permission;
 import java.net.InetSocketAddress;
@@ -23,8 +27,9 @@ import org.apache.kafka.common.requests.FindCoordinatorRequest;
 import org.apache.kafka.common.requests.FindCoordinatorRequest.CoordinatorType;
 
 /**
- * FindCoordinator: this broker coordinates every group and transaction. The first request waits
- * until the coordinator has started, so the client need not retry.
+ * FindCoordinator: a single node coordinates every group and transaction. The first request waits
+ * until the coordinator has started, so the client need not retry. In a cluster the coordinator is
+ * the leader of the key's partition of the internal topic.
  *
  * <p>Share groups are not supported. They get INVALID_REQUEST, which fails the client at once with
  * the message; COORDINATOR_NOT_AVAILABLE would make it retry until its timeout.
@@ -35,6 +40,8 @@ final class FindCoordinatorHandler implements RequestHandler {
 
   private final Groups groups;
   private final Transactions transactions;
+  private final MetadataCache cache;
+  private final boolean isInCluster;
   private final int nodeId;
   private final AdvertisedAddress address;
   private final AccessControl access;
@@ -42,12 +49,14 @@ final class FindCoordinatorHandler implements RequestHandler {
   FindCoordinatorHandler(
       Groups groups,
       Transactions transactions,
-      int nodeId,
+      MetadataCache cache,
       AdvertisedAddress address,
       AccessControl access) {
     this.groups = groups;
     this.transactions = transactions;
-    this.nodeId = nodeId;
+    this.cache = cache;
+    this.isInCluster = cache.settings().isCluster();
+    this.nodeId = cache.node().nodeId();
     this.address = address;
     this.access = access;
   }
@@ -74,13 +83,34 @@ final class FindCoordinatorHandler implements RequestHandler {
       responder.complete(response(request, key -> denial));
       return;
     }
-    CompletableFuture<Void> ready = isGroup ? groups.ready() : transactions.ready();
-    CompletableFuture<Coordinator> found =
-        ready.handle(
-            (done, failure) -> failure == null ? thisBroker(request) : unavailable(failure));
     responder.completeWhenDone(
-        found,
-        coordinator -> response(request, key -> allowed.contains(key) ? coordinator : denial));
+        coordinators(request, isGroup).exceptionally(failure -> key -> unavailable(failure)),
+        found -> response(request, key -> allowed.contains(key) ? found.apply(key) : denial));
+  }
+
+  private CompletableFuture<Function<String, Coordinator>> coordinators(
+      Request request, boolean isGroup) {
+    if (isInCluster) {
+      return (isGroup ? groups.topic() : transactions.topic())
+          .thenApply(topic -> key -> leader(request, topic, key));
+    }
+    return (isGroup ? groups.ready() : transactions.ready())
+        .thenApply(ready -> key -> thisBroker(request));
+  }
+
+  private Coordinator leader(Request request, Topic topic, String key) {
+    int index = LazyCoordinator.partitionFor(key, topic.partitionCount());
+    int leaderId = topic.partitions().get(index).leaderId(nodeId);
+    return Brokers.find(cache.image(), leaderId, request.listenerName())
+        .map(
+            node ->
+                new Coordinator().setNodeId(node.id()).setHost(node.host()).setPort(node.port()))
+        .orElseGet(
+            () ->
+                withoutNode(
+                    Errors.COORDINATOR_NOT_AVAILABLE,
+                    "%s-%d has no leader with listener %s."
+                        .formatted(topic.name(), index, request.listenerName())));
   }
 
   private Coordinator thisBroker(Request request) {

@@ -35,7 +35,7 @@ public final class GroupApis {
     Map<ApiKeys, RequestHandler> handlers = new EnumMap<>(ApiKeys.class);
     handlers.put(
         ApiKeys.FIND_COORDINATOR,
-        new FindCoordinatorHandler(groups, transactions, cache.node().nodeId(), address, access));
+        new FindCoordinatorHandler(groups, transactions, cache, address, access));
     handlers.put(ApiKeys.JOIN_GROUP, members::join);
     handlers.put(ApiKeys.SYNC_GROUP, members::sync);
     handlers.put(ApiKeys.HEARTBEAT, members::heartbeat);

@@ -5,8 +5,8 @@
  *
  * <p>Start reading at: {@link io.tidelog.handler.group.GroupApis}.
  *
- * <p>Uses: controller, coordinator.group, coordinator.txn, handler.common, metadata, protocol,
- * replica, security.acl, Kafka's message and request classes.
+ * <p>Uses: config, controller, coordinator, coordinator.group, coordinator.txn, handler.common,
+ * metadata, protocol, replica, security.acl, Kafka's message and request classes.
  *
  * <p>Threads: handlers are stateless and run on the event loops. The coordinator's threads complete
  * the responses.

@@ -64,7 +64,7 @@ final class DescribeProducersHandler implements RequestHandler {
     if (error.isFailure()) {
       return response.setErrorCode(error.error().code()).setErrorMessage(error.message());
     }
-    PartitionLookup found = PartitionLookup.byName(cache, topic, index);
+    PartitionLookup found = PartitionLookup.byName(cache, topic, index).orFollower();
     if (!found.isUsable()) {
       return response.setErrorCode(found.error().code());
     }

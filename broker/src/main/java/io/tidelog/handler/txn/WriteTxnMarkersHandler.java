@@ -62,7 +62,11 @@ final class WriteTxnMarkersHandler implements RequestHandler {
             writes.stream().map(Write::outcome).toArray(CompletableFuture<?>[]::new));
     if (!written.isDone()) {
       EventLoop loop = request.loop();
-      loop.execute(() -> loop.schedule(() -> timeOut(writes), TIMEOUT_MS));
+      loop.execute(
+          () -> {
+            EventLoop.Timeout timeout = loop.schedule(() -> timeOut(writes), TIMEOUT_MS);
+            CompletableFuture<?> unused = written.thenRunAsync(timeout::cancel, loop);
+          });
     }
     responder.completeWhenDone(written, done -> body(writes));
   }

@@ -140,7 +140,7 @@ public final class BrokerMonitor {
    * coordinator only if {@code __consumer_offsets} has records.
    */
   public GroupLags groups(Duration wait) {
-    return new LagReader(groups, cache, metrics.nanoClock(), wait.toNanos()).read();
+    return new LagReader(groups, cache, cluster, metrics.nanoClock(), wait.toNanos()).read();
   }
 
   /** Empty if the transaction coordinator is still loading, or does not respond in time. */

@@ -1,5 +1,6 @@
 package io.tidelog.metrics.snapshot;
 
+import io.tidelog.controller.ClusterControl;
 import io.tidelog.coordinator.group.Groups;
 import io.tidelog.replica.MetadataCache;
 import io.tidelog.replica.Partition;
@@ -8,11 +9,13 @@ import java.util.ArrayList;
 import java.util.Arrays;
 import java.util.Comparator;
 import java.util.List;
+import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ExecutionException;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.TimeoutException;
 import java.util.function.LongSupplier;
+import org.apache.kafka.common.TopicPartition;
 import org.apache.kafka.common.message.ListGroupsRequestData;
 import org.apache.kafka.common.message.ListGroupsResponseData;
 import org.apache.kafka.common.message.ListGroupsResponseData.ListedGroup;
@@ -27,7 +30,8 @@ import org.slf4j.LoggerFactory;
 
 /**
  * One reading of the lag of all groups. It asks the coordinator about a few groups at a time, so a
- * heartbeat never waits behind more than those. The caller's thread does the arithmetic.
+ * heartbeat never waits behind more than those. The caller's thread does the arithmetic. In a
+ * cluster it reads the groups that this broker coordinates.
  */
 final class LagReader {
   static final int MAX_GROUPS = 20_000;
@@ -40,9 +44,14 @@ final class LagReader {
       org.apache.kafka.common.internals.Topic.GROUP_METADATA_TOPIC_NAME;
   private static final int GROUPS_AT_A_TIME = 32;
   private static final long NO_COMMIT = -1;
+  private static final long UNKNOWN = -1;
 
   private final Groups groups;
   private final MetadataCache cache;
+
+  /** Null on a single node. */
+  private final HighWatermarks leaders;
+
   private final LongSupplier nanoClock;
   private final long deadlineNanos;
   private final List<GroupLag> found = new ArrayList<>();
@@ -54,7 +63,13 @@ final class LagReader {
       CompletableFuture<OffsetFetchResponseGroup> offsets,
       CompletableFuture<Integer> members) {}
 
-  LagReader(Groups groups, MetadataCache cache, LongSupplier nanoClock, long waitNanos) {
+  LagReader(
+      Groups groups,
+      MetadataCache cache,
+      Optional<ClusterControl> cluster,
+      LongSupplier nanoClock,
+      long waitNanos) {
+    this.leaders = cluster.map(control -> new HighWatermarks(cache, control)).orElse(null);
     this.groups = groups;
     this.cache = cache;
     this.nanoClock = nanoClock;
@@ -79,7 +94,7 @@ final class LagReader {
   /** Any request starts the coordinator and creates its topic, so do not ask without a reason. */
   private boolean mayHaveGroups() {
     return cache.find(OFFSETS_TOPIC).stream()
-        .flatMap(topic -> topic.partitions().stream())
+        .flatMap(topic -> topic.ledPartitions().stream())
         .map(partition -> partition.log().view())
         .anyMatch(view -> view.end() > view.start());
   }
@@ -95,10 +110,27 @@ final class LagReader {
     for (int from = 0; from < listed.size(); from += GROUPS_AT_A_TIME) {
       List<ListedGroup> some =
           listed.subList(from, Math.min(listed.size(), from + GROUPS_AT_A_TIME));
-      for (Asked asked : some.stream().map(this::ask).toList()) {
+      List<Asked> pending = some.stream().map(this::ask).toList();
+      if (leaders != null) {
+        leaders.read(partitionsOf(pending));
+      }
+      for (Asked asked : pending) {
         add(asked.group, await(asked.offsets), await(asked.members));
       }
     }
+  }
+
+  private List<TopicPartition> partitionsOf(List<Asked> pending)
+      throws ExecutionException, InterruptedException, TimeoutException {
+    List<TopicPartition> partitions = new ArrayList<>();
+    for (Asked asked : pending) {
+      for (OffsetFetchResponseTopics topic : await(asked.offsets).topics()) {
+        for (OffsetFetchResponsePartitions commit : topic.partitions()) {
+          partitions.add(new TopicPartition(topic.name(), commit.partitionIndex()));
+        }
+      }
+    }
+    return partitions;
   }
 
   private Asked ask(ListedGroup group) {
@@ -144,8 +176,10 @@ final class LagReader {
       Partition partition = topic.partition(commit.partitionIndex()).orElse(null);
       long offset = commit.committedOffset();
       if (partition != null && offset >= 0) {
-        long lag = Math.max(0, partition.log().view().highWatermark() - offset);
-        sum += lag;
+        long end = highWatermark(topic, partition);
+        long lag = end == UNKNOWN ? UNKNOWN : Math.max(0, end - offset);
+        isComplete &= lag != UNKNOWN;
+        sum += Math.max(0, lag);
         if (fits) {
           partitions[partition.index()] = new PartitionLag(partition.index(), offset, lag);
         }
@@ -160,6 +194,12 @@ final class LagReader {
     partitionsLeft -= partitions.length;
     isComplete &= fits;
     return new TopicLag(topic.name(), sum, List.of(partitions));
+  }
+
+  private long highWatermark(Topic topic, Partition partition) {
+    return leaders == null
+        ? partition.log().view().highWatermark()
+        : leaders.of(new TopicPartition(topic.name(), partition.index())).orElse(UNKNOWN);
   }
 
   private <T> T await(CompletableFuture<T> result)

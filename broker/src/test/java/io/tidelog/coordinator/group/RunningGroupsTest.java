@@ -2,12 +2,14 @@ package io.tidelog.coordinator.group;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import io.tidelog.config.Limits;
 import io.tidelog.config.ServerSettings;
 import io.tidelog.controller.Controller;
 import io.tidelog.controller.NewTopic;
 import io.tidelog.coordinator.MovedTime;
 import io.tidelog.coordinator.OffsetsLog;
 import io.tidelog.disk.NioDisk;
+import io.tidelog.limit.Limit;
 import io.tidelog.log.AppendSource;
 import io.tidelog.metadata.IdentityFiles;
 import io.tidelog.replica.CombinedNode;
@@ -151,7 +153,7 @@ class RunningGroupsTest {
   @Test
   void who_resigns_serves_its_groups_no_more_and_whoever_leads_again_knows_them() {
     assertThat(commit(5)).isEqualTo(Errors.NONE);
-    groups.resign(0, partition.leaderEpoch() + 1);
+    groups.resign(0);
     assertThat(commit(6)).isEqualTo(Errors.NOT_COORDINATOR);
 
     groups.lead(new Partition(0, partition.leaderEpoch() + 2, partition.log()));
@@ -162,9 +164,26 @@ class RunningGroupsTest {
   }
 
   @Test
+  void the_limits_count_a_partition_only_while_it_is_led() {
+    Limits limits = topics.cache().limits();
+    assertThat(commit(5)).isEqualTo(Errors.NONE);
+    heartbeatIntervalMs("consumers");
+    List<Limit> counted =
+        List.of(limits.groups(), limits.committedOffsetBytes(), limits.groupMemberBytes());
+    List<Long> before = counted.stream().map(Limit::used).toList();
+    assertThat(before).allMatch(used -> used > 0);
+
+    groups.resign(0);
+    assertThat(counted).allMatch(limit -> limit.used() == 0);
+    groups.lead(new Partition(0, partition.leaderEpoch() + 1, partition.log()));
+    done(groups.settled());
+    assertThat(counted.stream().map(Limit::used)).isEqualTo(before);
+  }
+
+  @Test
   void a_log_that_another_has_written_to_is_loaded_again() throws IOException {
     assertThat(commit(5)).isEqualTo(Errors.NONE);
-    groups.resign(0, partition.leaderEpoch() + 1);
+    groups.resign(0);
     assertThat(commit(6)).isEqualTo(Errors.NOT_COORDINATOR);
     partition
         .log()

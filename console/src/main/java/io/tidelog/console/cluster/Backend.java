@@ -8,6 +8,7 @@ import java.io.IOException;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
+import java.util.Set;
 import org.apache.kafka.common.TopicPartition;
 
 /** A broker or a data directory. {@link Cluster} applies the ACLs to what it returns. */
@@ -30,6 +31,12 @@ interface Backend {
   /** By group id. */
   Map<String, Map<TopicPartition, Long>> committed(User user, List<String> groupIds)
       throws IOException;
+
+  /** The high watermarks that the partitions' leaders report. Empty outside a cluster. */
+  default Optional<Map<TopicPartition, Long>> leaderEnds(Set<TopicPartition> partitions)
+      throws IOException {
+    return Optional.empty();
+  }
 
   List<TransactionSummary> transactions(User user) throws IOException;
 }

@@ -11,9 +11,11 @@ import java.io.IOException;
 import java.util.Collection;
 import java.util.Comparator;
 import java.util.HashMap;
+import java.util.HashSet;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
+import java.util.Set;
 import org.apache.kafka.common.TopicPartition;
 
 /**
@@ -122,21 +124,32 @@ public final class Cluster {
     Map<String, Map<TopicPartition, Long>> committed =
         backend.committed(user, groups.stream().map(GroupSummary::id).toList());
     Map<TopicPartition, Long> ends = new HashMap<>();
+    Set<TopicPartition> partitions = new HashSet<>();
     Map<String, Lag> lags = new HashMap<>();
     for (GroupSummary group : groups) {
       Map<TopicPartition, Long> offsets =
           new HashMap<>(committed.getOrDefault(group.id(), Map.of()));
       offsets.keySet().removeIf(partition -> !mayDescribe(partition.topic()));
-      for (TopicPartition partition : offsets.keySet()) {
-        Optional<PartitionData> log =
-            ends.containsKey(partition) ? Optional.empty() : find(partition);
-        if (log.isPresent()) {
-          ends.put(partition, log.get().endOffset());
-        }
-      }
+      partitions.addAll(offsets.keySet());
       lags.put(group.id(), new Lag(offsets, ends));
     }
+    ends.putAll(endsOf(partitions));
     return lags;
+  }
+
+  private Map<TopicPartition, Long> endsOf(Set<TopicPartition> partitions) throws IOException {
+    Optional<Map<TopicPartition, Long>> ofLeaders = backend.leaderEnds(partitions);
+    if (ofLeaders.isPresent()) {
+      return ofLeaders.get();
+    }
+    Map<TopicPartition, Long> ends = new HashMap<>();
+    for (TopicPartition partition : partitions) {
+      Optional<PartitionData> log = find(partition);
+      if (log.isPresent()) {
+        ends.put(partition, log.get().endOffset());
+      }
+    }
+    return ends;
   }
 
   /** By transactional id. */

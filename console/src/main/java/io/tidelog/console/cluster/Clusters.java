@@ -23,7 +23,7 @@ public final class Clusters {
     BrokerInternals broker = source.live().get();
     BrokerClient client = new BrokerClient(broker.dispatcher());
     routes.onClose(client);
-    return new Clusters(new LiveBackend(broker.node().cache(), source.disk(), client), client);
+    return new Clusters(new LiveBackend(broker.node(), source.disk(), client), client);
   }
 
   public Cluster of(User user) {

@@ -6,14 +6,19 @@ import io.tidelog.inspect.GroupMember;
 import io.tidelog.inspect.GroupSummary;
 import io.tidelog.inspect.InternalRecords;
 import io.tidelog.inspect.TransactionSummary;
+import io.tidelog.metrics.snapshot.HighWatermarks;
+import io.tidelog.replica.CombinedNode;
 import io.tidelog.replica.MetadataCache;
 import io.tidelog.replica.Topic;
+import java.io.IOException;
+import java.io.InterruptedIOException;
 import java.util.ArrayList;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Locale;
 import java.util.Map;
 import java.util.Optional;
+import java.util.Set;
 import org.apache.kafka.common.TopicPartition;
 import org.apache.kafka.common.config.ConfigResource;
 import org.apache.kafka.common.message.ConsumerGroupDescribeRequestData;
@@ -44,12 +49,14 @@ final class LiveBackend implements Backend {
   /** The most groups or transactional ids in one request. */
   private static final int IDS_PER_REQUEST = 500;
 
+  private final CombinedNode node;
   private final MetadataCache cache;
   private final Disk disk;
   private final BrokerClient client;
 
-  LiveBackend(MetadataCache cache, Disk disk, BrokerClient client) {
-    this.cache = cache;
+  LiveBackend(CombinedNode node, Disk disk, BrokerClient client) {
+    this.node = node;
+    this.cache = node.cache();
     this.disk = disk;
     this.client = client;
   }
@@ -254,6 +261,24 @@ final class LiveBackend implements Backend {
       }
     }
     return committed;
+  }
+
+  @Override
+  public Optional<Map<TopicPartition, Long>> leaderEnds(Set<TopicPartition> partitions)
+      throws IOException {
+    if (node.cluster().isEmpty()) {
+      return Optional.empty();
+    }
+    HighWatermarks leaders = new HighWatermarks(cache, node.cluster().get());
+    try {
+      leaders.read(partitions);
+    } catch (InterruptedException e) {
+      Thread.currentThread().interrupt();
+      throw new InterruptedIOException("Interrupted while waiting for other brokers.");
+    }
+    Map<TopicPartition, Long> ends = new HashMap<>();
+    partitions.forEach(name -> leaders.of(name).ifPresent(end -> ends.put(name, end)));
+    return Optional.of(ends);
   }
 
   @Override

@@ -216,12 +216,16 @@ final class GroupsApi {
 
   private static OffsetRow offsetRow(
       TopicPartition partition, PartitionData log, Lag lag, GroupMember owner) throws IOException {
+    Long end = lag.ends().get(partition);
+    if (end == null && log != null) {
+      end = log.endOffset();
+    }
     return new OffsetRow(
         partition.topic(),
         partition.partition(),
         lag.committed().get(partition),
         log == null ? null : log.startOffset(),
-        log == null ? null : lag.ends().getOrDefault(partition, log.endOffset()),
+        end,
         lag.of(partition),
         owner == null ? null : owner.id(),
         owner == null ? null : owner.clientId());

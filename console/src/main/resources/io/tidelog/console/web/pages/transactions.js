@@ -100,7 +100,7 @@ function OpenInPartitions({ open, total, now }) {
     'A read_committed consumer stops at the first offset of the oldest one.',
     total > open.length ? `These are the oldest ${formatCount(open.length)} of ${formatCount(total)}.` : '',
     open.some((row) => row.transactionalId === null)
-      ? 'An id that stays unknown is hidden from you, or the transaction is hanging: see tidelog transactions list.'
+      ? 'An id that stays unknown is hidden from you, has its coordinator on another node, or is hanging: see tidelog transactions list.'
       : ''
   ]
   return html`<${Card} title="Open transactions by partition" subtitle=${subtitle.join(' ')} flush>

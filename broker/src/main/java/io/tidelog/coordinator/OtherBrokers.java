@@ -1,0 +1,95 @@
+package io.tidelog.coordinator;
+
+import io.tidelog.controller.ClusterControl;
+import io.tidelog.producer.EndTransactionMarker;
+import io.tidelog.replica.MetadataCache;
+import java.util.Collection;
+import java.util.HashMap;
+import java.util.Map;
+import java.util.Set;
+import java.util.concurrent.CompletableFuture;
+import org.apache.kafka.common.TopicPartition;
+import org.apache.kafka.common.protocol.Errors;
+
+/**
+ * What transactions need from the other brokers of a cluster: markers in the partitions that they
+ * lead, and verification by their coordinators. Thread-safe. Internal: not part of the released
+ * API.
+ */
+public final class OtherBrokers {
+  private static final int NO_LEADER = -1;
+
+  private final MetadataCache topics;
+  private final LeaderRequests<EndTransactionMarker> markers;
+  private final LeaderRequests<VerificationRequests.Entry> verifications;
+
+  public OtherBrokers(MetadataCache topics, ClusterControl control) {
+    this.topics = topics;
+    this.markers = new LeaderRequests<>(new MarkerRequests(), this::leader, control::sendToBroker);
+    this.verifications =
+        new LeaderRequests<>(new VerificationRequests(), this::leader, control::sendToBroker);
+  }
+
+  /** Whether one of them leads this partition now. */
+  public boolean lead(TopicPartition partition) {
+    return leader(partition) != NO_LEADER;
+  }
+
+  private int leader(TopicPartition name) {
+    int self = topics.node().nodeId();
+    return topics
+        .find(name.topic())
+        .flatMap(topic -> topic.partition(name.partition()))
+        .map(partition -> partition.leaderId(self))
+        .filter(id -> id != self)
+        .orElse(NO_LEADER);
+  }
+
+  /** Each future completes when the partition's leader has committed the marker. */
+  Map<TopicPartition, CompletableFuture<Void>> write(
+      Collection<TopicPartition> partitions, EndTransactionMarker marker) {
+    return markers.send(marker, partitions);
+  }
+
+  /**
+   * Asks a transaction's coordinator to add or verify partitions.
+   *
+   * @param state the partition of {@code __transaction_state} that holds the transaction
+   * @return the result for each partition
+   */
+  public CompletableFuture<Map<TopicPartition, Errors>> admit(
+      ProducerClaim producer,
+      TopicPartition state,
+      Set<TopicPartition> partitions,
+      PartitionVerificationMode rule) {
+    Map<TopicPartition, CompletableFuture<Void>> calls =
+        verifications.send(
+            new VerificationRequests.Entry(producer, state, rule != PartitionVerificationMode.ADD),
+            partitions);
+    return CompletableFuture.allOf(calls.values().toArray(CompletableFuture<?>[]::new))
+        .handle(
+            (done, anyFailure) -> {
+              Map<TopicPartition, Errors> errors = new HashMap<>();
+              calls.forEach(
+                  (partition, call) ->
+                      errors.put(partition, call.handle((ok, failure) -> error(failure)).join()));
+              return errors;
+            });
+  }
+
+  /** A coordinator may not know a new topic yet, and producers must retry then. */
+  private static Errors error(Throwable failure) {
+    Errors error = failure == null ? Errors.NONE : Errors.forException(failure);
+    return switch (error) {
+      case NOT_LEADER_OR_FOLLOWER, UNKNOWN_TOPIC_OR_PARTITION, OPERATION_NOT_ATTEMPTED ->
+          Errors.COORDINATOR_NOT_AVAILABLE;
+      default -> error;
+    };
+  }
+
+  /** Call it after each change of the topics. */
+  public void leadersChanged() {
+    markers.leadersChanged();
+    verifications.leadersChanged();
+  }
+}
