@@ -30,7 +30,9 @@ class LeaderRequestsTest {
       Map<Long, Map<TopicPartition, Errors>> errors = new HashMap<>();
       for (TxnMarkerEntry entry : request.markers()) {
         errors.put(entry.producerId(), new HashMap<>());
-        entry.partitions().forEach(partition -> errors.get(entry.producerId()).put(partition, error));
+        entry
+            .partitions()
+            .forEach(partition -> errors.get(entry.producerId()).put(partition, error));
       }
       response.complete(new WriteTxnMarkersResponse(errors));
     }
