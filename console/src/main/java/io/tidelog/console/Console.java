@@ -108,6 +108,15 @@ public final class Console implements AutoCloseable {
   private void serveBroker(BrokerInternals broker, ConsoleSettings settings) throws IOException {
     InetSocketAddress address = settings.console();
     ListenerSecurity listener = broker.secured().get(settings.listener());
+    ListenerTls tls =
+        settings.listenerHasTls() ? new ListenerTls(settings.listener(), listener) : null;
+    // The settings do not show what a stored dynamic config asks of clients.
+    if (tls != null && !settings.usesTls() && tls.requiresClientCertificate()) {
+      throw new IOException(
+          ("The console cannot be served: a dynamic config makes listener %s require client"
+                  + " certificates. Set its ssl.client.auth in the settings file too.")
+              .formatted(settings.listener()));
+    }
     Sessions sessions =
         settings.needsLogin()
             ? new Sessions(
@@ -118,7 +127,7 @@ public final class Console implements AutoCloseable {
     Scope scope = ConsoleSettings.isLoopback(address) ? Scope.LOOPBACK : Scope.ANY_ADDRESS;
     servePages(
         address,
-        settings.usesTls() ? new ListenerTls(settings.listener(), listener) : null,
+        settings.usesTls() ? tls : null,
         settings.isWritable() ? Mode.WRITABLE : Mode.READ_ONLY,
         new SiteCheck(scope, settings.hostsOf(address)),
         new Gate(settings.listener(), listener, broker.node().access(), sessions));

@@ -202,6 +202,10 @@ public final class ConsoleSettings {
     return !mechanisms().isEmpty();
   }
 
+  boolean listenerHasTls() {
+    return protocols.get(listener).endsWith("SSL");
+  }
+
   /** Loopback needs no encryption, but plain HTTP would skip a required client certificate. */
   boolean usesTls() {
     return protocols.get(listener).equals("SASL_SSL")

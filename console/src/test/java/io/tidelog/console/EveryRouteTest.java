@@ -160,6 +160,14 @@ class EveryRouteTest {
   }
 
   @Test
+  void every_route_that_returns_a_record_shares_the_limit_for_scans() {
+    assertThat(reads())
+        .filteredOn(request -> showsRecord(request.sendAs(console.as("admin", "admin-secret"))))
+        .isNotEmpty()
+        .allMatch(request -> request.route.kind() == Kind.SCAN);
+  }
+
+  @Test
   void a_user_without_acls_learns_no_name() {
     for (Request request : reads()) {
       Response response = request.sendAs(console.as("bob", "bob-secret"));

@@ -124,6 +124,11 @@ class ExposureTest {
           .isInstanceOf(UncheckedIOException.class);
       assertThat(with.get("/api").status()).isEqualTo(401);
       assertThat(with.as("alice", "secret").get("/api").status()).isEqualTo(200);
+
+      // As if only a stored dynamic config required the certificate.
+      ConsoleSettings unaware = settings("127.0.0.1", "SASL_SSL", "sasl.enabled.mechanisms=PLAIN");
+      assertThatThrownBy(() -> Console.start(console.broker().internals(), unaware).close())
+          .hasMessageContaining("require client certificates");
     }
   }
 }

@@ -32,6 +32,10 @@ public final class ListenerTls extends HttpsConfigurator {
     this.engines = engines;
   }
 
+  public boolean requiresClientCertificate() {
+    return engines.engineCreateSSLEngine().getNeedClientAuth();
+  }
+
   /** Without this, the server would replace the engine's parameters with defaults. */
   @Override
   public void configure(HttpsParameters parameters) {

@@ -5,18 +5,23 @@ import io.tidelog.console.http.HttpException;
 import io.tidelog.net.Authenticator.Success;
 import io.tidelog.protocol.OneLine;
 import io.tidelog.protocol.Peer;
+import java.net.InetAddress;
 import java.nio.charset.StandardCharsets;
 import java.security.MessageDigest;
 import java.security.NoSuchAlgorithmException;
 import java.security.SecureRandom;
+import java.security.cert.Certificate;
 import java.time.InstantSource;
 import java.util.Base64;
 import java.util.LinkedHashMap;
+import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.locks.LockSupport;
 import java.util.function.Supplier;
+import javax.net.ssl.SSLPeerUnverifiedException;
+import javax.net.ssl.SSLSession;
 import org.apache.kafka.common.security.auth.KafkaPrincipal;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
@@ -90,7 +95,7 @@ public final class Sessions {
   /** Authenticates a script, which sends its credential with each request. */
   KafkaPrincipal authenticate(Credential credential, Peer peer, Client client) {
     // A hash, so that the time of a lookup says nothing about the stored passwords.
-    Object key = Digest.of(credential);
+    Object key = ScriptKey.of(credential, client);
     return find(key, peer, client)
         .orElseGet(
             () -> {
@@ -187,16 +192,33 @@ public final class Sessions {
     sessions.put(key, session);
   }
 
-  /** The key of a script's session. Its type keeps a cookie from matching it. */
-  private record Digest(String sha256) {
-    static Digest of(Credential credential) {
+  /**
+   * The key of a script's session. Its type keeps a cookie from matching it. A principal builder
+   * sees the address and the certificate, so another client needs its own login. That also keeps it
+   * from guessing this password past the limit on logins.
+   */
+  private record ScriptKey(String sha256, InetAddress address, List<Certificate> certificates) {
+    static ScriptKey of(Credential credential, Client client) {
+      return new ScriptKey(
+          hashOf(credential), client.remote().getAddress(), certificatesOf(client.tls()));
+    }
+
+    private static String hashOf(Credential credential) {
       String text = (credential.isToken() ? "" : credential.user() + ":") + credential.secret();
       try {
         byte[] bytes = (credential.isToken() + text).getBytes(StandardCharsets.UTF_8);
-        return new Digest(
-            Base64.getEncoder().encodeToString(MessageDigest.getInstance("SHA-256").digest(bytes)));
+        return Base64.getEncoder()
+            .encodeToString(MessageDigest.getInstance("SHA-256").digest(bytes));
       } catch (NoSuchAlgorithmException e) {
         throw new IllegalStateException("Every JDK has SHA-256", e);
+      }
+    }
+
+    private static List<Certificate> certificatesOf(SSLSession tls) {
+      try {
+        return tls == null ? List.of() : List.of(tls.getPeerCertificates());
+      } catch (SSLPeerUnverifiedException none) {
+        return List.of();
       }
     }
   }

@@ -1,10 +1,10 @@
 package io.tidelog.console.bytes;
 
 import io.tidelog.console.bytes.InspectedSegment.Folder;
-import io.tidelog.console.cluster.Cluster;
-import io.tidelog.console.cluster.Clusters;
-import io.tidelog.console.cluster.PartitionData;
-import io.tidelog.console.cluster.TopicData;
+import io.tidelog.console.data.Cluster;
+import io.tidelog.console.data.Clusters;
+import io.tidelog.console.data.PartitionData;
+import io.tidelog.console.data.TopicData;
 import io.tidelog.console.http.Call;
 import io.tidelog.console.http.HttpException;
 import io.tidelog.console.http.Routes;
@@ -61,14 +61,14 @@ public final class BytesRoutes {
         .param("segment", "An offset. Selects the page of segments that holds it.")
         .example(EXAMPLE + "/log");
     routes
-        .get(PARTITION + "/batches", "Lists the batches of a segment.", this::batches)
+        .scan(PARTITION + "/batches", "Lists the batches of a segment.", this::batches)
         .param("segment", "The base offset of the segment.")
         .param("position", "Starts with the batch that holds this byte of the file.")
         .param("before", "Ends with the last batch that starts before this byte of the file.")
         .param("limit", "The most batches to return, 1 to " + MAX_BATCHES + ".")
         .example(EXAMPLE + "/batches?segment=0");
     routes
-        .get(PARTITION + "/batch", "Returns the bytes and fields of a stored batch.", this::batch)
+        .scan(PARTITION + "/batch", "Returns the bytes and fields of a stored batch.", this::batch)
         .param("offset", "An offset in the batch. Use this, or segment and position.")
         .param("segment", "The base offset of the segment.")
         .param("position", "A byte of the file that lies in the batch.")
@@ -77,7 +77,7 @@ public final class BytesRoutes {
         .example(EXAMPLE + "/batch?offset=0")
         .example(EXAMPLE + "/batch?segment=0&position=0");
     routes
-        .get(PARTITION + "/lookup", "Finds an offset or a time, step by step.", this::lookup)
+        .scan(PARTITION + "/lookup", "Finds an offset or a time, step by step.", this::lookup)
         .param("offset", "The offset to find. Use this or time.")
         .param("time", "Milliseconds since 1970. Finds the first record at or after this time.")
         .example(EXAMPLE + "/lookup?offset=0");

@@ -24,8 +24,8 @@ public final class Route {
     READ,
     /** Changes data, so it needs a writable console. */
     WRITE,
-    /** Changes no data, but takes long. */
-    DOWNLOAD,
+    /** Changes no data, but scans a log or holds whole batches in memory. */
+    SCAN,
     /** Also served on the metrics address. */
     METRICS,
     /** Needs no login and never queues. Also served on the metrics address. */

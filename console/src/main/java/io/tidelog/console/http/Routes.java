@@ -35,9 +35,9 @@ public final class Routes {
     return add(Kind.WRITE, notGet(method), pattern, summary, handler);
   }
 
-  /** A GET that streams its response or takes long. */
-  public Route download(String pattern, String summary, Handler handler) {
-    return add(Kind.DOWNLOAD, GET, pattern, summary, handler);
+  /** A GET that reads stored batches. Few run at once, since they use the broker's heap. */
+  public Route scan(String pattern, String summary, Handler handler) {
+    return add(Kind.SCAN, GET, pattern, summary, handler);
   }
 
   /** A scrape. Where the console has a login, it needs Describe on the cluster. */

@@ -2,10 +2,10 @@ package io.tidelog.console.pages;
 
 import static io.tidelog.console.pages.TopicChangesApi.required;
 
-import io.tidelog.console.cluster.Cluster;
-import io.tidelog.console.cluster.Clusters;
-import io.tidelog.console.cluster.PartitionData;
-import io.tidelog.console.cluster.TopicData;
+import io.tidelog.console.data.Cluster;
+import io.tidelog.console.data.Clusters;
+import io.tidelog.console.data.PartitionData;
+import io.tidelog.console.data.TopicData;
 import io.tidelog.console.http.Call;
 import io.tidelog.console.http.HttpException;
 import io.tidelog.console.http.Routes;

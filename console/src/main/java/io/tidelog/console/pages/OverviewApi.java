@@ -1,8 +1,10 @@
 package io.tidelog.console.pages;
 
-import io.tidelog.console.cluster.Cluster;
-import io.tidelog.console.cluster.Clusters;
-import io.tidelog.console.cluster.Identity;
+import io.tidelog.console.data.Cluster;
+import io.tidelog.console.data.Clusters;
+import io.tidelog.console.data.Identity;
+import io.tidelog.console.data.PartitionData;
+import io.tidelog.console.data.TopicData;
 import io.tidelog.console.http.Call;
 import io.tidelog.console.http.Routes;
 import io.tidelog.security.acl.Permission;
@@ -28,6 +30,21 @@ final class OverviewApi {
       List<String> warnings,
       boolean mayDescribeCluster) {}
 
+  /** Without a broker, a size costs far less than the offsets of a {@link TopicRow}. */
+  private record Sized(TopicData topic, long bytes) {
+    static Sized of(TopicData topic) {
+      long bytes = 0;
+      for (PartitionData partition : topic.partitions()) {
+        try {
+          bytes += partition.sizeBytes();
+        } catch (IOException unreadable) {
+          // The topic's page shows the partition as offline.
+        }
+      }
+      return new Sized(topic, bytes);
+    }
+  }
+
   OverviewApi(Clusters clusters) {
     this.clusters = clusters;
   }
@@ -44,17 +61,18 @@ final class OverviewApi {
   private Overview overview(Call call) throws IOException {
     Cluster cluster = clusters.of(call.user());
     Identity identity = cluster.identity();
-    List<TopicRow> all = TopicRow.of(cluster.topics());
-    List<TopicRow> topics = all.stream().filter(topic -> !topic.internal()).toList();
+    List<Sized> all = cluster.topics().stream().map(Sized::of).toList();
+    List<Sized> topics = all.stream().filter(sized -> !sized.topic.isInternal()).toList();
     return new Overview(
         identity.clusterId(),
         identity.nodeId(),
         topics.size(),
-        topics.stream().mapToInt(TopicRow::partitions).sum(),
-        all.stream().mapToLong(TopicRow::sizeBytes).sum(),
+        topics.stream().mapToInt(sized -> sized.topic.partitions().size()).sum(),
+        all.stream().mapToLong(Sized::bytes).sum(),
         topics.stream()
-            .sorted(Comparator.comparingLong(TopicRow::sizeBytes).reversed())
+            .sorted(Comparator.comparingLong(Sized::bytes).reversed())
             .limit(LARGEST_TOPICS)
+            .map(sized -> TopicRow.of(sized.topic))
             .toList(),
         identity.warnings(),
         call.user().may(Permission.DESCRIBE_CLUSTER));

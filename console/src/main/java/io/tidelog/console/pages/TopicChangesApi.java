@@ -1,8 +1,8 @@
 package io.tidelog.console.pages;
 
-import io.tidelog.console.cluster.Changes;
-import io.tidelog.console.cluster.Clusters;
-import io.tidelog.console.cluster.TopicData;
+import io.tidelog.console.data.Changes;
+import io.tidelog.console.data.Clusters;
+import io.tidelog.console.data.TopicData;
 import io.tidelog.console.http.Call;
 import io.tidelog.console.http.HttpException;
 import io.tidelog.console.http.Reply;

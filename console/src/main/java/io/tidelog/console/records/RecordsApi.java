@@ -1,11 +1,10 @@
 package io.tidelog.console.records;
 
-import io.tidelog.console.cluster.Chunk;
-import io.tidelog.console.cluster.Clusters;
-import io.tidelog.console.cluster.PartitionData;
-import io.tidelog.console.cluster.TopicData;
+import io.tidelog.console.data.Chunk;
+import io.tidelog.console.data.Clusters;
+import io.tidelog.console.data.PartitionData;
+import io.tidelog.console.data.TopicData;
 import io.tidelog.console.http.Call;
-import io.tidelog.console.http.Handler;
 import io.tidelog.console.http.HttpException;
 import io.tidelog.console.http.Reply;
 import io.tidelog.console.http.Routes;
@@ -16,19 +15,11 @@ import java.io.IOException;
 import java.nio.ByteBuffer;
 import java.util.List;
 import java.util.Locale;
-import java.util.concurrent.Semaphore;
-import java.util.concurrent.TimeUnit;
 
 /** The routes that return records. Internal: not part of the released API. */
 public final class RecordsApi {
-  private static final int MAX_READERS = 2;
-  private static final long WAIT_MS = 5_000;
-
   private final Clusters clusters;
   private final Cursors cursors = new Cursors();
-
-  /** Bounds the memory and the processor time that searches take from the broker. */
-  private final Semaphore readers = new Semaphore(MAX_READERS, true);
 
   private enum Part {
     KEY,
@@ -50,10 +41,7 @@ public final class RecordsApi {
   public static void register(Routes routes, Clusters clusters) {
     RecordsApi api = new RecordsApi(clusters);
     routes
-        .get(
-            "/api/topics/{topic}/records",
-            "Lists or searches the records of a topic.",
-            api.limited(api::list))
+        .scan("/api/topics/{topic}/records", "Lists or searches the records of a topic.", api::list)
         .param("partition", "One partition. The default is all of them, merged by timestamp.")
         .param("order", "newest or oldest. The default is newest, or oldest with offset or time.")
         .param("offset", "The offset to start at, in each partition.")
@@ -68,27 +56,11 @@ public final class RecordsApi {
         .param("bytes", "The most bytes to return of each key and value. The default is 2048.")
         .example("/api/topics/orders/records?limit=10");
     routes
-        .download(
-            "/api/topics/{topic}/raw",
-            "Returns the bytes of one key or value.",
-            api.limited(api::raw))
+        .scan("/api/topics/{topic}/raw", "Returns the bytes of one key or value.", api::raw)
         .param("partition", "The record's partition.")
         .param("offset", "The record's offset.")
         .param("part", "key or value. The default is value.")
         .example("/api/topics/orders/raw?partition=0&offset=0");
-  }
-
-  private Handler limited(Handler handler) {
-    return call -> {
-      if (!readers.tryAcquire(WAIT_MS, TimeUnit.MILLISECONDS)) {
-        throw HttpException.unavailable("Too many requests are reading records. Try again.");
-      }
-      try {
-        return handler.handle(call);
-      } finally {
-        readers.release();
-      }
-    };
   }
 
   private Page list(Call call) throws IOException {

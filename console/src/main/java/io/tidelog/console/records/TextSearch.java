@@ -3,11 +3,16 @@ package io.tidelog.console.records;
 import io.tidelog.record.HeaderCursor;
 import io.tidelog.record.RecordCursor;
 import java.nio.ByteBuffer;
+import java.nio.CharBuffer;
+import java.nio.charset.CharsetDecoder;
+import java.nio.charset.CodingErrorAction;
 import java.nio.charset.StandardCharsets;
 import java.util.Locale;
 
 /** Finds a text in the bytes of a record, in linear time (Knuth, Morris and Pratt). */
 final class TextSearch {
+  static final int PIECE_CHARS = 4096;
+
   private final Scope scope;
   private final boolean matchCase;
 
@@ -66,17 +71,31 @@ final class TextSearch {
     if (bytes == null) {
       return false;
     }
-    ByteBuffer text =
-        matchCase || isAscii
-            ? bytes
-            : StandardCharsets.UTF_8.encode(
-                fold(StandardCharsets.UTF_8.decode(bytes.duplicate()).toString()));
+    return (matchCase || isAscii ? advanceOver(0, bytes) : advanceOverFolded(bytes))
+        == needle.length;
+  }
+
+  /** Decodes in pieces, because the copies of a whole value would take several times its size. */
+  private int advanceOverFolded(ByteBuffer bytes) {
+    CharsetDecoder decoder =
+        StandardCharsets.UTF_8.newDecoder().onMalformedInput(CodingErrorAction.REPLACE);
+    ByteBuffer rest = bytes.duplicate();
+    CharBuffer piece = CharBuffer.allocate(Math.min(PIECE_CHARS, rest.remaining() + 1));
     int matched = 0;
+    while (rest.hasRemaining() && matched < needle.length) {
+      decoder.decode(rest, piece.clear(), true);
+      matched = advanceOver(matched, StandardCharsets.UTF_8.encode(fold(piece.flip().toString())));
+    }
+    return matched;
+  }
+
+  private int advanceOver(int matchedSoFar, ByteBuffer text) {
+    int matched = matchedSoFar;
     for (int i = text.position(); i < text.limit() && matched < needle.length; i++) {
       byte b = text.get(i);
       matched = advance(matched, !matchCase && b >= 'A' && b <= 'Z' ? (byte) (b + 'a' - 'A') : b);
     }
-    return matched == needle.length;
+    return matched;
   }
 
   private int advance(int matchedSoFar, byte next) {

@@ -30,7 +30,6 @@ public final class Site {
   private static final Logger LOG = LoggerFactory.getLogger(Site.class);
 
   private static final long REQUEST_NANOS = TimeUnit.SECONDS.toNanos(10);
-  private static final long DOWNLOAD_NANOS = TimeUnit.MINUTES.toNanos(5);
   private static final long DRAIN_S = 5;
   private static final int ALL_HANDLERS = 1000;
 
@@ -47,7 +46,7 @@ public final class Site {
   private final Gate gate;
   private final StaticFiles files = new StaticFiles();
   private final Lane requests = new Lane("requests", 6, 24);
-  private final Lane downloads = new Lane("downloads", 2, 4);
+  private final Lane scans = new Lane("reads of records", 2, 14);
   private final Lane scrapes = new Lane("scrapes", 2, 4);
 
   /** Each running handler holds a permit, so that {@link #drain} can wait for them. */
@@ -134,11 +133,18 @@ public final class Site {
     } else if (match.route.kind() == Kind.HEALTH) {
       exchange.send(run(match, exchange, gate.anonymous(client), new byte[0]));
     } else {
-      SiteCheck.checkFetchSite(exchange.header("Sec-Fetch-Site"));
+      if (!isLinkToMetrics(match.route, exchange)) {
+        SiteCheck.checkFetchSite(exchange.header("Sec-Fetch-Site"));
+      }
       User user = admit(match.route, client);
       byte[] body = exchange.method().equals("GET") ? new byte[0] : read(exchange, match.route);
       runInLane(match, exchange, user, body);
     }
+  }
+
+  /** Prometheus links to its targets. The linking site cannot read the response. */
+  private static boolean isLinkToMetrics(Route route, Exchange exchange) {
+    return route.kind() == Kind.METRICS && "document".equals(exchange.header("Sec-Fetch-Dest"));
   }
 
   private static byte[] read(Exchange exchange, Route route) {
@@ -172,7 +178,7 @@ public final class Site {
       exchange.send(run(match, exchange, user, body));
       return;
     }
-    Lane lane = kind == Kind.DOWNLOAD ? downloads : kind == Kind.METRICS ? scrapes : requests;
+    Lane lane = kind == Kind.SCAN ? scans : kind == Kind.METRICS ? scrapes : requests;
     Reply reply;
     lane.enter();
     handlers.acquireUninterruptibly();
@@ -192,8 +198,7 @@ public final class Site {
 
   private Reply run(Match match, Exchange exchange, User user, byte[] body) throws Exception {
     Route route = match.route;
-    long endNanos =
-        System.nanoTime() + (route.kind() == Kind.DOWNLOAD ? DOWNLOAD_NANOS : REQUEST_NANOS);
+    long endNanos = System.nanoTime() + REQUEST_NANOS;
     Call call =
         new Call(
             route,

@@ -1,6 +1,7 @@
 package io.tidelog.console.access;
 
 import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import io.tidelog.console.http.Client;
 import io.tidelog.console.testing.TestConsole;
@@ -10,6 +11,7 @@ import java.io.IOException;
 import java.lang.reflect.Proxy;
 import java.net.InetSocketAddress;
 import java.nio.file.Path;
+import java.time.Duration;
 import java.time.Instant;
 import java.util.List;
 import java.util.Map;
@@ -23,6 +25,7 @@ class SessionsTest {
   private static final InetSocketAddress ADDRESS = new InetSocketAddress("127.0.0.1", 1);
   private static final Client CLIENT = new Client(ADDRESS, ADDRESS, null, name -> null);
   private static final Peer PEER = new Peer("test", ADDRESS, ADDRESS, "SASL_PLAINTEXT");
+  private static final long DELAY_MS = 200;
   private static final Object USERS = new Object();
 
   private static TestConsole console;
@@ -37,7 +40,9 @@ class SessionsTest {
 
   @BeforeAll
   static void start(@TempDir Path data) throws IOException {
-    console = TestConsole.secured(data, Map.of());
+    console =
+        TestConsole.secured(
+            data, Map.of("connection.failed.authentication.delay.ms", Long.toString(DELAY_MS)));
   }
 
   @AfterAll
@@ -78,6 +83,32 @@ class SessionsTest {
 
     nowMs = Sessions.MAX_AGE_MS;
     assertThat(isOpen(id)).isFalse();
+  }
+
+  @Test
+  void a_failed_login_takes_at_least_the_listeners_delay() {
+    open("alice"); // The first login loads classes, which would hide a missing delay.
+    long startNanos = System.nanoTime();
+
+    assertThatThrownBy(() -> open("nobody")).hasMessageContaining("wrong");
+
+    assertThat(Duration.ofNanos(System.nanoTime() - startNanos))
+        .isGreaterThanOrEqualTo(Duration.ofMillis(DELAY_MS));
+  }
+
+  @Test
+  void a_scripts_login_is_reused_only_from_the_same_address() {
+    Credential alice = new Credential("alice", "alice-secret");
+    sessions.authenticate(alice, PEER, CLIENT);
+    sessions.authenticate(alice, PEER, from("127.0.0.1"));
+    assertThat(checks).isEqualTo(1);
+
+    sessions.authenticate(alice, PEER, from("127.0.0.2"));
+    assertThat(checks).isEqualTo(2);
+  }
+
+  private static Client from(String host) {
+    return new Client(ADDRESS, new InetSocketAddress(host, 2), null, name -> null);
   }
 
   @Test

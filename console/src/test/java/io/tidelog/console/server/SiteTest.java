@@ -66,8 +66,9 @@ class SiteTest {
     routes.post("/api/echo", "", call -> call.body(Item.class)).maxBodyBytes(1000);
     routes.write("POST", "/api/write", "", call -> Map.of("writes", writes.incrementAndGet()));
     routes.get("/api/block", "", call -> block());
-    routes.download("/api/endless", "", call -> endless());
-    routes.download("/api/fails/{bytes}", "", call -> failing(call.pathInt("bytes", 0, 1 << 20)));
+    routes.scan("/api/scan", "", call -> block());
+    routes.get("/api/endless", "", call -> endless());
+    routes.get("/api/fails/{bytes}", "", call -> failing(call.pathInt("bytes", 0, 1 << 20)));
     routes.metrics("/metrics", "", call -> Reply.text(200, "text/plain", "up 1"));
     routes.health("/healthz", "", call -> Reply.text(200, "text/plain", "ok"));
     SiteCheck hosts = new SiteCheck(SiteCheck.Scope.LOOPBACK, List.of("Console.Example"));
@@ -161,6 +162,10 @@ class SiteTest {
     assertError(client.get("/api/write"), 405, "POST");
     assertThat(writes).hasValue(0);
 
+    assertError(crossSite.with("Sec-Fetch-Dest", "image").get("/metrics"), 403, "other sites");
+    ApiClient link = crossSite.with("Sec-Fetch-Dest", "document");
+    assertError(link.get("/api/items/a"), 403, "other sites");
+    assertThat(link.get("/metrics").status()).as("a link in Prometheus").isEqualTo(200);
     assertThat(crossSite.get("/topics").status()).as("a link to a page").isEqualTo(200);
     assertThat(client.with("Origin", own).send("POST", "/api/write", null).status()).isEqualTo(200);
     assertThat(writes).hasValue(1);
@@ -292,6 +297,17 @@ class SiteTest {
     assertThat(client.get("/healthz").status()).isEqualTo(200);
     assertThat(client.get("/metrics").status()).isEqualTo(200);
     assertThat(client.get("/").status()).isEqualTo(200);
+  }
+
+  @Test
+  void two_scans_run_at_once_and_the_waiting_ones_hold_up_no_other_request() throws IOException {
+    for (int i = 0; i < 17; i++) {
+      open("GET /api/scan HTTP/1.1\r\nHost: localhost\r\n\r\n");
+    }
+    until(() -> blocked.get() == 2 && responded().size() == 1);
+
+    assertThat(statusOf(responded().get(0))).isEqualTo("503");
+    assertThat(client.get("/api/items/a").status()).isEqualTo(200);
   }
 
   @Test

@@ -1,4 +1,4 @@
-package io.tidelog.console.cluster;
+package io.tidelog.console.data;
 
 import io.tidelog.checkpoint.TopicPartition;
 import io.tidelog.console.http.HttpException;
@@ -37,13 +37,14 @@ final class FilePartition implements PartitionData {
   private final Path directory;
   private final KnownState checkpoints;
   private final LogSettings settings;
+  private PartitionDirectory snapshot;
   private Contents contents;
   private List<OpenTransaction> open;
 
   /** By producer id, then by the offset of the abort marker. */
   private Map<Long, NavigableMap<Long, AbortedTransaction>> aborted;
 
-  private record Contents(PartitionDirectory files, long start, SegmentFile.End end) {}
+  private record Contents(long start, SegmentFile.End end) {}
 
   FilePartition(
       Disk disk, TopicPartition id, Path directory, KnownState checkpoints, LogSettings settings) {
@@ -54,9 +55,17 @@ final class FilePartition implements PartitionData {
     this.settings = settings;
   }
 
+  /** Names and sizes, for which no file is opened. */
+  private synchronized PartitionDirectory files() throws IOException {
+    if (snapshot == null) {
+      snapshot = PartitionDirectory.snapshot(disk, directory);
+    }
+    return snapshot;
+  }
+
   private synchronized Contents contents() throws IOException {
     if (contents == null) {
-      PartitionDirectory files = PartitionDirectory.snapshot(disk, directory);
+      PartitionDirectory files = files();
       long start = LogStartOffsetResolver.resolve(files, checkpoints).start();
       SegmentFile.End end = new SegmentFile.End(start, false);
       if (!files.logs().isEmpty()) {
@@ -64,7 +73,7 @@ final class FilePartition implements PartitionData {
           end = last.end();
         }
       }
-      contents = new Contents(files, Math.min(start, end.offset()), end);
+      contents = new Contents(Math.min(start, end.offset()), end);
     }
     return contents;
   }
@@ -129,17 +138,17 @@ final class FilePartition implements PartitionData {
 
   @Override
   public long sizeBytes() throws IOException {
-    return contents().files().logBytes();
+    return files().logBytes();
   }
 
   @Override
   public int segmentCount() throws IOException {
-    return contents().files().logs().size();
+    return files().logs().size();
   }
 
   /** The base offsets of the segment that may hold an offset, and of all later ones. */
   private NavigableSet<Long> segmentsFrom(long offset) throws IOException {
-    NavigableSet<Long> bases = contents().files().logs();
+    NavigableSet<Long> bases = files().logs();
     Long floor = bases.floor(offset);
     return floor == null ? bases : bases.tailSet(floor, true);
   }
@@ -147,7 +156,7 @@ final class FilePartition implements PartitionData {
   @Override
   public Chunk read(long offset, int maxBytes) throws IOException {
     for (long base : segmentsFrom(offset)) {
-      try (SegmentFile segment = open(contents().files(), base)) {
+      try (SegmentFile segment = open(files(), base)) {
         Chunk chunk = segment.read(offset, maxBytes, readLimit());
         if (!chunk.equals(Chunk.END)) {
           return chunk;
@@ -163,7 +172,7 @@ final class FilePartition implements PartitionData {
     if (bases.isEmpty()) {
       return Optional.empty();
     }
-    try (SegmentFile segment = open(contents().files(), bases.first())) {
+    try (SegmentFile segment = open(files(), bases.first())) {
       return segment.header(offset);
     }
   }
@@ -171,7 +180,7 @@ final class FilePartition implements PartitionData {
   @Override
   public long offsetAtTime(long timestampMs) throws IOException {
     for (long base : segmentsFrom(startOffset())) {
-      try (SegmentFile segment = open(contents().files(), base)) {
+      try (SegmentFile segment = open(files(), base)) {
         long batchOffset = segment.batchAtTime(timestampMs, startOffset());
         if (batchOffset >= 0) {
           return recordAtTime(timestampMs, Math.max(batchOffset, startOffset()));
@@ -220,7 +229,7 @@ final class FilePartition implements PartitionData {
   private synchronized Map<Long, NavigableMap<Long, AbortedTransaction>> aborted()
       throws IOException {
     if (aborted == null) {
-      PartitionDirectory files = contents().files();
+      PartitionDirectory files = files();
       Map<Long, NavigableMap<Long, AbortedTransaction>> all = new HashMap<>();
       for (long base : files.bases(SegmentFiles.TXN_INDEX)) {
         Path index = files.path(base, SegmentFiles.TXN_INDEX);
@@ -244,7 +253,7 @@ final class FilePartition implements PartitionData {
   public synchronized List<OpenTransaction> openTransactions() throws IOException {
     if (open == null) {
       List<OpenTransaction> found = new ArrayList<>();
-      for (ProducerState state : contents().files().producersAt(id, endOffset()).all()) {
+      for (ProducerState state : files().producersAt(id, endOffset()).all()) {
         state
             .transactionStart()
             .ifPresent(

@@ -1,4 +1,4 @@
-package io.tidelog.console.cluster;
+package io.tidelog.console.data;
 
 import io.tidelog.broker.BrokerInternals;
 import io.tidelog.console.http.Routes;

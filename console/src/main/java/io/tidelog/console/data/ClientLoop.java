@@ -1,4 +1,4 @@
-package io.tidelog.console.cluster;
+package io.tidelog.console.data;
 
 import io.tidelog.protocol.EventLoop;
 import java.util.concurrent.Future;

@@ -1,4 +1,4 @@
-package io.tidelog.console.cluster;
+package io.tidelog.console.data;
 
 import java.util.List;
 

@@ -1,4 +1,4 @@
-package io.tidelog.console.cluster;
+package io.tidelog.console.data;
 
 import io.tidelog.disk.DiskFile;
 import io.tidelog.record.RecordBatch;

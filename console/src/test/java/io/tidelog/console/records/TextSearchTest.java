@@ -1,0 +1,30 @@
+package io.tidelog.console.records;
+
+import static java.nio.charset.StandardCharsets.UTF_8;
+import static org.assertj.core.api.Assertions.assertThat;
+
+import java.nio.ByteBuffer;
+import org.junit.jupiter.api.Test;
+
+/** A search that ignores the case of letters beyond ASCII. */
+class TextSearchTest {
+  private final TextSearch search = new TextSearch("köln🌊", TextSearch.Scope.ALL, false);
+
+  @Test
+  void a_text_is_found_across_the_pieces_of_a_long_value() {
+    for (int at = TextSearch.PIECE_CHARS - 7; at <= TextSearch.PIECE_CHARS; at++) {
+      assertThat(search.isIn(UTF_8.encode("é".repeat(at) + "KÖLN🌊!"))).isTrue();
+      assertThat(search.isIn(UTF_8.encode("é".repeat(at) + "KÖLN!🌊"))).isFalse();
+    }
+  }
+
+  @Test
+  void bytes_that_are_not_utf_8_hide_no_match() {
+    byte[] text = "?KÖLN🌊".getBytes(UTF_8);
+    text[0] = (byte) 0xff;
+
+    assertThat(search.isIn(ByteBuffer.wrap(text))).isTrue();
+    assertThat(search.isIn(ByteBuffer.wrap(text, 0, text.length - 1))).isFalse();
+    assertThat(search.isIn(ByteBuffer.allocate(0))).isFalse();
+  }
+}
