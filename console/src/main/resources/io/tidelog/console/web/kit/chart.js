@@ -6,6 +6,9 @@ import { html } from './html.js'
 /** Dispatched on `window` when the colours change. A canvas does not follow CSS by itself. */
 export const THEME_CHANGED = 'tidelog-theme-changed'
 
+/** Round in KiB and MiB. A step of 5,000,000 would be labelled 4.77 MiB/s. */
+const BYTE_STEPS = Array.from({ length: 48 }, (_, i) => 2 ** (i - 2))
+
 /** @typedef {{ label: string, values: (number | null)[], color?: string }} Series `color` is a token, such as '--c3' */
 
 /**
@@ -38,10 +41,11 @@ function isolatedPoints(plot, line) {
 
 /**
  * @param {HTMLElement} box
- * @param {{ series: Series[], height: number, format: (value: number) => string, onCursor: (index: number | null) => void }} chart
+ * @param {{ series: Series[], height: number, format: (value: number) => string, isBytes: boolean,
+ *   onCursor: (index: number | null) => void }} chart
  * @returns {uPlot.Options}
  */
-function optionsOf(box, { series, height, format, onCursor }) {
+function optionsOf(box, { series, height, format, isBytes, onCursor }) {
   const axis = { stroke: colorOf(box, '--muted'), font: `11px ${getComputedStyle(box).fontFamily}`, ticks: { show: false } }
   return {
     width: box.clientWidth,
@@ -62,6 +66,7 @@ function optionsOf(box, { series, height, format, onCursor }) {
       },
       {
         ...axis,
+        ...(isBytes && { incrs: BYTE_STEPS }),
         space: 36,
         size: (_plot, labels) => 14 + 7 * Math.max(3, ...(labels ?? []).map((text) => text.length)),
         grid: { stroke: colorOf(box, '--border'), width: 1 },
@@ -81,9 +86,10 @@ function optionsOf(box, { series, height, format, onCursor }) {
 
 /**
  * Lines over time. The legend shows the values under the pointer, or the latest ones.
- * @param {{ label: string, times: number[], series: Series[], format?: (value: number) => string, height?: number }} props
+ * @param {{ label: string, times: number[], series: Series[], format?: (value: number) => string, isBytes?: boolean,
+ *   height?: number }} props
  */
-export function Chart({ label, times, series, format = formatCompact, height = 180 }) {
+export function Chart({ label, times, series, format = formatCompact, isBytes = false, height = 180 }) {
   const box = useRef(/** @type {HTMLDivElement | null} */ (null))
   const plot = useRef(/** @type {uPlot | null} */ (null))
   const [cursor, setCursor] = useState(/** @type {number | null} */ (null))
@@ -94,7 +100,13 @@ export function Chart({ label, times, series, format = formatCompact, height = 1
     const element = /** @type {HTMLDivElement} */ (box.current)
     const create = () => {
       plot.current?.destroy()
-      const options = optionsOf(element, { series, height, format: (value) => latest.current.format(value), onCursor: setCursor })
+      const options = optionsOf(element, {
+        series,
+        height,
+        format: (value) => latest.current.format(value),
+        isBytes,
+        onCursor: setCursor
+      })
       plot.current = new uPlot(options, latest.current.data, element)
     }
     create()

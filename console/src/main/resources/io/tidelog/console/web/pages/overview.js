@@ -97,7 +97,7 @@ export function Overview() {
           ${
             state &&
             html`<${Card} title="Requests since startup" subtitle="A fetch includes its wait for records." flush>
-            <${Table} label="Requests" rows=${state.apis} rowKey="name" columns=${API_COLUMNS} pageSize=${8}
+            <${Table} label="Requests" rows=${state.apis} rowKey="name" columns=${API_COLUMNS} pageSize=${16}
               empty="No client has sent a request yet." />
           <//>`
           }
@@ -129,7 +129,8 @@ function Graphs({ all, windowMs }) {
   const samples = all.filter(({ time }) => time >= newest - windowMs)
   /** @param {string} title @param {(value: number) => string} format @param {[string, keyof Sample][]} lines */
   const graph = (title, format, lines) => html`<${Card} title=${title}>
-    <${Chart} label=${title} height=${150} format=${format} times=${samples.map(({ time }) => time)}
+    <${Chart} label=${title} height=${150} format=${format} isBytes=${format === formatByteRate}
+      times=${samples.map(({ time }) => time)}
       series=${lines.map(([label, field]) => ({ label, values: samples.map((sample) => sample[field]) }))} />
   <//>`
   return html`<div class="overview-cards">
