@@ -7,6 +7,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import io.tidelog.net.RawClient;
 import io.tidelog.replica.Topic;
+import io.tidelog.security.acl.Permission;
 import java.io.IOException;
 import java.util.List;
 import java.util.Map;
@@ -16,6 +17,10 @@ import org.apache.kafka.common.message.DeleteRecordsRequestData.DeleteRecordsTop
 import org.apache.kafka.common.message.DeleteRecordsResponseData.DeleteRecordsPartitionResult;
 import org.apache.kafka.common.message.FetchRequestData.FetchPartition;
 import org.apache.kafka.common.message.FetchResponseData.PartitionData;
+import org.apache.kafka.common.message.OffsetForLeaderEpochRequestData.OffsetForLeaderPartition;
+import org.apache.kafka.common.message.OffsetForLeaderEpochRequestData.OffsetForLeaderTopic;
+import org.apache.kafka.common.message.OffsetForLeaderEpochRequestData.OffsetForLeaderTopicCollection;
+import org.apache.kafka.common.message.OffsetForLeaderEpochResponseData.EpochEndOffset;
 import org.apache.kafka.common.message.ProduceResponseData;
 import org.apache.kafka.common.message.ProduceResponseData.PartitionProduceResponse;
 import org.apache.kafka.common.protocol.Errors;
@@ -24,6 +29,9 @@ import org.apache.kafka.common.requests.DeleteRecordsRequest;
 import org.apache.kafka.common.requests.DeleteRecordsResponse;
 import org.apache.kafka.common.requests.FetchResponse;
 import org.apache.kafka.common.requests.ListOffsetsRequest;
+import org.apache.kafka.common.requests.OffsetsForLeaderEpochRequest;
+import org.apache.kafka.common.requests.OffsetsForLeaderEpochResponse;
+import org.apache.kafka.common.requests.ProduceRequest;
 import org.apache.kafka.common.requests.ProduceResponse;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
@@ -89,6 +97,70 @@ class PartitionLeaderTest {
     assertThat(producer.wire().available()).isZero();
     fetch(third, 2);
     assertThat(result(producer).errorCode()).isZero();
+  }
+
+  @Test
+  void a_request_for_two_partitions_waits_for_both() throws Exception {
+    Topic other = cluster.create("payments", 1, 2);
+    DataClient producer = cluster.client().timeoutMs(FOREVER_MS);
+    ProduceRequest both = producer.produceRequest(topic, 0, Batches.of("a"));
+    var more = producer.produceRequest(other, 0, Batches.of("b")).data().topicData();
+    both.data().topicData().add(more.iterator().next().duplicate());
+    producer.wire().send(both);
+    fetch(cluster.follower(2).waiting(FOREVER_MS, 1), 0);
+    cluster.follower(2).waiting(FOREVER_MS, 1).name(other, 0, 0).fetch();
+
+    fetch(second, 1);
+    fetch(third, 1);
+    cluster.publish(change(other).setLeader(2));
+
+    assertThat(((ProduceResponse) producer.wire().receive()).data().responses())
+        .extracting(each -> error(each.partitionResponses().get(0).errorCode()))
+        .containsExactly(Errors.NONE, Errors.NOT_LEADER_OR_FOLLOWER);
+  }
+
+  @Test
+  void with_fsync_acks_1_waits_for_the_followers_too() throws Exception {
+    cluster.configure(TOPIC, "orders", "tidelog.durability", "fsync");
+    client.timeoutMs(1);
+    assertThat(error(produce("a").errorCode())).isEqualTo(Errors.REQUEST_TIMED_OUT);
+  }
+
+  @Test
+  void a_committed_batch_is_not_acknowledged_once_the_isr_is_too_small() throws Exception {
+    cluster.configure(TOPIC, "orders", "min.insync.replicas", "3");
+    produce("a");
+    fetch(second, 1);
+    fetch(third, 1);
+    assertThat(cluster.current(topic).commitResult(0)).isEqualTo(Errors.NONE);
+    cluster.publish(change(topic).setIsr(List.of(1, 2)));
+    assertThat(cluster.current(topic).commitResult(0))
+        .isEqualTo(Errors.NOT_ENOUGH_REPLICAS_AFTER_APPEND);
+  }
+
+  @Test
+  void only_the_leader_of_the_current_epoch_returns_the_end_of_an_epoch() throws Exception {
+    produce("a");
+    cluster.publish(change(topic).setLeader(1));
+    produce("b");
+    assertThat(endOfEpochZero(1).endOffset()).isEqualTo(1);
+    assertThat(error(endOfEpochZero(2).errorCode())).isEqualTo(Errors.UNKNOWN_LEADER_EPOCH);
+
+    cluster.publish(change(topic).setLeader(2));
+    assertThat(error(endOfEpochZero(1).errorCode())).isEqualTo(Errors.FENCED_LEADER_EPOCH);
+    assertThat(error(endOfEpochZero(2).errorCode())).isEqualTo(Errors.NOT_LEADER_OR_FOLLOWER);
+  }
+
+  @Test
+  void a_follower_without_cluster_action_reads_nothing_and_commits_nothing() throws Exception {
+    produce("a");
+    fetch(second, 1);
+    cluster.deny(Permission.CLUSTER_ACTION);
+    for (long offset : List.of(0L, 1L)) {
+      assertThat(error(fetch(third, offset).errorCode()))
+          .isEqualTo(Errors.TOPIC_AUTHORIZATION_FAILED);
+    }
+    assertThat(cluster.current(topic).log().view().highWatermark()).isZero();
   }
 
   @Test
@@ -318,6 +390,16 @@ class PartitionLeaderTest {
 
   private static PartitionData receive(SessionClient reader) throws IOException {
     return SessionClient.partitions(reader.receive()).get(0);
+  }
+
+  private EpochEndOffset endOfEpochZero(int currentEpoch) throws IOException {
+    OffsetForLeaderPartition wanted =
+        new OffsetForLeaderPartition().setLeaderEpoch(0).setCurrentLeaderEpoch(currentEpoch);
+    OffsetForLeaderTopicCollection topics = new OffsetForLeaderTopicCollection();
+    topics.add(new OffsetForLeaderTopic().setTopic("orders").setPartitions(List.of(wanted)));
+    var request = OffsetsForLeaderEpochRequest.Builder.forConsumer(topics).build();
+    var response = client.wire().call(request, OffsetsForLeaderEpochResponse.class).data();
+    return response.topics().find("orders").partitions().get(0);
   }
 
   private static DeleteRecordsRequest deleteRecords(int timeoutMs) {

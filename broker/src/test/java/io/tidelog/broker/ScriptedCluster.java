@@ -25,6 +25,7 @@ import io.tidelog.replica.Partition;
 import io.tidelog.replica.ReplicaManager;
 import io.tidelog.replica.Topic;
 import io.tidelog.security.acl.AccessControl;
+import io.tidelog.security.acl.Permission;
 import io.tidelog.store.LogStore;
 import io.tidelog.store.Scheduler;
 import io.tidelog.store.StoreSettings;
@@ -89,6 +90,7 @@ final class ScriptedCluster implements AutoCloseable {
   private final List<Runnable> periodic = new CopyOnWriteArrayList<>();
   private final Semaphore dispatched = new Semaphore(0);
   private MetadataImage image = MetadataImage.EMPTY;
+  private volatile Permission denied;
   private Parts parts;
   private CombinedNode node;
   private Server server;
@@ -139,14 +141,14 @@ final class ScriptedCluster implements AutoCloseable {
     ServerSettings values = new ServerSettings(settings);
     NodeIdentity identity = new NodeIdentity("cluster", 1, Map.of(DATA, new Uuid(2, 1)));
     MetadataCache cache = new MetadataCache(identity, values, Limits.of(values));
-    AccessControl open = AccessControl.OPEN;
-    node = parts.add(CombinedNode.inCluster(cache, store, around, open, control(), image));
+    AccessControl access = access();
+    node = parts.add(CombinedNode.inCluster(cache, store, around, access, control(), image));
     Workers workers = parts.add(new Workers());
     AdvertisedAddress address = AdvertisedAddress.AS_CONNECTED;
     FetchApis fetch = new FetchApis(node, address, 10, 50 << 20, around, workers);
     Frames.NoFacts facts = new Frames.NoFacts();
     Map<ApiKeys, RequestHandler> handlers = new EnumMap<>(fetch.handlers());
-    handlers.putAll(ProduceApis.handlers(cache, open, null, workers));
+    handlers.putAll(ProduceApis.handlers(cache, access, null, workers));
     handlers.putAll(
         AdminApis.handlers(
             node, facts, address, around.disk(), clock, around.scheduler()::execute));
@@ -165,6 +167,24 @@ final class ScriptedCluster implements AutoCloseable {
             System::nanoTime);
     parts.add(server::close);
     parts.add(fetch);
+  }
+
+  /** Allows everything but the denied permission. Without one, it is no authorizer. */
+  private AccessControl access() {
+    return (AccessControl)
+        Proxy.newProxyInstance(
+            getClass().getClassLoader(),
+            new Class<?>[] {AccessControl.class},
+            (proxy, method, arguments) ->
+                switch (method.getName()) {
+                  case "isEnforced" -> denied != null;
+                  case "allows", "allowsQuietly" -> !arguments[1].equals(denied);
+                  default -> method.invoke(AccessControl.OPEN, arguments);
+                });
+  }
+
+  void deny(Permission permission) {
+    denied = permission;
   }
 
   private ClusterControl control() {

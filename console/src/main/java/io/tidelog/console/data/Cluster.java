@@ -71,6 +71,15 @@ public final class Cluster {
     return found.get(name).flatMap(topic -> topic.find(partition.partition()));
   }
 
+  /** Whether the partition exists, but only on other brokers. */
+  public boolean isElsewhere(TopicPartition partition) throws IOException {
+    return find(partition).isEmpty()
+        && found
+            .get(partition.topic())
+            .filter(topic -> partition.partition() < topic.partitionCount())
+            .isPresent();
+  }
+
   public List<Config> topicConfigs(String name) throws IOException {
     user.require(Permission.DESCRIBE_TOPIC_CONFIGS, name);
     if (backend.topic(name).isEmpty()) {

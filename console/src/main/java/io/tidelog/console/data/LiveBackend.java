@@ -81,7 +81,12 @@ final class LiveBackend implements Backend {
     topic
         .localPartitions()
         .forEach(partition -> partitions.add(new LivePartition(disk, partition.log())));
-    return new TopicData(topic.name(), topic.id().toString(), topic.isInternal(), partitions);
+    return new TopicData(
+        topic.name(),
+        topic.id().toString(),
+        topic.isInternal(),
+        partitions,
+        topic.partitionCount());
   }
 
   @Override

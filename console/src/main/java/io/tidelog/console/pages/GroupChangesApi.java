@@ -136,10 +136,16 @@ final class GroupChangesApi {
     Map<TopicPartition, PartitionData> selected = new TreeMap<>(Cluster.PARTITION_ORDER);
     if (reset.topic() == null) {
       for (TopicPartition partition : committed.keySet()) {
+        if (cluster.isElsewhere(partition)) {
+          throw notAllHere(partition.topic());
+        }
         cluster.find(partition).ifPresent(log -> selected.put(partition, log));
       }
     } else {
       TopicData topic = cluster.topic(reset.topic());
+      if (reset.partitions() == null && topic.partitions().size() < topic.partitionCount()) {
+        throw notAllHere(topic.name());
+      }
       List<PartitionData> logs =
           reset.partitions() == null
               ? topic.partitions()
@@ -152,6 +158,12 @@ final class GroupChangesApi {
       throw HttpException.badRequest("No partition is selected. Name a topic.");
     }
     return selected;
+  }
+
+  private static HttpException notAllHere(String topic) {
+    return HttpException.conflict(
+        "This broker has no replica of some partitions of %s. Reset the offsets with `tidelog groups reset`."
+            .formatted(topic));
   }
 
   private static long requested(

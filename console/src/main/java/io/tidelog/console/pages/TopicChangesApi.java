@@ -148,7 +148,7 @@ final class TopicChangesApi {
             .toArray(Header[]::new);
     int partition =
         record.partition() == null
-            ? partitionOf(key, topic.partitions().size())
+            ? partitionOf(key, topic.partitionCount())
             : topic.partition(record.partition()).index();
     long offset =
         changes(call)

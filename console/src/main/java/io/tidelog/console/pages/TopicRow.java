@@ -40,7 +40,7 @@ record TopicRow(
         topic.name(),
         topic.id(),
         topic.isInternal(),
-        topic.partitions().size(),
+        topic.partitionCount(),
         offsets,
         sizeBytes,
         offline);

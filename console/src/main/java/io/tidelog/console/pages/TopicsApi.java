@@ -93,8 +93,7 @@ final class TopicsApi {
           case NAME -> TopicRow.of(listing.pageOf(topics, Comparator.comparing(TopicData::name)));
           case PARTITIONS ->
               TopicRow.of(
-                  listing.pageOf(
-                      topics, Comparator.comparingInt(topic -> topic.partitions().size())));
+                  listing.pageOf(topics, Comparator.comparingInt(TopicData::partitionCount)));
           case OFFSETS ->
               listing.pageOf(TopicRow.of(topics), Comparator.comparingLong(TopicRow::offsets));
           case SIZE ->
