@@ -57,7 +57,7 @@ class ArrowsTest {
           Set.of("cluster.broker", "cluster.controller", "cluster.fetch", "cluster.txn"),
           Set.of("cluster"),
           Set.of("console.http"),
-          Set.of("console.access", "console.data"),
+          Set.of("console.access", "console.backend"),
           Set.of("console.records"),
           Set.of("console.server", "console.metrics", "console.pages", "console.bytes"),
           Set.of("console"),

@@ -1,10 +1,10 @@
 package io.tidelog.console.bytes;
 
+import io.tidelog.console.backend.Cluster;
+import io.tidelog.console.backend.Clusters;
+import io.tidelog.console.backend.PartitionData;
+import io.tidelog.console.backend.TopicData;
 import io.tidelog.console.bytes.InspectedSegment.Folder;
-import io.tidelog.console.data.Cluster;
-import io.tidelog.console.data.Clusters;
-import io.tidelog.console.data.PartitionData;
-import io.tidelog.console.data.TopicData;
 import io.tidelog.console.http.Call;
 import io.tidelog.console.http.HttpException;
 import io.tidelog.console.http.Routes;

@@ -1,8 +1,8 @@
 package io.tidelog.console.pages;
 
-import io.tidelog.console.data.Cluster;
-import io.tidelog.console.data.Clusters;
-import io.tidelog.console.data.PartitionData;
+import io.tidelog.console.backend.Cluster;
+import io.tidelog.console.backend.Clusters;
+import io.tidelog.console.backend.PartitionData;
 import io.tidelog.console.http.Call;
 import io.tidelog.console.http.Routes;
 import io.tidelog.inspect.GroupMember;

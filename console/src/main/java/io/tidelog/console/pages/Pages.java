@@ -1,6 +1,6 @@
 package io.tidelog.console.pages;
 
-import io.tidelog.console.data.Clusters;
+import io.tidelog.console.backend.Clusters;
 import io.tidelog.console.http.Routes;
 import io.tidelog.console.http.Source;
 import io.tidelog.console.records.RecordsApi;

@@ -1,8 +1,8 @@
 package io.tidelog.console.pages;
 
-import io.tidelog.console.data.Changes;
-import io.tidelog.console.data.Clusters;
-import io.tidelog.console.data.TopicData;
+import io.tidelog.console.backend.Changes;
+import io.tidelog.console.backend.Clusters;
+import io.tidelog.console.backend.TopicData;
 import io.tidelog.console.http.Call;
 import io.tidelog.console.http.HttpException;
 import io.tidelog.console.http.Reply;

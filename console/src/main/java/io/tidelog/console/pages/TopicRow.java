@@ -1,7 +1,7 @@
 package io.tidelog.console.pages;
 
-import io.tidelog.console.data.PartitionData;
-import io.tidelog.console.data.TopicData;
+import io.tidelog.console.backend.PartitionData;
+import io.tidelog.console.backend.TopicData;
 import java.io.IOException;
 import java.util.List;
 

@@ -1,7 +1,7 @@
 package io.tidelog.console.records;
 
-import io.tidelog.console.data.Chunk;
-import io.tidelog.console.data.PartitionData;
+import io.tidelog.console.backend.Chunk;
+import io.tidelog.console.backend.PartitionData;
 
 /**
  * Where a matching record or an unreadable range is. It holds none of the record's bytes, so a

@@ -1,7 +1,7 @@
 package io.tidelog.console.records;
 
-import io.tidelog.console.data.PartitionData;
-import io.tidelog.console.data.TopicData;
+import io.tidelog.console.backend.PartitionData;
+import io.tidelog.console.backend.TopicData;
 import io.tidelog.console.http.Call;
 import io.tidelog.console.http.HttpException;
 import java.io.IOException;

@@ -1,8 +1,8 @@
 package io.tidelog.console.records;
 
 import com.fasterxml.jackson.annotation.JsonInclude;
-import io.tidelog.console.data.Chunk;
-import io.tidelog.console.data.PartitionData;
+import io.tidelog.console.backend.Chunk;
+import io.tidelog.console.backend.PartitionData;
 import io.tidelog.record.ControlType;
 import io.tidelog.record.HeaderCursor;
 import io.tidelog.record.InvalidBatchException;

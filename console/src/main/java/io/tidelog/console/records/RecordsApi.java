@@ -1,9 +1,9 @@
 package io.tidelog.console.records;
 
-import io.tidelog.console.data.Chunk;
-import io.tidelog.console.data.Clusters;
-import io.tidelog.console.data.PartitionData;
-import io.tidelog.console.data.TopicData;
+import io.tidelog.console.backend.Chunk;
+import io.tidelog.console.backend.Clusters;
+import io.tidelog.console.backend.PartitionData;
+import io.tidelog.console.backend.TopicData;
 import io.tidelog.console.http.Call;
 import io.tidelog.console.http.HttpException;
 import io.tidelog.console.http.Reply;

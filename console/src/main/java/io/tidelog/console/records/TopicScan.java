@@ -1,7 +1,7 @@
 package io.tidelog.console.records;
 
-import io.tidelog.console.data.Chunk;
-import io.tidelog.console.data.PartitionData;
+import io.tidelog.console.backend.Chunk;
+import io.tidelog.console.backend.PartitionData;
 import io.tidelog.record.InvalidBatchException;
 import io.tidelog.record.RecordBatch;
 import io.tidelog.record.RecordCursor;

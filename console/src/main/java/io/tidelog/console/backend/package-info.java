@@ -3,7 +3,7 @@
  * see, from a running broker or from the files of a data directory. Changes go to the broker as
  * Kafka requests of that user.
  *
- * <p>Start reading at: {@link io.tidelog.console.data.Cluster}.
+ * <p>Start reading at: {@link io.tidelog.console.backend.Cluster}.
  *
  * <p>Uses: console.http, broker, replica, metrics.snapshot, metadata, config, security.acl,
  * protocol, inspect, recovery, log, segment, producer, checkpoint, record, record.compress, disk,
@@ -12,4 +12,4 @@
  * <p>Threads: the console's request threads. Request handlers of the broker run on {@code
  * tidelog-console-client}, which starts on first use, and never on a listener's event loop.
  */
-package io.tidelog.console.data;
+package io.tidelog.console.backend;

@@ -1,4 +1,4 @@
-package io.tidelog.console.data;
+package io.tidelog.console.backend;
 
 import io.tidelog.checkpoint.TopicPartition;
 import io.tidelog.console.http.HttpException;
