@@ -6,7 +6,7 @@ import java.util.concurrent.CompletableFuture;
 import org.apache.kafka.common.protocol.Errors;
 
 /** Waits until a partition's high watermark has passed an offset within one leader epoch. */
-public final class HighWatermarkWaiter implements LogListener {
+final class HighWatermarkWaiter implements LogListener {
   private final Partition partition;
   private final long offset;
   private final CompletableFuture<Void> passed = new CompletableFuture<>();
@@ -14,11 +14,6 @@ public final class HighWatermarkWaiter implements LogListener {
   private HighWatermarkWaiter(Partition partition, long offset) {
     this.partition = partition;
     this.offset = offset;
-  }
-
-  /** {@link Partition#awaitCommit} in the epoch that the log leads now. */
-  public static CompletableFuture<Void> await(PartitionLog log, long offset) {
-    return await(new Partition(log.topicPartition().partition(), log.ledEpoch(), log), offset);
   }
 
   static CompletableFuture<Void> await(Partition partition, long offset) {

@@ -5,10 +5,13 @@ import static org.apache.kafka.common.config.ConfigResource.Type.BROKER;
 import static org.apache.kafka.common.config.ConfigResource.Type.TOPIC;
 import static org.assertj.core.api.Assertions.assertThat;
 
+import io.tidelog.disk.DiskFile;
 import io.tidelog.net.RawClient;
 import io.tidelog.replica.Topic;
 import io.tidelog.security.acl.Permission;
 import java.io.IOException;
+import java.nio.ByteBuffer;
+import java.nio.file.Path;
 import java.util.List;
 import java.util.Map;
 import org.apache.kafka.common.message.DeleteRecordsRequestData;
@@ -341,6 +344,28 @@ class PartitionLeaderTest {
     assertThat(error(fetch(third, 0).errorCode())).isEqualTo(Errors.NOT_LEADER_OR_FOLLOWER);
     assertThat(error(client.listOffsets(topic, 0, -1).errorCode()))
         .isEqualTo(Errors.NOT_LEADER_OR_FOLLOWER);
+  }
+
+  @Test
+  void a_consumer_sees_a_corrupt_range_only_on_the_last_copy() throws Exception {
+    for (String value : List.of("a", "b", "c")) {
+      produce(value);
+    }
+    fetch(second, 3);
+    fetch(third, 3);
+    cluster.stop();
+    Path segment = ScriptedCluster.DATA.resolve("orders-0/00000000000000000000.log");
+    try (DiskFile file = cluster.disk().open(segment)) {
+      file.write(ByteBuffer.wrap(new byte[] {'x'}), 2L * Batches.of("a").sizeInBytes() - 2);
+    }
+    cluster.start();
+    client = cluster.client();
+
+    assertThat(error(client.fetch(topic, 0, 1).errorCode()))
+        .isEqualTo(Errors.NOT_LEADER_OR_FOLLOWER);
+    assertThat(error(fetch(cluster.follower(2), 1).errorCode())).isEqualTo(Errors.CORRUPT_MESSAGE);
+    cluster.cache().lastCopies().add(cluster.current(topic).log());
+    assertThat(error(client.fetch(topic, 0, 1).errorCode())).isEqualTo(Errors.CORRUPT_MESSAGE);
   }
 
   @Test

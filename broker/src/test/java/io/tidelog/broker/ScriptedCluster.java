@@ -311,6 +311,10 @@ final class ScriptedCluster implements AutoCloseable {
     return disk;
   }
 
+  MetadataCache cache() {
+    return node.cache();
+  }
+
   ReplicaManager replicas() {
     return node.replicas().orElseThrow();
   }

@@ -19,14 +19,15 @@ class HighWatermarkWaiterTest {
   void completes_when_the_offset_is_committed_and_fails_when_the_log_closes() throws IOException {
     try (TestTopics topics = TestTopics.start(new SimDisk(3))) {
       Topic topic = topics.create(NewTopic.named("orders"));
-      PartitionLog log = topic.partitions().get(0).log();
-      CompletableFuture<Void> first = HighWatermarkWaiter.await(log, 0);
-      CompletableFuture<Void> second = HighWatermarkWaiter.await(log, 1);
+      Partition partition = topic.partitions().get(0);
+      PartitionLog log = partition.log();
+      CompletableFuture<Void> first = partition.awaitCommit(0);
+      CompletableFuture<Void> second = partition.awaitCommit(1);
       assertThat(first).isNotDone();
 
       log.append(OffsetsLog.commits(0, 1).buffer(), 0, AppendSource.COORDINATOR);
       assertThat(first).isCompleted();
-      assertThat(HighWatermarkWaiter.await(log, 0)).isCompleted();
+      assertThat(partition.awaitCommit(0)).isCompleted();
       assertThat(second).isNotDone();
 
       topics.delete(topic);
