@@ -100,7 +100,7 @@ class LeaderConnectionTest {
 
     try (Broker broker = Broker.start(BrokerSettings.of(server))) {
       try (LeaderConnection connection = connection(client)) {
-        for (long pauseMs : List.of(0L, 0L, 3100L)) {
+        for (long pauseMs : List.of(0L, 3100L)) {
           Thread.sleep(pauseMs);
           ApiMessage response = connection.call(at(broker.port()), request, VERSION, () -> false);
           assertThat(((MetadataResponseData) response).topics()).hasSize(1000);

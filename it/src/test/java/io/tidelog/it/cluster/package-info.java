@@ -1,7 +1,7 @@
 /**
  * Job: tests clusters of real processes, of Tidelog alone or mixed with Apache Kafka.
  *
- * <p>Start reading at: {@code ProcessCluster}.
+ * <p>Start reading at: {@code ProcessCluster}, then {@code MixedClusterIT}.
  *
  * <p>Uses: the program and Kafka as child processes; Kafka's Java client.
  *

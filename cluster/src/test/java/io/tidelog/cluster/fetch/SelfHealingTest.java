@@ -1,0 +1,257 @@
+package io.tidelog.cluster.fetch;
+
+import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatThrownBy;
+
+import io.tidelog.cluster.TestCluster;
+import java.io.ByteArrayOutputStream;
+import java.io.IOException;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.time.Duration;
+import java.util.ArrayList;
+import java.util.Arrays;
+import java.util.List;
+import java.util.Map;
+import java.util.Set;
+import java.util.stream.IntStream;
+import java.util.stream.Stream;
+import org.apache.kafka.clients.admin.NewTopic;
+import org.apache.kafka.clients.consumer.KafkaConsumer;
+import org.apache.kafka.clients.producer.KafkaProducer;
+import org.apache.kafka.clients.producer.ProducerRecord;
+import org.apache.kafka.common.ElectionType;
+import org.apache.kafka.common.TopicPartition;
+import org.apache.kafka.common.serialization.StringDeserializer;
+import org.apache.kafka.common.serialization.StringSerializer;
+import org.apache.kafka.metadata.PartitionRegistration;
+import org.junit.jupiter.api.AfterAll;
+import org.junit.jupiter.api.BeforeAll;
+import org.junit.jupiter.api.Tag;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.io.TempDir;
+
+/** Node 1 is the controller and stays up. Nodes 2 and 3 are stopped, damaged and started. */
+class SelfHealingTest {
+  private static final Duration PATIENCE = Duration.ofSeconds(90);
+  private static final List<String> VALUES =
+      IntStream.range(0, 30).mapToObj(i -> i + "x".repeat(100_000)).toList();
+
+  @TempDir static Path root;
+  private static TestCluster cluster;
+
+  @BeforeAll
+  static void start() throws IOException {
+    cluster =
+        TestCluster.start(
+            root,
+            1,
+            Map.of("replica.lag.time.max.ms", "8000", "auto.leader.rebalance.enable", "false"));
+    cluster.admin();
+    cluster.start(2, 3);
+  }
+
+  @AfterAll
+  static void stop() throws IOException {
+    cluster.close();
+  }
+
+  private interface Check {
+    void run() throws IOException;
+  }
+
+  private static void eventually(Check check) throws Exception {
+    long deadline = System.nanoTime() + PATIENCE.toNanos();
+    while (true) {
+      try {
+        check.run();
+        return;
+      } catch (AssertionError | IOException notYet) {
+        if (System.nanoTime() > deadline) {
+          throw notYet;
+        }
+        Thread.sleep(50);
+      }
+    }
+  }
+
+  /** Three segments of ten batches. Returns their bytes. */
+  private static byte[] create(String topic, Integer... replicas) throws Exception {
+    NewTopic wanted =
+        new NewTopic(topic, Map.of(0, List.of(replicas)))
+            .configs(Map.of("segment.bytes", "1048576"));
+    cluster.admin().createTopics(List.of(wanted)).all().get();
+    try (KafkaProducer<String, String> producer =
+        new KafkaProducer<>(
+            Map.of("bootstrap.servers", cluster.bootstrap()),
+            new StringSerializer(),
+            new StringSerializer())) {
+      for (String value : VALUES) {
+        producer.send(new ProducerRecord<>(topic, value)).get();
+      }
+    }
+    assertThat(segments(topic, replicas[0])).hasSize(3);
+    return bytes(topic, replicas[0]);
+  }
+
+  private static List<Path> segments(String topic, int id) throws IOException {
+    try (Stream<Path> files = Files.list(cluster.directory(id).resolve(topic + "-0"))) {
+      return files.filter(file -> file.toString().endsWith(".log")).sorted().toList();
+    }
+  }
+
+  private static byte[] bytes(String topic, int id) throws IOException {
+    ByteArrayOutputStream all = new ByteArrayOutputStream();
+    for (Path segment : segments(topic, id)) {
+      Files.copy(segment, all);
+    }
+    return all.toByteArray();
+  }
+
+  private static void corrupt(String topic, int id, int segment) throws IOException {
+    Path file = segments(topic, id).get(segment);
+    byte[] bytes = Files.readAllBytes(file);
+    bytes[bytes.length / 4] ^= 1;
+    Files.write(file, bytes);
+  }
+
+  private static PartitionRegistration state(String topic) {
+    return cluster
+        .broker(1)
+        .internals()
+        .node()
+        .cache()
+        .image()
+        .topics()
+        .getTopic(topic)
+        .partitions()
+        .get(0);
+  }
+
+  private static boolean hasRegisteredAsClean(int id) {
+    return cluster.broker(id).internals().store().previousBrokerEpoch() >= 0;
+  }
+
+  private static void awaitAllInSyncAndOnline(String topic) throws Exception {
+    eventually(
+        () -> {
+          PartitionRegistration state = state(topic);
+          assertThat(state.isr).containsExactlyInAnyOrder(state.replicas);
+          assertThat(Arrays.stream(state.replicas))
+              .noneMatch(id -> HealingReplica.isOffline(state, id));
+        });
+  }
+
+  private static void electFirstReplica(String topic) throws Exception {
+    awaitAllInSyncAndOnline(topic);
+    cluster
+        .admin()
+        .electLeaders(ElectionType.PREFERRED, Set.of(new TopicPartition(topic, 0)))
+        .partitions()
+        .get();
+  }
+
+  private static void awaitBytes(String topic, int id, byte[] expected) throws Exception {
+    eventually(() -> assertThat(Arrays.mismatch(bytes(topic, id), expected)).isEqualTo(-1));
+  }
+
+  /** Reads to the end. The consumer's exception is not caught. */
+  private static List<String> consume(String topic) {
+    Map<String, Object> settings =
+        Map.of("bootstrap.servers", cluster.bootstrap(), "auto.offset.reset", "none");
+    KafkaConsumer<String, String> consumer =
+        new KafkaConsumer<>(settings, new StringDeserializer(), new StringDeserializer());
+    try (consumer) {
+      TopicPartition partition = new TopicPartition(topic, 0);
+      consumer.assign(List.of(partition));
+      consumer.seek(partition, 0);
+      List<String> values = new ArrayList<>();
+      long deadline = System.nanoTime() + PATIENCE.toNanos();
+      while (consumer.position(partition) < VALUES.size() && System.nanoTime() < deadline) {
+        consumer.poll(Duration.ofMillis(100)).forEach(record -> values.add(record.value()));
+      }
+      return values;
+    }
+  }
+
+  private static void assertAllValues(String topic) {
+    assertThat(consume(topic))
+        .map(String::hashCode)
+        .isEqualTo(VALUES.stream().map(String::hashCode).toList());
+  }
+
+  @Test
+  void two_replicas_with_different_corrupt_batches_heal_each_other() throws Exception {
+    byte[] original = create("corrupt", 2, 3);
+    cluster.stop(2);
+    corrupt("corrupt", 2, 0);
+    cluster.start(2);
+    awaitAllInSyncAndOnline("corrupt");
+    cluster.stop(3);
+    corrupt("corrupt", 3, 2);
+    cluster.start(3);
+    electFirstReplica("corrupt");
+    assertThat(hasRegisteredAsClean(3)).isTrue();
+
+    assertAllValues("corrupt");
+
+    awaitBytes("corrupt", 2, original);
+    awaitBytes("corrupt", 3, original);
+    awaitAllInSyncAndOnline("corrupt");
+  }
+
+  @Test
+  void missing_segments_and_a_missing_partition_are_fetched_again() throws Exception {
+    List<String> topics = List.of("first", "middle", "last", "all");
+    List<byte[]> originals = new ArrayList<>();
+    for (String topic : topics) {
+      originals.add(create(topic, 2, 3));
+    }
+    cluster.stop(2);
+    for (int i = 0; i < 3; i++) {
+      Files.delete(segments(topics.get(i), 2).get(i));
+    }
+    Files.move(cluster.directory(2).resolve("all-0"), root.resolve("all-0"));
+    cluster.start(2);
+
+    assertThat(hasRegisteredAsClean(2)).isFalse();
+    for (int i = 0; i < topics.size(); i++) {
+      electFirstReplica(topics.get(i));
+      assertAllValues(topics.get(i));
+      awaitBytes(topics.get(i), 2, originals.get(i));
+    }
+  }
+
+  @Test
+  void a_broker_that_returns_with_an_empty_disk_copies_everything() throws Exception {
+    byte[] original = create("empty", 3, 2);
+    cluster.stop(3);
+    Files.move(cluster.directory(3), root.resolve("old-disk"));
+    cluster.start(3);
+
+    assertThat(hasRegisteredAsClean(3)).isFalse();
+    electFirstReplica("empty");
+    assertAllValues("empty");
+    awaitBytes("empty", 3, original);
+  }
+
+  @Test
+  @Tag("long")
+  void a_batch_that_no_replica_has_is_reported_and_the_partition_stays_available()
+      throws Exception {
+    create("nowhere", 2, 3);
+    for (int id : List.of(2, 3)) {
+      cluster.stop(id);
+      corrupt("nowhere", id, 1);
+      cluster.start(id);
+      awaitAllInSyncAndOnline("nowhere");
+    }
+
+    assertThatThrownBy(() -> consume("nowhere"))
+        .hasMessageContaining("corrupt message when fetching offset 12");
+
+    awaitAllInSyncAndOnline("nowhere");
+    assertThat(state("nowhere").leader).isPositive();
+    cluster.admin().deleteTopics(List.of("nowhere")).all().get();
+  }
+}
