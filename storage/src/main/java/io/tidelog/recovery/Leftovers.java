@@ -60,7 +60,9 @@ final class Leftovers {
       }
     }
     for (String name : useless) {
-      disk.delete(directory.resolve(name));
+      if (disk.exists(directory.resolve(name))) { // Recording a loss reuses its temporary file.
+        disk.delete(directory.resolve(name));
+      }
     }
   }
 

@@ -321,7 +321,11 @@ public enum FindingKind {
   PENDING_TOPICS_UNREADABLE(
       Severity.DAMAGE,
       "pending-topics is corrupt, so the broker cannot adopt the logs that the library created",
-      "restore or correct the file; each log's partition.metadata has its topic id");
+      "restore or correct the file; each log's partition.metadata has its topic id"),
+  REPLICAS_DIFFER(
+      Severity.DAMAGE,
+      "two replicas of a partition have different batches below their high watermarks",
+      "stop the broker with the wrong replica, move its partition directory away, and start it, so that it copies the leader");
 
   private final Severity severity;
   private final String meaning;

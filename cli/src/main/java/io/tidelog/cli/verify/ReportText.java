@@ -5,11 +5,13 @@ import io.tidelog.cli.terminal.Rows;
 import io.tidelog.disk.Disk;
 import io.tidelog.verify.Finding;
 import io.tidelog.verify.FindingKind;
+import io.tidelog.verify.ReplicaComparison;
 import io.tidelog.verify.Severity;
 import io.tidelog.verify.VerifyReport;
 import java.io.PrintStream;
 import java.util.EnumSet;
 import java.util.Locale;
+import java.util.Optional;
 import java.util.Set;
 
 /** Prints a report as text or as JSON rows. */
@@ -19,8 +21,10 @@ final class ReportText {
 
   private final Disk disk;
   private final VerifyReport report;
+  private final Optional<ReplicaComparison> comparison;
 
-  ReportText(Disk disk, VerifyReport report) {
+  ReportText(Disk disk, VerifyReport report, Optional<ReplicaComparison> comparison) {
+    this.comparison = comparison;
     this.disk = disk;
     this.report = report;
   }
@@ -39,6 +43,13 @@ final class ReportText {
             capitalized(finding.kind().meaning()),
             finding.kind().advice());
       }
+    }
+    if (comparison.isPresent()) {
+      out.printf(
+          PLAIN,
+          "Compared the replicas of %s: %s%n",
+          counted(comparison.get().partitions(), "partition", "partitions"),
+          counted(comparison.get().batches(), "pair of equal batches", "pairs of equal batches"));
     }
     out.printf(
         PLAIN,
@@ -142,6 +153,12 @@ final class ReportText {
               .with("expected", finding.expected())
               .with("meaning", finding.kind().meaning())
               .with("advice", finding.kind().advice()));
+    }
+    if (comparison.isPresent()) {
+      rows.row(
+          Row.of("replicas")
+              .with("partitions", comparison.get().partitions())
+              .with("batchPairs", comparison.get().batches()));
     }
     rows.row(
         Row.of("summary")

@@ -6,8 +6,10 @@ import io.tidelog.cli.terminal.JsonRows;
 import io.tidelog.cli.terminal.Progress;
 import io.tidelog.cli.terminal.Streams;
 import io.tidelog.disk.Disk;
+import io.tidelog.verify.Finding;
 import io.tidelog.verify.FindingKind;
 import io.tidelog.verify.NotALogDirectoryException;
+import io.tidelog.verify.ReplicaComparison;
 import io.tidelog.verify.Verifier;
 import io.tidelog.verify.VerifyOptions;
 import io.tidelog.verify.VerifyReport;
@@ -39,7 +41,13 @@ import picocli.CommandLine.Parameters;
       "The exit code is 1 for a warning or damage, and 3 if a file cannot be read.",
       ""
     },
-    footer = {"", "Examples:", "  tidelog verify data", "  tidelog verify --deep data/orders-0"})
+    footer = {
+      "",
+      "Examples:",
+      "  tidelog verify data",
+      "  tidelog verify --deep data/orders-0",
+      "  tidelog verify --replicas node-1 node-2 node-3"
+    })
 public final class VerifyCommand implements Callable<Integer> {
   private final Disk disk;
   private final Streams streams;
@@ -52,6 +60,13 @@ public final class VerifyCommand implements Callable<Integer> {
 
   @Option(names = "--deep", description = "Also decompress and check every record.")
   private boolean deep;
+
+  @Option(
+      names = "--replicas",
+      description =
+          "The directories belong to different brokers of a cluster: check each one, and compare"
+              + " the replicas of each partition below their high watermarks.")
+  private boolean replicas;
 
   @Option(names = "--json", description = "Print one JSON object per line.")
   private boolean json;
@@ -100,8 +115,15 @@ public final class VerifyCommand implements Callable<Integer> {
       NamedDirectory.require(disk, directory);
     }
     requireDifferent();
-    VerifyReport report = verify(options());
-    ReportText text = new ReportText(disk, report);
+    if (replicas && directories.size() < 2) {
+      throw CommandException.usage("--replicas needs at least two directories");
+    }
+    VerifyReport report = replicas ? verifyEach() : verify(directories);
+    Optional<ReplicaComparison> comparison = replicas ? Optional.of(compare()) : Optional.empty();
+    if (comparison.isPresent()) {
+      report = sum(report, new VerifyReport(comparison.get().findings(), 0, 0, 0, 0));
+    }
+    ReportText text = new ReportText(disk, report, comparison);
     if (json) {
       text.to(new JsonRows(streams.out()));
     } else {
@@ -133,9 +155,37 @@ public final class VerifyCommand implements Callable<Integer> {
     return options.withThreads(threads);
   }
 
-  private VerifyReport verify(VerifyOptions options) {
+  private VerifyReport verifyEach() {
+    VerifyReport all = new VerifyReport(List.of(), 0, 0, 0, 0);
+    for (Path directory : directories) {
+      all = sum(all, verify(List.of(directory)));
+    }
+    return all;
+  }
+
+  private static VerifyReport sum(VerifyReport one, VerifyReport other) {
+    List<Finding> findings = new ArrayList<>(one.findings());
+    findings.addAll(other.findings());
+    return new VerifyReport(
+        findings,
+        one.partitions() + other.partitions(),
+        one.segments() + other.segments(),
+        one.batches() + other.batches(),
+        one.logBytes() + other.logBytes());
+  }
+
+  private ReplicaComparison compare() {
+    try {
+      return ReplicaComparison.of(disk, directories);
+    } catch (IOException e) {
+      throw CommandException.unreachable("Cannot compare the replicas: " + e.getMessage());
+    }
+  }
+
+  private VerifyReport verify(List<Path> ofOneBroker) {
+    VerifyOptions options = options();
     try (Progress progress = Progress.of(streams, "bytes")) {
-      return Verifier.verify(disk, directories, options.withListener(progress::at));
+      return Verifier.verify(disk, ofOneBroker, options.withListener(progress::at));
     } catch (NotALogDirectoryException e) {
       throw CommandException.usage(e.getMessage());
     } catch (IOException e) {

@@ -68,6 +68,27 @@ class VerifyCommandTest {
   }
 
   @Test
+  void replicas_are_compared_and_the_first_difference_is_named() throws IOException {
+    Path other = Files.createDirectories(directory.resolve("other").resolve("orders-0"));
+    Files.copy(log, other.resolve(log.getFileName()));
+    Files.copy(folder.resolve("partition.metadata"), other.resolve("partition.metadata"));
+
+    CommandRun equal = CommandRun.of("verify", "--replicas", other.toString(), folder.toString());
+    assertThat(equal.exitCode()).isEqualTo(ExitCode.OK);
+    assertThat(equal.lines())
+        .containsExactly(
+            "Compared the replicas of 1 partition: 2 pairs of equal batches",
+            "Checked 2 partitions, 2 segments, 4 batches, 292 bytes: valid");
+
+    flip(BATCH_BYTES + RecordBatch.PARTITION_LEADER_EPOCH_AT + 3);
+    CommandRun run = CommandRun.of("verify", "--replicas", other.toString(), folder.toString());
+    assertThat(run.exitCode()).isEqualTo(ExitCode.FAILED);
+    assertThat(run.lines()).contains("DAMAGE replicas-differ " + log + " at byte 73, offset 1");
+    assertThat(CommandRun.of("verify", "--replicas", folder.toString()).exitCode())
+        .isEqualTo(ExitCode.USAGE);
+  }
+
+  @Test
   void damage_is_told_with_its_place_its_meaning_and_what_to_do() throws IOException {
     flip(70);
 

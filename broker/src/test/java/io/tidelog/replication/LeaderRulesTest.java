@@ -1,0 +1,147 @@
+package io.tidelog.replication;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import java.util.List;
+import java.util.concurrent.CompletableFuture;
+import org.apache.kafka.common.DirectoryId;
+import org.apache.kafka.common.Uuid;
+import org.apache.kafka.common.message.AlterPartitionRequestData;
+import org.apache.kafka.common.message.AlterPartitionRequestData.BrokerState;
+import org.apache.kafka.common.message.AlterPartitionResponseData;
+import org.apache.kafka.common.protocol.Errors;
+import org.apache.kafka.metadata.LeaderRecoveryState;
+import org.apache.kafka.metadata.PartitionRegistration;
+import org.junit.jupiter.api.Test;
+
+/** The rules that keep a partition available. The simulation covers those that keep it safe. */
+class LeaderRulesTest implements LeaderHost {
+  private static final long MAX_LAG_MS = 1_000;
+  private static final long EPOCH = 7;
+
+  private long nowMs;
+  private long eligibleEpoch = EPOCH;
+
+  private LeaderRules leaderOfTwo(int minIsr, int... isr) {
+    PartitionRegistration state =
+        new PartitionRegistration.Builder()
+            .setReplicas(new int[] {0, 1})
+            .setDirectories(DirectoryId.migratingArray(2))
+            .setIsr(isr)
+            .setLeader(0)
+            .setLeaderRecoveryState(LeaderRecoveryState.RECOVERED)
+            .setLeaderEpoch(3)
+            .setPartitionEpoch(5)
+            .build();
+    return new LeaderRules(new LeaderRules.Start(0, state, minIsr, 0, 0, this));
+  }
+
+  private static void fetch(LeaderRules rules, long offset, long leaderEnd) {
+    rules.onFetch(rules.follower(1), EPOCH, offset, leaderEnd);
+  }
+
+  private static List<Integer> members(AlterPartitionRequestData.PartitionData proposal) {
+    return proposal.newIsrWithEpochs().stream().map(BrokerState::brokerId).toList();
+  }
+
+  private static AlterPartitionResponseData.PartitionData failure(Errors error) {
+    return new AlterPartitionResponseData.PartitionData().setErrorCode(error.code());
+  }
+
+  @Test
+  void a_follower_that_is_always_one_fetch_behind_stays_and_a_slower_one_goes() {
+    LeaderRules rules = leaderOfTwo(1, 0, 1);
+    for (int round = 0; round < 10; round++) {
+      nowMs += MAX_LAG_MS / 2;
+      fetch(rules, round, round + 1);
+      rules.onTick(round + 1);
+      assertThat(rules.takeProposal()).isNull();
+    }
+
+    nowMs += MAX_LAG_MS;
+    fetch(rules, 9, 20);
+    rules.onTick(20);
+    assertThat(members(rules.takeProposal())).containsExactly(0);
+  }
+
+  @Test
+  void the_high_watermark_waits_for_a_follower_that_has_caught_up_so_that_it_can_join() {
+    LeaderRules rules = leaderOfTwo(1, 0);
+    assertThat(rules.advanceHighWatermark(10, 10)).isEqualTo(10);
+    fetch(rules, 0, 10);
+    assertThat(rules.advanceHighWatermark(20, 20)).isEqualTo(20);
+    fetch(rules, 10, 20);
+    assertThat(rules.advanceHighWatermark(30, 30)).isEqualTo(20);
+
+    fetch(rules, 20, 30);
+    assertThat(members(rules.takeProposal())).containsExactly(0, 1);
+  }
+
+  @Test
+  void a_fenced_follower_is_neither_proposed_nor_waited_for() {
+    LeaderRules rules = leaderOfTwo(1, 0);
+    eligibleEpoch = -1;
+    fetch(rules, 10, 10);
+
+    assertThat(rules.takeProposal()).isNull();
+    assertThat(rules.advanceHighWatermark(20, 20)).isEqualTo(20);
+  }
+
+  @Test
+  void a_proposal_is_repeated_after_an_unexpected_error_and_dropped_after_a_rejection() {
+    LeaderRules rules = leaderOfTwo(1, 0);
+    fetch(rules, 10, 10);
+    AlterPartitionRequestData.PartitionData proposal = rules.takeProposal();
+    eligibleEpoch = -1;
+
+    rules.onResponse(proposal, failure(Errors.UNKNOWN_SERVER_ERROR));
+    assertThat(rules.takeProposal()).isNull();
+    assertThat(rules.advanceHighWatermark(20, 20)).isEqualTo(10);
+    nowMs += MAX_LAG_MS;
+    assertThat(rules.takeProposal()).isSameAs(proposal);
+
+    rules.onResponse(proposal, failure(Errors.INELIGIBLE_REPLICA));
+    assertThat(rules.advanceHighWatermark(20, 20)).isEqualTo(20);
+  }
+
+  @Test
+  void min_isr_is_capped_at_the_number_of_replicas() {
+    assertThat(leaderOfTwo(3, 0, 1).isUnderMinIsr()).isFalse();
+    assertThat(leaderOfTwo(3, 0).isUnderMinIsr()).isTrue();
+  }
+
+  @Test
+  void the_low_watermark_waits_for_live_followers_only() {
+    LeaderRules rules = leaderOfTwo(1, 0, 1);
+    rules.follower(1).startOffset = 4;
+
+    assertThat(rules.lowWatermark(9, id -> true)).isEqualTo(4);
+    assertThat(rules.lowWatermark(9, id -> false)).isEqualTo(9);
+  }
+
+  @Override
+  public long nowMs() {
+    return nowMs;
+  }
+
+  @Override
+  public long maxLagMs() {
+    return MAX_LAG_MS;
+  }
+
+  @Override
+  public long eligibleEpoch(int brokerId) {
+    return eligibleEpoch;
+  }
+
+  @Override
+  public long brokerEpoch() {
+    return 1;
+  }
+
+  @Override
+  public CompletableFuture<AlterPartitionResponseData.PartitionData> alterPartition(
+      Uuid topicId, AlterPartitionRequestData.PartitionData proposal) {
+    throw new AssertionError("the rules send nothing");
+  }
+}

@@ -1,0 +1,70 @@
+package io.tidelog.replication;
+
+import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.fail;
+
+import io.tidelog.testkit.Sample;
+import java.util.Map;
+import java.util.TreeMap;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.EnumSource;
+
+/**
+ * Runs {@link Simulation}. {@code -Dsim.seed=N} repeats one run, and {@code -Dsim.trace=N} prints
+ * that many events with a failure.
+ */
+class ReplicationSimulationTest {
+  private static final int MAX_SEEDS_FOR_A_FLAW = 3_000;
+
+  @Test
+  void nothing_committed_is_lost_or_changed_and_the_cluster_recovers() {
+    Map<String, Integer> counts = new TreeMap<>();
+    Long only = Long.getLong("sim.seed");
+    if (only != null) {
+      new Simulation(only, Flaw.NONE, counts).run();
+      return;
+    }
+    int seeds = Integer.getInteger("sim.seeds", Sample.isLongRun() ? 2_000 : 30);
+    for (long seed = 0; seed < seeds; seed++) {
+      new Simulation(seed, Flaw.NONE, counts).run();
+    }
+    assertThat(counts)
+        .as("what the runs went through")
+        .containsKeys(
+            "COMMITTED",
+            "FENCED",
+            "INELIGIBLE_REPLICA",
+            "INVALID_UPDATE_VERSION",
+            "full disk",
+            "list offsets",
+            "power cut",
+            "restored range",
+            "truncation");
+  }
+
+  @ParameterizedTest
+  @EnumSource(names = "NONE", mode = EnumSource.Mode.EXCLUDE)
+  void a_leader_that_lacks_one_rule_breaks_an_invariant(Flaw flaw) {
+    for (long seed = firstSeed(flaw); seed < MAX_SEEDS_FOR_A_FLAW; seed++) {
+      try {
+        new Simulation(seed, flaw, new TreeMap<>()).runFaults();
+      } catch (Simulation.Violation expected) {
+        return;
+      }
+    }
+    fail("no seed shows that this rule is needed");
+  }
+
+  /** A seed that is known to show the flaw. If a change shifts the events, later ones are tried. */
+  private static long firstSeed(Flaw flaw) {
+    return switch (flaw) {
+      case ADMITS_BELOW_EPOCH_START, PROPOSES_WITHOUT_BROKER_EPOCH -> 1;
+      case COUNTS_ITS_UNSYNCED_RECORDS -> 21;
+      case TAKES_ANY_ERROR_FOR_A_REJECTION -> 34;
+      case ADOPTS_OLDER_METADATA -> 61;
+      case TRUSTS_FETCHES_OF_OLD_BROKER_EPOCHS -> 210;
+      default -> 0;
+    };
+  }
+}

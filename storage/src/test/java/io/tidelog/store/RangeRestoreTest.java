@@ -1,0 +1,215 @@
+package io.tidelog.store;
+
+import static io.tidelog.testkit.SimClock.START_MS;
+import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatThrownBy;
+
+import io.tidelog.disk.DiskFile;
+import io.tidelog.log.RangeRestore;
+import io.tidelog.producer.EndTransactionMarker.Outcome;
+import io.tidelog.producer.OffsetRange;
+import io.tidelog.producer.TransactionProtocol;
+import io.tidelog.record.RecordBatch;
+import io.tidelog.segment.LostOffsetsException;
+import io.tidelog.segment.SegmentFiles;
+import io.tidelog.testkit.CrashSweep;
+import io.tidelog.testkit.SimDisk;
+import io.tidelog.verify.Verifier;
+import io.tidelog.verify.VerifyOptions;
+import java.io.IOException;
+import java.nio.ByteBuffer;
+import java.nio.file.Path;
+import java.util.List;
+import java.util.Map;
+import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.EnumSource;
+
+/** A replica finds what it has lost, and restores it in place from another one. */
+class RangeRestoreTest {
+  private static final Path DATA = Path.of("/data");
+  private static final Path FOLDER = DATA.resolve(Lab.ORDERS.folderName());
+  private static final Map<String, String> SMALL = Map.of("segment.bytes", "400");
+
+  private Replica healthy;
+
+  enum Loss {
+    FLIPPED_BYTES,
+    SHORTENED_SEGMENT,
+    LOG_FILE,
+    TWO_WHOLE_SEGMENTS,
+    FIRST_SEGMENT,
+    LAST_SEGMENT,
+    SEGMENT_AND_ALL_SNAPSHOTS;
+
+    void happen(SimDisk disk) throws IOException {
+      List<Long> bases = List.copyOf(SegmentFiles.baseOffsets(disk.list(FOLDER), ".log"));
+      Path second = SegmentFiles.path(FOLDER, bases.get(1), SegmentFiles.LOG);
+      switch (this) {
+        case FLIPPED_BYTES -> { // In the first and the last batch of a segment.
+          flip(disk, second, RecordBatch.HEADER_BYTES + 2);
+          flip(disk, second, disk.sizeBytes(second) - 2);
+        }
+        case SHORTENED_SEGMENT -> {
+          try (DiskFile file = disk.open(second)) {
+            file.truncate(100);
+          }
+        }
+        case LOG_FILE -> disk.delete(second);
+        case TWO_WHOLE_SEGMENTS -> {
+          deleteSegment(disk, bases.get(1));
+          deleteSegment(disk, bases.get(2));
+        }
+        case FIRST_SEGMENT -> deleteSegment(disk, bases.get(0));
+        case LAST_SEGMENT -> deleteSegment(disk, bases.get(bases.size() - 1));
+        case SEGMENT_AND_ALL_SNAPSHOTS -> {
+          deleteSegment(disk, bases.get(bases.size() - 2));
+          deleteAll(disk, ".snapshot");
+        }
+      }
+    }
+
+    private static void deleteSegment(SimDisk disk, long base) throws IOException {
+      deleteAll(disk, "%020d".formatted(base));
+    }
+
+    private static void deleteAll(SimDisk disk, String part) throws IOException {
+      for (String name : disk.list(FOLDER)) {
+        if (name.contains(part)) {
+          disk.delete(FOLDER.resolve(name));
+        }
+      }
+    }
+
+    private static void flip(SimDisk disk, Path path, long position) throws IOException {
+      try (DiskFile file = disk.open(path)) {
+        ByteBuffer one = ByteBuffer.allocate(1);
+        file.read(one, position);
+        file.write(one.put(0, (byte) ~one.get(0)).flip(), position);
+      }
+    }
+  }
+
+  /** Two producers whose transactions overlap each other and the segment boundaries. */
+  @BeforeEach
+  void writeTheHealthyReplica() throws IOException {
+    healthy = Replica.open(new SimDisk(0), DATA, SMALL);
+    Writers writers = new Writers();
+    for (int i = 0; i < 9; i++) {
+      int epoch = 1 + i / 2;
+      healthy.log.becomeLeader(epoch);
+      writers.transactional(i % 2, 2, START_MS).to(healthy.log, epoch);
+      writers.idempotent(10 + i, 1, START_MS).to(healthy.log, epoch);
+      if (i > 0) {
+        Outcome outcome = i % 3 == 0 ? Outcome.COMMIT : Outcome.ABORT;
+        healthy.log.appendMarker(writers.end(1 - i % 2, outcome, TransactionProtocol.V1), epoch);
+      }
+    }
+    healthy.commitAll(5);
+  }
+
+  @AfterEach
+  void closeTheHealthyReplica() throws IOException {
+    healthy.close();
+  }
+
+  private SimDisk damagedCopy(SimDisk disk, Loss loss, Map<String, String> configs)
+      throws IOException {
+    try (Replica copy = Replica.open(disk, DATA, configs)) {
+      copy.log.becomeFollower(5);
+      copy.copy(healthy, 5);
+      copy.store.registeredAs(8);
+    }
+    loss.happen(disk);
+    return disk;
+  }
+
+  private void restoreAndCompare(Replica replica) throws IOException {
+    Lab.values(replica.log); // Corruption is found by reading.
+    replica.restoreFrom(healthy);
+    assertThat(replica.bytes()).isEqualTo(healthy.bytes());
+    assertThat(replica.log.view().offsets()).isEqualTo(healthy.log.view().offsets());
+    assertThat(CommittedReader.all(replica.log)).isEqualTo(CommittedReader.all(healthy.log));
+    assertThat(replica.log.activeProducers())
+        .containsExactlyInAnyOrderElementsOf(healthy.log.activeProducers());
+  }
+
+  @ParameterizedTest
+  @EnumSource
+  void the_bytes_the_transactions_and_the_producers_come_back(Loss loss) throws IOException {
+    SimDisk disk = damagedCopy(new SimDisk(1), loss, SMALL);
+
+    try (Replica replica = Replica.open(disk, DATA, SMALL)) {
+      assertThat(replica.store.previousBrokerEpoch())
+          .isEqualTo(loss == Loss.FLIPPED_BYTES ? 8 : -1);
+      restoreAndCompare(replica);
+      assertThat(replica.events).anyMatch(event -> event.contains("restored offset"));
+      replica.store.registeredAs(9);
+    }
+
+    assertThat(Verifier.verify(disk, DATA, VerifyOptions.deep()).findings()).isEmpty();
+    try (Replica replica = Replica.open(disk, DATA, SMALL)) {
+      assertThat(replica.store.previousBrokerEpoch()).isEqualTo(9);
+      restoreAndCompare(replica);
+      assertThat(replica.events).isEmpty();
+    }
+    disk.close();
+  }
+
+  @ParameterizedTest
+  @EnumSource(names = {"FLIPPED_BYTES", "TWO_WHOLE_SEGMENTS", "SEGMENT_AND_ALL_SNAPSHOTS"})
+  void a_cut_at_any_call_leaves_what_is_still_lost_known(Loss loss) throws Exception {
+    CrashSweep.<Long>of(
+            (disk, acknowledge) -> {
+              try (Replica replica = Replica.open(disk, DATA, SMALL)) {
+                Lab.values(replica.log);
+                replica.restoreFrom(healthy);
+              }
+            })
+        .startingWith(disk -> damagedCopy(disk, loss, SMALL))
+        .seeds(2)
+        .afterEachCut(
+            (disk, acknowledged) -> {
+              try (Replica replica = Replica.open(disk, DATA, SMALL)) {
+                restoreAndCompare(replica);
+              }
+            });
+  }
+
+  @Test
+  void missing_offsets_are_not_skipped_until_they_are_given_up() throws IOException {
+    Map<String, String> compacted = Map.of("segment.bytes", "400", "cleanup.policy", "compact");
+    SimDisk disk = damagedCopy(new SimDisk(1), Loss.LOG_FILE, compacted);
+    Replica.open(disk, DATA, compacted).close(); // It deletes the index, the only evidence.
+
+    try (Replica replica = Replica.open(disk, DATA, compacted)) {
+      OffsetRange lost = replica.log.lostRanges().get(0);
+      assertThatThrownBy(() -> Lab.bytesAt(replica.log, lost.start(), 1))
+          .isInstanceOf(LostOffsetsException.class);
+
+      replica.log.giveUpMissing();
+      assertThat(RecordBatch.at(Lab.bytesAt(replica.log, lost.start(), 1), 0).baseOffset())
+          .isEqualTo(lost.end());
+    }
+    try (Replica replica = Replica.open(disk, DATA, SMALL)) {
+      assertThat(replica.log.lostRanges()).isEmpty();
+    }
+  }
+
+  @Test
+  void batches_of_another_leader_epoch_are_not_taken() throws IOException {
+    SimDisk disk = damagedCopy(new SimDisk(1), Loss.LOG_FILE, SMALL);
+    try (Replica replica = Replica.open(disk, DATA, SMALL)) {
+      List<OffsetRange> lost = replica.log.lostRanges();
+      try (RangeRestore restore = RangeRestore.begin(replica.log)) {
+        ByteBuffer other = Lab.bytesAt(healthy.log, restore.fetchOffset(), 1);
+        RecordBatch.at(other, 0).stampLeaderEpoch(4);
+
+        assertThat(restore.accept(other)).isEqualTo(RangeRestore.Result.DIVERGED);
+      }
+      assertThat(replica.log.lostRanges()).isEqualTo(lost);
+    }
+  }
+}
