@@ -473,6 +473,11 @@ public final class BrokerConfigDef {
         "The most heap for cached pages of index files.");
     derived("tidelog.max.partitions", LONG, 1, "The most partitions of all topics together.");
     derived(
+        "tidelog.max.segments",
+        LONG,
+        1,
+        "The number of segments of all partitions at which small segments stop rolling. No record is rejected.");
+    derived(
         "tidelog.max.metadata.bytes",
         LONG,
         1,

@@ -45,6 +45,7 @@ public final class Limits {
   private final int connectionDescriptors;
   private final Limit connections;
   private final Limit partitions;
+  private final Limit segments;
   private final Limit metadataBytes;
   private final Limit producerStates;
   private final Limit groups;
@@ -87,6 +88,7 @@ public final class Limits {
             "tidelog.max.partitions",
             Math.min(heap / (20 * KIB), 25_000),
             "Delete topics, or " + RAISE);
+    segments = define("segments", "tidelog.max.segments", heap / (2 * KIB), "");
     metadataBytes =
         define(
             "metadata_bytes",
@@ -270,6 +272,10 @@ public final class Limits {
 
   public Limit partitions() {
     return partitions;
+  }
+
+  public Limit segments() {
+    return segments;
   }
 
   public Limit metadataBytes() {

@@ -3,8 +3,8 @@ package io.tidelog.replica;
 import io.tidelog.checkpoint.PendingTopics;
 import io.tidelog.checkpoint.TopicId;
 import io.tidelog.checkpoint.TopicPartition;
+import io.tidelog.config.Limits;
 import io.tidelog.disk.Disk;
-import io.tidelog.limit.Limit;
 import io.tidelog.log.LogSettings;
 import io.tidelog.log.PartitionLog;
 import io.tidelog.metadata.Ids;
@@ -45,13 +45,13 @@ final class LocalLogs {
 
   private final LogStore store;
   private final Disk disk;
-  private final Limit producerStates;
+  private final Limits limits;
 
   /** The topic ids of the library's logs that had no topic at startup. */
   private final Set<TopicId> pending = new HashSet<>();
 
-  LocalLogs(LogStore store, Disk disk, Limit producerStates) {
-    this.producerStates = producerStates;
+  LocalLogs(LogStore store, Disk disk, Limits limits) {
+    this.limits = limits;
     this.store = store;
     this.disk = disk;
   }
@@ -138,7 +138,8 @@ final class LocalLogs {
     for (int index = 0; index < topic.partitions().size(); index++) {
       PartitionLog log = store.find(new TopicPartition(topic.name(), index)).orElseThrow();
       log.apply(settings);
-      log.limitProducers(producerStates);
+      log.limitProducers(limits.producerStates());
+      log.limitSegments(limits.segments());
       // Leader epochs in a log never decrease, even if the metadata has an older one.
       int leaderEpoch = Math.max(topic.partitions().get(index).leaderEpoch, log.latestEpoch());
       partitions.add(new Partition(index, leaderEpoch, log));
@@ -152,7 +153,8 @@ final class LocalLogs {
     if (log == null || !log.topicId().equals(Ids.topicId(topic.id()))) {
       return null;
     }
-    log.limitProducers(producerStates);
+    log.limitProducers(limits.producerStates());
+    log.limitSegments(limits.segments());
     return log;
   }
 

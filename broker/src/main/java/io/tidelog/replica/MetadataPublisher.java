@@ -30,7 +30,7 @@ final class MetadataPublisher implements ChangePublisher {
 
   MetadataPublisher(MetadataCache cache, LogStore store, Disk disk) {
     this.cache = cache;
-    this.logs = new LocalLogs(store, disk, cache.limits().producerStates());
+    this.logs = new LocalLogs(store, disk, cache.limits());
     this.configs = cache.configs();
     this.cleaner = new DynamicCleanerConfig(store.compactor(), configs);
   }

@@ -69,7 +69,7 @@ public final class ReplicaManager implements Closeable {
     this.configs = cache.configs();
     this.nodeId = cache.node().nodeId();
     this.scheduler = around.scheduler();
-    this.logs = new LocalLogs(store, around.disk(), cache.limits().producerStates());
+    this.logs = new LocalLogs(store, around.disk(), cache.limits());
     this.cleaner = new DynamicCleanerConfig(store.compactor(), configs);
     this.roles = new Roles(cache, around, control);
     this.leaderThrottle = new ReplicationThrottle("leader", nodeId, roles::nowMs);

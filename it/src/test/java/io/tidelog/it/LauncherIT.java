@@ -90,6 +90,49 @@ class LauncherIT {
   }
 
   @Test
+  void as_process_1_the_broker_starts_and_stops_on_sigterm() throws Exception {
+    String data = directory.resolve("data").toString();
+    assertThat(
+            terminateProcessOne(
+                "Tidelog is ready at ",
+                script("tidelog").toString(),
+                "serve",
+                "--data",
+                data,
+                "--listen",
+                "127.0.0.1:0"))
+        .isZero();
+  }
+
+  @Test
+  void as_process_1_the_launcher_stops_on_sigterm_during_a_slow_step() throws Exception {
+    assertThat(
+            terminateProcessOne(
+                "process 1",
+                "bash",
+                "-euc",
+                ". \"$0\"; step() { echo process $$; sleep 600; }; run_exclusively \"$1\" step",
+                script("cli/src/main/launcher/jobs.sh").toString(),
+                directory.resolve("lock").toString()))
+        .isEqualTo(143);
+  }
+
+  /** Runs a command as process 1, sends SIGTERM after its first line, and returns its exit code. */
+  private int terminateProcessOne(String firstLine, String... command) throws Exception {
+    Prerequisite.PID_NAMESPACES.require();
+    Process unshare = start(Map.of(), Prerequisite.asProcessOne(command).toArray(String[]::new));
+    try {
+      assertThat(unshare.inputReader(StandardCharsets.UTF_8).readLine())
+          .as(err())
+          .startsWith(firstLine);
+      unshare.children().findFirst().orElseThrow().destroy();
+      return unshare.waitFor();
+    } finally {
+      unshare.destroyForcibly();
+    }
+  }
+
+  @Test
   void snappy_and_zstd_need_no_temporary_directory() throws Exception {
     Process process =
         start(

@@ -82,6 +82,7 @@ import org.junit.jupiter.api.io.TempDir;
 class LimitsIT {
   private static final int HEAP_MIB = 48;
   private static final int WIDE = 200;
+  private static final int MAX_SEGMENTS = 1_500;
   private static final int MAX_ATTEMPTS = 20_000;
 
   private Path directory;
@@ -90,6 +91,7 @@ class LimitsIT {
   private Client client;
   private Client bystander;
   private int bystanderSequence;
+  private long lastCallNanos;
 
   @BeforeAll
   void startAndPrepare(@TempDir Path temporary) throws Exception {
@@ -97,6 +99,7 @@ class LimitsIT {
     start();
     assertThat(client.create("wide", WIDE)).isEqualTo(Errors.NONE);
     assertThat(client.create("bystander", 1, "tidelog.durability", "fsync")).isEqualTo(Errors.NONE);
+    assertThat(client.create("rolling", 1, "segment.ms", "1")).isEqualTo(Errors.NONE);
     assertThat(client.create("large", 1, "max.message.bytes", "99999999")).isEqualTo(Errors.NONE);
   }
 
@@ -108,6 +111,7 @@ class LimitsIT {
     command.addAll(List.of("--listen", "127.0.0.1:0", "--set", "socket.listen.backlog.size=2000"));
     command.addAll(List.of("--set", "group.initial.rebalance.delay.ms=0"));
     command.addAll(List.of("--set", "tidelog.max.request.decompressed.bytes=" + (4 << 20)));
+    command.addAll(List.of("--set", "tidelog.max.segments=" + MAX_SEGMENTS));
     ProcessBuilder builder =
         new ProcessBuilder(command).redirectError(directory.resolve("log").toFile());
     builder.environment().put("TIDELOG_HEAP", HEAP_MIB + "m");
@@ -153,6 +157,11 @@ class LimitsIT {
     return Integer.parseInt(line.group(1));
   }
 
+  /** Prints how long the last request took, which a limit has rejected. */
+  private void printErrorTime(String setting) {
+    System.out.println(setting + ": the error took " + lastCallNanos / 1_000_000 + " ms");
+  }
+
   private interface Attempt {
     Errors number(int n) throws IOException;
   }
@@ -163,6 +172,7 @@ class LimitsIT {
       Errors error = attempt.number(n);
       if (error != Errors.NONE) {
         assertThat(error).isEqualTo(expected);
+        printErrorTime(setting);
         assertThat(log()).contains("would exceed " + setting + " (");
         return n;
       }
@@ -198,8 +208,9 @@ class LimitsIT {
   void partitions() throws IOException {
     int max = budget("partitions");
     assertThat(client.create("huge", max)).isEqualTo(Errors.POLICY_VIOLATION);
+    printErrorTime("tidelog.max.partitions");
     assertThat(directory.resolve("data/huge-0")).doesNotExist();
-    int existing = WIDE + 3 + 2 * 50;
+    int existing = WIDE + 4 + 2 * 50;
     assertThat(client.create("rest", max - existing)).isEqualTo(Errors.NONE);
     assertThat(client.create("one-more", 1)).isEqualTo(Errors.POLICY_VIOLATION);
 
@@ -334,6 +345,25 @@ class LimitsIT {
   @Test
   @Order(8)
   void fetch_sessions() throws IOException {
+    List<Integer> ids = new ArrayList<>();
+    int slots =
+        fill(
+            "max.incremental.fetch.session.cache.slots",
+            Errors.FETCH_SESSION_ID_NOT_FOUND,
+            n -> {
+              FetchResponse response =
+                  (FetchResponse) client.call(fetch("rest", 1, 0).setSessionEpoch(0), 11);
+              assertThat(response.errorCounts()).containsOnlyKeys(Errors.NONE);
+              ids.add(response.sessionId());
+              return response.sessionId() == 0 ? Errors.FETCH_SESSION_ID_NOT_FOUND : Errors.NONE;
+            });
+    assertThat(slots).isEqualTo(1_000);
+    // Closing some sessions leaves slots for the large ones.
+    for (int id : ids.subList(0, 10)) {
+      assertThat(client.error(fetch("rest", 1, 0).setSessionId(id).setSessionEpoch(-1), 11))
+          .isEqualTo(Errors.NONE);
+    }
+
     fill(
         "tidelog.max.fetch.session.partitions",
         Errors.FETCH_SESSION_ID_NOT_FOUND,
@@ -352,6 +382,7 @@ class LimitsIT {
       assertThatThrownBy(() -> greedy.call(fetch("rest", 500_000, 0), 11))
           .isInstanceOf(IOException.class);
     }
+    printErrorTime("tidelog.max.request.elements");
     assertThat(log()).contains("would exceed tidelog.max.request.elements");
   }
 
@@ -392,6 +423,7 @@ class LimitsIT {
             MemoryRecords.withRecords(Compression.lz4().build(), new SimpleRecord(value)));
     assertThat(response.errorCode()).isEqualTo(Errors.INVALID_RECORD.code());
     assertThat(response.errorMessage()).contains("max.decompressed.message.bytes", "TIDELOG_HEAP");
+    printErrorTime("max.decompressed.message.bytes");
     assertThat(log()).contains(response.errorMessage());
   }
 
@@ -403,6 +435,7 @@ class LimitsIT {
     assertThat(client.produce("wide", 8, batch).errorCode()).isZero();
     assertThat(client.produce("wide", 9, batch).errorCode())
         .isEqualTo(Errors.MESSAGE_TOO_LARGE.code());
+    printErrorTime("tidelog.max.request.decompressed.bytes");
     assertThat(log()).contains("would exceed tidelog.max.request.decompressed.bytes");
   }
 
@@ -414,11 +447,29 @@ class LimitsIT {
     DescribeConfigsRequestData request = new DescribeConfigsRequestData();
     assertThat(client.error(request.setResources(Collections.nCopies(2_000, thisBroker)), 4))
         .isEqualTo(Errors.POLICY_VIOLATION);
+    printErrorTime("tidelog.max.request.memory.bytes");
     assertThat(client.error(request.setResources(List.of(thisBroker)), 4)).isEqualTo(Errors.NONE);
   }
 
   @Test
   @Order(14)
+  void segments_stop_rolling_and_no_record_is_rejected() throws IOException {
+    int room = MAX_SEGMENTS - budget("partitions");
+    for (int n = 0; n < room + 50; n++) {
+      MemoryRecords batch =
+          MemoryRecords.withRecords(
+              Compression.NONE,
+              new SimpleRecord(System.currentTimeMillis() + 10L * n, new byte[1]));
+      assertThat(client.produce("rolling", 1, batch).baseOffset()).isEqualTo(n);
+    }
+    assertThat(directory.resolve("data/rolling-0").toFile().list())
+        .filteredOn(name -> name.endsWith(".log"))
+        .hasSize(1 + room);
+    assertThat(log()).contains("would exceed tidelog.max.segments (" + MAX_SEGMENTS + ")");
+  }
+
+  @Test
+  @Order(15)
   void after_a_kill_the_full_broker_starts_again_with_everything_and_the_same_limits()
       throws Exception {
     stop();
@@ -469,9 +520,14 @@ class LimitsIT {
     }
 
     AbstractResponse call(ApiMessage body, int version) throws IOException {
-      RequestHeader header = send(body, version);
-      DataInputStream in = new DataInputStream(socket.getInputStream());
-      return AbstractResponse.parseResponse(ByteBuffer.wrap(in.readNBytes(in.readInt())), header);
+      long began = System.nanoTime();
+      try {
+        RequestHeader header = send(body, version);
+        DataInputStream in = new DataInputStream(socket.getInputStream());
+        return AbstractResponse.parseResponse(ByteBuffer.wrap(in.readNBytes(in.readInt())), header);
+      } finally {
+        lastCallNanos = System.nanoTime() - began;
+      }
     }
 
     /** An error of the response, or NONE. */

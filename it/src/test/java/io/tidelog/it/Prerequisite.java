@@ -3,8 +3,11 @@ package io.tidelog.it;
 import static org.junit.jupiter.api.Assumptions.assumeTrue;
 
 import java.io.File;
+import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
+import java.util.ArrayList;
+import java.util.List;
 import java.util.stream.Stream;
 
 /**
@@ -24,6 +27,7 @@ public enum Prerequisite {
       Stream.of(
               "/usr/share/doc/libsasl2-modules-gssapi-mit", "/usr/lib/python3/dist-packages/gssapi")
           .allMatch(path -> Files.exists(Path.of(path)))),
+  PID_NAMESPACES("permission to run unshare --pid", canUnshare()),
   NODE("the Node clients", Files.exists(NodeClients.DIRECTORY.resolve("installed.json")));
 
   private final String description;
@@ -37,6 +41,24 @@ public enum Prerequisite {
   /** Skips the calling test if the program is missing. */
   public void require() {
     assumeTrue(isInstalled, "needs " + description);
+  }
+
+  /** The command that runs another as process 1 of a new PID namespace. */
+  static List<String> asProcessOne(String... command) {
+    List<String> whole = new ArrayList<>(List.of("unshare", "--pid", "--fork", "--kill-child"));
+    if (!"root".equals(System.getProperty("user.name"))) {
+      whole.add("--map-root-user");
+    }
+    whole.addAll(List.of(command));
+    return whole;
+  }
+
+  private static boolean canUnshare() {
+    try {
+      return new ProcessBuilder(asProcessOne("true")).start().onExit().join().exitValue() == 0;
+    } catch (IOException notInstalled) {
+      return false;
+    }
   }
 
   private static boolean isOnPath(String program) {

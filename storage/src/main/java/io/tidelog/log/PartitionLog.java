@@ -65,6 +65,7 @@ public final class PartitionLog {
   private final LeaderEpochs epochs;
   private final LogProducers producers;
   private final Flusher flusher;
+  private final SegmentBudget segmentBudget = new SegmentBudget();
   private final RollRule rollRule;
   private final RollFlush rollFlush;
   private final SegmentDisposal disposal;
@@ -120,7 +121,7 @@ public final class PartitionLog {
     this.epochs = contents.epochs();
     this.producers = contents.producers();
     this.flusher = new Flusher(around.disk(), around.clock(), contents);
-    this.rollRule = new RollRule(around.clock(), around.random());
+    this.rollRule = new RollRule(around.clock(), around.random(), segmentBudget);
     this.rollFlush = new RollFlush(this, host);
     this.disposal = new SegmentDisposal(around.disk(), host::later, host::noticed);
     this.abortedSearch = new AbortedSearch(this::checkTxnIndex);
@@ -264,6 +265,9 @@ public final class PartitionLog {
         "old start offset <= new start offset",
         view.start(),
         next.start());
+    if (next.segmentCount() != view.segmentCount()) {
+      segmentBudget.recount(next);
+    }
     view = next;
   }
 
@@ -775,6 +779,16 @@ public final class PartitionLog {
         });
   }
 
+  /** Like {@link #limitProducers}, for segments. Internal: not part of the released API. */
+  public void limitSegments(Limit limit) {
+    lock.lock();
+    try {
+      segmentBudget.limitTo(closed == null ? limit : null, view);
+    } finally {
+      lock.unlock();
+    }
+  }
+
   /** Removes producers that have been idle for longer than producer.id.expiration.ms. */
   public void expireProducers() {
     withProducers(
@@ -1278,7 +1292,7 @@ public final class PartitionLog {
     try {
       requireOpen();
       requireRole(Kind.FOLLOWER, leaderEpoch);
-      if (!rollRule.allowsFetched(view.active(), head, settings, 0, 0)) {
+      if (rollRule.isDueForFetched(view, head, settings)) {
         roll();
       }
       Segment active = view.active();
@@ -1407,6 +1421,7 @@ public final class PartitionLog {
       host.saveStart(this);
       Segment empty = Segment.create(segmentSetting(before.directory()), offset);
       view = viewOf(new Segment[] {empty}, offset, offset, offset);
+      segmentBudget.recount(view);
       empty.syncLog();
       around.disk().syncDirectory(before.directory());
       flusher.restarted(view);
@@ -1817,6 +1832,7 @@ public final class PartitionLog {
     if (!isReleased) {
       isReleased = true;
       limitProducers(null);
+      limitSegments(null);
       for (Segment segment : view.segments()) {
         segment.retire();
         segment.unpin();

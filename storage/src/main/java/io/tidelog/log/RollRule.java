@@ -10,9 +10,11 @@ import java.util.random.RandomGenerator;
 final class RollRule {
   private final InstantSource clock;
   private final RandomGenerator random;
+  private final SegmentBudget budget;
   private long jitterMs;
 
-  RollRule(InstantSource clock, RandomGenerator random) {
+  RollRule(InstantSource clock, RandomGenerator random, SegmentBudget budget) {
+    this.budget = budget;
     this.clock = clock;
     this.random = random;
   }
@@ -27,7 +29,21 @@ final class RollRule {
   boolean isDue(LogView view, RecordBatch batch, LogSettings settings) throws IOException {
     Segment active = view.active();
     return !active.canHold(view.end() + batch.lastOffsetDelta())
-        || (active.sizeBytes() > 0 && isSpent(active, batch, settings, 0, 0));
+        || (active.sizeBytes() > 0
+            && isSpent(active, batch, settings, 0, 0)
+            && mayRoll(view, batch, settings));
+  }
+
+  /** Whether a fetched batch that starts a write must go to a new segment. */
+  boolean isDueForFetched(LogView view, RecordBatch batch, LogSettings settings)
+      throws IOException {
+    return !allowsFetched(view.active(), batch, settings, 0, 0)
+        && (!view.active().canHold(batch.lastOffset()) || mayRoll(view, batch, settings));
+  }
+
+  private boolean mayRoll(LogView view, RecordBatch batch, LogSettings settings)
+      throws IOException {
+    return budget.allowsRoll(view, settings, batch.sizeBytes(), ageMs(view.active(), batch));
   }
 
   /** Whether a batch is sure to go to the active segment after a run that is not written yet. */
