@@ -7,6 +7,7 @@ import java.util.concurrent.CompletableFuture;
 import org.apache.kafka.common.acl.AclBinding;
 import org.apache.kafka.common.acl.AclBindingFilter;
 import org.apache.kafka.controller.ControllerRequestContext;
+import org.apache.kafka.image.AclsDelta;
 import org.apache.kafka.image.AclsImage;
 import org.apache.kafka.image.MetadataDelta;
 import org.apache.kafka.image.MetadataImage;
@@ -48,7 +49,19 @@ final class AclFeed implements TopicsListener, AclMutator {
   @Override
   public void changed(MetadataDelta delta, MetadataImage image) {
     if (delta.aclsDelta() != null) {
-      authorizer.apply(delta.aclsDelta());
+      AclsImage before = delta.image().acls();
+      // The delta of a snapshot lists the unchanged ACLs too, and an authorizer rejects a known id.
+      AclsDelta changes = new AclsDelta(before);
+      delta
+          .aclsDelta()
+          .changes()
+          .forEach(
+              (id, acl) -> {
+                if (acl.isPresent() != before.acls().containsKey(id)) {
+                  changes.changes().put(id, acl);
+                }
+              });
+      authorizer.apply(changes);
     }
   }
 

@@ -16,7 +16,7 @@ import org.apache.kafka.common.config.ConfigResource;
 import org.assertj.core.api.AbstractThrowableAssert;
 
 /** What the tests of controllers share. */
-final class Quorums {
+public final class Quorums {
   /** Longer than any test, so that only earlier evidence can explain a failover. */
   static final String NEVER_MS = "600000";
 
@@ -47,7 +47,7 @@ final class Quorums {
     return assertThatThrownBy(result::get).cause();
   }
 
-  static void await(String claim, Callable<Boolean> condition) throws Exception {
+  public static void await(String claim, Callable<Boolean> condition) throws Exception {
     long deadline = System.nanoTime() + TimeUnit.SECONDS.toNanos(90);
     while (!condition.call()) {
       if (System.nanoTime() > deadline) {

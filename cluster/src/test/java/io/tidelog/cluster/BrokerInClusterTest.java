@@ -1,0 +1,263 @@
+package io.tidelog.cluster;
+
+import static io.tidelog.cluster.controller.Quorums.await;
+import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatThrownBy;
+import static org.assertj.core.api.Assertions.catchThrowableOfType;
+
+import io.tidelog.broker.Broker;
+import io.tidelog.broker.BrokerSettings;
+import io.tidelog.broker.BrokerStartException;
+import io.tidelog.broker.StartupError;
+import io.tidelog.checkpoint.TopicPartition;
+import io.tidelog.library.LogDirectory;
+import io.tidelog.metrics.snapshot.BrokerMonitor;
+import java.io.IOException;
+import java.nio.file.Path;
+import java.util.Collections;
+import java.util.List;
+import java.util.Map;
+import org.apache.kafka.clients.admin.Admin;
+import org.apache.kafka.clients.admin.AlterConfigOp;
+import org.apache.kafka.clients.admin.Config;
+import org.apache.kafka.clients.admin.ConfigEntry;
+import org.apache.kafka.clients.admin.NewTopic;
+import org.apache.kafka.clients.producer.KafkaProducer;
+import org.apache.kafka.clients.producer.ProducerRecord;
+import org.apache.kafka.clients.producer.RecordMetadata;
+import org.apache.kafka.common.TopicPartitionReplica;
+import org.apache.kafka.common.Uuid;
+import org.apache.kafka.common.config.ConfigResource;
+import org.apache.kafka.common.errors.InvalidRequestException;
+import org.apache.kafka.common.quota.ClientQuotaAlteration;
+import org.apache.kafka.common.quota.ClientQuotaEntity;
+import org.apache.kafka.common.serialization.ByteArraySerializer;
+import org.apache.kafka.image.MetadataImage;
+import org.apache.kafka.metadata.PartitionRegistration;
+import org.junit.jupiter.api.AfterAll;
+import org.junit.jupiter.api.BeforeAll;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.io.TempDir;
+
+/** Brokers join and leave node 1, which is the only voter. Each test has its own node ids. */
+class BrokerInClusterTest {
+  @TempDir static Path root;
+  private static TestCluster cluster;
+
+  @BeforeAll
+  static void start() throws IOException {
+    cluster = TestCluster.start(root, 1, Map.of("tidelog.reserved.disk.bytes", "0"));
+    cluster.admin();
+  }
+
+  @AfterAll
+  static void stop() throws IOException {
+    cluster.close();
+  }
+
+  private static MetadataImage imageOf(int id) {
+    return cluster.broker(id).internals().node().cache().image();
+  }
+
+  private static PartitionRegistration stateOf(String topic) {
+    return imageOf(1).topics().getTopic(topic).partitions().get(0);
+  }
+
+  private static Admin adminOf(int id) {
+    return Admin.create(Map.of("bootstrap.servers", cluster.address(id)));
+  }
+
+  private static void create(String topic, Integer... replicas) throws Exception {
+    cluster
+        .admin()
+        .createTopics(List.of(new NewTopic(topic, Map.of(0, List.of(replicas)))))
+        .all()
+        .get();
+    await("the metadata shows it", () -> imageOf(1).topics().getTopic(topic) != null);
+  }
+
+  private static RecordMetadata produce(String topic, int bytes) throws Exception {
+    try (KafkaProducer<byte[], byte[]> producer =
+        new KafkaProducer<>(
+            Map.of("bootstrap.servers", cluster.address(1)),
+            new ByteArraySerializer(),
+            new ByteArraySerializer())) {
+      return producer.send(new ProducerRecord<>(topic, new byte[bytes])).get();
+    }
+  }
+
+  private static BrokerStartException rejectionOf(Map<String, String> settings) {
+    return catchThrowableOfType(
+        BrokerStartException.class, () -> Broker.start(BrokerSettings.of(settings)).close());
+  }
+
+  @Test
+  void an_idempotent_producer_creates_its_topic_on_first_use() throws Exception {
+    assertThat(produce("automatic", 1).offset()).isZero();
+  }
+
+  @Test
+  void a_broker_validates_its_own_configs_and_describes_the_values_in_effect() throws Exception {
+    ConfigResource broker = new ConfigResource(ConfigResource.Type.BROKER, "1");
+    Admin admin = cluster.admin();
+
+    assertThatThrownBy(() -> set(broker, "max.connections", "many"))
+        .hasCauseInstanceOf(InvalidRequestException.class);
+    set(broker, "max.connections", "5000");
+
+    Config config = admin.describeConfigs(List.of(broker)).all().get().get(broker);
+    assertThat(config.get("max.connections").value()).isEqualTo("5000");
+    assertThat(config.get("broker.heartbeat.interval.ms").value())
+        .isEqualTo(
+            cluster
+                .broker(1)
+                .internals()
+                .node()
+                .cache()
+                .settings()
+                .text("broker.heartbeat.interval.ms"));
+    assertThat(config.get("controller.quorum.voters").value())
+        .isEqualTo("1@" + cluster.controllerAddress(1));
+  }
+
+  private static void set(ConfigResource resource, String name, String value) throws Exception {
+    AlterConfigOp change =
+        new AlterConfigOp(new ConfigEntry(name, value), AlterConfigOp.OpType.SET);
+    cluster.admin().incrementalAlterConfigs(Map.of(resource, List.of(change))).all().get();
+  }
+
+  @Test
+  void another_cluster_id_is_rejected_and_nothing_is_written() {
+    Map<String, String> settings = cluster.settingsOf(2);
+    settings.put("cluster.id", "AAAAAAAAAAAAAAAAAAAAAg");
+
+    assertThat(rejectionOf(settings).error()).isEqualTo(StartupError.IDENTITY_MISMATCH);
+    assertThat(cluster.directory(2)).doesNotExist();
+  }
+
+  @Test
+  void a_node_id_in_use_is_rejected_and_nothing_is_written() throws IOException {
+    cluster.start(3);
+    Map<String, String> settings = cluster.settingsOf(4);
+    settings.put("node.id", "3");
+    settings.put("broker.session.timeout.ms", "200");
+
+    assertThat(rejectionOf(settings).error()).isEqualTo(StartupError.DUPLICATE_NODE_ID);
+    assertThat(cluster.directory(4)).doesNotExist();
+    assertThat(cluster.broker(3).whyNotReady()).isEmpty();
+    cluster.stop(3);
+  }
+
+  @Test
+  void the_directory_of_a_broker_is_opened_neither_by_a_single_node_nor_by_the_library()
+      throws IOException {
+    cluster.start(5);
+    cluster.stop(5);
+    Path directory = cluster.directory(5);
+    Map<Path, String> before = NodeDirectoriesTest.contentsOf(directory);
+
+    assertThat(rejectionOf(BrokerSettings.embedded(directory).explicit()).error())
+        .isEqualTo(StartupError.MULTI_NODE_CLUSTER);
+    assertThatThrownBy(() -> LogDirectory.open(directory))
+        .hasMessageContaining("belongs to a node of a cluster");
+    assertThat(NodeDirectoriesTest.contentsOf(directory)).isEqualTo(before);
+  }
+
+  @Test
+  void the_controller_learns_the_directory_of_a_replica_and_its_move() throws Exception {
+    Map<String, String> settings = cluster.settingsOf(6);
+    settings.put("log.dirs", root.resolve("six-a") + "," + root.resolve("six-b"));
+    settings.put("metadata.log.dir", root.resolve("six-metadata").toString());
+    Map<Path, Uuid> ids =
+        cluster.start(6, settings).internals().node().cache().node().directoryIds();
+    create("placed", 6);
+    await(
+        "the metadata shows it",
+        () -> stateOf("placed").directory(6).equals(ids.get(root.resolve("six-a"))));
+
+    cluster
+        .admin()
+        .alterReplicaLogDirs(
+            Map.of(new TopicPartitionReplica("placed", 0, 6), root.resolve("six-b").toString()))
+        .all()
+        .get();
+
+    await(
+        "the metadata shows it",
+        () -> stateOf("placed").directory(6).equals(ids.get(root.resolve("six-b"))));
+    assertThat(root.resolve("six-metadata/__cluster_metadata-0")).isDirectory();
+    cluster.stop(6);
+  }
+
+  @Test
+  void a_replica_whose_log_has_failed_gives_up_the_leadership() throws Exception {
+    cluster.start(7);
+    create("failing", 7, 1);
+    produce("failing", 1);
+
+    cluster
+        .broker(7)
+        .internals()
+        .store()
+        .find(new TopicPartition("failing", 0))
+        .orElseThrow()
+        .abandon();
+
+    await("the metadata shows it", () -> stateOf("failing").leader == 1);
+    assertThat(produce("failing", 1).offset()).isEqualTo(1);
+    cluster.stopAbruptly(7);
+  }
+
+  @Test
+  void a_default_fetch_quota_does_not_slow_a_follower() throws Exception {
+    ClientQuotaEntity everybody =
+        new ClientQuotaEntity(Collections.singletonMap(ClientQuotaEntity.CLIENT_ID, null));
+    cluster
+        .admin()
+        .alterClientQuotas(
+            List.of(
+                new ClientQuotaAlteration(
+                    everybody, List.of(new ClientQuotaAlteration.Op("consumer_byte_rate", 1.0)))))
+        .all()
+        .get();
+    cluster.start(8);
+    create("limited", 1, 8);
+
+    produce("limited", 100_000);
+    produce("limited", 100_000);
+
+    assertThat(stateOf("limited").isr).containsExactlyInAnyOrder(1, 8);
+    cluster.stop(8);
+  }
+
+  @Test
+  void a_broker_that_is_unregistered_stops_itself_cleanly() throws Exception {
+    cluster.start(9);
+
+    cluster.admin().unregisterBroker(9).all().get();
+
+    assertThat(cluster.broker(9).failure().get()).contains("no longer registered");
+    assertThat(cluster.directory(9).resolve(".kafka_cleanshutdown")).exists();
+    cluster.stop(9);
+  }
+
+  @Test
+  void a_running_broker_is_not_ready_while_its_quorum_is_away(@TempDir Path other)
+      throws Exception {
+    try (TestCluster own = TestCluster.start(other, 1, Map.of())) {
+      Map<String, String> settings = own.settingsOf(2);
+      settings.put("broker.session.timeout.ms", "500");
+      settings.put("broker.heartbeat.interval.ms", "50");
+      BrokerMonitor monitor = own.start(2, settings).internals().components().monitor();
+
+      own.stopAbruptly(1);
+      await(
+          "readiness follows",
+          () -> monitor.readiness().message().contains("cannot reach the controller quorum"));
+      assertThat(monitor.readiness().isOk()).isFalse();
+
+      own.start(1);
+      await("readiness follows", () -> monitor.readiness().isOk());
+    }
+  }
+}
