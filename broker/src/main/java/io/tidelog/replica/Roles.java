@@ -65,7 +65,8 @@ final class Roles implements LeaderHost {
         Leader leader = Leader.begin(log, nodeId, state, minIsr, this);
         return new Partition(index, epoch, log, state, leader, null);
       }
-      if (log != null && state.leader >= 0) {
+      // One fetch would bring a closed log back into the ISR, where it would hold up every produce.
+      if (log != null && state.leader >= 0 && !log.isClosed()) {
         return new Partition(index, epoch, log, state, null, Follower.begin(log, epoch));
       }
     } catch (LogClosedException | FencedLogException failed) {

@@ -108,7 +108,12 @@ final class Program {
     commands.put("acls", () -> AclsCommand.commandLine(streams));
     commands.put("quotas", () -> QuotasCommand.commandLine(streams));
     commands.put("tokens", () -> TokensCommand.commandLine(streams));
-    commands.put("cluster", () -> ClusterCommand.commandLine(streams));
+    commands.put(
+        "cluster",
+        () ->
+            ClusterCommand.commandLine(streams)
+                .addSubcommand(new ClusterUpCommand(streams, stop))
+                .addSubcommand(new ClusterGrowCommand(streams)));
     commands.put("health", () -> new HealthCommand(streams));
     commands.put("dump", () -> new DumpCommand(new NioDisk(), streams));
     commands.put("explain", () -> explain(streams));

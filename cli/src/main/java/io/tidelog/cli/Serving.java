@@ -86,7 +86,7 @@ final class Serving {
   }
 
   /** Lets the stop signal end the wait for a quorum. */
-  private record StopHook(CountDownLatch asked) implements BrokerHooks {
+  record StopHook(CountDownLatch asked) implements BrokerHooks {
     @Override
     public boolean isCancelled() {
       return asked.getCount() == 0;

@@ -194,6 +194,7 @@ class BrokerInClusterTest {
     cluster.start(7);
     create("failing", 7, 1);
     produce("failing", 1);
+    long expands = cluster.broker(1).internals().node().replicas().orElseThrow().isrExpands();
 
     cluster
         .broker(7)
@@ -205,6 +206,8 @@ class BrokerInClusterTest {
 
     await("the metadata shows it", () -> stateOf("failing").leader == 1);
     assertThat(produce("failing", 1).offset()).isEqualTo(1);
+    assertThat(cluster.broker(1).internals().node().replicas().orElseThrow().isrExpands())
+        .isEqualTo(expands);
     cluster.stopAbruptly(7);
   }
 

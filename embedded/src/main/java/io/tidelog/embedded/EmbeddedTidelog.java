@@ -33,6 +33,8 @@ import java.util.Objects;
 public final class EmbeddedTidelog implements AutoCloseable {
   private static final Duration MAX_ADVANCE = Duration.ofDays(36_500);
 
+  private static final int MAX_NODES = 9;
+
   private final Node node;
   private final Scratch scratch;
   private final Path dataDirectory;
@@ -65,10 +67,35 @@ public final class EmbeddedTidelog implements AutoCloseable {
     return node.address();
   }
 
-  /** The port that the broker listens on. */
+  /** The port that the broker listens on; in a cluster, that of node 1. */
   public int port() {
-    String address = node.address();
+    String address = node.members().get(0).address();
     return Integer.parseInt(address.substring(address.lastIndexOf(':') + 1));
+  }
+
+  /** The number of brokers. */
+  public int nodes() {
+    return node.members().size();
+  }
+
+  /**
+   * One broker of a cluster, to stop, crash or restart it or to inject faults. Closing it stops it
+   * for good.
+   *
+   * @param id its node id, from 1 to {@link #nodes}
+   */
+  public EmbeddedTidelog node(int id) {
+    if (id < 1 || id > nodes()) {
+      throw new IllegalArgumentException(
+          "Invalid node id " + id + ": expected 1 to " + nodes() + ".");
+    }
+    return nodes() == 1
+        ? this
+        : new EmbeddedTidelog(
+            node.members().get(id - 1),
+            new Scratch(),
+            dataDirectory.resolve("node-" + id),
+            security);
   }
 
   /** The cluster's id. */
@@ -192,8 +219,22 @@ public final class EmbeddedTidelog implements AutoCloseable {
     private ListenerSecurity.KeySource keys;
     private Path dataDirectory;
     private int port;
+    private int nodes = 1;
 
     private Builder() {}
+
+    /**
+     * Starts a cluster of this many brokers. Topics then have up to three replicas. A cluster has
+     * no TLS, users or ACLs, and its clock cannot be advanced.
+     */
+    public Builder nodes(int count) {
+      if (count < 1 || count > MAX_NODES) {
+        throw new IllegalArgumentException(
+            "Invalid node count " + count + ": expected 1 to " + MAX_NODES + ".");
+      }
+      nodes = count;
+      return this;
+    }
 
     /** Listens on this loopback port. The default, 0, takes a free one. */
     public Builder port(int port) {
@@ -307,6 +348,10 @@ public final class EmbeddedTidelog implements AutoCloseable {
      * @throws UncheckedIOException if the port is taken or the directory cannot be used
      */
     public EmbeddedTidelog start() {
+      if (nodes > 1 && (keys != null || !passwords.isEmpty() || !acls.isEmpty())) {
+        throw new IllegalArgumentException(
+            "An embedded cluster has no TLS, users or ACLs. Use one node for those.");
+      }
       Scratch scratch = new Scratch();
       boolean isStarted = false;
       try {
@@ -324,7 +369,8 @@ public final class EmbeddedTidelog implements AutoCloseable {
                 all,
                 List.copyOf(topics),
                 Map.copyOf(passwords),
-                List.copyOf(acls));
+                List.copyOf(acls),
+                nodes);
         EmbeddedTidelog broker =
             new EmbeddedTidelog(IsolatedLoader.start(spec), scratch, directory, security);
         isStarted = true;

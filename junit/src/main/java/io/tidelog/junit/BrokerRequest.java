@@ -1,6 +1,7 @@
 package io.tidelog.junit;
 
 import java.util.LinkedHashMap;
+import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 import org.junit.jupiter.api.extension.ExtensionConfigurationException;
@@ -15,6 +16,7 @@ import org.junit.platform.commons.support.AnnotationSupport;
 record BrokerRequest(
     Class<?> owner,
     TidelogTest.Scope scope,
+    int nodes,
     Map<String, String> settings,
     Map<String, Integer> topics) {
 
@@ -26,13 +28,14 @@ record BrokerRequest(
                 new BrokerRequest(
                     type,
                     annotation.scope(),
+                    annotation.nodes(),
                     settings(type, annotation),
                     topics(type, annotation)));
   }
 
   /** Requests with equal keys share a broker. */
   Object key() {
-    return scope == TidelogTest.Scope.RUN ? settings : owner;
+    return scope == TidelogTest.Scope.RUN ? List.of(nodes, settings) : owner;
   }
 
   private static Map<String, String> settings(Class<?> type, TidelogTest annotation) {

@@ -64,7 +64,8 @@ final class SharedBroker implements AutoCloseable, ExtensionContext.Store.Closea
   synchronized EmbeddedTidelog serve(BrokerRequest request) {
     try {
       if (broker == null) {
-        broker = EmbeddedTidelog.builder().settings(request.settings()).start();
+        broker =
+            EmbeddedTidelog.builder().nodes(request.nodes()).settings(request.settings()).start();
       }
       if (!prepared.contains(request.owner())) {
         reviveIfStopped();

@@ -36,6 +36,9 @@ public @interface TidelogTest {
   /** The partition count of the {@link #topics} that state none. */
   int partitions() default 1;
 
+  /** The number of brokers. More than one form a cluster. */
+  int nodes() default 1;
+
   /** Broker settings, each as {@code name=value}. */
   String[] settings() default {};
 

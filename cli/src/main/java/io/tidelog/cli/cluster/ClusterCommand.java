@@ -8,13 +8,16 @@ import picocli.CommandLine.Command;
 @Command(
     name = "cluster",
     synopsisSubcommandLabel = "COMMAND",
-    description = {"Show the brokers and their data directories.", ""},
-    footer = {"", "Example:", "  tidelog cluster describe"})
+    description = {"Start, grow and describe a cluster, and move its partitions.", ""},
+    footer = {"", "Examples:", "  tidelog cluster up --nodes 3", "  tidelog cluster describe"})
 public final class ClusterCommand {
   private ClusterCommand() {}
 
   /** This command with its subcommands. */
   public static CommandLine commandLine(Streams streams) {
-    return new CommandLine(new ClusterCommand()).addSubcommand(new ClusterDescribeCommand(streams));
+    return new CommandLine(new ClusterCommand())
+        .addSubcommand(new ClusterDescribeCommand(streams))
+        .addSubcommand(new RebalanceCommand(streams))
+        .addSubcommand(new DrainCommand(streams));
   }
 }

@@ -51,7 +51,7 @@ final class ClusterDescribeCommand implements Callable<Integer> {
                   .with("brokers", cluster.brokers().size())
                   .with("topics", cluster.topics().size())
                   .with("partitions", cluster.partitions(any -> true).size())));
-      output.table(cluster.brokers().stream().map(ClusterDescribeCommand::brokerRow).toList());
+      output.table(cluster.brokers().stream().map(node -> brokerRow(node, cluster)).toList());
       output.table(
           cluster.directories().stream().map(ClusterDescribeCommand::directoryRow).toList());
       if (cluster.directories().isEmpty()) {
@@ -74,12 +74,31 @@ final class ClusterDescribeCommand implements Callable<Integer> {
     return ExitCode.OK;
   }
 
-  private static Row brokerRow(Node node) {
-    return Row.under("broker")
-        .with("broker", node.id())
-        .with("host", node.host())
-        .with("port", node.port())
-        .with("rack", node.rack());
+  private static Row brokerRow(Node node, ClusterState cluster) {
+    Row row =
+        Row.under("broker")
+            .with("broker", node.id())
+            .with("host", node.host())
+            .with("port", node.port())
+            .with("rack", node.rack());
+    if (cluster.brokers().size() == 1) {
+      return row;
+    }
+    int replicas = cluster.partitions(partition -> has(partition.replicas(), node)).size();
+    return row.with("replicas", replicas)
+        .with(
+            "outOfSync",
+            replicas - cluster.partitions(partition -> has(partition.isr(), node)).size())
+        .with(
+            "leaders",
+            cluster
+                .partitions(
+                    partition -> partition.leader() != null && partition.leader().id() == node.id())
+                .size());
+  }
+
+  private static boolean has(List<Node> nodes, Node node) {
+    return nodes.stream().anyMatch(each -> each.id() == node.id());
   }
 
   private static Row directoryRow(ClusterState.Directory directory) {

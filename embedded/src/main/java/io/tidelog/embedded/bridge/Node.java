@@ -1,5 +1,7 @@
 package io.tidelog.embedded.bridge;
 
+import java.util.List;
+
 /**
  * A broker in the isolated class loader, across its restarts. The methods match those of {@code
  * EmbeddedTidelog} and {@code Faults}, and throw only the JDK's exceptions. Internal: not part of
@@ -10,6 +12,11 @@ public interface Node {
   String address();
 
   String clusterId();
+
+  /** The brokers of a cluster by id, from 1; only this one if it is a single broker. */
+  default List<Node> members() {
+    return List.of(this);
+  }
 
   /** Starts the console if it is not running. */
   String consoleUrl();

@@ -12,6 +12,7 @@ import java.util.Map;
  * @param port 0 for a free one
  * @param settings broker settings, which win over the defaults for tests
  * @param passwords by user, to be stored as SCRAM credentials
+ * @param nodes the number of brokers; more than one form a cluster
  */
 public record NodeSpec(
     Path directory,
@@ -21,7 +22,8 @@ public record NodeSpec(
     Map<String, String> settings,
     List<TopicSpec> topics,
     Map<String, String> passwords,
-    List<AclSpec> acls) {
+    List<AclSpec> acls,
+    int nodes) {
   /** Leaves out the settings and passwords, which hold secrets. */
   @Override
   public String toString() {

@@ -18,13 +18,15 @@ import java.net.URI;
 import java.util.HashMap;
 import java.util.Map;
 import java.util.SplittableRandom;
+import java.util.function.Predicate;
+import org.apache.kafka.image.MetadataImage;
 
 /**
  * An embedded broker across its restarts: the clock, the disk and the faults outlive each run.
  * Internal: not part of the released API.
  */
 public final class IsolatedNode implements Node {
-  private static final String HOST = "127.0.0.1";
+  static final String HOST = "127.0.0.1";
 
   /** Fewer threads and files than a server needs, and no wait for more members of a new group. */
   private static final Map<String, String> TEST_DEFAULTS =
@@ -77,7 +79,7 @@ public final class IsolatedNode implements Node {
     }
   }
 
-  private IsolatedNode(NodeSpec spec) {
+  IsolatedNode(NodeSpec spec) {
     this.spec = spec;
     this.port = spec.port();
     this.disk = new FaultyDisk(new NioDisk(), !spec.isTemporary());
@@ -85,6 +87,9 @@ public final class IsolatedNode implements Node {
 
   /** Starts a broker. The user's class loader calls this by reflection. */
   public static Node start(NodeSpec spec) {
+    if (spec.nodes() > 1) {
+      return IsolatedCluster.start(spec);
+    }
     IsolatedNode node = new IsolatedNode(spec);
     node.restart();
     return node;
@@ -196,6 +201,12 @@ public final class IsolatedNode implements Node {
     context.run(() -> new Provisioning(running().components.node()).createTopic(topic));
   }
 
+  /** Whether this broker is stopped, or has applied the metadata that this condition asks for. */
+  boolean isStoppedOr(Predicate<MetadataImage> condition) {
+    Run now = run;
+    return now == null || condition.test(now.components.node().cache().image());
+  }
+
   @Override
   public long nowMs() {
     return clock.millis();
@@ -204,6 +215,9 @@ public final class IsolatedNode implements Node {
   @Override
   public synchronized void advanceClock(long durationMs) {
     Run now = running();
+    if (now.components.node().cluster().isPresent()) {
+      throw new IllegalStateException("The clock of a cluster cannot be advanced.");
+    }
     context.run(() -> new ClockAdvance(clock, now.scheduler, disk, now.components).by(durationMs));
   }
 
@@ -262,7 +276,11 @@ public final class IsolatedNode implements Node {
       if (stopping.console != null) {
         stopping.console.close();
       }
-      stopping.broker.close();
+      if (disk.isCrashed() || isClosed) {
+        stopping.broker.closeWithoutHandover();
+      } else {
+        stopping.broker.close();
+      }
     } catch (IOException e) {
       // After an injected fault, a shutdown cannot write. The next startup recovers the logs.
       if (!disk.isFull() && !disk.isCrashed()) {

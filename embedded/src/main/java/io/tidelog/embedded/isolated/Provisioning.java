@@ -48,7 +48,7 @@ record Provisioning(CombinedNode node) {
         NewTopic.named(spec.name()).withPartitions(spec.partitions()).withConfigs(spec.configs());
     String what = "creating topic " + spec.name();
     Outcome<?> outcome =
-        Waiting.result(what, node.controller().createTopics(List.of(topic), Controller.Mode.APPLY))
+        Waiting.result(what, node.control().createTopics(List.of(topic), Controller.Mode.APPLY))
             .get(0);
     Optional<Topic> existing = node.cache().find(spec.name());
     if (!(outcome.error() instanceof TopicExistsException) || existing.isEmpty()) {

@@ -1,0 +1,64 @@
+package io.tidelog.cli.cluster;
+
+import io.tidelog.cli.terminal.CommandException;
+import io.tidelog.cli.terminal.Streams;
+import java.util.List;
+import java.util.Map;
+import java.util.Set;
+import java.util.TreeSet;
+import java.util.concurrent.Callable;
+import org.apache.kafka.common.Node;
+import org.apache.kafka.common.TopicPartition;
+import picocli.CommandLine.Command;
+import picocli.CommandLine.Mixin;
+import picocli.CommandLine.Parameters;
+
+/** {@code tidelog cluster drain}. */
+@Command(
+    name = "drain",
+    description = {
+      "Move all replicas off some brokers, running or not, so that they can be removed.",
+      ""
+    },
+    footer = {"", "Example:", "  tidelog cluster drain 4 --execute"})
+final class DrainCommand implements Callable<Integer> {
+  private final Streams streams;
+
+  @Parameters(arity = "1..*", paramLabel = "BROKER", description = "The node ids of the brokers.")
+  private Set<Integer> drained;
+
+  @Mixin private Reassignment reassignment;
+
+  DrainCommand(Streams streams) {
+    this.streams = streams;
+  }
+
+  @Override
+  public Integer call() throws InterruptedException {
+    return reassignment.run(streams, this::plan);
+  }
+
+  private ReplicaPlan plan(List<Node> brokers, Map<TopicPartition, List<Integer>> replicas) {
+    Set<Integer> unknown = new TreeSet<>(drained);
+    brokers.forEach(broker -> unknown.remove(broker.id()));
+    replicas.values().forEach(ids -> ids.forEach(unknown::remove));
+    if (!unknown.isEmpty()) {
+      throw CommandException.failed(
+          "The brokers " + unknown + " are not running and hold no replica.");
+    }
+    List<Node> remaining =
+        brokers.stream().filter(broker -> !drained.contains(broker.id())).toList();
+    replicas.forEach(
+        (partition, ids) -> {
+          long free = remaining.stream().filter(broker -> !ids.contains(broker.id())).count();
+          if (free < ids.stream().filter(drained::contains).count()) {
+            throw CommandException.failed(
+                "Partition %s has %d replica(s), but only %d running broker(s) would remain. Add a broker first."
+                    .formatted(partition, ids.size(), remaining.size()));
+          }
+        });
+    ReplicaPlan plan = new ReplicaPlan(remaining, replicas);
+    plan.drain(drained);
+    return plan;
+  }
+}

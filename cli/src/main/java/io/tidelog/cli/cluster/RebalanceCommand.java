@@ -1,0 +1,66 @@
+package io.tidelog.cli.cluster;
+
+import io.tidelog.cli.terminal.CommandException;
+import io.tidelog.cli.terminal.Streams;
+import java.util.List;
+import java.util.Map;
+import java.util.Set;
+import java.util.TreeSet;
+import java.util.concurrent.Callable;
+import org.apache.kafka.common.Node;
+import org.apache.kafka.common.TopicPartition;
+import picocli.CommandLine.Command;
+import picocli.CommandLine.Mixin;
+import picocli.CommandLine.Option;
+
+/** {@code tidelog cluster rebalance}. */
+@Command(
+    name = "rebalance",
+    description = {
+      "Spread the replicas and the leaders of all partitions evenly over the brokers.",
+      ""
+    },
+    footer = {"", "Example:", "  tidelog cluster rebalance --replication-factor 3 --execute"})
+final class RebalanceCommand implements Callable<Integer> {
+  private final Streams streams;
+
+  @Option(
+      names = "--replication-factor",
+      paramLabel = "N",
+      description = "Also add replicas to each partition that has fewer than this.")
+  private Integer replicationFactor;
+
+  @Mixin private Reassignment reassignment;
+
+  RebalanceCommand(Streams streams) {
+    this.streams = streams;
+  }
+
+  @Override
+  public Integer call() throws InterruptedException {
+    return reassignment.run(streams, this::plan);
+  }
+
+  private ReplicaPlan plan(List<Node> brokers, Map<TopicPartition, List<Integer>> replicas) {
+    Set<Integer> stopped = new TreeSet<>();
+    replicas.values().forEach(stopped::addAll);
+    brokers.forEach(broker -> stopped.remove(broker.id()));
+    if (!stopped.isEmpty()) {
+      throw CommandException.failed(
+          "The brokers "
+              + stopped
+              + " hold replicas but are not running. Start them, or run tidelog cluster drain.");
+    }
+    ReplicaPlan plan = new ReplicaPlan(brokers, replicas);
+    if (replicationFactor != null) {
+      if (replicationFactor < 1 || replicationFactor > brokers.size()) {
+        throw CommandException.usage(
+            "--replication-factor is %d, expected 1 to %d, the number of running brokers."
+                .formatted(replicationFactor, brokers.size()));
+      }
+      plan.raiseTo(replicationFactor);
+    }
+    plan.balance();
+    return plan;
+  }
+}

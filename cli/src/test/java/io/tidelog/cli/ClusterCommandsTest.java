@@ -1,0 +1,169 @@
+package io.tidelog.cli;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import io.tidelog.cli.terminal.ExitCode;
+import io.tidelog.testkit.Ports;
+import java.io.IOException;
+import java.net.BindException;
+import java.net.InetAddress;
+import java.net.ServerSocket;
+import java.nio.charset.StandardCharsets;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.util.ArrayList;
+import java.util.List;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.io.TempDir;
+
+class ClusterCommandsTest {
+  @TempDir Path directory;
+
+  private static int firstOfFreePorts(int count) throws IOException {
+    while (true) {
+      int first = Ports.free();
+      try {
+        for (int i = 1; i < count; i++) {
+          new ServerSocket(first + i, 1, InetAddress.getLoopbackAddress()).close();
+        }
+        return first;
+      } catch (BindException taken) {
+        continue;
+      }
+    }
+  }
+
+  private static String ok(CommandRun run) {
+    assertThat(run.exitCode()).as(run.err()).isEqualTo(ExitCode.OK);
+    return run.out();
+  }
+
+  private static void produce(String address, String line) {
+    ok(
+        CommandRun.withInput(
+            (line + "\n").getBytes(StandardCharsets.UTF_8),
+            "produce",
+            "orders",
+            "--bootstrap",
+            address));
+  }
+
+  private static String consume(String address) {
+    return ok(CommandRun.of("consume", "orders", "--exit-at-end", "--bootstrap", address));
+  }
+
+  private static void stop(RunningCommand command) {
+    command.stop();
+    assertThat(command.exitCode()).as(command.err()).isEqualTo(ExitCode.OK);
+  }
+
+  @Test
+  void up_runs_three_nodes_and_finds_their_data_again() throws Exception {
+    int port = firstOfFreePorts(6);
+    String address = "127.0.0.1:" + port;
+    String data = directory.toString();
+    try (RunningCommand up =
+        RunningCommand.start("cluster", "up", "--data", data, "--port", "" + port)) {
+      assertThat(up.nextLine())
+          .contains(address + ",127.0.0.1:" + (port + 1) + ",127.0.0.1:" + (port + 2));
+      produce(address, "one");
+
+      assertThat(
+              ok(CommandRun.of("cluster", "describe", "--bootstrap", address))
+                  .lines()
+                  .filter(line -> line.contains("replicas=1 outOfSync=0")))
+          .hasSize(3);
+      assertThat(CommandRun.of("cluster", "drain", "3", "--execute", "--bootstrap", address).err())
+          .contains("Add a broker first");
+      stop(up);
+    }
+    assertThat(CommandRun.of("cluster", "up", "--data", data, "--nodes", "5").exitCode())
+        .isEqualTo(ExitCode.USAGE);
+    try (RunningCommand up = RunningCommand.start("cluster", "up", "--data", data)) {
+      assertThat(up.nextLine()).contains(address);
+      assertThat(consume(address)).isEqualTo("one\n");
+      stop(up);
+    }
+  }
+
+  @Test
+  void a_single_node_grows_and_its_records_move_to_a_new_node() throws Exception {
+    int port = firstOfFreePorts(4);
+    String first = "127.0.0.1:" + port;
+    String second = "127.0.0.1:" + (port + 1);
+    String data = directory.resolve("one").toString();
+    List<String> grow =
+        new ArrayList<>(
+            List.of(
+                "cluster",
+                "grow",
+                "--data",
+                data,
+                "--listen",
+                first,
+                "--controller",
+                "127.0.0.1:" + (port + 2)));
+    serveAlone(data, first, "before");
+    String planned = ok(CommandRun.of(grow.toArray(String[]::new)));
+    assertThat(directory.resolve("one/__cluster_metadata-0/quorum-state")).doesNotExist();
+
+    grow.add("--execute");
+    assertThat(ok(CommandRun.of(grow.toArray(String[]::new)))).isEqualTo(planned);
+    // Until another node has joined, a single node still serves the directory, and growing can be
+    // repeated.
+    serveAlone(data, first, "between");
+    String settings =
+        Files.writeString(
+                directory.resolve("one.properties"), ok(CommandRun.of(grow.toArray(String[]::new))))
+            .toString();
+
+    try (RunningCommand one = RunningCommand.start("serve", settings);
+        RunningCommand two =
+            RunningCommand.start(
+                "serve",
+                settings,
+                "--data",
+                directory.resolve("two").toString(),
+                "--set",
+                "node.id=2",
+                "--set",
+                "listeners=PLAINTEXT://" + second + ",CONTROLLER://127.0.0.1:" + (port + 3))) {
+      assertThat(one.nextLine()).contains(first);
+      assertThat(two.nextLine()).contains(second);
+      assertThat(ok(CommandRun.of("cluster", "describe", "--bootstrap", second)))
+          .contains(
+              "feature=kraft.version level=1", "feature=eligible.leader.replicas.version level=1");
+
+      assertThat(ok(CommandRun.of("cluster", "drain", "1", "--bootstrap", second)))
+          .contains("topic=orders");
+      assertThat(directory.resolve("two/orders-0")).doesNotExist();
+      ok(CommandRun.of("cluster", "drain", "1", "--execute", "--bootstrap", second));
+      assertThat(directory.resolve("two/orders-0")).exists();
+      assertThat(ok(CommandRun.of("cluster", "drain", "1", "--bootstrap", second))).isEmpty();
+      produce(second, "after");
+
+      ok(
+          CommandRun.of(
+              "cluster",
+              "rebalance",
+              "--replication-factor",
+              "2",
+              "--execute",
+              "--bootstrap",
+              second));
+      assertThat(directory.resolve("one/orders-0")).exists();
+      assertThat(consume(first)).isEqualTo("before\nbetween\nafter\n");
+      two.stop();
+      stop(one);
+    }
+  }
+
+  private static void serveAlone(String data, String address, String line) throws Exception {
+    try (RunningCommand serve =
+        RunningCommand.start("serve", "--data", data, "--listen", address)) {
+      assertThat(serve.nextLine()).as(serve.err()).contains(address);
+      produce(address, line);
+      stop(serve);
+    }
+  }
+}
