@@ -7,11 +7,11 @@ import io.tidelog.cli.terminal.CommandException;
 import io.tidelog.cli.terminal.ExitCode;
 import io.tidelog.cli.terminal.StopRequest;
 import io.tidelog.cli.terminal.Streams;
-import io.tidelog.metadata.Ids;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.ArrayList;
+import java.util.Base64;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
@@ -173,7 +173,7 @@ final class ClusterUpCommand implements Callable<Integer> {
     Map<String, String> common = new TreeMap<>();
     String replicas = Integer.toString(Math.min(count, DEFAULT_NODES));
     String minIsr = count < DEFAULT_NODES ? "1" : "2";
-    common.put("cluster.id", Ids.next(new SplittableRandom()).toString());
+    common.put("cluster.id", newClusterId());
     common.put("tidelog.cluster.enable", "true");
     common.put("controller.listener.names", "CONTROLLER");
     common.put(
@@ -198,6 +198,14 @@ final class ClusterUpCommand implements Callable<Integer> {
       settings.put("log.dirs", data.toAbsolutePath().resolve("node-" + id).toString());
       Files.writeString(fileOf(id), ClusterGrowCommand.asProperties(settings));
     }
+  }
+
+  /** In Kafka's form, which never begins with a dash. */
+  private static String newClusterId() {
+    byte[] bytes = new byte[16];
+    new SplittableRandom().nextBytes(bytes);
+    bytes[0] &= Byte.MAX_VALUE;
+    return Base64.getUrlEncoder().withoutPadding().encodeToString(bytes);
   }
 
   private List<BrokerSettings> readSettings() {

@@ -34,7 +34,7 @@ final class DrainCommand implements Callable<Integer> {
   }
 
   @Override
-  public Integer call() throws InterruptedException {
+  public Integer call() {
     return reassignment.run(streams, this::plan);
   }
 
@@ -50,6 +50,12 @@ final class DrainCommand implements Callable<Integer> {
         brokers.stream().filter(broker -> !drained.contains(broker.id())).toList();
     replicas.forEach(
         (partition, ids) -> {
+          if (ids.stream().anyMatch(drained::contains)
+              && brokers.stream().noneMatch(broker -> ids.contains(broker.id()))) {
+            throw CommandException.failed(
+                "No replica of partition %s is running, so it cannot be copied. Start one of the brokers %s."
+                    .formatted(partition, ids));
+          }
           long free = remaining.stream().filter(broker -> !ids.contains(broker.id())).count();
           if (free < ids.stream().filter(drained::contains).count()) {
             throw CommandException.failed(

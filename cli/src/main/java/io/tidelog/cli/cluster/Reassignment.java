@@ -21,6 +21,8 @@ import java.util.Map;
 import java.util.Optional;
 import java.util.Set;
 import java.util.TreeMap;
+import java.util.concurrent.TimeUnit;
+import java.util.concurrent.locks.LockSupport;
 import org.apache.kafka.clients.admin.NewPartitionReassignment;
 import org.apache.kafka.clients.admin.TopicDescription;
 import org.apache.kafka.common.ElectionType;
@@ -51,7 +53,7 @@ final class Reassignment {
     ReplicaPlan plan(List<Node> brokers, Map<TopicPartition, List<Integer>> replicas);
   }
 
-  int run(Streams streams, Planner planner) throws InterruptedException {
+  int run(Streams streams, Planner planner) {
     if (atOnce < 1 || atOnce > MAX_AT_ONCE) {
       throw CommandException.usage(
           "--at-once is " + atOnce + ", expected 1 to " + MAX_AT_ONCE + ".");
@@ -109,8 +111,8 @@ final class Reassignment {
         .keySet();
   }
 
-  private void move(BrokerAdmin admin, Map<TopicPartition, List<Integer>> changes, Streams streams)
-      throws InterruptedException {
+  private void move(
+      BrokerAdmin admin, Map<TopicPartition, List<Integer>> changes, Streams streams) {
     Deque<TopicPartition> waiting = new ArrayDeque<>(changes.keySet());
     Set<TopicPartition> started = new HashSet<>();
     try (Progress progress = Progress.of(streams, "partitions")) {
@@ -122,7 +124,7 @@ final class Reassignment {
           next.put(partition, Optional.of(new NewPartitionReassignment(changes.get(partition))));
         }
         if (next.isEmpty()) {
-          Thread.sleep(POLL_MS);
+          LockSupport.parkNanos(TimeUnit.MILLISECONDS.toNanos(POLL_MS));
         } else {
           admin.await(
               "the partitions could not be reassigned",

@@ -37,7 +37,7 @@ final class RebalanceCommand implements Callable<Integer> {
   }
 
   @Override
-  public Integer call() throws InterruptedException {
+  public Integer call() {
     return reassignment.run(streams, this::plan);
   }
 

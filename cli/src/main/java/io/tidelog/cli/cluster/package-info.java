@@ -1,5 +1,6 @@
 /**
- * Job: {@code tidelog cluster} and {@code tidelog health}.
+ * Job: the {@code tidelog cluster} commands that talk to running brokers, and {@code tidelog
+ * health}.
  *
  * <p>Start reading at: {@link io.tidelog.cli.cluster.HealthCommand}.
  *
