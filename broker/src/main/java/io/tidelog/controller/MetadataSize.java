@@ -15,11 +15,12 @@ import org.apache.kafka.metadata.ScramCredentialData;
 import org.apache.kafka.metadata.authorizer.StandardAcl;
 
 /**
- * How much a metadata image holds, or how much a change adds to it.
+ * How much a metadata image holds, or how much a change adds to it. Internal: not part of the
+ * released API.
  *
  * @param bytes the estimated heap for configs, ACLs, quotas, credentials and tokens
  */
-record MetadataSize(long partitions, long bytes) {
+public record MetadataSize(long partitions, long bytes) {
   /** The objects of one entry, without its text. */
   private static final int ENTRY_BYTES = 160;
 
@@ -36,7 +37,7 @@ record MetadataSize(long partitions, long bytes) {
   }
 
   /** The growth from one image to the next. For topics and configs it reads only what changed. */
-  static MetadataSize growth(MetadataDelta delta, MetadataImage next) {
+  public static MetadataSize growth(MetadataDelta delta, MetadataImage next) {
     MetadataImage before = delta.image();
     long partitions = 0;
     if (delta.topicsDelta() != null) {

@@ -233,6 +233,9 @@ class ArrowsTest {
         .and()
         // Kafka's Raft client opens the metadata log of a cluster itself.
         .doNotHaveFullyQualifiedName("io.tidelog.cluster.raft.RaftNode")
+        .and()
+        // It reads from a file that the Raft client has opened.
+        .doNotHaveFullyQualifiedName("io.tidelog.cluster.controller.RaftHandlers$BufferChannel")
         .should()
         .dependOnClassesThat(
             DescribedPredicate.describe(

@@ -16,24 +16,18 @@ import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.Executor;
 import java.util.function.Function;
 import org.apache.kafka.clients.admin.AlterConfigOp.OpType;
-import org.apache.kafka.clients.admin.EndpointType;
 import org.apache.kafka.common.config.ConfigResource;
-import org.apache.kafka.common.message.DescribeClusterRequestData;
-import org.apache.kafka.common.message.DescribeClusterResponseData;
-import org.apache.kafka.common.message.DescribeClusterResponseData.DescribeClusterBroker;
 import org.apache.kafka.common.message.IncrementalAlterConfigsRequestData;
 import org.apache.kafka.common.message.UnregisterBrokerResponseData;
 import org.apache.kafka.common.message.UnregisterControllerResponseData;
 import org.apache.kafka.common.protocol.ApiKeys;
 import org.apache.kafka.common.protocol.ApiMessage;
-import org.apache.kafka.common.protocol.Errors;
 import org.apache.kafka.common.requests.AlterClientQuotasRequest;
 import org.apache.kafka.common.requests.AlterClientQuotasResponse;
 import org.apache.kafka.common.requests.AlterConfigsRequest;
 import org.apache.kafka.common.requests.AlterPartitionReassignmentsRequest;
 import org.apache.kafka.common.requests.AlterUserScramCredentialsRequest;
 import org.apache.kafka.common.requests.ApiError;
-import org.apache.kafka.common.requests.DescribeClusterRequest;
 import org.apache.kafka.common.requests.ElectLeadersRequest;
 import org.apache.kafka.common.requests.IncrementalAlterConfigsRequest;
 import org.apache.kafka.common.requests.ListPartitionReassignmentsRequest;
@@ -41,9 +35,6 @@ import org.apache.kafka.common.requests.UnregisterBrokerRequest;
 import org.apache.kafka.common.requests.UnregisterControllerRequest;
 import org.apache.kafka.common.requests.UpdateFeaturesRequest;
 import org.apache.kafka.controller.QuorumController;
-import org.apache.kafka.image.MetadataImage;
-import org.apache.kafka.metadata.ControllerRegistration;
-import org.apache.kafka.server.common.MetadataVersion;
 
 /** The admin APIs of a controller, except those for topics and delegation tokens. */
 final class AdminHandlers {
@@ -82,9 +73,7 @@ final class AdminHandlers {
     handlers.put(ApiKeys.DESCRIBE_ACLS, acls);
     handlers.put(ApiKeys.CREATE_ACLS, acls);
     handlers.put(ApiKeys.DELETE_ACLS, acls);
-    handlers.put(
-        ApiKeys.DESCRIBE_CLUSTER,
-        (request, responder) -> responder.complete(describeCluster(request)));
+    handlers.put(ApiKeys.DESCRIBE_CLUSTER, new DescribeControllers(context, raft, image, access));
     handlers.put(
         ApiKeys.LIST_PARTITION_REASSIGNMENTS,
         (request, responder) ->
@@ -186,50 +175,5 @@ final class AdminHandlers {
 
   private static ConfigResource resource(byte type, String name) {
     return new ConfigResource(ConfigResource.Type.forId(type), name);
-  }
-
-  /** Lists the registered controllers, for clients with bootstrap.controllers. */
-  private DescribeClusterResponseData describeCluster(Request request) {
-    DescribeClusterRequestData requested = request.body(DescribeClusterRequest.class).data();
-    MetadataImage current = image.current();
-    DescribeClusterResponseData body = new DescribeClusterResponseData();
-    if (requested.endpointType() == EndpointType.BROKER.id()) {
-      // Version 0 does not know the precise error.
-      Errors error =
-          request.version() == 0 ? Errors.INVALID_REQUEST : Errors.MISMATCHED_ENDPOINT_TYPE;
-      return body.setErrorCode(error.code())
-          .setErrorMessage(
-              "This endpoint is of type CONTROLLER, but the request is for one of type BROKER.");
-    }
-    if (requested.endpointType() != EndpointType.CONTROLLER.id()) {
-      return body.setErrorCode(Errors.UNSUPPORTED_ENDPOINT_TYPE.code())
-          .setErrorMessage("Endpoint type " + requested.endpointType() + " is not supported.");
-    }
-    if (!current
-        .features()
-        .metadataVersion()
-        .map(MetadataVersion::isControllerRegistrationSupported)
-        .orElse(true)) {
-      throw Errors.UNSUPPORTED_VERSION.exception(
-          "Controllers do not register at the cluster's metadata.version.");
-    }
-    for (ControllerRegistration each : current.cluster().controllers().values()) {
-      each.node(request.listenerName())
-          .ifPresent(
-              node ->
-                  body.brokers()
-                      .add(
-                          new DescribeClusterBroker()
-                              .setBrokerId(node.id())
-                              .setHost(node.host())
-                              .setPort(node.port())));
-    }
-    int leader = raft.client().leaderAndEpoch().leaderId().orElse(-1);
-    if (requested.includeClusterAuthorizedOperations()) {
-      body.setClusterAuthorizedOperations(access.clusterOperations(request));
-    }
-    return body.setClusterId(context.clusterId())
-        .setEndpointType(EndpointType.CONTROLLER.id())
-        .setControllerId(body.brokers().find(leader) == null ? -1 : leader);
   }
 }

@@ -34,11 +34,14 @@ final class ControllerApis implements Dispatcher {
     TopicHandlers topics = new TopicHandlers(context, controller, image, access);
     AdminHandlers admin = new AdminHandlers(context, raft, controller, image, access);
     TokenHandlers tokens = new TokenHandlers(controller, image, access);
+    MetadataBudget budget = new MetadataBudget(image.cache());
+    image.cache().addListener(budget);
     Function<Boolean, Map<ApiKeys, RequestHandler>> forClients =
         isForwarded -> {
           Map<ApiKeys, RequestHandler> handlers = admin.handlers(isForwarded);
           handlers.putAll(topics.handlers(isForwarded));
           handlers.putAll(tokens.handlers(isForwarded));
+          handlers.replaceAll((api, handler) -> budget.before(handler));
           return handlers;
         };
     Dispatcher forwarded =

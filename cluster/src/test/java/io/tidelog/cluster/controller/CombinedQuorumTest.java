@@ -12,7 +12,6 @@ import java.nio.file.Path;
 import java.time.Duration;
 import java.util.List;
 import java.util.Map;
-import java.util.Optional;
 import java.util.Set;
 import java.util.stream.Collectors;
 import org.apache.kafka.clients.admin.Admin;
@@ -33,7 +32,7 @@ import org.apache.kafka.common.protocol.Errors;
 import org.apache.kafka.common.security.auth.KafkaPrincipal;
 import org.apache.kafka.common.security.authenticator.DefaultKafkaPrincipalBuilder;
 import org.apache.kafka.image.MetadataImage;
-import org.apache.kafka.metadata.PartitionRegistration;
+import org.apache.kafka.image.TopicImage;
 import org.junit.jupiter.api.AfterAll;
 import org.junit.jupiter.api.BeforeAll;
 import org.junit.jupiter.api.MethodOrderer;
@@ -55,7 +54,15 @@ class CombinedQuorumTest {
         TestCluster.start(
             root,
             3,
-            Map.of("broker.session.timeout.ms", Quorums.NEVER_MS, "tidelog.max.partitions", "20"));
+            Map.of(
+                "broker.session.timeout.ms",
+                Quorums.NEVER_MS,
+                "tidelog.max.partitions",
+                "20",
+                "tidelog.max.metadata.bytes",
+                "5000",
+                "leader.imbalance.check.interval.seconds",
+                "1"));
     controllers =
         Quorums.toControllers(
             cluster.ids().stream()
@@ -144,6 +151,18 @@ class CombinedQuorumTest {
   }
 
   @Test
+  void full_metadata_can_shrink_but_not_grow() throws Exception {
+    ConfigResource resource = ConfigLookup.ALL_BROKERS;
+    set(controllers, resource, "note", "x".repeat(5000)).get();
+
+    failureOf(set(controllers, resource, "other.note", "y"))
+        .isInstanceOf(PolicyViolationException.class)
+        .hasMessageContaining("tidelog.max.metadata.bytes");
+    set(controllers, resource, "note", "x").get();
+    set(controllers, resource, "other.note", "y").get();
+  }
+
+  @Test
   void a_standby_puts_not_controller_on_the_envelope() throws Exception {
     DeleteTopicsRequestData inner = new DeleteTopicsRequestData();
     inner.topics().add(new DeleteTopicsRequestData.DeleteTopicState().setName("missing"));
@@ -171,13 +190,7 @@ class CombinedQuorumTest {
 
     cluster.stopAbruptly(lost);
 
-    await(
-        "the other replica leads",
-        () ->
-            Optional.ofNullable(image(survivor).topics().getTopic("survives"))
-                .map(known -> known.partitions().get(0))
-                .filter((PartitionRegistration partition) -> partition.leader == survivor)
-                .isPresent());
+    awaitLeader(survivor, survivor);
     assertThat(image(survivor).cluster().broker(lost).fenced()).isTrue();
     ConfigResource resource = ConfigLookup.topic("survives");
     set(cluster.admin(), resource, "retention.ms", "654321").get();
@@ -185,5 +198,15 @@ class CombinedQuorumTest {
     cluster.start(lost);
     assertThat(image(lost).configs().configMapForResource(resource).keySet())
         .isEqualTo(Set.of("tidelog.retention.clock", "retention.ms"));
+    awaitLeader(survivor, lost); // It is the preferred replica.
+  }
+
+  private static void awaitLeader(int observer, int leader) throws Exception {
+    await(
+        "node " + leader + " leads",
+        () -> {
+          TopicImage topic = image(observer).topics().getTopic("survives");
+          return topic != null && topic.partitions().get(0).leader == leader;
+        });
   }
 }

@@ -83,11 +83,12 @@ class QuorumMembershipTest {
   void a_dynamic_quorum_starts_without_formatting_and_grows_by_snapshot() throws Exception {
     try (TestCluster cluster = new TestCluster(root, 3, Map.of())) {
       cluster.start(2, dynamic(cluster, 2));
-      cluster.start(1, dynamic(cluster, 1));
-      awaitVoters(cluster, 2);
-      try (Admin admin = Quorums.toControllers(cluster.controllerAddress(1))) {
+      // The client asks before there is a leader.
+      try (Admin admin = Quorums.toControllers(cluster.controllerAddress(2))) {
+        cluster.start(1, dynamic(cluster, 1));
         Quorums.set(admin, ConfigLookup.ALL_BROKERS, RETENTION, "987654").get();
       }
+      awaitVoters(cluster, 2);
       await(
           "a snapshot",
           () -> metadataFiles(cluster, 1).stream().anyMatch(name -> name.matches("0+[1-9].*t")));

@@ -1,0 +1,105 @@
+package io.tidelog.cluster.controller;
+
+import io.tidelog.cluster.net.NodeContext;
+import io.tidelog.cluster.raft.RaftNode;
+import io.tidelog.protocol.Request;
+import io.tidelog.protocol.RequestHandler;
+import io.tidelog.protocol.Responder;
+import io.tidelog.security.acl.AccessControl;
+import org.apache.kafka.clients.admin.EndpointType;
+import org.apache.kafka.common.message.DescribeClusterRequestData;
+import org.apache.kafka.common.message.DescribeClusterResponseData;
+import org.apache.kafka.common.message.DescribeClusterResponseData.DescribeClusterBroker;
+import org.apache.kafka.common.protocol.Errors;
+import org.apache.kafka.common.requests.DescribeClusterRequest;
+import org.apache.kafka.image.MetadataImage;
+import org.apache.kafka.metadata.ControllerRegistration;
+import org.apache.kafka.server.common.MetadataVersion;
+
+/**
+ * DescribeCluster: lists the registered controllers, for clients with bootstrap.controllers.
+ *
+ * <p>The response waits for an election to end. After a response without an active controller,
+ * Kafka's admin client does not ask again for minutes, and its calls time out.
+ */
+final class DescribeControllers implements RequestHandler {
+  private static final long MAX_WAIT_MS = 10_000;
+  private static final long RETRY_MS = 50;
+
+  private final NodeContext context;
+  private final RaftNode raft;
+  private final ControllerImage image;
+  private final AccessControl access;
+
+  DescribeControllers(
+      NodeContext context, RaftNode raft, ControllerImage image, AccessControl access) {
+    this.context = context;
+    this.raft = raft;
+    this.image = image;
+    this.access = access;
+  }
+
+  @Override
+  public void handle(Request request, Responder responder) {
+    attempt(request, responder, MAX_WAIT_MS);
+  }
+
+  private void attempt(Request request, Responder responder, long remainingMs) {
+    try {
+      DescribeClusterResponseData body = describe(request);
+      if (body.errorCode() == Errors.NONE.code() && body.controllerId() < 0 && remainingMs > 0) {
+        request
+            .loop()
+            .schedule(() -> attempt(request, responder, remainingMs - RETRY_MS), RETRY_MS);
+      } else {
+        responder.complete(body);
+      }
+    } catch (RuntimeException e) {
+      responder.fail(e);
+    }
+  }
+
+  private DescribeClusterResponseData describe(Request request) {
+    DescribeClusterRequestData requested = request.body(DescribeClusterRequest.class).data();
+    MetadataImage current = image.current();
+    DescribeClusterResponseData body = new DescribeClusterResponseData();
+    if (requested.endpointType() == EndpointType.BROKER.id()) {
+      // Version 0 does not know the precise error.
+      Errors error =
+          request.version() == 0 ? Errors.INVALID_REQUEST : Errors.MISMATCHED_ENDPOINT_TYPE;
+      return body.setErrorCode(error.code())
+          .setErrorMessage(
+              "This endpoint is of type CONTROLLER, but the request is for one of type BROKER.");
+    }
+    if (requested.endpointType() != EndpointType.CONTROLLER.id()) {
+      return body.setErrorCode(Errors.UNSUPPORTED_ENDPOINT_TYPE.code())
+          .setErrorMessage("Endpoint type " + requested.endpointType() + " is not supported.");
+    }
+    if (!current
+        .features()
+        .metadataVersion()
+        .map(MetadataVersion::isControllerRegistrationSupported)
+        .orElse(true)) {
+      throw Errors.UNSUPPORTED_VERSION.exception(
+          "Controllers do not register at the cluster's metadata.version.");
+    }
+    for (ControllerRegistration each : current.cluster().controllers().values()) {
+      each.node(request.listenerName())
+          .ifPresent(
+              node ->
+                  body.brokers()
+                      .add(
+                          new DescribeClusterBroker()
+                              .setBrokerId(node.id())
+                              .setHost(node.host())
+                              .setPort(node.port())));
+    }
+    int leader = raft.client().leaderAndEpoch().leaderId().orElse(-1);
+    if (requested.includeClusterAuthorizedOperations()) {
+      body.setClusterAuthorizedOperations(access.clusterOperations(request));
+    }
+    return body.setClusterId(context.clusterId())
+        .setEndpointType(EndpointType.CONTROLLER.id())
+        .setControllerId(body.brokers().find(leader) == null ? -1 : leader);
+  }
+}
