@@ -14,6 +14,7 @@ import org.apache.kafka.clients.admin.ConfigEntry;
 import org.apache.kafka.common.KafkaFuture;
 import org.apache.kafka.common.config.ConfigResource;
 import org.assertj.core.api.AbstractThrowableAssert;
+import org.awaitility.Awaitility;
 
 /** What the tests of controllers share. */
 public final class Quorums {
@@ -47,13 +48,13 @@ public final class Quorums {
     return assertThatThrownBy(result::get).cause();
   }
 
-  public static void await(String claim, Callable<Boolean> condition) throws Exception {
-    long deadline = System.nanoTime() + TimeUnit.SECONDS.toNanos(90);
-    while (!condition.call()) {
-      if (System.nanoTime() > deadline) {
-        throw new AssertionError("Not true in time: " + claim);
-      }
-      Thread.sleep(50);
-    }
+  public static void await(String claim, Callable<Boolean> condition) {
+    Awaitility.await(claim)
+        .atMost(90, TimeUnit.SECONDS)
+        .pollDelay(0, TimeUnit.MILLISECONDS)
+        .pollInterval(50, TimeUnit.MILLISECONDS)
+        .pollInSameThread()
+        .dontCatchUncaughtExceptions()
+        .until(condition);
   }
 }
