@@ -79,7 +79,7 @@ final class CopyLoad implements AutoCloseable {
   }
 
   private Void produce() throws Exception {
-    try (var producer = producer(Map.of())) {
+    try (var producer = producer(Map.of("linger.ms", 20))) {
       for (int next = 0; isProducing; next += RECORDS_PER_ROUND) {
         List<Future<?>> sent = new ArrayList<>();
         for (int i = 0; i < RECORDS_PER_ROUND * PARTITIONS; i++) {
@@ -90,7 +90,6 @@ final class CopyLoad implements AutoCloseable {
           each.get();
         }
         rounds.step();
-        Thread.sleep(20);
       }
     }
     return null;
