@@ -25,6 +25,7 @@ import java.util.concurrent.ScheduledExecutorService;
 import java.util.concurrent.ScheduledThreadPoolExecutor;
 import java.util.concurrent.ThreadPoolExecutor;
 import java.util.concurrent.TimeUnit;
+import org.apache.kafka.common.DirectoryId;
 import org.apache.kafka.common.Uuid;
 import org.apache.kafka.common.errors.RetriableException;
 import org.apache.kafka.common.metrics.Metrics;
@@ -32,6 +33,7 @@ import org.apache.kafka.common.protocol.Errors;
 import org.apache.kafka.common.utils.Time;
 import org.apache.kafka.common.utils.internals.ThreadUtils;
 import org.apache.kafka.image.MetadataImage;
+import org.apache.kafka.metadata.Replicas;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
@@ -110,11 +112,11 @@ final class KraftNode implements ClusterMember {
 
   @Override
   public CombinedNode register(LogStore store, AccessControl access) throws IOException {
-    long previousEpoch = store.previousBrokerEpoch();
+    List<Uuid> directoryIds =
+        store.directories().stream().map(context.identity().directoryIds()::get).toList();
+    long previousEpoch = lacksDirectory(directoryIds) ? -1 : store.previousBrokerEpoch();
     store.registeredAs(previousEpoch); // For a shutdown before the registration has succeeded.
-    register(
-        store.directories().stream().map(context.identity().directoryIds()::get).toList(),
-        previousEpoch);
+    register(directoryIds, previousEpoch);
     store.registeredAs(control.brokerEpoch());
     wait.expect(quorum());
     wait.await(control.registered());
@@ -126,6 +128,19 @@ final class KraftNode implements ClusterMember {
     MetadataCache cache = new MetadataCache(context.identity(), host.settings(), host.limits());
     return CombinedNode.inCluster(
         cache, store, host.around(), access, control, control.holdMetadata());
+  }
+
+  /**
+   * Whether replicas are assigned to a directory that is no longer in log.dirs. They restart empty,
+   * so the controller must not keep them as eligible leaders.
+   */
+  private boolean lacksDirectory(List<Uuid> directoryIds) {
+    int nodeId = context.nodeId();
+    return raft.image().topics().topicsById().values().stream()
+        .flatMap(topic -> topic.partitions().values().stream())
+        .filter(state -> Replicas.contains(state.replicas, nodeId))
+        .map(state -> state.directory(nodeId))
+        .anyMatch(id -> !DirectoryId.reserved(id) && !directoryIds.contains(id));
   }
 
   private void register(List<Uuid> directoryIds, long previousEpoch) throws BrokerStartException {

@@ -6,6 +6,7 @@ import io.tidelog.cluster.net.NodeContext;
 import io.tidelog.log.PartitionLog;
 import io.tidelog.store.LogStore;
 import java.util.ArrayList;
+import java.util.Arrays;
 import java.util.Collection;
 import java.util.HashMap;
 import java.util.LinkedHashSet;
@@ -15,6 +16,7 @@ import java.util.Optional;
 import java.util.Set;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ConcurrentHashMap;
+import java.util.function.IntPredicate;
 import java.util.function.LongSupplier;
 import java.util.stream.Collectors;
 import org.apache.kafka.common.DirectoryId;
@@ -27,6 +29,8 @@ import org.apache.kafka.image.MetadataDelta;
 import org.apache.kafka.image.MetadataImage;
 import org.apache.kafka.image.TopicDelta;
 import org.apache.kafka.image.TopicImage;
+import org.apache.kafka.metadata.BrokerRegistration;
+import org.apache.kafka.metadata.LeaderConstants;
 import org.apache.kafka.metadata.PartitionRegistration;
 import org.apache.kafka.metadata.Replicas;
 import org.slf4j.Logger;
@@ -59,6 +63,7 @@ final class DirectoryAssignments {
   private final CompletableFuture<Void> started = new CompletableFuture<>();
 
   private final Set<TopicPartition> withdrawn = ConcurrentHashMap.newKeySet();
+  private final Set<TopicPartition> reportedEmpty = ConcurrentHashMap.newKeySet();
 
   /** Only the timer uses it. */
   private Set<TopicPartition> failed = Set.of();
@@ -150,8 +155,34 @@ final class DirectoryAssignments {
     }
     return store
         .find(partition)
+        .filter(log -> !mustStayOffline(image, state, log))
         .map(this::directoryOf)
         .filter(actual -> !actual.equals(state.directory(context.nodeId())));
+  }
+
+  /**
+   * A replica that was lost with its directory restarts empty. The controller would elect it if it
+   * was the last leader, and the others would then truncate their copies. So it keeps its old
+   * assignment until the partition has a leader.
+   */
+  private boolean mustStayOffline(
+      MetadataImage image, PartitionRegistration state, PartitionLog log) {
+    IntPredicate hasDirectory =
+        id -> {
+          BrokerRegistration broker = image.cluster().broker(id);
+          return broker != null && broker.hasOnlineDir(state.directory(id));
+        };
+    boolean mustWait =
+        state.leader == LeaderConstants.NO_LEADER
+            && log.view().end() == 0
+            && !hasDirectory.test(context.nodeId())
+            && Arrays.stream(state.replicas).anyMatch(hasDirectory);
+    if (mustWait && reportedEmpty.add(log.topicPartition())) {
+      LOG.warn(
+          "{} is empty because its directory was lost, and stays offline until another replica leads. If none is elected, restore the directory or run an unclean leader election.",
+          log.topicPartition());
+    }
+    return mustWait;
   }
 
   private Uuid directoryOf(PartitionLog log) {
