@@ -6,7 +6,7 @@
  *
  * <p>Start reading at: {@link io.tidelog.cluster.fetch.Fetchers}, then {@code Fetcher}.
  *
- * <p>Uses: checkpoint, cluster.net, config, controller, log, producer, replica, replication,
+ * <p>Uses: checkpoint, cluster.net, config, controller, log, producer, replica, replication, store,
  * Kafka's channels and message classes, slf4j.
  *
  * <p>Threads: {@code num.replica.fetchers} threads for each leader, while there is something to

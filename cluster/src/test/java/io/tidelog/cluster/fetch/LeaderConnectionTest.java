@@ -12,19 +12,28 @@ import java.net.InetAddress;
 import java.net.ServerSocket;
 import java.net.Socket;
 import java.nio.file.Path;
+import java.util.ArrayList;
+import java.util.Arrays;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.concurrent.ExecutorService;
 import java.util.concurrent.Executors;
 import java.util.concurrent.Future;
+import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicBoolean;
+import java.util.concurrent.atomic.AtomicInteger;
+import java.util.function.Supplier;
+import javax.security.auth.callback.Callback;
+import javax.security.auth.callback.PasswordCallback;
+import javax.security.auth.callback.UnsupportedCallbackException;
 import org.apache.kafka.clients.ClientUtils;
 import org.apache.kafka.clients.admin.AdminClientConfig;
 import org.apache.kafka.common.Node;
 import org.apache.kafka.common.message.MetadataRequestData;
 import org.apache.kafka.common.message.MetadataResponseData;
 import org.apache.kafka.common.protocol.ApiMessage;
+import org.apache.kafka.common.security.authenticator.SaslClientCallbackHandler;
 import org.apache.kafka.common.utils.Time;
 import org.apache.kafka.common.utils.internals.LogContext;
 import org.junit.jupiter.api.AfterEach;
@@ -37,13 +46,51 @@ class LeaderConnectionTest {
       "org.apache.kafka.common.security.plain.PlainLoginModule required ";
 
   private final ExecutorService thread = Executors.newSingleThreadExecutor();
+  private final TimeAhead time = new TimeAhead();
+
+  /** Counts how often the client is asked for its password. */
+  public static final class CountedLogins extends SaslClientCallbackHandler {
+    static final AtomicInteger COUNT = new AtomicInteger();
+
+    @Override
+    public void handle(Callback[] callbacks) throws UnsupportedCallbackException {
+      if (Arrays.stream(callbacks).anyMatch(PasswordCallback.class::isInstance)) {
+        COUNT.incrementAndGet();
+      }
+      super.handle(callbacks);
+    }
+  }
+
+  private static final class TimeAhead implements Time {
+    volatile long aheadNanos;
+
+    @Override
+    public long nanoseconds() {
+      return Time.SYSTEM.nanoseconds() + aheadNanos;
+    }
+
+    @Override
+    public long milliseconds() {
+      return Time.SYSTEM.milliseconds();
+    }
+
+    @Override
+    public void sleep(long ms) {
+      throw new UnsupportedOperationException();
+    }
+
+    @Override
+    public void waitObject(Object monitor, Supplier<Boolean> condition, long deadlineMs) {
+      throw new UnsupportedOperationException();
+    }
+  }
 
   @AfterEach
   void stopThread() {
     thread.shutdown();
   }
 
-  private static LeaderConnection connection(Map<String, String> security) throws IOException {
+  private LeaderConnection connection(Map<String, String> security) throws IOException {
     Map<String, String> all = new HashMap<>(security);
     all.put("bootstrap.servers", "127.0.0.1:1"); // Required, and not used.
     return new LeaderConnection(
@@ -52,7 +99,7 @@ class LeaderConnectionTest {
             ClientUtils.createChannelBuilder(
                 new AdminClientConfig(all), Time.SYSTEM, new LogContext()),
         new FetchSettings(1, 0, 1, 1 << 20, 1 << 20, 10, 600_000, -1, 2 << 20),
-        Time.SYSTEM);
+        time);
   }
 
   private static Node at(int port) {
@@ -64,7 +111,8 @@ class LeaderConnectionTest {
   }
 
   @Test
-  void it_logs_in_over_tls_and_again_when_the_session_expires(@TempDir Path root) throws Exception {
+  void it_logs_in_over_tls_and_again_before_the_session_expires(@TempDir Path root)
+      throws Exception {
     TestAuthority authority = new TestAuthority("CN=cluster");
     Path keys = authority.issue("CN=localhost").writeKeyStore(root.resolve("key.p12"), "PKCS12");
     Path trust = authority.writeTrustStore(root.resolve("trust.p12"), "PKCS12");
@@ -79,7 +127,7 @@ class LeaderConnectionTest {
             "listener.name.sasl_ssl.plain.sasl.jaas.config",
             LOGIN + "user_node=\"secret\";",
             "connections.max.reauth.ms",
-            "3000",
+            "3600000",
             "ssl.keystore.location",
             keys.toString(),
             "ssl.keystore.password",
@@ -87,6 +135,7 @@ class LeaderConnectionTest {
     Map<String, String> client = new HashMap<>();
     client.put("security.protocol", "SASL_SSL");
     client.put("sasl.mechanism", "PLAIN");
+    client.put("sasl.client.callback.handler.class", CountedLogins.class.getName());
     client.put("ssl.truststore.location", trust.toString());
     client.put("ssl.truststore.password", TestAuthority.PASSWORD);
     client.put("sasl.jaas.config", LOGIN + "username=\"node\" password=\"secret\";");
@@ -100,11 +149,14 @@ class LeaderConnectionTest {
 
     try (Broker broker = Broker.start(BrokerSettings.of(server))) {
       try (LeaderConnection connection = connection(client)) {
-        for (long pauseMs : List.of(0L, 3100L)) {
-          Thread.sleep(pauseMs);
+        List<Integer> logins = new ArrayList<>();
+        for (int minutes : List.of(0, 1, 59)) {
+          time.aheadNanos = TimeUnit.MINUTES.toNanos(minutes);
           ApiMessage response = connection.call(at(broker.port()), request, VERSION, () -> false);
           assertThat(((MetadataResponseData) response).topics()).hasSize(1000);
+          logins.add(CountedLogins.COUNT.getAndSet(0));
         }
+        assertThat(logins).containsExactly(1, 0, 1);
       }
       client.put("sasl.jaas.config", LOGIN + "username=\"node\" password=\"wrong\";");
       try (LeaderConnection connection = connection(client)) {

@@ -2,6 +2,7 @@ package io.tidelog.cluster.fetch;
 
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
+import static org.awaitility.Awaitility.await;
 
 import io.tidelog.cluster.TestCluster;
 import java.io.ByteArrayOutputStream;
@@ -25,6 +26,7 @@ import org.apache.kafka.common.TopicPartition;
 import org.apache.kafka.common.serialization.StringDeserializer;
 import org.apache.kafka.common.serialization.StringSerializer;
 import org.apache.kafka.metadata.PartitionRegistration;
+import org.awaitility.core.ThrowingRunnable;
 import org.junit.jupiter.api.AfterAll;
 import org.junit.jupiter.api.BeforeAll;
 import org.junit.jupiter.api.Tag;
@@ -56,23 +58,8 @@ class SelfHealingTest {
     cluster.close();
   }
 
-  private interface Check {
-    void run() throws IOException;
-  }
-
-  private static void eventually(Check check) throws Exception {
-    long deadline = System.nanoTime() + PATIENCE.toNanos();
-    while (true) {
-      try {
-        check.run();
-        return;
-      } catch (AssertionError | IOException notYet) {
-        if (System.nanoTime() > deadline) {
-          throw notYet;
-        }
-        Thread.sleep(50);
-      }
-    }
+  private static void eventually(ThrowingRunnable check) {
+    await().atMost(PATIENCE).pollInSameThread().ignoreExceptions().untilAsserted(check);
   }
 
   /** Three segments of ten batches. Returns their bytes. */
@@ -132,7 +119,7 @@ class SelfHealingTest {
     return cluster.broker(id).internals().store().previousBrokerEpoch() >= 0;
   }
 
-  private static void awaitAllInSyncAndOnline(String topic) throws Exception {
+  private static void awaitAllInSyncAndOnline(String topic) {
     eventually(
         () -> {
           PartitionRegistration state = state(topic);
@@ -151,7 +138,7 @@ class SelfHealingTest {
         .get();
   }
 
-  private static void awaitBytes(String topic, int id, byte[] expected) throws Exception {
+  private static void awaitBytes(String topic, int id, byte[] expected) {
     eventually(() -> assertThat(Arrays.mismatch(bytes(topic, id), expected)).isEqualTo(-1));
   }
 

@@ -86,7 +86,7 @@ class MixedRollingIT {
   /** Writes 0, 1, 2 and so on to every partition, idempotently and with acks=all. */
   private void produce(String bootstrap) {
     Map<String, Object> settings =
-        Map.of("bootstrap.servers", bootstrap, "compression.type", "lz4", "linger.ms", 0);
+        Map.of("bootstrap.servers", bootstrap, "compression.type", "lz4", "linger.ms", 50);
     try (KafkaProducer<String, String> producer =
         new KafkaProducer<>(settings, new StringSerializer(), new StringSerializer())) {
       while (!isDone.get()) {
@@ -99,7 +99,6 @@ class MixedRollingIT {
           each.get();
         }
         acknowledged.addAndGet(10);
-        Thread.sleep(50);
       }
     } catch (Exception e) {
       throw new AssertionError("A record was not acknowledged", e);

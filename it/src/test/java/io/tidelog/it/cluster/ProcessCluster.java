@@ -1,6 +1,7 @@
 package io.tidelog.it.cluster;
 
 import static java.nio.charset.StandardCharsets.UTF_8;
+import static org.awaitility.Awaitility.await;
 
 import io.tidelog.testkit.ChildJvm;
 import io.tidelog.testkit.KafkaNode;
@@ -24,6 +25,7 @@ import java.util.stream.IntStream;
 import kafka.tools.StorageTool;
 import org.apache.kafka.clients.admin.Admin;
 import org.apache.kafka.clients.admin.DescribeClusterOptions;
+import org.awaitility.core.ConditionTimeoutException;
 
 /**
  * Tidelog and Kafka nodes as child processes on loopback. Both get the same settings file, so a
@@ -147,14 +149,17 @@ final class ProcessCluster implements AutoCloseable {
 
   /** Waits until a node serves clients and lists itself as a broker. */
   void awaitReady(int id) throws IOException, InterruptedException {
-    long deadline = System.nanoTime() + START_LIMIT.toNanos();
+    Process process = running.get(id);
     try (Admin client = Admin.create(Map.of("bootstrap.servers", address(id)))) {
-      while (!isListed(client, id)) {
-        if (!running.get(id).isAlive() || System.nanoTime() > deadline) {
-          throw new IOException("Node " + id + " did not start:\n" + log(id));
-        }
-        Thread.sleep(100);
-      }
+      await()
+          .atMost(START_LIMIT)
+          .pollInSameThread()
+          .until(() -> !process.isAlive() || isListed(client, id));
+    } catch (ConditionTimeoutException e) {
+      throw new IOException("Node " + id + " did not become ready:\n" + log(id), e);
+    }
+    if (!process.isAlive()) {
+      throw new IOException("Node " + id + " did not start:\n" + log(id));
     }
   }
 
