@@ -106,8 +106,9 @@ public final class StateLoader<U> implements CoordinatorLoader<U> {
     return !partition.isStillLeader() || (partition.leader() != null && partition.log().isClosed());
   }
 
+  /** A replica outside the ISR counts too: skipping a range would move committed offsets back. */
   private static boolean hasOtherCopy(Partition partition) {
-    return partition.leader() != null && partition.leader().isr().length > 1;
+    return partition.leader() != null && partition.state().replicas.length > 1;
   }
 
   private static void giveUp(Led target, CompletableFuture<LoadSummary> result, Throwable cause) {

@@ -300,13 +300,19 @@ public final class Follower {
     endRestore();
     LogView before = log.view();
     log.truncateAsFollower(leaderEpoch, offset);
-    LOG.info(
-        "{}: truncated from offset {} to {} (high watermark {}), because {}",
-        log.topicPartition(),
-        before.end(),
-        log.view().end(),
-        before.highWatermark(),
-        reason);
+    String line =
+        "%s: truncated from offset %d to %d (high watermark %d), because %s"
+            .formatted(
+                log.topicPartition(),
+                before.end(),
+                log.view().end(),
+                before.highWatermark(),
+                reason);
+    if (log.view().end() < before.highWatermark()) {
+      LOG.warn("{}. The truncated records include committed ones.", line);
+    } else {
+      LOG.info("{}", line);
+    }
   }
 
   private void endRestore() throws IOException {

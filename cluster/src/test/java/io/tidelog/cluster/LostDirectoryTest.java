@@ -17,6 +17,7 @@ import org.apache.kafka.common.DirectoryId;
 import org.apache.kafka.common.ElectionType;
 import org.apache.kafka.common.TopicPartition;
 import org.apache.kafka.common.serialization.StringSerializer;
+import org.awaitility.Awaitility;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
@@ -48,13 +49,10 @@ class LostDirectoryTest {
     return cluster.broker(id).internals().node().cache().find("t").orElseThrow().partitions();
   }
 
-  private static void await(TestCluster cluster, int id, Predicate<Partition> condition)
-      throws InterruptedException {
-    long deadline = System.nanoTime() + Duration.ofSeconds(60).toNanos();
-    while (!partitions(cluster, id).stream().allMatch(condition) && System.nanoTime() < deadline) {
-      Thread.sleep(20);
-    }
-    assertThat(partitions(cluster, id)).allMatch(condition);
+  private static void await(TestCluster cluster, int id, Predicate<Partition> condition) {
+    Awaitility.await()
+        .atMost(Duration.ofSeconds(60))
+        .untilAsserted(() -> assertThat(partitions(cluster, id)).allMatch(condition));
   }
 
   private static void assertBothHaveAllRecords(TestCluster cluster) throws InterruptedException {

@@ -22,6 +22,7 @@ import java.util.function.BiConsumer;
 import java.util.stream.Collectors;
 import org.apache.kafka.common.message.AssignReplicasToDirsRequestData;
 import org.apache.kafka.common.requests.AssignReplicasToDirsRequest;
+import org.apache.kafka.metadata.BrokerRegistration;
 import org.apache.kafka.metadata.LeaderConstants;
 import org.apache.kafka.metadata.PartitionRegistration;
 import org.slf4j.Logger;
@@ -108,13 +109,19 @@ public final class Healer implements Closeable {
       healing.put(log, replica);
     }
     State state =
-        replica.update(partition.state(), lost, canReportOffline(), context.time().hiResClockMs());
+        replica.update(
+            partition.state(), lost, canReportOffline(), this::isUp, context.time().hiResClockMs());
     if (state != before) {
       enter(state, log, lost);
     }
     if (state == State.LAST_COPY && partition.isLeader() && log.hasMissingOffsets()) {
       giveUpMissing(log);
     }
+  }
+
+  private boolean isUp(int brokerId) {
+    BrokerRegistration broker = cache.image().cluster().broker(brokerId);
+    return broker != null && !broker.fenced();
   }
 
   private boolean canReportOffline() {

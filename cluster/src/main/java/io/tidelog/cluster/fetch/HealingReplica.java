@@ -3,6 +3,7 @@ package io.tidelog.cluster.fetch;
 import io.tidelog.producer.OffsetRange;
 import java.util.Arrays;
 import java.util.List;
+import java.util.function.IntPredicate;
 import org.apache.kafka.common.DirectoryId;
 import org.apache.kafka.metadata.LeaderConstants;
 import org.apache.kafka.metadata.PartitionRegistration;
@@ -55,14 +56,23 @@ final class HealingReplica {
    * Takes the current metadata and the ranges that are still lost.
    *
    * @param canGoOffline false below metadata.version 3.7, which has no directory assignments
+   * @param isUp whether a broker is registered and unfenced
    */
   State update(
-      PartitionRegistration partition, List<OffsetRange> lost, boolean canGoOffline, long nowMs) {
+      PartitionRegistration partition,
+      List<OffsetRange> lost,
+      boolean canGoOffline,
+      IntPredicate isUp,
+      long nowMs) {
     if (state == State.LAST_COPY && !hasNewChance(partition, lost)) {
       return state;
     }
     State next = canGoOffline && anotherCanLead(partition) ? State.OFFLINE : State.WAITING;
-    boolean isStuck = next == State.OFFLINE ? hasRejoined(partition) : partition.leader == nodeId;
+    // A replica on a broker that is down may have the ranges, so a leader waits for it.
+    boolean isStuck =
+        next == State.OFFLINE
+            ? hasRejoined(partition)
+            : partition.leader == nodeId && Arrays.stream(partition.replicas).allMatch(isUp);
     if (!isStuck) {
       sinceMs = NEVER;
     } else if (sinceMs == NEVER || next != state || partition.leaderEpoch != leaderEpoch) {

@@ -21,6 +21,7 @@ class HealingReplicaTest {
 
   private final HealingReplica replica = new HealingReplica(1, WAIT_MS);
   private List<OffsetRange> lost = List.of(new OffsetRange(10, 20));
+  private int down = -1;
 
   /** Each leader has its own epoch. */
   private HealingReplica.State at(long nowMs, int leader, List<Integer> isr, Integer... offline) {
@@ -35,7 +36,7 @@ class HealingReplicaTest {
             .setIsr(isr)
             .setLeader(leader)
             .setLeaderEpoch(10 + leader);
-    return replica.update(new PartitionRegistration(record), lost, true, nowMs);
+    return replica.update(new PartitionRegistration(record), lost, true, id -> id != down, nowMs);
   }
 
   @Test
@@ -53,6 +54,17 @@ class HealingReplicaTest {
 
     assertThat(at(WAIT_MS + 1, 1, List.of(1, 2))).isEqualTo(LAST_COPY);
     assertThat(at(WAIT_MS + 2, 1, List.of(1, 2, 3))).isEqualTo(OFFLINE);
+  }
+
+  @Test
+  void a_leader_gives_up_nothing_while_the_broker_of_another_replica_is_down() {
+    down = 3;
+    assertThat(at(0, 1, List.of(1))).isEqualTo(WAITING);
+    assertThat(at(10 * WAIT_MS, 1, List.of(1))).isEqualTo(WAITING);
+
+    down = -1;
+    assertThat(at(11 * WAIT_MS, 1, List.of(1))).isEqualTo(WAITING);
+    assertThat(at(12 * WAIT_MS, 1, List.of(1))).isEqualTo(LAST_COPY);
   }
 
   @Test
