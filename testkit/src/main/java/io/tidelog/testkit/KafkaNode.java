@@ -15,7 +15,8 @@ import java.util.TreeMap;
  * @param settings its {@code server.properties}, by name
  */
 public record KafkaNode(Path java, String classPath, Map<String, String> settings) {
-  private static final String CLUSTER_ID = "MkU3OEVBNTcwNTJENDM2Qk";
+  /** The id that {@link #format} gives the cluster. */
+  public static final String CLUSTER_ID = "MkU3OEVBNTcwNTJENDM2Qk";
 
   public KafkaNode {
     settings = Map.copyOf(settings);

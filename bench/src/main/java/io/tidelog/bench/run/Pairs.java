@@ -29,7 +29,7 @@ public final class Pairs {
         Subject our = load.on(tidelog, plan);
         Subject their = load.on(kafka, plan);
         Subject floor = load.floor(scratch.folder("floor"), plan).orElseGet(NoFloor::new)) {
-      return rows(load, our, their, floor);
+      return rows(load.name(), load.figures(), our, their, floor);
     }
   }
 
@@ -38,11 +38,18 @@ public final class Pairs {
     try (Scratch scratch = new Scratch();
         Subject our = load.on(tidelog, scratch.folder("tidelog"), plan);
         Subject their = load.on(kafka, scratch.folder("kafka"), plan)) {
-      return rows(load, our, their, new NoFloor());
+      return run(load.name(), load.figures(), our, their);
     }
   }
 
-  private List<Comparison> rows(Load load, Subject our, Subject their, Subject floor)
+  /** One row for each figure of a load that is prepared already. */
+  public List<Comparison> run(String name, List<Figure> figures, Subject our, Subject their)
+      throws Exception {
+    return rows(name, figures, our, their, new NoFloor());
+  }
+
+  private List<Comparison> rows(
+      String name, List<Figure> figures, Subject our, Subject their, Subject floor)
       throws Exception {
     List<Subject> order = new ArrayList<>(List.of(their, our, floor));
     IdentityHashMap<Subject, List<Sample>> samples = new IdentityHashMap<>();
@@ -57,11 +64,10 @@ public final class Pairs {
       Collections.reverse(order);
     }
     List<Comparison> rows = new ArrayList<>();
-    for (Figure figure : load.figures()) {
+    for (Figure figure : figures) {
       List<Sample> other = samples.get(figure.against() == Figure.Against.FLOOR ? floor : their);
       rows.add(
-          new Comparison(
-              load.name(), figure, values(figure, samples.get(our)), values(figure, other)));
+          new Comparison(name, figure, values(figure, samples.get(our)), values(figure, other)));
     }
     return rows;
   }
