@@ -47,6 +47,8 @@ public final class BrokerConfigDef {
           "3",
           "transaction.state.log.min.isr",
           "2",
+          "broker.heartbeat.interval.ms",
+          "500",
           "replica.socket.receive.buffer.bytes",
           "-1");
 
@@ -1132,9 +1134,9 @@ public final class BrokerConfigDef {
     inCluster(
         "broker.heartbeat.interval.ms",
         INT,
-        "500",
+        "2000",
         1,
-        "The time between the heartbeats of a broker.");
+        "The time between the heartbeats of a broker. The default in a cluster is 500.");
     inCluster(
         "broker.session.timeout.ms",
         INT,
