@@ -222,9 +222,14 @@ final class Outbox implements ResponseSink {
   }
 
   private void releaseCopies(int count) {
-    List<Copy> first = copies.subList(0, count);
-    first.forEach(copy -> copy.slice.release());
-    first.clear();
+    for (int i = 0; i < count; i++) {
+      copies.get(i).slice.release();
+    }
+    if (count == copies.size()) {
+      copies.clear();
+    } else {
+      copies.subList(0, count).clear();
+    }
   }
 
   /**

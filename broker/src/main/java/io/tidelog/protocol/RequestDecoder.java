@@ -27,6 +27,9 @@ public final class RequestDecoder {
   private static final int SMALLEST_HEADER_BYTES = 8;
   private static final short FIRST_HEADER_WITH_TAGS = 2;
 
+  /** Kafka's own table is a map with boxed keys. */
+  private static final ApiKeys[] APIS_BY_KEY = apisByKey();
+
   private final SupportedApis supported;
   private final RequestLimits limits;
 
@@ -102,6 +105,18 @@ public final class RequestDecoder {
     frame.position(start);
   }
 
+  private static ApiKeys[] apisByKey() {
+    int maxKey = 0;
+    for (ApiKeys api : ApiKeys.values()) {
+      maxKey = Math.max(maxKey, api.id);
+    }
+    ApiKeys[] table = new ApiKeys[maxKey + 1];
+    for (ApiKeys api : ApiKeys.values()) {
+      table[api.id] = api;
+    }
+    return table;
+  }
+
   private ApiKeys supportedApi(ByteBuffer frame) throws BadRequestException {
     if (frame.remaining() < SMALLEST_HEADER_BYTES) {
       throw new BadRequestException(
@@ -109,10 +124,10 @@ public final class RequestDecoder {
     }
     short key = frame.getShort(frame.position());
     short version = frame.getShort(frame.position() + Short.BYTES);
-    if (!ApiKeys.hasId(key)) {
+    ApiKeys api = key >= 0 && key < APIS_BY_KEY.length ? APIS_BY_KEY[key] : null;
+    if (api == null) {
       throw new BadRequestException("unknown API key " + key + " (version " + version + ")");
     }
-    ApiKeys api = ApiKeys.forId(key);
     if (api != ApiKeys.API_VERSIONS && !supported.supports(api, version)) {
       throw new BadRequestException(supported.describeUnsupported(api, version));
     }

@@ -28,6 +28,10 @@ final class IndexFile {
   private final FileLocation location;
   private final int entryBytes;
   private volatile Contents contents;
+
+  /** The first entry of the page where a sequential reader searches next. It is only a hint. */
+  private int lastSearchedPage;
+
   private volatile int entries;
 
   /** How many entries the file had when it was taken up; -1 if this process made it. */
@@ -207,12 +211,21 @@ final class IndexFile {
     if (inFile == 0) {
       return -1;
     }
-    int first = 0;
+    int first = lastSearchedPage;
+    int next = first + IndexPages.ENTRIES;
+    if (probes == null
+        && next < inFile
+        && width.read(pageOf(now, first), field) <= key
+        && width.read(pageOf(now, next), field) > key) {
+      return floor(pageOf(now, next - 1), first, IndexPages.ENTRIES, field, width, key, null);
+    }
+    first = 0;
     for (int pages = (inFile - 1) / IndexPages.ENTRIES + 1; pages > 1; pages -= pages >>> 1) {
       int middle = first + (pages >>> 1) * IndexPages.ENTRIES;
       report(probes, middle);
       first = width.read(pageOf(now, middle), field) <= key ? middle : first;
     }
+    lastSearchedPage = first;
     int inPage = Math.min(inFile - first, IndexPages.ENTRIES);
     return floor(pageOf(now, first + inPage - 1), first, inPage, field, width, key, probes);
   }

@@ -27,6 +27,10 @@ final class DiskReserve {
 
   private final Surroundings around;
   private final Path directory;
+
+  /** Consecutive batches usually go to one partition. A stale value only costs a comparison. */
+  private Path lastHeld;
+
   private final long setReserveBytes;
   private final AtomicLong unaskedBytes = new AtomicLong();
 
@@ -64,7 +68,20 @@ final class DiskReserve {
    * nothing.
    */
   boolean holds(Path folder) {
-    return folder.getNameCount() == directory.getNameCount() + 1 && folder.startsWith(directory);
+    if (isLastHeld(folder)) {
+      return true;
+    }
+    boolean holds =
+        folder.getNameCount() == directory.getNameCount() + 1 && folder.startsWith(directory);
+    if (holds) {
+      lastHeld = folder;
+    }
+    return holds;
+  }
+
+  @SuppressWarnings("ReferenceEquality") // Comparing the names is the cost to avoid.
+  private boolean isLastHeld(Path folder) {
+    return folder == lastHeld;
   }
 
   boolean isShortIn(Path dataDirectory) {
