@@ -80,6 +80,10 @@ start_java() {
   case ${1:-} in
     serve)
       archive=$serve_archive
+      # Java's default, by name. Otherwise the first socket opens every jar to search for another one.
+      case $OSTYPE in
+        linux*) options=(-Djava.nio.channels.spi.SelectorProvider=sun.nio.ch.EPollSelectorProvider "${options[@]}") ;;
+      esac
       # What only a start runs, once for each partition, is not worth the optimising compiler.
       options=(-XX:Tier4InvocationThreshold=20000 -XX:Tier4MinInvocationThreshold=5000
         -XX:Tier4CompileThreshold=100000 -XX:Tier4BackEdgeThreshold=200000 "${options[@]}")

@@ -49,7 +49,6 @@ class BrokerConfigDefTest {
     different.remove("num.network.threads"); // Depends on the machine.
     assertThat(different)
         .containsExactly(
-            "broker.heartbeat.interval.ms",
             "broker.id",
             "controller.listener.names",
             "listener.security.protocol.map",
