@@ -9,6 +9,7 @@ import java.io.IOException;
 import java.io.OutputStream;
 import java.io.PrintStream;
 import java.nio.charset.StandardCharsets;
+import java.util.ArrayList;
 import java.util.List;
 
 /**
@@ -31,7 +32,8 @@ public final class Rehearsal {
   public static void main(String[] args) {
     if (args[0].equals("serve")) {
       new LauncherWatch().start();
-      Tidelog.run(silent(), Runnable::run, args); // stops at once: the next start finds a directory
+      // Stops at once: the console's settings are checked, and the next start finds a directory.
+      Tidelog.run(silent(), Runnable::run, withConsole(args));
       Tidelog.main(args);
       return;
     }
@@ -46,6 +48,12 @@ public final class Rehearsal {
       perform("--version");
     }
     stop.exit(ExitCode.OK);
+  }
+
+  private static String[] withConsole(String[] args) {
+    List<String> more = new ArrayList<>(List.of(args));
+    more.addAll(List.of("--console", "127.0.0.1:0"));
+    return more.toArray(new String[0]);
   }
 
   /** The launcher holds standard input open. If it is killed, the broker must not stay behind. */

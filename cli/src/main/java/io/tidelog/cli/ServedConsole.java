@@ -11,9 +11,13 @@ import io.tidelog.console.HealthOnly;
 import java.io.IOException;
 import java.util.Optional;
 import java.util.concurrent.CountDownLatch;
+import java.util.concurrent.TimeUnit;
 
 /** The console and the metrics address of {@code tidelog serve}. */
 final class ServedConsole implements AutoCloseable {
+  /** Starting the console is CPU work, which would slow the clients that waited for the broker. */
+  private static final long START_DELAY_MS = 150;
+
   private final ConsoleSettings settings;
   private Console console;
   private HealthOnly health;
@@ -49,11 +53,14 @@ final class ServedConsole implements AutoCloseable {
         : started.whyNotReady();
   }
 
-  /** Starts now that the broker is ready. When this returns, the broker may be closed. */
+  /** Starts shortly after the broker is ready. When this returns, the broker may be closed. */
   void serveUntil(CountDownLatch asked, Broker broker) throws InterruptedException {
     if (!broker.isBroker()) {
       controller = broker;
       asked.await();
+      return;
+    }
+    if (asked.await(START_DELAY_MS, TimeUnit.MILLISECONDS)) {
       return;
     }
     if (health != null) {
