@@ -1,17 +1,23 @@
 package io.tidelog.segment;
 
 import java.util.ArrayList;
-import java.util.LinkedHashSet;
 import java.util.List;
-import java.util.Set;
+import java.util.SplittableRandom;
 
 /**
  * Bounds the total weight of entries with the clock (second chance) algorithm. Owners keep their
  * own reference to an entry, so a hit sets one flag and only a miss takes the lock. Thread-safe.
+ *
+ * <p>The hand jumps at random. Producers and consumers visit partitions in turn, and a hand that
+ * moved in order would always evict the entry that is needed next.
  */
 final class ClockCache {
   private final long capacity;
-  private final Set<Entry> oldestFirst = new LinkedHashSet<>();
+  private final List<Entry> entries = new ArrayList<>();
+
+  /** A fixed seed makes runs repeatable. */
+  private final SplittableRandom hand = new SplittableRandom(0);
+
   private volatile long weight;
   private volatile long additions;
   private volatile long evictions;
@@ -20,6 +26,9 @@ final class ClockCache {
   abstract static class Entry {
     /** Not volatile: a lost update only changes which entry is evicted. */
     private boolean isReferenced;
+
+    /** The index in {@link #entries}, or -1. Guarded by the cache. */
+    private int slot = -1;
 
     /** Records a hit. */
     final void touch() {
@@ -48,7 +57,8 @@ final class ClockCache {
 
   private synchronized List<Entry> link(Entry entry) {
     List<Entry> evicted = evictDownTo(capacity - entry.weight());
-    oldestFirst.add(entry);
+    entry.slot = entries.size();
+    entries.add(entry);
     weight = weight + entry.weight();
     additions = additions + 1;
     return evicted;
@@ -63,31 +73,46 @@ final class ClockCache {
 
   private synchronized List<Entry> evictDownTo(long target) {
     List<Entry> evicted = new ArrayList<>(0);
-    int size = oldestFirst.size();
-    // The second round ignores the flags, which readers may keep setting.
-    for (int step = 0; step < 2 * size && weight > target && !oldestFirst.isEmpty(); step++) {
-      Entry oldest = oldestFirst.iterator().next();
-      oldestFirst.remove(oldest);
-      boolean isSpared = oldest.isReferenced && step < size;
-      oldest.isReferenced = false;
-      if (!isSpared && oldest.tryEvict()) {
-        weight = weight - oldest.weight();
-        evictions = evictions + 1;
-        evicted.add(oldest);
+    for (int jumps = 2 * entries.size(); jumps > 0 && isAbove(target); jumps--) {
+      Entry entry = entries.get(hand.nextInt(entries.size()));
+      if (entry.isReferenced) {
+        entry.isReferenced = false;
       } else {
-        oldestFirst.add(oldest);
+        tryEvict(entry, evicted);
       }
+    }
+    // The last resort ignores the flags, which readers may keep setting.
+    for (int slot = entries.size() - 1; slot >= 0 && isAbove(target); slot--) {
+      tryEvict(entries.get(slot), evicted);
     }
     return evicted;
   }
 
+  private boolean isAbove(long target) {
+    return weight > target && !entries.isEmpty();
+  }
+
+  private void tryEvict(Entry entry, List<Entry> evicted) {
+    if (entry.tryEvict()) {
+      remove(entry);
+      evictions = evictions + 1;
+      evicted.add(entry);
+    }
+  }
+
   /** Removes an entry without freeing it. Returns false if it was already evicted. */
   synchronized boolean remove(Entry entry) {
-    boolean isRemoved = oldestFirst.remove(entry);
-    if (isRemoved) {
-      weight = weight - entry.weight();
+    if (entry.slot < 0) {
+      return false;
     }
-    return isRemoved;
+    Entry last = entries.remove(entries.size() - 1);
+    if (last != entry) {
+      last.slot = entry.slot;
+      entries.set(entry.slot, last);
+    }
+    entry.slot = -1;
+    weight = weight - entry.weight();
+    return true;
   }
 
   long capacity() {

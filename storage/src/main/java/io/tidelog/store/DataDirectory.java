@@ -62,7 +62,10 @@ final class DataDirectory implements Closeable {
 
   private Map<TopicPartition, Long> savedHighWatermarks;
 
-  /** Whether the checkpoints name logs that were deleted since they were written. */
+  /** Deleted partitions that the checkpoints may still list. Changed under this. */
+  private final Set<TopicPartition> deleted = ConcurrentHashMap.newKeySet();
+
+  /** Whether a full disk has postponed the rewrite of the checkpoints. */
   private volatile boolean namesGone;
 
   private DataDirectory(
@@ -269,13 +272,14 @@ final class DataDirectory implements Closeable {
   }
 
   /** Makes the checkpoints list exactly the logs that are here now. */
-  void rewriteCheckpoints() throws IOException {
+  synchronized void rewriteCheckpoints() throws IOException {
     saveStarts();
     saveRecoveryPoints();
     if (hasReplicas) {
       saveHighWatermarks();
     }
     namesGone = false;
+    deleted.clear();
   }
 
   /** Rewrites the checkpoints after a log has left; on a full disk that is postponed. */
@@ -287,9 +291,31 @@ final class DataDirectory implements Closeable {
     }
   }
 
+  /**
+   * Leaves the entries of a deleted log to the next checkpoint, because a rewrite takes time linear
+   * in all logs. Until then its renamed directory tells startup that it is not missing.
+   */
+  synchronized void forgetLater(TopicPartition partition) {
+    deleted.add(partition);
+  }
+
+  /** Startup distrusts a log start checkpoint that lists a partition without a directory. */
+  void forgetStarts() throws IOException {
+    try {
+      saveStarts();
+    } catch (DiskFullException full) {
+      namesGone = true;
+    }
+  }
+
+  /** Whether the checkpoints may still list a deleted partition of this name. */
+  boolean listsDeleted(TopicPartition partition) {
+    return deleted.contains(partition);
+  }
+
   /** Completes a postponed rewrite, so that a new log does not inherit an old one's entries. */
-  void requireForgotten() throws IOException {
-    if (namesGone) {
+  void requireForgotten(Collection<NewPartition> wanted) throws IOException {
+    if (namesGone || wanted.stream().anyMatch(each -> listsDeleted(each.partition()))) {
       rewriteCheckpoints();
     }
   }
@@ -364,6 +390,7 @@ final class DataDirectory implements Closeable {
     saveRecoveryPoints();
     saveStarts();
     saveHighWatermarks();
+    deleted.clear();
   }
 
   /** Writes the log start offsets that are above 0. */

@@ -301,7 +301,7 @@ public final class LogStore implements Closeable {
   public synchronized void createAll(Collection<NewPartition> wanted) throws IOException {
     requireOpen();
     for (DataDirectory directory : directories) {
-      directory.requireForgotten();
+      directory.requireForgotten(wanted);
     }
     List<NewPartitions.Placed> places = new ArrayList<>();
     Placing.Round round = placing.round();

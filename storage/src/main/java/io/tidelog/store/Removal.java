@@ -6,10 +6,8 @@ import io.tidelog.log.PartitionLog;
 import java.io.IOException;
 import java.nio.file.Path;
 import java.util.Collection;
-import java.util.LinkedHashSet;
 import java.util.List;
 import java.util.Map;
-import java.util.Set;
 
 /**
  * Takes partitions out of service: at once for their users, and their folders get another name.
@@ -43,17 +41,31 @@ final class Removal {
   void delete(Collection<PartitionLog> deleted) throws IOException {
     for (PartitionLog log : deleted) {
       takeOut(log);
+      directoryOf(log).forgetLater(log.topicPartition());
     }
     IOException failure = null;
+    boolean areNamesWhole = true;
     for (PartitionLog log : deleted) {
       try {
-        rename(log);
+        // A name that was shortened does not tell startup which partition was deleted.
+        areNamesWhole &=
+            rename(log).getFileName().toString().startsWith(log.topicPartition().folderName());
       } catch (IOException e) {
         around.scheduler().after(RETRY_MS, () -> renameLater(log));
         failure = e;
       }
     }
-    settle(deleted);
+    for (DataDirectory directory : directories) {
+      List<PartitionLog> here = deleted.stream().filter(directory::holds).toList();
+      if (!here.isEmpty()) {
+        around.disk().syncDirectory(directory.path());
+        if (!areNamesWhole) {
+          directory.forgetRemoved();
+        } else if (here.stream().anyMatch(log -> log.startToSave() > 0)) {
+          directory.forgetStarts();
+        }
+      }
+    }
     if (failure != null) {
       throw failure;
     }
@@ -63,7 +75,9 @@ final class Removal {
   Path setAside(PartitionLog log) throws IOException {
     takeOut(log);
     Path aside = DeletedFolder.setAside(around, log, PartitionFolder.State.STRAY);
-    settle(List.of(log));
+    DataDirectory directory = directoryOf(log);
+    around.disk().syncDirectory(directory.path());
+    directory.forgetRemoved();
     return aside;
   }
 
@@ -73,12 +87,25 @@ final class Removal {
     directories.forEach(directory -> directory.expectNoMore(log));
   }
 
-  private void rename(PartitionLog log) throws IOException {
+  private Path rename(PartitionLog log) throws IOException {
     Path aside = DeletedFolder.setAside(around, log, PartitionFolder.State.DELETED);
+    DataDirectory directory = directoryOf(log);
+    TopicPartition partition = log.topicPartition();
     around
         .scheduler()
-        .after(
-            log.settings().fileDeleteDelayMs(), () -> DeletedFolder.removeQuietly(around, aside));
+        .after(log.settings().fileDeleteDelayMs(), () -> remove(directory, partition, aside));
+    return aside;
+  }
+
+  private void remove(DataDirectory directory, TopicPartition partition, Path aside) {
+    try {
+      if (directory.listsDeleted(partition)) {
+        directory.forgetRemoved();
+      }
+    } catch (IOException reportedByTheNextCheckpoint) {
+      // The space is freed all the same. At worst, startup warns of a missing partition.
+    }
+    DeletedFolder.removeQuietly(around, aside);
   }
 
   private void renameLater(PartitionLog log) {
@@ -89,15 +116,7 @@ final class Removal {
     }
   }
 
-  /** Makes the new names durable, and has the checkpoints no longer name the partitions. */
-  private void settle(Collection<PartitionLog> gone) throws IOException {
-    Set<DataDirectory> changed = new LinkedHashSet<>();
-    for (PartitionLog log : gone) {
-      directories.stream().filter(directory -> directory.holds(log)).forEach(changed::add);
-    }
-    for (DataDirectory directory : changed) {
-      around.disk().syncDirectory(directory.path());
-      directory.forgetRemoved();
-    }
+  private DataDirectory directoryOf(PartitionLog log) {
+    return directories.stream().filter(directory -> directory.holds(log)).findAny().orElseThrow();
   }
 }

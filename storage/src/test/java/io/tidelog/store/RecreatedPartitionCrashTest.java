@@ -2,10 +2,12 @@ package io.tidelog.store;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import io.tidelog.checkpoint.OffsetCheckpoint;
 import io.tidelog.checkpoint.TopicId;
 import io.tidelog.log.LogSettings;
 import io.tidelog.log.PartitionLog;
 import io.tidelog.testkit.CrashSweep;
+import io.tidelog.testkit.Sample;
 import io.tidelog.testkit.SimClock;
 import io.tidelog.testkit.SimDisk;
 import io.tidelog.verify.FindingKind;
@@ -34,6 +36,40 @@ class RecreatedPartitionCrashTest {
             .seeds(10)
             .afterEachCut(RecreatedPartitionCrashTest::check);
     assertThat(cuts).isGreaterThan(30);
+  }
+
+  @Test
+  void a_deletion_leaves_the_checkpoints_for_later_and_no_crash_reports_a_loss() throws Exception {
+    Map<String, String> soon = Map.of("file.delete.delay.ms", "100");
+    CrashSweep.<String>of(
+            (disk, acknowledge) -> {
+              Lab lab = Lab.open(disk, DATA, soon);
+              OffsetCheckpoint checkpoint =
+                  new OffsetCheckpoint(disk, DATA, OffsetCheckpoint.Kind.RECOVERY_POINT);
+              lab.store.delete(Lab.ORDERS);
+              acknowledge.accept("deleted");
+              assertThat(checkpoint.read()).containsKey(Lab.ORDERS);
+              lab.scheduler.advanceMs(100);
+              assertThat(disk.list(DATA)).noneMatch(name -> name.startsWith("orders"));
+              disk.syncDirectory(DATA);
+              lab.close();
+            })
+        .startingWith(
+            disk -> {
+              try (Lab lab = Lab.open(disk, DATA, soon)) {
+                append(lab.orders(), 3);
+              }
+            })
+        .sample(Sample.oneIn(1))
+        .afterEachCut(
+            (disk, acknowledged) -> {
+              try (Lab lab = Lab.open(disk, DATA, soon)) {
+                assertThat(lab.events).isEmpty();
+                if (!acknowledged.isEmpty()) {
+                  assertThat(lab.orders().view().end()).isZero();
+                }
+              }
+            });
   }
 
   private static void makeOld(SimDisk disk) throws IOException {
