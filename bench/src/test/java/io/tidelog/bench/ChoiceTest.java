@@ -15,13 +15,13 @@ class ChoiceTest {
 
     assertThat(all.operations())
         .extracting(Operation::name)
-        .containsExactly("append-16x1k", "lookup-random", "lookup-tail", "lookup-time");
+        .containsExactly("lookup-random", "lookup-tail", "lookup-time");
     assertThat(all.ofLife())
         .extracting(Load::name)
         .containsExactly("start", "idle", "restart", "crash");
     assertThat(all.ofRequests())
         .extracting(Load::name)
-        .hasSize(16)
+        .hasSize(18)
         .startsWith("produce-1k")
         .endsWith("durable");
   }

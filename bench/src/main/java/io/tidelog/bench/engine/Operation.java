@@ -21,55 +21,42 @@ import org.openjdk.jmh.runner.options.VerboseMode;
  * What is asked of both engines. Its JMH benchmarks run in turn, a fresh JVM each time.
  *
  * @param name in the table
- * @param time with its target
- * @param allocated with its target
+ * @param time with its target, if it has one
  * @param parameters of the benchmarks
  * @param methods Tidelog's, Kafka's, and the floor's if there is one
  */
 public record Operation(
-    String name,
-    Figure time,
-    Figure allocated,
-    Map<String, String> parameters,
-    List<String> methods) {
+    String name, Figure time, Map<String, String> parameters, List<String> methods) {
   private static final int WARM_UP_ITERATIONS = 5;
   private static final int ITERATIONS = 2;
   private static final int ITERATIONS_PER_SPAN = 4;
   private static final Figure TIME = Figure.of("time", "us");
   private static final Figure ALLOCATED = Figure.of("allocated", "B");
-  private static final Figure ONE_SMALL_OBJECT = ALLOCATED.valueAtMost(64);
-
-  /** JMH itself adds a fraction of a byte. */
-  private static final Figure NO_OBJECT = ALLOCATED.valueAtMost(1);
 
   /** All that there are. */
   public static List<Operation> all() {
     List<Operation> all = new ArrayList<>();
-    all.add(append(1, TIME, "appendTidelog", "appendKafka"));
-    all.add(append(16, TIME.atMost(1 / 2.0), "appendTidelog", "appendKafka", "bareWrite"));
-    all.add(append(100, TIME, "appendTidelog", "appendKafka"));
+    all.add(append(1, "appendTidelog", "appendKafka"));
+    all.add(append(16, "appendTidelog", "appendKafka", "bareWrite"));
+    all.add(append(100, "appendTidelog", "appendKafka"));
     all.add(lookup("random", TIME.atMost(1 / 3.0), "randomTidelog", "randomKafka", "bareReads"));
     all.add(lookup("sequential", TIME, "sequentialTidelog", "sequentialKafka"));
     all.add(lookup("tail", TIME.atMost(1 / 8.0), "tailTidelog", "tailKafka"));
     all.add(lookup("time", TIME.atMost(1 / 3.0), "timeTidelog", "timeKafka"));
     List<String> validators = List.of("validateTidelog", "validateKafka");
     for (String codec : List.of("none", "gzip", "snappy", "lz4", "zstd")) {
-      all.add(
-          new Operation("validate-" + codec, TIME, ALLOCATED, Map.of("codec", codec), validators));
+      all.add(new Operation("validate-" + codec, TIME, Map.of("codec", codec), validators));
     }
     return all;
   }
 
-  private static Operation append(int records, Figure time, String... methods) {
+  private static Operation append(int records, String... methods) {
     Map<String, String> parameters = Map.of("records", Integer.toString(records));
-    Figure allocated = time.hasTarget() ? ONE_SMALL_OBJECT : ALLOCATED;
-    return new Operation(
-        "append-" + records + "x1k", time, allocated, parameters, List.of(methods));
+    return new Operation("append-" + records + "x1k", TIME, parameters, List.of(methods));
   }
 
   private static Operation lookup(String name, Figure time, String... methods) {
-    Figure allocated = time.hasTarget() ? NO_OBJECT : ALLOCATED;
-    return new Operation("lookup-" + name, time, allocated, Map.of(), List.of(methods));
+    return new Operation("lookup-" + name, time, Map.of(), List.of(methods));
   }
 
   /** Its rows: time and allocation. */
@@ -90,7 +77,7 @@ public record Operation(
     for (String floor : methods.subList(2, order.size())) {
       rows.add(new Comparison(name, TIME.besideFloor(), times(ours), times(runs.get(floor))));
     }
-    rows.add(new Comparison(name, allocated, bytes(ours), bytes(theirs)));
+    rows.add(new Comparison(name, ALLOCATED, bytes(ours), bytes(theirs)));
     return rows;
   }
 

@@ -33,6 +33,11 @@ public final class Profiler {
     tell("start,event=cpu,interval=1ms");
   }
 
+  /** Begins anew, and records every wait for a monitor or a {@code java.util.concurrent} lock. */
+  public void startLocks() throws Exception {
+    tell("start,lock=0");
+  }
+
   /** Ends, and writes the collapsed stacks to a file. */
   public void stop(Path stacks) throws Exception {
     tell("stop,collapsed,file=" + stacks.toAbsolutePath());
