@@ -3,6 +3,7 @@ package io.tidelog.bench.server;
 import io.tidelog.testkit.KafkaNode;
 import io.tidelog.testkit.Ports;
 import java.io.IOException;
+import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.List;
@@ -17,8 +18,11 @@ public final class ThreeNodes implements AutoCloseable {
   public static final List<Integer> IDS = List.of(1, 2, 3);
 
   private final List<RunningServer> nodes = new ArrayList<>();
+  private final Path directory;
 
-  private ThreeNodes() {}
+  private ThreeNodes(Path directory) {
+    this.directory = directory;
+  }
 
   /**
    * Starts the nodes, and does not wait until they serve.
@@ -33,11 +37,20 @@ public final class ThreeNodes implements AutoCloseable {
     }
     String voters =
         IDS.stream().map(id -> id + "@" + controllers.get(id - 1)).collect(Collectors.joining(","));
-    ThreeNodes cluster = new ThreeNodes();
+    ThreeNodes cluster = new ThreeNodes(directory);
+    List<Server> servers = new ArrayList<>();
+    List<Integer> ports = new ArrayList<>();
+    for (int id : IDS) {
+      servers.add(program.apply(node -> member(node, id, controllers.get(id - 1), voters)));
+      ports.add(Ports.free());
+      servers
+          .get(id - 1)
+          .prepare(Files.createDirectories(cluster.directoryOf(id)), ports.get(id - 1));
+    }
     try {
       for (int id : IDS) {
-        Server server = program.apply(node -> member(node, id, controllers.get(id - 1), voters));
-        cluster.nodes.add(RunningServer.startNew(server, directory.resolve("node-" + id)));
+        cluster.nodes.add(
+            RunningServer.start(servers.get(id - 1), cluster.directoryOf(id), ports.get(id - 1)));
       }
     } catch (IOException e) {
       cluster.close();
@@ -59,16 +72,38 @@ public final class ThreeNodes implements AutoCloseable {
             voters));
   }
 
-  /** Node 1. */
-  public RunningServer first() {
-    return nodes.get(0);
+  private Path directoryOf(int id) {
+    return directory.resolve("node-" + id);
+  }
+
+  /** The latest process of a node. */
+  public RunningServer node(int id) {
+    return nodes.get(id - 1);
+  }
+
+  /** Starts a node that has ended, and does not wait until it serves. */
+  public void restart(int id) throws IOException {
+    RunningServer old = node(id);
+    nodes.set(id - 1, RunningServer.start(old.server(), directoryOf(id), old.port()));
+  }
+
+  /** The value of bootstrap.servers. */
+  public String bootstrap() {
+    return nodes.stream().map(node -> "127.0.0.1:" + node.port()).collect(Collectors.joining(","));
+  }
+
+  /** Throws with the end of its log if a node has ended. */
+  public void requireAlive() throws IOException {
+    for (RunningServer node : nodes) {
+      node.requireAlive();
+    }
   }
 
   /** The CPU time of all nodes since they started. */
   public double cpuSeconds() throws IOException {
+    requireAlive();
     double sum = 0;
     for (RunningServer node : nodes) {
-      node.requireAlive();
       sum += node.figures().cpuSeconds();
     }
     return sum;

@@ -1,0 +1,177 @@
+package io.tidelog.bench.cluster;
+
+import io.tidelog.bench.cluster.ReplicatedProduce.Saturated;
+import io.tidelog.bench.cluster.ReplicatedProduce.Steady;
+import io.tidelog.bench.result.Comparison;
+import io.tidelog.bench.result.Figure;
+import io.tidelog.bench.result.Report;
+import io.tidelog.bench.result.Sample;
+import io.tidelog.bench.run.Pairs;
+import io.tidelog.bench.run.Plan;
+import io.tidelog.bench.run.Scratch;
+import io.tidelog.bench.run.Subject;
+import io.tidelog.bench.server.ConfiguredTidelog;
+import io.tidelog.bench.server.KafkaServer;
+import io.tidelog.bench.server.RunningServer;
+import io.tidelog.bench.server.ThreeNodes;
+import java.nio.file.Path;
+import java.time.Duration;
+import java.util.ArrayList;
+import java.util.List;
+
+/** Measures three nodes of Tidelog beside three of Kafka, all on this machine. */
+public final class ClusterBench {
+  private static final int OPTIONS_FROM = 3;
+  private static final List<String> PARTS = List.of("produce", "failover", "partitions");
+  private static final Figure JOINED = Figure.of("all nodes joined", "ms");
+
+  /**
+   * How much is done.
+   *
+   * @param ourWarmUp before the first load
+   * @param theirWarmUp longer, because Kafka has more code to compile
+   * @param burstBytes in a sample of the saturated load
+   * @param kills of Tidelog's nodes, for each kind of node. Kafka's are slow, so it gets one.
+   */
+  private record Sizes(
+      Plan plan,
+      Duration ourWarmUp,
+      Duration theirWarmUp,
+      long burstBytes,
+      int kills,
+      int partitions) {
+    static final Sizes FULL =
+        new Sizes(Plan.FULL, Duration.ofSeconds(20), Duration.ofSeconds(50), 96 << 20, 3, 3000);
+    static final Sizes TRY =
+        new Sizes(Plan.TRY, Plan.TRY.warmUp(), Plan.TRY.warmUp(), 8 << 20, 1, 100);
+  }
+
+  private final Sizes sizes;
+  private final Report report;
+
+  private ClusterBench(Sizes sizes, Report report) {
+    this.sizes = sizes;
+    this.report = report;
+  }
+
+  /**
+   * Measures.
+   *
+   * @param args the launcher, the Java for Kafka, the directory for results, and optionally {@code
+   *     try} and the names of parts
+   */
+  public static void main(String[] args) throws Exception {
+    RunningServer.killAllAtExit();
+    List<String> parts = new ArrayList<>(List.of(args).subList(OPTIONS_FROM, args.length));
+    boolean isTrial = parts.remove("try");
+    if (!PARTS.containsAll(parts)) {
+      System.err.println("unknown arguments " + parts + "; expected try or any of " + PARTS);
+      System.exit(2);
+    }
+    Sizes sizes = isTrial ? Sizes.TRY : Sizes.FULL;
+    Path java = Path.of(args[1]);
+    Report report =
+        Report.begin(
+            java,
+            "cluster, %d pairs after %d s (Tidelog) and %d s (Kafka) of warm-up; %d kills and 1 for each failover row"
+                .formatted(
+                    sizes.plan.pairs(),
+                    sizes.ourWarmUp.toSeconds(),
+                    sizes.theirWarmUp.toSeconds(),
+                    sizes.kills));
+    try (Scratch scratch = new Scratch()) {
+      new ClusterBench(sizes, report)
+          .run(parts.isEmpty() ? PARTS : parts, Path.of(args[0]), java, scratch);
+    } catch (Exception e) {
+      report.failed("the run", e);
+    }
+    if (!isTrial && !report.isEmpty()) {
+      report.write(Path.of(args[2]), "cluster");
+    }
+    System.exit(report.isWhole() ? 0 : 1);
+  }
+
+  /** The same processes serve all parts, except for the nodes that a part kills. */
+  private void run(List<String> parts, Path launcher, Path java, Scratch scratch) throws Exception {
+    String classPath = System.getProperty("java.class.path");
+    try (Cluster tidelog =
+        new Cluster(
+            ThreeNodes.start(
+                node -> new ConfiguredTidelog(launcher, node), scratch.folder("tidelog")))) {
+      Sample ourStart = started(tidelog);
+      Sample theirPartitions = null;
+      try (Cluster kafka =
+          new Cluster(
+              ThreeNodes.start(
+                  node -> new KafkaServer(java, classPath, node), scratch.folder("kafka")))) {
+        add("start", List.of(JOINED, ReplicatedProduce.MEMORY), ourStart, started(kafka));
+        if (parts.contains("produce")) {
+          produce(tidelog, kafka);
+        }
+        if (parts.contains("failover")) {
+          failover("failover-broker", false, tidelog, kafka);
+          failover("failover-controller", true, tidelog, kafka);
+        }
+        if (parts.contains("partitions")) {
+          theirPartitions = partitions(kafka);
+        }
+      }
+      // With so many partitions an idle Kafka would take CPU time from Tidelog.
+      if (theirPartitions != null) {
+        String name = "partitions-" + sizes.partitions;
+        add(name, ManyPartitions.FIGURES, partitions(tidelog), theirPartitions);
+      }
+    }
+  }
+
+  private static Sample started(Cluster cluster) throws Exception {
+    cluster.awaitNodes();
+    return new Sample()
+        .with(JOINED, (System.nanoTime() - cluster.nodes().node(1).startedNs()) / 1e6)
+        .with(ReplicatedProduce.MEMORY, cluster.nodes().residentMiB());
+  }
+
+  private void produce(Cluster tidelog, Cluster kafka) throws Exception {
+    Plan plan = sizes.plan;
+    pairs(
+        "replicated-1k",
+        Steady.FIGURES,
+        new Steady(tidelog, plan, 1 << 10, sizes.ourWarmUp),
+        new Steady(kafka, plan, 1 << 10, sizes.theirWarmUp));
+    pairs(
+        "replicated-16k",
+        Steady.FIGURES,
+        new Steady(tidelog, plan, 16 << 10, plan.span()),
+        new Steady(kafka, plan, 16 << 10, plan.span()));
+    pairs(
+        "replicated-full",
+        Saturated.FIGURES,
+        new Saturated(tidelog, plan, sizes.burstBytes),
+        new Saturated(kafka, plan, sizes.burstBytes));
+  }
+
+  private void pairs(String name, List<Figure> figures, Subject ours, Subject theirs)
+      throws Exception {
+    try (ours;
+        theirs) {
+      new Pairs(sizes.plan).run(name, figures, ours, theirs).forEach(report::add);
+    }
+  }
+
+  private void failover(String name, boolean ofController, Cluster tidelog, Cluster kafka)
+      throws Exception {
+    Sample ours = Failover.run(tidelog, ofController, sizes.kills);
+    add(name, Failover.FIGURES, ours, Failover.run(kafka, ofController, 1));
+  }
+
+  private Sample partitions(Cluster cluster) throws Exception {
+    return ManyPartitions.run(cluster, sizes.partitions, sizes.plan.span());
+  }
+
+  private void add(String name, List<Figure> figures, Sample ours, Sample theirs) {
+    for (Figure figure : figures) {
+      report.add(
+          new Comparison(name, figure, List.of(ours.value(figure)), List.of(theirs.value(figure))));
+    }
+  }
+}
