@@ -27,7 +27,15 @@ public enum Prerequisite {
       Stream.of(
               "/usr/share/doc/libsasl2-modules-gssapi-mit", "/usr/lib/python3/dist-packages/gssapi")
           .allMatch(path -> Files.exists(Path.of(path)))),
-  PID_NAMESPACES("permission to run unshare --pid", canUnshare()),
+  PID_NAMESPACES("permission to run unshare --pid", succeeds(asProcessOne("true"))),
+  NETWORK_NAMESPACES(
+      "iproute2, nftables and permission to run unshare --net",
+      succeeds(
+          inOwnNetwork(
+              "sh",
+              "-ec",
+              "ip link add br0 type bridge; ip link add to1 type veth; nft add table ip t;"
+                  + " tc qdisc add dev to1 root tbf rate 1mbit burst 16k latency 1s"))),
   NODE("the Node clients", Files.exists(NodeClients.DIRECTORY.resolve("installed.json")));
 
   private final String description;
@@ -53,9 +61,20 @@ public enum Prerequisite {
     return whole;
   }
 
-  private static boolean canUnshare() {
+  /**
+   * As {@link #asProcessOne}, and in a network namespace without a name or a link to this machine's
+   * network. When the command ends, the kernel removes all processes and links that it made.
+   */
+  public static List<String> inOwnNetwork(String... command) {
+    String path = "PATH=" + System.getenv("PATH") + ":/usr/sbin:/sbin";
+    List<String> whole = asProcessOne("--net", "--mount-proc", "env", path);
+    whole.addAll(List.of(command));
+    return whole;
+  }
+
+  private static boolean succeeds(List<String> command) {
     try {
-      return new ProcessBuilder(asProcessOne("true")).start().onExit().join().exitValue() == 0;
+      return new ProcessBuilder(command).start().onExit().join().exitValue() == 0;
     } catch (IOException notInstalled) {
       return false;
     }

@@ -28,9 +28,9 @@ import org.apache.kafka.clients.admin.DescribeClusterOptions;
 import org.awaitility.core.ConditionTimeoutException;
 
 /**
- * Tidelog and Kafka nodes as child processes on loopback. Both get the same settings file, so a
- * node can stop as one and start as the other. Nodes 1 to N are brokers and the voters of a static
- * quorum; a node with a higher id is only a broker. Not thread-safe.
+ * Tidelog and Kafka nodes as child processes, by default on loopback. Both get the same settings
+ * file, so a node can stop as one and start as the other. Nodes 1 to N are brokers and the voters
+ * of a static quorum; a node with a higher id is only a broker. Not thread-safe.
  */
 final class ProcessCluster implements AutoCloseable {
   /** The one with which {@link KafkaNode} formats a directory. */
@@ -44,7 +44,19 @@ final class ProcessCluster implements AutoCloseable {
     KAFKA
   }
 
+  /** Where the nodes run. */
+  interface Hosts {
+    /** The IP address of a node. */
+    String address(int id);
+
+    /** A command that executes its arguments on the node's host. */
+    default List<String> wrapper(int id) {
+      return List.of();
+    }
+  }
+
   private final Path root;
+  private final Hosts hosts;
   private final int voters;
   private final Map<String, String> common;
   private final Map<Integer, Integer> ports = new HashMap<>();
@@ -53,7 +65,12 @@ final class ProcessCluster implements AutoCloseable {
 
   /** Starts no node. The settings go over the defaults for tests. */
   ProcessCluster(Path root, int voters, Map<String, String> settings) {
+    this(root, voters, settings, id -> "127.0.0.1");
+  }
+
+  ProcessCluster(Path root, int voters, Map<String, String> settings, Hosts hosts) {
     this.root = root;
+    this.hosts = hosts;
     this.voters = voters;
     this.common = settings;
   }
@@ -110,7 +127,8 @@ final class ProcessCluster implements AutoCloseable {
     KafkaNode node =
         new KafkaNode(ChildJvm.java(), System.getProperty("java.class.path"), settings);
     Path properties = Files.writeString(root.resolve(id + ".properties"), node.properties());
-    List<String> command = new ArrayList<>(wrapper);
+    List<String> command = new ArrayList<>(hosts.wrapper(id));
+    command.addAll(wrapper);
     if (program == Program.KAFKA) {
       formatIfNew(id, properties);
       command.addAll(
@@ -191,6 +209,18 @@ final class ProcessCluster implements AutoCloseable {
     running.remove(id).destroyForcibly().waitFor();
   }
 
+  /** Sends a signal such as STOP or CONT. */
+  void signal(int id, String name) throws IOException, InterruptedException {
+    if (new ProcessBuilder("sh", "-c", "kill -s " + name + " " + pid(id)).start().waitFor() != 0) {
+      throw new IOException("Could not send SIG" + name + " to node " + id);
+    }
+  }
+
+  /** The id of the quorum's leader. */
+  int activeController() throws ExecutionException, InterruptedException {
+    return admin().describeMetadataQuorum().quorumInfo().get().leaderId();
+  }
+
   /** The ids of the running nodes, in order. */
   List<Integer> ids() {
     return List.copyOf(running.keySet());
@@ -215,12 +245,12 @@ final class ProcessCluster implements AutoCloseable {
 
   /** HOST:PORT of a node's broker listener. */
   String address(int id) {
-    return "127.0.0.1:" + port(id);
+    return hosts.address(id) + ":" + port(id);
   }
 
   /** HOST:PORT of a voter's controller listener. */
   String controllerAddress(int id) {
-    return "127.0.0.1:" + port(-id);
+    return hosts.address(id) + ":" + port(-id);
   }
 
   private int port(int key) {
