@@ -136,6 +136,41 @@ class BrokerInClusterTest {
   }
 
   @Test
+  void a_new_voter_with_another_cluster_id_is_rejected_and_nothing_is_written() {
+    Map<String, String> settings = voterSettings(10);
+    settings.put("cluster.id", "AAAAAAAAAAAAAAAAAAAAAg");
+
+    assertThat(rejectionOf(settings).error()).isEqualTo(StartupError.IDENTITY_MISMATCH);
+    assertThat(cluster.directory(10)).doesNotExist();
+  }
+
+  /** A broker and controller that knows node 1 and itself as voters. */
+  private static Map<String, String> voterSettings(int id) {
+    Map<String, String> settings = cluster.settingsOf(id);
+    String own = cluster.controllerAddress(id);
+    settings.put("process.roles", "broker,controller");
+    settings.merge("listeners", ",CONTROLLER://" + own, String::concat);
+    settings.merge("controller.quorum.voters", "," + id + "@" + own, String::concat);
+    return settings;
+  }
+
+  @Test
+  void the_directory_of_another_cluster_or_node_is_rejected_and_left_as_it_is() throws IOException {
+    cluster.start(12);
+    cluster.stop(12);
+    Map<Path, String> before = NodeDirectoriesTest.contentsOf(cluster.directory(12));
+
+    Map.of("cluster.id", "AAAAAAAAAAAAAAAAAAAAAg", "node.id", "13")
+        .forEach(
+            (name, value) -> {
+              Map<String, String> settings = cluster.settingsOf(12);
+              settings.put(name, value);
+              assertThat(rejectionOf(settings).error()).isEqualTo(StartupError.IDENTITY_MISMATCH);
+            });
+    assertThat(NodeDirectoriesTest.contentsOf(cluster.directory(12))).isEqualTo(before);
+  }
+
+  @Test
   void a_node_id_in_use_is_rejected_and_nothing_is_written() throws IOException {
     cluster.start(3);
     Map<String, String> settings = cluster.settingsOf(4);

@@ -51,7 +51,7 @@ import org.junit.jupiter.api.io.TempDir;
  */
 class DedicatedControllerTest {
   private static final Errors DENIED = Errors.CLUSTER_AUTHORIZATION_FAILED;
-  private static final List<ApiKeys> BETWEEN_NODES =
+  static final List<ApiKeys> BETWEEN_NODES =
       List.of(
           ApiKeys.FETCH,
           ApiKeys.FETCH_SNAPSHOT,

@@ -8,6 +8,7 @@ import java.io.IOException;
 import java.net.Socket;
 import java.nio.ByteBuffer;
 import java.nio.charset.StandardCharsets;
+import javax.net.SocketFactory;
 import org.apache.kafka.common.message.SaslAuthenticateRequestData;
 import org.apache.kafka.common.message.SaslHandshakeRequestData;
 import org.apache.kafka.common.protocol.ApiKeys;
@@ -23,7 +24,11 @@ final class Wire implements Closeable {
   private final Socket socket;
 
   Wire(String address) throws IOException {
-    socket = new Socket(Utils.getHost(address), Utils.getPort(address));
+    this(address, SocketFactory.getDefault());
+  }
+
+  Wire(String address, SocketFactory sockets) throws IOException {
+    socket = sockets.createSocket(Utils.getHost(address), Utils.getPort(address));
     socket.setTcpNoDelay(true);
   }
 
