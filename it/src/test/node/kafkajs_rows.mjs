@@ -6,7 +6,7 @@ import zlib from 'node:zlib'
 import kafkajs from 'kafkajs'
 import lz4 from 'lz4-napi'
 import snappy from 'snappyjs'
-import { check, checkEqual, main, PARTITIONS, ROUND, Rows, text, waitUntil } from './rows.mjs'
+import { check, checkEqual, main, PARTITIONS, ROUND, Rows, settle, text, waitUntil } from './rows.mjs'
 
 // A consumer that leaves waits for its fetch.
 const WAIT = { maxWaitTimeInMs: 100 }
@@ -39,7 +39,7 @@ const CODECS = {
 class KafkajsRows extends Rows {
   constructor (bootstrap, prefix, script) {
     super(bootstrap, prefix, script)
-    this.kafka = new Kafka({ clientId: prefix, brokers: [bootstrap], logLevel: logLevel.ERROR })
+    this.kafka = new Kafka({ clientId: prefix, brokers: this.addresses, logLevel: logLevel.ERROR })
     this.admin = this.kafka.admin()
     this.producer = this.kafka.producer({ createPartitioner: kafkajs.Partitioners.DefaultPartitioner })
     this.readers = 0
@@ -54,8 +54,9 @@ class KafkajsRows extends Rows {
     await this.admin.connect()
     await this.producer.connect()
     const topic = this.name(suffix)
-    const topics = [{ topic, numPartitions, replicationFactor: 1, configEntries }]
+    const topics = [{ topic, numPartitions, replicationFactor: this.addresses.length, configEntries }]
     check(await this.admin.createTopics({ topics }), 'the topic is new', topic)
+    await settle()
     return topic
   }
 
@@ -96,12 +97,12 @@ class KafkajsRows extends Rows {
   async metadata () {
     const topic = await this.createTopic('metadata', 3)
     const cluster = await this.admin.describeCluster()
-    checkEqual(cluster.brokers.map(broker => `${broker.host}:${broker.port}`), [this.bootstrap])
-    checkEqual(cluster.controller, cluster.brokers[0].nodeId)
+    checkEqual(cluster.brokers.map(broker => `${broker.host}:${broker.port}`).sort(), this.addresses)
+    const ids = new Set(cluster.brokers.map(broker => broker.nodeId))
+    check(ids.has(cluster.controller), 'the controller is a node', cluster)
     const { topics } = await this.admin.fetchTopicMetadata({ topics: [topic] })
-    const partitions = topics[0].partitions.map(found => [found.partitionId, found.leader])
-    const leader = cluster.controller
-    checkEqual(partitions.sort(), [[0, leader], [1, leader], [2, leader]])
+    checkEqual(topics[0].partitions.map(found => found.partitionId).sort(), [0, 1, 2])
+    checkEqual(new Set(topics[0].partitions.map(found => found.leader)), ids)
   }
 
   async offsetForTime (topic, timestamp) {
@@ -188,12 +189,14 @@ class KafkajsRows extends Rows {
     const again = await this.admin.createTopics({ topics: [{ topic, numPartitions: 2 }] })
     checkEqual(again, false)
     await this.admin.deleteTopics({ topics: [topic] })
+    await settle()
     check(!(await this.admin.listTopics()).includes(topic), 'it is gone', topic)
   }
 
   async partitions () {
     const topic = await this.createTopic('partitions', 2)
     await this.admin.createPartitions({ topicPartitions: [{ topic, count: 5 }] })
+    await settle()
     const { topics } = await this.admin.fetchTopicMetadata({ topics: [topic] })
     checkEqual(topics[0].partitions.length, 5)
   }
@@ -211,6 +214,7 @@ class KafkajsRows extends Rows {
   }
 
   async config (topic, name) {
+    await settle()
     const resources = [{ type: ConfigResourceTypes.TOPIC, name: topic, configNames: [name] }]
     const described = await this.admin.describeConfigs({ includeSynonyms: false, resources })
     return described.resources[0].configEntries[0].configValue

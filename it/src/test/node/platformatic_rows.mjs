@@ -6,7 +6,7 @@ import {
   Admin, ConfigResourceTypes, Consumer, FetchIsolationLevels, MessagesStreamModes, Producer, stringDeserializers,
   stringSerializers
 } from '@platformatic/kafka'
-import { check, checkEqual, main, PARTITIONS, ROUND, Rows, waitUntil } from './rows.mjs'
+import { check, checkEqual, main, PARTITIONS, ROUND, Rows, settle, waitUntil } from './rows.mjs'
 
 const module = fileURLToPath(import.meta.resolve('@platformatic/kafka'))
 const { version } = JSON.parse(readFileSync(module.replace(/dist.*/, 'package.json'), 'utf8'))
@@ -14,7 +14,7 @@ const { version } = JSON.parse(readFileSync(module.replace(/dist.*/, 'package.js
 class PlatformaticRows extends Rows {
   constructor (bootstrap, prefix, script) {
     super(bootstrap, prefix, script)
-    this.base = { clientId: prefix, bootstrapBrokers: [bootstrap] }
+    this.base = { clientId: prefix, bootstrapBrokers: this.addresses }
     this.admin = new Admin(this.base)
     this.producer = new Producer({ ...this.base, serializers: stringSerializers })
     this.readers = 0
@@ -33,7 +33,8 @@ class PlatformaticRows extends Rows {
 
   async createTopic (suffix, partitions, configs = []) {
     const topic = this.name(suffix)
-    await this.admin.createTopics({ topics: [topic], partitions, replicas: 1, configs })
+    await this.admin.createTopics({ topics: [topic], partitions, replicas: this.addresses.length, configs })
+    await settle()
     return topic
   }
 
@@ -75,11 +76,12 @@ class PlatformaticRows extends Rows {
     const topic = await this.createTopic('metadata', 3)
     const metadata = await this.admin.metadata({ topics: [topic] })
     const brokers = [...metadata.brokers]
-    checkEqual(brokers.map(([, { host, port }]) => `${host}:${port}`), [this.bootstrap])
-    checkEqual(metadata.controllerId, brokers[0][0])
+    checkEqual(brokers.map(([, { host, port }]) => `${host}:${port}`).sort(), this.addresses)
+    const ids = new Set(metadata.brokers.keys())
+    check(ids.has(metadata.controllerId), 'the controller is a node', metadata)
     const { partitions } = metadata.topics.get(topic)
-    checkEqual(partitions.map(({ leader, isr }) => [leader, isr]),
-      Array(3).fill([metadata.controllerId, [metadata.controllerId]]))
+    checkEqual(new Set(partitions.map(({ leader }) => leader)), ids)
+    checkEqual(partitions.map(({ isr }) => new Set(isr)), Array(3).fill(ids))
   }
 
   async offsetForTime (topic, timestamp) {
@@ -123,7 +125,7 @@ class PlatformaticRows extends Rows {
   async committed (topic, group = 'group') {
     const groups = await this.admin.listConsumerGroupOffsets({ groups: [this.name(group)] })
     const offsets = Array(PARTITIONS)
-    groups[0].topics.find(found => found.name === topic).partitions
+    groups[0].topics.find(found => found.name === topic)?.partitions
       .forEach(({ partitionIndex, committedOffset }) => { offsets[partitionIndex] = Number(committedOffset) })
     return offsets
   }
@@ -174,6 +176,7 @@ class PlatformaticRows extends Rows {
     } catch (e) {
       checkEqual(e.errors[0].errors[0].apiId, 'TOPIC_ALREADY_EXISTS')
       await this.admin.deleteTopics({ topics: [topic] })
+      await settle()
       check(!(await this.admin.listTopics()).includes(topic), 'it is gone', topic)
       return
     }
@@ -183,6 +186,7 @@ class PlatformaticRows extends Rows {
   async partitions () {
     const name = await this.createTopic('partitions', 2)
     await this.admin.createPartitions({ topics: [{ name, count: 5, assignments: null }] })
+    await settle()
     const { topics } = await this.admin.metadata({ topics: [name], forceUpdate: true })
     checkEqual(topics.get(name).partitionsCount, 5)
   }
@@ -202,6 +206,7 @@ class PlatformaticRows extends Rows {
   }
 
   async config (resourceName, name) {
+    await settle()
     const resourceType = ConfigResourceTypes.TOPIC
     const resources = [{ resourceType, resourceName, configurationKeys: [name] }]
     return (await this.admin.describeConfigs({ resources }))[0].configs[0].value
@@ -209,7 +214,7 @@ class PlatformaticRows extends Rows {
 
   async deleteRecords () {
     const topic = await this.createTopic('delete-records', 1)
-    await this.producer.send({ messages: this.roundOf(0).map(i => ({ topic, value: String(i) })) })
+    await this.producer.send({ acks: -1, messages: this.roundOf(0).map(i => ({ topic, value: String(i) })) })
     const topics = [{ name: topic, partitions: [{ partition: 0, offset: 4n }] }]
     const [{ partitions }] = await this.admin.deleteRecords({ topics })
     checkEqual(partitions, [{ partition: 0, lowWatermark: 4n }])

@@ -1,6 +1,8 @@
 // What the Node clients of the matrix share: the script, the order of rows, and checks.
 
+import { once } from 'node:events'
 import { readFileSync } from 'node:fs'
+import { connect } from 'node:net'
 import { inspect, isDeepStrictEqual } from 'node:util'
 
 export const PARTITIONS = 4
@@ -43,16 +45,25 @@ export function checkEqual (found, expected) {
 
 export async function waitUntil (claim, isSo) {
   const deadline = Date.now() + LIMIT_MS
-  while (!isSo()) {
+  while (!await isSo()) {
     check(Date.now() < deadline, claim, 'not so within the time limit')
     await new Promise(resolve => setTimeout(resolve, 5))
+  }
+}
+
+// In a cluster, waits until all brokers know the last change; see MetadataBarrier.java.
+export async function settle () {
+  const port = process.env.MATRIX_BARRIER_PORT
+  if (port) {
+    await once(connect(Number(port), '127.0.0.1'), 'data')
   }
 }
 
 // Subclasses have a method for each row; produce rows share one.
 export class Rows {
   constructor (bootstrap, prefix, script) {
-    this.bootstrap = bootstrap
+    // The number of nodes is also the replication factor.
+    this.addresses = bootstrap.split(',')
     this.prefix = prefix
     this.script = script
   }
@@ -89,12 +100,13 @@ export class Rows {
   async seekByTime () {
     const topic = await this.createTopic('time', 1)
     await this.send(topic, this.script, 'none')
+    // First, because a send with acks=1 returns before consumers can see the records.
+    checkEqual(await this.read(topic, 17, this.script.length - 17), this.script.slice(17))
     const last = this.script.length - 1
     for (const at of [0, 17, last]) {
       checkEqual(await this.offsetForTime(topic, this.script[at].timestamp - 500), at)
     }
     checkEqual(await this.offsetForTime(topic, this.script[last].timestamp + 1), null)
-    checkEqual(await this.read(topic, 17, this.script.length - 17), this.script.slice(17))
   }
 
   // A second member joins and leaves; every record is read once.
@@ -130,7 +142,8 @@ export class Rows {
     const numbers = [...this.roundOf(0), ...this.roundOf(2)]
     const read = await this.read(topic, 0, 2 * ROUND)
     checkEqual(read.map(({ value }) => Number(value)), numbers)
-    checkEqual((await this.committed(topic, 'transactions'))[0], 7)
+    // A commit returns before its markers are written.
+    await waitUntil('offset 7 is committed', async () => (await this.committed(topic, 'transactions'))[0] === 7)
   }
 
   roundOf (number) {

@@ -13,6 +13,7 @@ from rows import (
     check,
     check_equal,
     main,
+    settle,
     wait_until,
 )
 
@@ -52,8 +53,9 @@ class ConfluentRows(Rows):
 
     def create_topic(self, suffix, partitions, config=None):
         topic = self.name(suffix)
-        new = NewTopic(topic, partitions, 1, config=config or {})
+        new = NewTopic(topic, partitions, len(self.addresses), config=config or {})
         self.admin.create_topics([new])[topic].result()
+        settle()
         return topic
 
     def send(self, topic, records, codec):
@@ -103,10 +105,11 @@ class ConfluentRows(Rows):
         topic = self.create_topic("metadata", 3)
         metadata = self.admin.list_topics(topic, timeout=30)
         brokers = list(metadata.brokers.values())
-        check_equal(["%s:%d" % (b.host, b.port) for b in brokers], [self.bootstrap])
-        check_equal(metadata.controller_id, brokers[0].id)
+        check_equal(sorted("%s:%d" % (b.host, b.port) for b in brokers), self.addresses)
+        check(metadata.controller_id in metadata.brokers, "a node", metadata.controller_id)
         check_equal(sorted(metadata.topics[topic].partitions), [0, 1, 2])
-        check_equal(metadata.topics[topic].partitions[2].leader, brokers[0].id)
+        leaders = {partition.leader for partition in metadata.topics[topic].partitions.values()}
+        check_equal(leaders, set(metadata.brokers))
 
     def offset_for_time(self, topic, time_ms):
         consumer = self.consumer()
@@ -171,11 +174,13 @@ class ConfluentRows(Rows):
         except KafkaException as e:
             check_equal(e.args[0].name(), "TOPIC_ALREADY_EXISTS")
         self.admin.delete_topics([topic])[topic].result()
+        settle()
         check(topic not in self.admin.list_topics(timeout=30).topics, "it is gone", topic)
 
     def partitions(self):
         topic = self.create_topic("partitions", 2)
         self.admin.create_partitions([NewPartitions(topic, 5)])[topic].result()
+        settle()
         metadata = self.admin.list_topics(topic, timeout=30)
         check_equal(len(metadata.topics[topic].partitions), 5)
 
@@ -185,6 +190,7 @@ class ConfluentRows(Rows):
         resource = ConfigResource("topic", topic, set_config={"retention.ms": "3600000"})
         for altered in self.admin.alter_configs([resource]).values():
             altered.result()
+        settle()
         check_equal(self.config(topic, "retention.ms"), "3600000")
         check_equal(self.config(topic, "cleanup.policy"), "delete")
 

@@ -15,6 +15,7 @@ from rows import (
     check,
     check_equal,
     main,
+    settle,
     wait_until,
 )
 
@@ -34,11 +35,11 @@ class GroupMember(Member):
 class KafkaPythonRows(Rows):
     def __init__(self, bootstrap, prefix, script):
         super().__init__(bootstrap, prefix, script)
-        self.admin = KafkaAdminClient(bootstrap_servers=bootstrap)
+        self.admin = KafkaAdminClient(bootstrap_servers=self.addresses)
 
     def consumer(self, **settings):
         return KafkaConsumer(
-            bootstrap_servers=self.bootstrap,
+            bootstrap_servers=self.addresses,
             auto_offset_reset="earliest",
             enable_auto_commit=False,
             **settings,
@@ -46,12 +47,14 @@ class KafkaPythonRows(Rows):
 
     def create_topic(self, suffix, partitions, config=None):
         topic = self.name(suffix)
-        self.admin.create_topics([NewTopic(topic, partitions, 1, topic_configs=config or {})])
+        new = NewTopic(topic, partitions, len(self.addresses), topic_configs=config or {})
+        self.admin.create_topics([new])
+        settle()
         return topic
 
     def send(self, topic, records, codec):
         producer = KafkaProducer(
-            bootstrap_servers=self.bootstrap,
+            bootstrap_servers=self.addresses,
             compression_type=None if codec == "none" else codec,
             linger_ms=2000,
         )
@@ -92,8 +95,8 @@ class KafkaPythonRows(Rows):
         topic = self.create_topic("metadata", 3)
         cluster = self.admin.describe_cluster()
         brokers = cluster["brokers"]
-        check_equal(["%s:%d" % (b["host"], b["port"]) for b in brokers], [self.bootstrap])
-        check_equal(cluster["controller_id"], brokers[0]["node_id"])
+        check_equal(sorted("%s:%d" % (b["host"], b["port"]) for b in brokers), self.addresses)
+        check(cluster["controller_id"] in [b["node_id"] for b in brokers], "a node", cluster)
         check_equal(self.consumer().partitions_for_topic(topic), {0, 1, 2})
 
     def offset_for_time(self, topic, time_ms):
@@ -108,7 +111,7 @@ class KafkaPythonRows(Rows):
         return GroupMember(consumer, topic)
 
     def send_round(self, topic, number):
-        producer = KafkaProducer(bootstrap_servers=self.bootstrap)
+        producer = KafkaProducer(bootstrap_servers=self.addresses)
         for i in range(number * ROUND, (number + 1) * ROUND):
             producer.send(topic, value=str(i).encode(), partition=i % PARTITIONS)
         producer.flush(30)
@@ -136,11 +139,13 @@ class KafkaPythonRows(Rows):
         except TopicAlreadyExistsError:
             pass
         self.admin.delete_topics([topic])
+        settle()
         check(topic not in self.admin.list_topics(), "it is gone", topic)
 
     def partitions(self):
         topic = self.create_topic("partitions", 2)
         self.admin.create_partitions({topic: NewPartitions(5)})
+        settle()
         check_equal(self.consumer().partitions_for_topic(topic), {0, 1, 2, 3, 4})
 
     def configs(self):
@@ -150,6 +155,7 @@ class KafkaPythonRows(Rows):
             ConfigResourceType.TOPIC, topic, configs={"retention.ms": "3600000"}
         )
         self.admin.alter_configs([resource])
+        settle()
         check_equal(self.config(topic, "retention.ms"), "3600000")
         check_equal(self.config(topic, "cleanup.policy"), "delete")
 

@@ -1,5 +1,7 @@
 """What the Python clients of the matrix share: the script, the order of rows, and checks."""
 
+import os
+import socket
 import sys
 import threading
 import time
@@ -60,6 +62,14 @@ def wait_until(claim, is_so):
         time.sleep(0.005)
 
 
+def settle():
+    """In a cluster, waits until all brokers know the last change; see MetadataBarrier.java."""
+    port = os.environ.get("MATRIX_BARRIER_PORT")
+    if port:
+        with socket.create_connection(("127.0.0.1", int(port))) as barrier:
+            check_equal(barrier.recv(1), b"\x01")
+
+
 class Member(threading.Thread):
     """A member of a group; subclasses say how a client polls and leaves."""
 
@@ -96,6 +106,8 @@ class Rows:
 
     def __init__(self, bootstrap, prefix, script):
         self.bootstrap = bootstrap
+        # The number of nodes is also the replication factor.
+        self.addresses = bootstrap.split(",")
         self.prefix = prefix
         self.script = script
 
@@ -125,12 +137,13 @@ class Rows:
     def seek_by_time(self):
         topic = self.create_topic("time", 1)
         self.send(topic, self.script, "none")
+        # First, because a send with acks=1 returns before consumers can see the records.
+        check_equal(self.read(topic, 17, len(self.script) - 17), self.script[17:])
         last = len(self.script) - 1
         for at in (0, 17, last):
             check_equal(self.offset_for_time(topic, self.script[at].timestamp_ms - 500), at)
         after = self.script[last].timestamp_ms + 1
         check_equal(self.offset_for_time(topic, after), None)
-        check_equal(self.read(topic, 17, len(self.script) - 17), self.script[17:])
 
     def group(self):
         """A second member joins and leaves; every record is read once."""

@@ -4,10 +4,6 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import io.tidelog.cli.terminal.ExitCode;
 import io.tidelog.testkit.Ports;
-import java.io.IOException;
-import java.net.BindException;
-import java.net.InetAddress;
-import java.net.ServerSocket;
 import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -18,20 +14,6 @@ import org.junit.jupiter.api.io.TempDir;
 
 class ClusterCommandsTest {
   @TempDir Path directory;
-
-  private static int firstOfFreePorts(int count) throws IOException {
-    while (true) {
-      int first = Ports.free();
-      try {
-        for (int i = 1; i < count; i++) {
-          new ServerSocket(first + i, 1, InetAddress.getLoopbackAddress()).close();
-        }
-        return first;
-      } catch (BindException taken) {
-        continue;
-      }
-    }
-  }
 
   private static String ok(CommandRun run) {
     assertThat(run.exitCode()).as(run.err()).isEqualTo(ExitCode.OK);
@@ -59,7 +41,7 @@ class ClusterCommandsTest {
 
   @Test
   void up_runs_three_nodes_and_finds_their_data_again() throws Exception {
-    int port = firstOfFreePorts(6);
+    int port = Ports.firstOfFree(6);
     String address = "127.0.0.1:" + port;
     String data = directory.toString();
     try (RunningCommand up =
@@ -88,7 +70,7 @@ class ClusterCommandsTest {
 
   @Test
   void a_single_node_grows_and_its_records_move_to_a_new_node() throws Exception {
-    int port = firstOfFreePorts(4);
+    int port = Ports.firstOfFree(4);
     String first = "127.0.0.1:" + port;
     String second = "127.0.0.1:" + (port + 1);
     String data = directory.resolve("one").toString();

@@ -57,18 +57,25 @@ public final class BrokerProcess implements AutoCloseable {
    */
   public static BrokerProcess startUnder(List<String> wrapper, String classPath, Options options)
       throws IOException {
+    return run(wrapper, classPath, options, "serve", "--listen", "127.0.0.1:" + options.port());
+  }
+
+  /** Runs {@code tidelog cluster up}. The first node has the port of the options. */
+  public static BrokerProcess startCluster(int nodes, Options options) throws IOException {
+    String[] up = {"cluster", "up", "--nodes", "" + nodes, "--port", "" + options.port()};
+    return run(List.of(), System.getProperty("java.class.path"), options, up);
+  }
+
+  private static BrokerProcess run(
+      List<String> wrapper, String classPath, Options options, String... arguments)
+      throws IOException {
     List<String> command = new ArrayList<>(wrapper);
     command.add(ChildJvm.java().toString());
     command.addAll(options.jvm());
     command.addAll(Sample.isLongRun() ? List.of("-XX:+UseSerialGC") : ChildJvm.QUICK_STARTUP);
     command.addAll(List.of("-cp", classPath, "io.tidelog.cli.Tidelog"));
-    command.addAll(
-        List.of(
-            "serve",
-            "--data",
-            options.data().toString(),
-            "--listen",
-            "127.0.0.1:" + options.port()));
+    command.addAll(List.of(arguments));
+    command.addAll(List.of("--data", options.data().toString()));
     for (String setting : options.settings()) {
       command.addAll(List.of("--set", setting));
     }

@@ -31,4 +31,21 @@ public final class Ports {
       }
     }
   }
+
+  /** The first of this many consecutive free ports. */
+  public static int firstOfFree(int count) throws IOException {
+    for (int tries = 1; ; tries++) {
+      int first = free();
+      try {
+        for (int i = 1; i < count; i++) {
+          new ServerSocket(first + i, 1, InetAddress.getLoopbackAddress()).close();
+        }
+        return first;
+      } catch (BindException taken) {
+        if (tries == MAX_TRIES) {
+          throw taken;
+        }
+      }
+    }
+  }
 }

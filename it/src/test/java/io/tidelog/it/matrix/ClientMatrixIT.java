@@ -2,7 +2,6 @@ package io.tidelog.it.matrix;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import java.io.IOException;
 import java.nio.file.Path;
 import java.util.List;
 import org.junit.jupiter.api.AfterAll;
@@ -38,27 +37,6 @@ class ClientMatrixIT {
   @ParameterizedTest(name = "{0}")
   @MethodSource("clients")
   void every_client_passes_all_of_its_rows(ClientProgram client) throws Exception {
-    MatrixClients.requireInstalled(client);
-    long began = System.nanoTime();
-    String nameAndVersion = client.run(broker, directory);
-    for (String codec : Script.CODECS) {
-      if (client.rows().contains("produce-" + codec)) {
-        checkWritten(client, codec);
-      }
-    }
-    System.out.printf(
-        "MATRIX %s: %s: %d rows passed (%d s)%n",
-        nameAndVersion,
-        String.join(", ", client.rows()),
-        client.rows().size(),
-        (System.nanoTime() - began) / 1_000_000_000);
-  }
-
-  private static void checkWritten(ClientProgram client, String codec) throws IOException {
-    WrittenLog log = WrittenLog.of(broker.data(), client.topic(codec));
-    log.assertCompressedWith(codec);
-    if (client.records() == ClientProgram.Records.OF_SCRIPT) {
-      assertThat(log.records()).as("%s %s", client, codec).isEqualTo(broker.script());
-    }
+    broker.pass(client);
   }
 }

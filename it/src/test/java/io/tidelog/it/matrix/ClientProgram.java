@@ -9,7 +9,7 @@ import java.util.List;
 import java.util.concurrent.TimeUnit;
 
 /**
- * A client of the matrix, run as a program of its own. It is given the address of the broker, a
+ * A client of the matrix, run as a program of its own. It is given the addresses of all nodes, a
  * prefix for its names, the script's file and its rows; it says {@code client NAME VERSION}, then
  * {@code ok ROW} for each row, and ends with 0.
  *
@@ -53,8 +53,10 @@ record ClientProgram(
     List<String> line = new ArrayList<>(command);
     line.addAll(List.of(broker.bootstrap(), prefix, broker.scriptFile().toString()));
     line.addAll(rows);
+    ProcessBuilder builder = new ProcessBuilder(line);
+    builder.environment().putAll(broker.environment());
     Process process =
-        new ProcessBuilder(line)
+        builder
             .redirectErrorStream(true)
             .redirectOutput(output.toFile())
             .redirectInput(Path.of("/dev/null").toFile())

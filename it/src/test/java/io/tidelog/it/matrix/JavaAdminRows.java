@@ -3,7 +3,9 @@ package io.tidelog.it.matrix;
 import java.lang.reflect.Method;
 import java.util.List;
 import java.util.Map;
+import java.util.Set;
 import java.util.concurrent.ExecutionException;
+import java.util.stream.Collectors;
 import org.apache.kafka.clients.admin.AdminClient;
 import org.apache.kafka.clients.admin.AlterConfigsResult;
 import org.apache.kafka.clients.admin.Config;
@@ -26,13 +28,18 @@ final class JavaAdminRows {
   void metadata() throws Exception {
     String topic = client.createTopic("metadata", 3);
     try (AdminClient admin = client.admin()) {
-      Node node = admin.describeCluster().nodes().get().iterator().next();
-      JavaClient.checkEqual(node.host() + ":" + node.port(), client.bootstrap());
-      JavaClient.checkEqual(admin.describeCluster().controller().get(), node);
+      Set<Node> nodes = Set.copyOf(admin.describeCluster().nodes().get());
+      JavaClient.checkEqual(
+          nodes.stream().map(node -> node.host() + ":" + node.port()).collect(Collectors.toSet()),
+          Set.copyOf(client.addresses()));
+      Node controller = admin.describeCluster().controller().get();
+      JavaClient.check(nodes.contains(controller), "the controller is a node", controller);
       TopicDescription description = JavaClient.describe(admin, topic);
       JavaClient.checkEqual(description.partitions().size(), 3);
-      JavaClient.checkEqual(description.partitions().get(2).leader(), node);
-      JavaClient.checkEqual(description.partitions().get(2).isr(), List.of(node));
+      JavaClient.checkEqual(
+          description.partitions().stream().map(each -> each.leader()).collect(Collectors.toSet()),
+          nodes);
+      JavaClient.checkEqual(Set.copyOf(description.partitions().get(2).isr()), nodes);
     }
     try (KafkaProducer<String, String> producer = client.producer(Map.of())) {
       JavaClient.checkEqual(producer.partitionsFor(topic).size(), 3);
@@ -44,12 +51,13 @@ final class JavaAdminRows {
     try (AdminClient admin = client.admin()) {
       JavaClient.check(admin.listTopics().names().get().contains(topic), "it is listed", topic);
       try {
-        admin.createTopics(List.of(new NewTopic(topic, 1, (short) 1))).all().get();
+        admin.createTopics(List.of(new NewTopic(topic, 1, client.nodes()))).all().get();
         throw new AssertionError("a topic was created twice");
       } catch (ExecutionException e) {
         JavaClient.checkEqual(e.getCause().getClass(), TopicExistsException.class);
       }
       admin.deleteTopics(List.of(topic)).all().get();
+      JavaClient.settle();
       JavaClient.check(!admin.listTopics().names().get().contains(topic), "it is gone", topic);
     }
   }
@@ -58,7 +66,7 @@ final class JavaAdminRows {
     String topic = client.name("configs");
     try (AdminClient admin = client.admin()) {
       NewTopic wanted =
-          new NewTopic(topic, 1, (short) 1).configs(Map.of("retention.ms", "7200000"));
+          new NewTopic(topic, 1, client.nodes()).configs(Map.of("retention.ms", "7200000"));
       admin.createTopics(List.of(wanted)).all().get();
       checkConfig(admin, topic, "7200000");
       alter(admin, topic, new ConfigEntry("retention.ms", "3600000"));
@@ -67,6 +75,7 @@ final class JavaAdminRows {
   }
 
   private static void checkConfig(AdminClient admin, String topic, String value) throws Exception {
+    JavaClient.settle();
     ConfigResource resource = new ConfigResource(ConfigResource.Type.TOPIC, topic);
     Config config = admin.describeConfigs(List.of(resource)).all().get().get(resource);
     JavaClient.checkEqual(config.get("retention.ms").value(), value);

@@ -1,7 +1,10 @@
 package io.tidelog.it.matrix;
 
+import java.io.IOException;
 import java.lang.reflect.InvocationTargetException;
 import java.lang.reflect.Method;
+import java.net.InetAddress;
+import java.net.Socket;
 import java.time.Duration;
 import java.util.Collection;
 import java.util.HashMap;
@@ -26,6 +29,9 @@ import org.apache.kafka.common.serialization.StringSerializer;
  * has another name in some of them.
  */
 final class JavaClient {
+  /** The environment variable with the port of a cluster's {@link MetadataBarrier}. */
+  static final String BARRIER_PORT = "MATRIX_BARRIER_PORT";
+
   private static final long POLL_MS = 100;
   private static final long LIMIT_NANOS = Duration.ofSeconds(60).toNanos();
 
@@ -39,6 +45,26 @@ final class JavaClient {
 
   String bootstrap() {
     return bootstrap;
+  }
+
+  /** The addresses of all nodes, by id from 1. */
+  List<String> addresses() {
+    return List.of(bootstrap.split(",", -1));
+  }
+
+  /** The number of nodes, which is also the replication factor. */
+  short nodes() {
+    return (short) addresses().size();
+  }
+
+  /** In a cluster, waits until all brokers know the last change. */
+  static void settle() throws IOException {
+    String port = System.getenv(BARRIER_PORT);
+    if (port != null) {
+      try (Socket barrier = new Socket(InetAddress.getLoopbackAddress(), Integer.parseInt(port))) {
+        checkEqual(barrier.getInputStream().read(), 1);
+      }
+    }
   }
 
   /** The name of a topic or a group of this client's own. */
@@ -70,8 +96,9 @@ final class JavaClient {
   String createTopic(String suffix, int partitions) throws Exception {
     String topic = name(suffix);
     try (AdminClient admin = admin()) {
-      admin.createTopics(List.of(new NewTopic(topic, partitions, (short) 1))).all().get();
+      admin.createTopics(List.of(new NewTopic(topic, partitions, nodes()))).all().get();
     }
+    settle();
     return topic;
   }
 

@@ -46,7 +46,7 @@ final class JavaDataRows {
 
   void seekByTime() throws Exception {
     TopicPartition partition = new TopicPartition(client.createTopic("time", 1), 0);
-    send(partition.topic(), Map.of("batch.size", 200), script);
+    send(partition.topic(), Map.of("batch.size", 200, "acks", "all"), script);
     try (KafkaConsumer<String, String> consumer = client.consumer(Map.of())) {
       for (int at : new int[] {0, 17, script.size() - 1}) {
         long time = script.get(at).timestampMs();

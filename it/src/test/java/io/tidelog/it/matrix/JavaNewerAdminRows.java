@@ -22,6 +22,7 @@ final class JavaNewerAdminRows {
     String topic = client.createTopic("partitions", 2);
     try (AdminClient admin = client.admin()) {
       admin.createPartitions(Map.of(topic, NewPartitions.increaseTo(5))).all().get();
+      JavaClient.settle();
       JavaClient.checkEqual(JavaClient.describe(admin, topic).partitions().size(), 5);
     }
     try (KafkaProducer<String, String> producer = client.producer(Map.of())) {
@@ -33,7 +34,7 @@ final class JavaNewerAdminRows {
   /** Since 1.1. */
   static void deleteRecords(JavaClient client) throws Exception {
     TopicPartition partition = new TopicPartition(client.createTopic("delete-records", 1), 0);
-    try (KafkaProducer<String, String> producer = client.producer(Map.of())) {
+    try (KafkaProducer<String, String> producer = client.producer(Map.of("acks", "all"))) {
       for (int i = 0; i < 10; i++) {
         producer.send(new ProducerRecord<>(partition.topic(), Integer.toString(i)));
       }

@@ -11,7 +11,7 @@ import java.util.TreeMap;
 
 /**
  * Kafka's Java client through its rows, as a program of its own: it runs with the jars of any
- * release from 0.11 on. Arguments: the address of a broker, a prefix for the names of topics and
+ * release from 0.11 on. Arguments: the addresses of all nodes, a prefix for the names of topics and
  * groups, the script's file, and the rows to go through. A row that passed is a line {@code ok
  * ROW}; the first that fails ends the program.
  */

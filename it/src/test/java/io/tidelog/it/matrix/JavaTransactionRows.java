@@ -121,7 +121,10 @@ final class JavaTransactionRows {
     JavaClient.checkEqual(read(topic, "read_committed", expected.size()), expected);
   }
 
-  /** Reads to what the isolation level lets a reader see, which must be so many records. */
+  /**
+   * Reads to what the isolation level lets a reader see, which must be so many records. The marker
+   * of the last commit may still be on its way.
+   */
   private List<String> read(String topic, String isolation, int count) {
     TopicPartition partition = new TopicPartition(topic, 0);
     List<String> values = new ArrayList<>();
@@ -136,7 +139,7 @@ final class JavaTransactionRows {
             for (ConsumerRecord<String, String> record : JavaClient.poll(consumer)) {
               values.add(record.value());
             }
-            return consumer.position(partition) >= end;
+            return consumer.position(partition) >= end && values.size() >= count;
           });
     }
     JavaClient.checkEqual(values.size(), count);

@@ -23,6 +23,7 @@ import org.apache.kafka.common.TopicPartition;
 import org.apache.kafka.common.serialization.LongDeserializer;
 import org.apache.kafka.common.serialization.StringDeserializer;
 import org.apache.kafka.common.utils.internals.AppInfoParser;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.MethodSource;
@@ -54,8 +55,19 @@ class KafkaStreamsIT {
   @MethodSource("protocols")
   void a_word_count_that_is_killed_and_restarted_counts_every_word_exactly_once(String protocol)
       throws Exception {
+    countWords(protocol, MatrixBroker.start(directory));
+  }
+
+  @Tag("long")
+  @ParameterizedTest
+  @MethodSource("protocols")
+  void so_does_one_on_three_nodes(String protocol) throws Exception {
+    countWords(protocol, MatrixBroker.startCluster(directory));
+  }
+
+  private void countWords(String protocol, MatrixBroker broker) throws Exception {
     groupProtocol = protocol;
-    try (MatrixBroker broker = MatrixBroker.start(directory)) {
+    try (broker) {
       JavaClient client = new JavaClient(broker.bootstrap(), WordCount.APPLICATION);
       client.createTopic("lines", PARTITIONS);
       client.createTopic("counts", PARTITIONS);
@@ -68,8 +80,8 @@ class KafkaStreamsIT {
                   .isEqualTo(LongStream.rangeClosed(1, expected.get(word)).boxed().toList()));
       assertThat(broker.stop()).isZero();
       System.out.printf(
-          "MATRIX kafka-streams %s: word count, exactly_once_v2, %s groups, %d kills: 1 row passed%n",
-          AppInfoParser.getVersion(), protocol, KILLS);
+          "MATRIX kafka-streams %s: word count, exactly_once_v2, %s groups, %d kills, %d node(s): 1 row passed%n",
+          AppInfoParser.getVersion(), protocol, KILLS, client.nodes());
     } finally {
       counting.destroyForcibly().waitFor();
     }

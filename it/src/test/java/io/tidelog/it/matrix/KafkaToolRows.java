@@ -18,11 +18,13 @@ public final class KafkaToolRows {
   private final String bootstrap;
   private final String prefix;
   private final Path folder;
+  private final List<String> addresses;
 
   private KafkaToolRows(String bootstrap, String prefix, Path folder) {
     this.bootstrap = bootstrap;
     this.prefix = prefix;
     this.folder = folder;
+    this.addresses = new JavaClient(bootstrap, prefix).addresses();
   }
 
   /** Goes through the rows that are asked for. */
@@ -76,6 +78,7 @@ public final class KafkaToolRows {
 
   private void create(String topic, int partitions) throws Exception {
     tool("TopicCommand", "--create", "--topic", topic, "--partitions", "" + partitions).run();
+    JavaClient.settle();
   }
 
   private static void checkSays(String said, String... parts) {
@@ -90,15 +93,22 @@ public final class KafkaToolRows {
         tool("TopicCommand", "--create", "--topic", topic, "--config", "retention.ms=7200000")
             .run(),
         "Created topic " + topic);
+    JavaClient.settle();
     tool("TopicCommand", "--alter", "--topic", topic, "--partitions", "3").run();
+    JavaClient.settle();
+    String said = tool("TopicCommand", "--describe", "--topic", topic).run();
     checkSays(
-        tool("TopicCommand", "--describe", "--topic", topic).run(),
+        said,
         "PartitionCount: 3",
-        "ReplicationFactor: 1",
-        "retention.ms=7200000",
-        "Partition: 2\tLeader: 1\tReplicas: 1\tIsr: 1");
+        "ReplicationFactor: " + addresses.size(),
+        "retention.ms=7200000");
+    String others = "(,[1-9]){" + (addresses.size() - 1) + "}";
+    checkMatches(
+        said,
+        "Partition: 2\tLeader: ([1-9])\tReplicas: \\1" + others + "\tIsr: \\1" + others + "\\s");
     checkSays(tool("TopicCommand", "--list").run(), topic);
     tool("TopicCommand", "--delete", "--topic", topic).run();
+    JavaClient.settle();
     String left = tool("TopicCommand", "--list").run();
     JavaClient.check(left.lines().noneMatch(topic::equals), "the topic is gone", left);
   }
@@ -162,7 +172,9 @@ public final class KafkaToolRows {
   private String configTool(String[] entity, String... arguments) throws Exception {
     String[] all = Arrays.copyOf(arguments, arguments.length + entity.length);
     System.arraycopy(entity, 0, all, arguments.length, entity.length);
-    return tool("ConfigCommand", all).run();
+    String said = tool("ConfigCommand", all).run();
+    JavaClient.settle();
+    return said;
   }
 
   private void getOffsets() throws Exception {
@@ -299,10 +311,15 @@ public final class KafkaToolRows {
             "--transaction-duration-ms",
             "50")
         .run();
-    checkMatches(transactionsTool("list"), topic + "\\s.*\\sCompleteCommit\\s");
+    // A commit returns before its markers are written.
+    String listed = transactionsTool("list");
+    while (listed.contains("PrepareCommit")) {
+      listed = transactionsTool("list");
+    }
+    checkMatches(listed, topic + "\\s.*\\sCompleteCommit\\s");
     checkMatches(
         transactionsTool("describe", "--transactional-id", topic),
-        "1\\s+" + topic + "\\s.*\\sCompleteCommit\\s");
+        "[1-9]\\s+" + topic + "\\s.*\\sCompleteCommit\\s");
     checkMatches(
         transactionsTool("describe-producers", "--topic", topic, "--partition", "0"),
         "[0-9]+\\s+[0-9]+\\s+[0-9]+\\s+-?[0-9]+\\s+[0-9]+\\s+None.*");
@@ -315,10 +332,11 @@ public final class KafkaToolRows {
   }
 
   private void brokerApiVersions() throws Exception {
-    checkSays(
-        tool("BrokerApiVersionsCommand").run(),
-        bootstrap + " (id: 1 rack: null isFenced: false) -> (",
-        "Produce(0): 0 to 13");
+    String said = tool("BrokerApiVersionsCommand").run();
+    for (int id = 1; id <= addresses.size(); id++) {
+      checkSays(said, addresses.get(id - 1) + " (id: " + id + " rack: null isFenced: false) -> (");
+    }
+    checkSays(said, "Produce(0): 0 to 13");
   }
 
   private void cluster() throws Exception {
@@ -327,7 +345,8 @@ public final class KafkaToolRows {
 
   private void metadataQuorum() throws Exception {
     checkMatches(
-        tool("MetadataQuorumCommand").followedBy("describe", "--status").run(), "LeaderId: +1");
+        tool("MetadataQuorumCommand").followedBy("describe", "--status").run(),
+        "LeaderId: +[1-" + addresses.size() + "] ");
   }
 
   private void features() throws Exception {

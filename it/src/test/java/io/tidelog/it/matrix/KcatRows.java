@@ -60,11 +60,16 @@ public final class KcatRows {
   private void metadata() throws Exception {
     String topic = names.createTopic("metadata", 3);
     String said = kcat(List.of(), "-L", "-t", topic);
-    JavaClient.check(
-        said.contains("broker 1 at " + names.bootstrap() + " (controller)"), "the broker", said);
+    for (int id = 1; id <= names.nodes(); id++) {
+      String address = names.addresses().get(id - 1);
+      JavaClient.check(said.contains("broker " + id + " at " + address), "the broker", said);
+      String ids = id + "(,[1-9]){" + (names.nodes() - 1) + "}";
+      String partition =
+          ".*partition [0-2], leader %d, replicas: %s, isrs: %s".formatted(id, ids, ids);
+      JavaClient.check(said.lines().anyMatch(line -> line.matches(partition)), partition, said);
+    }
+    JavaClient.check(said.contains(" (controller)"), "the controller", said);
     JavaClient.check(said.contains("topic \"" + topic + "\" with 3 partitions"), "topic", said);
-    JavaClient.check(
-        said.contains("partition 2, leader 1, replicas: 1, isrs: 1"), "partition", said);
   }
 
   private void produce(String codec) throws IOException, InterruptedException {
@@ -87,6 +92,7 @@ public final class KcatRows {
         "number=7",
         "-H",
         "text=héader");
+    JavaClient.settle();
     String read = kcat(List.of(), "-C", "-t", topic, "-e", "-q", "-f", "%o %h %k:%s\n");
     List<String> expected =
         IntStream.range(0, LINES)
@@ -98,6 +104,7 @@ public final class KcatRows {
   private void tombstones() throws IOException, InterruptedException {
     String topic = names.name("tombstones");
     kcat(List.of("k:v", "k:"), "-P", "-t", topic, "-K:", "-Z");
+    JavaClient.settle();
     String read = kcat(List.of(), "-C", "-t", topic, "-e", "-q", "-f", "%k %S\n");
     JavaClient.checkEqual(read.lines().toList(), List.of("k 1", "k -1"));
   }
@@ -124,13 +131,15 @@ public final class KcatRows {
     String topic = names.name("transactions");
     List<String> lines = IntStream.range(0, LINES).mapToObj(Integer::toString).toList();
     kcat(lines, "-P", "-t", topic, "-X", "transactional.id=" + topic);
+    JavaClient.settle();
     String read =
         kcat(
             List.of(),
             "-C",
             "-t",
             topic,
-            "-e",
+            "-c",
+            "" + LINES,
             "-q",
             "-X",
             "isolation.level=read_committed",

@@ -1,5 +1,6 @@
 /**
- * Job: the client matrix. Every mainstream client goes through the same rows against one broker.
+ * Job: the client matrix. Every mainstream client goes through the same rows against one broker and
+ * against three.
  *
  * <p>Start reading at: {@link io.tidelog.it.matrix.ClientMatrixIT}.
  *
