@@ -1,5 +1,8 @@
 package io.tidelog.replication;
 
+import java.lang.reflect.Method;
+import java.util.Arrays;
+import java.util.List;
 import org.apache.kafka.common.protocol.Errors;
 
 /** A leader that lacks one rule. The simulation must fail with each of them. */
@@ -20,6 +23,14 @@ enum Flaw {
 
   LeaderRules rules(LeaderRules.Start start) {
     return this == NONE ? new LeaderRules(start) : new Flawed(start, this);
+  }
+
+  /** The methods of {@link LeaderRules} that some flaw overrides. */
+  static List<String> removedRules() {
+    return Arrays.stream(Flawed.class.getDeclaredMethods())
+        .filter(method -> !method.isSynthetic())
+        .map(Method::getName)
+        .toList();
   }
 
   private static final class Flawed extends LeaderRules {

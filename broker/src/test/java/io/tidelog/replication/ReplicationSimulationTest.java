@@ -4,8 +4,12 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.fail;
 
 import io.tidelog.testkit.Sample;
+import java.io.IOException;
+import java.nio.file.Files;
+import java.nio.file.Path;
 import java.util.Map;
 import java.util.TreeMap;
+import java.util.regex.Pattern;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.EnumSource;
@@ -57,6 +61,22 @@ class ReplicationSimulationTest {
       }
     }
     fail("no seed shows that this rule is needed");
+  }
+
+  /** The rules are the methods between two headings in the source. */
+  @Test
+  void every_rule_of_the_leader_has_a_flaw_that_removes_it() throws IOException {
+    String source =
+        Files.readString(Path.of("src/main/java/io/tidelog/replication/LeaderRules.java"));
+    String rules =
+        source.substring(source.indexOf("// ---- The rules"), source.indexOf("// ---- Input"));
+    assertThat(
+            Pattern.compile("(?m)^  \\w[\\w ]* (\\w+)\\(")
+                .matcher(rules)
+                .results()
+                .map(rule -> rule.group(1)))
+        .isNotEmpty()
+        .containsExactlyInAnyOrderElementsOf(Flaw.removedRules());
   }
 
   /** A seed that is known to show the flaw. If a change shifts the events, later ones are tried. */
