@@ -20,7 +20,7 @@ import picocli.CommandLine.Parameters;
       "Move all replicas off some brokers, running or not, so that they can be removed.",
       ""
     },
-    footer = {"", "Example:", "  tidelog cluster drain 4 --execute"})
+    footer = {"", "Example:", "  tidelog cluster drain 4 --throttle 50M --execute"})
 final class DrainCommand implements Callable<Integer> {
   private final Streams streams;
 

@@ -12,10 +12,10 @@ import io.tidelog.cli.terminal.Progress;
 import io.tidelog.cli.terminal.Row;
 import io.tidelog.cli.terminal.Streams;
 import java.util.ArrayDeque;
-import java.util.ArrayList;
 import java.util.Deque;
 import java.util.HashMap;
 import java.util.HashSet;
+import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
@@ -44,6 +44,14 @@ final class Reassignment {
       description = "How many partitions move at a time (default: ${DEFAULT-VALUE}).")
   private int atOnce;
 
+  @Option(
+      names = "--throttle",
+      paramLabel = "RATE",
+      description =
+          "The bytes per second that each broker may send, and receive, for the moves, such as 50M."
+              + " At the end, all throttles of reassignments are removed.")
+  private String rate;
+
   @Mixin private ExecuteOption execute;
   @Mixin private OutputOptions format;
   @Mixin private BrokerOptions broker;
@@ -58,43 +66,39 @@ final class Reassignment {
       throw CommandException.usage(
           "--at-once is " + atOnce + ", expected 1 to " + MAX_AT_ONCE + ".");
     }
+    Optional<Long> bytesPerSecond = Optional.ofNullable(rate).map(Throttle::parseRate);
     Output output = format.open(streams);
     try (BrokerAdmin admin = BrokerAdmin.open(broker)) {
-      int moving = moving(admin).size();
-      if (moving > 0) {
-        throw CommandException.failed(
-            moving + " partition(s) are still moving. Run this again when they have arrived.");
-      }
-      Map<TopicPartition, List<Integer>> replicas = new TreeMap<>(Partitions.ORDER);
-      for (TopicDescription topic : new Partitions(admin).describeAll()) {
-        for (TopicPartitionInfo partition : topic.partitions()) {
-          replicas.put(
-              new TopicPartition(topic.name(), partition.partition()),
-              partition.replicas().stream().map(Node::id).toList());
+      Optional<Throttle> throttle = bytesPerSecond.map(limit -> new Throttle(admin, limit));
+      Map<TopicPartition, Move> resumed = moving(admin);
+      if (execute.isSet()) {
+        if (throttle.isEmpty() && Throttle.isSet(admin)) {
+          output.note(
+              "The brokers have a replication throttle, which stays. Add --throttle to replace it and remove it at the end.");
         }
+        if (!resumed.isEmpty()) {
+          output.note("Waiting for " + resumed.size() + " partition(s) that are already moving.");
+          streams.out().flush();
+          throttle.ifPresent(limit -> limit.apply(resumed));
+          move(admin, resumed, Map.of(), throttle, streams);
+        }
+        // Before planning, which may fail or find nothing left to do.
+        throttle.ifPresent(Throttle::remove);
+      } else if (!resumed.isEmpty()) {
+        output.note(
+            resumed.size() + " partition(s) are still moving. This plan follows their moves.");
       }
-      ReplicaPlan plan =
-          planner.plan(
-              List.copyOf(
-                  admin.await(
-                      "the brokers could not be listed", admin.admin().describeCluster().nodes())),
-              replicas);
-      Map<TopicPartition, List<Integer>> changes = plan.changes();
-      List<Row> rows = new ArrayList<>();
-      changes.forEach(
-          (partition, next) ->
-              rows.add(
-                  Row.of("move")
-                      .with("topic", partition.topic())
-                      .with("partition", partition.partition())
-                      .with("from", plan.replicasBefore(partition))
-                      .with("to", next)));
-      output.table(rows);
+      Map<TopicPartition, Move> changes = plan(admin, planner, resumed);
+      output.table(changes.entrySet().stream().map(Reassignment::row).toList());
       streams.out().flush();
       if (changes.isEmpty()) {
-        output.note("No partition needs to move.");
+        output.note(
+            resumed.isEmpty()
+                ? "No partition needs to move."
+                : "No other partition needs to move.");
       } else if (execute.isSet()) {
-        move(admin, changes, streams);
+        move(admin, Map.of(), changes, throttle, streams);
+        throttle.ifPresent(Throttle::remove);
         output.note("Moved " + changes.size() + " partition(s).");
       } else {
         execute.noteDryRun(output, "move these partitions");
@@ -103,43 +107,87 @@ final class Reassignment {
     return ExitCode.OK;
   }
 
-  private static Set<TopicPartition> moving(BrokerAdmin admin) {
-    return admin
+  /** A broker's metadata may not show yet that the resumed moves have ended. */
+  private static Map<TopicPartition, Move> plan(
+      BrokerAdmin admin, Planner planner, Map<TopicPartition, Move> resumed) {
+    Map<TopicPartition, List<Integer>> replicas = new TreeMap<>(Partitions.ORDER);
+    for (TopicDescription topic : new Partitions(admin).describeAll()) {
+      for (TopicPartitionInfo partition : topic.partitions()) {
+        replicas.put(
+            new TopicPartition(topic.name(), partition.partition()),
+            partition.replicas().stream().map(Node::id).toList());
+      }
+    }
+    resumed.forEach((partition, move) -> replicas.replace(partition, move.to()));
+    ReplicaPlan plan =
+        planner.plan(
+            List.copyOf(
+                admin.await(
+                    "the brokers could not be listed", admin.admin().describeCluster().nodes())),
+            replicas);
+    Map<TopicPartition, Move> changes = new LinkedHashMap<>();
+    plan.changes()
+        .forEach(
+            (partition, next) ->
+                changes.put(partition, new Move(plan.replicasBefore(partition), next)));
+    return changes;
+  }
+
+  private static Row row(Map.Entry<TopicPartition, Move> change) {
+    return Row.of("move")
+        .with("topic", change.getKey().topic())
+        .with("partition", change.getKey().partition())
+        .with("from", change.getValue().from())
+        .with("to", change.getValue().to());
+  }
+
+  private static Map<TopicPartition, Move> moving(BrokerAdmin admin) {
+    Map<TopicPartition, Move> moves = new HashMap<>();
+    admin
         .await(
             "the reassignments could not be listed",
             admin.admin().listPartitionReassignments().reassignments())
-        .keySet();
+        .forEach((partition, running) -> moves.put(partition, Move.of(running)));
+    return moves;
   }
 
+  /** Starts the planned moves, and returns when those and the running ones have ended. */
   private void move(
-      BrokerAdmin admin, Map<TopicPartition, List<Integer>> changes, Streams streams) {
-    Deque<TopicPartition> waiting = new ArrayDeque<>(changes.keySet());
-    Set<TopicPartition> started = new HashSet<>();
+      BrokerAdmin admin,
+      Map<TopicPartition, Move> running,
+      Map<TopicPartition, Move> planned,
+      Optional<Throttle> throttle,
+      Streams streams) {
+    Deque<TopicPartition> waiting = new ArrayDeque<>(planned.keySet());
+    Map<TopicPartition, Move> started = new HashMap<>(running);
+    long total = (long) running.size() + planned.size();
     try (Progress progress = Progress.of(streams, "partitions")) {
       while (!waiting.isEmpty() || !started.isEmpty()) {
         Map<TopicPartition, Optional<NewPartitionReassignment>> next = new HashMap<>();
         while (!waiting.isEmpty() && started.size() < atOnce) {
           TopicPartition partition = waiting.remove();
-          started.add(partition);
-          next.put(partition, Optional.of(new NewPartitionReassignment(changes.get(partition))));
+          Move move = planned.get(partition);
+          started.put(partition, move);
+          next.put(partition, Optional.of(new NewPartitionReassignment(move.to())));
         }
         if (next.isEmpty()) {
           LockSupport.parkNanos(TimeUnit.MILLISECONDS.toNanos(POLL_MS));
         } else {
+          throttle.ifPresent(limit -> limit.apply(started));
           admin.await(
               "the partitions could not be reassigned",
               admin.admin().alterPartitionReassignments(next).all());
         }
-        Set<TopicPartition> arrived = new HashSet<>(started);
-        arrived.removeAll(moving(admin));
+        Set<TopicPartition> arrived = new HashSet<>(started.keySet());
+        arrived.removeAll(moving(admin).keySet());
         if (!arrived.isEmpty()) {
           // A partition that gets no new leader now gets it at the controller's next balancing.
           admin.await(
               "the preferred leaders could not be elected",
               admin.admin().electLeaders(ElectionType.PREFERRED, arrived).partitions());
-          started.removeAll(arrived);
+          started.keySet().removeAll(arrived);
         }
-        progress.at((long) changes.size() - waiting.size() - started.size(), changes.size());
+        progress.at(total - waiting.size() - started.size(), total);
       }
     }
   }

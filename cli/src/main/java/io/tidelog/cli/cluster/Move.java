@@ -1,0 +1,23 @@
+package io.tidelog.cli.cluster;
+
+import java.util.List;
+import org.apache.kafka.clients.admin.PartitionReassignment;
+
+/** The replicas of a partition before and after a reassignment. */
+record Move(List<Integer> from, List<Integer> to) {
+  /** A move that is under way. */
+  static Move of(PartitionReassignment running) {
+    return new Move(
+        without(running.replicas(), running.addingReplicas()),
+        without(running.replicas(), running.removingReplicas()));
+  }
+
+  /** The brokers that must copy the partition. */
+  List<Integer> added() {
+    return without(to, from);
+  }
+
+  private static List<Integer> without(List<Integer> all, List<Integer> some) {
+    return all.stream().filter(id -> !some.contains(id)).toList();
+  }
+}
