@@ -33,6 +33,30 @@ groups:
           summary: "{{ $labels.request }} requests fail with {{ $labels.error }}."
           description: "The broker's log has the cause."
 
+  - name: tidelog-replication
+    rules:
+      - alert: TidelogOfflinePartitions
+        expr: kafka_controller_kafkacontroller_offlinepartitionscount{job="tidelog"} > 0
+        for: 1m
+        labels: {severity: critical}
+        annotations:
+          summary: "{{ $value }} partitions are offline."
+          description: "They cannot be read or written. tidelog health names them; start a broker that holds them."
+      - alert: TidelogUnderMinIsr
+        expr: kafka_server_replicamanager_underminisrpartitioncount{job="tidelog"} > 0
+        for: 1m
+        labels: {severity: critical}
+        annotations:
+          summary: "{{ $value }} partitions that {{ $labels.instance }} leads are below min.insync.replicas."
+          description: "Produce with acks=all is rejected. tidelog cluster describe shows the brokers that are out of sync."
+      - alert: TidelogUnderReplicated
+        expr: kafka_server_replicamanager_underreplicatedpartitions{job="tidelog"} > 0
+        for: 10m
+        labels: {severity: warning}
+        annotations:
+          summary: "{{ $value }} partitions that {{ $labels.instance }} leads have a replica out of sync."
+          description: "A broker is down or cannot keep up. tidelog cluster describe shows which."
+
   - name: tidelog-storage
     rules:
       - alert: TidelogDirectoryOffline
@@ -126,6 +150,13 @@ groups:
         labels: {severity: warning}
         annotations:
           summary: "Logins on listener {{ $labels.listener }} keep failing."
+          description: "The broker's log has the addresses of the clients."
+      - alert: TidelogFailedConsoleLogins
+        expr: rate(tidelog_console_failed_logins_total{job="tidelog"}[5m]) > 0.05
+        for: 10m
+        labels: {severity: warning}
+        annotations:
+          summary: "Logins to the console of {{ $labels.instance }} keep failing."
           description: "The broker's log has the addresses of the clients."
 
   - name: tidelog-limits

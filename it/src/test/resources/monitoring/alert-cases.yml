@@ -56,3 +56,18 @@ tests:
       - expr: count by (alertname, limit) (ALERTS{alertstate="firing"})
         eval_time: 25m
         exp_samples: [{labels: '{alertname="TidelogLimitAlmostReached", limit="partitions"}', value: 1}]
+
+  - name: the restart of a broker raises no alert, but lasting trouble with replicas does
+    interval: 1m
+    input_series:
+      - {series: 'kafka_server_replicamanager_underreplicatedpartitions{job="tidelog", instance="restart"}', values: 0x20 7x5}
+      - {series: 'kafka_server_replicamanager_underreplicatedpartitions{job="tidelog", instance="down"}', values: 7x30}
+      - {series: 'kafka_server_replicamanager_underminisrpartitioncount{job="tidelog", instance="down"}', values: 0x20 2x5}
+      - {series: 'kafka_controller_kafkacontroller_offlinepartitionscount{job="tidelog", instance="down"}', values: 0x20 1x5}
+    promql_expr_test:
+      - expr: count by (alertname, instance) (ALERTS{alertstate="firing"})
+        eval_time: 25m
+        exp_samples:
+          - {labels: '{alertname="TidelogUnderReplicated", instance="down"}', value: 1}
+          - {labels: '{alertname="TidelogUnderMinIsr", instance="down"}', value: 1}
+          - {labels: '{alertname="TidelogOfflinePartitions", instance="down"}', value: 1}

@@ -130,6 +130,16 @@ public final class ConfigLookup {
   }
 
   /**
+   * The min.insync.replicas of a topic with these configs of its own.
+   *
+   * @throws IllegalArgumentException if the value is not a number
+   */
+  public int minInsyncReplicas(ConfigurationsImage configs, Map<String, String> own) {
+    List<ConfigValue> set = ofTopic(configs, own, "min.insync.replicas");
+    return set.isEmpty() ? 1 : Integer.parseInt(set.get(0).value().trim());
+  }
+
+  /**
    * The engine's settings for a topic.
    *
    * @param own the configs that are set on the topic

@@ -1,7 +1,6 @@
 package io.tidelog.replica;
 
 import io.tidelog.config.ConfigLookup;
-import io.tidelog.config.ConfigValue;
 import io.tidelog.controller.ClusterControl;
 import io.tidelog.log.LogSettings;
 import io.tidelog.log.PartitionLog;
@@ -22,7 +21,6 @@ import java.util.Set;
 import java.util.concurrent.CopyOnWriteArrayList;
 import org.apache.kafka.common.Uuid;
 import org.apache.kafka.common.config.ConfigResource;
-import org.apache.kafka.common.config.TopicConfig;
 import org.apache.kafka.image.MetadataDelta;
 import org.apache.kafka.image.MetadataImage;
 import org.apache.kafka.image.TopicImage;
@@ -170,11 +168,9 @@ public final class ReplicaManager implements Closeable {
     }
     Map<String, String> own =
         image.configs().configMapForResource(ConfigLookup.topic(topic.name()));
-    List<ConfigValue> set =
-        configs.ofTopic(image.configs(), own, TopicConfig.MIN_IN_SYNC_REPLICAS_CONFIG);
     int minIsr = Integer.MAX_VALUE; // With an invalid value, all replicas must be in sync.
     try {
-      minIsr = set.isEmpty() ? 1 : Integer.parseInt(set.get(0).value().trim());
+      minIsr = configs.minInsyncReplicas(image.configs(), own);
       return new Configured(topic, configs.logSettings(image.configs(), own), minIsr);
     } catch (IllegalArgumentException rejected) {
       LOG.error(

@@ -40,9 +40,12 @@ public final class Console implements AutoCloseable {
   private String metricsUrl;
   private boolean isDrained;
 
+  /** Null without a login. */
+  private volatile Sessions sessions;
+
   private Console(Source source) {
     this.source = source;
-    Features.register(routes, source);
+    Features.register(routes, source, () -> sessions == null ? 0 : sessions.failedLogins());
     ApiIndex.register(routes);
   }
 
@@ -117,7 +120,7 @@ public final class Console implements AutoCloseable {
                   + " certificates. Set its ssl.client.auth in the settings file too.")
               .formatted(settings.listener()));
     }
-    Sessions sessions =
+    sessions =
         settings.needsLogin()
             ? new Sessions(
                 new SaslLogin(listener, settings.mechanisms()),

@@ -5,12 +5,13 @@ import io.tidelog.console.http.Routes;
 import io.tidelog.console.http.Source;
 import io.tidelog.console.metrics.MetricsRoutes;
 import io.tidelog.console.pages.Pages;
+import java.util.function.LongSupplier;
 
 /** The parts of the console that have routes. The file {@code features.js} lists their pages. */
 final class Features {
   private Features() {}
 
-  static void register(Routes routes, Source source) {
+  static void register(Routes routes, Source source, LongSupplier failedLogins) {
     // Topics, records, groups and transactions.
     Pages.register(routes, source);
 
@@ -18,6 +19,6 @@ final class Features {
     BytesRoutes.register(routes, source);
 
     // Metrics and health checks.
-    MetricsRoutes.register(routes, source);
+    MetricsRoutes.register(routes, source, failedLogins);
   }
 }

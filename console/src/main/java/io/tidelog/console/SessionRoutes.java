@@ -34,6 +34,8 @@ final class SessionRoutes {
       String mode,
       boolean writable,
       String clusterId,
+      Integer nodeId,
+      boolean inCluster,
       List<Path> directories) {}
 
   private final Gate gate;
@@ -85,6 +87,8 @@ final class SessionRoutes {
         broker.isPresent() ? "broker" : "directory",
         isWritable,
         broker.map(live -> live.node().cache().node().clusterId()).orElse(null),
+        broker.map(live -> live.node().cache().node().nodeId()).orElse(null),
+        broker.filter(live -> live.node().cluster().isPresent()).isPresent(),
         user.may(Permission.DESCRIBE_CLUSTER) ? source.directories() : List.of());
   }
 

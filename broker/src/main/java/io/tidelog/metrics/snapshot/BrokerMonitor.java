@@ -14,6 +14,7 @@ import io.tidelog.metrics.Traffic;
 import io.tidelog.replica.CombinedNode;
 import io.tidelog.replica.MetadataCache;
 import io.tidelog.replica.Partition;
+import io.tidelog.replica.ReplicaManager;
 import io.tidelog.replica.Topic;
 import io.tidelog.store.FileUsage;
 import io.tidelog.store.LogStore;
@@ -29,7 +30,6 @@ import java.util.concurrent.ExecutionException;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.TimeoutException;
 import org.apache.kafka.metadata.BrokerRegistration;
-import org.apache.kafka.metadata.PartitionRegistration;
 
 /**
  * Reads the current state of a broker. It keeps no state and applies no ACLs. Counters count from
@@ -39,6 +39,7 @@ public final class BrokerMonitor {
   private final LogStore store;
   private final MetadataCache cache;
   private final Optional<ClusterControl> cluster;
+  private final Optional<ReplicaManager> replicas;
   private final Transactions transactions;
   private final Groups groups;
   private final BrokerMetrics metrics;
@@ -52,6 +53,7 @@ public final class BrokerMonitor {
     this.store = store;
     this.cache = node.cache();
     this.cluster = node.cluster();
+    this.replicas = node.replicas();
     this.transactions = transactions;
     this.groups = groups;
     this.metrics = metrics;
@@ -103,12 +105,9 @@ public final class BrokerMonitor {
     int leaderless = 0;
     int underReplicated = 0;
     for (Topic topic : cache.all()) {
-      for (Partition partition : topic.partitions()) {
-        PartitionRegistration state = partition.state();
-        leaderless += state.leader < 0 ? 1 : 0;
-        // As in Kafka, a replica that a reassignment adds is not expected to be in sync.
-        int expected = state.replicas.length - state.addingReplicas.length;
-        underReplicated += partition.isLeader() && partition.isr(nodeId).length < expected ? 1 : 0;
+      for (ReplicaSet replicas : ReplicaSet.of(cache, topic)) {
+        leaderless += replicas.isOffline() ? 1 : 0;
+        underReplicated += replicas.leader() == nodeId && replicas.isUnderReplicated() ? 1 : 0;
       }
     }
     return new ClusterStats(
@@ -116,6 +115,13 @@ public final class BrokerMonitor {
         cluster.get().activeController().orElse(-1) == nodeId,
         unfenced.getMin() == nodeId ? leaderless : 0,
         underReplicated);
+  }
+
+  /** Empty on a single node. */
+  public ReplicationStats replication() {
+    return replicas
+        .map(manager -> ReplicationStats.of(cache, manager))
+        .orElse(ReplicationStats.SINGLE_NODE);
   }
 
   private boolean isShuttingDown() {

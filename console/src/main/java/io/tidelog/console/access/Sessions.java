@@ -18,6 +18,7 @@ import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 import java.util.concurrent.TimeUnit;
+import java.util.concurrent.atomic.LongAdder;
 import java.util.concurrent.locks.LockSupport;
 import java.util.function.Supplier;
 import javax.net.ssl.SSLPeerUnverifiedException;
@@ -55,6 +56,7 @@ public final class Sessions {
   private final InstantSource clock;
   private final Supplier<Object> storedUsers;
   private final SecureRandom random = new SecureRandom();
+  private final LongAdder failedLogins = new LongAdder();
 
   /** Separate, so that a flood of wrong passwords does not affect users who are logged in. */
   private final Lane logins = new Lane("logins", 2, 6);
@@ -71,6 +73,11 @@ public final class Sessions {
     this.login = login;
     this.clock = clock;
     this.storedUsers = storedUsers;
+  }
+
+  /** Since startup. A session that ends because its credential has changed does not count. */
+  public long failedLogins() {
+    return failedLogins.sum();
   }
 
   SaslLogin login() {
@@ -148,6 +155,7 @@ public final class Sessions {
       if (session.isPresent()) {
         return session.get();
       }
+      failedLogins.increment();
       // Not the user name, which is often a password in the wrong field.
       LOG.warn("A login to the console from {} failed", peer);
       while (endNanos - System.nanoTime() > 0) {

@@ -38,5 +38,10 @@ interface Backend {
     return Optional.empty();
   }
 
+  /** Empty outside a cluster. */
+  default Optional<Peers> peers() {
+    return Optional.empty();
+  }
+
   List<TransactionSummary> transactions(User user) throws IOException;
 }

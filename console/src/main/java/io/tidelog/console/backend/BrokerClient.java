@@ -121,6 +121,8 @@ final class BrokerClient implements AutoCloseable {
               COORDINATOR_NOT_AVAILABLE,
               NOT_COORDINATOR,
               NOT_LEADER_OR_FOLLOWER,
+              NOT_ENOUGH_REPLICAS,
+              NOT_ENOUGH_REPLICAS_AFTER_APPEND,
               KAFKA_STORAGE_ERROR,
               REQUEST_TIMED_OUT,
               UNKNOWN_SERVER_ERROR ->

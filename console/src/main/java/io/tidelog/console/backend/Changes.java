@@ -1,8 +1,10 @@
 package io.tidelog.console.backend;
 
 import io.tidelog.console.http.User;
+import io.tidelog.security.acl.Permission;
 import java.util.List;
 import java.util.Map;
+import java.util.Optional;
 import java.util.TreeMap;
 import org.apache.kafka.clients.admin.AlterConfigOp.OpType;
 import org.apache.kafka.common.TopicPartition;
@@ -32,10 +34,14 @@ import org.apache.kafka.common.record.internal.SimpleRecord;
  * authorizes and validates. Internal: not part of the released API.
  */
 public final class Changes {
+  private static final short PRODUCE_VERSION = 12;
+
   private final BrokerClient client;
+  private final Optional<Peers> peers;
   private final User user;
 
-  Changes(BrokerClient client, User user) {
+  Changes(BrokerClient client, Optional<Peers> peers, User user) {
+    this.peers = peers;
     this.client = client;
     this.user = user;
   }
@@ -131,8 +137,7 @@ public final class Changes {
                 .setName(topic)
                 .setPartitionData(List.of(data)));
     var result =
-        client
-            .send(user, request, 12, ProduceResponseData.class)
+        sendToLeader(topic, partition, request)
             .responses()
             .iterator()
             .next()
@@ -144,6 +149,17 @@ public final class Changes {
             : result.recordErrors().get(0).batchIndexErrorMessage();
     BrokerClient.check(result.errorCode(), "The record was rejected", detail);
     return result.baseOffset();
+  }
+
+  /** Another broker sees this node as the client, so the user is authorized here. */
+  private ProduceResponseData sendToLeader(
+      String topic, int partition, ProduceRequestData request) {
+    Optional<Integer> leader = peers.flatMap(others -> others.otherLeader(topic, partition));
+    if (leader.isEmpty()) {
+      return client.send(user, request, PRODUCE_VERSION, ProduceResponseData.class);
+    }
+    user.require(Permission.WRITE_TOPIC, topic);
+    return peers.orElseThrow().produce(leader.get(), request, PRODUCE_VERSION);
   }
 
   /** Commits as an admin client does, which the coordinator allows only for an empty group. */

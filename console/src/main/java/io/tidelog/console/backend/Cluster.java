@@ -40,6 +40,11 @@ public final class Cluster {
     return backend.identity();
   }
 
+  /** Empty outside a cluster. It applies no ACLs. */
+  public Optional<Peers> peers() {
+    return backend.peers();
+  }
+
   /** By name. */
   public List<TopicData> topics() throws IOException {
     return backend.topics().stream()
@@ -71,13 +76,15 @@ public final class Cluster {
     return found.get(name).flatMap(topic -> topic.find(partition.partition()));
   }
 
-  /** Whether the partition exists, but only on other brokers. */
+  /** Whether the partition exists, but this broker has no replica of it that is in sync. */
   public boolean isElsewhere(TopicPartition partition) throws IOException {
-    return find(partition).isEmpty()
-        && found
-            .get(partition.topic())
-            .filter(topic -> partition.partition() < topic.partitionCount())
-            .isPresent();
+    boolean isLocal = find(partition).isPresent();
+    Integer nodeId = peers().map(Peers::nodeId).orElse(null);
+    return found
+        .get(partition.topic())
+        .flatMap(topic -> topic.replicaSet(partition.partition()))
+        .filter(replicas -> !isLocal || !replicas.isr().contains(nodeId))
+        .isPresent();
   }
 
   public List<Config> topicConfigs(String name) throws IOException {
@@ -106,7 +113,17 @@ public final class Cluster {
     return backend.groups(user).stream()
         .filter(group -> group.id().equals(id))
         .findFirst()
-        .orElseThrow(() -> HttpException.notFound("Group %s does not exist.".formatted(id)));
+        .orElseThrow(() -> HttpException.notFound(whyNotHere(id)));
+  }
+
+  private String whyNotHere(String groupId) {
+    return peers()
+        .flatMap(peers -> peers.otherCoordinator(groupId))
+        .map(
+            id ->
+                "Broker %d is the coordinator for group %s. Use its console."
+                    .formatted(id, groupId))
+        .orElse("Group %s does not exist.".formatted(groupId));
   }
 
   /** By group id. A group is absent if the broker does not show its members to the user. */

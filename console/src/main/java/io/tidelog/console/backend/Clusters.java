@@ -35,6 +35,6 @@ public final class Clusters {
     if (client == null) {
       throw new IllegalStateException("A data directory is read-only.");
     }
-    return new Changes(client, user);
+    return new Changes(client, backend.peers(), user);
   }
 }

@@ -7,6 +7,7 @@ import io.tidelog.inspect.GroupSummary;
 import io.tidelog.inspect.InternalRecords;
 import io.tidelog.inspect.TransactionSummary;
 import io.tidelog.metrics.snapshot.HighWatermarks;
+import io.tidelog.metrics.snapshot.ReplicaSet;
 import io.tidelog.replica.CombinedNode;
 import io.tidelog.replica.MetadataCache;
 import io.tidelog.replica.Topic;
@@ -86,7 +87,13 @@ final class LiveBackend implements Backend {
         topic.id().toString(),
         topic.isInternal(),
         partitions,
-        topic.partitionCount());
+        topic.partitionCount(),
+        ReplicaSet.of(cache, topic));
+  }
+
+  @Override
+  public Optional<Peers> peers() {
+    return node.cluster().map(control -> new Peers(cache, control));
   }
 
   @Override

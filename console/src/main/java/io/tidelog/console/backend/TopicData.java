@@ -1,6 +1,7 @@
 package io.tidelog.console.backend;
 
 import io.tidelog.console.http.HttpException;
+import io.tidelog.metrics.snapshot.ReplicaSet;
 import java.util.List;
 import java.util.Optional;
 
@@ -10,26 +11,49 @@ import java.util.Optional;
  * @param id null if it is unknown
  * @param partitions by index. One broker of a cluster may hold only some of them.
  * @param partitionCount including those on other brokers, as far as that is known
+ * @param replicaSets of all partitions, by index; empty outside a cluster
  */
 public record TopicData(
     String name,
     String id,
     boolean isInternal,
     List<PartitionData> partitions,
-    int partitionCount) {
+    int partitionCount,
+    List<ReplicaSet> replicaSets) {
   public TopicData(String name, String id, boolean isInternal, List<PartitionData> partitions) {
-    this(name, id, isInternal, partitions, partitions.size());
+    this(name, id, isInternal, partitions, partitions.size(), List.of());
   }
 
   /** The partition with this index, or status 404. */
   public PartitionData partition(int index) {
-    return find(index)
+    return find(requireIndex(index))
         .orElseThrow(
             () ->
                 HttpException.notFound(
-                    index >= 0 && index < partitionCount && partitions.size() < partitionCount
-                        ? "This broker has no replica of %s-%d.".formatted(name, index)
-                        : "Topic %s has no partition %d.".formatted(name, index)));
+                    "This broker has no replica of %s-%d. Its replicas are on the brokers %s."
+                        .formatted(name, index, replicaSets.get(index).replicas())));
+  }
+
+  /** Returns the index if the partition exists, here or on another broker; or status 404. */
+  public int requireIndex(int index) {
+    if (replicaSet(index).isEmpty() && find(index).isEmpty()) {
+      throw HttpException.notFound("Topic %s has no partition %d.".formatted(name, index));
+    }
+    return index;
+  }
+
+  /** The indexes of all partitions, here or on other brokers. */
+  public List<Integer> indexes() {
+    return replicaSets.isEmpty()
+        ? partitions.stream().map(PartitionData::index).toList()
+        : replicaSets.stream().map(ReplicaSet::partition).toList();
+  }
+
+  /** Empty outside a cluster. */
+  public Optional<ReplicaSet> replicaSet(int index) {
+    return index >= 0 && index < replicaSets.size()
+        ? Optional.of(replicaSets.get(index))
+        : Optional.empty();
   }
 
   public Optional<PartitionData> find(int index) {

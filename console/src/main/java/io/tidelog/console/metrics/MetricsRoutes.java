@@ -8,6 +8,7 @@ import io.tidelog.console.http.Source;
 import io.tidelog.metrics.snapshot.Health;
 import java.io.IOException;
 import java.io.OutputStream;
+import java.util.function.LongSupplier;
 import java.util.regex.Pattern;
 import java.util.zip.Deflater;
 import java.util.zip.GZIPOutputStream;
@@ -21,16 +22,18 @@ public final class MetricsRoutes {
       Pattern.compile("(?i)\\bgzip\\b(?!\\s*;\\s*q=0(\\.0*)?\\s*(,|$))");
 
   private final BrokerInternals broker;
+  private final LongSupplier failedLogins;
 
   /** Null until the first scrape, so that startup loads none of its classes. */
   private Scraper scraper;
 
-  private MetricsRoutes(BrokerInternals broker) {
+  private MetricsRoutes(BrokerInternals broker, LongSupplier failedLogins) {
     this.broker = broker;
+    this.failedLogins = failedLogins;
   }
 
   /** Adds the routes if there is a running broker. */
-  public static void register(Routes routes, Source source) {
+  public static void register(Routes routes, Source source, LongSupplier failedLogins) {
     if (source.live().isEmpty()) {
       return;
     }
@@ -38,7 +41,7 @@ public final class MetricsRoutes {
     routes.metrics(
         "/metrics",
         "Returns all metrics in Prometheus's text format.",
-        new MetricsRoutes(broker)::scrape);
+        new MetricsRoutes(broker, failedLogins)::scrape);
     routes.health(
         "/healthz",
         "Returns 200 unless the broker needs a restart.",
@@ -75,7 +78,7 @@ public final class MetricsRoutes {
 
   private synchronized Scraper scraper() {
     if (scraper == null) {
-      scraper = new Scraper(broker.components().monitor(), broker.around().disk());
+      scraper = new Scraper(broker.components().monitor(), broker.around().disk(), failedLogins);
     }
     return scraper;
   }

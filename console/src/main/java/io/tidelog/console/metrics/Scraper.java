@@ -7,6 +7,7 @@ import java.io.IOException;
 import java.io.OutputStream;
 import java.time.Duration;
 import java.util.List;
+import java.util.function.LongSupplier;
 
 /** Writes all metrics of a broker. Thread-safe. */
 final class Scraper {
@@ -18,8 +19,10 @@ final class Scraper {
   private final BrokerMonitor monitor;
   private final NetworkFamilies network = new NetworkFamilies();
   private final ProcessFamilies process;
+  private final LongSupplier failedLogins;
 
-  Scraper(BrokerMonitor monitor, Disk disk) {
+  Scraper(BrokerMonitor monitor, Disk disk, LongSupplier failedLogins) {
+    this.failedLogins = failedLogins;
     this.monitor = monitor;
     this.process = new ProcessFamilies(disk);
   }
@@ -28,8 +31,13 @@ final class Scraper {
     Exposition out = new Exposition(target);
     List<TopicStats> topics = monitor.topics();
     TopicFamilies.write(out, monitor.totalTraffic(), topics, monitor.cluster());
+    ReplicationFamilies.write(out, monitor.replication());
     RequestFamilies.write(out, monitor.apis());
     network.write(out, monitor.listeners());
+    out.counter(
+        "tidelog_console_failed_logins_total",
+        "Failed logins to the console.",
+        (double) failedLogins.getAsLong());
     CoordinatorFamilies.writeGroups(out, monitor.groups(GROUPS_WAIT));
     CoordinatorFamilies.writeTransactions(out, monitor.transactions(TRANSACTIONS_WAIT));
     StorageFamilies.write(out, monitor);

@@ -143,16 +143,14 @@ final class GroupChangesApi {
       }
     } else {
       TopicData topic = cluster.topic(reset.topic());
-      if (reset.partitions() == null && topic.partitions().size() < topic.partitionCount()) {
-        throw notAllHere(topic.name());
+      for (Integer index : reset.partitions() == null ? topic.indexes() : reset.partitions()) {
+        TopicPartition partition =
+            new TopicPartition(topic.name(), required("partitions[]", index));
+        if (cluster.isElsewhere(partition)) {
+          throw notAllHere(topic.name());
+        }
+        selected.put(partition, topic.partition(index));
       }
-      List<PartitionData> logs =
-          reset.partitions() == null
-              ? topic.partitions()
-              : reset.partitions().stream()
-                  .map(index -> topic.partition(required("partitions[]", index)))
-                  .toList();
-      logs.forEach(log -> selected.put(new TopicPartition(topic.name(), log.index()), log));
     }
     if (selected.isEmpty()) {
       throw HttpException.badRequest("No partition is selected. Name a topic.");
@@ -162,7 +160,7 @@ final class GroupChangesApi {
 
   private static HttpException notAllHere(String topic) {
     return HttpException.conflict(
-        "This broker has no replica of some partitions of %s. Reset the offsets with `tidelog groups reset`."
+        "This broker has no in-sync replica of some partitions of %s. Reset the offsets with `tidelog groups reset`."
             .formatted(topic));
   }
 
@@ -198,8 +196,7 @@ final class GroupChangesApi {
       if (!topics.containsKey(name)) {
         topics.put(name, cluster.readableTopic(name));
       }
-      int index =
-          topics.get(name).partition(required("offsets[].partition", one.partition())).index();
+      int index = topics.get(name).requireIndex(required("offsets[].partition", one.partition()));
       if (required("offsets[].offset", one.offset()) < 0) {
         throw HttpException.badRequest("Invalid value for offsets[].offset: expected 0 or more.");
       }

@@ -67,7 +67,7 @@ final class OverviewApi {
         identity.clusterId(),
         identity.nodeId(),
         topics.size(),
-        topics.stream().mapToInt(sized -> sized.topic.partitions().size()).sum(),
+        topics.stream().mapToInt(sized -> sized.topic.partitionCount()).sum(),
         all.stream().mapToLong(Sized::bytes).sum(),
         topics.stream()
             .sorted(Comparator.comparingLong(Sized::bytes).reversed())

@@ -21,6 +21,9 @@ public final class Pages {
         .ifPresent(
             broker -> {
               new BrokerApi(broker, source.clock()).register(routes);
+              if (broker.node().cluster().isPresent()) {
+                new ClusterApi(clusters).register(routes);
+              }
               new TopicChangesApi(clusters, source.clock()).register(routes);
               new GroupChangesApi(clusters).register(routes);
             });

@@ -149,7 +149,7 @@ final class TopicChangesApi {
     int partition =
         record.partition() == null
             ? partitionOf(key, topic.partitionCount())
-            : topic.partition(record.partition()).index();
+            : topic.requireIndex(record.partition());
     long offset =
         changes(call)
             .produce(

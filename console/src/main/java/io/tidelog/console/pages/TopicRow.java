@@ -2,6 +2,7 @@ package io.tidelog.console.pages;
 
 import io.tidelog.console.backend.PartitionData;
 import io.tidelog.console.backend.TopicData;
+import io.tidelog.metrics.snapshot.ReplicaSet;
 import java.io.IOException;
 import java.util.List;
 
@@ -10,8 +11,10 @@ import java.util.List;
  *
  * @param offsets the sum of end offset minus start offset. It is the number of records, unless
  *     compaction or transaction markers left gaps.
- * @param offlinePartitions those whose log the broker closed after a disk failure, or whose files
- *     cannot be read
+ * @param offlinePartitions those without a leader. Outside a cluster, those whose log the broker
+ *     closed after a disk failure, or whose files cannot be read.
+ * @param localPartitions those with a replica here, which the offsets and the size count
+ * @param replicationFactor the lowest of its partitions; null outside a cluster
  */
 record TopicRow(
     String name,
@@ -20,7 +23,10 @@ record TopicRow(
     int partitions,
     long offsets,
     long sizeBytes,
-    int offlinePartitions) {
+    int offlinePartitions,
+    int localPartitions,
+    Integer replicationFactor,
+    long underReplicatedPartitions) {
 
   static TopicRow of(TopicData topic) {
     long offsets = 0;
@@ -36,6 +42,7 @@ record TopicRow(
         offline++;
       }
     }
+    List<ReplicaSet> sets = topic.replicaSets();
     return new TopicRow(
         topic.name(),
         topic.id(),
@@ -43,7 +50,10 @@ record TopicRow(
         topic.partitionCount(),
         offsets,
         sizeBytes,
-        offline);
+        sets.isEmpty() ? offline : (int) sets.stream().filter(ReplicaSet::isOffline).count(),
+        topic.partitions().size(),
+        sets.stream().map(ReplicaSet::replicationFactor).min(Integer::compare).orElse(null),
+        sets.stream().filter(set -> !set.isOffline() && set.isUnderReplicated()).count());
   }
 
   static List<TopicRow> of(List<TopicData> topics) {

@@ -2,6 +2,7 @@ package io.tidelog.console.pages;
 
 import io.tidelog.console.backend.Clusters;
 import io.tidelog.console.backend.PartitionData;
+import io.tidelog.console.backend.Peers;
 import io.tidelog.console.backend.TopicData;
 import io.tidelog.console.http.Call;
 import io.tidelog.console.http.Routes;
@@ -33,17 +34,21 @@ final class TopicsApi {
   record Topics(List<TopicRow> topics, int total) {}
 
   /**
+   * @param local whether this broker has a replica. If not, the numbers are null.
    * @param error why the partition is offline; null if it is not. The numbers are null if its files
    *     cannot be read.
+   * @param replication null outside a cluster
    */
   record PartitionRow(
       int partition,
+      boolean local,
       Long startOffset,
       Long lastStableOffset,
       Long endOffset,
       Long sizeBytes,
       Integer segments,
-      String error) {}
+      String error,
+      Replication replication) {}
 
   record Partitions(List<PartitionRow> partitions, int total) {}
 
@@ -67,6 +72,12 @@ final class TopicsApi {
                 this::partitions),
             "partition, offsets or size")
         .example("/api/topics/orders/partitions");
+    routes
+        .get(
+            "/api/topics/{topic}/partitions/{partition}",
+            "Describes a partition: its offsets and, in a cluster, its replicas.",
+            this::partition)
+        .example("/api/topics/orders/partitions/0");
     routes
         .get(
             "/api/topics/{topic}/configs",
@@ -105,50 +116,75 @@ final class TopicsApi {
   private Partitions partitions(Call call) throws IOException {
     Listing listing = Listing.of(call);
     PartitionSort sort = call.choice("sort", PartitionSort.PARTITION);
-    List<PartitionData> all = topic(call).partitions();
-    List<PartitionRow> rows = new ArrayList<>();
-    for (PartitionData partition : listing.pageOf(all, order(all, sort))) {
-      rows.add(row(partition));
-    }
-    return new Partitions(rows, all.size());
+    TopicData topic = topic(call);
+    List<Integer> all = topic.indexes();
+    return new Partitions(rows(call, topic, listing.pageOf(all, order(topic, sort))), all.size());
+  }
+
+  private PartitionRow partition(Call call) throws IOException {
+    TopicData topic = topic(call);
+    int index = topic.requireIndex(call.pathInt("partition", 0, Integer.MAX_VALUE));
+    return rows(call, topic, List.of(index)).get(0);
   }
 
   /** The keys are read once, because a live partition may change during the sort. */
-  private static Comparator<PartitionData> order(
-      List<PartitionData> partitions, PartitionSort sort) {
+  private static Comparator<Integer> order(TopicData topic, PartitionSort sort) {
+    if (sort == PartitionSort.PARTITION) {
+      return Comparator.naturalOrder();
+    }
     Map<Integer, Long> keys = new HashMap<>();
-    for (PartitionData partition : partitions) {
+    for (PartitionData partition : topic.partitions()) {
       try {
         keys.put(
             partition.index(),
-            switch (sort) {
-              case PARTITION -> (long) partition.index();
-              case OFFSETS -> partition.endOffset() - partition.startOffset();
-              case SIZE -> partition.sizeBytes();
-            });
+            sort == PartitionSort.SIZE
+                ? partition.sizeBytes()
+                : partition.endOffset() - partition.startOffset());
       } catch (IOException shownInItsRow) {
         keys.put(partition.index(), -1L);
       }
     }
-    return Comparator.comparing(partition -> keys.get(partition.index()));
+    return Comparator.comparing(index -> keys.getOrDefault(index, -1L));
   }
 
-  private static PartitionRow row(PartitionData partition) {
+  private List<PartitionRow> rows(Call call, TopicData topic, List<Integer> indexes) {
+    Peers peers = clusters.of(call.user()).peers().orElse(null);
+    Map<Integer, Map<Integer, Long>> ends =
+        peers == null ? Map.of() : peers.logEnds(topic.name(), indexes);
+    List<PartitionRow> rows = new ArrayList<>();
+    for (int index : indexes) {
+      Replication replication =
+          topic
+              .replicaSet(index)
+              .map(set -> Replication.of(set, peers, ends.get(index)))
+              .orElse(null);
+      rows.add(
+          topic
+              .find(index)
+              .map(partition -> row(partition, replication))
+              .orElse(
+                  new PartitionRow(index, false, null, null, null, null, null, null, replication)));
+    }
+    return rows;
+  }
+
+  private static PartitionRow row(PartitionData partition, Replication replication) {
     try {
       LogView.Offsets offsets = partition.offsets();
       return new PartitionRow(
           partition.index(),
+          true,
           offsets.start(),
           offsets.stable(),
           offsets.highWatermark(),
           partition.sizeBytes(),
           partition.segmentCount(),
-          TopicRow.isOffline(partition)
-              ? "The broker closed this log after a disk failure."
-              : null);
+          TopicRow.isOffline(partition) ? "The broker closed this log after a disk failure." : null,
+          replication);
     } catch (IOException unreadable) {
+      String error = String.valueOf(unreadable.getMessage());
       return new PartitionRow(
-          partition.index(), null, null, null, null, null, String.valueOf(unreadable.getMessage()));
+          partition.index(), true, null, null, null, null, null, error, replication);
     }
   }
 }

@@ -1,11 +1,11 @@
 /**
- * Job: the JSON API of the console's pages for the overview, topics, groups and transactions.
- * {@code docs/console-api.md} describes each route.
+ * Job: the JSON API of the console's pages for the overview, the cluster, topics, groups and
+ * transactions. {@code docs/console-api.md} describes each route.
  *
  * <p>Start reading at: {@link io.tidelog.console.pages.Pages}.
  *
- * <p>Uses: console.records, console.backend, console.http, broker, store, metrics,
- * metrics.snapshot, security.acl, inspect, log, Kafka's records.
+ * <p>Uses: console.records, console.backend, console.http, broker, controller, replica, store,
+ * metrics, metrics.snapshot, security.acl, inspect, log, Kafka's records.
  *
  * <p>Threads: the console's request threads. One of the broker's background threads samples the
  * traffic.

@@ -112,7 +112,14 @@ class MetricsRoutesTest {
         .matcher(Files.readString(MANUAL))
         .results()
         .forEach(
-            row -> listed.put(row.group(1), row.group(2) + " " + words(row.group(3), "(\\w+)")));
+            row -> {
+              // ClusterPagesTest checks the series that only a cluster has.
+              boolean hasSeries =
+                  !row.group().matches(".*(partition_(.*replica.*|.*minisr)|consumerlag)`.*");
+              listed.put(
+                  row.group(1),
+                  row.group(2) + " " + words(hasSeries ? row.group(3) : "", "(\\w+)"));
+            });
     assertThat(listed).containsExactlyInAnyOrderEntriesOf(scraped);
   }
 
@@ -256,7 +263,13 @@ class MetricsRoutesTest {
             .hasCauseInstanceOf(AuthenticationException.class);
       }
       assertThat(secured.get("/metrics").text())
-          .containsPattern("failed_authentication_total\\{.*} [1-9]");
+          .containsPattern("failed_authentication_total\\{.*} [1-9]")
+          .contains("\ntidelog_console_failed_logins_total 0\n");
+      assertThat(secured.as("alice", "wrong").get("/api/topics").status()).isEqualTo(401);
+      Map<String, String> login = Map.of("user", "nobody", "password", "wrong");
+      assertThat(secured.anonymous().send("POST", "/api/session", login).status()).isEqualTo(401);
+      assertThat(secured.get("/metrics").text())
+          .contains("\ntidelog_console_failed_logins_total 2\n");
     }
   }
 

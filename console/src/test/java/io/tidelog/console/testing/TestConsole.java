@@ -57,6 +57,7 @@ public final class TestConsole implements AutoCloseable {
     all.put(
         "listener.name.sasl_plaintext.plain.sasl.jaas.config",
         PLAIN_MODULE
+            + "username=\"admin\" password=\"admin-secret\" "
             + "user_admin=\"admin-secret\" user_alice=\"alice-secret\" user_bob=\"bob-secret\";");
     all.put("authorizer.class.name", "org.apache.kafka.metadata.authorizer.StandardAuthorizer");
     all.put("super.users", "User:admin");

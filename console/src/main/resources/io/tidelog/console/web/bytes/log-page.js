@@ -17,7 +17,9 @@ import {
   url,
   useApi,
   useQuery,
+  useSession,
 } from '../kit/index.js'
+import { ReplicasCard } from '../pages/replicas.js'
 import { LookupCard } from './lookup.js'
 import { Batches, SegmentDetails, SegmentList } from './segments.js'
 import { apiUrl, batchUrl, topicCrumbs } from './shared.js'
@@ -99,7 +101,10 @@ export function LogPage({ params }) {
   const lookup = useApi(offset || time ? apiUrl(params, 'lookup', { offset, time }) : null)
   /** @type {import('./types.js').Trace | null | undefined} */
   const trace = lookup.data
-  const result = useApi(apiUrl(params, 'log', { segment: query.segment ?? trace?.segment?.baseOffset }), {
+  const { inCluster } = useSession()
+  const partition = useApi(inCluster ? url('/api/topics/:topic/partitions/:partition', params) : null, { everyMs: POLL_MS })
+  const isLocal = !inCluster || partition.data?.local
+  const result = useApi(isLocal ? apiUrl(params, 'log', { segment: query.segment ?? trace?.segment?.baseOffset }) : null, {
     everyMs: POLL_MS,
     keep: true,
   })
@@ -159,6 +164,10 @@ export function LogPage({ params }) {
     crumbs=${topicCrumbs(params)}
     actions=${html`<${Button} small href=${url('/topics/:topic', params)}>Records<//>`}
   >
+    <${Async} of=${partition}>
+      ${(/** @type {{ local: boolean, replication: unknown }} */ data) => html`<${ReplicasCard} replication=${data.replication} />
+        ${!data.local && html`<${Notice} tone="info">This node has no replica. The console of a broker above shows the log.<//>`}`}
+    <//>
     <${Async} of=${result}>${content}<//>
   <//>`
 }

@@ -115,6 +115,8 @@ export function useDebounced(value, delayMs) {
  * @property {'broker' | 'directory'} mode
  * @property {boolean} writable
  * @property {string | null} clusterId
+ * @property {number | null} nodeId
+ * @property {boolean} inCluster
  * @property {string[]} directories
  */
 

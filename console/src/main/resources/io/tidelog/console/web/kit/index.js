@@ -21,6 +21,7 @@ export * from './table.js'
  * @property {import('preact').ComponentType<any>} component
  * @property {{ label: string, icon: string, order: number }} [nav] an entry in the navigation
  * @property {boolean} [live] whether the page needs a running broker
+ * @property {boolean} [cluster] whether the page needs a broker of a cluster
  */
 
 /** @typedef {import('./html.js').Children} Children */

@@ -41,6 +41,12 @@ export function StoredGroupsNotice() {
     : null
 }
 
+/** @param {{what: string}} props */
+export function CoordinatorNotice({ what }) {
+  const { inCluster, nodeId } = useSession()
+  return inCluster && html`<${Notice} tone="info">These are the ${what} that node ${nodeId} coordinates. Other nodes show the rest.<//>`
+}
+
 export function Groups() {
   return html`<${Page} title="Groups" subtitle="Lag is the end offset minus the committed offset."><${GroupList} /><//>`
 }
@@ -49,9 +55,11 @@ export function Groups() {
 export function GroupList({ topic }) {
   const list = useList('id')
   const groups = useApi(url('/api/groups', { ...list.params, q: list.text, topic }), usePolling(3000))
-  const empty = list.text ? 'No group matches the filter.' : topic ? 'No group has committed an offset in this topic.' : 'No groups yet.'
+  const none = topic ? 'No group has committed an offset in this topic.' : 'No groups yet.'
+  const empty = useSession().inCluster ? 'No such group on this node.' : list.text ? 'No group matches the filter.' : none
   return html`<div class="stack">
     <${StoredGroupsNotice} />
+    <${CoordinatorNotice} what="groups" />
     <div class="toolbar"><${SearchBox} label="Filter groups" value=${list.query.q ?? ''}
       onChange=${(/** @type {string} */ q) => list.filter({ q })} /></div>
     <${Async} of=${groups}>

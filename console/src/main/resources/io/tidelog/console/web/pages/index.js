@@ -1,3 +1,4 @@
+import { Cluster } from './cluster.js'
 import { BrokerConfigs } from './configs.js'
 import { Group } from './group.js'
 import { Groups } from './groups.js'
@@ -12,6 +13,7 @@ export const stylesheet = new URL('./pages.css', import.meta.url)
 export const routes = [
   { path: '/', component: Overview, nav: { label: 'Overview', icon: 'overview', order: 10 } },
   { path: '/broker', component: BrokerConfigs },
+  { path: '/cluster', component: Cluster, cluster: true, nav: { label: 'Cluster', icon: 'broker', order: 15 } },
   { path: '/topics', component: Topics, nav: { label: 'Topics', icon: 'topics', order: 20 } },
   { path: '/topics/:topic', component: Topic },
   { path: '/groups', component: Groups, nav: { label: 'Groups', icon: 'groups', order: 30 } },

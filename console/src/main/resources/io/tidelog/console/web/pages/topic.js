@@ -7,6 +7,7 @@ import {
   formatCount,
   html,
   navigate,
+  Notice,
   Page,
   plural,
   Table,
@@ -23,6 +24,7 @@ import { logUrl, recordsUrl, topicUrl } from './links.js'
 import { formatOffset, Pager, useList, usePolling } from './lists.js'
 import { ProduceDialog } from './produce-dialog.js'
 import { Records } from './records.js'
+import { LAG_COLUMN, REPLICA_COLUMNS, ReplicationBadge } from './replicas.js'
 import { AddPartitionsDialog, DeleteTopicDialog } from './topic-dialogs.js'
 import { TopicBadges } from './topics.js'
 
@@ -30,7 +32,8 @@ import { TopicBadges } from './topics.js'
  * @typedef {import('./types.js').TopicRow} TopicRow
  * @typedef {import('./types.js').Long | null} Offset
  * @typedef {{partition: number, startOffset: Offset, lastStableOffset: Offset, endOffset: Offset,
- *   sizeBytes: number | null, segments: number | null, error: string | null}} PartitionRow
+ *   sizeBytes: number | null, segments: number | null, error: string | null, local: boolean,
+ *   replication: import('./types.js').Replication}} PartitionRow
  */
 
 /** @param {{params: {topic: string}}} props */
@@ -68,7 +71,9 @@ export function Topic({ params: { topic: name } }) {
     <${Button} icon="trash" onClick=${() => setDialog('delete')}>Delete<//>`
   const subtitle =
     topic &&
-    html`${plural(topic.partitions, 'partition')} · ${plural(topic.offsets, 'offset')} · ${formatBytes(topic.sizeBytes)}
+    html`${plural(topic.partitions, 'partition')} ·${' '}
+    ${topic.replicationFactor !== null && `${plural(topic.replicationFactor, 'replica')} · `}
+    ${plural(topic.offsets, 'offset')} · ${formatBytes(topic.sizeBytes)}${topic.replicationFactor !== null && ' on this node'}
     ${topic.id && html` · <span class="nowrap">id ${topic.id}</span>`}`
   return html`<${Page} title=${name} subtitle=${subtitle} crumbs=${[{ label: 'Topics', href: '/topics' }]} actions=${actions}
     badges=${topic && html`<${TopicBadges} topic=${topic} />`}>
@@ -76,6 +81,9 @@ export function Topic({ params: { topic: name } }) {
       ${(/** @type {TopicRow} */ data) => html`<div class="stack">
         <${Tabs} label="Topic" tabs=${tabs} value=${tab}
           onChange=${(/** @type {string} */ id) => navigate(topicUrl(name, id === 'records' ? undefined : id))} />
+        ${tab === 'records' && data.localPartitions < data.partitions && html`<${Notice} tone="info">
+          This node has a replica of ${data.localPartitions} of the ${plural(data.partitions, 'partition')}, and shows only their records.
+        <//>`}
         ${tab === 'records' && html`<${Records} key=${changes} topic=${data} />`}
         ${tab === 'partitions' && html`<${Partitions} key=${changes} topic=${name} />`}
         ${tab === 'groups' && html`<${GroupList} topic=${name} />`}
@@ -90,6 +98,7 @@ export function Topic({ params: { topic: name } }) {
 
 /** @param {{topic: string}} props */
 function Partitions({ topic }) {
+  const { inCluster } = useSession()
   const list = useList('partition')
   const partitions = useApi(url('/api/topics/:topic/partitions', { topic, ...list.params }), usePolling(5000))
   /** @type {import('../kit/index.js').Column<PartitionRow>[]} */
@@ -100,8 +109,10 @@ function Partitions({ topic }) {
       cell: (
         row
       ) => html`${row.partition} ${row.error && html`<${Badge} tone="bad">offline<//> <span class="small break">${row.error}</span>`}
-        ${row.lastStableOffset !== row.endOffset && html`<${Badge} tone="info">open transaction<//>`}`
+        ${row.lastStableOffset !== row.endOffset && html`<${Badge} tone="info">open transaction<//> `}
+        <${ReplicationBadge} of=${row.replication} />`
     },
+    ...(inCluster ? [...REPLICA_COLUMNS, LAG_COLUMN] : []),
     { title: 'Start offset', numeric: true, wide: true, cell: (row) => formatOffset(row.startOffset) },
     { title: 'Last stable offset', numeric: true, wide: true, cell: (row) => formatOffset(row.lastStableOffset) },
     { title: 'End offset', numeric: true, cell: (row) => formatOffset(row.endOffset) },
@@ -117,12 +128,18 @@ function Partitions({ topic }) {
     {
       title: 'Open',
       numeric: true,
-      cell: (row) => html`<a href=${recordsUrl(topic, row.partition)}>Records</a> · <a href=${logUrl(topic, row.partition)}>Log</a>`
+      class: 'nowrap',
+      cell: (row) =>
+        row.local
+          ? html`<a href=${recordsUrl(topic, row.partition)}>Records</a> · <a href=${logUrl(topic, row.partition)}>Log</a>`
+          : html`<a href=${logUrl(topic, row.partition)}>Replicas</a>`
     }
   ]
+  // The page of a partition has these too.
+  const omitted = inCluster ? ['Last stable offset', 'Segments'] : []
   return html`<${Async} of=${partitions}>
     ${(/** @type {{partitions: PartitionRow[], total: number}} */ data) => html`<${Card} flush>
-      <${Table} label="Partitions" rows=${data.partitions} rowKey="partition" columns=${columns} ...${list.table} />
+      <${Table} label="Partitions" rows=${data.partitions} rowKey="partition" columns=${columns.filter(({ title }) => !omitted.includes(title))} ...${list.table} />
       <${Pager} list=${list} total=${data.total} />
     <//>`}
   <//>`

@@ -30,14 +30,22 @@ const COLUMNS = [
   { title: 'Size', sortKey: 'size', numeric: true, cell: (row) => formatBytes(row.sizeBytes) }
 ]
 
+/** @type {import('../kit/index.js').Column<TopicRow>[]} */
+const CLUSTER_COLUMNS = [
+  ...COLUMNS.slice(0, 2),
+  { title: 'Replicas', numeric: true, wide: true, cell: (row) => formatCount(row.replicationFactor) },
+  ...COLUMNS.slice(2).map((column) => ({ ...column, title: `${column.title} here` }))
+]
+
 /** @param {{topic: TopicRow}} props */
 export function TopicBadges({ topic }) {
   return html`${topic.internal && html`<${Badge}>internal<//> `}
-    ${topic.offlinePartitions > 0 && html`<${Badge} tone="bad">${topic.offlinePartitions} offline<//>`}`
+    ${topic.offlinePartitions > 0 && html`<${Badge} tone="bad">${topic.offlinePartitions} offline<//> `}
+    ${topic.underReplicatedPartitions > 0 && html`<${Badge} tone="warn">${topic.underReplicatedPartitions} under-replicated<//>`}`
 }
 
 export function Topics() {
-  const { writable } = useSession()
+  const { writable, inCluster } = useSession()
   const list = useList('name')
   const [isCreating, setCreating] = useState(false)
   const topics = useApi(url('/api/topics', { ...list.params, q: list.text, internal: list.query.internal }), usePolling(5000))
@@ -51,7 +59,7 @@ export function Topics() {
       </div>
       <${Async} of=${topics}>
         ${(/** @type {{topics: TopicRow[], total: number}} */ data) => html`<${Card} flush>
-          <${Table} label="Topics" rows=${data.topics} rowKey="name" columns=${COLUMNS} ...${list.table}
+          <${Table} label="Topics" rows=${data.topics} rowKey="name" columns=${inCluster ? CLUSTER_COLUMNS : COLUMNS} ...${list.table}
             empty=${list.text ? 'No topic matches the filter.' : 'No topics yet.'} />
           <${Pager} list=${list} total=${data.total} />
         <//>`}

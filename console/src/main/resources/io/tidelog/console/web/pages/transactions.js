@@ -13,6 +13,7 @@ import {
   url,
   useApi
 } from '../kit/index.js'
+import { CoordinatorNotice } from './groups.js'
 import { logUrl, PartitionList, recordsUrl } from './links.js'
 import { Pager, useList, usePolling } from './lists.js'
 
@@ -49,6 +50,7 @@ export function Transactions() {
   ]
   return html`<${Page} title="Transactions" subtitle="Each transactional id with the state of its current or last transaction.">
     <div class="stack">
+      <${CoordinatorNotice} what="transactional ids" />
       <div class="toolbar">
         <${SearchBox} label="Filter transactional ids" value=${list.query.q ?? ''}
           onChange=${(/** @type {string} */ q) => list.filter({ q })} />
@@ -58,7 +60,7 @@ export function Transactions() {
       <${Async} of=${transactions}>
         ${(/** @type {{transactions: Transaction[], total: number, now: number}} */ data) => html`<${Card} flush>
           <${Table} label="Transactions" rows=${data.transactions} rowKey="id" columns=${columns(data.now)} ...${list.table}
-            empty=${list.text || list.query.open ? 'No transaction matches the filter.' : 'No producer has used a transactional id.'} />
+            empty=${list.text || list.query.open ? 'No transaction matches the filter.' : 'No transactional ids yet.'} />
           <${Pager} list=${list} total=${data.total} />
         <//>`}
       <//>

@@ -4,7 +4,11 @@
 
 /**
  * @typedef {{name: string, id: string | null, internal: boolean, partitions: number, offsets: Long,
- *   sizeBytes: number, offlinePartitions: number}} TopicRow
+ *   sizeBytes: number, offlinePartitions: number, localPartitions: number, replicationFactor: number | null,
+ *   underReplicatedPartitions: number}} TopicRow
+ * @typedef {{broker: number, inSync: boolean, fenced: boolean, move: string | null, logEndOffset: Long | null,
+ *   lag: Long | null}} Replica
+ * @typedef {{leader: number | null, leaderEpoch: number, minIsr: number, state: string, replicas: Replica[]}} Replication
  * @typedef {{name: string, value: string | null, source: string, type: string, sensitive: boolean,
  *   documentation: string | null}} Config
  * @typedef {{topic: string, partitions: number[]}} TopicPartitions

@@ -20,9 +20,9 @@ function focusSearch(event) {
   }
 }
 
-/** @param {{ needsBroker: boolean }} props */
-function NotFound({ needsBroker }) {
-  const title = needsBroker ? 'This page needs a running broker' : 'There is no such page'
+/** @param {{ route?: PageRoute }} props */
+function NotFound({ route }) {
+  const title = route ? `This page needs a running ${route.cluster ? 'cluster' : 'broker'}` : 'There is no such page'
   return html`
     <${Page} title="Not found">
       <${Card}><${Empty} icon="search" title=${title}><a href="/">Go to the overview</a><//><//>
@@ -66,7 +66,7 @@ function Shell({ routes, session, onLogout }) {
     }
     shownPath.current = path
   }, [path])
-  const available = routes.filter((route) => !route.live || session.mode === 'broker')
+  const available = routes.filter((route) => (!route.live || session.mode === 'broker') && (!route.cluster || session.inCluster))
   const page = findPage(available, path)
   // Routes of one component with equal parameters are tabs of one page, which keeps its state.
   const key = page ? `${page.route.component.name} ${JSON.stringify(page.params)}` : path
@@ -79,7 +79,7 @@ function Shell({ routes, session, onLogout }) {
           <${Boundary} key=${key}>
             ${page
               ? html`<${page.route.component} params=${page.params} />`
-              : html`<${NotFound} needsBroker=${Boolean(findPage(routes, path))} />`}
+              : html`<${NotFound} route=${findPage(routes, path)?.route} />`}
           <//>
         </main>
         <${Toasts} />

@@ -1,0 +1,91 @@
+package io.tidelog.metrics.snapshot;
+
+import io.tidelog.config.ConfigLookup;
+import io.tidelog.replica.MetadataCache;
+import io.tidelog.replica.Partition;
+import io.tidelog.replica.Topic;
+import java.util.List;
+import org.apache.kafka.image.ConfigurationsImage;
+import org.apache.kafka.metadata.PartitionRegistration;
+import org.apache.kafka.metadata.Replicas;
+
+/**
+ * The replicas of a partition in a cluster, as broker ids. Internal: not part of the released API.
+ *
+ * @param leader -1 if there is none
+ * @param replicas the preferred leader first
+ * @param adding those that a reassignment adds
+ * @param removing those that a reassignment removes
+ * @param minIsr min.insync.replicas, but at most the number of replicas
+ */
+public record ReplicaSet(
+    int partition,
+    int leader,
+    int leaderEpoch,
+    List<Integer> replicas,
+    List<Integer> isr,
+    List<Integer> adding,
+    List<Integer> removing,
+    int minIsr) {
+
+  /** The partitions of a topic, by index; empty on a single node. */
+  public static List<ReplicaSet> of(MetadataCache cache, Topic topic) {
+    if (topic.partitions().isEmpty() || topic.partitions().get(0).state() == null) {
+      return List.of();
+    }
+    int nodeId = cache.node().nodeId();
+    int minIsr = minIsr(cache, topic.name());
+    return topic.partitions().stream().map(partition -> of(partition, nodeId, minIsr)).toList();
+  }
+
+  private static int minIsr(MetadataCache cache, String topic) {
+    ConfigurationsImage configs = cache.image().configs();
+    try {
+      return cache
+          .configs()
+          .minInsyncReplicas(configs, configs.configMapForResource(ConfigLookup.topic(topic)));
+    } catch (IllegalArgumentException invalid) {
+      return Integer.MAX_VALUE; // As the leader takes it.
+    }
+  }
+
+  private static ReplicaSet of(Partition partition, int nodeId, int minIsr) {
+    PartitionRegistration state = partition.state();
+    return new ReplicaSet(
+        partition.index(),
+        state.leader,
+        state.leaderEpoch,
+        Replicas.toList(state.replicas),
+        Replicas.toList(partition.isr(nodeId)),
+        Replicas.toList(state.addingReplicas),
+        Replicas.toList(state.removingReplicas),
+        Math.min(minIsr, state.replicas.length));
+  }
+
+  public boolean isOffline() {
+    return leader < 0;
+  }
+
+  /** The number of replicas, without those that a reassignment adds. */
+  public int replicationFactor() {
+    return replicas.size() - adding.size();
+  }
+
+  /** As in Kafka, a replica that a reassignment adds is not expected to be in sync. */
+  public boolean isUnderReplicated() {
+    return isr.size() < replicationFactor();
+  }
+
+  /** Produce with acks=all is rejected. */
+  public boolean isUnderMinIsr() {
+    return isr.size() < minIsr;
+  }
+
+  public boolean isAtMinIsr() {
+    return isr.size() == minIsr;
+  }
+
+  public boolean isReassigning() {
+    return !adding.isEmpty() || !removing.isEmpty();
+  }
+}

@@ -1,0 +1,47 @@
+package io.tidelog.metrics.snapshot;
+
+import io.tidelog.replica.MetadataCache;
+import io.tidelog.replica.Partition;
+import io.tidelog.replica.ReplicaManager;
+import io.tidelog.replica.Topic;
+import java.util.ArrayList;
+import java.util.Comparator;
+import java.util.List;
+
+/**
+ * The replication of one broker's partitions. Internal: not part of the released API.
+ *
+ * @param led the partitions that it leads
+ * @param followed those that it follows, once their leader has responded
+ */
+public record ReplicationStats(
+    List<Led> led, List<Followed> followed, long isrShrinks, long isrExpands) {
+  static final ReplicationStats SINGLE_NODE = new ReplicationStats(List.of(), List.of(), 0, 0);
+
+  /** Internal: not part of the released API. */
+  public record Led(String topic, ReplicaSet replicas) {}
+
+  /**
+   * Internal: not part of the released API.
+   *
+   * @param lag how far the log ends below the high watermark in the leader's last response
+   */
+  public record Followed(String topic, int partition, long lag) {}
+
+  static ReplicationStats of(MetadataCache cache, ReplicaManager manager) {
+    List<Led> led = new ArrayList<>();
+    List<Followed> followed = new ArrayList<>();
+    for (Topic topic : cache.all().stream().sorted(Comparator.comparing(Topic::name)).toList()) {
+      for (ReplicaSet replicas : ReplicaSet.of(cache, topic)) {
+        Partition partition = topic.partitions().get(replicas.partition());
+        long lag = partition.follower() == null ? -1 : partition.follower().lag();
+        if (partition.isLeader()) {
+          led.add(new Led(topic.name(), replicas));
+        } else if (lag >= 0) {
+          followed.add(new Followed(topic.name(), partition.index(), lag));
+        }
+      }
+    }
+    return new ReplicationStats(led, followed, manager.isrShrinks(), manager.isrExpands());
+  }
+}

@@ -1,0 +1,88 @@
+package io.tidelog.console.metrics;
+
+import io.tidelog.console.metrics.Exposition.Row;
+import io.tidelog.metrics.snapshot.ReplicaSet;
+import io.tidelog.metrics.snapshot.ReplicationStats;
+import io.tidelog.metrics.snapshot.ReplicationStats.Followed;
+import java.io.IOException;
+import java.util.List;
+import java.util.function.Predicate;
+
+/** The metrics of replicas, the ISR and followers' lag, under the names of Strimzi's JMX rules. */
+final class ReplicationFamilies {
+  private ReplicationFamilies() {}
+
+  static void write(Exposition out, ReplicationStats stats) throws IOException {
+    List<Row<ReplicaSet>> led =
+        stats.led().stream()
+            .map(one -> new Row<>(labels(one.topic(), one.replicas().partition()), one.replicas()))
+            .toList();
+    writePartitions(out, led);
+    out.gauge(
+        "kafka_server_replicamanager_underminisrpartitioncount",
+        "Partitions with fewer in-sync replicas than min.insync.replicas.",
+        count(led, ReplicaSet::isUnderMinIsr));
+    out.gauge(
+        "kafka_server_replicamanager_atminisrpartitioncount",
+        "Partitions with exactly min.insync.replicas in sync.",
+        count(led, ReplicaSet::isAtMinIsr));
+    out.gauge(
+        "kafka_server_replicamanager_reassigningpartitions",
+        "Partitions that are being reassigned.",
+        count(led, ReplicaSet::isReassigning));
+    out.counter(
+        "kafka_server_replicamanager_isrshrinks_total",
+        "Changes that removed a replica from an ISR.",
+        (double) stats.isrShrinks());
+    out.counter(
+        "kafka_server_replicamanager_isrexpands_total",
+        "Changes that added a replica to an ISR.",
+        (double) stats.isrExpands());
+    out.gauge(
+        "kafka_server_fetcherlagmetrics_consumerlag",
+        "Offsets by which a follower's log ends below the leader's high watermark.",
+        Exposition.rows(stats.followed(), one -> labels(one.topic(), one.partition())),
+        Followed::lag);
+    out.gauge(
+        "kafka_server_replicafetchermanager_maxlag",
+        "The highest lag of a follower on this broker.",
+        (double) stats.followed().stream().mapToLong(Followed::lag).max().orElse(0));
+  }
+
+  private static void writePartitions(Exposition out, List<Row<ReplicaSet>> led)
+      throws IOException {
+    out.gauge(
+        "kafka_cluster_partition_replicascount",
+        "Replicas of the partition.",
+        led,
+        set -> set.replicas().size());
+    out.gauge(
+        "kafka_cluster_partition_insyncreplicascount",
+        "Replicas in the ISR.",
+        led,
+        set -> set.isr().size());
+    out.gauge(
+        "kafka_cluster_partition_underreplicated",
+        "1 if a replica is not in sync.",
+        led,
+        set -> set.isUnderReplicated() ? 1 : 0);
+    out.gauge(
+        "kafka_cluster_partition_underminisr",
+        "1 if fewer than min.insync.replicas are in sync.",
+        led,
+        set -> set.isUnderMinIsr() ? 1 : 0);
+    out.gauge(
+        "kafka_cluster_partition_atminisr",
+        "1 if exactly min.insync.replicas are in sync.",
+        led,
+        set -> set.isAtMinIsr() ? 1 : 0);
+  }
+
+  private static Labels labels(String topic, int partition) {
+    return Labels.of("topic", topic).add("partition", Integer.toString(partition));
+  }
+
+  private static double count(List<Row<ReplicaSet>> rows, Predicate<ReplicaSet> property) {
+    return (double) rows.stream().map(Row::value).filter(property).count();
+  }
+}

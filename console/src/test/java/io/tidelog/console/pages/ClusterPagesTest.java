@@ -1,0 +1,288 @@
+package io.tidelog.console.pages;
+
+import static org.assertj.core.api.Assertions.assertThat;
+import static org.awaitility.Awaitility.await;
+
+import com.fasterxml.jackson.databind.JsonNode;
+import io.tidelog.console.testing.ApiClient;
+import io.tidelog.console.testing.Browser;
+import io.tidelog.console.testing.Response;
+import io.tidelog.console.testing.TestConsole;
+import io.tidelog.testkit.Ports;
+import java.io.IOException;
+import java.nio.file.Path;
+import java.time.Duration;
+import java.util.HashMap;
+import java.util.List;
+import java.util.Map;
+import org.apache.kafka.clients.admin.NewTopic;
+import org.apache.kafka.clients.consumer.OffsetAndMetadata;
+import org.apache.kafka.common.TopicPartition;
+import org.apache.kafka.common.acl.AccessControlEntry;
+import org.apache.kafka.common.acl.AclBinding;
+import org.apache.kafka.common.acl.AclOperation;
+import org.apache.kafka.common.acl.AclPermissionType;
+import org.apache.kafka.common.resource.PatternType;
+import org.apache.kafka.common.resource.ResourcePattern;
+import org.apache.kafka.common.resource.ResourceType;
+import org.awaitility.core.ThrowingRunnable;
+import org.junit.jupiter.api.AfterAll;
+import org.junit.jupiter.api.BeforeAll;
+import org.junit.jupiter.api.Nested;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.extension.RegisterExtension;
+import org.junit.jupiter.api.io.TempDir;
+
+/**
+ * The consoles of two brokers, after a third has stopped. Broker 1 is also the controller.
+ *
+ * <pre>
+ * orders-0  replicas 1, 2, 3  under-replicated
+ * orders-1  replicas 2, 1, 3  under-replicated
+ * pair-0    replicas 2, 3     under min ISR
+ * remote-0  replica 2
+ * remote-1  replica 3         offline
+ * </pre>
+ */
+class ClusterPagesTest {
+  @TempDir static Path directory;
+  private static int controllerPort;
+  private static TestConsole one;
+  private static TestConsole two;
+
+  @BeforeAll
+  static void start() throws Exception {
+    controllerPort = Ports.free();
+    one = node(1);
+    two = node(2);
+    try (TestConsole three = node(3)) {
+      Map<String, String> twoInSync = Map.of("min.insync.replicas", "2");
+      one.admin()
+          .createTopics(
+              List.of(
+                  new NewTopic("orders", Map.of(0, List.of(1, 2, 3), 1, List.of(2, 1, 3)))
+                      .configs(twoInSync),
+                  new NewTopic("pair", Map.of(0, List.of(2, 3))).configs(twoInSync),
+                  new NewTopic("remote", Map.of(0, List.of(2), 1, List.of(3))),
+                  new NewTopic("__consumer_offsets", Map.of(0, List.of(1)))))
+          .all()
+          .get();
+      for (TestConsole node : List.of(one, two, three)) {
+        eventually(
+            () ->
+                assertThat(node.get("/api/cluster").json().get("partitions").asInt()).isEqualTo(6));
+      }
+      assertThat(one.get("/api/cluster").json().get("problems")).isEmpty();
+      assertThat(produce(one, "orders", 0).status()).isEqualTo(201);
+    }
+    for (TestConsole node : List.of(one, two)) {
+      eventually(
+          () ->
+              assertThat(node.get("/api/cluster").json().at("/nodes/2/state").asText())
+                  .isEqualTo("fenced"));
+    }
+    for (int partition : List.of(0, 0, 1)) {
+      assertThat(produce(one, "orders", partition).status()).isEqualTo(201);
+    }
+  }
+
+  /** Nodes log in as admin, as the methods of {@link TestConsole} do. */
+  private static TestConsole node(int id) throws IOException {
+    String controller = "127.0.0.1:" + controllerPort;
+    Map<String, String> settings = new HashMap<>();
+    settings.put("tidelog.cluster.enable", "true");
+    settings.put("tidelog.console.writable", "true");
+    settings.put("cluster.id", "MkU3OEVBNTcwNTJENDM2Qk");
+    settings.put("node.id", "" + id);
+    settings.put("process.roles", id == 1 ? "broker,controller" : "broker");
+    settings.put(
+        "listeners",
+        "SASL_PLAINTEXT://127.0.0.1:"
+            + Ports.free()
+            + (id == 1 ? ",CONTROLLER://" + controller : ""));
+    settings.put(
+        "listener.security.protocol.map", "SASL_PLAINTEXT:SASL_PLAINTEXT,CONTROLLER:PLAINTEXT");
+    settings.put("controller.listener.names", "CONTROLLER");
+    settings.put("controller.quorum.voters", "1@" + controller);
+    settings.put("controller.quorum.append.linger.ms", "1");
+    settings.put("inter.broker.listener.name", "SASL_PLAINTEXT");
+    settings.put("sasl.mechanism.inter.broker.protocol", "PLAIN");
+    settings.put("super.users", "User:admin;User:ANONYMOUS");
+    return TestConsole.secured(directory.resolve("node-" + id), settings);
+  }
+
+  @AfterAll
+  static void stop() throws IOException {
+    try {
+      two.close();
+    } finally {
+      one.close();
+    }
+  }
+
+  private static void eventually(ThrowingRunnable assertion) {
+    await().atMost(Duration.ofMinutes(1)).pollDelay(Duration.ZERO).untilAsserted(assertion);
+  }
+
+  private static Response produce(TestConsole node, String topic, int partition) {
+    return node.send(
+        "POST", "/api/topics/" + topic + "/records", Map.of("partition", partition, "value", "v"));
+  }
+
+  @Test
+  void the_cluster_lists_its_nodes_and_the_worst_partitions_first() {
+    JsonNode cluster = two.get("/api/cluster").json();
+    assertThat(cluster.get("activeController").asInt()).isEqualTo(1);
+    assertThat(cluster.get("nodes").findValuesAsText("state"))
+        .containsExactly("unfenced", "unfenced", "fenced");
+    assertThat(cluster.get("nodes").findValuesAsText("leaders")).containsExactly("2", "3", "0");
+    assertThat(cluster.at("/nodes/0/roles").toString()).isEqualTo("[\"broker\",\"controller\"]");
+    assertThat(
+            List.of("offline", "underMinIsr", "underReplicated").stream()
+                .map(name -> cluster.get(name).asInt()))
+        .containsExactly(1, 1, 3);
+    assertThat(cluster.get("problems").findValuesAsText("topic"))
+        .containsExactly("remote", "pair", "orders", "orders");
+    assertThat(cluster.get("problems").findValuesAsText("state"))
+        .containsExactly("offline", "under-min-isr", "under-replicated", "under-replicated");
+    assertThat(two.as("bob", "bob-secret").get("/api/cluster").status()).isEqualTo(403);
+  }
+
+  @Test
+  void the_leader_knows_the_lag_of_a_stopped_follower_and_other_nodes_ask_the_running_replicas() {
+    String path = "/api/topics/orders/partitions/0";
+    JsonNode onLeader = one.get(path).json().get("replication");
+    assertThat(onLeader.get("leader").asInt()).isEqualTo(1);
+    assertThat(onLeader.findValuesAsText("inSync")).containsExactly("true", "true", "false");
+    assertThat(onLeader.findValuesAsText("lag")).containsExactly("0", "0", "2");
+    eventually(
+        () ->
+            assertThat(two.get(path).json().findValuesAsText("logEndOffset"))
+                .containsExactly("3", "3", "null"));
+  }
+
+  @Test
+  void a_node_lists_partitions_that_it_does_not_hold_and_says_where_they_are() {
+    JsonNode partitions = one.get("/api/topics/remote/partitions?sort=size").json();
+    assertThat(partitions.findValuesAsText("local")).containsExactly("false", "false");
+    assertThat(partitions.findValuesAsText("leader")).containsExactly("2", "null");
+    assertThat(one.get("/api/topics/remote").json().get("offlinePartitions").asInt()).isEqualTo(1);
+    assertThat(one.get("/api/topics/remote/records").json().get("records")).isEmpty();
+    for (String path : List.of("records?partition=0", "partitions/0/log")) {
+      assertThat(one.get("/api/topics/remote/" + path).toString())
+          .startsWith("404")
+          .contains("on the brokers [2]");
+    }
+    assertThat(one.get("/api/topics/remote/partitions/2").text()).contains("has no partition 2");
+  }
+
+  @Test
+  void a_record_goes_to_its_leader_only_if_the_user_may_write() throws Exception {
+    one.admin().createAcls(List.of(forAlice(AclOperation.DESCRIBE))).all().get();
+    ApiClient alice = one.as("alice", "alice-secret");
+    eventually(() -> assertThat(alice.get("/api/topics/remote").status()).isEqualTo(200));
+    Map<String, Object> record = Map.of("partition", 0, "value", "from alice");
+    assertThat(alice.send("POST", "/api/topics/remote/records", record).status()).isEqualTo(403);
+
+    one.admin().createAcls(List.of(forAlice(AclOperation.WRITE))).all().get();
+    eventually(
+        () ->
+            assertThat(alice.send("POST", "/api/topics/remote/records", record).status())
+                .isEqualTo(201));
+    assertThat(two.get("/api/topics/remote/records").json().findValuesAsText("text"))
+        .containsExactly("from alice");
+
+    assertThat(produce(one, "pair", 0).toString())
+        .startsWith("503")
+        .contains("NOT_ENOUGH_REPLICAS");
+    assertThat(produce(one, "remote", 1).status()).isEqualTo(503);
+    assertThat(produce(one, "__consumer_offsets", 0).status()).isEqualTo(400);
+    assertThat(produce(two, "__consumer_offsets", 0).status()).isEqualTo(400);
+  }
+
+  private static AclBinding forAlice(AclOperation operation) {
+    return new AclBinding(
+        new ResourcePattern(ResourceType.TOPIC, "remote", PatternType.LITERAL),
+        new AccessControlEntry("User:alice", "*", operation, AclPermissionType.ALLOW));
+  }
+
+  @Test
+  void a_group_is_shown_by_its_coordinator_and_other_nodes_name_that() throws Exception {
+    var offsets = Map.of(new TopicPartition("orders", 1), new OffsetAndMetadata(0));
+    one.admin().alterConsumerGroupOffsets("billing", offsets).all().get();
+    eventually(
+        () -> assertThat(one.get("/api/group?id=billing").json().get("lag").asInt()).isEqualTo(1));
+    assertThat(two.get("/api/groups").json().get("groups")).isEmpty();
+    assertThat(two.get("/api/group?id=billing").toString())
+        .startsWith("404")
+        .contains("Broker 1 is the coordinator");
+
+    String plan = "/api/group/plan?id=billing";
+    assertThat(one.send("POST", plan, Map.of("to", "beginning")).status()).isEqualTo(200);
+    assertThat(one.send("POST", plan, Map.of("to", "end", "topic", "remote")).toString())
+        .startsWith("409")
+        .contains("tidelog groups reset");
+  }
+
+  @Test
+  void the_metrics_have_replicas_isr_and_lag_under_kafkas_names() {
+    String pair = "{topic=\"pair\",partition=\"0\"} ";
+    assertThat(two.get("/metrics").text().lines())
+        .contains(
+            "kafka_cluster_partition_replicascount" + pair + 2,
+            "kafka_cluster_partition_insyncreplicascount" + pair + 1,
+            "kafka_cluster_partition_underreplicated" + pair + 1,
+            "kafka_cluster_partition_underminisr" + pair + 1,
+            "kafka_cluster_partition_atminisr" + pair + 0,
+            "kafka_server_replicamanager_underreplicatedpartitions 2",
+            "kafka_server_replicamanager_underminisrpartitioncount 1",
+            "kafka_server_replicamanager_atminisrpartitioncount 2",
+            "kafka_server_replicamanager_isrshrinks_total 2",
+            "kafka_server_fetcherlagmetrics_consumerlag{topic=\"orders\",partition=\"0\"} 0",
+            "kafka_controller_kafkacontroller_offlinepartitionscount 0");
+    assertThat(one.get("/metrics").text())
+        .contains("kafka_controller_kafkacontroller_offlinepartitionscount 1\n")
+        .doesNotContain(pair);
+  }
+
+  @Nested
+  class InTheBrowser {
+    @RegisterExtension final Browser browser = Browser.shared();
+
+    @Test
+    void the_cluster_page_leads_to_the_replicas_of_a_partition() {
+      browser.open(one.url("/cluster"));
+      browser.type(browser.field("User name"), "admin");
+      browser.type(browser.field("Password"), "admin-secret");
+      browser.clickText("Log in");
+      browser.awaitText("[aria-label=Nodes] tbody tr:first-child", "active controller");
+      browser.awaitText("[aria-label=Nodes] tbody tr:last-child", "fenced");
+      browser.screenshot("cluster");
+
+      browser.clickText("orders-0");
+      browser.awaitText("[aria-label=Replicas] tbody tr:last-child", "out of sync");
+      assertThat(browser.text("[aria-label=Replicas] tbody tr:last-child td:last-child"))
+          .isEqualTo("2");
+      browser.awaitText("Timeline");
+      browser.screenshot("cluster-partition");
+
+      browser.open(one.url("/topics/orders?tab=partitions"));
+      browser.awaitText("[aria-label=Partitions] tbody tr:last-child", "2, 1, 3");
+      browser.screenshot("cluster-topic");
+
+      browser.clickText("Topics");
+      browser.awaitText("[aria-label=Topics]", "2 under-replicated");
+      browser.screenshot("cluster-topics");
+      browser.clickText("remote");
+      browser.awaitText("a replica of 0 of the 2 partitions");
+      browser.screenshot("cluster-records");
+      browser.clickText("Partitions");
+      browser.clickText("Replicas");
+      browser.awaitText("This node has no replica");
+      browser.screenshot("cluster-elsewhere");
+
+      browser.clickText("Groups");
+      browser.awaitText("the groups that node 1 coordinates");
+    }
+  }
+}
