@@ -3,10 +3,12 @@ package io.tidelog.cli;
 import io.tidelog.broker.Broker;
 import io.tidelog.broker.BrokerSettings;
 import io.tidelog.broker.BrokerStartException;
+import io.tidelog.broker.Parts;
 import io.tidelog.cli.terminal.CommandException;
 import io.tidelog.cli.terminal.ExitCode;
 import io.tidelog.cli.terminal.StopRequest;
 import io.tidelog.cli.terminal.Streams;
+import io.tidelog.console.ConsoleSettings;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -22,6 +24,8 @@ import java.util.concurrent.Callable;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CountDownLatch;
 import java.util.function.Supplier;
+import java.util.regex.Matcher;
+import java.util.regex.Pattern;
 import java.util.stream.Collectors;
 import java.util.stream.IntStream;
 import picocli.CommandLine.Command;
@@ -44,6 +48,7 @@ final class ClusterUpCommand implements Callable<Integer> {
   private static final int DEFAULT_PORT = 9092;
   private static final int MAX_PORT = 65_535;
   private static final String HOST = "127.0.0.1:";
+  private static final Pattern HOST_AND_PORT = Pattern.compile("(.*:)([1-9]\\d{0,4})");
 
   private final Streams streams;
   private final StopRequest stop;
@@ -69,6 +74,15 @@ final class ClusterUpCommand implements Callable<Integer> {
   private Integer port;
 
   @Option(
+      names = "--console",
+      arity = "0..1",
+      fallbackValue = ConsoleSettings.DEFAULT_ADDRESS,
+      paramLabel = "HOST:PORT",
+      description =
+          "Serve the web console of node 1 here (default: 127.0.0.1:9080), and the others on the following ports.")
+  private String console;
+
+  @Option(
       names = "--set",
       paramLabel = "NAME=VALUE",
       description = "A setting for all nodes, in this run. Repeatable.")
@@ -80,13 +94,29 @@ final class ClusterUpCommand implements Callable<Integer> {
   }
 
   @Override
-  public Integer call() throws IOException, InterruptedException {
+  public Integer call() throws IOException {
     CountDownLatch asked = new CountDownLatch(1);
     stop.whenAsked(asked::countDown);
     if (!Files.exists(fileOf(1))) {
       writeSettings(nodes == null ? DEFAULT_NODES : nodes, port == null ? DEFAULT_PORT : port);
     }
     List<BrokerSettings> all = readSettings();
+    try (Parts parts = new Parts()) {
+      List<ServedConsole> consoles = new ArrayList<>();
+      for (BrokerSettings settings : all) {
+        if (Serving.wantsConsole(settings.explicit())) {
+          ServedConsole served = new ServedConsole(settings);
+          parts.add(served::close);
+          consoles.add(served);
+        } else {
+          consoles.add(null);
+        }
+      }
+      return run(all, consoles, asked);
+    }
+  }
+
+  private int run(List<BrokerSettings> all, List<ServedConsole> consoles, CountDownLatch asked) {
     CompletableFuture<String> failure = new CompletableFuture<>();
     failure.thenRun(asked::countDown);
     // Each node waits for the quorum, so they start together.
@@ -105,7 +135,11 @@ final class ClusterUpCommand implements Callable<Integer> {
                 running.stream().map(node -> HOST + node.port()).collect(Collectors.joining(",")),
                 data);
         streams.out().flush();
-        asked.await();
+        IntStream.range(0, running.size())
+            .mapToObj(
+                i -> onNewThread(() -> serve(consoles.get(i), running.get(i), asked, failure)))
+            .toList()
+            .forEach(CompletableFuture::join);
       }
     } finally {
       running.stream()
@@ -137,6 +171,21 @@ final class ClusterUpCommand implements Callable<Integer> {
       }
     } catch (RuntimeException e) {
       failure.complete("A node did not start: " + e);
+    }
+    return null;
+  }
+
+  /** Returns when the cluster is to stop. The console is null if the node has none. */
+  private static Void serve(
+      ServedConsole console, Broker node, CountDownLatch asked, CompletableFuture<String> failure) {
+    try {
+      if (console == null) {
+        asked.await();
+      } else {
+        console.serveUntil(asked, node);
+      }
+    } catch (CommandException | InterruptedException e) {
+      failure.complete(e.getMessage());
     }
     return null;
   }
@@ -208,10 +257,25 @@ final class ClusterUpCommand implements Callable<Integer> {
     return Base64.getUrlEncoder().withoutPadding().encodeToString(bytes);
   }
 
+  /** The options for one node. Each node needs its own port for the console and the metrics. */
+  private Map<String, String> settingsFor(int id) {
+    Map<String, String> settings = new LinkedHashMap<>(set);
+    if (console != null) {
+      settings.put(ConsoleSettings.ADDRESS, console);
+    }
+    for (String name : List.of(ConsoleSettings.ADDRESS, ConsoleSettings.METRICS_ADDRESS)) {
+      Matcher address = HOST_AND_PORT.matcher(settings.getOrDefault(name, ""));
+      if (address.matches()) {
+        settings.put(name, address.group(1) + (Integer.parseInt(address.group(2)) + id - 1));
+      }
+    }
+    return settings;
+  }
+
   private List<BrokerSettings> readSettings() {
     List<BrokerSettings> all = new ArrayList<>();
     for (int id = 1; Files.exists(fileOf(id)); id++) {
-      all.add(ClusterGrowCommand.read(fileOf(id).toString(), null, null, set));
+      all.add(ClusterGrowCommand.read(fileOf(id).toString(), null, null, settingsFor(id)));
     }
     String listeners = all.get(0).explicit().getOrDefault("listeners", "") + ",";
     if ((nodes != null && nodes != all.size())

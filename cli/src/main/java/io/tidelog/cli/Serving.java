@@ -94,7 +94,7 @@ final class Serving {
   }
 
   /** The names are constants, so a broker without a console loads none of its classes. */
-  private static boolean wantsConsole(Map<String, String> values) {
+  static boolean wantsConsole(Map<String, String> values) {
     return !values.getOrDefault(ConsoleSettings.ADDRESS, "").isEmpty()
         || !values.getOrDefault(ConsoleSettings.METRICS_ADDRESS, "").isEmpty();
   }

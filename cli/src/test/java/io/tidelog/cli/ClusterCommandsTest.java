@@ -1,12 +1,18 @@
 package io.tidelog.cli;
 
 import static org.assertj.core.api.Assertions.assertThat;
+import static org.awaitility.Awaitility.await;
 
 import io.tidelog.cli.terminal.ExitCode;
 import io.tidelog.testkit.Ports;
+import java.io.IOException;
+import java.io.InputStream;
+import java.net.URI;
+import java.net.URL;
 import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
 import java.nio.file.Path;
+import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
 import org.junit.jupiter.api.Test;
@@ -41,11 +47,19 @@ class ClusterCommandsTest {
 
   @Test
   void up_runs_three_nodes_and_finds_their_data_again() throws Exception {
-    int port = Ports.firstOfFree(6);
+    int port = Ports.firstOfFree(9);
     String address = "127.0.0.1:" + port;
     String data = directory.toString();
     try (RunningCommand up =
-        RunningCommand.start("cluster", "up", "--data", data, "--port", "" + port)) {
+        RunningCommand.start(
+            "cluster",
+            "up",
+            "--data",
+            data,
+            "--port",
+            "" + port,
+            "--console",
+            "127.0.0.1:" + (port + 6))) {
       assertThat(up.nextLine())
           .contains(address + ",127.0.0.1:" + (port + 1) + ",127.0.0.1:" + (port + 2));
       produce(address, "one");
@@ -55,6 +69,20 @@ class ClusterCommandsTest {
                   .lines()
                   .filter(line -> line.contains("replicas=1 outOfSync=0")))
           .hasSize(3);
+      URL third = URI.create("http://127.0.0.1:" + (port + 8) + "/api/cluster").toURL();
+      await()
+          .atMost(Duration.ofMinutes(1))
+          .ignoreExceptionsInstanceOf(IOException.class)
+          .untilAsserted(
+              () -> {
+                String described = ok(CommandRun.of("cluster", "describe", "--bootstrap", address));
+                String controller = described.replaceFirst("(?s).*controllerId=(\\d).*", "$1");
+                try (InputStream page = third.openStream()) {
+                  assertThat(page)
+                      .asString(StandardCharsets.UTF_8)
+                      .contains("\"activeController\":" + controller);
+                }
+              });
       assertThat(CommandRun.of("cluster", "drain", "3", "--execute", "--bootstrap", address).err())
           .contains("Add a broker first");
       stop(up);

@@ -11,10 +11,13 @@ import java.util.List;
 import java.util.Optional;
 import java.util.TreeMap;
 import java.util.concurrent.Callable;
+import org.apache.kafka.clients.admin.DescribeMetadataQuorumOptions;
 import org.apache.kafka.clients.admin.FeatureMetadata;
 import org.apache.kafka.clients.admin.LogDirDescription;
+import org.apache.kafka.clients.admin.QuorumInfo;
 import org.apache.kafka.clients.admin.ReplicaInfo;
 import org.apache.kafka.common.Node;
+import org.apache.kafka.common.errors.ApiException;
 import picocli.CommandLine.Command;
 import picocli.CommandLine.Mixin;
 
@@ -27,6 +30,8 @@ import picocli.CommandLine.Mixin;
     },
     footer = {"", "Example:", "  tidelog cluster describe --bootstrap-server localhost:9092"})
 final class ClusterDescribeCommand implements Callable<Integer> {
+  private static final int QUORUM_WAIT_MS = 5_000;
+
   private final Streams streams;
 
   @Mixin private OutputOptions format;
@@ -45,13 +50,11 @@ final class ClusterDescribeCommand implements Callable<Integer> {
           List.of(
               Row.of("cluster")
                   .with("clusterId", cluster.clusterId())
-                  .with(
-                      "controllerId",
-                      Optional.ofNullable(cluster.controller()).map(Node::id).orElse(null))
+                  .with("controllerId", activeController(admin, cluster))
                   .with("brokers", cluster.brokers().size())
                   .with("topics", cluster.topics().size())
                   .with("partitions", cluster.partitions(any -> true).size())));
-      output.table(cluster.brokers().stream().map(node -> brokerRow(node, cluster)).toList());
+      output.table(brokerRows(cluster));
       output.table(
           cluster.directories().stream().map(ClusterDescribeCommand::directoryRow).toList());
       if (cluster.directories().isEmpty()) {
@@ -74,18 +77,44 @@ final class ClusterDescribeCommand implements Callable<Integer> {
     return ExitCode.OK;
   }
 
-  private static Row brokerRow(Node node, ClusterState cluster) {
-    Row row =
-        Row.under("broker")
-            .with("broker", node.id())
-            .with("host", node.host())
-            .with("port", node.port())
-            .with("rack", node.rack());
-    if (cluster.brokers().size() == 1) {
-      return row;
+  /**
+   * In a cluster, brokers name any broker as the controller, so this asks the quorum. Null if that
+   * does not respond, or the user may not describe it.
+   */
+  private static Integer activeController(BrokerAdmin admin, ClusterState cluster) {
+    if (cluster.allBrokers().size() == 1) {
+      return Optional.ofNullable(cluster.controller()).map(Node::id).orElse(null);
     }
+    DescribeMetadataQuorumOptions options =
+        new DescribeMetadataQuorumOptions().timeoutMs(QUORUM_WAIT_MS);
+    return admin
+        .awaitUnless(
+            ApiException.class,
+            "the quorum could not be described",
+            admin.admin().describeMetadataQuorum(options).quorumInfo())
+        .map(QuorumInfo::leaderId)
+        .orElse(null);
+  }
+
+  private static List<Row> brokerRows(ClusterState cluster) {
+    List<Node> all = cluster.allBrokers();
+    return all.stream()
+        .map(node -> all.size() == 1 ? address(node) : withReplicas(address(node), node, cluster))
+        .toList();
+  }
+
+  private static Row address(Node node) {
+    return Row.under("broker")
+        .with("broker", node.id())
+        .with("host", node.isEmpty() ? null : node.host())
+        .with("port", node.isEmpty() ? null : Integer.valueOf(node.port()))
+        .with("rack", node.rack());
+  }
+
+  private static Row withReplicas(Row row, Node node, ClusterState cluster) {
     int replicas = cluster.partitions(partition -> has(partition.replicas(), node)).size();
-    return row.with("replicas", replicas)
+    return row.with("running", has(cluster.brokers(), node))
+        .with("replicas", replicas)
         .with(
             "outOfSync",
             replicas - cluster.partitions(partition -> has(partition.isr(), node)).size())

@@ -61,6 +61,17 @@ record ClusterState(
         directories);
   }
 
+  /** The running brokers and the others that hold replicas, by id. */
+  List<Node> allBrokers() {
+    TreeMap<Integer, Node> all = new TreeMap<>();
+    brokers.forEach(node -> all.put(node.id(), node));
+    topics.stream()
+        .flatMap(topic -> topic.partitions().stream())
+        .flatMap(partition -> partition.replicas().stream())
+        .forEach(node -> all.putIfAbsent(node.id(), node));
+    return List.copyOf(all.values());
+  }
+
   /** The names of the partitions with some property. */
   List<String> partitions(Predicate<TopicPartitionInfo> property) {
     return topics.stream()

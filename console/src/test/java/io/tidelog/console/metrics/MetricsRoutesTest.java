@@ -45,6 +45,16 @@ class MetricsRoutesTest {
   private static final Map<String, String> SETTINGS = Map.of("offsets.topic.num.partitions", "1");
   private static final String ODD_GROUP = "a\"} 1\nfake_metric{b=\"\\ü<b>";
 
+  /** ClusterPagesTest scrapes these. */
+  private static final List<String> ONLY_IN_A_CLUSTER =
+      List.of(
+          "kafka_cluster_partition_replicascount",
+          "kafka_cluster_partition_insyncreplicascount",
+          "kafka_cluster_partition_underreplicated",
+          "kafka_cluster_partition_underminisr",
+          "kafka_cluster_partition_atminisr",
+          "kafka_server_fetcherlagmetrics_consumerlag");
+
   @TempDir static Path data;
   private static TestConsole console;
 
@@ -112,14 +122,8 @@ class MetricsRoutesTest {
         .matcher(Files.readString(MANUAL))
         .results()
         .forEach(
-            row -> {
-              // ClusterPagesTest checks the series that only a cluster has.
-              boolean hasSeries =
-                  !row.group().matches(".*(partition_(.*replica.*|.*minisr)|consumerlag)`.*");
-              listed.put(
-                  row.group(1),
-                  row.group(2) + " " + words(hasSeries ? row.group(3) : "", "(\\w+)"));
-            });
+            row -> listed.put(row.group(1), row.group(2) + " " + words(row.group(3), "(\\w+)")));
+    ONLY_IN_A_CLUSTER.forEach(name -> scraped.put(name, "gauge [partition, topic]"));
     assertThat(listed).containsExactlyInAnyOrderEntriesOf(scraped);
   }
 
@@ -143,6 +147,7 @@ class MetricsRoutesTest {
   @Test
   void every_metric_of_the_dashboard_the_rules_and_the_manual_is_in_a_scrape() throws Exception {
     Set<String> known = words(scrape(), "(?m)^(?:# TYPE )?(\\w+)");
+    known.addAll(ONLY_IN_A_CLUSTER);
     known.add("kafka_exporter"); // A program that the manual mentions.
     for (Path file :
         List.of(
