@@ -77,9 +77,11 @@ class ClusterPagesTest {
     }
     for (TestConsole node : List.of(one, two)) {
       eventually(
-          () ->
-              assertThat(node.get("/api/cluster").json().at("/nodes/2/state").asText())
-                  .isEqualTo("fenced"));
+          () -> {
+            JsonNode cluster = node.get("/api/cluster").json();
+            assertThat(cluster.at("/nodes/2/state").asText()).isEqualTo("fenced");
+            assertThat(cluster.get("problems")).hasSize(4);
+          });
     }
     for (int partition : List.of(0, 0, 1)) {
       assertThat(produce(one, "orders", partition).status()).isEqualTo(201);
@@ -274,7 +276,7 @@ class ClusterPagesTest {
       browser.awaitText("[aria-label=Topics]", "2 under-replicated");
       browser.screenshot("cluster-topics");
       browser.clickText("remote");
-      browser.awaitText("a replica of 0 of the 2 partitions");
+      browser.awaitText("This node has no replica of this topic");
       browser.screenshot("cluster-records");
       browser.clickText("Partitions");
       browser.clickText("Replicas");

@@ -20,11 +20,11 @@ import org.junit.jupiter.params.provider.MethodSource;
 
 /**
  * The rows of {@link ClientMatrixIT} against three nodes, with three replicas of every partition.
- * Only a long run takes all clients.
+ * Only a long run takes all clients; {@code -Dmatrix.clients=REGEX} chooses some.
  */
 class ClusterMatrixIT {
-  /** One client of each protocol implementation that starts quickly. */
-  private static final Set<String> SAMPLE = Set.of("python confluent");
+  /** It starts quickly, and has groups, transactions and admin rows. */
+  private static final String SAMPLE = "python confluent";
 
   @TempDir static Path directory;
   private static MatrixBroker cluster;
@@ -47,7 +47,7 @@ class ClusterMatrixIT {
         .filter(
             client ->
                 only == null
-                    ? Sample.isLongRun() || SAMPLE.contains(client.title())
+                    ? Sample.isLongRun() || client.title().equals(SAMPLE)
                     : client.title().matches(only))
         .toList();
   }

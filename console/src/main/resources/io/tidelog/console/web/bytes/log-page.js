@@ -166,7 +166,7 @@ export function LogPage({ params }) {
   >
     <${Async} of=${partition}>
       ${(/** @type {{ local: boolean, replication: unknown }} */ data) => html`<${ReplicasCard} replication=${data.replication} />
-        ${!data.local && html`<${Notice} tone="info">This node has no replica. The console of a broker above shows the log.<//>`}`}
+        ${!data.local && html`<${Notice} tone="info">This node has no replica. To see the log, open the console of one of these brokers.<//>`}`}
     <//>
     <${Async} of=${result}>${content}<//>
   <//>`

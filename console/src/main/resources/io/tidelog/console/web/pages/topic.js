@@ -72,7 +72,7 @@ export function Topic({ params: { topic: name } }) {
   const subtitle =
     topic &&
     html`${plural(topic.partitions, 'partition')} ·${' '}
-    ${topic.replicationFactor !== null && `${plural(topic.replicationFactor, 'replica')} · `}
+    ${topic.replicationFactor !== null && `replication factor ${topic.replicationFactor} · `}
     ${plural(topic.offsets, 'offset')} · ${formatBytes(topic.sizeBytes)}${topic.replicationFactor !== null && ' on this node'}
     ${topic.id && html` · <span class="nowrap">id ${topic.id}</span>`}`
   return html`<${Page} title=${name} subtitle=${subtitle} crumbs=${[{ label: 'Topics', href: '/topics' }]} actions=${actions}
@@ -82,7 +82,10 @@ export function Topic({ params: { topic: name } }) {
         <${Tabs} label="Topic" tabs=${tabs} value=${tab}
           onChange=${(/** @type {string} */ id) => navigate(topicUrl(name, id === 'records' ? undefined : id))} />
         ${tab === 'records' && data.localPartitions < data.partitions && html`<${Notice} tone="info">
-          This node has a replica of ${data.localPartitions} of the ${plural(data.partitions, 'partition')}, and shows only their records.
+          ${data.localPartitions === 0
+            ? 'This node has no replica of this topic, so it shows no records.'
+            : `This node shows the records of its own replicas: ${data.localPartitions} of ${plural(data.partitions, 'partition')}.`}
+          ${' '}<a href=${topicUrl(name, 'partitions')}>See where the replicas are</a>.
         <//>`}
         ${tab === 'records' && html`<${Records} key=${changes} topic=${data} />`}
         ${tab === 'partitions' && html`<${Partitions} key=${changes} topic=${name} />`}
@@ -115,7 +118,7 @@ function Partitions({ topic }) {
     ...(inCluster ? [...REPLICA_COLUMNS, LAG_COLUMN] : []),
     { title: 'Start offset', numeric: true, wide: true, cell: (row) => formatOffset(row.startOffset) },
     { title: 'Last stable offset', numeric: true, wide: true, cell: (row) => formatOffset(row.lastStableOffset) },
-    { title: 'End offset', numeric: true, cell: (row) => formatOffset(row.endOffset) },
+    { title: 'End offset', numeric: true, wide: inCluster, cell: (row) => formatOffset(row.endOffset) },
     {
       title: 'Offsets',
       sortKey: 'offsets',
@@ -124,7 +127,7 @@ function Partitions({ topic }) {
       cell: (row) => (row.endOffset === null ? '–' : formatCount(String(BigInt(row.endOffset) - BigInt(row.startOffset ?? 0))))
     },
     { title: 'Segments', numeric: true, wide: true, cell: (row) => formatCount(row.segments) },
-    { title: 'Size', sortKey: 'size', numeric: true, cell: (row) => formatBytes(row.sizeBytes) },
+    { title: 'Size', sortKey: 'size', numeric: true, wide: inCluster, cell: (row) => formatBytes(row.sizeBytes) },
     {
       title: 'Open',
       numeric: true,
@@ -137,9 +140,10 @@ function Partitions({ topic }) {
   ]
   // The page of a partition has these too.
   const omitted = inCluster ? ['Last stable offset', 'Segments'] : []
+  const shown = columns.filter(({ title }) => !omitted.includes(title))
   return html`<${Async} of=${partitions}>
     ${(/** @type {{partitions: PartitionRow[], total: number}} */ data) => html`<${Card} flush>
-      <${Table} label="Partitions" rows=${data.partitions} rowKey="partition" columns=${columns.filter(({ title }) => !omitted.includes(title))} ...${list.table} />
+      <${Table} label="Partitions" rows=${data.partitions} rowKey="partition" columns=${shown} ...${list.table} />
       <${Pager} list=${list} total=${data.total} />
     <//>`}
   <//>`
