@@ -6,6 +6,7 @@ import io.tidelog.disk.Disk;
 import io.tidelog.metadata.IdentityFiles;
 import io.tidelog.metadata.NodeIdentity;
 import io.tidelog.metadata.StartupValidator;
+import io.tidelog.store.Surroundings;
 import java.io.IOException;
 import java.util.Collections;
 import java.util.HashMap;
@@ -100,7 +101,16 @@ public final class ClusterGrowth {
 
   /** Runs the node as the only voter, and records the voter in the log so that others can join. */
   public void run() throws IOException {
-    try (Broker node = Broker.start(withStaticQuorum())) {
+    recordVoter(Broker.start(withStaticQuorum()));
+  }
+
+  /** The same on the given disk. The scheduler is closed afterwards. */
+  public void run(Surroundings around) throws IOException {
+    recordVoter(Broker.start(withStaticQuorum(), around));
+  }
+
+  private static void recordVoter(Broker node) throws IOException {
+    try (node) {
       raise(node, KRaftVersion.FEATURE_NAME);
       if (node.topics().image().features().metadataVersionOrThrow().isElrSupported()) {
         raise(node, EligibleLeaderReplicasVersion.FEATURE_NAME);

@@ -24,7 +24,8 @@ import org.slf4j.LoggerFactory;
 /**
  * A follower of a partition in one leader epoch: decides what to fetch, and applies the responses
  * to the log. It has no network code. One fetcher thread calls it, and that may wait for the disk;
- * {@link #begin}, {@link #close} and {@link #lag} may be called from any thread.
+ * {@link #begin}, {@link #close}, {@link #lag} and {@link #isOutOfSpace} may be called from any
+ * thread.
  *
  * <p>The leader takes the fetch offset as a claim to have everything below it. So a follower with a
  * corrupt or missing range fetches at that range until it is restored, and with fsync durability it
@@ -50,6 +51,7 @@ public final class Follower {
 
   private String problem;
   private volatile long leaderHighWatermark = -1;
+  private volatile boolean isOutOfSpace;
   private volatile boolean isClosed;
 
   /** What the fetcher does next for this partition. */
@@ -191,13 +193,32 @@ public final class Follower {
       return Next.FETCH; // A read has just found another corrupt range.
     }
     if (records != null && records.hasRemaining()) {
+      if (log.compactedCopy().isStale(records, response.highWatermark())) {
+        return copyAgain(response.logStartOffset());
+      }
+      if (isOutOfSpace) {
+        followStart(response.logStartOffset()); // That may free the space.
+      }
       log.appendAsFollower(leaderEpoch, records);
       if (log.view().end() == fetchOffset) {
         return backOff("the leader sent no complete batch at offset " + fetchOffset);
       }
     }
+    isOutOfSpace = false;
+    if (log.view().end() >= response.highWatermark()) {
+      log.compactedCopy().caughtUp();
+    }
     log.raiseHighWatermark(leaderEpoch, response.highWatermark());
     followStart(response.logStartOffset());
+    return Next.FETCH;
+  }
+
+  private Next copyAgain(long leaderStart) throws IOException {
+    LOG.warn(
+        "{} ends at offset {}, and the leader may have removed later tombstones and markers (delete.retention.ms). The log is deleted and copied again.",
+        log.topicPartition(),
+        log.view().end());
+    log.restartAt(leaderEpoch, Math.max(0, leaderStart));
     return Next.FETCH;
   }
 
@@ -344,6 +365,7 @@ public final class Follower {
       endRestore();
       return Next.STOP;
     } catch (InvalidBatchException | NoRoomException | DiskFullException | LogChangedException e) {
+      isOutOfSpace |= e instanceof NoRoomException || e instanceof DiskFullException;
       endRestore();
       return log.isClosed() ? Next.STOP : backOff(e.getMessage());
     } catch (IOException e) {
@@ -373,6 +395,11 @@ public final class Follower {
   /** Why the last result was {@link Next#BACK_OFF}; otherwise null. */
   public String problem() {
     return problem;
+  }
+
+  /** Whether a write has failed on a full disk, and no append has succeeded since. */
+  public boolean isOutOfSpace() {
+    return isOutOfSpace;
   }
 
   /** How far the log ends below the leader's high watermark; -1 before the first response. */

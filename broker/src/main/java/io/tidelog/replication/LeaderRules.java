@@ -53,7 +53,12 @@ class LeaderRules {
     long lastFetchMs;
     long leaderEndAtLastFetch = Long.MAX_VALUE;
     long lastCaughtUpMs;
+
+    /** Since this epoch began, or since it last left the ISR. */
     boolean hasCaughtUp;
+
+    /** It joins again only after it has caught up, because it may be unable to append. */
+    boolean hasLeftIsr;
 
     /** In the ISR that the controller is known to have. */
     boolean isInIsr;
@@ -177,7 +182,13 @@ class LeaderRules {
     pending = null;
     isUnsent = false;
     for (Replica follower : followers) {
-      follower.isInIsr = Replicas.contains(newIsr, follower.id);
+      boolean isInIsr = Replicas.contains(newIsr, follower.id);
+      if (follower.isInIsr && !isInIsr) {
+        follower.hasLeftIsr = true;
+        follower.hasCaughtUp = false;
+        follower.leaderEndAtLastFetch = Long.MAX_VALUE;
+      }
+      follower.isInIsr = isInIsr;
       follower.isProposed = follower.isInIsr;
     }
   }
@@ -208,6 +219,7 @@ class LeaderRules {
     follower.lastFetchMs = nowMs;
     follower.leaderEndAtLastFetch = leaderEnd;
     if (!follower.isInIsr
+        && (follower.hasCaughtUp || !follower.hasLeftIsr)
         && mayPropose(nowMs)
         && hasHighWatermark(follower)
         && hasEpochStart(follower)

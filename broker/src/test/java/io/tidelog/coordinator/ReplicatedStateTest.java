@@ -13,11 +13,13 @@ import io.tidelog.log.PartitionLog;
 import io.tidelog.replica.Partition;
 import io.tidelog.replication.Leader;
 import io.tidelog.replication.LeaderHost;
+import io.tidelog.segment.LostOffsetsException;
 import io.tidelog.store.LogStore;
 import io.tidelog.store.StoreEvents;
 import io.tidelog.store.StoreSettings;
 import io.tidelog.store.Surroundings;
 import java.io.IOException;
+import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.List;
@@ -44,7 +46,9 @@ class ReplicatedStateTest {
   private static final int SELF = 1;
   private static final int FOLLOWER = 2;
   private static final long BROKER_EPOCH = 5;
+  private static final TopicPartition NAME = new TopicPartition(OffsetsLog.NAME.topic(), 0);
 
+  @TempDir Path directory;
   private final MovedTime time = new MovedTime();
   private final LedPartitions led = new LedPartitions();
   private final StateWriter writer = new StateWriter(led, OffsetsLog.ADMITS_ALL);
@@ -54,18 +58,18 @@ class ReplicatedStateTest {
   private Leader leader;
 
   @BeforeEach
-  void open(@TempDir Path directory) throws IOException {
+  void create() throws IOException {
+    open();
+    log = store.create(NAME, new TopicId(1, 2), LogSettings.of(Map.of()));
+  }
+
+  private void open() throws IOException {
     store =
         LogStore.open(
             List.of(directory),
             StoreSettings.DEFAULTS.inCluster(),
             new Surroundings(
                 new NioDisk(), time, new SplittableRandom(1), time, StoreEvents.SILENT));
-    log =
-        store.create(
-            new TopicPartition(OffsetsLog.NAME.topic(), 0),
-            new TopicId(1, 2),
-            LogSettings.of(Map.of()));
   }
 
   @AfterEach
@@ -74,20 +78,24 @@ class ReplicatedStateTest {
   }
 
   private Led elect(int epoch) {
+    return elect(epoch, new int[] {SELF, FOLLOWER}, new int[] {SELF, FOLLOWER});
+  }
+
+  private Led elect(int epoch, int[] replicas, int[] isr) {
     if (leader != null) {
       leader.close();
     }
     PartitionRegistration state =
         new PartitionRegistration.Builder()
-            .setReplicas(new int[] {SELF, FOLLOWER})
-            .setDirectories(DirectoryId.unassignedArray(2))
-            .setIsr(new int[] {SELF, FOLLOWER})
+            .setReplicas(replicas)
+            .setDirectories(DirectoryId.unassignedArray(replicas.length))
+            .setIsr(isr)
             .setLeader(SELF)
             .setLeaderRecoveryState(LeaderRecoveryState.RECOVERED)
             .setLeaderEpoch(epoch)
             .setPartitionEpoch(epoch)
             .build();
-    leader = Leader.begin(log, SELF, state, 2, new Host());
+    leader = Leader.begin(log, SELF, state, isr.length, new Host());
     return led.add(new Partition(0, epoch, log, state, leader, null));
   }
 
@@ -146,6 +154,40 @@ class ReplicatedStateTest {
     replicate();
     assertThat(log.view().highWatermark()).isEqualTo(2);
     assertThat(heard).containsExactly(1L);
+  }
+
+  /** Three commits, of which the second has a wrong CRC. */
+  private void reopenWithCorruptBatch() throws IOException {
+    elect(1);
+    for (int i = 0; i < 3; i++) {
+      log.append(OffsetsLog.commits(i, 1).buffer(), 1, AppendSource.COORDINATOR);
+    }
+    replicate();
+    Path segment = log.directory().resolve("00000000000000000000.log");
+    store.close();
+    byte[] bytes = Files.readAllBytes(segment);
+    bytes[bytes.length * 2 / 3 - 1] ^= 1;
+    Files.write(segment, bytes);
+    open();
+    log = store.find(NAME).orElseThrow();
+  }
+
+  @Test
+  void a_load_fails_at_a_corrupt_range_if_there_is_another_replica_even_outside_the_isr()
+      throws IOException {
+    reopenWithCorruptBatch();
+    elect(2, new int[] {SELF, FOLLOWER}, new int[] {SELF});
+
+    assertThatThrownBy(() -> load().getNow(null)).hasCauseInstanceOf(LostOffsetsException.class);
+  }
+
+  @Test
+  void the_only_replica_skips_a_corrupt_range() throws IOException {
+    reopenWithCorruptBatch();
+    elect(2, new int[] {SELF}, new int[] {SELF});
+
+    assertThat(load()).isCompleted();
+    assertThat(playback.offsets).hasSize(2);
   }
 
   private static final class Host implements LeaderHost {

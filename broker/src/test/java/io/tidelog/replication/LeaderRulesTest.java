@@ -23,17 +23,19 @@ class LeaderRulesTest implements LeaderHost {
   private long eligibleEpoch = EPOCH;
 
   private LeaderRules leaderOfTwo(int minIsr, int... isr) {
-    PartitionRegistration state =
-        new PartitionRegistration.Builder()
-            .setReplicas(new int[] {0, 1})
-            .setDirectories(DirectoryId.migratingArray(2))
-            .setIsr(isr)
-            .setLeader(0)
-            .setLeaderRecoveryState(LeaderRecoveryState.RECOVERED)
-            .setLeaderEpoch(3)
-            .setPartitionEpoch(5)
-            .build();
-    return new LeaderRules(new LeaderRules.Start(0, state, minIsr, 0, 0, this));
+    return new LeaderRules(new LeaderRules.Start(0, state(5, isr), minIsr, 0, 0, this));
+  }
+
+  private static PartitionRegistration state(int partitionEpoch, int... isr) {
+    return new PartitionRegistration.Builder()
+        .setReplicas(new int[] {0, 1})
+        .setDirectories(DirectoryId.migratingArray(2))
+        .setIsr(isr)
+        .setLeader(0)
+        .setLeaderRecoveryState(LeaderRecoveryState.RECOVERED)
+        .setLeaderEpoch(3)
+        .setPartitionEpoch(partitionEpoch)
+        .build();
   }
 
   private static void fetch(LeaderRules rules, long offset, long leaderEnd) {
@@ -74,6 +76,21 @@ class LeaderRulesTest implements LeaderHost {
     assertThat(rules.advanceHighWatermark(30, 30)).isEqualTo(20);
 
     fetch(rules, 20, 30);
+    assertThat(members(rules.takeProposal())).containsExactly(0, 1);
+  }
+
+  @Test
+  void a_follower_that_has_left_the_isr_is_neither_proposed_nor_waited_for_until_it_catches_up() {
+    LeaderRules rules = leaderOfTwo(1, 0, 1);
+    fetch(rules, 10, 10);
+    assertThat(rules.advanceHighWatermark(20, 20)).isEqualTo(10);
+
+    rules.update(state(6, 0), 1);
+    fetch(rules, 10, 20);
+    assertThat(rules.takeProposal()).isNull();
+    assertThat(rules.advanceHighWatermark(20, 20)).isEqualTo(20);
+
+    fetch(rules, 20, 20);
     assertThat(members(rules.takeProposal())).containsExactly(0, 1);
   }
 

@@ -57,6 +57,9 @@ class ReplicationSimulationTest {
       try {
         new Simulation(seed, flaw, new TreeMap<>()).runFaults();
       } catch (Simulation.Violation expected) {
+        if (seed != firstSeed(flaw)) {
+          System.out.println(flaw + " now needs seed " + seed + "; update firstSeed");
+        }
         return;
       }
     }

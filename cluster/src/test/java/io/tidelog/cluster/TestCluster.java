@@ -36,6 +36,7 @@ public final class TestCluster implements AutoCloseable {
   private final Map<String, String> common;
   private final Map<Integer, Integer> ports = new HashMap<>();
   private final Map<Integer, Broker> running = new ConcurrentHashMap<>();
+  private final Map<Integer, SplitDisk> disks = new ConcurrentHashMap<>();
   private Admin admin;
 
   /** Starts no node. */
@@ -108,7 +109,7 @@ public final class TestCluster implements AutoCloseable {
     ExecutorService threads = Executors.newCachedThreadPool();
     try {
       CompletionService<Broker> starts = new ExecutorCompletionService<>(threads);
-      nodes.forEach((id, settings) -> starts.submit(() -> running.put(id, Broker.start(settings))));
+      nodes.forEach((id, settings) -> starts.submit(() -> running.put(id, launch(id, settings))));
       for (int i = 0; i < nodes.size(); i++) {
         starts.take().get();
       }
@@ -120,6 +121,16 @@ public final class TestCluster implements AutoCloseable {
     } finally {
       threads.shutdownNow();
     }
+  }
+
+  private Broker launch(int id, BrokerSettings settings) throws IOException {
+    SplitDisk disk = disks.remove(id);
+    return disk == null ? Broker.start(settings) : Broker.start(settings, disk.surroundings());
+  }
+
+  /** Makes the next run of a node use this disk. */
+  void useDisk(int id, SplitDisk disk) {
+    disks.put(id, disk);
   }
 
   /** A running node. */

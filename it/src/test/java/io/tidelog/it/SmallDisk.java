@@ -16,7 +16,7 @@ import java.util.stream.Stream;
  * A real file system so small that a test can fill it: a tmpfs of its own where this user may mount
  * one, else the machine's {@code /dev/shm} if that is as small as containers have it.
  */
-final class SmallDisk {
+public final class SmallDisk {
   private static final Path SHARED = Path.of("/dev/shm");
   private static final long MOST_SHARED_BYTES = 128L << 20;
   private static final int LIMIT_SECONDS = 20;
@@ -40,7 +40,7 @@ final class SmallDisk {
    * @param why told why there can be none, piece by piece
    * @return empty if there can be none
    */
-  static Optional<SmallDisk> create(Path mountPoint, int megabytes, List<String> why)
+  public static Optional<SmallDisk> create(Path mountPoint, int megabytes, List<String> why)
       throws IOException, InterruptedException {
     String size = "size=" + megabytes + "m";
     Optional<String> refusal =
@@ -82,7 +82,7 @@ final class SmallDisk {
             new String(process.getInputStream().readAllBytes(), StandardCharsets.UTF_8).trim());
   }
 
-  Path root() {
+  public Path root() {
     return root;
   }
 
@@ -90,11 +90,21 @@ final class SmallDisk {
     return Files.getFileStore(root).getUsableSpace();
   }
 
+  /** Takes what is free, except for this many bytes. */
+  public void fillLeaving(long bytes) throws IOException {
+    Files.write(
+        ballast,
+        new byte[Math.toIntExact(freeBytes() - bytes)],
+        StandardOpenOption.CREATE,
+        StandardOpenOption.APPEND);
+  }
+
   /** Takes what is free, to the last byte. */
-  void fill() throws IOException {
+  public void fill() throws IOException {
     byte[] page = new byte[PAGE_BYTES];
     for (int piece : new int[] {PAGE_BYTES, 1}) {
-      try (OutputStream file = Files.newOutputStream(ballast, StandardOpenOption.APPEND)) {
+      try (OutputStream file =
+          Files.newOutputStream(ballast, StandardOpenOption.CREATE, StandardOpenOption.APPEND)) {
         while (true) {
           file.write(page, 0, piece);
         }
@@ -107,12 +117,12 @@ final class SmallDisk {
   }
 
   /** Gives it back. */
-  void free() throws IOException {
+  public void free() throws IOException {
     Files.deleteIfExists(ballast);
   }
 
   /** Removes it with all that is on it. */
-  void remove() throws IOException, InterruptedException {
+  public void remove() throws IOException, InterruptedException {
     if (isMounted) {
       Optional<String> refusal = refusal("umount", "-l", root.toString());
       if (refusal.isPresent()) {

@@ -83,6 +83,9 @@ public final class PartitionLog {
   /** Null on a single node. */
   private final ReplicaHost replicaHost;
 
+  /** Null on a single node. */
+  private final CompactedCopy compactedCopy;
+
   /** Null on a single node, and for a log that could not be opened. */
   private final LostRanges lost;
 
@@ -115,6 +118,7 @@ public final class PartitionLog {
     this.around = around;
     this.host = around.host();
     this.replicaHost = host.replicaHost().orElse(null);
+    this.compactedCopy = replicaHost == null ? null : new CompactedCopy(this, around.clock());
     this.lost = contents.lost();
     this.role = replicaHost == null ? null : ReplicaRole.INITIAL;
     this.settings = effective(settings);
@@ -1279,6 +1283,11 @@ public final class PartitionLog {
     } finally {
       notifyListeners();
     }
+  }
+
+  /** Decides whether a follower has missed tombstones or markers. */
+  public CompactedCopy compactedCopy() {
+    return compactedCopy;
   }
 
   /** Appends the batches from an index on that share one write, and returns the next index. */

@@ -2,6 +2,7 @@ package io.tidelog.repair;
 
 import io.tidelog.checkpoint.CleanShutdownMarker;
 import io.tidelog.checkpoint.MalformedFileException;
+import io.tidelog.checkpoint.MetaProperties;
 import io.tidelog.checkpoint.OffsetCheckpoint;
 import io.tidelog.checkpoint.OffsetCheckpoint.Kind;
 import io.tidelog.checkpoint.TopicPartition;
@@ -42,6 +43,7 @@ final class Checkpoints {
   private final Map<Kind, Map<TopicPartition, Long>> offsets = new EnumMap<>(Kind.class);
   private final Set<TopicPartition> readable;
   private final SavedOffsets saved;
+  private final boolean hasReplicas;
 
   private Checkpoints(
       Disk disk,
@@ -53,6 +55,7 @@ final class Checkpoints {
     this.disk = disk;
     this.directory = directory;
     this.partitions = partitions;
+    this.hasReplicas = MetaProperties.isInCluster(disk, directory);
     this.saved = SavedOffsets.read(disk, directory, (kind, reportedByVerify) -> {});
   }
 
@@ -98,6 +101,11 @@ final class Checkpoints {
   /** Whether a clean shutdown wrote them. */
   boolean isCleanShutdown() {
     return new CleanShutdownMarker(disk, directory).exists();
+  }
+
+  /** Whether the logs are replicas. Only a leader knows how far those are committed. */
+  boolean hasReplicas() {
+    return hasReplicas;
   }
 
   /** What a checkpoint says of a partition; 0 if it says nothing. */
@@ -178,7 +186,10 @@ final class Checkpoints {
               : "without entries, so that the next startup recovers all segments";
       case LOG_START ->
           "with the log start offsets that startup would choose; deleted records may reappear";
-      case HIGH_WATERMARK -> "and replace invalid entries with the log end offset";
+      case HIGH_WATERMARK ->
+          hasReplicas
+              ? "without its invalid entries; those replicas get the high watermark from the leader"
+              : "and replace invalid entries with the log end offset";
       case CLEANER ->
           "and reset or remove its invalid entries; those partitions are compacted again";
     };
@@ -204,7 +215,8 @@ final class Checkpoints {
     long end = target.end();
     return switch (kind) {
       case RECOVERY_POINT -> isCleanShutdown() ? (Long) end : null;
-      case HIGH_WATERMARK -> known == null || known > end ? (Long) end : known;
+      case HIGH_WATERMARK ->
+          known != null && known <= end ? known : hasReplicas ? null : (Long) end;
       case LOG_START -> logStart(target).start();
       // The entry stays, because it shows that compaction may have left gaps.
       case CLEANER -> known == null || known <= end ? known : (Long) logStart(target).start();

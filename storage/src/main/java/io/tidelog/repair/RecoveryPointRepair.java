@@ -67,7 +67,9 @@ final class RecoveryPointRepair {
         });
     target.disk().syncDirectory(target.folder());
     // Startup believes a recovery point past the last valid batch only if this agrees.
-    if (checkpoints.offset(Kind.HIGH_WATERMARK, target.partition()) < end) {
+    // A replica's startup needs no such proof, and its records may not be committed.
+    if (!checkpoints.hasReplicas()
+        && checkpoints.offset(Kind.HIGH_WATERMARK, target.partition()) < end) {
       checkpoints.save(Kind.HIGH_WATERMARK, target.partition(), end, quarantine);
     }
     checkpoints.save(Kind.RECOVERY_POINT, target.partition(), end, quarantine);

@@ -1,5 +1,6 @@
 package io.tidelog.verify;
 
+import io.tidelog.checkpoint.MetaProperties;
 import io.tidelog.checkpoint.OffsetCheckpoint.Kind;
 import io.tidelog.segment.SegmentFiles;
 import java.nio.file.Path;
@@ -63,7 +64,8 @@ final class OffsetsCheck {
       return;
     }
     boolean isWrong =
-        state.known(context.partition()).filter(known -> known.isOverstated(end)).isPresent();
+        state.known(context.partition()).filter(known -> known.isOverstated(end)).isPresent()
+            && !isReplica();
     if (isWrong && !isTorn) {
       tell(
           FindingKind.RECOVERY_POINT_WRONG,
@@ -91,6 +93,12 @@ final class OffsetsCheck {
           point.getAsLong(),
           end + ", the log end offset");
     }
+  }
+
+  /** A replica's high watermark lags, so it is no evidence against the recovery point. */
+  private boolean isReplica() {
+    Path directory = context.files().folder().toAbsolutePath().normalize().getParent();
+    return MetaProperties.isInCluster(context.files().disk(), directory);
   }
 
   private Kind sourceOfRecoveryPoint() {

@@ -134,6 +134,11 @@ public final class SimDisk implements Disk, AutoCloseable {
   /** Cuts the power, if it is not, and gives one of the disks that may be found after it. */
   public synchronized SimDisk crash(long seed) {
     faults.cutNow();
+    return crashImage(seed);
+  }
+
+  /** What a power cut at this moment may leave. This disk keeps its power. */
+  public synchronized SimDisk crashImage(long seed) {
     SimTree after = tree.afterCrash(new CrashLuck(seed));
     long spaceBytes = freeBytes + tree.totalBytes();
     return new SimDisk(after, clock, seed, Math.max(0, spaceBytes - after.totalBytes()));

@@ -14,6 +14,7 @@ import io.tidelog.replica.Topic;
 import java.io.Closeable;
 import java.io.IOException;
 import java.util.HashMap;
+import java.util.HashSet;
 import java.util.List;
 import java.util.Map;
 import java.util.Set;
@@ -31,7 +32,8 @@ import org.slf4j.LoggerFactory;
 /**
  * Watches the local replicas for corrupt or missing ranges, and carries out what {@link
  * HealingReplica} decides. A leader cannot remove itself from the ISR, so a replica is reported as
- * offline, as after a disk failure. Internal: not part of the released API.
+ * offline, as after a disk failure. So is a follower with a full disk, which would otherwise hold
+ * up producers for replica.lag.time.max.ms. Internal: not part of the released API.
  */
 public final class Healer implements Closeable {
   private static final Logger LOG = LoggerFactory.getLogger(Healer.class);
@@ -43,11 +45,14 @@ public final class Healer implements Closeable {
   private final BiConsumer<TopicPartition, Boolean> setOffline;
   private final long waitMs;
 
-  /** Guarded by this, like the next two fields. */
+  /** Guarded by this, like the next three fields. */
   private final Map<PartitionLog, HealingReplica> healing = new HashMap<>();
 
   /** The replicas that have been offline, and the partition epoch of the last election request. */
   private final Map<PartitionLog, Integer> withdrawn = new HashMap<>();
+
+  /** The followers that are offline because their disk is full. */
+  private final Set<PartitionLog> full = new HashSet<>();
 
   private boolean isClosed;
 
@@ -79,10 +84,12 @@ public final class Healer implements Closeable {
     }
     List.copyOf(healing.keySet()).stream().filter(PartitionLog::isClosed).forEach(this::forget);
     withdrawn.keySet().removeIf(PartitionLog::isClosed);
+    List.copyOf(full).stream().filter(PartitionLog::isClosed).forEach(this::forget);
     for (Topic topic : cache.all()) {
       for (Partition partition : topic.partitions()) {
         if (partition.isLocal() && !partition.log().isClosed()) {
           check(partition);
+          checkSpace(partition);
           requestElection(topic, partition);
         }
       }
@@ -119,6 +126,27 @@ public final class Healer implements Closeable {
     }
   }
 
+  private void checkSpace(Partition partition) {
+    PartitionLog log = partition.log();
+    // One that has joined the ISR while offline leaves it again only with a new report.
+    boolean isFull =
+        partition.follower() != null
+            && partition.follower().isOutOfSpace()
+            && !HealingReplica.hasRejoined(partition.state(), context.nodeId());
+    if (isFull ? full.add(log) : full.remove(log)) {
+      report(log);
+    }
+  }
+
+  private void report(PartitionLog log) {
+    HealingReplica replica = healing.get(log);
+    boolean isOffline = full.contains(log) || (replica != null && replica.state() == State.OFFLINE);
+    setOffline.accept(log.topicPartition(), isOffline);
+    if (isOffline) {
+      withdrawn.putIfAbsent(log, -1);
+    }
+  }
+
   private boolean isUp(int brokerId) {
     BrokerRegistration broker = cache.image().cluster().broker(brokerId);
     return broker != null && !broker.fenced();
@@ -129,10 +157,7 @@ public final class Healer implements Closeable {
   }
 
   private void enter(State state, PartitionLog log, List<OffsetRange> lost) {
-    setOffline.accept(log.topicPartition(), state == State.OFFLINE);
-    if (state == State.OFFLINE) {
-      withdrawn.putIfAbsent(log, -1);
-    }
+    report(log);
     if (state == State.LAST_COPY) {
       cache.lastCopies().add(log);
     } else {
@@ -153,8 +178,9 @@ public final class Healer implements Closeable {
 
   private void forget(PartitionLog log) {
     healing.remove(log);
+    full.remove(log);
     cache.lastCopies().remove(log);
-    setOffline.accept(log.topicPartition(), false);
+    report(log);
   }
 
   private void giveUpMissing(PartitionLog log) {

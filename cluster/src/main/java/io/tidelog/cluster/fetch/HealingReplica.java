@@ -71,7 +71,7 @@ final class HealingReplica {
     // A replica on a broker that is down may have the ranges, so a leader waits for it.
     boolean isStuck =
         next == State.OFFLINE
-            ? hasRejoined(partition)
+            ? hasRejoined(partition, nodeId)
             : partition.leader == nodeId && Arrays.stream(partition.replicas).allMatch(isUp);
     if (!isStuck) {
       sinceMs = NEVER;
@@ -108,8 +108,8 @@ final class HealingReplica {
   }
 
   /** A Follower returns to the end of the log only when the leader has sent all that it has. */
-  private boolean hasRejoined(PartitionRegistration partition) {
-    return isOffline(partition, nodeId) && Replicas.contains(partition.isr, nodeId);
+  static boolean hasRejoined(PartitionRegistration partition, int brokerId) {
+    return isOffline(partition, brokerId) && Replicas.contains(partition.isr, brokerId);
   }
 
   static boolean isOffline(PartitionRegistration partition, int brokerId) {

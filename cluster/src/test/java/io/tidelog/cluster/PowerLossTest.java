@@ -1,0 +1,128 @@
+package io.tidelog.cluster;
+
+import static io.tidelog.cluster.Clients.eventually;
+import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatThrownBy;
+
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.time.Duration;
+import java.util.HashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.concurrent.atomic.AtomicInteger;
+import java.util.stream.IntStream;
+import org.apache.kafka.clients.admin.NewTopic;
+import org.apache.kafka.clients.consumer.OffsetAndMetadata;
+import org.apache.kafka.clients.producer.KafkaProducer;
+import org.apache.kafka.clients.producer.ProducerRecord;
+import org.apache.kafka.common.TopicPartition;
+import org.junit.jupiter.api.Tag;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.io.TempDir;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.CsvSource;
+
+/** Three whole nodes on simulated disks lose power together, while records are in flight. */
+@Tag("long")
+class PowerLossTest {
+  private static final List<Integer> NODES = List.of(1, 2, 3);
+  private static final int PARTITIONS = 3;
+  private static final int RECORDS = 600;
+  private static final Map<TopicPartition, OffsetAndMetadata> COMMITTED =
+      Map.of(new TopicPartition("t", 0), new OffsetAndMetadata(7));
+
+  @TempDir Path root;
+
+  /** Each node was a leader. The seed decides what its disk keeps. */
+  @ParameterizedTest
+  @CsvSource({"1, " + SplitDisk.LOSES_ALL, "2, 3", "3, 4"})
+  void in_fsync_mode_any_two_nodes_have_all_that_was_acknowledged(int absent, long seed)
+      throws Exception {
+    int[] returning = NODES.stream().mapToInt(id -> id).filter(id -> id != absent).toArray();
+    losePowerAndCheck("fsync", seed, returning);
+  }
+
+  @Test
+  void without_fsync_mode_the_same_power_loss_loses_acknowledged_records() {
+    assertThatThrownBy(() -> losePowerAndCheck("page-cache", SplitDisk.LOSES_ALL, 1, 2, 3))
+        .isInstanceOf(AssertionError.class)
+        .hasMessageContaining("the acknowledged records of t-0");
+  }
+
+  private void losePowerAndCheck(String durability, long seed, int... returning) throws Exception {
+    // The metadata log must stand still while it is copied.
+    Map<String, String> settings =
+        Map.of(
+            "tidelog.durability", durability,
+            "min.insync.replicas", "2",
+            "broker.session.timeout.ms", "3000",
+            "metadata.max.idle.interval.ms", "0");
+    try (TestCluster cluster = new TestCluster(root, 3, settings)) {
+      int acknowledged = writeUntilPowerLoss(cluster, seed);
+      cluster.start(returning);
+
+      for (int index = 0; index < PARTITIONS; index++) {
+        TopicPartition partition = new TopicPartition("t", index);
+        List<String> values = Clients.values(cluster.bootstrap(), partition);
+        assertThat(values)
+            .as("the acknowledged records of %s", partition)
+            .hasSizeGreaterThanOrEqualTo(acknowledged)
+            .isEqualTo(IntStream.range(0, values.size()).mapToObj(Integer::toString).toList());
+      }
+      assertThat(
+              cluster.admin().listConsumerGroupOffsets("g").partitionsToOffsetAndMetadata().get())
+          .isEqualTo(COMMITTED);
+    }
+  }
+
+  /** Returns how many records were acknowledged in every partition. All nodes are down then. */
+  private int writeUntilPowerLoss(TestCluster cluster, long seed) throws Exception {
+    Map<Integer, SplitDisk> disks = new HashMap<>();
+    for (int id : NODES) {
+      disks.put(id, new SplitDisk(cluster.directory(id)));
+      cluster.useDisk(id, disks.get(id));
+    }
+    cluster.start(1, 2, 3);
+    cluster.admin().createTopics(List.of(new NewTopic("t", PARTITIONS, (short) 3))).all().get();
+    eventually()
+        .untilAsserted(() -> cluster.admin().alterConsumerGroupOffsets("g", COMMITTED).all().get());
+
+    List<AtomicInteger> counts =
+        IntStream.range(0, PARTITIONS).mapToObj(index -> new AtomicInteger()).toList();
+    int acknowledged = 0;
+    KafkaProducer<String, String> producer =
+        Clients.producer(cluster.bootstrap(), Map.of("batch.size", 100));
+    try {
+      for (int next = 0; acknowledged < RECORDS; ) {
+        if (next - acknowledged < RECORDS / 4) {
+          send(producer, next++, counts);
+        } else {
+          Thread.sleep(1);
+        }
+        acknowledged = counts.stream().mapToInt(AtomicInteger::get).min().orElseThrow();
+      }
+      for (int id : NODES) {
+        disks.get(id).saveCrashImage(seed, root.resolve("crashed-" + id));
+      }
+    } finally {
+      producer.close(Duration.ZERO);
+    }
+    for (int id : NODES) {
+      cluster.stopAbruptly(id);
+      Files.move(cluster.directory(id), root.resolve("stopped-" + id));
+      Files.move(root.resolve("crashed-" + id), cluster.directory(id));
+    }
+    return acknowledged;
+  }
+
+  private static void send(
+      KafkaProducer<String, String> producer, int number, List<AtomicInteger> counts) {
+    for (int index = 0; index < PARTITIONS; index++) {
+      AtomicInteger count = counts.get(index);
+      producer.send(
+          new ProducerRecord<>("t", index, null, Integer.toString(number)),
+          (metadata, failure) -> count.addAndGet(failure == null ? 1 : 0));
+    }
+  }
+}

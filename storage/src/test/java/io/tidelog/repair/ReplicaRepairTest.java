@@ -1,0 +1,94 @@
+package io.tidelog.repair;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import io.tidelog.checkpoint.CleanShutdownMarker;
+import io.tidelog.checkpoint.MetaProperties;
+import io.tidelog.checkpoint.OffsetCheckpoint;
+import io.tidelog.checkpoint.OffsetCheckpoint.Kind;
+import io.tidelog.segment.SegmentFiles;
+import io.tidelog.store.Damage;
+import io.tidelog.store.Lab;
+import io.tidelog.testkit.SimClock;
+import io.tidelog.testkit.SimDisk;
+import io.tidelog.verify.VerifyOptions;
+import java.io.IOException;
+import java.nio.file.Path;
+import java.util.Map;
+import java.util.Optional;
+import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Test;
+
+/** A replica has ten records, of which only two are known to be committed. */
+class ReplicaRepairTest {
+  private static final Path DATA = Path.of("/data");
+  private static final Path LOG = SegmentFiles.path(DATA.resolve("orders-0"), 0, SegmentFiles.LOG);
+
+  private final SimDisk disk = new SimDisk(1);
+  private final OffsetCheckpoint highWatermarks =
+      new OffsetCheckpoint(disk, DATA, Kind.HIGH_WATERMARK);
+  private final OffsetCheckpoint recoveryPoints =
+      new OffsetCheckpoint(disk, DATA, Kind.RECOVERY_POINT);
+
+  @BeforeEach
+  void write() throws IOException {
+    try (Lab lab = Lab.open(disk, DATA, Map.of("retention.ms", "-1"))) {
+      for (int i = 0; i < 10; i++) {
+        Lab.append(lab.orders(), SimClock.START_MS + i, "value " + i);
+      }
+    }
+    new MetaProperties("MkU3OEVBNTcwNTJENDM2Qk", 1, Optional.empty(), Map.of())
+        .withInCluster(true)
+        .write(disk, DATA);
+    highWatermarks.write(Map.of(Lab.ORDERS, 2L));
+  }
+
+  private Repair.Plan repair() throws IOException {
+    Repair repair = new Repair(disk, DATA, VerifyOptions.batches());
+    Repair.Plan plan = repair.plan();
+    assertThat(plan.steps()).isNotEmpty();
+    assertThat(repair.apply(Path.of("/quarantine"), step -> {}).isSound()).isTrue();
+    return plan;
+  }
+
+  @Test
+  void an_unreadable_high_watermark_is_dropped() throws IOException {
+    disk.delete(DATA.resolve(Kind.HIGH_WATERMARK.fileName()));
+    SmallDirectory.write(disk, DATA.resolve(Kind.HIGH_WATERMARK.fileName()), new byte[] {'x'});
+
+    repair();
+
+    assertThat(highWatermarks.read()).isEmpty();
+  }
+
+  @Test
+  void a_high_watermark_beyond_the_log_end_is_dropped() throws IOException {
+    highWatermarks.write(Map.of(Lab.ORDERS, 5_000L));
+
+    repair();
+
+    assertThat(highWatermarks.read()).isEmpty();
+  }
+
+  @Test
+  void the_high_watermark_stays_when_the_recovery_point_moves_past_a_corrupt_range()
+      throws IOException {
+    disk.delete(DATA.resolve(CleanShutdownMarker.FILE_NAME));
+    recoveryPoints.write(Map.of(Lab.ORDERS, 2L));
+    new Damage(disk).invert(LOG, (int) disk.sizeBytes(LOG) / 2 - 3);
+
+    repair();
+
+    assertThat(recoveryPoints.read()).containsEntry(Lab.ORDERS, 5L);
+    assertThat(highWatermarks.read()).containsEntry(Lab.ORDERS, 2L);
+  }
+
+  @Test
+  void a_low_high_watermark_does_not_hide_lost_records() throws IOException {
+    new Damage(disk).cut(LOG, disk.sizeBytes(LOG) / 2);
+
+    assertThat(repair().lostOffsets()).isNotEmpty();
+
+    assertThat(highWatermarks.read()).containsEntry(Lab.ORDERS, 2L);
+  }
+}
