@@ -85,11 +85,11 @@ class ReplicationSimulationTest {
   /** A seed that is known to show the flaw. If a change shifts the events, later ones are tried. */
   private static long firstSeed(Flaw flaw) {
     return switch (flaw) {
-      case ADMITS_BELOW_EPOCH_START, PROPOSES_WITHOUT_BROKER_EPOCH -> 1;
-      case COUNTS_ITS_UNSYNCED_RECORDS -> 21;
+      case ADMITS_BELOW_EPOCH_START -> 9;
+      case COUNTS_ITS_UNSYNCED_RECORDS, PROPOSES_WITHOUT_BROKER_EPOCH -> 25;
       case TAKES_ANY_ERROR_FOR_A_REJECTION -> 34;
-      case ADOPTS_OLDER_METADATA -> 61;
-      case TRUSTS_FETCHES_OF_OLD_BROKER_EPOCHS -> 210;
+      case ADOPTS_OLDER_METADATA -> 72;
+      case TRUSTS_FETCHES_OF_OLD_BROKER_EPOCHS -> 446;
       default -> 0;
     };
   }
