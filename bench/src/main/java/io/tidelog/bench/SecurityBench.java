@@ -45,6 +45,7 @@ import org.apache.kafka.common.resource.ResourceType;
 public final class SecurityBench {
   private static final int OPTIONS_FROM = 3;
   private static final int OTHER_ACLS = 1000;
+  private static final double TLS_CPU_TARGET = 0.40;
   private static final double QUOTA_BYTES_PER_SECOND = 1e6;
 
   /** Kafka lets a new client send about 10 s of its quota at once. The minute starts after that. */
@@ -77,16 +78,17 @@ public final class SecurityBench {
    * Measures.
    *
    * @param args the launcher, the Java for Kafka, the directory for results, and optionally {@code
-   *     try} for a short run that measures nothing, or {@code warm} for only the SASL_SSL loads
-   *     after a minute of warm-up
+   *     try} for a short run that measures nothing, {@code tls} for only the SASL_SSL loads, or
+   *     {@code warm} for these after a minute of warm-up
    */
   public static void main(String[] args) throws Exception {
     RunningServer.killAllAtExit();
     List<String> options = List.of(args).subList(OPTIONS_FROM, args.length);
     boolean isTrial = options.equals(List.of("try"));
     boolean isWarm = options.equals(List.of("warm"));
-    if (!isTrial && !isWarm && !options.isEmpty()) {
-      System.err.println("unknown arguments " + options + "; expected try or warm");
+    boolean isTlsOnly = isWarm || options.equals(List.of("tls"));
+    if (!isTrial && !isTlsOnly && !options.isEmpty()) {
+      System.err.println("unknown arguments " + options + "; expected try, tls or warm");
       System.exit(2);
     }
     Path java = Path.of(args[1]);
@@ -94,11 +96,11 @@ public final class SecurityBench {
         Report.begin(java, options.isEmpty() ? "security" : "security, " + options.get(0));
     SecurityBench bench = new SecurityBench(Path.of(args[0]), java, isTrial, report);
     try {
-      if (isWarm) {
-        bench.measureBesideKafka(Plan.WARM);
+      if (isTlsOnly) {
+        bench.measureBesideKafka(isWarm ? Plan.WARM : Plan.FULL, /* withQuota= */ false);
       } else {
         bench.measureAuthorizer();
-        bench.measureBesideKafka(isTrial ? Plan.TRY : Plan.FULL);
+        bench.measureBesideKafka(isTrial ? Plan.TRY : Plan.FULL, /* withQuota= */ true);
       }
     } catch (Exception e) {
       report.failed("the run", e);
@@ -131,7 +133,7 @@ public final class SecurityBench {
     }
   }
 
-  private void measureBesideKafka(Plan plan) throws Exception {
+  private void measureBesideKafka(Plan plan, boolean withQuota) throws Exception {
     try (Scratch scratch = new Scratch()) {
       Path keystore = SecureListener.createKeystore(scratch.folder("keys"));
       SecureListener ours = new SecureListener(keystore, Ports.free());
@@ -148,7 +150,7 @@ public final class SecurityBench {
             server -> (server.equals(our.server()) ? ours : theirs).clientSettings();
         measureCpu("sasl-ssl-produce", new JavaProduce(settings), our, their);
         measureCpu("sasl-ssl-fetch", new JavaConsume(settings), our, their);
-        if (!plan.equals(Plan.WARM)) {
+        if (withQuota) {
           measureQuota(throttled(our, ours), throttled(their, theirs));
         }
       }
@@ -161,7 +163,7 @@ public final class SecurityBench {
       Figure figure = Figure.of(row.figure().name(), row.figure().unit());
       boolean isCpu = figure.equals(RawFigures.PER_GIB);
       report.add(
-          new Comparison(name, isCpu ? figure.atMost(0.5) : figure, row.ours(), row.theirs()));
+          new Comparison(name, isCpu ? figure.atMost(TLS_CPU_TARGET) : figure, row.ours(), row.theirs()));
     }
   }
 
