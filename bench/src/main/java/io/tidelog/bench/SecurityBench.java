@@ -163,7 +163,8 @@ public final class SecurityBench {
       Figure figure = Figure.of(row.figure().name(), row.figure().unit());
       boolean isCpu = figure.equals(RawFigures.PER_GIB);
       report.add(
-          new Comparison(name, isCpu ? figure.atMost(TLS_CPU_TARGET) : figure, row.ours(), row.theirs()));
+          new Comparison(
+              name, isCpu ? figure.atMost(TLS_CPU_TARGET) : figure, row.ours(), row.theirs()));
     }
   }
 

@@ -69,8 +69,8 @@ final class PartQueue {
       if (sentBytes >= turnEnd || calls == TURN_CALLS) {
         return Progress.TURN_OVER;
       }
-      ByteBuffer[] run = bytesInFront();
-      boolean tookAll = run.length > 1 ? gather(channel, run) : sendFirst(channel);
+      int run = parts.size() == 1 ? 1 : countBytesInFront();
+      boolean tookAll = run > 1 ? gather(channel, bytesInFront(run)) : sendFirst(channel);
       if (!tookAll) {
         return Progress.BLOCKED;
       }
@@ -121,13 +121,17 @@ final class PartQueue {
     return left == 0;
   }
 
-  private ByteBuffer[] bytesInFront() {
+  private int countBytesInFront() {
     int count = 0;
     for (Iterator<Part> each = parts.iterator(); each.hasNext() && count < MAX_GATHERED; count++) {
       if (each.next().isSlice()) {
         break;
       }
     }
+    return count;
+  }
+
+  private ByteBuffer[] bytesInFront(int count) {
     ByteBuffer[] run = new ByteBuffer[count];
     Iterator<Part> each = parts.iterator();
     for (int i = 0; i < count; i++) {

@@ -22,6 +22,10 @@ public final class ResponseEncoder {
    * says so; by then the sink may hold a part of the frame.
    */
   public static void encode(Request request, ApiMessage body, ResponseSink sink) {
+    if (body instanceof FetchResponseData fetch
+        && FetchResponseWriter.tryWrite(request, fetch, sink)) {
+      return;
+    }
     short version = request.version();
     short headerVersion = request.apiKey().responseHeaderVersion(version);
     ResponseHeaderData header = new ResponseHeaderData().setCorrelationId(request.correlationId());

@@ -57,6 +57,26 @@ class ResponseEncoderTest {
   }
 
   @Test
+  void any_fetch_response_is_written_as_kafka_writes_it_at_every_version() throws Exception {
+    for (short version : ApiKeys.FETCH.allVersions()) {
+      Request request = request(ApiKeys.FETCH, version);
+      int direct = 0;
+      for (int seed = 0; seed < 200; seed++) {
+        FetchResponseData body = RandomFetchResponses.of(new Random(seed), version);
+        assertThat(encode(request, body))
+            .as("v%d, seed %d", version, seed)
+            .isEqualTo(kafkas(ApiKeys.FETCH, version, body));
+        direct += FetchResponseWriter.tryWrite(request, body, new Collected()) ? 1 : 0;
+      }
+      if (version >= 13) {
+        assertThat(direct)
+            .as("responses of v%d without Kafka's encoder", version)
+            .isBetween(50, 190);
+      }
+    }
+  }
+
+  @Test
   void a_slice_leaves_whole_through_kafkas_channel_layer_however_little_it_takes()
       throws Exception {
     byte[] contents = random(10_000);

@@ -5,6 +5,7 @@ import io.tidelog.segment.AbortedTransaction;
 import io.tidelog.segment.Extent;
 import io.tidelog.segment.LogPart;
 import io.tidelog.segment.LostOffsetsException;
+import io.tidelog.segment.PrefetchBuffer;
 import io.tidelog.segment.Segment;
 import io.tidelog.segment.SegmentBatches;
 import java.io.IOException;
@@ -75,6 +76,7 @@ final class LogReader {
       return null;
     }
     boolean handedOn = false;
+    PrefetchBuffer prefetched = null;
     try {
       Extent extent = view.extent(index);
       Mark from = start(segment, request.offset, extent);
@@ -84,9 +86,12 @@ final class LogReader {
       if (Math.min((long) from.position + request.maxBytes, extent.bytes()) > cachedTo) {
         throw new WouldBlockException();
       }
+      if (request.only != null && extent.bytes() - from.position > request.maxBytes) {
+        prefetched = PrefetchBuffer.tryAcquire(request.maxBytes);
+      }
       SegmentBatches.Boundary end;
       try {
-        end = endOf(view, index, from, request);
+        end = endOf(view, index, from, request, prefetched);
       } catch (LostOffsetsException lost) {
         if (lost.stretch().holds(request.offset) || from.first == LogPart.AS_FOUND) {
           throw lost;
@@ -95,16 +100,25 @@ final class LogReader {
         return readFrom(view, index, request); // as behind a batch that stands twice
       }
       List<AbortedTransaction> aborted = aborted(view, index, request, end.nextOffset());
-      handedOn = aborted != null;
-      return handedOn
-          ? LogSlice.pinned(segment, from.position, end.position() - from.position, aborted)
-          : null;
+      if (aborted == null) {
+        return null;
+      }
+      LogSlice slice =
+          LogSlice.pinned(segment, from.position, end.position() - from.position, aborted);
+      handedOn = true;
+      if (prefetched != null && slice.adopt(prefetched)) {
+        prefetched = null;
+      }
+      return slice;
     } catch (IOException e) {
       if (segment.isRetired()) {
         return null;
       }
       throw e;
     } finally {
+      if (prefetched != null) {
+        prefetched.release();
+      }
       if (!handedOn) {
         segment.unpin();
       }
@@ -161,8 +175,13 @@ final class LogReader {
     return (int) (offset * 0x9E3779B97F4A7C15L >>> Long.SIZE - MARK_BITS);
   }
 
-  /** Where a read from a batch on ends, before the first damage at the latest; and remembers it. */
-  private SegmentBatches.Boundary endOf(LogView view, int index, Mark from, Request request)
+  /**
+   * Where a read from a batch on ends, before the first damage at the latest; and remembers it.
+   *
+   * @param buffer null, or where to read the batches if their headers are needed
+   */
+  private SegmentBatches.Boundary endOf(
+      LogView view, int index, Mark from, Request request, PrefetchBuffer buffer)
       throws IOException {
     SegmentBatches batches = view.segment(index).batches();
     Extent extent = view.extent(index);
@@ -171,7 +190,11 @@ final class LogReader {
     int sound = batches.soundTo(from.position, from.first, wanted, extent);
     int to = Math.min(sound, endPosition(view, index, bound));
     if (to - from.position > request.maxBytes || to < extent.bytes() && to == sound) {
-      SegmentBatches.Boundary end = batches.boundary(from.position, Math.min(wanted, to), sound);
+      int at = Math.min(wanted, to);
+      SegmentBatches.Boundary end =
+          buffer == null
+              ? batches.boundary(from.position, at, sound)
+              : batches.boundary(from.position, at, sound, buffer);
       remember(end.nextOffset(), view.segment(index), end.position());
       return end;
     }

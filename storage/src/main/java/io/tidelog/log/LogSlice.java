@@ -1,6 +1,7 @@
 package io.tidelog.log;
 
 import io.tidelog.segment.AbortedTransaction;
+import io.tidelog.segment.PrefetchBuffer;
 import io.tidelog.segment.Segment;
 import java.io.IOException;
 import java.io.UncheckedIOException;
@@ -18,6 +19,10 @@ public final class LogSlice {
   public static final LogSlice EMPTY = new LogSlice(null, 0, 0, List.of());
 
   private Segment segment;
+
+  /** Null unless the lookup has read these bytes already. */
+  private PrefetchBuffer prefetched;
+
   private final int position;
   private final int sizeBytes;
   private final List<AbortedTransaction> aborted;
@@ -44,6 +49,12 @@ public final class LogSlice {
     return aborted;
   }
 
+  /** Takes ownership of a buffer if it holds the whole slice; returns whether it does. */
+  boolean adopt(PrefetchBuffer buffer) {
+    prefetched = buffer.holds(segment, position, sizeBytes) ? buffer : null;
+    return prefetched != null;
+  }
+
   /** Null if the slice is empty or released. */
   Segment segment() {
     return segment;
@@ -67,6 +78,7 @@ public final class LogSlice {
    */
   public long transferTo(long from, long count, WritableByteChannel target) throws IOException {
     Objects.checkFromIndexSize(from, count, sizeBytes);
+    releasePrefetched();
     return count == 0 ? 0 : segment.transferTo(position + from, count, target);
   }
 
@@ -76,14 +88,28 @@ public final class LogSlice {
     int limit = target.limit();
     target.limit((int) Math.min(limit, target.position() + sizeBytes - from));
     try {
-      return target.hasRemaining() ? segment.read(target, position + from) : 0;
+      if (!target.hasRemaining()) {
+        return 0;
+      }
+      return prefetched == null
+          ? segment.read(target, position + from)
+          : prefetched.copyTo(target, position + (int) from);
     } finally {
       target.limit(limit);
+      releasePrefetched(); // A slow client may hold the slice for long.
+    }
+  }
+
+  private void releasePrefetched() {
+    if (prefetched != null) {
+      prefetched.release();
+      prefetched = null;
     }
   }
 
   /** Lets the segment go. Calling it again has no effect. */
   public void release() {
+    releasePrefetched();
     Segment held = segment;
     segment = null;
     if (held != null) {

@@ -264,19 +264,34 @@ public final class SegmentBatches {
   public Boundary boundary(int from, int at, int to) throws IOException {
     try (WalkWindow window = WalkWindow.borrow()) {
       int indexed = segment.search(SegmentIndexes::startAtOrBefore, Math.min(at, to - 1), window);
-      int start = Math.max(from, indexed);
-      BatchWalk walk = BatchWalk.in(window, segment.file(), start, to);
-      int boundary = walk.position();
-      long nextOffset = segment.baseOffset();
-      while (walk.next()) {
-        if (walk.end() > at && walk.position() > from) {
-          return new Boundary(walk.position(), walk.batch().baseOffset());
-        }
-        boundary = walk.end();
-        nextOffset = walk.batch().nextOffset();
-      }
-      return new Boundary(boundary, nextOffset);
+      return boundary(BatchWalk.in(window, segment.file(), Math.max(from, indexed), to), from, at);
     }
+  }
+
+  /**
+   * The same without the index: reads the whole range into the buffer and walks over its batches.
+   * Internal: not part of the released API.
+   */
+  public Boundary boundary(int from, int at, int to, PrefetchBuffer buffer) throws IOException {
+    try {
+      WalkWindow window = buffer.fill(segment.file(), from, at, to);
+      return boundary(BatchWalk.atOne(window, segment.file(), from, to), from, at);
+    } catch (CorruptLogException changedOnDisk) {
+      return boundary(from, at, to); // Its index check locates and reports the corruption.
+    }
+  }
+
+  private Boundary boundary(BatchWalk walk, int from, int at) throws IOException {
+    int boundary = walk.position();
+    long nextOffset = segment.baseOffset();
+    while (walk.next()) {
+      if (walk.end() > at && walk.position() > from) {
+        return new Boundary(walk.position(), walk.batch().baseOffset());
+      }
+      boundary = walk.end();
+      nextOffset = walk.batch().nextOffset();
+    }
+    return new Boundary(boundary, nextOffset);
   }
 
   /**

@@ -15,9 +15,8 @@ import io.tidelog.replica.Partition;
 import io.tidelog.replication.Leader;
 import java.io.IOException;
 import java.util.ArrayList;
-import java.util.LinkedHashMap;
 import java.util.List;
-import java.util.Map;
+import java.util.Objects;
 import java.util.function.BooleanSupplier;
 import org.apache.kafka.common.message.FetchRequestData.FetchPartition;
 import org.apache.kafka.common.message.FetchResponseData;
@@ -54,17 +53,25 @@ final class FetchPass {
   /** For all partitions of a pass together. */
   private static final int MAX_READ_AHEAD_BYTES = 16 << 20;
 
+  /** A partition of the response. */
+  private record Included(FetchedPartition partition, PartitionData data) {}
+
   /** A read that is left to a worker. */
   private static final class Deferred {
     private final FetchedPartition partition;
     private final PartitionRead read;
     private final boolean mustInclude;
+
+    /** Its index among the included partitions. */
+    private final int place;
+
     private Exception failure;
 
-    Deferred(FetchedPartition partition, PartitionRead read, boolean mustInclude) {
+    Deferred(FetchedPartition partition, PartitionRead read, boolean mustInclude, int place) {
       this.partition = partition;
       this.read = read;
       this.mustInclude = mustInclude;
+      this.place = place;
     }
   }
 
@@ -73,7 +80,7 @@ final class FetchPass {
   private final boolean isIncremental;
   private final LogErrors errors;
   private final FetchResponseData response = new FetchResponseData();
-  private final Map<FetchedPartition, PartitionData> included = new LinkedHashMap<>();
+  private final List<Included> included = new ArrayList<>();
   private List<Deferred> deferred = List.of();
   private int deferredDone;
   private int readAheadBytes;
@@ -142,14 +149,15 @@ final class FetchPass {
     for (Deferred done : deferred) {
       if (hasLostLeadership(done.partition)) {
         release(done.read.data());
-        addError(done.partition, Errors.NOT_LEADER_OR_FOLLOWER);
+        included.set(done.place, failed(done.partition, Errors.NOT_LEADER_OR_FOLLOWER));
       } else if (done.failure != null) {
         release(done.read.data());
-        addError(done.partition, errorOf(done.failure, done.partition));
+        included.set(done.place, failed(done.partition, errorOf(done.failure, done.partition)));
       } else if (!done.mustInclude && done.read.data().records().sizeInBytes() == 0) {
-        included.remove(done.partition);
+        included.set(done.place, null);
       }
     }
+    included.removeIf(Objects::isNull);
   }
 
   /** Whether the response has enough bytes, an error, or a diverging epoch. */
@@ -164,13 +172,13 @@ final class FetchPass {
 
   /** Returns the response, and records that the client has seen its offsets. */
   FetchResponseData commit() {
-    partitions.markSent(included);
-    included.forEach(this::count);
     // Consecutive partitions of one topic share a topic entry.
     FetchedPartition.Key lastKey = null;
     List<PartitionData> lastTopic = null;
-    for (Map.Entry<FetchedPartition, PartitionData> entry : included.entrySet()) {
-      FetchedPartition.Key key = entry.getKey().key();
+    for (Included entry : included) {
+      partitions.markSent(entry.partition, entry.data);
+      count(entry.partition, entry.data);
+      FetchedPartition.Key key = entry.partition.key();
       if (lastKey == null || !lastKey.isSameTopic(key)) {
         lastTopic = new ArrayList<>();
         response
@@ -182,7 +190,7 @@ final class FetchPass {
                     .setPartitions(lastTopic));
       }
       lastKey = key;
-      lastTopic.add(entry.getValue());
+      lastTopic.add(entry.data);
     }
     return response;
   }
@@ -203,7 +211,9 @@ final class FetchPass {
 
   /** Releases the file slices of a response that will not be sent. */
   void discard() {
-    included.values().forEach(FetchPass::release);
+    for (Included entry : included) {
+      release(entry.data);
+    }
   }
 
   private static void release(PartitionData data) {
@@ -323,8 +333,8 @@ final class FetchPass {
       PartitionRead read = new PartitionRead(log, requested, params.bound(), data);
       if (!tryRead(read)) {
         deferred = deferred.isEmpty() ? new ArrayList<>() : deferred;
-        deferred.add(new Deferred(partition, read, mustInclude));
-        included.put(partition, data); // This keeps its place in the response.
+        deferred.add(new Deferred(partition, read, mustInclude, included.size()));
+        included.add(new Included(partition, data));
         return;
       }
     }
@@ -339,7 +349,7 @@ final class FetchPass {
       release(data);
       addError(partition, Errors.NOT_LEADER_OR_FOLLOWER);
     } else if (mustInclude || data.records().sizeInBytes() > 0) {
-      included.put(partition, data);
+      included.add(new Included(partition, data));
     }
   }
 
@@ -400,11 +410,15 @@ final class FetchPass {
   private void addDenial(FetchedPartition partition, Errors error) {
     mustRespond = true;
     partition.markChanged();
-    included.put(
-        partition, FetchResponse.partitionResponse(partition.requested().partition(), error));
+    PartitionData data = FetchResponse.partitionResponse(partition.requested().partition(), error);
+    included.add(new Included(partition, data));
   }
 
   private void addError(FetchedPartition partition, Errors error) {
+    included.add(failed(partition, error));
+  }
+
+  private Included failed(FetchedPartition partition, Errors error) {
     mustRespond = true;
     partition.markChanged();
     PartitionData data =
@@ -420,7 +434,7 @@ final class FetchPass {
         && partition.found().partition() != null) {
       addLeaderHint(partition, data);
     }
-    included.put(partition, data);
+    return new Included(partition, data);
   }
 
   private Errors forVersion(Errors error, PartitionLookup found) {

@@ -123,16 +123,13 @@ final class FetchedPartitions {
     }
   }
 
-  /** Records a response. Partitions that returned records move to the end, for fairness. */
-  synchronized void markSent(Map<FetchedPartition, PartitionData> included) {
-    included.forEach(
-        (partition, data) -> {
-          partition.markSent(data);
-          if (data.records() != null && data.records().sizeInBytes() > 0) {
-            byKey.remove(partition.key());
-            byKey.put(partition.key(), partition);
-          }
-        });
+  /** Records a partition's response. One that returned records moves to the end, for fairness. */
+  synchronized void markSent(FetchedPartition partition, PartitionData data) {
+    partition.markSent(data);
+    if (byKey.size() > 1 && data.records() != null && data.records().sizeInBytes() > 0) {
+      byKey.remove(partition.key());
+      byKey.put(partition.key(), partition);
+    }
   }
 
   /**

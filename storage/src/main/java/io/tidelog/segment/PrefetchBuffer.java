@@ -1,0 +1,72 @@
+package io.tidelog.segment;
+
+import io.tidelog.disk.DiskFile;
+import io.tidelog.record.RecordBatch;
+import java.io.IOException;
+import java.nio.ByteBuffer;
+
+/**
+ * The bytes of a short read and the batch header after them. One file read then serves both the
+ * search for the last whole batch and the response. Each thread that asks has a few of these
+ * buffers, and any thread may release one. Internal: not part of the released API.
+ */
+public final class PrefetchBuffer {
+  /** The broker copies slices up to this size anyway. Longer ones leave with sendfile. */
+  private static final int MAX_BYTES = 32 << 10;
+
+  private static final int PER_THREAD = 8;
+  private static final ThreadLocal<PrefetchBuffer[]> OF_THREAD = new ThreadLocal<>();
+
+  private final WalkWindow window = WalkWindow.direct(MAX_BYTES + RecordBatch.HEADER_BYTES);
+  private volatile boolean isInUse;
+
+  private PrefetchBuffer() {}
+
+  /** Returns null if the read is too long, or if all buffers of this thread are in use. */
+  public static PrefetchBuffer tryAcquire(int sizeBytes) {
+    if (sizeBytes > MAX_BYTES) {
+      return null;
+    }
+    PrefetchBuffer[] buffers = OF_THREAD.get();
+    if (buffers == null) {
+      buffers = new PrefetchBuffer[PER_THREAD];
+      OF_THREAD.set(buffers);
+    }
+    for (int i = 0; i < buffers.length; i++) {
+      if (buffers[i] == null) {
+        buffers[i] = new PrefetchBuffer();
+      }
+      if (!buffers[i].isInUse) {
+        buffers[i].isInUse = true;
+        return buffers[i];
+      }
+    }
+    return null;
+  }
+
+  /** Reads a range and the header after it, but nothing beyond {@code end}. */
+  WalkWindow fill(DiskFile file, int from, int to, int end) throws IOException {
+    int sizeBytes = Math.min(Math.max(0, to - from) + RecordBatch.HEADER_BYTES, end - from);
+    window.fill(file, from, sizeBytes, sizeBytes);
+    return window;
+  }
+
+  /** Whether it has all of this range of a segment. */
+  public boolean holds(Segment segment, int position, int sizeBytes) {
+    return window.heldFrom(segment.file(), position) >= sizeBytes;
+  }
+
+  /** Fills the target with the bytes from a position of the segment on, which it must hold. */
+  public int copyTo(ByteBuffer target, int position) {
+    int count = target.remaining();
+    target.put(target.position(), window.bytes(), window.indexOf(position), count);
+    target.position(target.limit());
+    return count;
+  }
+
+  /** Call this once. The buffer must not be used afterwards. */
+  public void release() {
+    window.forget();
+    isInUse = false;
+  }
+}
