@@ -2,6 +2,7 @@ package io.tidelog.metadata;
 
 import io.tidelog.checkpoint.CleanShutdownMarker;
 import io.tidelog.checkpoint.MalformedFileException;
+import io.tidelog.checkpoint.MetaProperties;
 import io.tidelog.checkpoint.OffsetCheckpoint;
 import io.tidelog.checkpoint.PartitionMetadata;
 import io.tidelog.checkpoint.PendingTopics;
@@ -32,14 +33,11 @@ public final class MetadataLoader {
   private final Disk disk;
   private final Path logDirectory;
   private final MetadataReplay replay;
-  private final boolean wasStoppedCleanly;
 
   private MetadataLoader(Disk disk, Path logDirectory, MetadataReplay replay) {
     this.disk = disk;
     this.logDirectory = logDirectory;
     this.replay = replay;
-    this.wasStoppedCleanly =
-        new CleanShutdownMarker(disk, logDirectory.toAbsolutePath().getParent()).exists();
   }
 
   /**
@@ -108,7 +106,7 @@ public final class MetadataLoader {
 
   private Optional<String> loss(Collection<Path> partitions) throws IOException {
     Optional<String> damage = replay.damage().map(CorruptLogException::getMessage);
-    if (damage.isPresent() && wasStoppedCleanly) {
+    if (damage.isPresent() && wasStoppedCleanly()) {
       return damage.map(
           found -> found + "; the last shutdown was clean, so this is not a torn write");
     }
@@ -131,6 +129,13 @@ public final class MetadataLoader {
                     "%s; %s holds records, but its topic is not in the metadata"
                         .formatted(damage.orElse(logDirectory + " is empty"), partition))
         : Optional.empty();
+  }
+
+  /** In a cluster, the Raft client appends before the store has removed the marker. */
+  private boolean wasStoppedCleanly() {
+    Path directory = logDirectory.toAbsolutePath().getParent();
+    return new CleanShutdownMarker(disk, directory).exists()
+        && !MetaProperties.isInCluster(disk, directory);
   }
 
   /** The recovery point of the metadata log, or 0. Kafka does not checkpoint one. */

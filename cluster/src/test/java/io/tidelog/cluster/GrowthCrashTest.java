@@ -74,6 +74,7 @@ class GrowthCrashTest {
     saveImages(data);
     assertThat(images).hasSizeGreaterThan(20);
 
+    List<String> failures = new ArrayList<>();
     for (int index = 0; index < images.size(); index++) {
       Path image = images.get(index);
       try {
@@ -84,9 +85,10 @@ class GrowthCrashTest {
           growAndCheck(alone);
         }
       } catch (Exception | AssertionError e) {
-        throw new AssertionError("Failed with " + image, e);
+        failures.add(image + ": " + e);
       }
     }
+    assertThat(failures).isEmpty();
     System.out.println(images.size() + " different directories after a power cut");
   }
 
