@@ -101,6 +101,7 @@ final class QuorumProbe implements Closeable {
    * @param isNew whether the node's directories have no identity yet
    */
   void check(boolean isNew) throws BrokerStartException {
+    requireFreeVoterId();
     List<Node> accepting = findControllers(isNew);
     if (accepting.isEmpty()) {
       return;
@@ -121,16 +122,33 @@ final class QuorumProbe implements Closeable {
     }
   }
 
+  /**
+   * This node does not listen yet, so a controller at its address in controller.quorum.voters is
+   * another process. Two voters with one id could vote twice in an election.
+   */
+  private void requireFreeVoterId() throws BrokerStartException {
+    InetSocketAddress address = cluster.voters().get(cluster.nodeId());
+    if (address == null) {
+      return;
+    }
+    Node voter = new Node(cluster.nodeId(), address.getHostString(), address.getPort());
+    wait.expect("the controller quorum at " + cluster.quorumAddresses());
+    if (ask(List.of(voter), this::emptyFetch).get(0).problem() == null) {
+      throw Rejections.duplicateVoter(voter.id(), RequestSender.addressOf(voter));
+    }
+  }
+
+  /** The Raft client checks the cluster id before it rejects a fetch without partitions. */
+  private AbstractRequest.Builder<?> emptyFetch() {
+    return new FetchRequest.SimpleBuilder(new FetchRequestData().setClusterId(clusterId));
+  }
+
   /** The controllers that have this node's cluster id. */
   private List<Node> findControllers(boolean isNew) throws BrokerStartException {
     String subject = "the controller quorum at " + cluster.quorumAddresses();
     wait.expect(subject);
     while (true) {
-      // The Raft client checks the cluster id before it rejects a fetch without partitions.
-      List<Reply> replies =
-          ask(
-              controllers,
-              () -> new FetchRequest.SimpleBuilder(new FetchRequestData().setClusterId(clusterId)));
+      List<Reply> replies = ask(controllers, this::emptyFetch);
       List<Node> accepting =
           replies.stream().filter(reply -> reply.problem() == null).map(Reply::node).toList();
       List<Reply> foreign =

@@ -69,6 +69,13 @@ final class Rejections {
             .formatted(nodeId));
   }
 
+  static BrokerStartException duplicateVoter(int nodeId, String address) {
+    return BrokerStartException.of(
+        StartupError.DUPLICATE_NODE_ID,
+        "Another controller of the cluster is running with node.id=%d at %s; stop it, or give this node another id and an empty directory."
+            .formatted(nodeId, address));
+  }
+
   /**
    * @param theirs null if the controller did not say
    */

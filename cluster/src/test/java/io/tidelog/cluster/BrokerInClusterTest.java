@@ -144,6 +144,23 @@ class BrokerInClusterTest {
     assertThat(cluster.directory(10)).doesNotExist();
   }
 
+  @Test
+  void a_second_node_with_the_id_of_a_voter_is_rejected_and_nothing_is_written() {
+    Map<String, String> settings = voterSettings(11);
+    settings.put("node.id", "1");
+    BrokerStartException combined = rejectionOf(settings);
+    settings.put("process.roles", "controller");
+    settings.put("listeners", "CONTROLLER://" + cluster.controllerAddress(11));
+    BrokerStartException dedicated = rejectionOf(settings);
+
+    for (BrokerStartException rejection : List.of(combined, dedicated)) {
+      assertThat(rejection.error()).isEqualTo(StartupError.DUPLICATE_NODE_ID);
+      assertThat(rejection).hasMessageContaining(cluster.controllerAddress(1));
+    }
+    assertThat(cluster.directory(11)).doesNotExist();
+    assertThat(cluster.broker(1).whyNotReady()).isEmpty();
+  }
+
   /** A broker and controller that knows node 1 and itself as voters. */
   private static Map<String, String> voterSettings(int id) {
     Map<String, String> settings = cluster.settingsOf(id);
