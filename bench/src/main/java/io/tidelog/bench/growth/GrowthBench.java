@@ -23,9 +23,9 @@ public final class GrowthBench {
   private static final int FACTOR = 10;
   private static final double MAX_RATIO = 1.5;
 
-  private static final int PAIRS = 7;
+  private static final int PAIRS = 11;
   private static final int WARM_UP_PAIRS = 5;
-  private static final Duration SPAN = Duration.ofMillis(600);
+  private static final Duration SPAN = Duration.ofMillis(500);
 
   private static final Figure HEAP = Figure.of("live heap", "B/item");
 

@@ -18,9 +18,14 @@ import java.time.Duration;
 import java.util.List;
 import java.util.Map;
 
-/** A start after a clean stop, with many partitions, until all are served; and the stop. */
+/**
+ * The life of a broker with many partitions: it creates them, appends a record to each, shuts down,
+ * restarts until all are served, and shuts down again.
+ */
 public final class Restart implements Load.OfLife {
-  private static final Figure TIME = Figure.of("all served", "ms").atMost(1 / 12.0);
+  private static final Figure CREATE = Figure.of("create and write", "ms").atMost(0.15);
+  private static final Figure WRITTEN_STOP = Figure.of("shutdown after writes", "ms").atMost(0.25);
+  private static final Figure TIME = Figure.of("all served", "ms").atMost(0.10);
   private static final Figure MEMORY = Figure.of("resident", "MiB").atMost(1 / 3.0);
   private static final Figure STOP = Figure.of("clean stop", "ms").atMost(1 / 10.0);
   private static final Duration MOST = Duration.ofMinutes(5);
@@ -33,35 +38,67 @@ public final class Restart implements Load.OfLife {
 
   @Override
   public List<Figure> figures() {
-    return List.of(TIME, MEMORY, STOP);
+    return List.of(CREATE, WRITTEN_STOP, TIME, MEMORY, STOP);
   }
 
   @Override
-  public Subject on(Server server, Path directory, Plan plan) throws Exception {
-    try (Serving serving = Serving.start(server, directory, plan)) {
-      Topic topic = serving.topic(plan.sizes().partitions(), Map.of());
-      var batch = Payload.ONE_KIB.batch();
-      new Pipeline(serving.connect(1), ProduceWork.inTurn(topic, batch), DEPTH)
-          .run(MOST, topic.partitions());
-      EndOffsets.requireAdded(topic, 0, topic.partitions());
-      serving.server().stop();
-      return new Stopped(server, directory, topic);
-    }
+  public Subject on(Server server, Path directory, Plan plan) {
+    return new Lives(server, directory, plan);
   }
 
-  private record Stopped(Server server, Path directory, Topic topic) implements Subject {
+  /** Each sample has its own directory. Deleting one would slow the next sample's creations. */
+  private static final class Lives implements Subject {
+    private final Server server;
+    private final Path directory;
+    private final Plan plan;
+    private int runs;
+
+    Lives(Server server, Path directory, Plan plan) {
+      this.server = server;
+      this.directory = directory;
+      this.plan = plan;
+    }
 
     @Override
     public Sample sample() throws Exception {
-      try (RunningServer running = RunningServer.start(server, directory, topic.port())) {
+      Path folder = directory.resolve("run" + runs++);
+      Topic topic;
+      double createMs;
+      double writtenStopMs;
+      try (Serving serving = Serving.start(server, folder, plan)) {
+        createAndWrite(serving, 1); // Startup is complete, and the client's classes are loaded.
+        long creatingNs = System.nanoTime();
+        topic = createAndWrite(serving, plan.sizes().partitions());
+        createMs = millisSince(creatingNs);
+        EndOffsets.requireAdded(topic, 0, topic.partitions());
+        writtenStopMs = stop(serving.server());
+      }
+      try (RunningServer running = RunningServer.start(server, folder, topic.port())) {
         EndOffsets.awaitAll(running, topic, topic.partitions());
-        double ms = (System.nanoTime() - running.startedNs()) / 1e6;
-        double residentMiB = running.figures().residentMiB();
-        long stopping = System.nanoTime();
-        running.stop();
-        double stopMs = (System.nanoTime() - stopping) / 1e6;
-        return new Sample().with(TIME, ms).with(MEMORY, residentMiB).with(STOP, stopMs);
+        return new Sample()
+            .with(TIME, millisSince(running.startedNs()))
+            .with(MEMORY, running.figures().residentMiB())
+            .with(STOP, stop(running))
+            .with(CREATE, createMs)
+            .with(WRITTEN_STOP, writtenStopMs);
       }
     }
+  }
+
+  private static Topic createAndWrite(Serving serving, int partitions) throws Exception {
+    Topic topic = serving.topic(partitions, Map.of());
+    new Pipeline(serving.connect(1), ProduceWork.inTurn(topic, Payload.ONE_KIB.batch()), DEPTH)
+        .run(MOST, partitions);
+    return topic;
+  }
+
+  private static double stop(RunningServer server) throws Exception {
+    long stoppingNs = System.nanoTime();
+    server.stop();
+    return millisSince(stoppingNs);
+  }
+
+  private static double millisSince(long startNs) {
+    return (System.nanoTime() - startNs) / 1e6;
   }
 }
