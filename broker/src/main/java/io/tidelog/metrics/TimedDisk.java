@@ -2,24 +2,22 @@ package io.tidelog.metrics;
 
 import io.tidelog.disk.Disk;
 import io.tidelog.disk.DiskFile;
-import io.tidelog.disk.DiskLock;
+import io.tidelog.disk.ForwardingDisk;
 import java.io.IOException;
 import java.nio.ByteBuffer;
 import java.nio.channels.WritableByteChannel;
 import java.nio.file.Path;
-import java.util.List;
 import java.util.function.LongSupplier;
 
 /** Forwards every call to another disk, and records how long each fsync takes. */
-final class TimedDisk implements Disk {
-  private final Disk disk;
+final class TimedDisk extends ForwardingDisk {
   private final LongSupplier nanoClock;
 
   /** Written under its own monitor. */
   private final Histogram fsyncs = new Histogram();
 
   TimedDisk(Disk disk, LongSupplier nanoClock) {
-    this.disk = disk;
+    super(disk);
     this.nanoClock = nanoClock;
   }
 
@@ -38,7 +36,7 @@ final class TimedDisk implements Disk {
   public void syncDirectory(Path directory) throws IOException {
     long startNanos = nanoClock.getAsLong();
     try {
-      disk.syncDirectory(directory);
+      super.syncDirectory(directory);
     } finally {
       recordSince(startNanos);
     }
@@ -46,77 +44,17 @@ final class TimedDisk implements Disk {
 
   @Override
   public DiskFile create(Path file) throws IOException {
-    return new TimedFile(disk.create(file));
+    return new TimedFile(super.create(file));
   }
 
   @Override
   public DiskFile open(Path file) throws IOException {
-    return new TimedFile(disk.open(file));
-  }
-
-  @Override
-  public List<String> list(Path directory) throws IOException {
-    return disk.list(directory);
-  }
-
-  @Override
-  public boolean exists(Path path) {
-    return disk.exists(path);
-  }
-
-  @Override
-  public boolean isDirectory(Path path) {
-    return disk.isDirectory(path);
-  }
-
-  @Override
-  public long sizeBytes(Path file) throws IOException {
-    return disk.sizeBytes(file);
-  }
-
-  @Override
-  public long modifiedMs(Path file) throws IOException {
-    return disk.modifiedMs(file);
-  }
-
-  @Override
-  public void setModifiedMs(Path file, long timeMs) throws IOException {
-    disk.setModifiedMs(file, timeMs);
-  }
-
-  @Override
-  public void createDirectories(Path directory) throws IOException {
-    disk.createDirectories(directory);
+    return new TimedFile(super.open(file));
   }
 
   @Override
   public DiskFile openReadOnly(Path file) throws IOException {
-    return new TimedFile(disk.openReadOnly(file));
-  }
-
-  @Override
-  public void rename(Path from, Path to) throws IOException {
-    disk.rename(from, to);
-  }
-
-  @Override
-  public void delete(Path path) throws IOException {
-    disk.delete(path);
-  }
-
-  @Override
-  public DiskLock lock(Path file) throws IOException {
-    return disk.lock(file);
-  }
-
-  @Override
-  public long usableBytes(Path path) throws IOException {
-    return disk.usableBytes(path);
-  }
-
-  @Override
-  public long totalBytes(Path path) throws IOException {
-    return disk.totalBytes(path);
+    return new TimedFile(super.openReadOnly(file));
   }
 
   private final class TimedFile implements DiskFile {

@@ -3,6 +3,7 @@ package io.tidelog.disk;
 import java.io.IOException;
 import java.nio.file.Path;
 import java.util.List;
+import java.util.Optional;
 
 /**
  * A file system reduced to the verbs that a log needs. What is written or renamed is durable only
@@ -64,6 +65,16 @@ public interface Disk {
 
   /** Makes the names in a directory durable. */
   void syncDirectory(Path directory) throws IOException;
+
+  /**
+   * Opens the file system of a directory for syncs. Internal: not part of the released API.
+   *
+   * @param savedSyncs how many syncs of files and directories that would replace
+   * @return empty if that is not supported, or if those syncs are likely to be faster
+   */
+  default Optional<FileSystemSync> openFileSystem(Path directory, int savedSyncs) {
+    return Optional.empty();
+  }
 
   /**
    * Takes an exclusive lock on a file, creating it if needed, until the result is closed.

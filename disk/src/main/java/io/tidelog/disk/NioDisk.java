@@ -13,6 +13,7 @@ import java.nio.file.StandardOpenOption;
 import java.nio.file.attribute.FileTime;
 import java.util.Arrays;
 import java.util.List;
+import java.util.Optional;
 import java.util.stream.Stream;
 
 /**
@@ -25,6 +26,9 @@ import java.util.stream.Stream;
  */
 public final class NioDisk implements Disk {
   private static final boolean WINDOWS = File.separatorChar == '\\';
+
+  /** Fewer fsyncs take less time than linking the native calls. */
+  private static final int MIN_SAVED_SYNCS = 1000;
 
   @Override
   public List<String> list(Path directory) throws IOException {
@@ -119,6 +123,11 @@ public final class NioDisk implements Disk {
     } catch (IOException e) {
       throw Explained.orSame(directory, e);
     }
+  }
+
+  @Override
+  public Optional<FileSystemSync> openFileSystem(Path directory, int savedSyncs) {
+    return savedSyncs < MIN_SAVED_SYNCS ? Optional.empty() : Syncfs.open(directory, savedSyncs);
   }
 
   @Override

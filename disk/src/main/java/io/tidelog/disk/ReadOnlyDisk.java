@@ -1,40 +1,13 @@
 package io.tidelog.disk;
 
-import java.io.IOException;
 import java.nio.file.Path;
-import java.util.List;
+import java.util.Optional;
 
 /** A disk for who only looks: whoever tries to change something meets an exception. */
-public final class ReadOnlyDisk implements Disk {
-  private final Disk disk;
+public final class ReadOnlyDisk extends ForwardingDisk {
 
   public ReadOnlyDisk(Disk disk) {
-    this.disk = disk;
-  }
-
-  @Override
-  public List<String> list(Path directory) throws IOException {
-    return disk.list(directory);
-  }
-
-  @Override
-  public boolean exists(Path path) {
-    return disk.exists(path);
-  }
-
-  @Override
-  public boolean isDirectory(Path path) {
-    return disk.isDirectory(path);
-  }
-
-  @Override
-  public long sizeBytes(Path file) throws IOException {
-    return disk.sizeBytes(file);
-  }
-
-  @Override
-  public long modifiedMs(Path file) throws IOException {
-    return disk.modifiedMs(file);
+    super(disk);
   }
 
   @Override
@@ -58,11 +31,6 @@ public final class ReadOnlyDisk implements Disk {
   }
 
   @Override
-  public DiskFile openReadOnly(Path file) throws IOException {
-    return disk.openReadOnly(file);
-  }
-
-  @Override
   public void rename(Path from, Path to) {
     throw refusal(from);
   }
@@ -78,18 +46,8 @@ public final class ReadOnlyDisk implements Disk {
   }
 
   @Override
-  public DiskLock lock(Path file) throws IOException {
-    return disk.lock(file);
-  }
-
-  @Override
-  public long usableBytes(Path path) throws IOException {
-    return disk.usableBytes(path);
-  }
-
-  @Override
-  public long totalBytes(Path path) throws IOException {
-    return disk.totalBytes(path);
+  public Optional<FileSystemSync> openFileSystem(Path directory, int savedSyncs) {
+    throw refusal(directory);
   }
 
   private static IllegalStateException refusal(Path path) {

@@ -1,6 +1,7 @@
 package io.tidelog.checkpoint;
 
 import java.io.IOException;
+import java.nio.ByteBuffer;
 import java.nio.charset.StandardCharsets;
 import java.nio.file.NoSuchFileException;
 import java.util.ArrayList;
@@ -58,13 +59,17 @@ final class CheckpointLines<T> {
   }
 
   void write(Collection<T> entries) throws IOException {
+    file.replace(encode(entries));
+  }
+
+  ByteBuffer encode(Collection<T> entries) {
     StringBuilder text =
         new StringBuilder(VERSION).append('\n').append(entries.size()).append('\n');
     for (T entry : entries) {
       format.append(text, entry);
       text.append('\n');
     }
-    file.replace(StandardCharsets.UTF_8.encode(text.toString()));
+    return ByteBuffer.wrap(text.toString().getBytes(StandardCharsets.UTF_8));
   }
 
   List<T> read() throws IOException {
@@ -90,7 +95,7 @@ final class CheckpointLines<T> {
     try (LineReader lines = file.anyLines()) {
       for (String line = lines.next(); line != null; line = lines.next()) {
         try {
-          T entry = format.parse(BLANKS.split(line));
+          T entry = format.parse(fields(line));
           if (wanted.test(entry)) {
             sound.add(entry);
           }
@@ -133,7 +138,7 @@ final class CheckpointLines<T> {
         throw malformed(entries.size() + 3, line, format.expected() + ", and a line feed");
       }
       try {
-        entries.add(format.parse(BLANKS.split(line)));
+        entries.add(format.parse(fields(line)));
       } catch (IllegalArgumentException e) {
         throw malformed(entries.size() + 3, line, format.expected());
       }
@@ -142,6 +147,17 @@ final class CheckpointLines<T> {
       throw malformed(2, count, "the number of lines that follow, " + entries.size());
     }
     return entries;
+  }
+
+  /** Kafka accepts any run of blanks. Single spaces need no regular expression. */
+  private static String[] fields(String line) {
+    for (int i = 0; i < line.length(); i++) {
+      char c = line.charAt(i);
+      if (c < ' ' || (c == ' ' && i > 0 && line.charAt(i - 1) == ' ')) {
+        return BLANKS.split(line);
+      }
+    }
+    return line.split(" ");
   }
 
   private MalformedFileException malformed(int line, String found, String expected) {
@@ -163,7 +179,11 @@ final class CheckpointLines<T> {
 
   /** As {@link #offset}, within an int. */
   static int number(String text) {
-    return Integer.parseInt(Long.toString(offset(text)));
+    int value = Integer.parseInt(text);
+    if (value < 0) {
+      throw new IllegalArgumentException(text + " is below 0");
+    }
+    return value;
   }
 
   /**

@@ -56,6 +56,16 @@ public final class LeaderEpochCheckpoint {
     lines.write(entries);
   }
 
+  /** Writes the temporary file, without a sync. Internal: not part of the released API. */
+  public void writeTemporary(Collection<EpochEntry> entries) throws IOException {
+    file.writeTemporary(lines.encode(entries));
+  }
+
+  /** Gives the synced temporary file its name. Internal: not part of the released API. */
+  public void renameTemporary() throws IOException {
+    file.renameTemporary();
+  }
+
   private static final class EntryFormat implements CheckpointLines.Format<EpochEntry> {
     private static final String ADVICE = "Startup rebuilds the leader epochs from the batches.";
 

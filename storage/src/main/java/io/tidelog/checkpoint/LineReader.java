@@ -1,7 +1,6 @@
 package io.tidelog.checkpoint;
 
 import io.tidelog.disk.DiskFile;
-import java.io.ByteArrayOutputStream;
 import java.io.Closeable;
 import java.io.IOException;
 import java.nio.ByteBuffer;
@@ -18,6 +17,7 @@ final class LineReader implements Closeable {
   private final DiskFile file;
   private final long sizeBytes;
   private final ByteBuffer piece;
+  private final byte[] line;
   private long at;
   private boolean isAfterReturn;
   private boolean isCutOff;
@@ -26,6 +26,7 @@ final class LineReader implements Closeable {
     this.file = file;
     this.sizeBytes = sizeBytes;
     this.piece = ByteBuffer.allocate((int) Math.min(sizeBytes, PIECE_BYTES)).limit(0);
+    this.line = new byte[(int) Math.min(sizeBytes, MAX_LINE_BYTES)];
   }
 
   /** Of a file that is closed with the reader, or if this fails. */
@@ -45,7 +46,7 @@ final class LineReader implements Closeable {
 
   /** The next line without its line feed, carriage return or both; null at the end. */
   String next() throws IOException {
-    ByteArrayOutputStream line = new ByteArrayOutputStream();
+    int length = 0;
     boolean isAny = false;
     while (hasByte()) {
       byte next = piece.get();
@@ -55,15 +56,15 @@ final class LineReader implements Closeable {
         continue;
       }
       if (next == '\n' || next == '\r') {
-        return text(line);
+        return text(length);
       }
       isAny = true;
-      if (line.size() < MAX_LINE_BYTES) {
-        line.write(next);
+      if (length < line.length) {
+        line[length++] = next;
       }
     }
     isCutOff = isAny;
-    return isAny ? text(line) : null;
+    return isAny ? text(length) : null;
   }
 
   /** Whether the last line has no end: more may have followed. */
@@ -71,8 +72,8 @@ final class LineReader implements Closeable {
     return isCutOff;
   }
 
-  private static String text(ByteArrayOutputStream line) {
-    return line.toString(StandardCharsets.UTF_8);
+  private String text(int length) {
+    return new String(line, 0, length, StandardCharsets.UTF_8);
   }
 
   private boolean hasByte() throws IOException {

@@ -6,8 +6,6 @@ import java.nio.file.Path;
 import java.util.Map;
 import java.util.Optional;
 import java.util.TreeMap;
-import java.util.regex.Matcher;
-import java.util.regex.Pattern;
 
 /**
  * What the name of a folder in a data directory says: {@code <topic>-<partition>} for a partition
@@ -37,25 +35,44 @@ public record PartitionFolder(TopicPartition partition, State state) {
     }
   }
 
-  private static final Pattern NAME =
-      Pattern.compile(
-          "(?<topic>.+)-(?<partition>0|[1-9][0-9]{0,9})(?:\\.[^.\\s]+(?<state>-delete|-future|-stray))?");
+  private static final int MAX_PARTITION_DIGITS = 10;
   private static final int MAX_NAME_CHARS = 255;
 
   /** Reads a folder's name; empty if it is not that of a partition. */
   public static Optional<PartitionFolder> parse(String name) {
-    Matcher matcher = NAME.matcher(name);
-    if (!matcher.matches()) {
-      return Optional.empty();
+    State state = state(name);
+    int end = name.length() - state.suffix.length();
+    if (state != State.LIVE) {
+      int dot = name.lastIndexOf('.');
+      if (dot < 0 || dot + 1 == end || name.chars().anyMatch(Character::isWhitespace)) {
+        return Optional.empty();
+      }
+      end = dot;
     }
-    String topic = matcher.group("topic");
-    long partition = Long.parseLong(matcher.group("partition"));
-    if (partition > Integer.MAX_VALUE || TopicPartition.problemWithTopic(topic).isPresent()) {
+    int dash = name.lastIndexOf('-', end - 1);
+    int partition = dash < 0 ? -1 : number(name.substring(dash + 1, end));
+    if (partition < 0 || TopicPartition.problemWithTopic(name.substring(0, dash)).isPresent()) {
       return Optional.empty();
     }
     return Optional.of(
-        new PartitionFolder(
-            new TopicPartition(topic, (int) partition), state(matcher.group("state"))));
+        new PartitionFolder(new TopicPartition(name.substring(0, dash), partition), state));
+  }
+
+  /** Returns -1 unless the text is an int without a sign or leading zeros. */
+  private static int number(String text) {
+    int digits = text.length();
+    if (digits == 0 || digits > MAX_PARTITION_DIGITS || (digits > 1 && text.charAt(0) == '0')) {
+      return -1;
+    }
+    long value = 0;
+    for (int i = 0; i < digits; i++) {
+      char digit = text.charAt(i);
+      if (digit < '0' || digit > '9') {
+        return -1;
+      }
+      value = 10 * value + (digit - '0');
+    }
+    return value > Integer.MAX_VALUE ? -1 : (int) value;
   }
 
   /** The partitions in service in a data directory, with their folders. */
@@ -70,9 +87,9 @@ public record PartitionFolder(TopicPartition partition, State state) {
     return folders;
   }
 
-  private static State state(String suffix) {
+  private static State state(String name) {
     for (State state : State.values()) {
-      if (state.suffix.equals(suffix)) {
+      if (state != State.LIVE && name.endsWith(state.suffix)) {
         return state;
       }
     }

@@ -2,6 +2,7 @@ package io.tidelog.checkpoint;
 
 import io.tidelog.disk.Disk;
 import java.io.IOException;
+import java.nio.ByteBuffer;
 import java.nio.charset.StandardCharsets;
 import java.nio.file.NoSuchFileException;
 import java.nio.file.Path;
@@ -23,6 +24,8 @@ import java.util.regex.Pattern;
 public final class PartitionMetadata {
   public static final String FILE_NAME = "partition.metadata";
 
+  private static final String PREFIX = "version: 0\ntopic_id: ";
+  private static final int ID_CHARS = 22;
   private static final int MAX_BYTES = 4096;
   private static final Pattern VERSION = Pattern.compile("version:\\s+0");
   private static final Pattern TOPIC_ID = Pattern.compile("topic_id:\\s+(\\S+)");
@@ -39,12 +42,17 @@ public final class PartitionMetadata {
    * @throws MalformedFileException if the file breaks its format
    */
   public Optional<TopicId> read() throws IOException {
-    List<String> lines;
+    String text;
     try {
-      lines = StandardCharsets.UTF_8.decode(file.read()).toString().lines().toList();
+      ByteBuffer bytes = file.read();
+      text = new String(bytes.array(), bytes.arrayOffset(), bytes.limit(), StandardCharsets.UTF_8);
     } catch (NoSuchFileException e) {
       return Optional.empty();
     }
+    if (text.length() == PREFIX.length() + ID_CHARS && text.startsWith(PREFIX)) {
+      return Optional.of(topicId(text.substring(PREFIX.length())));
+    }
+    List<String> lines = text.lines().toList();
     field(lines, 1, VERSION, "version: 0");
     return Optional.of(topicId(field(lines, 2, TOPIC_ID, "topic_id: <id>").group(1)));
   }
@@ -83,6 +91,20 @@ public final class PartitionMetadata {
 
   /** Replaces the file, durably. */
   public void write(TopicId topicId) throws IOException {
-    file.replace(StandardCharsets.UTF_8.encode("version: 0\ntopic_id: " + topicId));
+    file.replace(encode(topicId));
+  }
+
+  /** Writes the temporary file, without a sync. Internal: not part of the released API. */
+  public void writeTemporary(TopicId topicId) throws IOException {
+    file.writeTemporary(encode(topicId));
+  }
+
+  /** Gives the synced temporary file its name. Internal: not part of the released API. */
+  public void renameTemporary() throws IOException {
+    file.renameTemporary();
+  }
+
+  private static ByteBuffer encode(TopicId topicId) {
+    return ByteBuffer.wrap((PREFIX + topicId).getBytes(StandardCharsets.UTF_8));
   }
 }

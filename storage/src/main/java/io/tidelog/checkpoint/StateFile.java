@@ -4,6 +4,7 @@ import io.tidelog.disk.Disk;
 import io.tidelog.disk.DiskFile;
 import java.io.IOException;
 import java.nio.ByteBuffer;
+import java.nio.file.FileAlreadyExistsException;
 import java.nio.file.Path;
 
 /**
@@ -86,21 +87,43 @@ public final class StateFile {
 
   /** Gives the file these contents, durably. On an error the old contents stay. */
   public void replace(ByteBuffer contents) throws IOException {
+    try (DiskFile created = createTemporary(contents)) {
+      created.write(contents, 0);
+      created.sync();
+    }
+    renameTemporary();
+    disk.syncDirectory(file.getParent());
+  }
+
+  /** The first half of {@link #replace}, for a caller that syncs after each half. */
+  void writeTemporary(ByteBuffer contents) throws IOException {
+    try (DiskFile created = createTemporary(contents)) {
+      created.write(contents, 0);
+    }
+  }
+
+  /** The second half. */
+  void renameTemporary() throws IOException {
+    disk.rename(temporary(), file);
+  }
+
+  private DiskFile createTemporary(ByteBuffer contents) throws IOException {
     if (contents.remaining() > maxBytes) {
       throw new IllegalArgumentException(
           "%s is limited to %d bytes, but the new contents have %d"
               .formatted(file, maxBytes, contents.remaining()));
     }
-    Path temporary = file.resolveSibling(file.getFileName() + TEMPORARY_SUFFIX);
-    if (disk.exists(temporary)) {
+    Path temporary = temporary();
+    try {
+      return disk.create(temporary);
+    } catch (FileAlreadyExistsException leftByAFailure) {
       disk.delete(temporary);
+      return disk.create(temporary);
     }
-    try (DiskFile created = disk.create(temporary)) {
-      created.write(contents, 0);
-      created.sync();
-    }
-    disk.rename(temporary, file);
-    disk.syncDirectory(file.getParent());
+  }
+
+  private Path temporary() {
+    return file.resolveSibling(file.getFileName() + TEMPORARY_SUFFIX);
   }
 
   /** Removes the file, durably; no error if it is missing. */

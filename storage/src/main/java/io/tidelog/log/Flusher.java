@@ -36,6 +36,15 @@ final class Flusher {
   /** The base offset of the last segment whose name is durable. */
   private long namesSyncedTo = NO_NAMES;
 
+  /** What a {@link FinalFlush} has done ahead of {@link #finish}. */
+  private enum Ahead {
+    NOTHING,
+    WRITTEN,
+    SYNCED
+  }
+
+  private Ahead ahead = Ahead.NOTHING;
+
   Flusher(Disk disk, InstantSource clock, LogContents contents) {
     this.disk = disk;
     this.clock = clock;
@@ -132,26 +141,55 @@ final class Flusher {
    * @param flushed receives the end offset once the records are durable, even if the rest fails
    */
   void finish(LogView view, LongConsumer flushed) throws IOException {
-    view.active().seal();
-    if (isAsFound(view)) {
-      return;
+    if (ahead != Ahead.SYNCED) {
+      view.active().seal();
+      if (ahead == Ahead.NOTHING && !hasChanged(view) && view.active().isAsFound()) {
+        return;
+      }
+      producers.takeSnapshot(view.end());
+      view.active().cutExcess();
     }
-    producers.takeSnapshot(view.end());
-    view.active().cutExcess();
     flushed.accept(flush(view));
     if (missing != null) {
       throw missing;
     }
-    view.active().syncIndexes();
-    disk.syncDirectory(view.directory());
+    if (ahead != Ahead.SYNCED) {
+      view.active().syncIndexes();
+      disk.syncDirectory(view.directory());
+    }
   }
 
-  private boolean isAsFound(LogView view) throws IOException {
-    return view.end() == Math.min(recoveryPoint, view.highWatermark())
-        && indexesSyncedTo == view.active().baseOffset()
-        && epochs.isSaved()
-        && producers.knowsBefore(view.end())
-        && view.active().isAsFound();
+  /** Whether {@link #finish} is known to need syncs, without a look at the files. */
+  boolean hasChanged(LogView view) {
+    return view.end() != Math.min(recoveryPoint, view.highWatermark())
+        || indexesSyncedTo != view.active().baseOffset()
+        || !epochs.isSaved()
+        || !producers.knowsBefore(view.end());
+  }
+
+  /** See {@link FinalFlush#write}. */
+  void writeAhead(LogView view) throws IOException {
+    ahead = Ahead.WRITTEN;
+    view.active().seal();
+    producers.takeSnapshot(view.end());
+    view.active().cutExcess();
+    epochs.writeTemporary();
+    if (!view.active().areIndexesWritten()) {
+      throw new IOException("The indexes of " + view.active() + " could not be written");
+    }
+  }
+
+  /** See {@link FinalFlush#rename}. */
+  void renameAhead() throws IOException {
+    epochs.renameTemporary();
+  }
+
+  /** See {@link FinalFlush#synced}. */
+  void syncedAhead(LogView view) {
+    epochs.temporaryIsDurable();
+    producers.snapshotsAreDurable(view.end());
+    namesSyncedTo = view.active().baseOffset();
+    ahead = Ahead.SYNCED;
   }
 
   private void sync(LogView view, int index) throws IOException {

@@ -19,6 +19,9 @@ public final class LeaderEpochs {
   /** What the file holds; null if that is not known. */
   private List<EpochEntry> saved;
 
+  /** What {@link #writeTemporary} has written; null if nothing. */
+  private List<EpochEntry> temporary;
+
   private LeaderEpochs(
       LeaderEpochCheckpoint file, List<EpochEntry> entries, List<EpochEntry> saved) {
     this.file = file;
@@ -28,7 +31,12 @@ public final class LeaderEpochs {
 
   /** Takes up what the file holds; it may be missing. */
   public static LeaderEpochs open(LeaderEpochCheckpoint file) throws IOException {
-    List<EpochEntry> entries = List.copyOf(file.read());
+    return of(file, file.read());
+  }
+
+  /** The same with entries that were just read from it. Internal: not part of the released API. */
+  public static LeaderEpochs of(LeaderEpochCheckpoint file, List<EpochEntry> read) {
+    List<EpochEntry> entries = List.copyOf(read);
     return new LeaderEpochs(file, entries, entries);
   }
 
@@ -160,6 +168,31 @@ public final class LeaderEpochs {
   /** Makes the file say what is in memory, durably. */
   public synchronized void save() throws IOException {
     save(entries);
+  }
+
+  /** The first step of a {@link #save} whose syncs the caller makes, between the steps. */
+  synchronized void writeTemporary() throws IOException {
+    List<EpochEntry> now = entries;
+    if (!now.equals(saved)) {
+      file.writeTemporary(now);
+      temporary = now;
+    }
+  }
+
+  /** The second step. */
+  synchronized void renameTemporary() throws IOException {
+    if (temporary != null) {
+      saved = null;
+      file.renameTemporary();
+    }
+  }
+
+  /** The last step. */
+  synchronized void temporaryIsDurable() {
+    if (temporary != null) {
+      saved = temporary;
+      temporary = null;
+    }
   }
 
   /** Makes the file say what {@link #advanceTo} will, durably, before anybody sees it. */

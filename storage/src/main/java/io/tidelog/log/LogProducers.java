@@ -357,6 +357,11 @@ public final class LogProducers {
     }
   }
 
+  /** The caller has made all snapshots up to this offset durable. */
+  void snapshotsAreDurable(long offset) {
+    syncedTo = offset;
+  }
+
   /** The snapshots lie in another folder now, all durable. */
   void moveTo(ProducerSnapshots others) {
     snapshots = others;

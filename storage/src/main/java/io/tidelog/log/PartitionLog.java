@@ -1800,13 +1800,31 @@ public final class PartitionLog {
     holding(
         flushLock,
         () -> {
-          markClosed(new LogClosedException(topicPartition() + " is closed", null));
+          markClosedForShutdown();
           if (!isReleased) {
             finalFlush();
             release();
           }
         });
     notifyListeners();
+  }
+
+  /** Closes the log to its users, and runs a step ahead of {@link #close} unless it has failed. */
+  void beforeFinalFlush(FinalFlush.Step step) throws IOException {
+    holding(
+        flushLock,
+        () -> {
+          markClosedForShutdown();
+          if (!isReleased && closed.getCause() == null) {
+            step.run(flusher, view);
+          }
+        });
+  }
+
+  private void markClosedForShutdown() {
+    if (closed == null) {
+      markClosed(new LogClosedException(topicPartition() + " is closed", null));
+    }
   }
 
   private void finalFlush() throws IOException {

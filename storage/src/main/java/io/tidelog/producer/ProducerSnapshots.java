@@ -14,7 +14,6 @@ import java.util.OptionalLong;
 import java.util.Set;
 import java.util.TreeSet;
 import java.util.concurrent.ConcurrentSkipListSet;
-import java.util.regex.Pattern;
 
 /**
  * The producer snapshots in a partition's folder, each named by the offset that it stands before.
@@ -25,7 +24,6 @@ public final class ProducerSnapshots {
   private static final String SUFFIX = ".snapshot";
 
   private static final int OFFSET_DIGITS = 20;
-  private static final Pattern NAME = Pattern.compile("[0-9]{20}\\.snapshot");
   private static final String LARGEST_NAME = fileName(Long.MAX_VALUE);
 
   private final Disk disk;
@@ -46,13 +44,25 @@ public final class ProducerSnapshots {
   public static ProducerSnapshots among(List<String> names, Disk disk, Path directory) {
     ProducerSnapshots snapshots = new ProducerSnapshots(disk, directory);
     for (String name : names) {
-      if (name.endsWith(SUFFIX)
-          && NAME.matcher(name).matches()
-          && name.compareTo(LARGEST_NAME) <= 0) {
-        snapshots.offsets.add(Long.parseLong(name.substring(0, name.length() - SUFFIX.length())));
+      long offset = offsetIn(name);
+      if (offset >= 0) {
+        snapshots.offsets.add(offset);
       }
     }
     return snapshots;
+  }
+
+  /** Returns -1 unless this is the name of a snapshot. */
+  private static long offsetIn(String name) {
+    if (name.length() != LARGEST_NAME.length() || !name.endsWith(SUFFIX)) {
+      return -1;
+    }
+    for (int i = 0; i < OFFSET_DIGITS; i++) {
+      if (name.charAt(i) < '0' || name.charAt(i) > '9') {
+        return -1;
+      }
+    }
+    return name.compareTo(LARGEST_NAME) > 0 ? -1 : Long.parseLong(name, 0, OFFSET_DIGITS, 10);
   }
 
   private static String fileName(long offset) {

@@ -39,13 +39,14 @@ final class EpochRecovery {
   }
 
   /** Reads the file, and says so if that is damaged. */
-  static EpochRecovery open(Listing listing, Consumer<String> repairs) throws IOException {
-    LeaderEpochCheckpoint file = new LeaderEpochCheckpoint(listing.disk(), listing.folder());
-    Path path = listing.folder().resolve(LeaderEpochCheckpoint.FILE_NAME);
+  static EpochRecovery open(PartitionDirectory directory, Consumer<String> repairs)
+      throws IOException {
+    LeaderEpochCheckpoint file = new LeaderEpochCheckpoint(directory.disk(), directory.folder());
+    Path path = directory.folder().resolve(LeaderEpochCheckpoint.FILE_NAME);
     try {
-      State state =
-          listing.names().contains(LeaderEpochCheckpoint.FILE_NAME) ? State.READ : State.MISSING;
-      return new EpochRecovery(LeaderEpochs.open(file), state, path, repairs);
+      State state = directory.has(LeaderEpochCheckpoint.FILE_NAME) ? State.READ : State.MISSING;
+      return new EpochRecovery(
+          LeaderEpochs.of(file, directory.knownLeaderEpochs()), state, path, repairs);
     } catch (MalformedFileException damage) {
       repairs.accept(damage.getMessage());
       return new EpochRecovery(LeaderEpochs.lost(file), State.UNREADABLE, path, repairs);

@@ -67,7 +67,7 @@ public final class LogOpener {
     TopicPartition partition = identity.topicPartition();
     Segment.Setting setting = around.segmentSetting(identity.directory(), settings);
     LossReport losses = new LossReport(around.disk(), identity.directory(), state, warnings, lost);
-    EpochRecovery epochRecovery = EpochRecovery.open(listing, warnings);
+    EpochRecovery epochRecovery = EpochRecovery.open(directory, warnings);
     LeaderEpochs epochs = epochRecovery.epochs();
     LogProducers producers =
         new LogProducers(

@@ -43,6 +43,7 @@ public final class PartitionDirectory {
 
   private final Listing listing;
   private Map<String, Long> sizes;
+  private volatile List<EpochEntry> lastReadEpochs;
 
   PartitionDirectory(Listing listing) {
     this.listing = listing;
@@ -217,10 +218,21 @@ public final class PartitionDirectory {
   /** The entries of the leader epoch checkpoint; none if it is missing or malformed. */
   List<EpochEntry> leaderEpochs() throws IOException {
     try {
-      return new LeaderEpochCheckpoint(disk(), folder()).read();
+      lastReadEpochs = readLeaderEpochs();
+      return lastReadEpochs;
     } catch (MalformedFileException reportedElsewhere) {
       return List.of();
     }
+  }
+
+  /** What {@link #leaderEpochs} has found, to spare startup a second read. Throws if malformed. */
+  List<EpochEntry> knownLeaderEpochs() throws IOException {
+    List<EpochEntry> known = lastReadEpochs;
+    return known != null ? known : readLeaderEpochs();
+  }
+
+  private List<EpochEntry> readLeaderEpochs() throws IOException {
+    return new LeaderEpochCheckpoint(disk(), folder()).read();
   }
 
   /** Whether {@code repair} recorded the offsets in {@code [from, to)} as lost. */

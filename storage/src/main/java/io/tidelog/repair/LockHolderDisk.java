@@ -1,105 +1,28 @@
 package io.tidelog.repair;
 
 import io.tidelog.disk.Disk;
-import io.tidelog.disk.DiskFile;
 import io.tidelog.disk.DiskLock;
+import io.tidelog.disk.ForwardingDisk;
 import java.io.IOException;
 import java.nio.file.Path;
-import java.util.List;
 
 /**
  * A disk on which the lock that the caller holds appears free. Verification then treats the
  * directory as unused, while no broker can start on it.
  */
-final class LockHolderDisk implements Disk {
-  private final Disk disk;
+final class LockHolderDisk extends ForwardingDisk {
   private final Path held;
 
   /**
    * @param held the file whose lock the caller holds
    */
   LockHolderDisk(Disk disk, Path held) {
-    this.disk = disk;
+    super(disk);
     this.held = held;
   }
 
   @Override
   public DiskLock lock(Path file) throws IOException {
-    return file.equals(held) ? () -> {} : disk.lock(file);
-  }
-
-  @Override
-  public List<String> list(Path directory) throws IOException {
-    return disk.list(directory);
-  }
-
-  @Override
-  public boolean exists(Path path) {
-    return disk.exists(path);
-  }
-
-  @Override
-  public boolean isDirectory(Path path) {
-    return disk.isDirectory(path);
-  }
-
-  @Override
-  public long sizeBytes(Path file) throws IOException {
-    return disk.sizeBytes(file);
-  }
-
-  @Override
-  public long modifiedMs(Path file) throws IOException {
-    return disk.modifiedMs(file);
-  }
-
-  @Override
-  public void setModifiedMs(Path file, long timeMs) throws IOException {
-    disk.setModifiedMs(file, timeMs);
-  }
-
-  @Override
-  public void createDirectories(Path directory) throws IOException {
-    disk.createDirectories(directory);
-  }
-
-  @Override
-  public DiskFile create(Path file) throws IOException {
-    return disk.create(file);
-  }
-
-  @Override
-  public DiskFile open(Path file) throws IOException {
-    return disk.open(file);
-  }
-
-  @Override
-  public DiskFile openReadOnly(Path file) throws IOException {
-    return disk.openReadOnly(file);
-  }
-
-  @Override
-  public void rename(Path from, Path to) throws IOException {
-    disk.rename(from, to);
-  }
-
-  @Override
-  public void delete(Path path) throws IOException {
-    disk.delete(path);
-  }
-
-  @Override
-  public void syncDirectory(Path directory) throws IOException {
-    disk.syncDirectory(directory);
-  }
-
-  @Override
-  public long usableBytes(Path path) throws IOException {
-    return disk.usableBytes(path);
-  }
-
-  @Override
-  public long totalBytes(Path path) throws IOException {
-    return disk.totalBytes(path);
+    return file.equals(held) ? () -> {} : super.lock(file);
   }
 }

@@ -157,8 +157,13 @@ final class IndexFile {
 
   /** Whether nothing was added or replaced since it was taken up, and all of it is still there. */
   boolean isAsFound() {
+    return entries == foundEntries && isWritten();
+  }
+
+  /** Whether the file has all entries. */
+  boolean isWritten() {
     try {
-      return entries == foundEntries
+      return entries == contents.written
           && location.disk().sizeBytes(path()) == (long) entries * entryBytes;
     } catch (IOException toldByTheNextSync) {
       return false;

@@ -303,6 +303,11 @@ public final class Segment implements TimedSegment {
     aborted.sync(setting.repairs());
   }
 
+  /** Whether the index files have all entries. Internal: not part of the released API. */
+  public boolean areIndexesWritten() throws IOException {
+    return indexes().areWritten() && aborted.isWritten();
+  }
+
   /** Whether the files are as they were taken up. After a crash the last segment's never are. */
   public boolean isAsFound() throws IOException {
     return indexes().areAsFound() && aborted.isAsFound() && file().sizeBytes() == sizeBytes;

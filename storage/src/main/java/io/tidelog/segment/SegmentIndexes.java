@@ -185,6 +185,11 @@ final class SegmentIndexes {
     return offsets.file().isAsFound() && times.file().isAsFound();
   }
 
+  /** Whether both files have all entries. */
+  boolean areWritten() {
+    return offsets.file().isWritten() && times.file().isWritten();
+  }
+
   /** Makes both files durable. */
   void sync() throws IOException {
     offsets.file().sync();

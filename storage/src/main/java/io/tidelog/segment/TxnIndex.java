@@ -264,6 +264,11 @@ public final class TxnIndex {
     return known == null || known.entries() == 0 || known.isAsFound();
   }
 
+  /** Whether its file, if it needs one, has all entries. */
+  boolean isWritten() throws IOException {
+    return isEmpty() || file().isWritten();
+  }
+
   /** Makes it durable, but for its name. */
   void sync() throws IOException {
     if (!isEmpty()) {

@@ -5,6 +5,7 @@ import io.tidelog.checkpoint.TopicPartition;
 import io.tidelog.disk.Disk;
 import io.tidelog.disk.DiskFullException;
 import io.tidelog.disk.NioDisk;
+import io.tidelog.log.FinalFlush;
 import io.tidelog.log.LogSettings;
 import io.tidelog.log.LogSurroundings;
 import io.tidelog.log.PartitionLog;
@@ -306,9 +307,13 @@ public final class LogStore implements Closeable {
     List<NewPartitions.Placed> places = new ArrayList<>();
     Placing.Round round = placing.round();
     wanted.forEach(one -> places.add(new NewPartitions.Placed(one, round.next(one.partition()))));
-    new NewPartitions(around.disk(), logSurroundings)
+    new NewPartitions(around.disk(), logSurroundings, sharedSync())
         .create(places, waitingThreads(places.size()))
         .forEach(log -> logs.put(log.topicPartition(), log));
+  }
+
+  private SharedSync sharedSync() {
+    return new SharedSync(around.disk(), settings.recoveryThreads());
   }
 
   /** A single recovery thread gives tests a deterministic order of disk calls. */
@@ -446,6 +451,14 @@ public final class LogStore implements Closeable {
 
   /** Closes all logs in parallel, even if some fail. */
   private void closeLogs() throws IOException {
+    List<FinalFlush> changed = new ArrayList<>();
+    for (PartitionLog log : partitions()) {
+      FinalFlush flush = new FinalFlush(log);
+      if (flush.isNeeded()) {
+        changed.add(flush);
+      }
+    }
+    sharedSync().attempt(changed, FinalFlush.SAVED_SYNCS);
     Queue<IOException> failures = new ConcurrentLinkedQueue<>();
     try (ParallelWork work = ParallelWork.start(waitingThreads(logs.size()))) {
       for (PartitionLog log : partitions()) {

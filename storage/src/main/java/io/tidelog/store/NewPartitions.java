@@ -4,6 +4,7 @@ import io.tidelog.checkpoint.PartitionMetadata;
 import io.tidelog.disk.Disk;
 import io.tidelog.log.LogSurroundings;
 import io.tidelog.log.PartitionLog;
+import io.tidelog.log.StagedWrite;
 import io.tidelog.recovery.KnownState;
 import io.tidelog.recovery.Listing;
 import io.tidelog.recovery.LogOpener;
@@ -13,18 +14,24 @@ import java.nio.file.Path;
 import java.util.Collection;
 import java.util.List;
 import java.util.Queue;
+import java.util.TreeSet;
 import java.util.concurrent.ConcurrentLinkedQueue;
 
 /**
- * Partitions that are created together, durably: all of them or none. Their waits for the disk
- * overlap, and a data directory is synced once for all of its new folders.
+ * Partitions that are created together, durably: all of them or none. They share their syncs or
+ * overlap them, and a data directory is synced once for all of its new directories.
  */
 final class NewPartitions {
+  /** Of {@code partition.metadata} and of its directory. */
+  private static final int SYNCS_PER_PARTITION = 2;
+
   private final Disk disk;
+  private final SharedSync sharedSync;
   private final LogSurroundings surroundings;
   private final Queue<PartitionLog> made = new ConcurrentLinkedQueue<>();
 
-  NewPartitions(Disk disk, LogSurroundings surroundings) {
+  NewPartitions(Disk disk, LogSurroundings surroundings, SharedSync sharedSync) {
+    this.sharedSync = sharedSync;
     this.disk = disk;
     this.surroundings = surroundings;
   }
@@ -40,9 +47,18 @@ final class NewPartitions {
    */
   Collection<PartitionLog> create(List<Placed> places, int threads) throws IOException {
     try {
-      try (ParallelWork work = ParallelWork.start(threads)) {
+      try (ParallelWork work = ParallelWork.start(Math.min(threads, sharedSync.threads()))) {
         for (Placed place : places) {
           work.add(() -> made.add(create(place.wanted, place.dataDirectory)));
+        }
+      }
+      List<IdFile> ids = made.stream().map(IdFile::new).toList();
+      sharedSync.attempt(ids, SYNCS_PER_PARTITION);
+      try (ParallelWork work = ParallelWork.start(threads)) {
+        for (IdFile id : ids) {
+          if (!id.isDurable) {
+            work.add(id::writeDurably);
+          }
         }
       }
       for (Path dataDirectory : places.stream().map(Placed::dataDirectory).distinct().toList()) {
@@ -65,28 +81,51 @@ final class NewPartitions {
     }
     try {
       disk.createDirectories(folder);
-      PartitionLog log =
-          LogOpener.open(
-              new PartitionLog.Identity(wanted.partition(), wanted.topicId(), folder),
-              surroundings,
-              wanted.settings(),
-              KnownState.NEW,
-              Listing.of(disk, folder));
-      writeId(log);
-      return log;
+      return LogOpener.open(
+          new PartitionLog.Identity(wanted.partition(), wanted.topicId(), folder),
+          surroundings,
+          wanted.settings(),
+          KnownState.NEW,
+          new Listing(disk, folder, List.of(), new TreeSet<>()));
     } catch (IOException e) {
       remove(folder, e);
       throw e;
     }
   }
 
-  /** This syncs the folder, and so the names of the log's files too. */
-  private void writeId(PartitionLog log) throws IOException {
-    try {
-      new PartitionMetadata(disk, log.directory()).write(log.topicId());
-    } catch (IOException e) {
-      log.abandon();
-      throw e;
+  /** A log's {@code partition.metadata}. Its sync makes the names of the other files durable. */
+  private final class IdFile implements StagedWrite {
+    private final PartitionLog log;
+    private final PartitionMetadata file;
+    private boolean isDurable;
+
+    IdFile(PartitionLog log) {
+      this.log = log;
+      this.file = new PartitionMetadata(disk, log.directory());
+    }
+
+    void writeDurably() throws IOException {
+      file.write(log.topicId());
+    }
+
+    @Override
+    public Path directory() {
+      return log.directory();
+    }
+
+    @Override
+    public void write() throws IOException {
+      file.writeTemporary(log.topicId());
+    }
+
+    @Override
+    public void rename() throws IOException {
+      file.renameTemporary();
+    }
+
+    @Override
+    public void synced() {
+      isDurable = true;
     }
   }
 

@@ -31,7 +31,8 @@ public record DiskCall(Kind kind, Path path) {
     WRITE(Effect.CHANGE),
     TRUNCATE(Effect.CHANGE),
     SYNC(Effect.SYNC),
-    SYNC_DIRECTORY(Effect.SYNC);
+    SYNC_DIRECTORY(Effect.SYNC),
+    SYNC_FILE_SYSTEM(Effect.SYNC);
 
     private final Effect effect;
 

@@ -5,12 +5,14 @@ import io.tidelog.disk.DiskFile;
 import io.tidelog.disk.DiskFullException;
 import io.tidelog.disk.DiskLock;
 import io.tidelog.disk.DiskLockedException;
+import io.tidelog.disk.FileSystemSync;
 import io.tidelog.testkit.DiskCall.Kind;
 import java.io.IOException;
 import java.nio.file.Path;
 import java.time.InstantSource;
 import java.util.HashSet;
 import java.util.List;
+import java.util.Optional;
 import java.util.Set;
 import java.util.SplittableRandom;
 import java.util.function.Predicate;
@@ -71,6 +73,7 @@ public final class SimDisk implements Disk, AutoCloseable {
   private final OpenHandles handles = new OpenHandles();
   private final Set<SimContents> locked = new HashSet<>();
   private long freeBytes;
+  private boolean syncsFileSystem;
 
   /** An empty disk whose clock stands still. */
   public SimDisk(long seed) {
@@ -240,6 +243,44 @@ public final class SimDisk implements Disk, AutoCloseable {
   @Override
   public void syncDirectory(Path directory) throws IOException {
     change(Kind.SYNC_DIRECTORY, directory, () -> tree.sync(directory));
+  }
+
+  /** From now on {@link #openFileSystem} succeeds. A disk after a crash needs this call again. */
+  public synchronized SimDisk withFileSystemSync() {
+    syncsFileSystem = true;
+    return this;
+  }
+
+  /** A sync is a call of the kind {@link Kind#SYNC_FILE_SYSTEM}. If it fails it has no effect. */
+  @Override
+  public synchronized Optional<FileSystemSync> openFileSystem(Path directory, int savedSyncs) {
+    return syncsFileSystem ? Optional.of(new SimFileSystemSync(directory)) : Optional.empty();
+  }
+
+  private final class SimFileSystemSync implements FileSystemSync {
+    private final Path directory;
+
+    SimFileSystemSync(Path directory) {
+      this.directory = directory;
+      handles.opened(this, "file system of", directory);
+    }
+
+    @Override
+    public boolean covers(Path other) {
+      return true;
+    }
+
+    @Override
+    public void sync() throws IOException {
+      change(Kind.SYNC_FILE_SYSTEM, directory, tree::syncAll);
+    }
+
+    @Override
+    public void close() {
+      synchronized (SimDisk.this) {
+        handles.closed(this);
+      }
+    }
   }
 
   @Override

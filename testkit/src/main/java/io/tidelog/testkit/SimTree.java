@@ -164,6 +164,21 @@ final class SimTree {
     changes.sync(directory(directory));
   }
 
+  void syncAll() {
+    syncAll(root);
+  }
+
+  private void syncAll(SimDirectory directory) {
+    changes.sync(directory);
+    for (SimNode node : directory.entries.values()) {
+      if (node instanceof SimDirectory below) {
+        syncAll(below);
+      } else {
+        ((SimContents) node).sync();
+      }
+    }
+  }
+
   long totalBytes() {
     return root.totalBytes();
   }

@@ -3,16 +3,16 @@ package io.tidelog.embedded.isolated;
 import io.tidelog.disk.Disk;
 import io.tidelog.disk.DiskFile;
 import io.tidelog.disk.DiskFullException;
-import io.tidelog.disk.DiskLock;
+import io.tidelog.disk.FileSystemSync;
+import io.tidelog.disk.ForwardingDisk;
 import java.io.IOException;
 import java.nio.ByteBuffer;
 import java.nio.channels.WritableByteChannel;
 import java.nio.file.Path;
-import java.util.List;
+import java.util.Optional;
 
 /** A disk that can appear full, or reject every change as if its process had died. Thread-safe. */
-final class FaultyDisk implements Disk {
-  private final Disk disk;
+final class FaultyDisk extends ForwardingDisk {
   private final boolean syncs;
   private volatile boolean isFull;
   private volatile boolean isCrashed;
@@ -21,7 +21,7 @@ final class FaultyDisk implements Disk {
    * @param syncs false if the files need not survive a power failure
    */
   FaultyDisk(Disk disk, boolean syncs) {
-    this.disk = disk;
+    super(disk);
     this.syncs = syncs;
   }
 
@@ -55,41 +55,16 @@ final class FaultyDisk implements Disk {
   }
 
   @Override
-  public List<String> list(Path directory) throws IOException {
-    return disk.list(directory);
-  }
-
-  @Override
-  public boolean exists(Path path) {
-    return disk.exists(path);
-  }
-
-  @Override
-  public boolean isDirectory(Path path) {
-    return disk.isDirectory(path);
-  }
-
-  @Override
-  public long sizeBytes(Path file) throws IOException {
-    return disk.sizeBytes(file);
-  }
-
-  @Override
-  public long modifiedMs(Path file) throws IOException {
-    return disk.modifiedMs(file);
-  }
-
-  @Override
   public void setModifiedMs(Path file, long timeMs) throws IOException {
     requireAlive();
-    disk.setModifiedMs(file, timeMs);
+    super.setModifiedMs(file, timeMs);
   }
 
   @Override
   public void createDirectories(Path directory) throws IOException {
-    if (!disk.isDirectory(directory)) {
+    if (!super.isDirectory(directory)) {
       requireSpace(directory);
-      disk.createDirectories(directory);
+      super.createDirectories(directory);
     }
   }
 
@@ -97,52 +72,48 @@ final class FaultyDisk implements Disk {
   @Override
   public DiskFile create(Path file) throws IOException {
     requireAlive();
-    return new FaultyFile(disk.create(file));
+    return new FaultyFile(super.create(file));
   }
 
   @Override
   public DiskFile open(Path file) throws IOException {
-    return new FaultyFile(disk.open(file));
+    return new FaultyFile(super.open(file));
   }
 
   @Override
   public DiskFile openReadOnly(Path file) throws IOException {
-    return new FaultyFile(disk.openReadOnly(file));
+    return new FaultyFile(super.openReadOnly(file));
   }
 
   @Override
   public void rename(Path from, Path to) throws IOException {
     requireAlive();
-    disk.rename(from, to);
+    super.rename(from, to);
   }
 
   @Override
   public void delete(Path path) throws IOException {
     requireAlive();
-    disk.delete(path);
+    super.delete(path);
   }
 
   @Override
   public void syncDirectory(Path directory) throws IOException {
     requireAlive();
     if (syncs) {
-      disk.syncDirectory(directory);
+      super.syncDirectory(directory);
     }
   }
 
+  /** Every sync has to pass this class. */
   @Override
-  public DiskLock lock(Path file) throws IOException {
-    return disk.lock(file);
+  public Optional<FileSystemSync> openFileSystem(Path directory, int savedSyncs) {
+    return Optional.empty();
   }
 
   @Override
   public long usableBytes(Path path) throws IOException {
-    return isFull ? 0 : disk.usableBytes(path);
-  }
-
-  @Override
-  public long totalBytes(Path path) throws IOException {
-    return disk.totalBytes(path);
+    return isFull ? 0 : super.usableBytes(path);
   }
 
   private final class FaultyFile implements DiskFile {

@@ -1,0 +1,54 @@
+package io.tidelog.log;
+
+import java.io.IOException;
+import java.nio.file.Path;
+
+/**
+ * The small files that a log writes at a clean shutdown: indexes, producer snapshot and leader
+ * epochs. {@link PartitionLog#close} must follow. It does whatever is left, and always syncs the
+ * records through their own descriptor. Internal: not part of the released API.
+ */
+public final class FinalFlush implements StagedWrite {
+  /** The fsyncs that {@link PartitionLog#close} saves after all steps. */
+  public static final int SAVED_SYNCS = 8;
+
+  private final PartitionLog log;
+  private boolean isNeeded;
+
+  /** Runs under the log's flush lock. */
+  @FunctionalInterface
+  interface Step {
+    void run(Flusher flusher, LogView view) throws IOException;
+  }
+
+  /** Closes the log to its users. */
+  public FinalFlush(PartitionLog log) throws IOException {
+    this.log = log;
+    log.beforeFinalFlush((flusher, view) -> isNeeded = flusher.hasChanged(view));
+  }
+
+  /** False if the log has failed or appears unchanged. */
+  public boolean isNeeded() {
+    return isNeeded;
+  }
+
+  @Override
+  public Path directory() {
+    return log.directory();
+  }
+
+  @Override
+  public void write() throws IOException {
+    log.beforeFinalFlush(Flusher::writeAhead);
+  }
+
+  @Override
+  public void rename() throws IOException {
+    log.beforeFinalFlush((flusher, view) -> flusher.renameAhead());
+  }
+
+  @Override
+  public void synced() throws IOException {
+    log.beforeFinalFlush(Flusher::syncedAhead);
+  }
+}

@@ -1,0 +1,98 @@
+package io.tidelog.store;
+
+import io.tidelog.disk.Disk;
+import io.tidelog.disk.FileSystemSync;
+import io.tidelog.log.StagedWrite;
+import java.io.IOException;
+import java.nio.file.Path;
+import java.util.Collection;
+import java.util.LinkedHashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.Optional;
+import java.util.Queue;
+import java.util.concurrent.ConcurrentLinkedQueue;
+import java.util.stream.Collectors;
+
+/**
+ * Makes the writes of many partitions durable with two syncs of the file system, if the disk
+ * supports that. It reports no error, because a failed sync may concern another program's file. A
+ * write that did not reach {@link StagedWrite#synced} is left to its owner's fsyncs, which do.
+ *
+ * @param threads how many threads write
+ */
+record SharedSync(Disk disk, int threads) {
+
+  @FunctionalInterface
+  private interface Step {
+    /** Returns whether the write goes on to the next step. */
+    boolean run(StagedWrite write) throws IOException;
+  }
+
+  /** Runs as many of the writes as it can; each saves this many fsyncs. */
+  void attempt(Collection<? extends StagedWrite> writes, int savedSyncsEach) {
+    Map<Path, List<StagedWrite>> byDataDirectory =
+        writes.stream()
+            .collect(
+                Collectors.groupingBy(
+                    write -> write.directory().getParent(),
+                    LinkedHashMap::new,
+                    Collectors.toList()));
+    for (Map.Entry<Path, List<StagedWrite>> group : byDataDirectory.entrySet()) {
+      Optional<FileSystemSync> opened =
+          disk.openFileSystem(group.getKey(), savedSyncsEach * group.getValue().size());
+      if (opened.isPresent()) {
+        try (FileSystemSync fileSystem = opened.get()) {
+          run(group.getValue(), fileSystem);
+        } catch (IOException leftToTheOwners) {
+          // See the class comment.
+        }
+      }
+    }
+  }
+
+  private void run(List<StagedWrite> writes, FileSystemSync fileSystem) throws IOException {
+    Collection<StagedWrite> written =
+        passing(
+            writes,
+            write -> {
+              if (!fileSystem.covers(write.directory())) {
+                return false;
+              }
+              write.write();
+              return true;
+            });
+    fileSystem.sync();
+    Collection<StagedWrite> renamed =
+        passing(
+            written,
+            write -> {
+              write.rename();
+              return true;
+            });
+    fileSystem.sync();
+    for (StagedWrite write : renamed) {
+      write.synced();
+    }
+  }
+
+  private Collection<StagedWrite> passing(Collection<StagedWrite> writes, Step step)
+      throws IOException {
+    Queue<StagedWrite> passed = new ConcurrentLinkedQueue<>();
+    try (ParallelWork work = ParallelWork.start(threads)) {
+      for (StagedWrite write : writes) {
+        work.add(
+            () -> {
+              try {
+                if (step.run(write)) {
+                  passed.add(write);
+                }
+              } catch (IOException leftToItsOwner) {
+                // See the class comment.
+              }
+            });
+      }
+    }
+    return passed;
+  }
+}
