@@ -9,14 +9,16 @@ import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.Map;
 import java.util.TreeMap;
+import java.util.concurrent.TimeUnit;
 import java.util.regex.Pattern;
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.EnumSource;
 
 /**
- * Runs {@link Simulation}. {@code -Dsim.seed=N} repeats one run, and {@code -Dsim.trace=N} prints
- * that many events with a failure.
+ * Runs {@link Simulation}. {@code -Dsim.seed=N} repeats one run, {@code -Dsim.seeds=N} sets their
+ * number, and {@code -Dsim.trace=N} prints that many events with a failure.
  */
 class ReplicationSimulationTest {
   /** The runs from here on include the rare case of a follower behind the leader's start offset. */
@@ -24,7 +26,9 @@ class ReplicationSimulationTest {
 
   private static final int MAX_SEEDS_FOR_A_FLAW = 3_000;
 
+  /** The 2,000 seeds of a long run take longer than the default timeout. */
   @Test
+  @Timeout(value = 30, unit = TimeUnit.MINUTES)
   void nothing_committed_is_lost_or_changed_and_the_cluster_recovers() {
     Map<String, Integer> counts = new TreeMap<>();
     Long only = Long.getLong("sim.seed");

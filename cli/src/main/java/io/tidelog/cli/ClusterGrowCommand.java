@@ -91,7 +91,7 @@ final class ClusterGrowCommand implements Callable<Integer> {
     if (execute.isSet()) {
       output.note(
           "Start the node with these settings. A further node needs the same with its own node.id, listeners and log.dirs."
-              + " Then run tidelog cluster rebalance --replication-factor 3.");
+              + " Then run tidelog cluster rebalance --replication-factor 3 --execute.");
     }
     return ExitCode.OK;
   }

@@ -113,7 +113,7 @@ final class ClusterDescribeCommand implements Callable<Integer> {
 
   private static Row withReplicas(Row row, Node node, ClusterState cluster) {
     int replicas = cluster.partitions(partition -> has(partition.replicas(), node)).size();
-    return row.with("running", has(cluster.brokers(), node))
+    return row.with("state", has(cluster.brokers(), node) ? "running" : "down")
         .with("replicas", replicas)
         .with(
             "outOfSync",
