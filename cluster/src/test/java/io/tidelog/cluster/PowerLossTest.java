@@ -10,6 +10,8 @@ import java.time.Duration;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
+import java.util.concurrent.Semaphore;
+import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicInteger;
 import java.util.stream.IntStream;
 import org.apache.kafka.clients.admin.NewTopic;
@@ -33,6 +35,7 @@ class PowerLossTest {
       Map.of(new TopicPartition("t", 0), new OffsetAndMetadata(7));
 
   @TempDir Path root;
+  private final Semaphore inFlight = new Semaphore(RECORDS / 2);
 
   /** Each node was a leader. The seed decides what its disk keeps. */
   @ParameterizedTest
@@ -94,12 +97,9 @@ class PowerLossTest {
     KafkaProducer<String, String> producer =
         Clients.producer(cluster.bootstrap(), Map.of("batch.size", 100));
     try {
-      for (int next = 0; acknowledged < RECORDS; ) {
-        if (next - acknowledged < RECORDS / 4) {
-          send(producer, next++, counts);
-        } else {
-          Thread.sleep(1);
-        }
+      for (int next = 0; acknowledged < RECORDS; next++) {
+        assertThat(inFlight.tryAcquire(PARTITIONS, 1, TimeUnit.MINUTES)).isTrue();
+        send(producer, next, counts);
         acknowledged = counts.stream().mapToInt(AtomicInteger::get).min().orElseThrow();
       }
       for (int id : NODES) {
@@ -116,13 +116,18 @@ class PowerLossTest {
     return acknowledged;
   }
 
-  private static void send(
+  private void send(
       KafkaProducer<String, String> producer, int number, List<AtomicInteger> counts) {
     for (int index = 0; index < PARTITIONS; index++) {
       AtomicInteger count = counts.get(index);
       producer.send(
           new ProducerRecord<>("t", index, null, Integer.toString(number)),
-          (metadata, failure) -> count.addAndGet(failure == null ? 1 : 0));
+          (metadata, failure) -> {
+            if (failure == null) {
+              count.incrementAndGet();
+              inFlight.release();
+            }
+          });
     }
   }
 }
