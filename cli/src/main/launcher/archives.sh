@@ -9,10 +9,11 @@ case $archive_mode in
     exit 2
     ;;
 esac
-serve_archive='' verify_archive='' tools_archive='' training_app=''
+serve_archive='' cluster_archive='' verify_archive='' tools_archive='' training_app=''
 
 # name_archives DIRECTORY IDENTITY: an archive fits one set of jars, one Java and some of its options.
-# There are three, since the JVM loads every class in one: for serve, for verify, and for the rest.
+# There are four, since the JVM loads every class in one: for a single node, for a node of a cluster,
+# for verify, and for the rest.
 name_archives() {
   local key=${java_build//[^A-Za-z0-9.]/_} sum kind=jsa
   read -r sum _ < <(echo "$2$archive_options" | cksum)
@@ -21,6 +22,7 @@ name_archives() {
     use_archive=-XX:AOTCache= make_archive=-XX:AOTConfiguration= kind=aot
   fi
   serve_archive=$1/serve-$key-$sum.$kind
+  cluster_archive=$1/cluster-$key-$sum.$kind
   verify_archive=$1/verify-$key-$sum.$kind
   tools_archive=$1/tools-$key-$sum.$kind
 }
@@ -51,19 +53,51 @@ name_bundled_archives() {
 # The caller holds the directory's lock. The archive for serve appears last and marks the set complete.
 create_archives() {
   [ ! -e "$serve_archive" ] || return 0
-  local log=$1/rehearsal.log scene broker ready='' name
+  local log=$1/rehearsal.log scene broker address name
   say "creating class archives for faster startup (once per build) ..."
+  prepare_training "$1"
+  start_training_broker serve --listen 127.0.0.1:0
+  (train tools "$address" "$scene/data") >>"$log" 2>&1 || rm -f "$scene/tools"
+  stop_training_broker serve
+  (train verify "$scene/data") >>"$log" 2>&1 || rm -f "$scene/verify"
+
+  for name in tools verify serve; do keep_archive $name >>"$log" 2>&1; done
+  rm -rf "$scene"
+  [ -s "$serve_archive" ] || say "could not create the class archives (log: $log); Tidelog works, but starts more slowly"
+}
+
+# create_cluster_archive DIRECTORY: the same for a node of a cluster, which only some users run.
+create_cluster_archive() {
+  [ ! -e "$cluster_archive" ] || return 0
+  local log=$1/rehearsal.log scene broker address
+  say "creating the class archive for a node of a cluster (once per build) ..."
+  prepare_training "$1"
+  start_training_broker cluster
+  "$java" "${training_options[@]}" -XX:TieredStopAtLevel=1 -cp "$app/tidelog.jar" \
+    io.tidelog.cli.Rehearsal tools "$address" "$scene/data" >>"$log" 2>&1 || true
+  stop_training_broker cluster
+  keep_archive cluster >>"$log" 2>&1
+  rm -rf "$scene"
+  [ -s "$cluster_archive" ] || say "could not create it (log: $log); the node works, but starts more slowly"
+}
+
+# prepare_training DIRECTORY: sets scene to a new temporary directory, and empties the log.
+prepare_training() {
   # The user's settings and credentials are not meant for this broker.
   unset JAVA_TOOL_OPTIONS JDK_JAVA_OPTIONS _JAVA_OPTIONS CLUSTER_ID "${!KAFKA_@}" "${!TIDELOG_@}"
   # Left by a launcher that was killed.
   rm -rf "$1"/rehearsal-*
   scene=$(mktemp -d "$1/rehearsal-XXXXXX")
   : >"$log"
-  : >"$scene/ready"
+}
 
+# start_training_broker NAME OPTION...: sets broker to its process id, and address when it is ready.
+start_training_broker() {
+  local ready=''
+  : >"$scene/ready"
   # The broker ends when its standard input does, so it cannot outlive this shell.
   mkfifo "$scene/alive"
-  train serve --data "$scene/data" --listen 127.0.0.1:0 --set group.initial.rebalance.delay.ms=0 \
+  train "$@" --data "$scene/data" --set group.initial.rebalance.delay.ms=0 \
     <"$scene/alive" >"$scene/ready" 2>>"$log" &
   broker=$!
   exec 8>"$scene/alive"
@@ -72,15 +106,40 @@ create_archives() {
     read -r ready <"$scene/ready" || true
   done
   ready=${ready#*ready at }
-  (train tools "${ready%%,*}" "$scene/data") >>"$log" 2>&1 || rm -f "$scene/tools"
-  kill "$broker" 2>/dev/null || true
-  wait "$broker" 2>/dev/null || rm -f "$scene/serve"
-  exec 8>&-
-  (train verify "$scene/data") >>"$log" 2>&1 || rm -f "$scene/verify"
+  address=${ready%%,*}
+}
 
-  for name in tools verify serve; do keep_archive $name >>"$log" 2>&1; done
-  rm -rf "$scene"
-  [ -s "$serve_archive" ] || say "could not create the class archives (log: $log); Tidelog works, but starts more slowly"
+stop_training_broker() {
+  kill "$broker" 2>/dev/null || true
+  wait "$broker" 2>/dev/null || rm -f "$scene/$1"
+  exec 8>&-
+}
+
+# runs_cluster_node ARGUMENT...: whether this command line seems to start a node of a cluster.
+# It only selects an archive, so a wrong guess costs no more than startup time and memory.
+runs_cluster_node() {
+  [ "${1:-}" = serve ] || return 1
+  local nl=$'\n' argument settings='' text
+  shift
+  for argument in "$@"; do
+    text=${argument#--set=}
+    argument=${argument#--config=}
+    if [ "$argument" = --env ]; then
+      text="process.roles=${KAFKA_PROCESS_ROLES:-}
+        controller.quorum.voters=${KAFKA_CONTROLLER_QUORUM_VOTERS:-}
+        controller.quorum.bootstrap.servers=${KAFKA_CONTROLLER_QUORUM_BOOTSTRAP_SERVERS:-}"
+    elif [ -f "$argument" ] && [ -r "$argument" ] && [[ $argument != /dev/* ]]; then
+      # Never a pipe, which can be read only once.
+      read -r -d '' -n 65536 text <"$argument" || true
+    fi
+    settings+=$nl$text$nl
+  done
+  local is=' *[=:] *'
+  local quorum="controller\.quorum\.(voters|bootstrap\.servers)${is}[^$nl]*,"
+  local role="process\.roles$is(broker|controller)[[:space:]]*$nl"
+  local flag="(tidelog\.cluster|controller\.quorum\.auto\.join)\.enable${is}true"
+  local pattern="$nl *($quorum|$role|$flag)"
+  [[ $settings =~ $pattern ]]
 }
 
 # train NAME ARGUMENT...: becomes a JVM that records the classes it loads in $scene/NAME.

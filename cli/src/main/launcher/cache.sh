@@ -33,17 +33,20 @@ open_to_others() {
   find "${chain[@]}" -prune \( ! -user "$EUID" ! -user 0 -o \( -perm -020 -o -perm -002 \) ! -perm -1000 \) -print
 }
 
-# Names the archives in the cache, and creates them if they are missing.
+# use_cache ARGUMENT...: names the archives in the cache, and creates those that are missing.
 use_cache() {
   local archive
-  serve_archive='' verify_archive='' tools_archive=''
+  serve_archive='' cluster_archive='' verify_archive='' tools_archive=''
   find_cache || return 0
   name_package_archives "$cache" "$app $java"
   if [ ! -e "$serve_archive" ] && [ "$archive_mode" = create ] && [ -w "$cache" ]; then
     run_exclusively "$cache/lock" fill_cache
   fi
+  if [ ! -e "$cluster_archive" ] && [ "$archive_mode" = create ] && [ -w "$cache" ] && runs_cluster_node "$@"; then
+    run_exclusively "$cache/lock" add_cluster_archive
+  fi
   # Another user may have left a file here while the directory was open.
-  for archive in serve_archive verify_archive tools_archive; do
+  for archive in serve_archive cluster_archive verify_archive tools_archive; do
     [ -O "${!archive}" ] || printf -v $archive ''
   done
 }
@@ -53,4 +56,9 @@ fill_cache() {
   # Each version and each Java adds archives, so old ones are removed.
   find "$cache" -maxdepth 1 -type f \( -name '*.aot' -o -name '*.jsa' \) -mtime +30 -exec rm -f {} +
   create_archives "$cache"
+}
+
+add_cluster_archive() {
+  umask 077
+  create_cluster_archive "$cache"
 }

@@ -80,6 +80,7 @@ start_java() {
   case ${1:-} in
     serve)
       archive=$serve_archive
+      if [ -s "$cluster_archive" ] && runs_cluster_node "$@"; then archive=$cluster_archive; fi
       # Java's default, by name. Otherwise the first socket opens every jar to search for another one.
       case $OSTYPE in
         linux*) options=(-Djava.nio.channels.spi.SelectorProvider=sun.nio.ch.EPollSelectorProvider "${options[@]}") ;;

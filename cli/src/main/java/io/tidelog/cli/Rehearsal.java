@@ -26,8 +26,9 @@ public final class Rehearsal {
   /**
    * Rehearses.
    *
-   * @param args those of {@code tidelog serve}; or {@code tools}, the broker's address and its data
-   *     directory; or {@code verify} and that directory
+   * @param args those of {@code tidelog serve}; or the same with {@code cluster} for {@code serve};
+   *     or {@code tools}, the broker's address and its data directory; or {@code verify} and that
+   *     directory
    */
   public static void main(String[] args) {
     if (args[0].equals("serve")) {
@@ -35,6 +36,11 @@ public final class Rehearsal {
       // Stops at once: the console's settings are checked, and the next start finds a directory.
       Tidelog.run(silent(), Runnable::run, withConsole(args));
       Tidelog.main(args);
+      return;
+    }
+    if (args[0].equals("cluster")) {
+      new LauncherWatch().start();
+      Tidelog.main(RehearsalCluster.startPeer(List.of(args).subList(1, args.length)));
       return;
     }
     StopSignal stop = StopSignal.install();

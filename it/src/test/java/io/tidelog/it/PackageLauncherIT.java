@@ -48,8 +48,9 @@ class PackageLauncherIT {
     shell.close();
   }
 
-  private Optional<Path> archiveOfServe() throws Exception {
-    return shell.start(launcher, "serve").output().stream()
+  private Optional<Path> archiveOfServe(String... options) throws Exception {
+    Object[] command = Stream.concat(Stream.of(launcher, "serve"), Stream.of(options)).toArray();
+    return shell.start(command).output().stream()
         .filter(option -> option.startsWith(USE_ARCHIVE))
         .map(option -> Path.of(option.substring(USE_ARCHIVE.length())))
         .findFirst();
@@ -73,6 +74,30 @@ class PackageLauncherIT {
     Shell.Run second = shell.start(launcher, "verify");
     assertThat(second.output()).anyMatch(it -> it.startsWith(USE_ARCHIVE + cache + "/verify-"));
     assertThat(second.errors()).isEmpty();
+  }
+
+  @Test
+  void only_a_node_of_a_cluster_gets_the_cluster_archive() throws Exception {
+    String alone =
+        Files.writeString(
+                directory.resolve("alone.properties"),
+                "process.roles=broker,controller\ncontroller.quorum.voters=1@a:1\n#process.roles=broker\n")
+            .toString();
+    String member =
+        Files.writeString(
+                directory.resolve("member.properties"),
+                "node.id=1\r\ncontroller.quorum.voters = 1@a:1,2@b:1")
+            .toString();
+
+    Path single = archiveOfServe(alone).orElseThrow();
+    assertThat(cache).isDirectoryNotContaining("glob:**/cluster-*");
+    Path cluster = archiveOfServe("--config", member).orElseThrow();
+    assertThat(cluster).content().contains("Rehearsal cluster");
+    assertThat(archiveOfServe("--set", "process.roles=broker")).contains(cluster);
+
+    shell.set("KAFKA_PROCESS_ROLES", "controller");
+    assertThat(archiveOfServe("--env")).contains(cluster);
+    assertThat(archiveOfServe(alone)).contains(single);
   }
 
   @Test

@@ -24,7 +24,7 @@ final class PackageTree {
         case $argument in -XX:ArchiveClassesAtExit=*) echo "$* ${JAVA_TOOL_OPTIONS:-}" >"${argument#*=}" ;; esac
       done
       case $* in
-        *'Rehearsal serve'*)
+        *'Rehearsal serve'* | *'Rehearsal cluster'*)
           trap 'exit 0' TERM
           if [ -n "${HANG:-}" ]; then echo $$ >"$HANG"; else echo 'Tidelog is ready at 127.0.0.1:1, data in x'; fi
           until read -r -t 0.1 || [ $? -le 128 ]; do :; done
