@@ -9,6 +9,7 @@ import java.util.Map;
 import java.util.Set;
 import java.util.concurrent.Callable;
 import java.util.concurrent.ExecutionException;
+import java.util.concurrent.locks.LockSupport;
 import java.util.stream.Collectors;
 import org.apache.kafka.clients.admin.Admin;
 import org.apache.kafka.clients.admin.NewTopic;
@@ -63,7 +64,7 @@ final class Cluster implements AutoCloseable {
         new NewTopic(topic.name(), partitions, (short) REPLICAS)
             .configs(Map.of("min.insync.replicas", "2", "file.delete.delay.ms", "100"));
     admin.createTopics(List.of(wanted)).all().get();
-    await("the new topic is served", () -> records(topic) == 0);
+    await("the new topic is served", () -> isInSync(topic) && records(topic) == 0);
     return topic;
   }
 
@@ -140,7 +141,7 @@ final class Cluster implements AutoCloseable {
           throw e;
         }
       }
-      Thread.sleep(POLL_MS);
+      LockSupport.parkNanos(Duration.ofMillis(POLL_MS).toNanos());
     }
     throw new IOException("timed out after " + TIMEOUT + ", waiting until " + what);
   }

@@ -7,6 +7,7 @@ import io.tidelog.bench.server.ThreeNodes;
 import java.time.Duration;
 import java.util.List;
 import java.util.Map;
+import java.util.concurrent.locks.LockSupport;
 
 /**
  * The life of a topic with thousands of partitions and a replica of each on every node: creation, a
@@ -43,7 +44,9 @@ final class ManyPartitions {
       cluster.awaitInSync(topic);
 
       double before = nodes.cpuSeconds();
-      Thread.sleep(idle.toMillis());
+      for (long end = System.nanoTime() + idle.toNanos(); System.nanoTime() < end; ) {
+        LockSupport.parkNanos(end - System.nanoTime());
+      }
       sample.with(IDLE, (nodes.cpuSeconds() - before) * 1e5 / idle.toMillis());
       sample.with(ReplicatedProduce.MEMORY, nodes.residentMiB());
 
