@@ -40,8 +40,16 @@ public final class ClusterBench {
       long burstBytes,
       int kills,
       int partitions) {
+    /** Three pairs, because Kafka's warm-up and restarts take most of the time. */
     static final Sizes FULL =
-        new Sizes(Plan.FULL, Duration.ofSeconds(20), Duration.ofSeconds(50), 96 << 20, 3, 3000);
+        new Sizes(
+            new Plan("cluster", 3, Plan.FULL.times(), Plan.FULL.sizes()),
+            Duration.ofSeconds(20),
+            Duration.ofSeconds(50),
+            96 << 20,
+            3,
+            3000);
+
     static final Sizes TRY =
         new Sizes(Plan.TRY, Plan.TRY.warmUp(), Plan.TRY.warmUp(), 8 << 20, 1, 100);
   }
