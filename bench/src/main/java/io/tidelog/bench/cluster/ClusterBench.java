@@ -102,6 +102,12 @@ public final class ClusterBench {
   /** The same processes serve all parts, except for the nodes that a part kills. */
   private void run(List<String> parts, Path launcher, Path java, Scratch scratch) throws Exception {
     String classPath = System.getProperty("java.class.path");
+    // The launcher creates a class archive for the first node of a cluster, which is not measured.
+    new ProcessBuilder(launcher.toString(), "serve", "--set", "process.roles=broker", "--help")
+        .redirectOutput(ProcessBuilder.Redirect.DISCARD)
+        .redirectError(ProcessBuilder.Redirect.INHERIT)
+        .start()
+        .waitFor();
     try (Cluster tidelog =
         new Cluster(
             ThreeNodes.start(
