@@ -1,5 +1,6 @@
 package io.tidelog.it.cluster;
 
+import static io.tidelog.it.cluster.ClusterPartition.eventually;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.tidelog.it.cluster.ProcessCluster.Program;
@@ -31,7 +32,7 @@ class FalseFailoverIT {
   private static final int SPINNERS_PER_PROCESSOR = 4;
 
   /** Longer than the failover after a kill, and half of the session timeout. */
-  private static final long PAUSE_MS = 4500;
+  private static final int PAUSE_MS = 4500;
 
   @TempDir(cleanup = CleanupMode.ON_SUCCESS)
   static Path root;
@@ -102,13 +103,23 @@ class FalseFailoverIT {
 
   @Test
   void a_broker_that_pauses_keeps_its_partitions() throws Exception {
-    int leader = cluster.activeController() % 3 + 1;
-    try (WatchedPartition watched = new WatchedPartition(cluster, "pause", startingWith(leader))) {
+    int controller = cluster.activeController();
+    int leader = controller % 3 + 1;
+    ClusterPartition followed =
+        ClusterPartition.create(cluster, "followed", Map.of(), controller, leader, leader % 3 + 1);
+    eventually().until(() -> NodeConnection.stateOn(followed, controller).leaderId() == controller);
+    try (WatchedPartition watched = new WatchedPartition(cluster, "pause", startingWith(leader));
+        NodeConnection other = new NodeConnection(followed, controller)) {
       long quorumEpoch = quorumEpoch();
 
       cluster.signal(leader, "STOP");
-      Thread.sleep(PAUSE_MS);
-      cluster.signal(leader, "CONT");
+      try {
+        // This would succeed as soon as the paused broker was fenced and left the ISR.
+        assertThat(other.produce(WatchedPartition.ACKS_ALL, PAUSE_MS, "waits"))
+            .isEqualTo(Errors.REQUEST_TIMED_OUT);
+      } finally {
+        cluster.signal(leader, "CONT");
+      }
 
       watched.assertRecovers();
       assertThat(watched.stateOn(leader).leaderEpoch()).isZero();

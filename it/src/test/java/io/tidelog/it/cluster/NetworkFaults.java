@@ -36,6 +36,8 @@ final class NetworkFaults {
     ISOLATED_LEADER,
     LOST_HOST,
     MINORITY,
+    NO_MAJORITY,
+    ONE_LINK,
     ONE_WAY_PACKETS,
     ONE_WAY_CONNECTIONS,
     SLOW_FOLLOWER
@@ -91,6 +93,8 @@ final class NetworkFaults {
       case LOST_HOST ->
           underLoad(() -> loseHost(standby()), () -> loseHost(cluster.activeController()));
       case MINORITY -> underLoad(this::isolateMinority);
+      case NO_MAJORITY -> underLoad(this::isolateAll);
+      case ONE_LINK -> underLoad(this::cutOneLink);
       case ONE_WAY_PACKETS -> underLoad(this::muteLeader, this::deafenLeader);
       case ONE_WAY_CONNECTIONS -> underLoad(this::blockFromLeader, this::blockToLeader);
       case SLOW_FOLLOWER -> underLoad(this::slowDownFollower);
@@ -113,7 +117,13 @@ final class NetworkFaults {
   /** Nobody reaches the leader, and a producer finds the next one by itself. */
   private void loseHost(int leader) throws Exception {
     Map<String, Object> settings =
-        Map.of("bootstrap.servers", cluster.bootstrap(), "request.timeout.ms", 2000);
+        Map.of(
+            "bootstrap.servers",
+            cluster.bootstrap(),
+            "request.timeout.ms",
+            2000,
+            "socket.connection.setup.timeout.ms",
+            1000);
     String role = leader == cluster.activeController() ? "active" : "standby";
     try (WatchedPartition watched = ledBy(leader, "lost-" + role + "-" + leader);
         KafkaProducer<String, String> producer =
@@ -155,6 +165,29 @@ final class NetworkFaults {
     }
   }
 
+  /** Longer than every session. The load shows that the cluster recovers. */
+  private void isolateAll() throws Exception {
+    int leader = cluster.activeController();
+    try (WatchedPartition watched = ledBy(leader, "no-majority");
+        NodeConnection node = new NodeConnection(watched.partition(), leader)) {
+      for (int id : cluster.ids()) {
+        network.dropPackets(others(id), List.of(id));
+      }
+      assertThat(node.produce(ACKS_ALL, 3 * LAG_MS, "alone")).isEqualTo(Errors.REQUEST_TIMED_OUT);
+      assertThat(node.fetch()).doesNotContain("alone");
+      network.heal();
+    }
+  }
+
+  /** The third node still reaches both the leader and the active controller. */
+  private void cutOneLink() throws Exception {
+    int leader = standby();
+    try (WatchedPartition watched = ledBy(leader, "one-link")) {
+      network.split(List.of(leader), List.of(cluster.activeController()));
+      depose(watched, leader);
+    }
+  }
+
   /** The leader, which is also the active controller, receives packets but cannot send any. */
   private void muteLeader() throws Exception {
     int leader = cluster.activeController();
@@ -190,7 +223,7 @@ final class NetworkFaults {
         NodeConnection node = new NodeConnection(watched.partition(), leader)) {
       blockListeners(others(leader), leader);
       begin();
-      node.beginProduce(ACKS_ALL, 3 * LAG_MS, "appended");
+      node.beginProduce(ACKS_ALL, LAG_MS, "appended");
       watched.expect("appended");
       eventually().until(() -> watched.stateOn(leader).isrNodes().equals(List.of(leader)));
       report(watched, "has only its leader in the ISR");

@@ -43,6 +43,18 @@ class NetworkFaultsIT {
 
   @Test
   @Tag("long")
+  void the_cluster_commits_nothing_without_a_majority_and_recovers_by_itself() throws Exception {
+    run(Fault.NO_MAJORITY);
+  }
+
+  @Test
+  @Tag("long")
+  void the_loss_of_the_link_to_the_active_controller_deposes_a_leader() throws Exception {
+    run(Fault.ONE_LINK);
+  }
+
+  @Test
+  @Tag("long")
   void a_leader_that_can_only_send_or_only_receive_is_replaced() throws Exception {
     run(Fault.ONE_WAY_PACKETS);
   }
