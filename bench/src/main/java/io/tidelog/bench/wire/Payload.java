@@ -2,15 +2,18 @@ package io.tidelog.bench.wire;
 
 import java.nio.ByteBuffer;
 import java.nio.charset.StandardCharsets;
+import java.util.Arrays;
 import java.util.Random;
 import org.apache.kafka.common.compress.Compression;
+import org.apache.kafka.common.record.internal.CompressionType;
 import org.apache.kafka.common.record.internal.MemoryRecords;
 import org.apache.kafka.common.record.internal.RecordBatch;
 import org.apache.kafka.common.record.internal.SimpleRecord;
 
 /**
- * Batches to produce, the same ones in every run. About half of each value are letters and digits
- * at random, the rest repeats, so that codecs find something but not too much.
+ * Batches to produce, the same ones in every run. The values of a compressed batch are consecutive
+ * pieces of {@link RealText}, since a codec's speed depends on the data. Other values are
+ * generated.
  *
  * @param records how many records a batch has
  * @param valueBytes bytes of each value
@@ -33,7 +36,7 @@ public record Payload(int records, int valueBytes, Compression compression) {
     return new Payload(records, valueBytes, Compression.NONE);
   }
 
-  /** 64 KiB of records, packed. */
+  /** 64 KiB of records, compressed. */
   public static Payload packed(Compression compression) {
     return new Payload(64, 1024, compression);
   }
@@ -46,17 +49,22 @@ public record Payload(int records, int valueBytes, Compression compression) {
   /** A batch of an idempotent producer; its first sequence number is 0. */
   public MemoryRecords batch(long producerId, short epoch) {
     Random random = new Random(1);
+    byte[] text =
+        compression.type() == CompressionType.NONE ? null : RealText.first(records * valueBytes);
     long nowMs = System.currentTimeMillis();
     SimpleRecord[] values = new SimpleRecord[records];
     for (int i = 0; i < records; i++) {
-      values[i] = new SimpleRecord(nowMs, value(random));
+      int start = i * valueBytes;
+      byte[] value =
+          text == null ? value(random) : Arrays.copyOfRange(text, start, start + valueBytes);
+      values[i] = new SimpleRecord(nowMs, value);
     }
     return producerId == RecordBatch.NO_PRODUCER_ID
         ? MemoryRecords.withRecords(compression, values)
         : MemoryRecords.withIdempotentRecords(compression, producerId, epoch, 0, values);
   }
 
-  /** A value. */
+  /** A generated value: half random letters and digits, half a repeated phrase. */
   public byte[] value(Random random) {
     ByteBuffer value = ByteBuffer.allocate(valueBytes);
     while (value.position() < valueBytes / 2) {
