@@ -7,16 +7,21 @@ import io.tidelog.handler.config.LoggerLevels;
 import io.tidelog.log.LogSettings;
 import io.tidelog.replica.Topic;
 import io.tidelog.testkit.SimDisk;
+import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
 import org.apache.kafka.clients.admin.AlterConfigOp.OpType;
 import org.apache.kafka.common.config.ConfigResource;
 import org.apache.kafka.common.message.AlterConfigsRequestData;
+import org.apache.kafka.common.message.DescribeConfigsRequestData;
+import org.apache.kafka.common.message.DescribeConfigsRequestData.DescribeConfigsResource;
 import org.apache.kafka.common.message.DescribeConfigsResponseData.DescribeConfigsResourceResult;
 import org.apache.kafka.common.message.DescribeConfigsResponseData.DescribeConfigsResult;
 import org.apache.kafka.common.protocol.Errors;
 import org.apache.kafka.common.requests.AlterConfigsRequest;
 import org.apache.kafka.common.requests.AlterConfigsResponse;
+import org.apache.kafka.common.requests.DescribeConfigsRequest;
+import org.apache.kafka.common.requests.DescribeConfigsResponse;
 import org.apache.kafka.common.requests.DescribeConfigsResponse.ConfigSource;
 import org.apache.kafka.common.requests.DescribeConfigsResponse.ConfigType;
 import org.junit.jupiter.api.AfterEach;
@@ -51,6 +56,30 @@ class ConfigAnswersTest {
 
   private LogSettings settings() {
     return orders.partition(0).orElseThrow().log().settings();
+  }
+
+  @Test
+  void each_mention_of_a_resource_gets_its_own_keys() throws Exception {
+    List<List<String>> keys = List.of(List.of("flush.ms"), List.of(), List.of("retention.ms"));
+    DescribeConfigsRequestData request =
+        new DescribeConfigsRequestData().setIncludeSynonyms(true).setIncludeDocumentation(true);
+    List<DescribeConfigsResult> alone = new ArrayList<>();
+    for (List<String> names : keys) {
+      for (byte type : new byte[] {TOPIC, GROUP}) {
+        alone.add(configs.describe(type, "orders", names));
+        request
+            .resources()
+            .add(
+                new DescribeConfigsResource()
+                    .setResourceType(type)
+                    .setResourceName("orders")
+                    .setConfigurationKeys(names));
+      }
+    }
+    DescribeConfigsResponse response =
+        server.ask(
+            new DescribeConfigsRequest.Builder(request).build(), DescribeConfigsResponse.class);
+    assertThat(response.data().results()).isEqualTo(alone);
   }
 
   @Test

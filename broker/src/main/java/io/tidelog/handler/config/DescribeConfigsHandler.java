@@ -13,6 +13,7 @@ import io.tidelog.protocol.Responder;
 import io.tidelog.replica.MetadataCache;
 import io.tidelog.security.acl.AccessControl;
 import java.util.ArrayList;
+import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
 import org.apache.kafka.clients.admin.ConfigEntry.ConfigSource;
@@ -38,6 +39,9 @@ final class DescribeConfigsHandler implements RequestHandler {
   /** The heap for one config or synonym of a response, without its value. */
   private static final int CONFIG_BYTES = 120;
 
+  /** So many resources of a request are described only once, however often it names them. */
+  private static final int MAX_REMEMBERED = 64;
+
   private final MetadataCache cache;
   private final ConfigDescriber describer;
   private final AccessControl access;
@@ -54,9 +58,10 @@ final class DescribeConfigsHandler implements RequestHandler {
     MetadataImage image = cache.image();
     Limit memory = cache.limits().requestMemoryBytes();
     List<DescribeConfigsResult> results = new ArrayList<>();
+    Map<ConfigResource, List<DescribeConfigsResourceResult>> described = new HashMap<>();
     long bytes = 0;
     for (DescribeConfigsResource resource : query.resources()) {
-      DescribeConfigsResult result = describe(request, image, query, resource);
+      DescribeConfigsResult result = describe(request, image, resource, described);
       results.add(result);
       // A few bytes of the request can ask for hundreds of configs, any number of times.
       for (DescribeConfigsResourceResult config : result.configs()) {
@@ -74,23 +79,30 @@ final class DescribeConfigsHandler implements RequestHandler {
   private DescribeConfigsResult describe(
       Request request,
       MetadataImage image,
-      DescribeConfigsRequestData query,
-      DescribeConfigsResource resource) {
+      DescribeConfigsResource resource,
+      Map<ConfigResource, List<DescribeConfigsResourceResult>> described) {
+    DescribeConfigsRequestData query = request.body(DescribeConfigsRequest.class).data();
     DescribeConfigsResult result =
         new DescribeConfigsResult()
             .setResourceType(resource.resourceType())
             .setResourceName(resource.resourceName());
     try {
-      new ConfigAccess(access, request)
-          .requireDescribe(
-              new ConfigResource(
-                  ConfigResource.Type.forId(resource.resourceType()), resource.resourceName()));
+      ConfigResource key =
+          new ConfigResource(
+              ConfigResource.Type.forId(resource.resourceType()), resource.resourceName());
+      new ConfigAccess(access, request).requireDescribe(key);
+      List<DescribeConfigsResourceResult> all = described.get(key);
+      if (all == null) {
+        all = configsOf(image, resource).stream().map(config -> config.toResult(query)).toList();
+        if (described.size() < MAX_REMEMBERED) {
+          described.put(key, all);
+        }
+      }
       List<String> names = resource.configurationKeys();
       return result.setConfigs(
-          configsOf(image, resource).stream()
-              .filter(config -> names == null || names.isEmpty() || names.contains(config.name()))
-              .map(config -> config.toResult(query))
-              .toList());
+          names == null || names.isEmpty()
+              ? all
+              : all.stream().filter(config -> names.contains(config.name())).toList());
     } catch (ApiException e) {
       ApiError error = ApiError.fromThrowable(e);
       return result.setErrorCode(error.error().code()).setErrorMessage(error.message());
