@@ -329,11 +329,11 @@ public final class StartupValidator {
         continue;
       }
       Path file = partition.resolve(name);
-      try (DiskFile log = disk.openReadOnly(file)) {
-        ByteBuffer header = ByteBuffer.allocate(RecordBatch.HEADER_BYTES);
-        boolean hasHeader = log.read(header, 0) == RecordBatch.HEADER_BYTES;
-        byte magic = header.get(RecordBatch.MAGIC_AT);
-        if (hasHeader && magic >= 0 && magic < RecordBatch.MAGIC && startsWithOldMessage(log)) {
+      try {
+        ByteBuffer header = disk.readFirst(file, RecordBatch.HEADER_BYTES);
+        boolean hasHeader = header.remaining() == RecordBatch.HEADER_BYTES;
+        byte magic = hasHeader ? header.get(RecordBatch.MAGIC_AT) : RecordBatch.MAGIC;
+        if (magic >= 0 && magic < RecordBatch.MAGIC && startsWithOldMessage(file)) {
           throw new RejectedDirectoryException(
               Reason.UNSUPPORTED_MESSAGE_FORMAT,
               "%s starts with records in message format version %d. Only version %d is supported. Use Kafka to copy the records to a new topic, or to delete them."
@@ -346,7 +346,9 @@ public final class StartupValidator {
     }
   }
 
-  private static boolean startsWithOldMessage(DiskFile log) throws IOException {
-    return OldBatch.at(log, 0, (int) Math.min(log.sizeBytes(), Integer.MAX_VALUE)) != null;
+  private boolean startsWithOldMessage(Path file) throws IOException {
+    try (DiskFile log = disk.openReadOnly(file)) {
+      return OldBatch.at(log, 0, (int) Math.min(log.sizeBytes(), Integer.MAX_VALUE)) != null;
+    }
   }
 }

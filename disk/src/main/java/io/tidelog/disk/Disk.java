@@ -1,6 +1,7 @@
 package io.tidelog.disk;
 
 import java.io.IOException;
+import java.nio.ByteBuffer;
 import java.nio.file.Path;
 import java.util.List;
 import java.util.Optional;
@@ -49,6 +50,18 @@ public interface Disk {
 
   /** Opens an existing file for reading. */
   DiskFile openReadOnly(Path file) throws IOException;
+
+  /**
+   * Reads a small file, or the start of a larger one, into a heap buffer. Internal: not part of the
+   * released API.
+   */
+  default ByteBuffer readFirst(Path file, int maxBytes) throws IOException {
+    try (DiskFile opened = openReadOnly(file)) {
+      ByteBuffer contents = ByteBuffer.allocate((int) Math.min(opened.sizeBytes(), maxBytes));
+      opened.read(contents, 0);
+      return contents.flip();
+    }
+  }
 
   /**
    * Renames a file or directory in one step; a directory goes with all below it, and open files

@@ -1,6 +1,7 @@
 package io.tidelog.disk;
 
 import java.io.IOException;
+import java.nio.ByteBuffer;
 import java.nio.file.Path;
 import java.util.List;
 import java.util.Optional;
@@ -61,6 +62,11 @@ public abstract class ForwardingDisk implements Disk {
   @Override
   public DiskFile openReadOnly(Path file) throws IOException {
     return disk.openReadOnly(file);
+  }
+
+  @Override
+  public ByteBuffer readFirst(Path file, int maxBytes) throws IOException {
+    return disk.readFirst(file, maxBytes);
   }
 
   @Override

@@ -1,7 +1,10 @@
 package io.tidelog.disk;
 
 import java.io.File;
+import java.io.FileInputStream;
+import java.io.FileNotFoundException;
 import java.io.IOException;
+import java.nio.ByteBuffer;
 import java.nio.channels.AsynchronousFileChannel;
 import java.nio.file.FileStore;
 import java.nio.file.Files;
@@ -89,6 +92,27 @@ public final class NioDisk implements Disk {
   @Override
   public DiskFile openReadOnly(Path file) throws IOException {
     return Explained.call(file, () -> NioFile.openReadOnly(file));
+  }
+
+  /**
+   * Startup reads five such files per partition, and a stream runs far less code than a channel.
+   */
+  @Override
+  public ByteBuffer readFirst(Path file, int maxBytes) throws IOException {
+    File named = file.toFile();
+    long sizeBytes = named.length(); // 0 for a missing file, and for a pipe, which would block
+    if (sizeBytes > 0) {
+      byte[] bytes = new byte[(int) Math.min(sizeBytes + 1, maxBytes)];
+      try (FileInputStream stream = new FileInputStream(named)) {
+        int read = stream.read(bytes);
+        if (read == Math.min(sizeBytes, maxBytes)) { // Otherwise the file has changed meanwhile.
+          return ByteBuffer.wrap(bytes, 0, read);
+        }
+      } catch (FileNotFoundException reportedWithItsCauseBelow) {
+        // A stream has one exception for all causes.
+      }
+    }
+    return Disk.super.readFirst(file, maxBytes);
   }
 
   @Override

@@ -192,4 +192,18 @@ class NioDiskTest {
         .hasMessageContaining("/data/orders-0/7.snapshot: permission denied; give this user")
         .hasCause(bare);
   }
+
+  @Test
+  void reading_the_start_of_a_file_agrees_with_an_ordinary_read(@TempDir Path folder)
+      throws IOException {
+    Disk real = new NioDisk();
+    Path file = Files.write(folder.resolve("file"), new byte[] {1, 2, 3});
+    assertThat(real.readFirst(file, 2)).isEqualTo(ByteBuffer.wrap(new byte[] {1, 2}));
+    assertThat(real.readFirst(file, 3).remaining()).isEqualTo(3);
+    assertThat(real.readFirst(file, 9)).isEqualTo(ByteBuffer.wrap(new byte[] {1, 2, 3}));
+    assertThat(real.readFirst(Files.createFile(folder.resolve("empty")), 9).remaining()).isZero();
+    assertThatThrownBy(() -> real.readFirst(folder, 9)).isInstanceOf(NotAFileException.class);
+    assertThatThrownBy(() -> real.readFirst(folder.resolve("missing"), 9))
+        .isInstanceOf(NoSuchFileException.class);
+  }
 }

@@ -14,7 +14,9 @@ final class LineReader implements Closeable {
   private static final int PIECE_BYTES = 8 << 10;
   private static final int MAX_LINE_BYTES = 4096;
 
+  /** Null if the piece is the whole text. */
   private final DiskFile file;
+
   private final long sizeBytes;
   private final ByteBuffer piece;
   private final byte[] line;
@@ -27,6 +29,14 @@ final class LineReader implements Closeable {
     this.sizeBytes = sizeBytes;
     this.piece = ByteBuffer.allocate((int) Math.min(sizeBytes, PIECE_BYTES)).limit(0);
     this.line = new byte[(int) Math.min(sizeBytes, MAX_LINE_BYTES)];
+  }
+
+  /** Of a text that is already in memory. */
+  LineReader(ByteBuffer text) {
+    this.file = null;
+    this.sizeBytes = text.remaining();
+    this.piece = text;
+    this.line = new byte[Math.min(text.remaining(), MAX_LINE_BYTES)];
   }
 
   /** Of a file that is closed with the reader, or if this fails. */
@@ -77,7 +87,7 @@ final class LineReader implements Closeable {
   }
 
   private boolean hasByte() throws IOException {
-    if (!piece.hasRemaining()) {
+    if (!piece.hasRemaining() && file != null) {
       at += file.read(piece.clear(), at);
       piece.flip();
     }
@@ -86,6 +96,8 @@ final class LineReader implements Closeable {
 
   @Override
   public void close() throws IOException {
-    file.close();
+    if (file != null) {
+      file.close();
+    }
   }
 }

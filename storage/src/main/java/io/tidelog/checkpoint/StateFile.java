@@ -15,6 +15,7 @@ import java.nio.file.Path;
  */
 public final class StateFile {
   private static final String TEMPORARY_SUFFIX = ".tmp";
+  private static final int SMALL_BYTES = 4096;
 
   private final Disk disk;
   private final Path file;
@@ -43,6 +44,10 @@ public final class StateFile {
    * @throws java.nio.file.NoSuchFileException if the file is missing
    */
   public ByteBuffer read() throws IOException {
+    ByteBuffer small = readIfSmall();
+    if (small != null) {
+      return small;
+    }
     try (DiskFile opened = disk.openReadOnly(file)) {
       long sizeBytes = opened.sizeBytes();
       requireSize(sizeBytes);
@@ -71,7 +76,15 @@ public final class StateFile {
 
   /** Its lines, however many. */
   LineReader anyLines() throws IOException {
-    return LineReader.of(disk.openReadOnly(file));
+    ByteBuffer small = readIfSmall();
+    return small != null ? new LineReader(small) : LineReader.of(disk.openReadOnly(file));
+  }
+
+  /** Returns null for a larger file. */
+  private ByteBuffer readIfSmall() throws IOException {
+    int limit = Math.min(SMALL_BYTES, maxBytes);
+    ByteBuffer first = disk.readFirst(file, limit + 1);
+    return first.remaining() <= limit ? first : null;
   }
 
   private void requireSize(long sizeBytes) throws MalformedFileException {

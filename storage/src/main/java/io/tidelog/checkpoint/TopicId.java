@@ -3,7 +3,6 @@ package io.tidelog.checkpoint;
 import java.nio.ByteBuffer;
 import java.util.Base64;
 import java.util.random.RandomGenerator;
-import java.util.regex.Pattern;
 
 /**
  * A topic's unique id: 128 bits, written as 22 characters of URL-safe base64.
@@ -12,7 +11,7 @@ import java.util.regex.Pattern;
  * @param low the last eight bytes
  */
 public record TopicId(long high, long low) {
-  private static final Pattern TEXT = Pattern.compile("[A-Za-z0-9_-]{22}");
+  private static final int TEXT_CHARS = 22;
   private static final long VERSION_MASK = 0xF000L;
   private static final long VERSION_4 = 0x4000L;
   private static final long VARIANT_MASK = 0xC000_0000_0000_0000L;
@@ -49,12 +48,22 @@ public record TopicId(long high, long low) {
    * @throws IllegalArgumentException if it is not one
    */
   public static TopicId parse(String text) {
-    if (!TEXT.matcher(text).matches()) {
+    if (!isText(text)) {
       throw new IllegalArgumentException(
           "an id must be 22 characters of URL-safe base64, found \"" + text + "\"");
     }
     ByteBuffer bytes = ByteBuffer.wrap(Base64.getUrlDecoder().decode(text));
     return new TopicId(bytes.getLong(), bytes.getLong());
+  }
+
+  private static boolean isText(String text) {
+    for (int i = 0; i < text.length(); i++) {
+      char c = text.charAt(i);
+      if (c > 'z' || !(Character.isLetterOrDigit(c) || c == '_' || c == '-')) {
+        return false;
+      }
+    }
+    return text.length() == TEXT_CHARS;
   }
 
   /** Whether this differs from another in so few characters that one of the two is damaged. */

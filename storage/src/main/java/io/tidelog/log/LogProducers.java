@@ -19,12 +19,13 @@ import java.io.IOException;
 import java.util.ArrayList;
 import java.util.Collection;
 import java.util.HashMap;
+import java.util.HashSet;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 import java.util.OptionalLong;
+import java.util.Set;
 import java.util.function.Consumer;
-import java.util.stream.Collectors;
 
 /**
  * The producer state of one log, its snapshots, and its recovery from a snapshot and later batches.
@@ -65,8 +66,11 @@ public final class LogProducers {
   public void restore(
       List<Segment> segments, OffsetRange log, long cutoffMs, Consumer<String> repairs)
       throws IOException {
-    snapshots.deleteStrays(
-        segments.stream().map(Segment::baseOffset).collect(Collectors.toUnmodifiableSet()));
+    Set<Long> segmentStarts = new HashSet<>();
+    for (Segment segment : segments) {
+      segmentStarts.add(segment.baseOffset());
+    }
+    snapshots.deleteStrays(segmentStarts);
     Restored restored = snapshots.restore(states, log, cutoffMs);
     tell(restored.dropped(), repairs);
     states.expireDuringReplay(cutoffMs);
@@ -146,16 +150,14 @@ public final class LogProducers {
   }
 
   private void tellDoubts(Consumer<String> repairs) {
-    states.inTransaction().stream()
-        .filter(states::mayHaveEnded)
-        .forEach(
-            producer ->
-                repairs.accept(
-                    "%s: the transaction that producer %d began at offset %d is open, and its marker may be among the missing offsets. read_committed consumers stop there until the producer starts a new transaction or you abort this one with `tidelog transactions abort`"
-                        .formatted(
-                            partition,
-                            producer.producerId(),
-                            producer.transactionStart().orElseThrow())));
+    for (ProducerState producer : states.inTransaction()) {
+      if (states.mayHaveEnded(producer)) {
+        repairs.accept(
+            "%s: the transaction that producer %d began at offset %d is open, and its marker may be among the missing offsets. read_committed consumers stop there until the producer starts a new transaction or you abort this one with `tidelog transactions abort`"
+                .formatted(
+                    partition, producer.producerId(), producer.transactionStart().orElseThrow()));
+      }
+    }
   }
 
   private static void tell(List<CorruptSnapshotException> removed, Consumer<String> repairs) {

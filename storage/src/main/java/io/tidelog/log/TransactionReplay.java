@@ -77,10 +77,13 @@ public final class TransactionReplay {
 
   /** Producers whose open transaction has no batch in the log so far, and needs no index entry. */
   private static Set<Long> begunBelow(long start, ProducerStates states) {
-    return states.inTransaction().stream()
-        .filter(producer -> producer.transactionStart().getAsLong() < start)
-        .map(ProducerState::producerId)
-        .collect(Collectors.toCollection(HashSet::new));
+    Set<Long> ids = new HashSet<>();
+    for (ProducerState producer : states.inTransaction()) {
+      if (producer.transactionStart().getAsLong() < start) {
+        ids.add(producer.producerId());
+      }
+    }
+    return ids;
   }
 
   /**

@@ -69,6 +69,8 @@ public final class ProducerSnapshot {
   private static final short VERSION = 1;
   private static final long MAX_BYTES = 1L << 30;
 
+  private static final int USUAL_BYTES = 4096;
+
   /** A longer file is read only if its count agrees with its length. */
   private static final int SMALL_BYTES = 1 << 20;
 
@@ -80,6 +82,10 @@ public final class ProducerSnapshot {
    * @throws CorruptSnapshotException if it breaks its format
    */
   public static List<ProducerState> read(Disk disk, Path file) throws IOException {
+    ByteBuffer first = disk.readFirst(file, USUAL_BYTES);
+    if (first.remaining() >= HEADER_BYTES && first.remaining() < USUAL_BYTES) {
+      return decode(file, first);
+    }
     try (DiskFile opened = disk.openReadOnly(file)) {
       long sizeBytes = opened.sizeBytes();
       if (sizeBytes < HEADER_BYTES || sizeBytes > MAX_BYTES) {

@@ -3,6 +3,7 @@ package io.tidelog.producer;
 import io.tidelog.disk.Disk;
 import io.tidelog.disk.DiskFile;
 import java.io.IOException;
+import java.nio.file.FileAlreadyExistsException;
 import java.nio.file.NoSuchFileException;
 import java.nio.file.Path;
 import java.util.ArrayList;
@@ -97,14 +98,22 @@ public final class ProducerSnapshots {
     if (offset == 0 || offsets.contains(offset)) {
       return;
     }
-    deleteIfThere(offset); // what a failed attempt left
-    try (DiskFile file = disk.create(path(offset))) {
+    try (DiskFile file = create(path(offset))) {
       file.write(ProducerSnapshot.encode(states.all()), 0);
     } catch (IOException e) {
       takeBack(offset, e);
       throw e;
     }
     offsets.add(offset);
+  }
+
+  private DiskFile create(Path path) throws IOException {
+    try {
+      return disk.create(path);
+    } catch (FileAlreadyExistsException leftByAFailure) {
+      disk.delete(path);
+      return disk.create(path);
+    }
   }
 
   /** A part of a snapshot would be taken for a damaged one. */
@@ -214,12 +223,11 @@ public final class ProducerSnapshots {
 
   /** Deletes those of earlier stops: neither the newest nor at the start of a segment. */
   public void deleteStrays(Set<Long> segmentStarts) throws IOException {
-    Set<Long> strays = new TreeSet<>(offsets);
-    strays.removeAll(segmentStarts);
-    if (!offsets.isEmpty()) {
-      strays.remove(offsets.last());
+    for (long offset : offsets) {
+      if (offsets.higher(offset) != null && !segmentStarts.contains(offset)) {
+        delete(offset);
+      }
     }
-    deleteAll(strays);
   }
 
   /** Deletes those that stand before these offsets. */
@@ -245,6 +253,9 @@ public final class ProducerSnapshots {
 
   /** How many there were. */
   private int deleteAll(Set<Long> some) throws IOException {
+    if (some.isEmpty()) {
+      return 0;
+    }
     List<Long> deleted = List.copyOf(some);
     for (long offset : deleted) {
       delete(offset);

@@ -4,6 +4,7 @@ import io.tidelog.checkpoint.TopicPartition;
 import io.tidelog.limit.Limit;
 import io.tidelog.record.Origin;
 import io.tidelog.record.RecordBatch;
+import java.util.ArrayList;
 import java.util.Collection;
 import java.util.Collections;
 import java.util.Comparator;
@@ -290,10 +291,16 @@ public final class ProducerStates {
 
   /** The producers that have an open transaction, in the order of their last batches. */
   public List<ProducerState> inTransaction() {
-    return producers.values().stream()
-        .filter(ProducerState::hasOpenTransaction)
-        .sorted(Comparator.comparingLong(ProducerState::lastOffset))
-        .toList();
+    List<ProducerState> open = new ArrayList<>();
+    for (ProducerState state : producers.values()) {
+      if (state.hasOpenTransaction()) {
+        open.add(state);
+      }
+    }
+    if (open.size() > 1) {
+      open.sort(Comparator.comparingLong(ProducerState::lastOffset));
+    }
+    return List.copyOf(open);
   }
 
   /** The lowest offset at which a transaction that is still open begins. */

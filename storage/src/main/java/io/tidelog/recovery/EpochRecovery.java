@@ -63,6 +63,9 @@ final class EpochRecovery {
    * first batch is sound or not: a start that contradicts them would be taken for damage.
    */
   void complete(List<Segment> segments, OffsetRange log) throws IOException {
+    if (state == State.MISSING && log.end() == 0) {
+      return; // A new partition.
+    }
     if (state == State.READ && !lacksFirst(segments.get(0), log)) {
       if (knownFrom <= log.start()) {
         epochs.reachBackTo(log.start()); // a batch whose epoch is damaged hides those before it

@@ -42,11 +42,13 @@ public final class InterruptedSwaps {
    */
   public static Listing settle(Segment.Setting setting) throws IOException {
     Listing found = Listing.of(setting.disk(), setting.directory());
-    if (found.names().stream().noneMatch(InterruptedSwaps::isNew)) {
-      return found;
+    for (String name : found.names()) {
+      if (isNew(name)) {
+        new InterruptedSwaps(setting).settle();
+        return Listing.of(setting.disk(), setting.directory());
+      }
     }
-    new InterruptedSwaps(setting).settle();
-    return Listing.of(setting.disk(), setting.directory());
+    return found;
   }
 
   private void settle() throws IOException {

@@ -75,9 +75,11 @@ public final class LogOpener {
             ProducerSnapshots.among(listing.names(), around.disk(), identity.directory()));
     producers.beginRecovery(settings.producerCutoffMs(around.clock().millis()));
     TxnIndexRecovery aborted = new TxnIndexRecovery(producers, warnings);
-    directory.bases(SegmentFiles.TXN_INDEX).stream()
-        .filter(listing.logs()::contains)
-        .forEach(aborted::found);
+    for (long base : directory.bases(SegmentFiles.TXN_INDEX)) {
+      if (listing.logs().contains(base)) {
+        aborted.found(base);
+      }
+    }
     List<Segment> segments = openSegments(setting, listing.logs());
     try {
       Leftovers.remove(listing, state, losses, new LostMarkers(producers, segments));

@@ -232,7 +232,9 @@ public final class PartitionDirectory {
   }
 
   private List<EpochEntry> readLeaderEpochs() throws IOException {
-    return new LeaderEpochCheckpoint(disk(), folder()).read();
+    return has(LeaderEpochCheckpoint.FILE_NAME)
+        ? new LeaderEpochCheckpoint(disk(), folder()).read()
+        : List.of();
   }
 
   /** Whether {@code repair} recorded the offsets in {@code [from, to)} as lost. */

@@ -5,6 +5,7 @@ import io.tidelog.disk.DiskFile;
 import io.tidelog.disk.NotAFileException;
 import java.io.IOException;
 import java.nio.ByteBuffer;
+import java.nio.file.FileAlreadyExistsException;
 import java.nio.file.NoSuchFileException;
 import java.nio.file.Path;
 import java.util.function.IntConsumer;
@@ -57,12 +58,16 @@ final class IndexFile {
   static IndexFile create(FileLocation location, int entryBytes) throws IOException {
     Disk disk = location.disk();
     Path path = location.path();
-    if (disk.isDirectory(path)) {
-      disk.rename(path, path.resolveSibling(path.getFileName() + DIRECTORY));
-    } else if (disk.exists(path)) {
-      disk.delete(path);
+    try {
+      disk.create(path).close();
+    } catch (FileAlreadyExistsException inTheWay) {
+      if (disk.isDirectory(path)) {
+        disk.rename(path, path.resolveSibling(path.getFileName() + DIRECTORY));
+      } else {
+        disk.delete(path);
+      }
+      disk.create(path).close();
     }
-    disk.create(path).close();
     return new IndexFile(location, entryBytes, 0);
   }
 
@@ -395,16 +400,29 @@ final class IndexFile {
    * @throws CorruptLogException if the file was truncated or removed
    */
   private ByteBuffer readPage(Contents now, int number) throws IOException {
-    int first = number * IndexPages.ENTRIES;
-    ByteBuffer page =
-        ByteBuffer.allocate(Math.min(now.written - first, IndexPages.ENTRIES) * entryBytes);
-    try (DiskFile file = location.disk().openReadOnly(path())) {
-      requireWritten(file, now.written);
-      file.read(page, (long) first * entryBytes);
+    ByteBuffer page;
+    try {
+      page = readEntries(number * IndexPages.ENTRIES, now.written);
     } catch (NoSuchFileException gone) {
       throw new CorruptLogException(path(), 0, "the file is missing");
     }
     now.pages.put(number, page, location.cache().pages());
+    return page;
+  }
+
+  private ByteBuffer readEntries(int first, int written) throws IOException {
+    int sizeBytes = Math.min(written - first, IndexPages.ENTRIES) * entryBytes;
+    if (written <= IndexPages.ENTRIES) {
+      ByteBuffer whole = location.disk().readFirst(path(), sizeBytes);
+      if (whole.remaining() == sizeBytes) {
+        return whole;
+      }
+    }
+    ByteBuffer page = ByteBuffer.allocate(sizeBytes);
+    try (DiskFile file = location.disk().openReadOnly(path())) {
+      requireWritten(file, written);
+      file.read(page, (long) first * entryBytes);
+    }
     return page;
   }
 }

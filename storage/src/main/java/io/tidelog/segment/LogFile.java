@@ -7,6 +7,7 @@ import java.io.SyncFailedException;
 import java.nio.ByteBuffer;
 import java.nio.channels.ClosedChannelException;
 import java.nio.channels.WritableByteChannel;
+import java.nio.file.FileAlreadyExistsException;
 import java.nio.file.NoSuchFileException;
 import java.nio.file.Path;
 import java.util.concurrent.atomic.AtomicInteger;
@@ -56,10 +57,15 @@ final class LogFile implements DiskFile {
   synchronized void create() throws IOException {
     Disk disk = location.disk();
     Path path = path();
-    if (disk.exists(path) && disk.sizeBytes(path) == 0) {
+    try {
+      cache(disk.create(path)).release();
+    } catch (FileAlreadyExistsException e) {
+      if (disk.sizeBytes(path) > 0) {
+        throw e;
+      }
       disk.delete(path);
+      cache(disk.create(path)).release();
     }
-    cache(disk.create(path)).release();
   }
 
   // ---- Pins

@@ -265,8 +265,9 @@ public final class TxnIndex {
   }
 
   /** Whether its file, if it needs one, has all entries. */
-  boolean isWritten() throws IOException {
-    return isEmpty() || file().isWritten();
+  boolean isWritten() {
+    IndexFile known = file;
+    return known == null || known.entries() == 0 || known.isWritten();
   }
 
   /** Makes it durable, but for its name. */

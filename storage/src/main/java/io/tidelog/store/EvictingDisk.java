@@ -5,6 +5,7 @@ import io.tidelog.disk.DiskFile;
 import io.tidelog.disk.ForwardingDisk;
 import io.tidelog.segment.FileCache;
 import java.io.IOException;
+import java.nio.ByteBuffer;
 import java.nio.file.FileSystemException;
 import java.nio.file.Path;
 import java.util.List;
@@ -62,6 +63,11 @@ final class EvictingDisk extends ForwardingDisk {
   @Override
   public DiskFile openReadOnly(Path file) throws IOException {
     return retrying(() -> super.openReadOnly(file));
+  }
+
+  @Override
+  public ByteBuffer readFirst(Path file, int maxBytes) throws IOException {
+    return retrying(() -> super.readFirst(file, maxBytes));
   }
 
   @Override
