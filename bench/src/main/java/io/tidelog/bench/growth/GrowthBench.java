@@ -23,7 +23,6 @@ public final class GrowthBench {
   private static final int FACTOR = 10;
   private static final double MAX_RATIO = 1.5;
 
-  private static final int PAIRS = 11;
   private static final int WARM_UP_PAIRS = 5;
   private static final Duration SPAN = Duration.ofMillis(500);
 
@@ -81,7 +80,8 @@ public final class GrowthBench {
       Filled few = fill(small, items, count / 5, count);
       add(load, HEAP, List.of(many.heapBytesPerItem()), List.of(few.heapBytesPerItem()));
       for (int i = 0; i < many.operations().size(); i++) {
-        compare(load, large, many.operations().get(i), small, few.operations().get(i));
+        compare(
+            load, items.pairs(), large, many.operations().get(i), small, few.operations().get(i));
       }
     }
   }
@@ -100,12 +100,12 @@ public final class GrowthBench {
   }
 
   private void compare(
-      String load, Serving large, Operation onLarge, Serving small, Operation onSmall)
+      String load, int measured, Serving large, Operation onLarge, Serving small, Operation onSmall)
       throws Exception {
     List<Double> many = new ArrayList<>();
     List<Double> few = new ArrayList<>();
     int warmUp = isTrial ? 0 : WARM_UP_PAIRS;
-    int pairs = warmUp + (isTrial ? 1 : PAIRS);
+    int pairs = warmUp + (isTrial ? 1 : measured);
     for (int i = 0; i < pairs; i++) {
       if (i % 2 == 0) {
         many.add(microsPerOperation(large, onLarge));

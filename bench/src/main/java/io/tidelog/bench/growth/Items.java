@@ -25,9 +25,10 @@ import org.apache.kafka.common.record.internal.SimpleRecord;
  *
  * @param name the kind
  * @param count N, the number on the smaller broker
+ * @param pairs how many pairs of samples to take: more where they vary more
  * @param creator creates the items
  */
-record Items(String name, int count, Creator creator) {
+record Items(String name, int count, int pairs, Creator creator) {
   private static final int DEPTH = 64;
   private static final int TOPICS_PER_REQUEST = 500;
   private static final int ROLLS_PER_SAMPLE = 100;
@@ -36,12 +37,12 @@ record Items(String name, int count, Creator creator) {
 
   static final List<Items> ALL =
       List.of(
-          new Items("topics", 500, Items::topics),
-          new Items("partitions", 1000, Items::partitions),
-          new Items("segments", 1000, Items::segments),
-          new Items("producers", 10_000, Items::producers),
-          new Items("groups", 1000, Items::groups),
-          new Items("connections", 500, Items::connections));
+          new Items("topics", 500, 7, Items::topics),
+          new Items("partitions", 1000, 11, Items::partitions),
+          new Items("segments", 1000, 11, Items::segments),
+          new Items("producers", 10_000, 11, Items::producers),
+          new Items("groups", 1000, 7, Items::groups),
+          new Items("connections", 500, 21, Items::connections));
 
   /** Creates a number of items on a broker, and returns the operations to measure there. */
   interface Creator {
