@@ -50,6 +50,10 @@ public final class ClusterBench {
             3,
             3000);
 
+    /** On two processors, three JVMs still compile for minutes after the ordinary warm-up. */
+    static final Sizes WARM =
+        new Sizes(Plan.FULL, Duration.ofMinutes(2), Duration.ofMinutes(4), 96 << 20, 3, 3000);
+
     static final Sizes TRY =
         new Sizes(Plan.TRY, Plan.TRY.warmUp(), Plan.TRY.warmUp(), 8 << 20, 1, 100);
   }
@@ -66,17 +70,19 @@ public final class ClusterBench {
    * Measures.
    *
    * @param args the launcher, the Java for Kafka, the directory for results, and optionally {@code
-   *     try} and the names of parts
+   *     try} or {@code warm}, and the names of parts
    */
   public static void main(String[] args) throws Exception {
     RunningServer.killAllAtExit();
     List<String> parts = new ArrayList<>(List.of(args).subList(OPTIONS_FROM, args.length));
     boolean isTrial = parts.remove("try");
+    boolean isWarm = !isTrial && parts.remove("warm");
     if (!PARTS.containsAll(parts)) {
-      System.err.println("unknown arguments " + parts + "; expected try or any of " + PARTS);
+      System.err.println(
+          "unknown arguments " + parts + "; expected try or warm, and any of " + PARTS);
       System.exit(2);
     }
-    Sizes sizes = isTrial ? Sizes.TRY : Sizes.FULL;
+    Sizes sizes = isTrial ? Sizes.TRY : isWarm ? Sizes.WARM : Sizes.FULL;
     Path java = Path.of(args[1]);
     Report report =
         Report.begin(
