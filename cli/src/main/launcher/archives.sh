@@ -16,7 +16,7 @@ serve_archive='' cluster_archive='' verify_archive='' tools_archive='' training_
 # for verify, and for the rest.
 name_archives() {
   local key=${java_build//[^A-Za-z0-9.]/_} sum kind=jsa
-  read -r sum _ < <(echo "$2$archive_options" | cksum)
+  hash_text "$2$archive_options"
   use_archive=-XX:SharedArchiveFile= make_archive=-XX:ArchiveClassesAtExit=
   if [ "$java_version" -ge 24 ]; then
     use_archive=-XX:AOTCache= make_archive=-XX:AOTConfiguration= kind=aot
@@ -27,7 +27,17 @@ name_archives() {
   tools_archive=$1/tools-$key-$sum.$kind
 }
 
-# The same for a package. The JVM rejects an archive if the modification time of a jar has changed.
+# Sets sum to the 32-bit FNV-1a hash of a text. A pipe to cksum would cost three processes.
+hash_text() {
+  local LC_ALL=C i byte
+  sum=2166136261
+  for ((i = 0; i < ${#1}; i++)); do
+    printf -v byte %d "'${1:i:1}"
+    sum=$(((sum ^ (byte & 255)) * 16777619 & 0xffffffff))
+  done
+}
+
+# Like name_archives, for a package. The JVM rejects an archive if the modification time of a jar has changed.
 name_package_archives() {
   local build
   read -r build <"$app/build-id"

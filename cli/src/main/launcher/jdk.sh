@@ -44,6 +44,10 @@ find_jdk() {
   fi
   local home on_path
   on_path=$(command -v java || true)
+  # The usual links lead here, and each readlink costs a process.
+  for home in /usr/lib/jvm/*; do
+    if [ ! -L "$home" ] && [ "$home/bin/java" -ef "$on_path" ]; then on_path=$home/bin/java; fi
+  done
   while [ -L "$on_path" ]; do
     home=$(readlink "$on_path")
     case $home in /*) on_path=$home ;; *) on_path=${on_path%/*}/$home ;; esac

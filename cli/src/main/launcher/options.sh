@@ -23,7 +23,7 @@ set_options() {
   # A larger heap starts, and collects its young generation, like one of 256 MiB.
   heap=("-Xmx${heap_mib}m")
   local young=-XX:MaxNewSize=152m
-  if [ "$(getconf _NPROCESSORS_ONLN 2>/dev/null || echo 4)" -le 2 ]; then
+  if has_few_processors; then
     collector='-XX:+UseSerialGC -XX:NewRatio=9' young=-XX:MaxNewSize=26176k
   fi
   if [ "$heap_mib" -gt 256 ]; then heap+=(-XX:InitialHeapSize=256m); else young=''; fi
@@ -54,6 +54,17 @@ set_options() {
   # shellcheck disable=SC2206
   options+=($collector ${TIDELOG_JAVA_OPTS:-})
   set +f
+}
+
+# Whether there are at most two. On Linux it starts no process.
+has_few_processors() {
+  local list=/sys/devices/system/cpu/online online=''
+  if [ "$OSTYPE" = linux-gnu ] && [ -r $list ]; then read -r online <$list || true; fi
+  case $online in
+    0 | 0-1) return 0 ;;
+    0-*) return 1 ;;
+  esac
+  [ "$(getconf _NPROCESSORS_ONLN 2>/dev/null || echo 4)" -le 2 ]
 }
 
 # TIDELOG_HEAP, or the default unless the given options size the heap.
@@ -95,7 +106,14 @@ start_java() {
     # A check is over in a second or so: less inlining gets it compiled code sooner.
     verify) archive=$verify_archive options+=(-XX:FreqInlineSize=60) ;;
   esac
-  if [ -s "$archive" ]; then options+=("$use_archive$archive"); fi
+  if [ -s "$archive" ]; then
+    options+=("$use_archive$archive")
+    # Java 17's default. Moving the archive to a random address copies and patches most of its pages.
+    options=(-XX:ArchiveRelocationMode=0 "${options[@]}")
+    # The archive has no method profiles, but a thread would look for them in every class.
+    if [ "$java_version" -eq 25 ]; then options=(-XX:-AOTReplayTraining "${options[@]}"); fi
+    options=(-XX:+UnlockDiagnosticVMOptions "${options[@]}")
+  fi
   if [ -t 2 ]; then options+=(-Dtidelog.terminal=true); fi
   if [ -t 1 ]; then options+=(-Dtidelog.stdout.terminal=true); fi
   if [ -z "$more_class_path" ]; then exec "$java" "${options[@]}" -jar "$app/tidelog.jar" "$@"; fi

@@ -36,6 +36,7 @@ final class Serving {
    * @throws CommandException if startup or shutdown fails
    */
   int run(ServeOptions options) {
+    ServeWarmUp.start();
     CountDownLatch asked = new CountDownLatch(1);
     stop.whenAsked(asked::countDown);
     Map<String, String> environment = System.getenv();

@@ -9,5 +9,6 @@
  * broker, config, disk, picocli, slf4j.
  *
  * <p>Threads: each command runs on the main thread. A signal is answered on a thread of the JVM.
+ * {@code serve} also starts a short-lived thread, {@code ServeWarmUp}.
  */
 package io.tidelog.cli;
