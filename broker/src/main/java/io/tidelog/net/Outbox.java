@@ -25,6 +25,12 @@ final class Outbox implements ResponseSink {
    */
   private static final int MAX_COPIED_BYTES = 32 << 10;
 
+  /**
+   * From this size on, a prefetched slice costs less as a buffer of a gathering write than as a
+   * copy.
+   */
+  private static final int MIN_GATHERED_BYTES = 8 << 10;
+
   private final ByteBuffer scratch;
   private final Transport transport;
   private final PartQueue parts = new PartQueue();
@@ -123,6 +129,12 @@ final class Outbox implements ResponseSink {
       slice.release();
       return 0;
     }
+    ByteBuffer prefetched = sizeBytes < MIN_GATHERED_BYTES ? null : slice.prefetched();
+    if (prefetched != null) {
+      cut();
+      parts.add(Part.prefetched(slice, prefetched));
+      return 0;
+    }
     if (copy(slice)) {
       copies.add(new Copy(slice, start));
       reservedEnd += sizeBytes;
@@ -149,7 +161,7 @@ final class Outbox implements ResponseSink {
       if (part.isBorrowed()) {
         keep(part.borrowedFrom(), part.borrowedTo());
       } else {
-        parts.add(part);
+        parts.add(part.withoutPrefetched());
       }
     }
     releaseCopies(copies.size());

@@ -43,8 +43,25 @@ final class Part {
     return new Part(null, NOT_BORROWED, slice, sentBytes);
   }
 
+  /** A slice that is sent from the memory into which its lookup has read it. */
+  static Part prefetched(SliceRecords slice, ByteBuffer bytes) {
+    return new Part(bytes, NOT_BORROWED, slice, 0);
+  }
+
+  /** Whether it is sent from a file. */
   boolean isSlice() {
-    return slice != null;
+    return bytes == null;
+  }
+
+  /**
+   * The same part for a socket that is full: the rest of a prefetched slice comes from its file.
+   */
+  Part withoutPrefetched() {
+    if (slice == null || bytes == null) {
+      return this;
+    }
+    slice.releasePrefetched();
+    return of(slice, bytes.position());
   }
 
   /** The bytes; they move on as they are sent. */
@@ -96,7 +113,7 @@ final class Part {
   }
 
   void release() {
-    if (isSlice()) {
+    if (slice != null) {
       slice.release();
     }
   }

@@ -115,7 +115,7 @@ final class PartQueue {
     sentBytes += channel.write(run);
     int left = run.length;
     while (left > 0 && parts.peek().isSent()) {
-      parts.remove();
+      parts.remove().release();
       left--;
     }
     return left == 0;

@@ -27,6 +27,17 @@ public interface RecordsSlice {
    */
   int read(ByteBuffer target, long position) throws IOException;
 
+  /**
+   * The bytes if they are in memory already, otherwise null. The view is valid until the next call
+   * that reads, sends or releases.
+   */
+  default ByteBuffer prefetched() {
+    return null;
+  }
+
+  /** Frees the memory of {@link #prefetched}. The slice stays readable. */
+  default void releasePrefetched() {}
+
   /** Lets the file go. Called once. */
   void release();
 }

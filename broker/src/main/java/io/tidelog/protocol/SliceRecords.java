@@ -48,6 +48,16 @@ public final class SliceRecords implements BaseRecords {
           }
 
           @Override
+          public ByteBuffer prefetched() {
+            return slice.prefetched();
+          }
+
+          @Override
+          public void releasePrefetched() {
+            slice.releasePrefetched();
+          }
+
+          @Override
           public void release() {
             slice.release();
           }
@@ -83,6 +93,15 @@ public final class SliceRecords implements BaseRecords {
     int read = Math.max(0, slice.read(target.slice(target.position(), count), position));
     target.position(target.position() + read);
     return read;
+  }
+
+  /** See {@link RecordsSlice#prefetched}. */
+  public ByteBuffer prefetched() {
+    return slice.prefetched();
+  }
+
+  public void releasePrefetched() {
+    slice.releasePrefetched();
   }
 
   /** For listeners that send through Kafka's channel layer. */

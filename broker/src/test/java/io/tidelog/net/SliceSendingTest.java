@@ -22,6 +22,8 @@ import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.ValueSource;
 
 class SliceSendingTest {
   private static final int FILE_BYTES = 24 << 20;
@@ -69,13 +71,20 @@ class SliceSendingTest {
     assertThat(slices).as("copied").extracting(TestSlice::reads).containsExactly(1, 0, 1, 0);
   }
 
-  @Test
-  void what_a_full_socket_leaves_of_copied_slices_goes_on_from_their_file() throws Exception {
+  @ParameterizedTest
+  @ValueSource(booleans = {false, true})
+  void what_a_full_socket_leaves_of_short_slices_goes_on_from_their_file(boolean arePrefetched)
+      throws Exception {
     List<TestSlice[]> answers = new ArrayList<>();
     for (int i = 0; i < 150; i++) {
       answers.add(new TestSlice[] {slice(i, 30_000), slice(i + 7, 20_000), slice(i + 9, 32_000)});
     }
     List<TestSlice> all = answers.stream().flatMap(Arrays::stream).toList();
+    for (int i = 0; arePrefetched && i < all.size(); i++) {
+      if (i % 4 != 0) {
+        all.get(i).prefetch();
+      }
+    }
     Iterator<TestSlice[]> next = answers.iterator();
     try (TestServer server =
             TestServer.start(
@@ -100,7 +109,8 @@ class SliceSendingTest {
     assertThat(all).extracting(TestSlice::releases).containsOnly(1);
     assertThat(all)
         .as("slices that went on from their file")
-        .anyMatch(slice -> slice.reads() > 0 && slice.transfers() > 0);
+        .anyMatch(slice -> slice.reads() == (arePrefetched ? 0 : 1) && slice.transfers() > 0);
+    assertThat(all.get(1).reads()).isEqualTo(arePrefetched ? 0 : 1);
   }
 
   @Test

@@ -6,6 +6,7 @@ import java.io.IOException;
 import java.nio.ByteBuffer;
 import java.nio.channels.FileChannel;
 import java.nio.channels.WritableByteChannel;
+import java.util.Arrays;
 import java.util.concurrent.CountDownLatch;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicInteger;
@@ -26,6 +27,8 @@ final class TestSlice implements RecordsSlice {
   private final AtomicInteger transfers = new AtomicInteger();
   private final AtomicInteger releases = new AtomicInteger();
   private final CountDownLatch released = new CountDownLatch(1);
+
+  private volatile ByteBuffer prefetched;
 
   TestSlice(FileChannel file, long start, int sizeBytes) {
     this.file = file;
@@ -70,8 +73,30 @@ final class TestSlice implements RecordsSlice {
     return file.read(target, start + position);
   }
 
+  TestSlice prefetch() throws IOException {
+    ByteBuffer bytes = ByteBuffer.allocate(sizeBytes);
+    file.read(bytes, start);
+    prefetched = bytes.flip();
+    return this;
+  }
+
+  @Override
+  public ByteBuffer prefetched() {
+    return prefetched == null ? null : prefetched.slice();
+  }
+
+  /** Overwrites the memory, as its next user would. */
+  @Override
+  public void releasePrefetched() {
+    if (prefetched != null) {
+      Arrays.fill(prefetched.array(), (byte) 0);
+      prefetched = null;
+    }
+  }
+
   @Override
   public void release() {
+    releasePrefetched();
     releases.incrementAndGet();
     released.countDown();
   }

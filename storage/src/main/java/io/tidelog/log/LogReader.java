@@ -79,15 +79,22 @@ final class LogReader {
     PrefetchBuffer prefetched = null;
     try {
       Extent extent = view.extent(index);
-      Mark from = start(segment, request.offset, extent);
+      prefetched = request.only == null ? null : PrefetchBuffer.tryAcquire(request.maxBytes);
+      Mark from = marked(segment, request.offset, extent);
+      if (from == null) {
+        SegmentBatches batches = segment.batches();
+        int position =
+            prefetched == null
+                ? batches.positionOf(request.offset, extent)
+                : batches.positionOf(
+                    request.offset, extent, prefetched, request.maxBytes, cachedTo);
+        from = markFound(segment, request.offset, position);
+      }
       if (from.position == extent.bytes()) {
         return nextSegment(view, index, request);
       }
       if (Math.min((long) from.position + request.maxBytes, extent.bytes()) > cachedTo) {
         throw new WouldBlockException();
-      }
-      if (request.only != null && extent.bytes() - from.position > request.maxBytes) {
-        prefetched = PrefetchBuffer.tryAcquire(request.maxBytes);
       }
       SegmentBatches.Boundary end;
       try {
@@ -157,14 +164,24 @@ final class LogReader {
    * Where the batch with an offset starts. Who reads on knows which offset it begins with at least.
    */
   private Mark start(Segment segment, long offset, Extent extent) throws IOException {
+    Mark mark = marked(segment, offset, extent);
+    return mark != null
+        ? mark
+        : markFound(segment, offset, segment.batches().positionOf(offset, extent));
+  }
+
+  /** Null if no recent read began or ended at this offset. */
+  private Mark marked(Segment segment, long offset, Extent extent) {
     Mark mark = marks.get(slot(offset));
-    if (mark != null
-        && mark.offset == offset
-        && mark.segment == segment
-        && mark.position <= extent.bytes()) {
-      return mark;
-    }
-    int position = segment.batches().positionOf(offset, extent);
+    boolean matches =
+        mark != null
+            && mark.offset == offset
+            && mark.segment == segment
+            && mark.position <= extent.bytes();
+    return matches ? mark : null;
+  }
+
+  private Mark markFound(Segment segment, long offset, int position) {
     Mark found = new Mark(offset, LogPart.AS_FOUND, segment, position);
     marks.set(slot(offset), found);
     return found;

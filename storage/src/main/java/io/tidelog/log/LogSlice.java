@@ -100,7 +100,16 @@ public final class LogSlice {
     }
   }
 
-  private void releasePrefetched() {
+  /**
+   * The bytes if the lookup has read them, otherwise null. The view is valid until the next call
+   * that reads, sends or releases. Internal: not part of the released API.
+   */
+  public ByteBuffer prefetched() {
+    return prefetched == null ? null : prefetched.view(position, sizeBytes);
+  }
+
+  /** Later reads use the file. Internal: not part of the released API. */
+  public void releasePrefetched() {
     if (prefetched != null) {
       prefetched.release();
       prefetched = null;

@@ -317,6 +317,6 @@ public final class BatchWalk {
     if (most > window.capacity()) {
       window.grow(most);
     }
-    window.fill(file, at, least, Math.min(most, to - at));
+    window.fill(file, at, least, Math.min(Math.max(most, window.aheadBytesAt(at)), to - at));
   }
 }

@@ -44,10 +44,19 @@ public final class PrefetchBuffer {
     return null;
   }
 
+  /** The window for a lookup. Its first read also gets a range of this size, up to {@code end}. */
+  WalkWindow forLookup(int sizeBytes, int end) {
+    window.readAhead(Math.max(0, sizeBytes) + RecordBatch.HEADER_BYTES, end);
+    return window;
+  }
+
   /** Reads a range and the header after it, but nothing beyond {@code end}. */
   WalkWindow fill(DiskFile file, int from, int to, int end) throws IOException {
     int sizeBytes = Math.min(Math.max(0, to - from) + RecordBatch.HEADER_BYTES, end - from);
-    window.fill(file, from, sizeBytes, sizeBytes);
+    window.readAhead(0, 0);
+    if (window.heldFrom(file, from) < sizeBytes) {
+      window.fill(file, from, sizeBytes, sizeBytes);
+    }
     return window;
   }
 
@@ -62,6 +71,11 @@ public final class PrefetchBuffer {
     target.put(target.position(), window.bytes(), window.indexOf(position), count);
     target.position(target.limit());
     return count;
+  }
+
+  /** A view of a range that it holds, valid until {@link #release}. */
+  public ByteBuffer view(int position, int sizeBytes) {
+    return window.bytes().slice(window.indexOf(position), sizeBytes);
   }
 
   /** Call this once. The buffer must not be used afterwards. */

@@ -42,6 +42,26 @@ public final class SegmentBatches {
     }
   }
 
+  /**
+   * The same. If the index names the batch, the read that checks the entry also fills the buffer.
+   * Internal: not part of the released API.
+   *
+   * @param maxBytes how much the caller will read from that batch on
+   * @param cachedTo where the data ends that can be read without waiting
+   */
+  public int positionOf(
+      long offset, Extent extent, PrefetchBuffer buffer, int maxBytes, int cachedTo)
+      throws IOException {
+    WalkWindow window = buffer.forLookup(maxBytes, cachedTo);
+    int position = segment.search(SegmentIndexes::startOf, offset, window);
+    if (position != IndexCheck.NOT_INDEXED && isKnown(position, extent, window)) {
+      return position;
+    }
+    try (WalkWindow other = WalkWindow.borrow()) {
+      return walkTo(offset, extent, other);
+    }
+  }
+
   private int walkTo(long offset, Extent extent, WalkWindow window) throws IOException {
     List<DamagedStretch> passed = new ArrayList<>(0);
     SoundWalk walk = walkToward(offset, extent, passed, window);

@@ -19,6 +19,8 @@ public final class WalkWindow implements AutoCloseable {
   private ByteBuffer bytes;
   private DiskFile file;
   private int at;
+  private int aheadBytes;
+  private int aheadTo;
 
   private WalkWindow(ByteBuffer bytes) {
     this.bytes = bytes.limit(0);
@@ -57,6 +59,17 @@ public final class WalkWindow implements AutoCloseable {
   void forget() {
     file = null;
     bytes.limit(0);
+  }
+
+  /** Makes walks read this many bytes at once, as far as they lie before a position. */
+  void readAhead(int sizeBytes, int to) {
+    aheadBytes = sizeBytes;
+    aheadTo = to;
+  }
+
+  /** How many bytes a walk should read at a position, even if it needs fewer. */
+  int aheadBytesAt(int position) {
+    return Math.min(aheadBytes, aheadTo - position);
   }
 
   int capacity() {

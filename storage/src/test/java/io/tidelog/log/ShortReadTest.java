@@ -54,8 +54,10 @@ class ShortReadTest {
       List<ByteBuffer> expected = new ArrayList<>();
       for (int i = 0; i < 12; i++) {
         int offset = random.nextInt(BATCHES);
-        int wholeBatchesBytes = Lab.bytesAt(log, offset, random.nextInt(36_000)).remaining();
-        int maxBytes = i == 0 ? 0 : wholeBatchesBytes + random.nextInt(3) - 1;
+        int maxBytes = i == 0 ? 0 : random.nextInt(36_000);
+        if (i % 2 == 1) { // At a boundary or next to it. This lookup leaves a mark.
+          maxBytes = Lab.bytesAt(log, offset, maxBytes).remaining() + random.nextInt(3) - 1;
+        }
         slices.add(log.tryRead(offset, maxBytes, ReadUpTo.HIGH_WATERMARK));
         expected.add(Lab.bytesAt(log, offset, maxBytes));
       }
@@ -76,6 +78,20 @@ class ShortReadTest {
 
     assertThat(disk.calls() - callsBefore).isEqualTo(1);
     assertThat(bytes).isEqualTo(Lab.bytesAt(log, 0, 8000));
+  }
+
+  @Test
+  void one_at_an_indexed_batch_checks_the_index_with_the_same_read() throws IOException {
+    for (int i = 0; i < 5; i++) {
+      Lab.append(log, SimClock.START_MS, i + "x".repeat(10_000));
+    }
+    long callsBefore = disk.calls();
+
+    LogSlice slice = log.tryRead(BATCHES + 2, 25_000, ReadUpTo.HIGH_WATERMARK);
+
+    assertThat(disk.calls() - callsBefore).isEqualTo(1);
+    assertThat(slice.prefetched()).isEqualTo(Lab.bytesAt(log, BATCHES + 2, 25_000));
+    slice.release();
   }
 
   @Test
