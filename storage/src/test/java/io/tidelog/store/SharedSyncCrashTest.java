@@ -140,6 +140,27 @@ class SharedSyncCrashTest {
   }
 
   @Test
+  void a_temporary_file_is_durable_before_it_is_renamed() throws IOException {
+    SimDisk disk = new SimDisk(1);
+    Lab lab = open(disk);
+    List<Kind> kinds = new ArrayList<>();
+    disk.failWhen(
+        call -> {
+          kinds.add(call.kind());
+          if (call.kind() == Kind.SYNC_FILE_SYSTEM && kinds.contains(Kind.RENAME)) {
+            throw new IllegalStateException("the power goes here");
+          }
+          return false;
+        });
+    assertThatThrownBy(() -> lab.store.createAll(THREE)).hasMessage("the power goes here");
+    for (int seed = 0; seed < 30; seed++) {
+      try (Lab after = open(disk.crash(seed)).harmed()) {
+        assertThat(after.events).isEmpty();
+      }
+    }
+  }
+
+  @Test
   void a_shutdown_that_succeeds_despite_a_failed_call_is_durable() throws IOException {
     int survived = 0;
     for (int call = 1; ; call++) {
