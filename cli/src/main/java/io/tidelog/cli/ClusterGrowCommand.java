@@ -90,8 +90,8 @@ final class ClusterGrowCommand implements Callable<Integer> {
     execute.noteDryRun(output, "record this node as the first voter");
     if (execute.isSet()) {
       output.note(
-          "Start the node with these settings. A further node needs the same with its own node.id, listeners and log.dirs."
-              + " Then run tidelog cluster rebalance --replication-factor 3 --execute.");
+          "Start the node with these settings. A further node needs the same with its own node.id, listeners, advertised.listeners and log.dirs."
+              + " Then run tidelog cluster rebalance --replication-factor 3 --execute, and raise min.insync.replicas (see docs/cluster.md).");
     }
     return ExitCode.OK;
   }

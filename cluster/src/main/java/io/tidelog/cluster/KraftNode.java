@@ -26,13 +26,16 @@ import java.util.concurrent.ScheduledThreadPoolExecutor;
 import java.util.concurrent.ThreadPoolExecutor;
 import java.util.concurrent.TimeUnit;
 import org.apache.kafka.common.DirectoryId;
+import org.apache.kafka.common.Endpoint;
 import org.apache.kafka.common.Uuid;
 import org.apache.kafka.common.errors.RetriableException;
 import org.apache.kafka.common.metrics.Metrics;
 import org.apache.kafka.common.protocol.Errors;
 import org.apache.kafka.common.utils.Time;
+import org.apache.kafka.common.utils.Utils;
 import org.apache.kafka.common.utils.internals.ThreadUtils;
 import org.apache.kafka.image.MetadataImage;
+import org.apache.kafka.metadata.BrokerRegistration;
 import org.apache.kafka.metadata.Replicas;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
@@ -119,7 +122,7 @@ final class KraftNode implements ClusterMember {
     register(directoryIds, previousEpoch);
     store.registeredAs(control.brokerEpoch());
     wait.expect(quorum());
-    wait.await(control.registered());
+    warnOfSharedAddresses(wait.await(control.registered()));
     LOG.info(
         "Broker {} has registered with cluster {} at epoch {}",
         context.nodeId(),
@@ -128,6 +131,24 @@ final class KraftNode implements ClusterMember {
     MetadataCache cache = new MetadataCache(context.identity(), host.settings(), host.limits());
     return CombinedNode.inCluster(
         cache, store, host.around(), access, control, control.holdMetadata());
+  }
+
+  /** Only a warning, because the other broker may have just died at this address. */
+  private void warnOfSharedAddresses(MetadataImage image) {
+    for (BrokerRegistration other : image.cluster().brokers().values()) {
+      if (other.id() == context.nodeId() || other.fenced()) {
+        continue;
+      }
+      for (Endpoint own : host.cluster().brokerEndpoints()) {
+        if (own.equals(other.listeners().get(own.listener()))) {
+          LOG.warn(
+              "Brokers {} and {} both advertise {}, so clients and followers reach only one of them. Give each node its own advertised.listeners.",
+              other.id(),
+              context.nodeId(),
+              Utils.formatAddress(own.host(), own.port()));
+        }
+      }
+    }
   }
 
   /**

@@ -12,7 +12,10 @@ import io.tidelog.broker.StartupError;
 import io.tidelog.checkpoint.TopicPartition;
 import io.tidelog.library.LogDirectory;
 import io.tidelog.metrics.snapshot.BrokerMonitor;
+import java.io.ByteArrayOutputStream;
 import java.io.IOException;
+import java.io.PrintStream;
+import java.nio.charset.StandardCharsets;
 import java.nio.file.Path;
 import java.util.Collections;
 import java.util.List;
@@ -185,6 +188,25 @@ class BrokerInClusterTest {
               assertThat(rejectionOf(settings).error()).isEqualTo(StartupError.IDENTITY_MISMATCH);
             });
     assertThat(NodeDirectoriesTest.contentsOf(cluster.directory(12))).isEqualTo(before);
+  }
+
+  @Test
+  void a_broker_that_advertises_the_address_of_another_one_logs_that() throws IOException {
+    Map<String, String> settings = cluster.settingsOf(14);
+    settings.put("advertised.listeners", "PLAINTEXT://" + cluster.address(1));
+    ByteArrayOutputStream log = new ByteArrayOutputStream();
+    PrintStream original = System.err;
+    System.setErr(new PrintStream(log, true, StandardCharsets.UTF_8));
+    try {
+      cluster.start(14, settings);
+      cluster.stop(14);
+    } finally {
+      System.setErr(original);
+    }
+
+    assertThat(log.toString(StandardCharsets.UTF_8))
+        .containsOnlyOnce("both advertise")
+        .contains("Brokers 1 and 14 both advertise " + cluster.address(1));
   }
 
   @Test
