@@ -21,6 +21,7 @@ import org.apache.kafka.common.errors.RetriableException;
 import org.apache.kafka.common.message.BrokerRegistrationRequestData;
 import org.apache.kafka.common.message.DescribeClusterRequestData;
 import org.apache.kafka.common.message.FetchRequestData;
+import org.apache.kafka.common.protocol.ApiKeys;
 import org.apache.kafka.common.protocol.Errors;
 import org.apache.kafka.common.requests.AbstractRequest;
 import org.apache.kafka.common.requests.AbstractResponse;
@@ -56,6 +57,13 @@ final class QuorumProbe implements Closeable {
   private record Reply(Node node, AbstractResponse response, Throwable failure) {
     boolean has(Errors error) {
       return response != null && response.errorCounts().containsKey(error);
+    }
+
+    /** For a response to ApiVersions. */
+    boolean isFromBrokerListener() {
+      return response instanceof ApiVersionsResponse versions
+          && has(Errors.NONE)
+          && versions.apiVersion(ApiKeys.VOTE.id) == null;
     }
 
     /** Null if the controller accepts this node. */
@@ -106,7 +114,11 @@ final class QuorumProbe implements Closeable {
     if (accepting.isEmpty()) {
       return;
     }
-    for (Reply reply : ask(accepting, ApiVersionsRequest.Builder::new)) {
+    List<Reply> replies = ask(accepting, ApiVersionsRequest.Builder::new);
+    if (isNew && replies.stream().allMatch(Reply::isFromBrokerListener)) {
+      throw Rejections.brokerListener(RequestSender.addressOf(accepting.get(0)));
+    }
+    for (Reply reply : replies) {
       if (reply.response() instanceof ApiVersionsResponse versions) {
         Map<String, Short> levels = new HashMap<>();
         versions

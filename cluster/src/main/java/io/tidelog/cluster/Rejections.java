@@ -69,6 +69,13 @@ final class Rejections {
             .formatted(nodeId));
   }
 
+  static BrokerStartException brokerListener(String address) {
+    return BrokerStartException.of(
+        StartupError.INVALID_SETTING,
+        "%s is a broker listener; list the controller listeners in controller.quorum.voters or controller.quorum.bootstrap.servers."
+            .formatted(address));
+  }
+
   static BrokerStartException duplicateVoter(int nodeId, String address) {
     return BrokerStartException.of(
         StartupError.DUPLICATE_NODE_ID,

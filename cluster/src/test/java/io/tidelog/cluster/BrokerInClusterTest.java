@@ -210,6 +210,16 @@ class BrokerInClusterTest {
   }
 
   @Test
+  void a_quorum_address_with_the_port_of_a_broker_is_rejected_and_nothing_is_written() {
+    Map<String, String> settings = cluster.settingsOf(15);
+    settings.put("controller.quorum.voters", "1@" + cluster.address(1));
+
+    assertThat(rejectionOf(settings))
+        .hasMessageContaining(cluster.address(1) + " is a broker listener");
+    assertThat(cluster.directory(15)).doesNotExist();
+  }
+
+  @Test
   void a_node_id_in_use_is_rejected_and_nothing_is_written() throws IOException {
     cluster.start(3);
     Map<String, String> settings = cluster.settingsOf(4);
