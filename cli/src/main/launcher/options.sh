@@ -91,7 +91,11 @@ start_java() {
   case ${1:-} in
     serve)
       archive=$serve_archive
-      if [ -s "$cluster_archive" ] && runs_cluster_node "$@"; then archive=$cluster_archive; fi
+      if runs_cluster_node "$@"; then
+        if [ -s "$cluster_archive" ]; then archive=$cluster_archive; fi
+        # Returns the memory that the compiler has freed; the C library would keep it.
+        if [ "$java_version" -ge 22 ]; then options=(-XX:TrimNativeHeapInterval=5000 "${options[@]}"); fi
+      fi
       # Java's default, by name. Otherwise the first socket opens every jar to search for another one.
       case $OSTYPE in
         linux*) options=(-Djava.nio.channels.spi.SelectorProvider=sun.nio.ch.EPollSelectorProvider "${options[@]}") ;;
