@@ -45,7 +45,8 @@
     <jackson.version>2.21.7</jackson.version>
     <!-- A short run is quicker without the optimizing compiler and the verifier. `./dev test long` has both. -->
     <test.jit>-XX:TieredStopAtLevel=1 -XX:+UnlockDiagnosticVMOptions -XX:-BytecodeVerificationRemote</test.jit>
-    <test.jvm.args>-Xmx1g -Xms400m -XX:+UseSerialGC ${test.jit}</test.jvm.args>
+    <test.jvm.args>-Xmx1g -Xms400m -XX:+UseSerialGC ${test.jit} ${test.native}</test.jvm.args>
+    <test.native/>
     <test.forks>2</test.forks>
     <!-- Tests tagged "long" restart Kafka or its tools several times. They run in `./dev test long`, `./dev it` or by name. -->
     <test.excluded.tags>long</test.excluded.tags>
