@@ -93,6 +93,9 @@ start_java() {
       archive=$serve_archive
       if runs_cluster_node "$@"; then
         if [ -s "$cluster_archive" ]; then archive=$cluster_archive; fi
+        # Replication has long call chains. Inlined whole, they keep the compiler busy for minutes.
+        options=(-XX:MaxInlineLevel=9 -XX:FreqInlineSize=100 -XX:InlineSmallCode=1000
+          -XX:EscapeAnalysisTimeout=0.2 "${options[@]}")
         # Returns the memory that the compiler has freed; the C library would keep it.
         if [ "$java_version" -ge 22 ]; then options=(-XX:TrimNativeHeapInterval=5000 "${options[@]}"); fi
       fi
