@@ -28,34 +28,17 @@ public final class ClusterBench {
   /**
    * How much is done.
    *
-   * @param ourWarmUp before the first load
-   * @param theirWarmUp longer, because Kafka has more code to compile
+   * @param warmUp of each cluster, before the first load
    * @param burstBytes in a sample of the saturated load
    * @param kills of Tidelog's nodes, for each kind of node. Kafka's are slow, so it gets one.
    */
-  private record Sizes(
-      Plan plan,
-      Duration ourWarmUp,
-      Duration theirWarmUp,
-      long burstBytes,
-      int kills,
-      int partitions) {
-    /** Three pairs, because Kafka's warm-up and restarts take most of the time. */
-    static final Sizes FULL =
-        new Sizes(
-            new Plan("cluster", 3, Plan.FULL.times(), Plan.FULL.sizes()),
-            Duration.ofSeconds(20),
-            Duration.ofSeconds(50),
-            96 << 20,
-            3,
-            3000);
+  private record Sizes(Plan plan, Duration warmUp, long burstBytes, int kills, int partitions) {
+    static final Sizes FULL = new Sizes(Plan.FULL, Duration.ofSeconds(50), 96 << 20, 3, 3000);
 
     /** On two processors, three JVMs still compile for minutes after the ordinary warm-up. */
-    static final Sizes WARM =
-        new Sizes(Plan.FULL, Duration.ofMinutes(2), Duration.ofMinutes(4), 96 << 20, 3, 3000);
+    static final Sizes WARM = new Sizes(Plan.FULL, Duration.ofMinutes(4), 96 << 20, 3, 3000);
 
-    static final Sizes TRY =
-        new Sizes(Plan.TRY, Plan.TRY.warmUp(), Plan.TRY.warmUp(), 8 << 20, 1, 100);
+    static final Sizes TRY = new Sizes(Plan.TRY, Plan.TRY.warmUp(), 8 << 20, 1, 100);
   }
 
   private final Sizes sizes;
@@ -87,12 +70,8 @@ public final class ClusterBench {
     Report report =
         Report.begin(
             java,
-            "cluster, %d pairs after %d s (Tidelog) and %d s (Kafka) of warm-up; %d kills and 1 for each failover row"
-                .formatted(
-                    sizes.plan.pairs(),
-                    sizes.ourWarmUp.toSeconds(),
-                    sizes.theirWarmUp.toSeconds(),
-                    sizes.kills));
+            "cluster, %d pairs after %d s of warm-up; %d kills and 1 for each failover row"
+                .formatted(sizes.plan.pairs(), sizes.warmUp.toSeconds(), sizes.kills));
     try (Scratch scratch = new Scratch()) {
       new ClusterBench(sizes, report)
           .run(parts.isEmpty() ? PARTS : parts, Path.of(args[0]), java, scratch);
@@ -156,8 +135,8 @@ public final class ClusterBench {
     pairs(
         "replicated-1k",
         Steady.FIGURES,
-        new Steady(tidelog, plan, 1 << 10, sizes.ourWarmUp),
-        new Steady(kafka, plan, 1 << 10, sizes.theirWarmUp));
+        new Steady(tidelog, plan, 1 << 10, sizes.warmUp),
+        new Steady(kafka, plan, 1 << 10, sizes.warmUp));
     pairs(
         "replicated-16k",
         Steady.FIGURES,
