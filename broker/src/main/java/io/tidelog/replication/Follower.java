@@ -258,14 +258,17 @@ public final class Follower {
     long start = restore.range().start();
     switch (records == null ? RangeRestore.Result.MORE : restore.accept(records)) {
       case DONE -> endRestore();
-      case DIVERGED -> truncate(start, "the leader has other records in a lost range");
+      case DIVERGED -> truncate(restore.fetchOffset(), "the leader has other records there");
       case MORE -> {
         if (restore.fetchOffset() >= leaderHighWatermark) {
           if (restore.fetchOffset() == before) {
             return Next.LIST_OFFSETS; // The leader's log may end here.
           }
-          // The next fetch would let the leader commit records that are not in this log yet.
-          truncate(start, "a lost range is not committed");
+          // The next fetch could admit this replica to the ISR with records that it lacks. With
+          // a corrupt range it may still be a member, and the high watermark may be stale.
+          if (log.hasMissingOffsets()) {
+            truncate(start, "a missing range is not committed");
+          }
         }
       }
     }
@@ -318,6 +321,9 @@ public final class Follower {
   }
 
   private void truncate(long offset, String reason) throws IOException {
+    if (restore != null && offset == restore.fetchOffset()) {
+      restore.completeBeforeTruncation(); // The batches that matched may be committed.
+    }
     endRestore();
     LogView before = log.view();
     log.truncateAsFollower(leaderEpoch, offset);

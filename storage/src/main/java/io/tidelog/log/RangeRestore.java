@@ -218,6 +218,19 @@ public final class RangeRestore implements Closeable {
     return Result.MORE;
   }
 
+  /**
+   * Puts the batches that were fetched so far in the log, for a caller that then truncates it at
+   * {@link #fetchOffset}. The rest of the segment is recorded as missing until then. Close this
+   * restore afterwards.
+   */
+  public void completeBeforeTruncation() throws IOException {
+    if (draft != null) {
+      to = segmentEnd;
+      toByte = segment.sizeBytes();
+      complete(fetchOffset);
+    }
+  }
+
   private boolean belongs(RecordBatch batch) {
     return batch.baseOffset() >= writtenTo
         && batch.nextOffset() <= to

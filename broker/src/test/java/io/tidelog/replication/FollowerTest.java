@@ -1,0 +1,156 @@
+package io.tidelog.replication;
+
+import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.catchThrowable;
+
+import io.tidelog.checkpoint.TopicId;
+import io.tidelog.checkpoint.TopicPartition;
+import io.tidelog.disk.DiskFile;
+import io.tidelog.log.LogSettings;
+import io.tidelog.log.LogSlice;
+import io.tidelog.log.PartitionLog;
+import io.tidelog.log.ReadUpTo;
+import io.tidelog.producer.OffsetRange;
+import io.tidelog.segment.SegmentFiles;
+import io.tidelog.store.LogStore;
+import io.tidelog.store.StoreEvents;
+import io.tidelog.store.StoreSettings;
+import io.tidelog.store.Surroundings;
+import io.tidelog.store.ThreadScheduler;
+import io.tidelog.testkit.SimDisk;
+import java.io.IOException;
+import java.nio.ByteBuffer;
+import java.nio.file.Path;
+import java.time.Instant;
+import java.time.InstantSource;
+import java.util.List;
+import java.util.SplittableRandom;
+import org.apache.kafka.common.compress.Compression;
+import org.apache.kafka.common.message.FetchResponseData;
+import org.apache.kafka.common.record.internal.MemoryRecords;
+import org.apache.kafka.common.record.internal.SimpleRecord;
+import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Test;
+
+/**
+ * A follower has offsets 0 to 5 of epoch 1, and 1 to 3 are corrupt. It may still be in the ISR, and
+ * be elected after any response. So its log must never end below a record that the leader has too.
+ */
+class FollowerTest {
+  private static final TopicPartition PARTITION = new TopicPartition("t", 0);
+  private static final int END = 6;
+  private static final long STALE_HIGH_WATERMARK = 2;
+
+  private final SimDisk disk = new SimDisk(1);
+  private LogStore store;
+  private PartitionLog log;
+  private Follower follower;
+
+  @BeforeEach
+  void corruptThreeBatches() throws IOException {
+    open();
+    log = store.create(PARTITION, new TopicId(7, 8), LogSettings.DEFAULTS);
+    follower = Follower.begin(log, 1);
+    for (int offset = 0; offset < END; offset++) {
+      respond(offset, 1);
+    }
+    store.close();
+    int size = batch(0, 1).sizeInBytes();
+    try (DiskFile file = disk.open(SegmentFiles.path(log.directory(), 0, SegmentFiles.LOG))) {
+      file.write(ByteBuffer.allocate(3 * size), size);
+    }
+    open();
+    log = store.find(PARTITION).orElseThrow();
+    assertThat(catchThrowable(() -> read(1))).isNotNull();
+    assertThat(log.lostRanges()).containsExactly(new OffsetRange(1, 4));
+    follower = Follower.begin(log, 2);
+  }
+
+  @AfterEach
+  void closeStore() throws IOException {
+    follower.close();
+    store.close();
+  }
+
+  @Test
+  void a_corrupt_range_above_the_leaders_high_watermark_is_restored_without_truncation()
+      throws IOException {
+    for (int offset = 1; offset < 4; offset++) {
+      respond(offset, 1);
+      assertThat(log.view().end()).isEqualTo(END);
+    }
+
+    assertHasAllBelow(END);
+  }
+
+  @Test
+  void a_divergence_in_a_corrupt_range_keeps_the_batches_before_it() throws IOException {
+    respond(1, 1);
+    respond(2, 2);
+
+    assertHasAllBelow(2);
+  }
+
+  @Test
+  void a_leaders_log_that_ends_in_a_corrupt_range_is_copied_to_its_end() throws IOException {
+    respond(1, 1);
+    respond(2, 1);
+    assertThat(follower.onFetch(3, response(MemoryRecords.EMPTY)))
+        .isEqualTo(Follower.Next.LIST_OFFSETS);
+    follower.onLeaderOffsets(0, 3);
+
+    assertHasAllBelow(3);
+  }
+
+  private void assertHasAllBelow(int end) throws IOException {
+    assertThat(log.view().end()).isEqualTo(end);
+    assertThat(log.lostRanges()).isEmpty();
+    assertThat(follower.fetchOffset()).isEqualTo(end);
+    for (int offset = 0; offset < end; offset++) {
+      assertThat(read(offset)).isEqualTo(batch(offset, 1).buffer());
+    }
+  }
+
+  private void open() throws IOException {
+    store =
+        LogStore.open(
+            List.of(Path.of("/data")),
+            StoreSettings.DEFAULTS.withReservedBytes(0).inCluster(),
+            new Surroundings(
+                disk,
+                InstantSource.fixed(Instant.EPOCH),
+                new SplittableRandom(1),
+                ThreadScheduler.start(1, (sentence, cause) -> {}),
+                StoreEvents.SILENT));
+  }
+
+  private void respond(long offset, int epoch) throws IOException {
+    assertThat(follower.fetchOffset()).isEqualTo(offset);
+    assertThat(follower.onFetch(offset, response(batch(offset, epoch))))
+        .isEqualTo(Follower.Next.FETCH);
+  }
+
+  private static FetchResponseData.PartitionData response(MemoryRecords records) {
+    return new FetchResponseData.PartitionData()
+        .setHighWatermark(STALE_HIGH_WATERMARK)
+        .setLogStartOffset(0)
+        .setRecords(records);
+  }
+
+  private static MemoryRecords batch(long offset, int epoch) {
+    return MemoryRecords.withRecords(
+        offset, Compression.NONE, epoch, new SimpleRecord(1, new byte[100]));
+  }
+
+  private ByteBuffer read(long offset) throws IOException {
+    LogSlice slice = log.read(offset, 1, ReadUpTo.LOG_END);
+    try {
+      ByteBuffer bytes = ByteBuffer.allocate(slice.sizeBytes());
+      slice.read(bytes, 0);
+      return bytes.flip();
+    } finally {
+      slice.release();
+    }
+  }
+}
