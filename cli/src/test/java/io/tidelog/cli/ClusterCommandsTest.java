@@ -5,8 +5,10 @@ import static org.awaitility.Awaitility.await;
 
 import io.tidelog.cli.terminal.ExitCode;
 import io.tidelog.testkit.Ports;
+import java.io.ByteArrayOutputStream;
 import java.io.IOException;
 import java.io.InputStream;
+import java.io.PrintStream;
 import java.net.URI;
 import java.net.URL;
 import java.nio.charset.StandardCharsets;
@@ -43,6 +45,19 @@ class ClusterCommandsTest {
   private static void stop(RunningCommand command) {
     command.stop();
     assertThat(command.exitCode()).as(command.err()).isEqualTo(ExitCode.OK);
+  }
+
+  /** What the nodes in this process log meanwhile. */
+  private static String logOf(Runnable work) {
+    PrintStream original = System.err;
+    ByteArrayOutputStream log = new ByteArrayOutputStream();
+    System.setErr(new PrintStream(log, true, StandardCharsets.UTF_8));
+    try {
+      work.run();
+    } finally {
+      System.setErr(original);
+    }
+    return log.toString(StandardCharsets.UTF_8);
   }
 
   @Test
@@ -85,7 +100,7 @@ class ClusterCommandsTest {
               });
       assertThat(CommandRun.of("cluster", "drain", "3", "--execute", "--bootstrap", address).err())
           .contains("Add a broker first");
-      stop(up);
+      assertThat(logOf(() -> stop(up))).doesNotContain("timed out");
     }
     assertThat(CommandRun.of("cluster", "up", "--data", data, "--nodes", "5").exitCode())
         .isEqualTo(ExitCode.USAGE);

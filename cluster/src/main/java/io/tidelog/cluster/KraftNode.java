@@ -57,6 +57,8 @@ final class KraftNode implements ClusterMember {
   /** Null without the broker role. */
   private KraftControl control;
 
+  private volatile boolean isHandingOver;
+
   KraftNode(ClusterHost host) {
     this.host = host;
     this.wait = new StartupWait(host, time);
@@ -77,7 +79,7 @@ final class KraftNode implements ClusterMember {
     if (host.cluster().isController()) {
       parts.add(ControllerNode.start(context, raft));
     }
-    parts.add(raft::resign);
+    parts.add(() -> raft.resign(isHandingOver));
     if (host.cluster().isBroker()) {
       control = parts.add(new KraftControl(context, raft));
     }
@@ -227,6 +229,7 @@ final class KraftNode implements ClusterMember {
 
   @Override
   public void handOver() {
+    isHandingOver = true;
     if (control != null && host.settings().flag("controlled.shutdown.enable")) {
       control.handOver();
     }

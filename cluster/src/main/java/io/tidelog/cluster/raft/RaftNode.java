@@ -62,8 +62,11 @@ import org.apache.kafka.server.util.KafkaScheduler;
 public final class RaftNode implements Closeable {
   private static final TopicPartition PARTITION = Topic.CLUSTER_METADATA_TOPIC_PARTITION;
 
-  /** A leader tells the voters at once that it resigns. The last voter would wait in vain. */
-  private static final int RESIGN_TIMEOUT_MS = 1000;
+  /** Long enough for a leader to tell the voters that it resigns. */
+  private static final int RESIGN_MS = 100;
+
+  /** Long enough to vote for the successor. The last voter would wait in vain. */
+  private static final int SUCCESSION_MS = 1000;
 
   private final NodeContext context;
   private final Path logDirectory;
@@ -75,6 +78,7 @@ public final class RaftNode implements Closeable {
   private final Parts parts = new Parts();
   private final AtomicReference<String> snapshotsDisabled = new AtomicReference<>();
   private volatile MetadataImage image = MetadataImage.EMPTY;
+  private volatile boolean isStopped;
 
   /**
    * Recovers the log and starts the Raft client.
@@ -243,7 +247,7 @@ public final class RaftNode implements Closeable {
 
   private void run() {
     try {
-      while (client.isRunning()) {
+      while (!isStopped && client.isRunning()) {
         client.poll();
       }
     } catch (RuntimeException | Error e) {
@@ -297,17 +301,27 @@ public final class RaftNode implements Closeable {
 
   /**
    * Gives up any leadership and stops the Raft client. The controller listeners must still be open.
+   *
+   * @param awaitsSuccessor whether other voters may stay, and elect a leader
    */
-  public synchronized void resign() {
+  public synchronized void resign(boolean awaitsSuccessor) {
     if (thread.isAlive()) {
-      client.shutdown(RESIGN_TIMEOUT_MS);
+      // The client warns when its own timeout ends, which is normal if all voters stop.
+      client.shutdown(Integer.MAX_VALUE);
+      try {
+        thread.join(awaitsSuccessor ? SUCCESSION_MS : RESIGN_MS);
+      } catch (InterruptedException e) {
+        Thread.currentThread().interrupt();
+      }
+      isStopped = true;
+      client.shutdown(Integer.MAX_VALUE); // Ends its poll.
       Threads.join(thread);
     }
   }
 
   @Override
   public void close() throws IOException {
-    resign();
+    resign(false);
     parts.close();
   }
 }
