@@ -22,8 +22,8 @@ public enum FindingKind {
       "none after a crash, because the next startup truncates them"),
   TORN_TAIL(
       Severity.NOTE,
-      "a crash interrupted the last append",
-      "none, because the next startup truncates the partial batch"),
+      "the last append was interrupted, or is still in progress",
+      "none, because the next startup truncates a partial batch"),
   OLD_FORMAT(
       Severity.NOTE,
       "the segment has messages of format 0 or 1 (before Kafka 0.11); only their CRC is checked",
@@ -155,7 +155,7 @@ public enum FindingKind {
       "none, because the next startup deletes it and replays the log"),
   SNAPSHOT_TORN(
       Severity.NOTE,
-      "a crash left an incomplete producer snapshot",
+      "writing a producer snapshot was interrupted, or is still in progress",
       "none, because the next startup deletes it and replays the log"),
   SNAPSHOT_WRONG(
       Severity.WARNING,
@@ -177,8 +177,8 @@ public enum FindingKind {
       Severity.WARNING, "leader-epoch-checkpoint disagrees with the batches", "run tidelog repair"),
   EPOCHS_STALE(
       Severity.NOTE,
-      "leader-epoch-checkpoint is out of date after a crash",
-      "none, because the next startup rebuilds it from the batches"),
+      "leader-epoch-checkpoint is out of date, which is normal until a clean shutdown",
+      "none, because the broker updates it at shutdown or at the next startup"),
   TOPIC_ID_UNREADABLE(
       Severity.DAMAGE,
       "partition.metadata is corrupt, so the partition's topic id is unknown",
