@@ -75,6 +75,9 @@ final class ClusterParser {
     if (!isController() && !found.isEmpty()) {
       throw invalid("listeners", "with process.roles=broker, expected no listener in " + NAMES);
     }
+    if (found.isEmpty() && !server.explicit().containsKey(ROLES)) {
+      throw incomplete(ROLES + "=broker, or a controller listener in listeners");
+    }
     if (isController() && found.size() < controllerNames.size()) {
       throw invalid("listeners", "expected each of the controller listeners " + controllerNames);
     }

@@ -61,6 +61,14 @@ class ClusterParserTest {
         .isEqualTo(1);
   }
 
+  @Test
+  void a_declared_controller_needs_its_listener() {
+    BrokerSettings controller = with("process.roles", "broker,controller");
+
+    assertThatThrownBy(() -> controller.with("listeners", "PLAINTEXT://:7001"))
+        .hasMessageContaining("each of the controller listeners");
+  }
+
   @ParameterizedTest
   @CsvSource(
       delimiter = '|',
@@ -70,7 +78,7 @@ class ClusterParserTest {
         "process.roles | controller | expected only listeners in controller.listener.names",
         "node.id | 4 | node.id 4 among the voters",
         "controller.listener.names | '' | also needs controller.listener.names",
-        "listeners | PLAINTEXT://:7001 | each of the controller listeners",
+        "listeners | PLAINTEXT://:7001 | also needs process.roles=broker",
         "listeners | PLAINTEXT://:0,CONTROLLER://:7002 | fixed ports",
         "listeners | SSL://:7001,CONTROLLER://:7002 | security protocol of controller listener CONTROLLER",
         "controller.quorum.voters | 1@a:1,1@b:1 | each id once",
