@@ -1,5 +1,6 @@
 package io.tidelog.cli.cluster;
 
+import io.tidelog.cli.client.BrokerAdmin;
 import io.tidelog.cli.terminal.CommandException;
 import io.tidelog.cli.terminal.Streams;
 import java.util.List;
@@ -7,6 +8,8 @@ import java.util.Map;
 import java.util.Set;
 import java.util.TreeSet;
 import java.util.concurrent.Callable;
+import java.util.concurrent.TimeUnit;
+import java.util.concurrent.locks.LockSupport;
 import org.apache.kafka.common.Node;
 import org.apache.kafka.common.TopicPartition;
 import picocli.CommandLine.Command;
@@ -21,7 +24,12 @@ import picocli.CommandLine.Parameters;
       ""
     },
     footer = {"", "Example:", "  tidelog cluster drain 4 --throttle 50M --execute"})
-final class DrainCommand implements Callable<Integer> {
+final class DrainCommand implements Callable<Integer>, Reassignment.Planner {
+  private static final long POLL_MS = 200;
+
+  /** How often to look whether a broker's metadata shows the end of the moves. */
+  private static final int MAX_POLLS = 50;
+
   private final Streams streams;
 
   @Parameters(arity = "1..*", paramLabel = "BROKER", description = "The node ids of the brokers.")
@@ -35,10 +43,38 @@ final class DrainCommand implements Callable<Integer> {
 
   @Override
   public Integer call() {
-    return reassignment.run(streams, this::plan);
+    return reassignment.run(streams, this);
   }
 
-  private ReplicaPlan plan(List<Node> brokers, Map<TopicPartition, List<Integer>> replicas) {
+  @Override
+  public void checkBefore(BrokerAdmin admin) {
+    if (HiddenTopics.mayExist(admin)) {
+      throw CommandException.failed(
+          "This user may not describe all topics, so replicas could stay behind. Drain as a user with the Describe permission on every topic.");
+    }
+  }
+
+  /** Topics may have been created meanwhile, and moves may have been cancelled. */
+  @Override
+  public void checkAfter(BrokerAdmin admin, Set<TopicPartition> moved) {
+    checkBefore(admin);
+    for (int polls = 1; ; polls++) {
+      Map<TopicPartition, List<Integer>> left = Reassignment.replicas(admin);
+      left.values().removeIf(ids -> ids.stream().noneMatch(drained::contains));
+      if (left.isEmpty()) {
+        return;
+      }
+      if (polls == MAX_POLLS || !moved.containsAll(left.keySet())) {
+        throw CommandException.failed(
+            "The brokers %s still hold replicas of %s. Run this command again."
+                .formatted(new TreeSet<>(drained), MoveWatch.names(left.keySet())));
+      }
+      LockSupport.parkNanos(TimeUnit.MILLISECONDS.toNanos(POLL_MS));
+    }
+  }
+
+  @Override
+  public ReplicaPlan plan(List<Node> brokers, Map<TopicPartition, List<Integer>> replicas) {
     Set<Integer> unknown = new TreeSet<>(drained);
     brokers.forEach(broker -> unknown.remove(broker.id()));
     replicas.values().forEach(ids -> ids.forEach(unknown::remove));

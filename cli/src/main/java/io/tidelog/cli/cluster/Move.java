@@ -17,6 +17,12 @@ record Move(List<Integer> from, List<Integer> to) {
     return without(to, from);
   }
 
+  /** The stopped brokers that hold this move up: new replicas, or else all the old ones. */
+  List<Integer> stoppedBrokers(List<Integer> running) {
+    List<Integer> targets = without(added(), running);
+    return targets.isEmpty() && from.stream().noneMatch(running::contains) ? from : targets;
+  }
+
   private static List<Integer> without(List<Integer> all, List<Integer> some) {
     return all.stream().filter(id -> !some.contains(id)).toList();
   }

@@ -52,6 +52,14 @@ final class Reassignment {
               + " At the end, all throttles of reassignments are removed.")
   private String rate;
 
+  @Option(
+      names = "--broker-wait",
+      paramLabel = "SECONDS",
+      defaultValue = "300",
+      description =
+          "How long to wait for a stopped broker that a move needs (default: ${DEFAULT-VALUE}).")
+  private int brokerWaitSeconds;
+
   @Mixin private ExecuteOption execute;
   @Mixin private OutputOptions format;
   @Mixin private BrokerOptions broker;
@@ -59,6 +67,12 @@ final class Reassignment {
   /** Makes a plan from the running brokers and the replicas of all partitions. */
   interface Planner {
     ReplicaPlan plan(List<Node> brokers, Map<TopicPartition, List<Integer>> replicas);
+
+    /** Runs before anything is planned or moved. */
+    default void checkBefore(BrokerAdmin admin) {}
+
+    /** Runs when the moves of these partitions have ended, before success is reported. */
+    default void checkAfter(BrokerAdmin admin, Set<TopicPartition> moved) {}
   }
 
   int run(Streams streams, Planner planner) {
@@ -66,9 +80,14 @@ final class Reassignment {
       throw CommandException.usage(
           "--at-once is " + atOnce + ", expected 1 to " + MAX_AT_ONCE + ".");
     }
+    if (brokerWaitSeconds < 1) {
+      throw CommandException.usage(
+          "--broker-wait is " + brokerWaitSeconds + ", expected at least 1.");
+    }
     Optional<Long> bytesPerSecond = Optional.ofNullable(rate).map(Throttle::parseRate);
     Output output = format.open(streams);
     try (BrokerAdmin admin = BrokerAdmin.open(broker)) {
+      planner.checkBefore(admin);
       Optional<Throttle> throttle = bytesPerSecond.map(limit -> new Throttle(admin, limit));
       Map<TopicPartition, Move> resumed = moving(admin);
       if (execute.isSet()) {
@@ -80,7 +99,7 @@ final class Reassignment {
           output.note("Waiting for " + resumed.size() + " partition(s) that are already moving.");
           streams.out().flush();
           throttle.ifPresent(limit -> limit.apply(resumed));
-          move(admin, resumed, Map.of(), throttle, streams);
+          move(admin, resumed, Map.of(), throttle, streams, output);
         }
         // Before planning, which may fail or find nothing left to do.
         throttle.ifPresent(Throttle::remove);
@@ -91,14 +110,21 @@ final class Reassignment {
       Map<TopicPartition, Move> changes = plan(admin, planner, resumed);
       output.table(changes.entrySet().stream().map(Reassignment::row).toList());
       streams.out().flush();
+      if (execute.isSet()) {
+        if (!changes.isEmpty()) {
+          move(admin, Map.of(), changes, throttle, streams, output);
+          throttle.ifPresent(Throttle::remove);
+        }
+        Set<TopicPartition> moved = new HashSet<>(resumed.keySet());
+        moved.addAll(changes.keySet());
+        planner.checkAfter(admin, moved);
+      }
       if (changes.isEmpty()) {
         output.note(
             resumed.isEmpty()
                 ? "No partition needs to move."
                 : "No other partition needs to move.");
       } else if (execute.isSet()) {
-        move(admin, Map.of(), changes, throttle, streams);
-        throttle.ifPresent(Throttle::remove);
         output.note("Moved " + changes.size() + " partition(s).");
       } else {
         execute.noteDryRun(output, "move these partitions");
@@ -107,9 +133,8 @@ final class Reassignment {
     return ExitCode.OK;
   }
 
-  /** A broker's metadata may not show yet that the resumed moves have ended. */
-  private static Map<TopicPartition, Move> plan(
-      BrokerAdmin admin, Planner planner, Map<TopicPartition, Move> resumed) {
+  /** The replicas of all partitions that the user may describe. */
+  static Map<TopicPartition, List<Integer>> replicas(BrokerAdmin admin) {
     Map<TopicPartition, List<Integer>> replicas = new TreeMap<>(Partitions.ORDER);
     for (TopicDescription topic : new Partitions(admin).describeAll()) {
       for (TopicPartitionInfo partition : topic.partitions()) {
@@ -118,19 +143,27 @@ final class Reassignment {
             partition.replicas().stream().map(Node::id).toList());
       }
     }
+    return replicas;
+  }
+
+  /** A broker's metadata may not show yet that the resumed moves have ended. */
+  private static Map<TopicPartition, Move> plan(
+      BrokerAdmin admin, Planner planner, Map<TopicPartition, Move> resumed) {
+    Map<TopicPartition, List<Integer>> replicas = replicas(admin);
     resumed.forEach((partition, move) -> replicas.replace(partition, move.to()));
-    ReplicaPlan plan =
-        planner.plan(
-            List.copyOf(
-                admin.await(
-                    "the brokers could not be listed", admin.admin().describeCluster().nodes())),
-            replicas);
+    ReplicaPlan plan = planner.plan(brokers(admin), replicas);
     Map<TopicPartition, Move> changes = new LinkedHashMap<>();
     plan.changes()
         .forEach(
             (partition, next) ->
                 changes.put(partition, new Move(plan.replicasBefore(partition), next)));
     return changes;
+  }
+
+  /** The running brokers. */
+  private static List<Node> brokers(BrokerAdmin admin) {
+    return List.copyOf(
+        admin.await("the brokers could not be listed", admin.admin().describeCluster().nodes()));
   }
 
   private static Row row(Map.Entry<TopicPartition, Move> change) {
@@ -157,11 +190,21 @@ final class Reassignment {
       Map<TopicPartition, Move> running,
       Map<TopicPartition, Move> planned,
       Optional<Throttle> throttle,
-      Streams streams) {
+      Streams streams,
+      Output output) {
     Deque<TopicPartition> waiting = new ArrayDeque<>(planned.keySet());
     Map<TopicPartition, Move> started = new HashMap<>(running);
     long total = (long) running.size() + planned.size();
     try (Progress progress = Progress.of(streams, "partitions")) {
+      MoveWatch watch =
+          new MoveWatch(
+              brokerWaitSeconds,
+              System::nanoTime,
+              text -> {
+                progress.erase();
+                output.note(text);
+                streams.out().flush();
+              });
       while (!waiting.isEmpty() || !started.isEmpty()) {
         Map<TopicPartition, Optional<NewPartitionReassignment>> next = new HashMap<>();
         while (!waiting.isEmpty() && started.size() < atOnce) {
@@ -187,6 +230,7 @@ final class Reassignment {
               admin.admin().electLeaders(ElectionType.PREFERRED, arrived).partitions());
           started.keySet().removeAll(arrived);
         }
+        watch.check(started, brokers(admin).stream().map(Node::id).toList());
         progress.at(total - waiting.size() - started.size(), total);
       }
     }

@@ -77,9 +77,13 @@ public final class Progress implements AutoCloseable {
     isShown = true;
   }
 
-  /** Takes the line away. */
   @Override
   public void close() {
+    erase();
+  }
+
+  /** Removes the line, so that other text can be printed. */
+  public void erase() {
     if (isShown) {
       err.print(ERASE_LINE);
       err.flush();
