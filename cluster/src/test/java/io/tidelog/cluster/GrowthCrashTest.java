@@ -9,6 +9,7 @@ import io.tidelog.broker.ClusterGrowth;
 import io.tidelog.disk.NioDisk;
 import io.tidelog.record.RecordBatch;
 import io.tidelog.testkit.Ports;
+import io.tidelog.testkit.Sample;
 import java.io.IOException;
 import java.io.RandomAccessFile;
 import java.io.UncheckedIOException;
@@ -22,6 +23,7 @@ import java.util.List;
 import java.util.Map;
 import java.util.Set;
 import java.util.concurrent.TimeUnit;
+import java.util.stream.IntStream;
 import java.util.stream.Stream;
 import org.apache.kafka.clients.admin.Admin;
 import org.apache.kafka.clients.admin.NewTopic;
@@ -29,7 +31,6 @@ import org.apache.kafka.clients.consumer.OffsetAndMetadata;
 import org.apache.kafka.clients.producer.KafkaProducer;
 import org.apache.kafka.clients.producer.ProducerRecord;
 import org.apache.kafka.common.TopicPartition;
-import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.CleanupMode;
@@ -37,9 +38,9 @@ import org.junit.jupiter.api.io.TempDir;
 
 /**
  * Cuts the power at every disk call of {@code tidelog cluster grow}. The Raft client writes the
- * metadata log without the simulated disk, so that log is cut before and inside each new batch.
+ * metadata log without the simulated disk, so that log is cut before and inside each new batch. A
+ * short run checks one of the resulting directories.
  */
-@Tag("long")
 class GrowthCrashTest {
   private static final TopicPartition PARTITION = new TopicPartition("t", 0);
   private static final List<String> VALUES = List.of("a", "b", "c");
@@ -75,7 +76,7 @@ class GrowthCrashTest {
     assertThat(images).hasSizeGreaterThan(20);
 
     List<String> failures = new ArrayList<>();
-    for (int index = 0; index < images.size(); index++) {
+    for (int index : Sample.oneOf(IntStream.range(0, images.size()).boxed().toList())) {
       Path image = images.get(index);
       try {
         Path alone = copy(image, root.resolve("alone-" + index));

@@ -26,7 +26,6 @@ import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
 
 /** Three whole nodes on simulated disks lose power together, while records are in flight. */
-@Tag("long")
 class PowerLossTest {
   private static final List<Integer> NODES = List.of(1, 2, 3);
   private static final int PARTITIONS = 3;
@@ -38,6 +37,7 @@ class PowerLossTest {
   private final Semaphore inFlight = new Semaphore(RECORDS / 2);
 
   /** Each node was a leader. The seed decides what its disk keeps. */
+  @Tag("long")
   @ParameterizedTest
   @CsvSource({"1, " + SplitDisk.LOSES_ALL, "2, 3", "3, 4"})
   void in_fsync_mode_any_two_nodes_have_all_that_was_acknowledged(int absent, long seed)
@@ -46,6 +46,12 @@ class PowerLossTest {
     losePowerAndCheck("fsync", seed, returning);
   }
 
+  @Test
+  void in_fsync_mode_the_nodes_return_with_all_that_was_acknowledged() throws Exception {
+    losePowerAndCheck("fsync", SplitDisk.LOSES_ALL, 1, 2, 3);
+  }
+
+  @Tag("long")
   @Test
   void without_fsync_mode_the_same_power_loss_loses_acknowledged_records() {
     assertThatThrownBy(() -> losePowerAndCheck("page-cache", SplitDisk.LOSES_ALL, 1, 2, 3))
