@@ -28,6 +28,7 @@ final class LoopGuard implements DiskCalls.Observer {
           "write",
           "truncate",
           "read",
+          "readFirst",
           "transferTo",
           "open",
           "openReadOnly",
@@ -73,6 +74,7 @@ final class LoopGuard implements DiskCalls.Observer {
       switch (call) {
         case "write" -> cache(path, (long) arguments[1], remaining(arguments[0]));
         case "read" -> read(path, (long) arguments[1], remaining(arguments[0]), 1);
+        case "readFirst" -> read(path, 0, (int) arguments[1], 1);
         case "transferTo" ->
             read(path, (long) arguments[0], (long) arguments[1], (long) arguments[1]);
         default -> {}
