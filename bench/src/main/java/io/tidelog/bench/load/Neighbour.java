@@ -55,7 +55,7 @@ public enum Neighbour {
     return switch (this) {
       case PLAIN, REPACK, COLD ->
           new Payload(RECORDS_PER_BATCH, VALUE_BYTES, Compression.NONE).batch();
-      case GZIP1M -> new Payload(2400, VALUE_BYTES, Compression.gzip().build()).batch();
+      case GZIP1M -> new Payload(2400, VALUE_BYTES, Compression.gzip().build()).generatedBatch();
       case FLUSH1 -> new Payload(1, 1, Compression.NONE).batch();
       case ZSTD_SPARSE -> {
         SimpleRecord[] zeros = new SimpleRecord[200];

@@ -46,11 +46,22 @@ public record Payload(int records, int valueBytes, Compression compression) {
     return batch(RecordBatch.NO_PRODUCER_ID, RecordBatch.NO_PRODUCER_EPOCH);
   }
 
+  /** The same with generated values, for a compressed batch that is larger than the real text. */
+  public MemoryRecords generatedBatch() {
+    return batch(RecordBatch.NO_PRODUCER_ID, RecordBatch.NO_PRODUCER_EPOCH, null);
+  }
+
   /** A batch of an idempotent producer; its first sequence number is 0. */
   public MemoryRecords batch(long producerId, short epoch) {
+    boolean isCompressed = compression.type() != CompressionType.NONE;
+    return batch(producerId, epoch, isCompressed ? RealText.first(records * valueBytes) : null);
+  }
+
+  /**
+   * @param text null for generated values
+   */
+  private MemoryRecords batch(long producerId, short epoch, byte[] text) {
     Random random = new Random(1);
-    byte[] text =
-        compression.type() == CompressionType.NONE ? null : RealText.first(records * valueBytes);
     long nowMs = System.currentTimeMillis();
     SimpleRecord[] values = new SimpleRecord[records];
     for (int i = 0; i < records; i++) {
