@@ -13,13 +13,10 @@ import io.tidelog.bench.wire.ProduceWork;
 import io.tidelog.bench.wire.RawConnection;
 import io.tidelog.bench.wire.Tally;
 import io.tidelog.bench.wire.Topic;
-import java.io.IOException;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
-import java.util.concurrent.ExecutorService;
-import java.util.concurrent.Executors;
-import java.util.concurrent.Future;
+import java.util.concurrent.Callable;
 import org.HdrHistogram.Histogram;
 
 /**
@@ -48,31 +45,27 @@ public final class Durable implements Load.OfRequests {
 
   @Override
   public Subject on(RunningServer server, Plan plan) throws Exception {
-    return new Running(Serving.of(server, plan), Executors.newFixedThreadPool(PRODUCERS));
+    return new Running(Serving.of(server, plan));
   }
 
   private static final class Running extends ServedSubject {
-    private final ExecutorService threads;
-
-    Running(Serving serving, ExecutorService threads) {
+    Running(Serving serving) {
       super(serving);
-      this.threads = threads;
     }
 
     @Override
     Sample run(Duration span) throws Exception {
       Topic topic = serving.topic(1, serving.server().server().durableTopic());
-      List<Future<Tally>> running = new ArrayList<>();
+      List<Callable<Tally>> producers = new ArrayList<>();
       for (RawConnection connection : serving.connect(PRODUCERS)) {
         ProduceWork work = ProduceWork.toAll(topic, Payload.ONE_KIB.batch());
         Pipeline producer = new Pipeline(List.of(connection), work, 1);
-        running.add(threads.submit(() -> producer.run(span, Long.MAX_VALUE)));
+        producers.add(() -> producer.run(span, Long.MAX_VALUE));
       }
       long requests = 0;
       double perSecond = 0;
       Histogram latencies = new Histogram(DIGITS);
-      for (Future<Tally> each : running) {
-        Tally tally = each.get();
+      for (Tally tally : Clients.runAll(producers)) {
         requests += tally.requests();
         perSecond += tally.requests() / tally.seconds();
         latencies.add(tally.latenciesNs());
@@ -83,12 +76,6 @@ public final class Durable implements Load.OfRequests {
           .with(RATE, perSecond)
           .with(P50, latencies.getValueAtPercentile(50) / MS)
           .with(P99, latencies.getValueAtPercentile(99) / MS);
-    }
-
-    @Override
-    public void close() throws IOException {
-      threads.shutdownNow();
-      super.close();
     }
   }
 }
