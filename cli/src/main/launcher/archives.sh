@@ -9,7 +9,7 @@ case $archive_mode in
     exit 2
     ;;
 esac
-serve_archive='' cluster_archive='' verify_archive='' tools_archive='' training_app=''
+serve_archive='' cluster_archive='' verify_archive='' tools_archive='' training_app='' is_cluster_node=''
 
 # name_archives DIRECTORY IDENTITY: an archive fits one set of jars, one Java and some of its options.
 # There are four, since the JVM loads every class in one: for a single node, for a node of a cluster,
@@ -128,6 +128,14 @@ stop_training_broker() {
 # runs_cluster_node ARGUMENT...: whether this command line seems to start a node of a cluster.
 # It only selects an archive, so a wrong guess costs no more than startup time and memory.
 runs_cluster_node() {
+  if [ -z "$is_cluster_node" ]; then
+    is_cluster_node=no
+    if has_cluster_settings "$@"; then is_cluster_node=yes; fi
+  fi
+  [ $is_cluster_node = yes ]
+}
+
+has_cluster_settings() {
   [ "${1:-}" = serve ] || return 1
   local nl=$'\n' argument settings='' text
   shift
