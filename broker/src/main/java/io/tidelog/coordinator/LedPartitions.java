@@ -57,6 +57,12 @@ public final class LedPartitions {
     return led != null && led.settled.isDone();
   }
 
+  /** Whether this partition is loaded, and its log can take a batch without waiting. */
+  public boolean canAppendAtOnce(int index, int maxBytes) {
+    Led led = byIndex.get(index);
+    return led != null && led.settled.isDone() && led.partition.log().canAppendAtOnce(maxBytes);
+  }
+
   Optional<Led> find(TopicPartition partition) {
     return Optional.ofNullable(byIndex.get(partition.partition()));
   }

@@ -106,7 +106,7 @@ final class CoordinatedState {
     return answer;
   }
 
-  private static OffsetCommitRequestData commitOf(Topic topic, String group, long offset) {
+  static OffsetCommitRequestData commitOf(Topic topic, String group, long offset) {
     return new OffsetCommitRequestData()
         .setGroupId(group)
         .setTopics(
@@ -120,7 +120,7 @@ final class CoordinatedState {
                                 .setCommittedOffset(offset)))));
   }
 
-  private static String commit(RawClient wire, OffsetCommitRequestData request) throws IOException {
+  static String commit(RawClient wire, OffsetCommitRequestData request) throws IOException {
     return Errors.forCode(
             wire.call(
                     DataClient.parsed(ApiKeys.OFFSET_COMMIT, request, OFFSETS_BY_NAME),
@@ -134,7 +134,7 @@ final class CoordinatedState {
         .name();
   }
 
-  private static String committed(RawClient wire, Topic topic, String group) throws IOException {
+  static String committed(RawClient wire, Topic topic, String group) throws IOException {
     OffsetFetchRequestData request =
         new OffsetFetchRequestData()
             .setGroups(

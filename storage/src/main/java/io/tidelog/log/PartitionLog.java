@@ -384,6 +384,30 @@ public final class PartitionLog {
     appendOffers(false, offers.toArray(Offer[]::new));
   }
 
+  /**
+   * Whether an uncompressed batch of up to this size, with the current time, needs no roll, flush,
+   * recompression or index file, and the lock is free. Only a log's single writer can rely on that.
+   * Internal: not part of the released API.
+   */
+  public boolean canAppendAtOnce(int maxBytes) {
+    if (!lock.tryLock()) {
+      return false;
+    }
+    NonBlocking scope = NonBlocking.begin();
+    try {
+      return closed == null
+          && settings.flushMessages() == Long.MAX_VALUE
+          && settings.flushMs() == Long.MAX_VALUE
+          && settings.coordinatorRules().packing().isEmpty()
+          && rollRule.isFarFromRoll(view, maxBytes, settings);
+    } catch (IOException | WouldBlockException leftToTheAppend) {
+      return false;
+    } finally {
+      scope.end();
+      lock.unlock();
+    }
+  }
+
   /** The only append path. */
   private void appendOffers(boolean mayBlock, Offer... offers) {
     try (Validation validation = around.validations().borrow()) {

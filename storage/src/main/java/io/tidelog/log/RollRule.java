@@ -8,6 +8,8 @@ import java.util.random.RandomGenerator;
 
 /** When the active segment is closed and a new one begun. Guarded by the log's lock. */
 final class RollRule {
+  private static final long MARGIN_MS = 60_000;
+
   private final InstantSource clock;
   private final RandomGenerator random;
   private final SegmentBudget budget;
@@ -32,6 +34,17 @@ final class RollRule {
         || (active.sizeBytes() > 0
             && isSpent(active, batch, settings, 0, 0)
             && mayRoll(view, batch, settings));
+  }
+
+  /** Whether a batch of up to this size, stamped within a minute, will need no roll. */
+  boolean isFarFromRoll(LogView view, int maxBytes, LogSettings settings) throws IOException {
+    Segment active = view.active();
+    long first = active.firstTimestamp();
+    return first >= 0
+        && clock.millis() + MARGIN_MS - first <= settings.segmentMs() - jitterMs
+        && (long) active.sizeBytes() + maxBytes <= settings.segmentBytes()
+        && active.canHold(view.end() + maxBytes) // A record has more than one byte.
+        && !active.isIndexFull(settings.segmentIndexBytes(), 0);
   }
 
   /** Whether a fetched batch that starts a write must go to a new segment. */

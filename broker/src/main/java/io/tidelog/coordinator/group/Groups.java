@@ -224,11 +224,17 @@ public final class Groups implements TopicsListener, Closeable {
   /** Commits offsets; each topic of the request carries both its name and its id. */
   public CompletableFuture<OffsetCommitResponseData> commitOffsets(
       AuthorizableRequestContext from, OffsetCommitRequestData request) {
-    return limited(
-        (groups, limits) -> {
-          limits.check(request);
-          return groups.commitOffsets(from, request, BufferSupplier.NO_CACHING);
-        });
+    return host.started()
+        .thenCompose(
+            groups -> {
+              groups.limits().check(request);
+              GroupCoordinator coordinator = groups.coordinator();
+              return groups
+                  .commits()
+                  .run(
+                      request,
+                      () -> coordinator.commitOffsets(from, request, BufferSupplier.NO_CACHING));
+            });
   }
 
   /**

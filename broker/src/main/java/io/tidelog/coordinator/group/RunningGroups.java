@@ -13,29 +13,21 @@ import io.tidelog.replica.Partition;
 import io.tidelog.replica.Topic;
 import io.tidelog.security.acl.AccessControl;
 import io.tidelog.store.Surroundings;
-import java.util.Map;
 import java.util.Optional;
 import java.util.OptionalInt;
-import java.util.Set;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.Executor;
 import java.util.function.Supplier;
-import org.apache.kafka.common.TopicPartition;
 import org.apache.kafka.common.message.ListGroupsRequestData;
 import org.apache.kafka.common.metrics.Metrics;
 import org.apache.kafka.coordinator.common.runtime.CoordinatorRecord;
-import org.apache.kafka.coordinator.common.runtime.CoordinatorRuntimeMetricsImpl;
 import org.apache.kafka.coordinator.common.runtime.Deserializer;
-import org.apache.kafka.coordinator.group.GroupConfigManager;
 import org.apache.kafka.coordinator.group.GroupCoordinator;
 import org.apache.kafka.coordinator.group.GroupCoordinatorConfig;
 import org.apache.kafka.coordinator.group.GroupCoordinatorRecordSerde;
-import org.apache.kafka.coordinator.group.GroupCoordinatorService;
 import org.apache.kafka.coordinator.group.metrics.GroupCoordinatorMetrics;
 import org.apache.kafka.image.MetadataDelta;
 import org.apache.kafka.image.MetadataImage;
-import org.apache.kafka.server.share.persister.NoOpStatePersister;
-import org.apache.kafka.server.util.PartitionMetadataClient;
 
 /** Assembles and runs Kafka's group coordinator for one {@code __consumer_offsets} topic. */
 final class RunningGroups implements LazyCoordinator.Hosted {
@@ -50,6 +42,7 @@ final class RunningGroups implements LazyCoordinator.Hosted {
   private final ClockTimer timer;
   private final GroupLimits limits;
   private final GroupCoordinator coordinator;
+  private final QuickCommits commits;
   private final MetadataFeed feed;
 
   private RunningGroups(
@@ -66,26 +59,23 @@ final class RunningGroups implements LazyCoordinator.Hosted {
     ClockTime time = new ClockTime(around.clock());
     timer = new ClockTimer(time, around.scheduler());
     limits = new GroupLimits(topics.limits(), led, partitionCount, timer::nowMs);
+    GroupEventQueues events = new GroupEventQueues(config.numThreads());
+    commits = new QuickCommits(events, led, partitionCount, config);
     coordinator =
-        new GroupCoordinatorService.Builder(topics.node().nodeId(), config)
-            .withTime(time)
-            .withTimer(timer)
-            .withWriter(new StateWriter(led, admission, limits::written))
-            .withLoader(
-                new StateLoader<CoordinatorRecord>(
-                    led, executor, time, config.offsetsLoadBufferSize(), this::deserializerOf))
-            .withCoordinatorRuntimeMetrics(
-                new CoordinatorRuntimeMetricsImpl(
-                    metrics, GroupCoordinatorMetrics.METRICS_GROUP, false))
-            .withGroupCoordinatorMetrics(new GroupCoordinatorMetrics(registry, metrics))
-            .withGroupConfigManager(new GroupConfigManager(config, settings.shareConfig()))
-            .withPersister(new NoOpStatePersister())
-            .withAuthorizerPlugin(
+        new GroupServices(
+                topics.node().nodeId(),
+                settings,
+                time,
+                timer,
+                new GroupCoordinatorMetrics(registry, metrics),
                 access.isEnforced()
                     ? Optional.of(access.authorizer().orElseThrow().plugin())
                     : Optional.empty())
-            .withPartitionMetadataClient(new NoShareGroups())
-            .build();
+            .build(
+                events,
+                new StateWriter(led, admission, limits::written),
+                new StateLoader<CoordinatorRecord>(
+                    led, executor, time, config.offsetsLoadBufferSize(), this::deserializerOf));
     feed = new MetadataFeed(coordinator, executor);
   }
 
@@ -126,6 +116,10 @@ final class RunningGroups implements LazyCoordinator.Hosted {
 
   GroupLimits limits() {
     return limits;
+  }
+
+  QuickCommits commits() {
+    return commits;
   }
 
   GroupCoordinator coordinator() {
@@ -180,17 +174,5 @@ final class RunningGroups implements LazyCoordinator.Hosted {
   public CompletableFuture<?> finish() {
     return feed.close()
         .thenCompose(done -> coordinator.listGroups(null, new ListGroupsRequestData()));
-  }
-
-  /** Only share groups use this client, and they are not supported. */
-  private static final class NoShareGroups implements PartitionMetadataClient {
-    @Override
-    public Map<TopicPartition, CompletableFuture<OffsetResponse>> listLatestOffsets(
-        Set<TopicPartition> partitions) {
-      return Map.of();
-    }
-
-    @Override
-    public void close() {}
   }
 }

@@ -4,6 +4,7 @@ import io.tidelog.coordinator.ClockTime;
 import io.tidelog.coordinator.ClockTimer;
 import io.tidelog.coordinator.LazyCoordinator;
 import io.tidelog.coordinator.LedPartitions;
+import io.tidelog.coordinator.NoRuntimeMetrics;
 import io.tidelog.coordinator.StateLoader;
 import io.tidelog.coordinator.StateWriter;
 import io.tidelog.coordinator.TransactionErrors;
@@ -22,7 +23,6 @@ import java.util.function.Function;
 import org.apache.kafka.common.TopicPartition;
 import org.apache.kafka.common.errors.CoordinatorLoadInProgressException;
 import org.apache.kafka.common.errors.UnsupportedVersionException;
-import org.apache.kafka.common.metrics.Metrics;
 import org.apache.kafka.common.utils.Utils;
 import org.apache.kafka.common.utils.internals.LogContext;
 import org.apache.kafka.coordinator.common.runtime.CoordinatorMetrics;
@@ -30,10 +30,8 @@ import org.apache.kafka.coordinator.common.runtime.CoordinatorMetricsShard;
 import org.apache.kafka.coordinator.common.runtime.CoordinatorResult;
 import org.apache.kafka.coordinator.common.runtime.CoordinatorRuntime;
 import org.apache.kafka.coordinator.common.runtime.CoordinatorRuntime.CoordinatorReadOperation;
-import org.apache.kafka.coordinator.common.runtime.CoordinatorRuntimeMetricsImpl;
 import org.apache.kafka.coordinator.common.runtime.MultiThreadedEventProcessor;
 import org.apache.kafka.coordinator.transaction.TransactionMetadata;
-import org.apache.kafka.coordinator.transaction.TransactionStateManagerConfig;
 import org.apache.kafka.server.common.TransactionVersion;
 import org.apache.kafka.server.util.timer.TimerTask;
 import org.apache.kafka.timeline.SnapshotRegistry;
@@ -54,7 +52,6 @@ final class RunningTransactions implements LazyCoordinator.Hosted {
   private final ClockTime time;
   private final ClockTimer timer;
   private final LedPartitions led = new LedPartitions();
-  private final Metrics metrics = new Metrics();
   private final CoordinatorRuntime<TransactionShard, TransactionRecord> runtime;
   private final TransactionCompleter.Markers markers;
 
@@ -84,9 +81,7 @@ final class RunningTransactions implements LazyCoordinator.Hosted {
   private CoordinatorRuntime<TransactionShard, TransactionRecord> runtime(
       Executor executor, int loadBufferBytes) {
     TransactionRecordFormat format = new TransactionRecordFormat(this::transactionVersion);
-    CoordinatorRuntimeMetricsImpl runtimeMetrics =
-        new CoordinatorRuntimeMetricsImpl(
-            metrics, TransactionStateManagerConfig.METRICS_GROUP, false);
+    NoRuntimeMetrics runtimeMetrics = new NoRuntimeMetrics();
     LogContext context = new LogContext("[transactions] ");
     return new CoordinatorRuntime.Builder<TransactionShard, TransactionRecord>()
         .withLogContext(context)
@@ -287,7 +282,6 @@ final class RunningTransactions implements LazyCoordinator.Hosted {
   @Override
   public void close() {
     Utils.closeQuietly(runtime, "the transaction coordinator");
-    metrics.close();
   }
 
   /** Sends an empty write to every shard, which responds after all earlier writes. */

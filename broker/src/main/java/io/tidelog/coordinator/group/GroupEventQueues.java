@@ -1,0 +1,190 @@
+package io.tidelog.coordinator.group;
+
+import java.util.ArrayDeque;
+import java.util.Deque;
+import java.util.Map;
+import java.util.concurrent.ConcurrentHashMap;
+import java.util.concurrent.ExecutorService;
+import java.util.concurrent.Executors;
+import java.util.concurrent.RejectedExecutionException;
+import java.util.concurrent.TimeUnit;
+import java.util.concurrent.atomic.AtomicInteger;
+import java.util.function.BooleanSupplier;
+import java.util.function.Supplier;
+import org.apache.kafka.coordinator.common.runtime.CoordinatorEvent;
+import org.apache.kafka.coordinator.common.runtime.CoordinatorEventProcessor;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+
+/**
+ * Runs the group coordinator's events, one at a time and in order for each partition. A pool of
+ * threads runs them, except for those of {@link #runOnCaller}. Thread-safe.
+ */
+final class GroupEventQueues implements CoordinatorEventProcessor {
+  private static final Logger LOG = LoggerFactory.getLogger(GroupEventQueues.class);
+
+  /** The write, its flush and the new high watermark. Then other partitions get the thread. */
+  private static final int EVENTS_PER_TURN = 3;
+
+  private final Map<Integer, PartitionQueue> queues = new ConcurrentHashMap<>();
+  private final ExecutorService pool;
+  private volatile boolean isClosed;
+
+  /**
+   * @param isFromCaller whether the caller of {@link #runOnCaller} has added it
+   */
+  private record Queued(CoordinatorEvent event, boolean isFromCaller) {}
+
+  GroupEventQueues(int threads) {
+    AtomicInteger started = new AtomicInteger();
+    pool =
+        Executors.newFixedThreadPool(
+            threads, work -> new Thread(work, "tidelog-group-events-" + started.getAndIncrement()));
+  }
+
+  @Override
+  public void enqueueLast(CoordinatorEvent event) {
+    queueOf(event.key().partition()).add(event, false);
+  }
+
+  @Override
+  public void enqueueFirst(CoordinatorEvent event) {
+    queueOf(event.key().partition()).add(event, true);
+  }
+
+  /**
+   * Calls the coordinator. If the partition is idle, this thread then runs the events that the call
+   * has caused, which saves two hand-offs. It never runs an event that another thread has added.
+   *
+   * @param isQuick is asked while no event of the partition runs; false leaves all to the pool
+   */
+  <T> T runOnCaller(int partition, BooleanSupplier isQuick, Supplier<T> call) {
+    PartitionQueue queue = queueOf(partition);
+    if (!queue.tryClaim()) {
+      return call.get();
+    }
+    try {
+      boolean mayRun = isQuick.getAsBoolean();
+      T result = call.get();
+      if (mayRun) {
+        queue.runEvents(true);
+      }
+      return result;
+    } finally {
+      queue.endTurn();
+    }
+  }
+
+  private PartitionQueue queueOf(int partition) {
+    PartitionQueue known = queues.get(partition);
+    return known != null ? known : queues.computeIfAbsent(partition, key -> new PartitionQueue());
+  }
+
+  /** Waits for the running events, even if it is interrupted, and fails all others. */
+  @Override
+  public void close() {
+    isClosed = true;
+    boolean isInterrupted = false;
+    while (!pool.isTerminated()) {
+      try {
+        for (PartitionQueue queue : queues.values()) {
+          queue.awaitIdle();
+        }
+        pool.shutdown();
+        pool.awaitTermination(1, TimeUnit.MINUTES);
+      } catch (InterruptedException e) {
+        isInterrupted = true;
+      }
+    }
+    if (isInterrupted) {
+      Thread.currentThread().interrupt();
+    }
+  }
+
+  private void run(CoordinatorEvent event) {
+    try {
+      if (isClosed) {
+        event.complete(new RejectedExecutionException("The group coordinator is shutting down."));
+      } else {
+        event.run();
+      }
+    } catch (Throwable thrown) {
+      LOG.error("{} of the group coordinator failed", event, thrown);
+      event.complete(thrown);
+    }
+  }
+
+  private final class PartitionQueue {
+    private final Deque<Queued> events = new ArrayDeque<>();
+
+    /** Whether a thread has its turn, or the pool has a task for it. True while events wait. */
+    private boolean isBusy;
+
+    /** Null unless it is the turn of a caller of {@link #runOnCaller}. */
+    private Thread caller;
+
+    synchronized void add(CoordinatorEvent event, boolean isFirst) {
+      if (isClosed) {
+        throw new RejectedExecutionException("The group coordinator is shut down.");
+      }
+      Queued queued = new Queued(event, Thread.currentThread().equals(caller));
+      if (isFirst) {
+        events.addFirst(queued);
+      } else {
+        events.addLast(queued);
+      }
+      if (!isBusy) {
+        isBusy = true;
+        pool.execute(this::takeTurn);
+      }
+    }
+
+    synchronized boolean tryClaim() {
+      if (isBusy || isClosed) {
+        return false;
+      }
+      isBusy = true;
+      caller = Thread.currentThread();
+      return true;
+    }
+
+    private void takeTurn() {
+      try {
+        runEvents(false);
+      } finally {
+        endTurn();
+      }
+    }
+
+    void runEvents(boolean isCaller) {
+      for (int i = 0; i < EVENTS_PER_TURN; i++) {
+        CoordinatorEvent event = poll(isCaller);
+        if (event == null) {
+          return;
+        }
+        run(event);
+      }
+    }
+
+    private synchronized CoordinatorEvent poll(boolean isCaller) {
+      Queued first = events.peek();
+      return first == null || (isCaller && !first.isFromCaller) ? null : events.remove().event;
+    }
+
+    synchronized void endTurn() {
+      caller = null;
+      isBusy = !events.isEmpty();
+      if (isBusy) {
+        pool.execute(this::takeTurn);
+      } else if (isClosed) {
+        notifyAll();
+      }
+    }
+
+    synchronized void awaitIdle() throws InterruptedException {
+      while (isBusy) {
+        wait();
+      }
+    }
+  }
+}

@@ -1,0 +1,125 @@
+package io.tidelog.coordinator.group;
+
+import io.tidelog.coordinator.NoRuntimeMetrics;
+import java.lang.reflect.Constructor;
+import java.time.Duration;
+import java.util.Map;
+import java.util.Optional;
+import java.util.Set;
+import java.util.concurrent.CompletableFuture;
+import org.apache.kafka.common.TopicPartition;
+import org.apache.kafka.common.compress.Compression;
+import org.apache.kafka.common.internals.Plugin;
+import org.apache.kafka.common.utils.Time;
+import org.apache.kafka.common.utils.internals.LogContext;
+import org.apache.kafka.coordinator.common.runtime.CoordinatorBackgroundThreadPoolExecutor;
+import org.apache.kafka.coordinator.common.runtime.CoordinatorEventProcessor;
+import org.apache.kafka.coordinator.common.runtime.CoordinatorLoader;
+import org.apache.kafka.coordinator.common.runtime.CoordinatorRecord;
+import org.apache.kafka.coordinator.common.runtime.CoordinatorRuntime;
+import org.apache.kafka.coordinator.common.runtime.PartitionWriter;
+import org.apache.kafka.coordinator.group.GroupConfigManager;
+import org.apache.kafka.coordinator.group.GroupCoordinator;
+import org.apache.kafka.coordinator.group.GroupCoordinatorConfig;
+import org.apache.kafka.coordinator.group.GroupCoordinatorRecordSerde;
+import org.apache.kafka.coordinator.group.GroupCoordinatorService;
+import org.apache.kafka.coordinator.group.GroupCoordinatorShard;
+import org.apache.kafka.coordinator.group.metrics.GroupCoordinatorMetrics;
+import org.apache.kafka.server.authorizer.Authorizer;
+import org.apache.kafka.server.share.persister.NoOpStatePersister;
+import org.apache.kafka.server.share.persister.Persister;
+import org.apache.kafka.server.util.PartitionMetadataClient;
+import org.apache.kafka.server.util.timer.Timer;
+
+/**
+ * Builds Kafka's group coordinator around an event processor of the broker. Kafka's own builder
+ * takes none, so the service's package-private constructor is called by reflection.
+ */
+record GroupServices(
+    int nodeId,
+    GroupSettings settings,
+    Time time,
+    Timer timer,
+    GroupCoordinatorMetrics metrics,
+    Optional<Plugin<Authorizer>> authorizer) {
+
+  GroupCoordinator build(
+      CoordinatorEventProcessor events,
+      PartitionWriter writer,
+      CoordinatorLoader<CoordinatorRecord> loader) {
+    GroupCoordinatorConfig config = settings.config();
+    String name = "GroupCoordinator id=" + nodeId;
+    LogContext logging = new LogContext("[" + name + "] ");
+    GroupConfigManager groupConfigs = new GroupConfigManager(config, settings.shareConfig());
+    NoRuntimeMetrics dropped = new NoRuntimeMetrics();
+    CoordinatorRuntime<GroupCoordinatorShard, CoordinatorRecord> runtime =
+        new CoordinatorRuntime.Builder<GroupCoordinatorShard, CoordinatorRecord>()
+            .withLogPrefix(name)
+            .withLogContext(logging)
+            .withTime(time)
+            .withTimer(timer)
+            .withEventProcessor(events)
+            .withExecutorService(
+                new CoordinatorBackgroundThreadPoolExecutor(
+                    "group-coordinator-background-", config.numBackgroundThreads(), time, dropped))
+            .withCoordinatorShardBuilderSupplier(
+                () ->
+                    new GroupCoordinatorShard.Builder(config, groupConfigs)
+                        .withAuthorizerPlugin(authorizer))
+            .withLoader(loader)
+            .withPartitionWriter(writer)
+            .withSerializer(new GroupCoordinatorRecordSerde())
+            .withCompression(Compression.of(config.offsetTopicCompressionType()).build())
+            .withAppendLingerMs(config.appendLingerMs())
+            .withCachedBufferMaxBytesSupplier(config::cachedBufferMaxBytes)
+            .withWriteTimeout(Duration.ofMillis(config.offsetCommitTimeoutMs()))
+            .withCoordinatorMetrics(metrics)
+            .withCoordinatorRuntimeMetrics(dropped)
+            .build();
+    try {
+      return constructor()
+          .newInstance(
+              logging,
+              config,
+              runtime,
+              metrics,
+              groupConfigs,
+              new NoOpStatePersister(),
+              timer,
+              new NoShareGroups(),
+              Optional.ofNullable(config.streamsGroupTopologyDescriptionPlugin(Map.of())),
+              time);
+    } catch (ReflectiveOperationException e) {
+      throw new IllegalStateException("Cannot create Kafka's group coordinator: " + e, e);
+    }
+  }
+
+  private static Constructor<GroupCoordinatorService> constructor() throws NoSuchMethodException {
+    Constructor<GroupCoordinatorService> constructor =
+        GroupCoordinatorService.class.getDeclaredConstructor(
+            LogContext.class,
+            GroupCoordinatorConfig.class,
+            CoordinatorRuntime.class,
+            GroupCoordinatorMetrics.class,
+            GroupConfigManager.class,
+            Persister.class,
+            Timer.class,
+            PartitionMetadataClient.class,
+            Optional.class,
+            Time.class);
+    constructor.setAccessible(true);
+    return constructor;
+  }
+
+  /** Only share groups use this client, and they are not supported. */
+  private static final class NoShareGroups implements PartitionMetadataClient {
+    @Override
+    public Map<TopicPartition, CompletableFuture<OffsetResponse>> listLatestOffsets(
+        Set<TopicPartition> partitions) {
+      return Map.of();
+    }
+
+    @Override
+    public void close() {}
+  }
+}
