@@ -21,11 +21,18 @@ import java.util.function.IntFunction;
  * <p>Buffers given back are kept for the next taker. They count towards the limit and go when their
  * room is needed for another size; their memory then returns to the system with the next garbage
  * collection.
+ *
+ * <p>While memory is plentiful, each loop reuses its own {@link LoopBuffers} and takes no lock.
  */
 final class BufferPool {
   static final int SMALLEST_BYTES = 4096;
 
   private static final int LARGEST_SMALL_BYTES = 16 << 10;
+
+  /** All loops together keep at most this part of the limit for themselves. */
+  private static final int LOOPS_SHARE_DIVISOR = 16;
+
+  private static final long MAX_BYTES_PER_LOOP = 2 << 20;
 
   private final long limitBytes;
   private final long keptForSmallBytes;
@@ -36,6 +43,13 @@ final class BufferPool {
   private long usedSmallBytes;
   private long idleBytes;
   private Object overdrawnBy;
+  private final ThreadLocal<LoopBuffers> ofLoop = new ThreadLocal<>();
+  private final List<LoopBuffers> ofLoops = new ArrayList<>();
+
+  /**
+   * Whether half of the memory is taken or a loop waits. Every release must then reach the pool.
+   */
+  private volatile boolean isScarce;
 
   BufferPool(long limitBytes) {
     this(limitBytes, ByteBuffer::allocateDirect);
@@ -47,9 +61,23 @@ final class BufferPool {
     this.allocator = allocator;
   }
 
+  /** Lets the calling thread, one of so many loops, keep some buffers for itself. */
+  synchronized void registerLoop(int loops) {
+    long maxBytes = Math.min(MAX_BYTES_PER_LOOP, limitBytes / LOOPS_SHARE_DIVISOR / loops);
+    LoopBuffers own = new LoopBuffers(maxBytes, this::releaseShared);
+    ofLoop.set(own);
+    ofLoops.add(own);
+  }
+
   /** A cleared buffer of this size or more, or null if the limit would be passed. */
-  synchronized ByteBuffer acquire(int sizeBytes) throws NoMemoryException {
+  ByteBuffer acquire(int sizeBytes) throws NoMemoryException {
     int capacity = roundUp(sizeBytes);
+    LoopBuffers own = ofLoop.get();
+    ByteBuffer kept = own == null || isScarce ? null : own.take(capacity);
+    return kept != null ? kept : acquireShared(capacity);
+  }
+
+  private synchronized ByteBuffer acquireShared(int capacity) throws NoMemoryException {
     return hasRoomFor(capacity) ? take(capacity) : null;
   }
 
@@ -57,11 +85,12 @@ final class BufferPool {
    * As {@link #acquire}, for a frame that has begun to arrive: one owner at a time may pass the
    * limit, so that frames which fill the memory between them cannot wait for each other for ever.
    */
-  synchronized ByteBuffer acquireToFinish(int sizeBytes, Object owner) throws NoMemoryException {
+  ByteBuffer acquireToFinish(int sizeBytes, Object owner) throws NoMemoryException {
     ByteBuffer within = acquire(sizeBytes);
-    if (within != null) {
-      return within;
-    }
+    return within != null ? within : overdraw(sizeBytes, owner);
+  }
+
+  private synchronized ByteBuffer overdraw(int sizeBytes, Object owner) throws NoMemoryException {
     if (isOverdrawn() && overdrawnBy != owner) {
       return null;
     }
@@ -71,6 +100,18 @@ final class BufferPool {
 
   /** Takes a buffer back and tells those who wait. */
   void release(ByteBuffer buffer) {
+    LoopBuffers own = ofLoop.get();
+    if (own == null) {
+      releaseShared(buffer);
+    } else if (isScarce) {
+      releaseShared(buffer);
+      own.clear();
+    } else {
+      own.add(buffer);
+    }
+  }
+
+  private void releaseShared(ByteBuffer buffer) {
     List<Runnable> toTell;
     synchronized (this) {
       count(buffer, -1);
@@ -86,6 +127,7 @@ final class BufferPool {
       }
       toTell = List.copyOf(waiters);
       waiters.clear();
+      updateScarcity();
     }
     toTell.forEach(Runnable::run);
   }
@@ -93,11 +135,16 @@ final class BufferPool {
   /** Runs the action once, on the releasing thread, after the next release. */
   synchronized void whenReleased(Runnable action) {
     waiters.add(action);
+    updateScarcity();
   }
 
-  /** Bytes in buffers that are taken. */
+  /** Bytes in buffers that connections and requests hold. */
   synchronized long usedBytes() {
-    return usedBytes;
+    long inUse = usedBytes;
+    for (LoopBuffers kept : ofLoops) {
+      inUse -= kept.sizeBytes();
+    }
+    return Math.max(0, inUse);
   }
 
   private ByteBuffer take(int capacity) throws NoMemoryException {
@@ -134,6 +181,11 @@ final class BufferPool {
     if (buffer.capacity() <= LARGEST_SMALL_BYTES) {
       usedSmallBytes += (long) sign * buffer.capacity();
     }
+    updateScarcity();
+  }
+
+  private void updateScarcity() {
+    isScarce = usedBytes > limitBytes / 2 || !waiters.isEmpty();
   }
 
   private void makeRoom(int capacity) {

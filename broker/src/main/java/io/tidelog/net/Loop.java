@@ -139,6 +139,7 @@ final class Loop implements EventLoop, Runnable {
 
   @Override
   public void run() {
+    service.pool().registerLoop(group.size());
     watchIdle();
     while (!hasEnded) {
       try {

@@ -48,6 +48,10 @@ final class LoopGroup {
     return service;
   }
 
+  int size() {
+    return loops.size();
+  }
+
   /** The loop that accepts. */
   Loop first() {
     return loops.get(0);

@@ -7,17 +7,27 @@ import java.nio.ByteBuffer;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Random;
+import java.util.concurrent.Callable;
+import java.util.concurrent.ExecutorService;
+import java.util.concurrent.Executors;
+import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicInteger;
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.ValueSource;
 
 class BufferPoolTest {
   private static final int KIB = 1024;
 
-  @Test
-  void the_limit_holds_for_any_mix_of_sizes() throws Exception {
+  @ParameterizedTest
+  @ValueSource(booleans = {false, true})
+  void the_limit_holds_for_any_mix_of_sizes(boolean isLoop) throws Exception {
     long seed = 42;
     Random random = new Random(seed);
     BufferPool pool = new BufferPool(1000 * KIB);
+    if (isLoop) {
+      pool.registerLoop(1);
+    }
     List<ByteBuffer> taken = new ArrayList<>();
     for (int i = 0; i < 20_000; i++) {
       if (random.nextBoolean() || taken.isEmpty()) {
@@ -38,6 +48,45 @@ class BufferPoolTest {
           .isEqualTo(inUse)
           .isLessThanOrEqualTo(1000 * KIB);
     }
+  }
+
+  @Test
+  void a_loop_reuses_its_buffers_while_another_thread_holds_the_lock() throws Exception {
+    BufferPool pool = new BufferPool(1000 * KIB);
+    ExecutorService loop = Executors.newSingleThreadExecutor();
+    Callable<ByteBuffer> use =
+        () -> {
+          ByteBuffer buffer = pool.acquire(10 * KIB);
+          assertThat(buffer.position()).isZero();
+          pool.release(buffer.position(1));
+          return buffer;
+        };
+    try {
+      loop.execute(() -> pool.registerLoop(1));
+      ByteBuffer first = loop.submit(use).get();
+      synchronized (pool) {
+        assertThat(loop.submit(use).get(20, TimeUnit.SECONDS)).isSameAs(first);
+      }
+      assertThat(pool.usedBytes()).isZero();
+    } finally {
+      loop.shutdown();
+    }
+  }
+
+  @Test
+  void a_loop_returns_its_buffers_when_another_one_waits_for_memory() throws Exception {
+    BufferPool pool = new BufferPool(1024 * KIB);
+    pool.registerLoop(1);
+    ByteBuffer held = pool.acquire(4 * KIB);
+    pool.release(pool.acquire(32 * KIB));
+    assertThat(pool.acquire(896 * KIB)).isNull();
+    AtomicInteger told = new AtomicInteger();
+    pool.whenReleased(told::incrementAndGet);
+
+    pool.release(held);
+
+    assertThat(told).hasValue(1);
+    assertThat(pool.acquire(896 * KIB)).isNotNull();
   }
 
   @Test

@@ -1,7 +1,8 @@
 package io.tidelog.log;
 
 import io.tidelog.record.Codecs;
-import java.util.ArrayDeque;
+import java.util.Deque;
+import java.util.concurrent.ConcurrentLinkedDeque;
 import java.util.function.Supplier;
 
 /**
@@ -10,7 +11,7 @@ import java.util.function.Supplier;
  */
 public final class Validations implements AutoCloseable {
   private final Supplier<Codecs> codecs;
-  private final ArrayDeque<Validation> idle = new ArrayDeque<>();
+  private final Deque<Validation> idle = new ConcurrentLinkedDeque<>();
 
   /**
    * @param codecs makes the codecs of one validator
@@ -21,13 +22,8 @@ public final class Validations implements AutoCloseable {
 
   /** A validator for one append; closing it gives it back. */
   Validation borrow() {
-    synchronized (idle) {
-      Validation validation = idle.pollLast();
-      if (validation != null) {
-        return validation;
-      }
-    }
-    return new Validation(this::giveBack, codecs.get());
+    Validation validation = idle.pollLast();
+    return validation != null ? validation : new Validation(this::giveBack, codecs.get());
   }
 
   private void giveBack(Validation validation) {
@@ -36,17 +32,14 @@ public final class Validations implements AutoCloseable {
       validation.free();
       return;
     }
-    synchronized (idle) {
-      idle.addLast(validation);
-    }
+    idle.addLast(validation);
   }
 
   /** Frees the native memory of the idle ones. */
   @Override
   public void close() {
-    synchronized (idle) {
-      idle.forEach(Validation::free);
-      idle.clear();
+    for (Validation each = idle.pollLast(); each != null; each = idle.pollLast()) {
+      each.free();
     }
   }
 }
