@@ -289,7 +289,8 @@ public final class BrokerSettings {
             receiveMemoryBytes < 0 ? defaultReceiveMemoryBytes(standard) : receiveMemoryBytes,
             server.integer("max.connections"),
             idleMs < 0 ? NEVER_MS : Math.min(idleMs, NEVER_MS),
-            standard.drainMs()),
+            standard.drainMs(),
+            server.integer("tidelog.network.coalesce.max.us")),
         new SocketTuning(
             server.integer("socket.listen.backlog.size"),
             server.integer("socket.send.buffer.bytes"),

@@ -233,6 +233,13 @@ public final class BrokerConfigDef {
         MAX_INT,
         "Event loop threads per listener. They also process the requests; there are no separate I/O threads.");
     number(
+        "tidelog.network.coalesce.max.us",
+        INT,
+        "400",
+        0,
+        10_000,
+        "The longest [pause](fairness.md#pauses) in which an event loop collects pipelined requests, in microseconds. 0 turns pauses off.");
+    number(
         "socket.send.buffer.bytes",
         INT,
         "-1",

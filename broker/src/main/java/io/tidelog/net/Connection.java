@@ -55,6 +55,7 @@ final class Connection implements Loop.Selectable {
   private final Login login;
 
   private final FramePace pace;
+  private final Coalescing.Depth depth = new Coalescing.Depth();
   private long lastMoveNanos;
   private int futileWrites;
   private boolean inTurn;
@@ -347,6 +348,7 @@ final class Connection implements Loop.Selectable {
     try {
       short apiKey = reader.nextApiKey();
       ByteBuffer frame = reader.next();
+      loop.coalescing().started(depth, loop.round(), frame.remaining(), nowNanos);
       if (login == null || !login.intercept(apiKey, frame)) {
         start(decode(frame));
       }

@@ -15,7 +15,9 @@ import java.util.Queue;
 import java.util.Set;
 import java.util.concurrent.ConcurrentLinkedQueue;
 import java.util.concurrent.RejectedExecutionException;
+import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicBoolean;
+import java.util.concurrent.locks.LockSupport;
 import java.util.function.LongSupplier;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
@@ -54,6 +56,7 @@ final class Loop implements EventLoop, Runnable {
   private final Deque<Connection> queued = new ArrayDeque<>();
   private final Deque<Peer> closedPeers = new ArrayDeque<>();
   private final StarvedConnections starved;
+  private final Coalescing coalescing;
   private TlsBuffers tlsBuffers;
   private long round;
   private boolean isDraining;
@@ -65,6 +68,8 @@ final class Loop implements EventLoop, Runnable {
     this.selector = selector;
     this.nanoClock = nanoClock;
     this.starved = new StarvedConnections(this, group);
+    this.coalescing =
+        new Coalescing(TimeUnit.MICROSECONDS.toNanos(service.limits().maxCoalesceMicros()));
     this.thread = new Thread(this, "tidelog-loop-" + number);
   }
 
@@ -87,6 +92,10 @@ final class Loop implements EventLoop, Runnable {
   /** The number of the current round. */
   long round() {
     return round;
+  }
+
+  Coalescing coalescing() {
+    return coalescing;
   }
 
   /** Where the connection whose turn it is writes its responses. */
@@ -224,6 +233,10 @@ final class Loop implements EventLoop, Runnable {
     long nowNanos = nanoTime();
     long waitNanos = queued.isEmpty() ? timers.delayNanos(nowNanos) : 0;
     service.events().selecting(nowNanos);
+    long pauseNanos = coalescing.endRound(nowNanos);
+    if (pauseNanos > 0 && (waitNanos < 0 || waitNanos > pauseNanos) && tasks.isEmpty()) {
+      LockSupport.parkNanos(pauseNanos);
+    }
     isAsleep.set(true);
     boolean mustNotWait = waitNanos == 0 || !tasks.isEmpty() || hasEnded;
     if (mustNotWait) {

@@ -12,9 +12,15 @@ package io.tidelog.net;
  * @param idleMs a connection is closed after so long without a byte either way and without a
  *     request under way ({@code connections.max.idle.ms})
  * @param drainMs how long a closing server waits for the responses under way
+ * @param maxCoalesceMicros the longest pause in which a loop collects pipelined requests
  */
 public record NetLimits(
-    int maxFrameBytes, long receiveMemoryBytes, int maxConnections, long idleMs, long drainMs) {
+    int maxFrameBytes,
+    long receiveMemoryBytes,
+    int maxConnections,
+    long idleMs,
+    long drainMs,
+    int maxCoalesceMicros) {
 
   /** The least that receive buffers need. */
   public static final long LEAST_RECEIVE_MEMORY_BYTES = 64 << 10;
@@ -45,22 +51,26 @@ public record NetLimits(
   public static NetLimits defaults() {
     long quarter = Runtime.getRuntime().maxMemory() / 4;
     long receiveMemoryBytes = Math.max(8L << 20, Math.min(256L << 20, quarter));
-    return new NetLimits(100 << 20, receiveMemoryBytes, Integer.MAX_VALUE, 600_000, 2_000);
+    return new NetLimits(100 << 20, receiveMemoryBytes, Integer.MAX_VALUE, 600_000, 2_000, 400);
   }
 
   public NetLimits withReceiveMemoryBytes(long receiveMemoryBytes) {
-    return new NetLimits(maxFrameBytes, receiveMemoryBytes, maxConnections, idleMs, drainMs);
+    return new NetLimits(
+        maxFrameBytes, receiveMemoryBytes, maxConnections, idleMs, drainMs, maxCoalesceMicros);
   }
 
   public NetLimits withMaxConnections(int maxConnections) {
-    return new NetLimits(maxFrameBytes, receiveMemoryBytes, maxConnections, idleMs, drainMs);
+    return new NetLimits(
+        maxFrameBytes, receiveMemoryBytes, maxConnections, idleMs, drainMs, maxCoalesceMicros);
   }
 
   public NetLimits withIdleMs(long idleMs) {
-    return new NetLimits(maxFrameBytes, receiveMemoryBytes, maxConnections, idleMs, drainMs);
+    return new NetLimits(
+        maxFrameBytes, receiveMemoryBytes, maxConnections, idleMs, drainMs, maxCoalesceMicros);
   }
 
   public NetLimits withDrainMs(long drainMs) {
-    return new NetLimits(maxFrameBytes, receiveMemoryBytes, maxConnections, idleMs, drainMs);
+    return new NetLimits(
+        maxFrameBytes, receiveMemoryBytes, maxConnections, idleMs, drainMs, maxCoalesceMicros);
   }
 }

@@ -12,8 +12,9 @@
  * <p>Threads: each loop is one thread that owns its selector, connections and timers. It never
  * hands a request to another thread, and a connection stays on one loop. Any thread may respond or
  * release a buffer; a response from another thread is queued, and wakes the loop only if it sleeps.
- * All loops share the buffer pool behind a lock. TLS handshakes and SASL steps run on the workers
- * of a {@link io.tidelog.net.ListenerSecurity}, one at a time per connection.
+ * All loops share the buffer pool, but each reuses its last buffers without the pool's lock. TLS
+ * handshakes and SASL steps run on the workers of a {@link io.tidelog.net.ListenerSecurity}, one at
+ * a time per connection.
  *
  * <h2>Authentication</h2>
  *
@@ -32,7 +33,8 @@
  * <h2>Turns</h2>
  *
  * A connection reads and starts requests for a millisecond per round at most. Handlers pass work
- * that can take longer to the {@link io.tidelog.protocol.Workers}.
+ * that can take longer to the {@link io.tidelog.protocol.Workers}. Between rounds a loop may pause
+ * briefly to collect pipelined requests; see {@code Coalescing}.
  *
  * <h2>Backpressure</h2>
  *
