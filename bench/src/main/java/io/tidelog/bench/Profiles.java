@@ -1,5 +1,8 @@
 package io.tidelog.bench;
 
+import io.tidelog.bench.load.JavaConsume;
+import io.tidelog.bench.load.JavaProduce;
+import io.tidelog.bench.load.Serving;
 import io.tidelog.bench.profile.Cost;
 import io.tidelog.bench.profile.Profiler;
 import io.tidelog.bench.result.ResultFile;
@@ -8,8 +11,12 @@ import io.tidelog.bench.run.Load;
 import io.tidelog.bench.run.Plan;
 import io.tidelog.bench.run.Scratch;
 import io.tidelog.bench.run.Subject;
+import io.tidelog.bench.server.ConfiguredTidelog;
 import io.tidelog.bench.server.RunningServer;
+import io.tidelog.bench.server.SecureListener;
+import io.tidelog.bench.server.Server;
 import io.tidelog.bench.server.TidelogServer;
+import io.tidelog.testkit.Ports;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.ArrayList;
@@ -23,7 +30,10 @@ import java.util.stream.Stream;
 public final class Profiles {
   private static final int NAMES_FROM = 4;
   private static final int USAGE = 2;
-  private static final int SAMPLES = 2;
+
+  /** Names the loads of the SASL_SSL listener. */
+  private static final String TLS = "tls";
+
   private static final Plan PLAN = Plan.FULL;
 
   private final Path stacks;
@@ -31,6 +41,9 @@ public final class Profiles {
 
   private Profiles(Path stacks) {
     this.stacks = stacks;
+    Stream<String> labels = Arrays.stream(Cost.values()).map(Cost::label);
+    add("% of broker CPU", Stream.concat(labels, Stream.of("all in the kernel")));
+    add("---", Stream.generate(() -> "---:").limit(Cost.values().length + 1L));
   }
 
   /**
@@ -42,46 +55,71 @@ public final class Profiles {
   public static void main(String[] args) throws Exception {
     RunningServer.killAllAtExit();
     List<String> names = List.of(args).subList(NAMES_FROM, args.length);
-    List<String> known = Loads.ofRequests(PLAN).stream().map(Load::name).toList();
+    List<String> known =
+        Stream.concat(Loads.ofRequests(PLAN).stream().map(Load::name), Stream.of(TLS)).toList();
     if (!known.containsAll(names)) {
       System.err.println("not all of " + names + " can be profiled; these can: " + known);
       System.exit(USAGE);
     }
     Map<String, String> facts = Surroundings.look(Path.of(args[1]));
     Profiles profiles = new Profiles(Files.createDirectories(Path.of(args[3])));
-    profiles.take(new TidelogServer(Path.of(args[0])), Choice.of(names, PLAN).ofRequests());
+    profiles.takePlain(Path.of(args[0]), Choice.of(names, PLAN).ofRequests());
+    if (names.isEmpty() || names.contains(TLS)) {
+      profiles.takeTls(Path.of(args[0]));
+    }
     Path stem = ResultFile.stem(Path.of(args[2]), "profile");
     ResultFile.writeTable(stem, facts, profiles.table);
     System.out.println("\nwritten to " + stem + ".md; the stacks are in " + profiles.stacks);
     System.exit(0);
   }
 
-  private void take(TidelogServer tidelog, List<Load.OfRequests> loads) throws Exception {
-    add("% of broker CPU", Arrays.stream(Cost.values()).map(Cost::label));
-    add("---", Arrays.stream(Cost.values()).map(cost -> "---:"));
+  private void takePlain(Path launcher, List<Load.OfRequests> loads) throws Exception {
     try (Scratch scratch = new Scratch();
-        RunningServer server = RunningServer.startNew(tidelog, scratch.folder("tidelog"))) {
+        RunningServer server =
+            RunningServer.startNew(new TidelogServer(launcher), scratch.folder("tidelog"))) {
       Loads.runIn(server, PLAN);
       Profiler profiler = Profiler.create(server.pid(), scratch.folder("profiler"));
       for (Load.OfRequests load : loads) {
-        try (Subject subject = load.on(server, PLAN)) {
-          subject.warmUp();
-          take(load.name(), subject, profiler);
-        }
+        take(load.name(), load, server, profiler);
       }
     }
   }
 
-  private void take(String name, Subject subject, Profiler profiler) throws Exception {
-    profiler.start();
-    for (int i = 0; i < SAMPLES; i++) {
-      subject.sample();
+  private void takeTls(Path launcher) throws Exception {
+    try (Scratch scratch = new Scratch()) {
+      SecureListener listener =
+          new SecureListener(SecureListener.createKeystore(scratch.folder("keys")), Ports.free());
+      Server tidelog =
+          new ConfiguredTidelog(launcher, node -> SecurityBench.secured(node, listener));
+      try (Serving serving = Serving.start(tidelog, scratch.folder("tidelog"), PLAN)) {
+        SecurityBench.createAcls(serving, SecureListener.USER);
+        RunningServer server = serving.server();
+        Profiler profiler = Profiler.create(server.pid(), scratch.folder("profiler"));
+        take(
+            "sasl-ssl-produce",
+            new JavaProduce(any -> listener.clientSettings()),
+            server,
+            profiler);
+        take("sasl-ssl-fetch", new JavaConsume(any -> listener.clientSettings()), server, profiler);
+      }
     }
+  }
+
+  private void take(String name, Load.OfRequests load, RunningServer server, Profiler profiler)
+      throws Exception {
     Path file = stacks.resolve(name + ".collapsed");
-    profiler.stop(file);
+    try (Subject subject = load.on(server, PLAN)) {
+      subject.warmUp();
+      profiler.start();
+      for (int i = 0; i < PLAN.pairs(); i++) {
+        subject.sample();
+      }
+      profiler.stop(file);
+    }
+    List<String> lines = Files.readAllLines(file);
     add(
         name,
-        Cost.shares(Files.readAllLines(file)).values().stream()
+        Stream.concat(Cost.shares(lines).values().stream(), Stream.of(Cost.kernelShare(lines)))
             .map(Math::round)
             .map(share -> share == 0 ? "" : share.toString()));
   }

@@ -209,7 +209,7 @@ public final class SecurityBench {
   }
 
   /** Setup and Kafka's controller use plaintext listeners. The measured user needs the ACLs. */
-  private static KafkaNode secured(KafkaNode node, SecureListener listener) {
+  static KafkaNode secured(KafkaNode node, SecureListener listener) {
     return withAuthorizer(listener.addTo(node), "super.users", "User:ANONYMOUS");
   }
 
@@ -223,7 +223,7 @@ public final class SecurityBench {
   }
 
   /** Allows a user the loads' topics, among the ACLs of many other users and topics. */
-  private static void createAcls(Serving serving, String user) throws Exception {
+  static void createAcls(Serving serving, String user) throws Exception {
     List<AclBinding> acls = new ArrayList<>(List.of(allow(user, "load-", PatternType.PREFIXED)));
     for (int i = 0; i < OTHER_ACLS; i++) {
       PatternType type = i % 2 == 0 ? PatternType.LITERAL : PatternType.PREFIXED;

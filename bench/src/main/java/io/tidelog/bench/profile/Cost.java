@@ -21,6 +21,7 @@ public enum Cost {
   WAITING("EPoll\\.wait|Unsafe\\.(un)?park|SelectorImpl\\.wakeup"),
   CRC("CRC32C"),
   UNPACKING("record/compress/"),
+  ENCRYPTION("com/sun/crypto/"),
   RECORDS("BatchValidator\\.checkRecords"),
   JIT_AND_GC("CompileBroker::|VMThread::run|WorkerThread::run"),
   /** The protocol, the handlers and the log's own work. */
@@ -50,14 +51,28 @@ public enum Cost {
     Map<Cost, Double> shares = new EnumMap<>(Cost.class);
     Arrays.stream(values()).forEach(cost -> shares.put(cost, 0.0));
     for (String stack : stacks) {
-      if (!NOT_MEASURED.matcher(stack).find()) {
-        double samples = Double.parseDouble(stack.substring(stack.lastIndexOf(' ') + 1));
-        shares.merge(of(stack), samples, Double::sum);
-      }
+      shares.merge(of(stack), samples(stack), Double::sum);
     }
     double all = shares.values().stream().mapToDouble(samples -> samples).sum();
     shares.replaceAll((cost, samples) -> 100 * samples / all);
     return shares;
+  }
+
+  /** The percentage of the samples that ended in the kernel, whatever they are counted as. */
+  public static double kernelShare(List<String> stacks) {
+    double all = 0;
+    double inKernel = 0;
+    for (String stack : stacks) {
+      all += samples(stack);
+      inKernel += stack.contains("_[k] ") ? samples(stack) : 0;
+    }
+    return 100 * inKernel / all;
+  }
+
+  private static double samples(String stack) {
+    return NOT_MEASURED.matcher(stack).find()
+        ? 0
+        : Double.parseDouble(stack.substring(stack.lastIndexOf(' ') + 1));
   }
 
   private static Cost of(String stack) {

@@ -21,4 +21,15 @@ class CostTest {
         .containsEntry(Cost.REST, 60.0)
         .containsEntry(Cost.FILE_WRITE, 0.0);
   }
+
+  @Test
+  void the_kernels_share_leaves_out_the_code_around_a_system_call() {
+    List<String> stacks =
+        List.of(
+            "NioFile.write;pwrite64;vfs_write_[k] 3",
+            "NioFile.write;pwrite64 1",
+            "NioDisk.delete;unlink;vfs_unlink_[k] 50");
+
+    assertThat(Cost.kernelShare(stacks)).isEqualTo(75.0);
+  }
 }
