@@ -150,6 +150,14 @@ public final class LogView {
     return segments;
   }
 
+  /**
+   * Whether the log has since truncated, replaced or deleted one of these segments. Takes linear
+   * time. Internal: not part of the released API.
+   */
+  public boolean hasRetiredSegment() {
+    return segments.stream().anyMatch(Segment::isRetired);
+  }
+
   /** Read-only descriptions of the segments, made on demand. */
   List<SegmentInfo> segmentInfos() {
     return new AbstractList<>() {

@@ -6,6 +6,7 @@ import io.tidelog.compaction.Workspace;
 import io.tidelog.log.LogChangedException;
 import io.tidelog.log.LogClosedException;
 import io.tidelog.log.LogSurroundings;
+import io.tidelog.log.LogView;
 import io.tidelog.log.PartitionLog;
 import io.tidelog.segment.CorruptLogException;
 import java.io.IOException;
@@ -16,6 +17,7 @@ final class CompactionRun {
 
   private final Surroundings around;
   private final PartitionLog log;
+  private final LogView planned;
   private final CompactionPlan plan;
   private final Workspace tools;
   private final LogSurroundings logSurroundings;
@@ -24,6 +26,13 @@ final class CompactionRun {
   private final Ended listener;
   private LogCompaction compaction;
   private boolean isEnded;
+
+  /**
+   * A log and what is to be done with it.
+   *
+   * @param view taken before the plan was made
+   */
+  record Candidate(PartitionLog log, LogView view, CompactionPlan plan) {}
 
   /** Hears how a run ended. */
   interface Ended {
@@ -48,16 +57,16 @@ final class CompactionRun {
 
   CompactionRun(
       Surroundings around,
-      PartitionLog log,
-      CompactionPlan plan,
+      Candidate candidate,
       Workspace tools,
       LogSurroundings logSurroundings,
       Throttle throttle,
       CleanOffsets offsets,
       Ended listener) {
     this.around = around;
-    this.log = log;
-    this.plan = plan;
+    this.log = candidate.log;
+    this.planned = candidate.view;
+    this.plan = candidate.plan;
     this.tools = tools;
     this.logSurroundings = logSurroundings;
     this.throttle = throttle;
@@ -117,12 +126,21 @@ final class CompactionRun {
   /** How many bytes went over the disk. */
   private long compactSome() throws IOException {
     if (compaction == null) {
+      requireAsPlanned();
       offsets.begin(log, plan.firstDirtyOffset());
       compaction = LogCompaction.begin(log, logSurroundings, plan, tools);
+      requireAsPlanned(); // From here on the compaction notices changes itself.
     }
     long before = compaction.outcome().bytesMoved();
     compaction.step(throttle.piece(STEP_BYTES));
     return compaction.outcome().bytesMoved() - before;
+  }
+
+  /** The plan's offsets say nothing about the segments that follow a truncation or a new copy. */
+  private void requireAsPlanned() throws LogChangedException {
+    if (planned.hasRetiredSegment()) {
+      throw new LogChangedException(log.topicPartition() + " changed before its compaction began");
+    }
   }
 
   private void tellWhatWasDone() {

@@ -5,8 +5,10 @@ import io.tidelog.compaction.CompactionPlan;
 import io.tidelog.compaction.Workspace;
 import io.tidelog.disk.NotAFileException;
 import io.tidelog.log.LogSurroundings;
+import io.tidelog.log.LogView;
 import io.tidelog.log.PartitionLog;
 import io.tidelog.segment.CorruptLogException;
+import io.tidelog.store.CompactionRun.Candidate;
 import io.tidelog.store.TaskFailures.Task;
 import java.io.Closeable;
 import java.io.IOException;
@@ -42,9 +44,6 @@ public final class Compactor implements Closeable {
   private final Throttle throttle;
   private int rounds;
   private boolean isClosed;
-
-  /** A log and what is to be done with it. */
-  private record Candidate(PartitionLog log, CompactionPlan plan) {}
 
   /**
    * @param isMoving whether a partition is moving to another directory
@@ -165,16 +164,8 @@ public final class Compactor implements Closeable {
   private void start(Candidate chosen) {
     Workspace tools = idle.isEmpty() ? Workspace.create(settings.limits()) : idle.pop();
     CompactionRun run =
-        new CompactionRun(
-            around,
-            chosen.log,
-            chosen.plan,
-            tools,
-            logSurroundings,
-            throttle,
-            offsets,
-            new Endings());
-    running.put(chosen.log.topicPartition(), run);
+        new CompactionRun(around, chosen, tools, logSurroundings, throttle, offsets, new Endings());
+    running.put(chosen.log().topicPartition(), run);
     run.start();
   }
 
@@ -183,8 +174,8 @@ public final class Compactor implements Closeable {
         .filter(this::isFree)
         .flatMap(log -> candidate(log).stream())
         .max(
-            Comparator.comparing((Candidate candidate) -> isRequested(candidate.log))
-                .thenComparingDouble(candidate -> candidate.plan.dirtyRatio()));
+            Comparator.comparing((Candidate candidate) -> isRequested(candidate.log()))
+                .thenComparingDouble(candidate -> candidate.plan().dirtyRatio()));
   }
 
   private boolean isRequested(PartitionLog log) {
@@ -205,9 +196,10 @@ public final class Compactor implements Closeable {
 
   private Optional<Candidate> candidate(PartitionLog log) {
     try {
+      LogView view = log.view();
       CompactionPlan plan = planOf(log);
       if (plan.verdict().isDue() || isRequested(log)) {
-        return Optional.of(new Candidate(log, plan));
+        return Optional.of(new Candidate(log, view, plan));
       }
       failures.clear(Task.COMPACTION, log.topicPartition());
     } catch (CorruptLogException | NotAFileException | RuntimeException e) {

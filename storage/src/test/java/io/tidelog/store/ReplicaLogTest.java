@@ -190,6 +190,30 @@ class ReplicaLogTest {
   }
 
   @Test
+  void a_compaction_that_was_planned_before_the_log_started_over_does_not_run() throws IOException {
+    Map<String, String> compacted = Map.of("segment.bytes", "400", "cleanup.policy", "compact");
+    try (Replica leader = leader(compacted, 30);
+        Replica follower = follower(compacted)) {
+      follower.copy(leader, 1);
+      follower.commitAll(1);
+      follower.scheduler.runDue();
+      follower.store.compactor().compact(Lab.ORDERS);
+      follower.scheduler.runNext();
+      assertThat(follower.store.compactor().isRunning(follower.log)).isTrue();
+
+      follower.log.restartAt(1, 0);
+      for (long offset = 100; offset < 120; offset++) {
+        follower.log.appendAsFollower(1, batch(offset, 1));
+      }
+      follower.scheduler.runDue();
+
+      assertThat(follower.log.lostRanges()).isEmpty();
+      assertThat(follower.store.compactor().uncleanable()).isEmpty();
+      assertThat(follower.store.compactor().isRunning(follower.log)).isFalse();
+    }
+  }
+
+  @Test
   void replicas_may_differ_by_compaction_and_above_the_high_watermark_only() throws IOException {
     Map<String, String> compacted = Map.of("segment.bytes", "400", "cleanup.policy", "compact");
     try (Replica leader = leader(compacted, 30);
