@@ -4,9 +4,9 @@ import java.util.ArrayDeque;
 import java.util.Deque;
 import java.util.Map;
 import java.util.concurrent.ConcurrentHashMap;
-import java.util.concurrent.ExecutorService;
-import java.util.concurrent.Executors;
+import java.util.concurrent.LinkedBlockingQueue;
 import java.util.concurrent.RejectedExecutionException;
+import java.util.concurrent.ThreadPoolExecutor;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicInteger;
 import java.util.function.BooleanSupplier;
@@ -27,7 +27,7 @@ final class GroupEventQueues implements CoordinatorEventProcessor {
   private static final int EVENTS_PER_TURN = 3;
 
   private final Map<Integer, PartitionQueue> queues = new ConcurrentHashMap<>();
-  private final ExecutorService pool;
+  private final ThreadPoolExecutor pool;
   private volatile boolean isClosed;
 
   /**
@@ -38,8 +38,15 @@ final class GroupEventQueues implements CoordinatorEventProcessor {
   GroupEventQueues(int threads) {
     AtomicInteger started = new AtomicInteger();
     pool =
-        Executors.newFixedThreadPool(
-            threads, work -> new Thread(work, "tidelog-group-events-" + started.getAndIncrement()));
+        new ThreadPoolExecutor(
+            threads,
+            threads,
+            0,
+            TimeUnit.SECONDS,
+            new LinkedBlockingQueue<>(),
+            work -> new Thread(work, "tidelog-group-events-" + started.getAndIncrement()));
+    // A thread that failed to start later would leave its partition busy for good.
+    pool.prestartAllCoreThreads();
   }
 
   @Override
