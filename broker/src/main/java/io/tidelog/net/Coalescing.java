@@ -28,31 +28,53 @@ final class Coalescing {
 
   private long lastStartNanos;
 
-  /** How many requests one connection has recently sent in a single round. */
+  /** Whether the current round follows a pause. */
+  private boolean hasPaused;
+
+  /** The most requests that one connection has recently had in flight. */
   static final class Depth {
     /** A depth is remembered for this many rounds of its connection, and at most twice as many. */
     private static final int ROUNDS = 512;
 
+    /**
+     * After so many pauses in a row that collected one request each, the depth is forgotten. The
+     * interval has then grown to nearly half of its maximum.
+     */
+    private static final int MAX_FUTILE_PAUSES = 12;
+
     private long round = -1;
-    private int requests;
+    private int inFlight;
     private int rounds;
     private int recent;
     private int earlier;
+    private int futilePauses;
 
     /** Counts a request. Returns whether the client is known to keep more than that in flight. */
-    private boolean count(long inRound) {
-      if (inRound != round) {
+    private boolean count(long inRound, int unanswered, boolean followsPause) {
+      if (inRound == round) {
+        futilePauses = 0;
+      } else {
+        beginRound(followsPause);
         round = inRound;
-        requests = 0;
-        if (++rounds == ROUNDS) {
-          rounds = 0;
-          earlier = recent;
-          recent = 0;
-        }
+        inFlight = unanswered;
       }
-      requests++;
-      recent = Math.max(recent, requests);
-      return requests < Math.max(recent, earlier);
+      inFlight++;
+      recent = Math.max(recent, inFlight);
+      return inFlight < Math.max(recent, earlier);
+    }
+
+    private void beginRound(boolean followsPause) {
+      if (futilePauses == MAX_FUTILE_PAUSES) {
+        futilePauses = 0;
+        recent = 0;
+        earlier = 0;
+      }
+      futilePauses += followsPause ? 1 : 0;
+      if (++rounds == ROUNDS) {
+        rounds = 0;
+        earlier = recent;
+        recent = 0;
+      }
     }
   }
 
@@ -63,17 +85,23 @@ final class Coalescing {
     this.maxIntervalNanos = maxIntervalNanos;
   }
 
-  /** Counts a request of the connection that has this depth. */
-  void started(Depth depth, long round, int sizeBytes, long nowNanos) {
+  /**
+   * Counts a request of the connection that has this depth.
+   *
+   * @param unanswered its earlier requests that have no response yet
+   */
+  void started(Depth depth, long round, int unanswered, int sizeBytes, long nowNanos) {
     if (requests++ == 0) {
       startNanos = nowNanos;
     }
-    mayHaveDelayedClient |= !depth.count(round) || sizeBytes > MAX_REQUEST_BYTES;
+    mayHaveDelayedClient |=
+        !depth.count(round, unanswered, hasPaused) || sizeBytes > MAX_REQUEST_BYTES;
   }
 
   /** Returns how long the loop may pause before the next round, or 0. */
   long endRound(long nowNanos) {
     if (requests == 0) {
+      hasPaused = false;
       return 0;
     }
     // A pause is worth it only if it collects at least two requests.
@@ -86,6 +114,7 @@ final class Coalescing {
     requests = 0;
     mayHaveDelayedClient = false;
     long pauseNanos = intervalNanos - (nowNanos - startNanos);
-    return pauseNanos < MIN_PAUSE_NANOS ? 0 : pauseNanos;
+    hasPaused = pauseNanos >= MIN_PAUSE_NANOS;
+    return hasPaused ? pauseNanos : 0;
   }
 }

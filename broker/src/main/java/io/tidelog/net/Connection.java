@@ -348,7 +348,7 @@ final class Connection implements Loop.Selectable {
     try {
       short apiKey = reader.nextApiKey();
       ByteBuffer frame = reader.next();
-      loop.coalescing().started(depth, loop.round(), frame.remaining(), nowNanos);
+      loop.coalescing().started(depth, loop.round(), responses.size(), frame.remaining(), nowNanos);
       if (login == null || !login.intercept(apiKey, frame)) {
         start(decode(frame));
       }

@@ -60,6 +60,7 @@ final class Loop implements EventLoop, Runnable {
   private TlsBuffers tlsBuffers;
   private long round;
   private boolean isDraining;
+  private volatile boolean isPaused;
   private volatile boolean hasEnded;
 
   private Loop(LoopGroup group, Selector selector, LongSupplier nanoClock, int number) {
@@ -117,7 +118,9 @@ final class Loop implements EventLoop, Runnable {
     if (hasEnded && tasks.remove(task)) {
       throw new RejectedExecutionException(thread.getName() + " has ended");
     }
-    if (!isCurrent() && isAsleep.getAndSet(false)) {
+    if (isPaused) {
+      LockSupport.unpark(thread);
+    } else if (!isCurrent() && isAsleep.getAndSet(false)) {
       selector.wakeup();
     }
   }
@@ -234,8 +237,8 @@ final class Loop implements EventLoop, Runnable {
     long waitNanos = queued.isEmpty() ? timers.delayNanos(nowNanos) : 0;
     service.events().selecting(nowNanos);
     long pauseNanos = coalescing.endRound(nowNanos);
-    if (pauseNanos > 0 && (waitNanos < 0 || waitNanos > pauseNanos) && tasks.isEmpty()) {
-      LockSupport.parkNanos(pauseNanos);
+    if (pauseNanos > 0 && (waitNanos < 0 || waitNanos > pauseNanos)) {
+      pause(pauseNanos);
     }
     isAsleep.set(true);
     boolean mustNotWait = waitNanos == 0 || !tasks.isEmpty() || hasEnded;
@@ -248,6 +251,15 @@ final class Loop implements EventLoop, Runnable {
       isAsleep.set(false);
     }
     service.events().selected();
+  }
+
+  /** Sockets do not end the pause, but a task does. */
+  private void pause(long nanos) {
+    isPaused = true;
+    if (tasks.isEmpty()) {
+      LockSupport.parkNanos(nanos);
+    }
+    isPaused = false;
   }
 
   private void serve(SelectionKey key) {

@@ -68,6 +68,11 @@ final class ResponseQueue {
     return requests.isEmpty() || !outbox.isEmpty();
   }
 
+  /** The number of requests whose responses are not written yet. */
+  int size() {
+    return requests.size();
+  }
+
   /** Whether no request is in flight and nothing is left to send. */
   boolean isEmpty() {
     return requests.isEmpty() && outbox.isEmpty();

@@ -24,6 +24,15 @@ import org.junit.jupiter.params.provider.CsvSource;
 
 class BrokerSettingsTest {
 
+  @ParameterizedTest
+  @CsvSource({"0", "1000"})
+  void the_longest_pause_reaches_the_listener(int micros) {
+    BrokerSettings settings =
+        BrokerSettings.of(Map.of("tidelog.network.coalesce.max.us", Integer.toString(micros)));
+    assertThat(settings.net(settings.listeners().get(0)).limits().maxCoalesceMicros())
+        .isEqualTo(micros);
+  }
+
   @Test
   void nothing_need_be_set() {
     BrokerSettings settings = BrokerSettings.defaults();

@@ -24,7 +24,11 @@ class CoalescingTest {
     private final int maxInFlight;
     private int sizeBytes = 1000;
     private long nextNanos = nowNanos;
+    private int unanswered;
     private long sent;
+
+    /** In every so many rounds it sends one request more; 0 for never. */
+    private int extraEvery;
 
     Client(long everyNanos, int maxInFlight) {
       this.everyNanos = everyNanos;
@@ -32,8 +36,11 @@ class CoalescingTest {
     }
 
     void deliver() {
-      for (int i = 0; i < maxInFlight && nextNanos <= nowNanos; i++) {
-        coalescing.started(depth, round, sizeBytes, nowNanos);
+      if (extraEvery > 0 && round % extraEvery == 0) {
+        coalescing.started(depth, round, unanswered, sizeBytes, nowNanos);
+      }
+      for (int i = unanswered; i < maxInFlight && nextNanos <= nowNanos; i++) {
+        coalescing.started(depth, round, i, sizeBytes, nowNanos);
         nextNanos += everyNanos;
         sent++;
       }
@@ -84,6 +91,21 @@ class CoalescingTest {
   @Test
   void a_busy_client_that_waits_for_each_response_ends_the_pauses_for_all() {
     assertThat(run(new Client(80_000, 5), new Client(10_000, 1))).containsOnly(0L);
+  }
+
+  @Test
+  void an_occasional_heartbeat_does_not_make_a_client_count_as_pipelining() {
+    Client client = new Client(30_000, 1);
+    client.extraEvery = 500;
+    assertThat(run(client).stream().filter(pause -> pause > 0)).hasSizeLessThan(ROUNDS / 30);
+  }
+
+  @Test
+  void a_client_whose_other_requests_wait_for_a_sync_has_no_room() {
+    Client client = new Client(30_000, 5);
+    run(client);
+    client.unanswered = 4;
+    assertThat(run(client).subList(10, ROUNDS)).containsOnly(0L);
   }
 
   @Test

@@ -3,6 +3,7 @@ package io.tidelog.net;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.tidelog.handler.RequestDispatcher;
+import io.tidelog.protocol.EventLoop;
 import io.tidelog.protocol.Frames;
 import io.tidelog.protocol.RequestHandler;
 import java.io.ByteArrayOutputStream;
@@ -10,9 +11,13 @@ import java.net.InetAddress;
 import java.net.InetSocketAddress;
 import java.util.List;
 import java.util.Map;
+import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CopyOnWriteArrayList;
 import java.util.concurrent.Semaphore;
+import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicLong;
+import java.util.concurrent.atomic.AtomicReference;
+import java.util.concurrent.locks.LockSupport;
 import org.apache.kafka.common.message.MetadataResponseData;
 import org.apache.kafka.common.protocol.ApiKeys;
 import org.apache.kafka.common.requests.MetadataRequest;
@@ -65,10 +70,54 @@ class TurnTest {
     assertThat(served.indexOf("other")).isBetween(REQUESTS_PER_TURN, 2 * REQUESTS_PER_TURN);
   }
 
+  @Test
+  void a_loop_pauses_for_a_pipelining_client_until_another_thread_has_a_task() throws Exception {
+    AtomicReference<Thread> thread = new AtomicReference<>();
+    AtomicReference<EventLoop> loop = new AtomicReference<>();
+    RequestHandler handler =
+        (request, responder) -> {
+          thread.set(Thread.currentThread());
+          loop.set(request.loop());
+          responder.complete(new MetadataResponseData());
+        };
+    // The first pause then lasts a minute.
+    NetLimits limits = new NetLimits(1 << 20, 1 << 20, 10, 600_000, 2_000, 2_000_000_000);
+    MetadataRequest request = MetadataRequest.Builder.allTopics().build();
+    try (Server server = start(handler, limits);
+        RawClient client = RawClient.connect(server.address())) {
+      ByteArrayOutputStream pair = new ByteArrayOutputStream();
+      pair.write(client.frame(request));
+      pair.write(client.frame(request));
+      client.sendBytes(pair.toByteArray());
+      client.receive();
+      client.receive();
+      awaitNextRound(loop.get());
+      client.call(request);
+      long endNanos = System.nanoTime() + TimeUnit.SECONDS.toNanos(20);
+      while (thread.get().getState() != Thread.State.TIMED_WAITING) {
+        assertThat(System.nanoTime() - endNanos)
+            .as("the time left for the pause to begin")
+            .isNegative();
+        LockSupport.parkNanos(100_000);
+      }
+
+      CompletableFuture.runAsync(() -> {}, loop.get()).get(20, TimeUnit.SECONDS);
+    }
+  }
+
+  /** Tasks run after a round has read its sockets. */
+  private static void awaitNextRound(EventLoop loop) {
+    CompletableFuture.runAsync(() -> {}, loop).join();
+  }
+
   private Server start(RequestHandler handler) throws Exception {
+    return start(handler, NetLimits.defaults());
+  }
+
+  private Server start(RequestHandler handler, NetLimits limits) throws Exception {
     InetSocketAddress loopback = new InetSocketAddress(InetAddress.getLoopbackAddress(), 0);
     return Server.start(
-        NetSettings.listeningOn(loopback).withLoops(1),
+        NetSettings.listeningOn(loopback).withLoops(1).withLimits(limits),
         new RequestDispatcher(new Frames.NoFacts(), List.of(Map.of(ApiKeys.METADATA, handler))),
         NetEvents.NONE,
         nanos::get);
