@@ -3,7 +3,6 @@ package io.tidelog.coordinator;
 import io.tidelog.store.Scheduler;
 import java.time.InstantSource;
 import java.util.ArrayList;
-import java.util.Comparator;
 import java.util.List;
 import java.util.PriorityQueue;
 import org.apache.kafka.server.util.timer.Timer;
@@ -24,12 +23,14 @@ import org.slf4j.LoggerFactory;
  */
 public final class ClockTimer implements Timer {
   private static final Logger LOG = LoggerFactory.getLogger(ClockTimer.class);
-  private static final int SMALLEST_SWEEP = 1024;
+
+  /** Small, because a cancelled task keeps its request alive, which the collector has to copy. */
+  private static final int SMALLEST_SWEEP = 64;
 
   private final InstantSource clock;
   private final Scheduler scheduler;
   private final PriorityQueue<TimerTaskEntry> waiting =
-      new PriorityQueue<>(Comparator.comparingLong(entry -> entry.expirationMs));
+      new PriorityQueue<>((a, b) -> Long.compare(a.expirationMs, b.expirationMs));
   private int sweepAbove = SMALLEST_SWEEP;
   private long nextWakeMs = Long.MAX_VALUE;
   private long latestMs = Long.MIN_VALUE;

@@ -5,13 +5,14 @@ import org.apache.kafka.common.message.CreateTopicsResponseData;
 import org.apache.kafka.common.message.FetchResponseData;
 import org.apache.kafka.common.message.InitProducerIdResponseData;
 import org.apache.kafka.common.message.MetadataResponseData;
+import org.apache.kafka.common.message.OffsetCommitResponseData;
 import org.apache.kafka.common.message.ProduceResponseData;
 import org.apache.kafka.common.protocol.ApiKeys;
 import org.apache.kafka.common.protocol.ApiMessage;
 
 /**
- * Finds the error codes of a response. The responses that a client needs to produce and fetch are
- * read directly, so that neither startup nor those paths pay for reflection.
+ * Finds the error codes of a response. The responses that a client needs to produce, fetch and
+ * commit are read directly, so that neither startup nor those paths pay for reflection.
  */
 final class ResponseErrors {
   private ResponseErrors() {}
@@ -23,6 +24,8 @@ final class ResponseErrors {
       count((ProduceResponseData) response, counters);
     } else if (key == ApiKeys.FETCH.id) {
       count((FetchResponseData) response, counters);
+    } else if (key == ApiKeys.OFFSET_COMMIT.id) {
+      count((OffsetCommitResponseData) response, counters);
     } else if (key == ApiKeys.METADATA.id) {
       count((MetadataResponseData) response, counters);
     } else if (key == ApiKeys.API_VERSIONS.id) {
@@ -49,6 +52,14 @@ final class ResponseErrors {
   private static void count(FetchResponseData response, ApiCounters counters) {
     counters.errorCode(response.errorCode());
     for (var topic : response.responses()) {
+      for (var partition : topic.partitions()) {
+        counters.errorCode(partition.errorCode());
+      }
+    }
+  }
+
+  private static void count(OffsetCommitResponseData response, ApiCounters counters) {
+    for (var topic : response.topics()) {
       for (var partition : topic.partitions()) {
         counters.errorCode(partition.errorCode());
       }

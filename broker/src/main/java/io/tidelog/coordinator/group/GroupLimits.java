@@ -5,6 +5,7 @@ import io.tidelog.config.Printable;
 import io.tidelog.coordinator.LazyCoordinator;
 import io.tidelog.coordinator.LedPartitions;
 import io.tidelog.limit.Limit;
+import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
 import java.util.concurrent.CompletableFuture;
@@ -150,31 +151,23 @@ final class GroupLimits {
   }
 
   void check(OffsetCommitRequestData request) {
-    checkOffsets(
-        request.groupId(),
-        request.topics().stream()
-            .flatMap(
-                topic ->
-                    topic.partitions().stream()
-                        .map(
-                            p ->
-                                new Offset(
-                                    topic.name(), p.partitionIndex(), p.committedMetadata())))
-            .toList());
+    List<Offset> offsets = new ArrayList<>();
+    for (var topic : request.topics()) {
+      for (var p : topic.partitions()) {
+        offsets.add(new Offset(topic.name(), p.partitionIndex(), p.committedMetadata()));
+      }
+    }
+    checkOffsets(request.groupId(), offsets);
   }
 
   void check(TxnOffsetCommitRequestData request) {
-    checkOffsets(
-        request.groupId(),
-        request.topics().stream()
-            .flatMap(
-                topic ->
-                    topic.partitions().stream()
-                        .map(
-                            p ->
-                                new Offset(
-                                    topic.name(), p.partitionIndex(), p.committedMetadata())))
-            .toList());
+    List<Offset> offsets = new ArrayList<>();
+    for (var topic : request.topics()) {
+      for (var p : topic.partitions()) {
+        offsets.add(new Offset(topic.name(), p.partitionIndex(), p.committedMetadata()));
+      }
+    }
+    checkOffsets(request.groupId(), offsets);
   }
 
   private void checkOffsets(String groupId, List<Offset> offsets) {
