@@ -63,7 +63,10 @@ public final class Profiles {
     }
     Map<String, String> facts = Surroundings.look(Path.of(args[1]));
     Profiles profiles = new Profiles(Files.createDirectories(Path.of(args[3])));
-    profiles.takePlain(Path.of(args[0]), Choice.of(names, PLAN).ofRequests());
+    List<Load.OfRequests> plain = Choice.of(names, PLAN).ofRequests();
+    if (!plain.isEmpty()) {
+      profiles.takePlain(Path.of(args[0]), plain);
+    }
     if (names.isEmpty() || names.contains(TLS)) {
       profiles.takeTls(Path.of(args[0]));
     }
