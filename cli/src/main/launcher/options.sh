@@ -12,8 +12,6 @@ set_options() {
   options=("-XX:MaxDirectMemorySize=${direct_mib}m" -XX:+ExitOnOutOfMemoryError -Dfile.encoding=UTF-8
     -Xlog:disable -Xlog:all=error:stderr)
   use_native_libraries
-  # Spares a first start the names of all time zones, for a comment that meta.properties does not keep.
-  options+=(-Djava.properties.date=-)
   if [ "$java_version" -ge 24 ]; then
     options+=(--enable-native-access=ALL-UNNAMED --sun-misc-unsafe-memory-access=allow)
     # Else the first map of a file, which the JDK makes by reflection, generates code for 30 ms.
@@ -123,7 +121,8 @@ start_java() {
   fi
   if [ -t 2 ]; then options+=(-Dtidelog.terminal=true); fi
   if [ -t 1 ]; then options+=(-Dtidelog.stdout.terminal=true); fi
-  if [ -z "$more_class_path" ]; then exec "$java" "${options[@]}" -jar "$app/tidelog.jar" "$@"; fi
+  # With -jar, the JVM opens the jar before the main method, although the archive has its classes.
+  if [ -z "$more_class_path" ] && [ "${1:-}" != serve ]; then exec "$java" "${options[@]}" -jar "$app/tidelog.jar" "$@"; fi
   # Tidelog's jars come first: they win over a plugin's copy of Kafka, and the archive still fits.
-  exec "$java" "${options[@]}" -cp "$app/tidelog.jar:$more_class_path" io.tidelog.cli.Tidelog "$@"
+  exec "$java" "${options[@]}" -cp "$app/tidelog.jar${more_class_path:+:$more_class_path}" io.tidelog.cli.Tidelog "$@"
 }

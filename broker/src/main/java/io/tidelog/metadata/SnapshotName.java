@@ -18,7 +18,10 @@ public record SnapshotName(long endOffset, int epoch) implements Comparable<Snap
   private static final Pattern FORM = Pattern.compile("([0-9]{20})-([0-9]{10})\\.checkpoint");
   private static final String UNFINISHED = ".checkpoint.part";
   private static final Comparator<SnapshotName> BY_AGE =
-      Comparator.comparingLong(SnapshotName::endOffset).thenComparingInt(SnapshotName::epoch);
+      (a, b) ->
+          a.endOffset != b.endOffset
+              ? Long.compare(a.endOffset, b.endOffset)
+              : Integer.compare(a.epoch, b.epoch);
 
   /** Parses a file name; empty if it is not a snapshot's. */
   static Optional<SnapshotName> parse(String fileName) {

@@ -14,7 +14,7 @@ import java.util.Map;
  * @param properties the system properties that override {@code simplelogger.properties}
  */
 record ServeLogging(Map<String, String> properties, boolean isJson) {
-  private static final String PREFIX = "org.slf4j.simpleLogger.";
+  private static final String PREFIX = SimpleLogging.PREFIX;
   private static final List<String> LEVELS =
       List.of("off", "error", "warn", "info", "debug", "trace");
 
@@ -96,22 +96,13 @@ record ServeLogging(Map<String, String> properties, boolean isJson) {
 
   /** Takes effect for the loggers that are created afterwards. */
   void apply() {
-    nameProvider();
     System.getProperties().putAll(properties);
     if (isJson && System.err instanceof StampedLog log) {
       log.useJson();
     }
-  }
-
-  /**
-   * Without a name, SLF4J opens every jar to search for providers, which takes a tenth of startup.
-   * A class path with more than Tidelog's jar may bring another provider, so it is still searched.
-   */
-  private static void nameProvider() {
+    // A class path with more than Tidelog's jar may bring another provider.
     if (!System.getProperty("java.class.path", "").contains(File.pathSeparator)) {
-      System.getProperties()
-          .putIfAbsent("slf4j.provider", "org.slf4j.simple.SimpleServiceProvider");
-      System.getProperties().putIfAbsent("slf4j.internal.verbosity", "WARN");
+      SimpleLogging.start();
     }
   }
 }

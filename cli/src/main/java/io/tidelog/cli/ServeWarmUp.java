@@ -6,10 +6,7 @@ import java.nio.channels.Selector;
 import java.nio.channels.SocketChannel;
 import java.text.DecimalFormat;
 import java.text.DecimalFormatSymbols;
-import java.util.Comparator;
-import java.util.List;
 import java.util.Locale;
-import java.util.Map;
 import java.util.zip.CRC32C;
 
 /**
@@ -38,13 +35,6 @@ final class ServeWarmUp implements Runnable {
     } catch (IOException e) {
       // Startup meets the same failure, and reports it.
     }
-    // A class archive does not hold the lambdas in these methods, so their first use generates
-    // code.
-    unused =
-        List.of(
-            Comparator.comparing(String::length),
-            Map.Entry.<String, String>comparingByKey(),
-            Comparator.comparingLong(String::length).thenComparingInt(String::length));
     unused = new CRC32C();
   }
 }

@@ -1,6 +1,7 @@
 package io.tidelog.it;
 
 import static org.assertj.core.api.Assertions.assertThat;
+import static org.junit.jupiter.api.Assumptions.assumeTrue;
 
 import java.io.BufferedReader;
 import java.io.IOException;
@@ -86,6 +87,36 @@ class LauncherIT {
 
       assertThat(process.waitFor()).isZero();
       assertThat(out.readLine()).isNull();
+    }
+  }
+
+  /** The first generated class costs startup about 15 ms; decision 0052 names the usual causes. */
+  @Test
+  void with_an_aot_cache_startup_generates_no_class() throws Exception {
+    String launcher = script("tidelog").toString();
+    // Without JAVA_HOME, the launcher takes the newest Java.
+    String version = output(start(Map.of("JAVA_HOME", ""), launcher, "--version"));
+    assumeTrue(version.contains(" on Java 25"), version);
+    Path loaded = directory.resolve("loaded");
+    Process process =
+        start(
+            Map.of("JAVA_HOME", "", "TIDELOG_JAVA_OPTS", "-Xlog:class+load:file=" + loaded),
+            launcher,
+            "serve",
+            "--data",
+            directory.resolve("data").toString(),
+            "--listen",
+            "127.0.0.1:0");
+    try (BufferedReader out = process.inputReader(StandardCharsets.UTF_8)) {
+      assertThat(out.readLine()).startsWith("Tidelog is ready at ");
+
+      assertThat(Files.readAllLines(loaded))
+          .filteredOn(line -> line.contains("Lambda") && line.contains(" source: "))
+          .isNotEmpty()
+          .filteredOn(line -> line.matches(".* source: (java|io|org|__).*"))
+          .isEmpty();
+    } finally {
+      process.destroyForcibly().waitFor();
     }
   }
 

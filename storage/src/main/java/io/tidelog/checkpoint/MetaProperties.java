@@ -8,6 +8,10 @@ import java.nio.ByteBuffer;
 import java.nio.charset.StandardCharsets;
 import java.nio.file.NoSuchFileException;
 import java.nio.file.Path;
+import java.util.ArrayList;
+import java.util.Collections;
+import java.util.HashMap;
+import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 import java.util.Properties;
@@ -113,23 +117,43 @@ public record MetaProperties(
 
   /** Replaces the file of this directory, durably. */
   public void write(Disk disk, Path dataDirectory) throws IOException {
-    Properties properties = new Properties();
-    properties.putAll(others);
-    properties.setProperty(VERSION, "1");
-    properties.setProperty(CLUSTER_ID, clusterId);
-    properties.setProperty(NODE_ID, Integer.toString(nodeId));
-    directoryId.ifPresent(id -> properties.setProperty(DIRECTORY_ID, id.toString()));
-    ByteArrayOutputStream bytes = new ByteArrayOutputStream();
-    properties.store(bytes, null);
-    String withoutDate =
-        bytes
-            .toString(StandardCharsets.ISO_8859_1)
-            .lines()
-            .filter(line -> !line.startsWith("#"))
-            .sorted()
-            .collect(Collectors.joining("\n", "", "\n"));
+    Map<String, String> properties = new HashMap<>(others);
+    properties.put(VERSION, "1");
+    properties.put(CLUSTER_ID, clusterId);
+    properties.put(NODE_ID, Integer.toString(nodeId));
+    directoryId.ifPresent(id -> properties.put(DIRECTORY_ID, id.toString()));
+    List<String> lines = new ArrayList<>();
+    for (Map.Entry<String, String> property : properties.entrySet()) {
+      lines.add(line(property.getKey(), property.getValue()));
+    }
+    Collections.sort(lines);
     new StateFile(disk, dataDirectory.resolve(FILE_NAME), MAX_BYTES)
-        .replace(StandardCharsets.UTF_8.encode(withoutDate));
+        .replace(StandardCharsets.UTF_8.encode(String.join("\n", lines) + "\n"));
+  }
+
+  /** The first call of {@link Properties#store} is slow, so it is used only to escape. */
+  private static String line(String key, String value) throws IOException {
+    if (needsNoEscape(key) && needsNoEscape(value)) {
+      return key + "=" + value;
+    }
+    Properties one = new Properties();
+    one.setProperty(key, value);
+    ByteArrayOutputStream bytes = new ByteArrayOutputStream();
+    one.store(bytes, null);
+    return bytes
+        .toString(StandardCharsets.ISO_8859_1)
+        .lines()
+        .filter(line -> !line.startsWith("#"))
+        .collect(Collectors.joining());
+  }
+
+  private static boolean needsNoEscape(String text) {
+    for (char each : text.toCharArray()) {
+      if (each <= ' ' || each > '~' || "\\=:#!".indexOf(each) >= 0) {
+        return false;
+      }
+    }
+    return true;
   }
 
   private static final class Parser {

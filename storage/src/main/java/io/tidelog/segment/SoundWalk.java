@@ -30,11 +30,19 @@ public final class SoundWalk {
   private long expected;
   private int knownToBeSound = -1;
 
+  /** Not a lambda, because a class archive cannot hold those of an interface with constants. */
+  private record FixedTrust(boolean coversAll) implements Trust {
+    @Override
+    public boolean covers(int position, RecordBatch header) {
+      return coversAll;
+    }
+  }
+
   /** Which batches are taken to match their CRC. */
   @FunctionalInterface
   public interface Trust {
-    Trust NONE = (position, header) -> false;
-    Trust ALL = (position, header) -> true;
+    Trust NONE = new FixedTrust(false);
+    Trust ALL = new FixedTrust(true);
 
     boolean covers(int position, RecordBatch header);
 

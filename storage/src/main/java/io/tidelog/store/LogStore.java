@@ -19,7 +19,6 @@ import java.nio.file.Path;
 import java.time.InstantSource;
 import java.util.ArrayList;
 import java.util.Collection;
-import java.util.Comparator;
 import java.util.HashSet;
 import java.util.List;
 import java.util.Map;
@@ -211,7 +210,7 @@ public final class LogStore implements Closeable {
   private void refreshCheckpoints() throws IOException {
     // A moved partition's new entries must be durable before its old ones are removed.
     List<DataDirectory> adoptersFirst = new ArrayList<>(directories);
-    adoptersFirst.sort(Comparator.comparing(directory -> !directory.hasAdopted()));
+    adoptersFirst.sort((a, b) -> Boolean.compare(b.hasAdopted(), a.hasAdopted()));
     for (DataDirectory directory : adoptersFirst) {
       directory.reportMissing();
       if (directory.hasStaleCheckpoints()) {

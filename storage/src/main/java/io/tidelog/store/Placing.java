@@ -4,7 +4,6 @@ import io.tidelog.checkpoint.TopicPartition;
 import io.tidelog.log.PartitionLog;
 import java.nio.file.Path;
 import java.util.Collections;
-import java.util.Comparator;
 import java.util.HashMap;
 import java.util.LinkedHashMap;
 import java.util.List;
@@ -88,7 +87,7 @@ final class Placing {
       DataDirectory chosen =
           wished != null
               ? wished
-              : Collections.min(directories, Comparator.comparingInt(counts::get));
+              : Collections.min(directories, (a, b) -> counts.get(a).compareTo(counts.get(b)));
       counts.merge(chosen, 1, Integer::sum);
       return chosen.path();
     }

@@ -4,6 +4,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import io.tidelog.disk.Disk;
 import io.tidelog.disk.NioDisk;
+import java.io.ByteArrayOutputStream;
 import java.io.File;
 import java.io.IOException;
 import java.nio.charset.StandardCharsets;
@@ -112,6 +113,24 @@ class SideFilesAgreeWithKafkaTest {
     ours.remove();
     ours.remove();
     assertThat(kafka.exists()).isFalse();
+  }
+
+  @Test
+  void meta_properties_are_escaped_as_java_escapes_them() throws IOException {
+    Map<String, String> others = new HashMap<>(Map.of("empty", ""));
+    for (char each = 0; each <= 0x100; each++) {
+      others.put(each + "key", "value");
+      others.put("key" + (int) each, each + "value" + each);
+    }
+    new MetaProperties(ID, 3, Optional.empty(), others).write(disk, root);
+
+    Properties expected = new Properties();
+    expected.putAll(others);
+    expected.putAll(Map.of("version", "1", "cluster.id", ID, "node.id", "3"));
+    ByteArrayOutputStream stored = new ByteArrayOutputStream();
+    expected.store(stored, null);
+    assertThat(Files.readAllLines(root.resolve(MetaProperties.FILE_NAME)))
+        .isEqualTo(stored.toString(StandardCharsets.ISO_8859_1).lines().skip(1).sorted().toList());
   }
 
   @Test

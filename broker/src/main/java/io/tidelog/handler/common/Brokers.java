@@ -1,6 +1,5 @@
 package io.tidelog.handler.common;
 
-import java.util.Comparator;
 import java.util.List;
 import java.util.Optional;
 import org.apache.kafka.common.Node;
@@ -39,7 +38,7 @@ public final class Brokers {
   public static List<Node> registered(MetadataImage image, String listenerName) {
     return image.cluster().brokers().values().stream()
         .flatMap(broker -> broker.node(listenerName).stream())
-        .sorted(Comparator.comparingInt(Node::id))
+        .sorted((a, b) -> Integer.compare(a.id(), b.id()))
         .toList();
   }
 

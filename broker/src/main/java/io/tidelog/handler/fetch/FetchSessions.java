@@ -3,7 +3,6 @@ package io.tidelog.handler.fetch;
 import io.tidelog.config.Limits;
 import io.tidelog.limit.Limit;
 import java.util.ArrayList;
-import java.util.Comparator;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
@@ -39,7 +38,11 @@ final class FetchSessions {
   private final RandomGenerator random;
   private final Map<Integer, Slot> byLastUse = new LinkedHashMap<>(16, 0.75f, true);
   private final TreeSet<Slot> evictable =
-      new TreeSet<>(Comparator.comparingInt(Slot::size).thenComparingInt(Slot::id));
+      new TreeSet<>(
+          (a, b) ->
+              a.size() != b.size()
+                  ? Integer.compare(a.size(), b.size())
+                  : Integer.compare(a.id(), b.id()));
 
   /**
    * @param slots max.incremental.fetch.session.cache.slots
