@@ -1,14 +1,20 @@
 package io.tidelog.cli;
 
+import io.tidelog.checkpoint.CleanShutdownMarker;
+import io.tidelog.checkpoint.OffsetCheckpoint;
 import io.tidelog.cli.terminal.ExitCode;
 import io.tidelog.cli.terminal.StopSignal;
 import io.tidelog.cli.terminal.Streams;
+import io.tidelog.disk.NioDisk;
+import io.tidelog.segment.SegmentFiles;
 import java.io.ByteArrayInputStream;
 import java.io.ByteArrayOutputStream;
 import java.io.IOException;
 import java.io.OutputStream;
 import java.io.PrintStream;
 import java.nio.charset.StandardCharsets;
+import java.nio.file.Files;
+import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.List;
 
@@ -33,9 +39,7 @@ public final class Rehearsal {
   public static void main(String[] args) {
     if (args[0].equals("serve")) {
       new LauncherWatch().start();
-      // Stops at once: the console's settings are checked, and the next start finds a directory.
-      Tidelog.run(silent(), Runnable::run, withConsole(args));
-      Tidelog.main(args);
+      serve(args);
       return;
     }
     if (args[0].equals("cluster")) {
@@ -54,6 +58,40 @@ public final class Rehearsal {
       perform("--version");
     }
     stop.exit(ExitCode.OK);
+  }
+
+  /** Serves until the stop signal, then restarts with the data: cleanly, and as after a crash. */
+  private static void serve(String[] args) {
+    startAndStop(withConsole(args));
+    StopSignal stop = StopSignal.install();
+    int exitCode = ExitCode.FAILED;
+    try {
+      int served = Tidelog.runWithProcessStreams(stop, args);
+      startAndStop(args);
+      undoCleanShutdown(ServeOptions.ofPlain(args).orElseThrow().data());
+      startAndStop(args);
+      exitCode = served;
+    } catch (IOException e) {
+      System.err.println("Cannot simulate a crash: " + e.getMessage());
+    } finally {
+      stop.exit(exitCode);
+    }
+  }
+
+  /** Without these files, startup recovers the logs and replays the producers' batches. */
+  private static void undoCleanShutdown(String data) throws IOException {
+    Files.deleteIfExists(Path.of(data, CleanShutdownMarker.FILE_NAME));
+    Files.deleteIfExists(Path.of(data, OffsetCheckpoint.Kind.RECOVERY_POINT.fileName()));
+    Path partition = Path.of(partition(data));
+    for (String name : new NioDisk().list(partition)) {
+      if (name.endsWith(SegmentFiles.SNAPSHOT)) {
+        Files.delete(partition.resolve(name));
+      }
+    }
+  }
+
+  private static void startAndStop(String[] args) {
+    Tidelog.run(silent(), Runnable::run, args);
   }
 
   private static String[] withConsole(String[] args) {

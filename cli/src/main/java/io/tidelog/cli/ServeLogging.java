@@ -11,7 +11,7 @@ import java.util.Map;
 /**
  * The log levels and the log format of {@code tidelog serve}.
  *
- * @param properties the system properties that override {@code simplelogger.properties}
+ * @param properties the system properties that override the default levels
  */
 record ServeLogging(Map<String, String> properties, boolean isJson) {
   private static final String PREFIX = SimpleLogging.PREFIX;
@@ -94,13 +94,13 @@ record ServeLogging(Map<String, String> properties, boolean isJson) {
     }
   }
 
-  /** Takes effect for the loggers that are created afterwards. */
+  /** Sets the levels and starts logging. Call it before the first logger is created. */
   void apply() {
     System.getProperties().putAll(properties);
     if (isJson && System.err instanceof StampedLog log) {
       log.useJson();
     }
-    // A class path with more than Tidelog's jar may bring another provider.
+    // A class path with more than Tidelog's jar may bring another provider, which SLF4J finds.
     if (!System.getProperty("java.class.path", "").contains(File.pathSeparator)) {
       SimpleLogging.start();
     }

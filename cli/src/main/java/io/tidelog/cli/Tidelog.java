@@ -23,20 +23,27 @@ public final class Tidelog {
    * threads of a broker that did not get to its feet would keep it.
    */
   public static void main(String[] args) {
+    StopSignal stop = StopSignal.install();
+    int exitCode = ExitCode.FAILED;
+    try {
+      exitCode = runWithProcessStreams(stop, args);
+    } finally {
+      stop.exit(exitCode);
+    }
+  }
+
+  static int runWithProcessStreams(StopRequest stop, String[] args) {
     Streams streams =
         Streams.ofProcess(
             Boolean.getBoolean(TERMINAL_PROPERTY)
                 ? Streams.ErrorOutput.TERMINAL
                 : Streams.ErrorOutput.REDIRECTED);
     StampedLog.install(InstantSource.system());
-    StopSignal stop = StopSignal.install();
-    int exitCode = ExitCode.FAILED;
     try {
-      exitCode = run(streams, stop, args);
+      return run(streams, stop, args);
     } catch (Error e) {
       e.printStackTrace(streams.err());
-    } finally {
-      stop.exit(exitCode);
+      return ExitCode.FAILED;
     }
   }
 

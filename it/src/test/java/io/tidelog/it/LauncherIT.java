@@ -7,10 +7,14 @@ import java.io.BufferedReader;
 import java.io.IOException;
 import java.io.InputStreamReader;
 import java.nio.charset.StandardCharsets;
+import java.nio.file.DirectoryStream;
 import java.nio.file.Files;
 import java.nio.file.Path;
+import java.nio.file.attribute.FileTime;
+import java.time.Instant;
 import java.util.List;
 import java.util.Map;
+import java.util.concurrent.Callable;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.TimeUnit;
 import org.apache.kafka.clients.producer.KafkaProducer;
@@ -92,32 +96,94 @@ class LauncherIT {
 
   /** The first generated class costs startup about 15 ms; decision 0052 names the usual causes. */
   @Test
-  void with_an_aot_cache_startup_generates_no_class() throws Exception {
+  void with_an_aot_cache_neither_startup_nor_a_restart_generates_a_class() throws Exception {
     String launcher = script("tidelog").toString();
     // Without JAVA_HOME, the launcher takes the newest Java.
     String version = output(start(Map.of("JAVA_HOME", ""), launcher, "--version"));
     assumeTrue(version.contains(" on Java 25"), version);
-    Path loaded = directory.resolve("loaded");
-    Process process =
-        start(
-            Map.of("JAVA_HOME", "", "TIDELOG_JAVA_OPTS", "-Xlog:class+load:file=" + loaded),
-            launcher,
-            "serve",
-            "--data",
-            directory.resolve("data").toString(),
-            "--listen",
-            "127.0.0.1:0");
-    try (BufferedReader out = process.inputReader(StandardCharsets.UTF_8)) {
-      assertThat(out.readLine()).startsWith("Tidelog is ready at ");
+    for (String run : List.of("first", "after-shutdown", "after-kill")) {
+      Path loaded = directory.resolve(run);
+      Process process =
+          start(
+              Map.of("JAVA_HOME", "", "TIDELOG_JAVA_OPTS", "-Xlog:class+load:file=" + loaded),
+              launcher,
+              "serve",
+              "--data",
+              directory.resolve("data").toString(),
+              "--listen",
+              "127.0.0.1:0");
+      try (BufferedReader out = process.inputReader(StandardCharsets.UTF_8)) {
+        String address = out.readLine().replaceFirst(".*ready at ([^,]*).*", "$1");
 
-      assertThat(Files.readAllLines(loaded))
-          .filteredOn(line -> line.contains("Lambda") && line.contains(" source: "))
-          .isNotEmpty()
-          .filteredOn(line -> line.matches(".* source: (java|io|org|__).*"))
-          .isEmpty();
-    } finally {
-      process.destroyForcibly().waitFor();
+        assertThat(Files.readAllLines(loaded))
+            .as(run)
+            .filteredOn(line -> line.contains("Lambda"))
+            .isNotEmpty()
+            .filteredOn(line -> line.matches(".* source: (java|io|org|__).*"))
+            .isEmpty();
+
+        try (KafkaProducer<String, String> producer =
+            new KafkaProducer<>(
+                Map.of("bootstrap.servers", address),
+                new StringSerializer(),
+                new StringSerializer())) {
+          producer.send(new ProducerRecord<>("t", run)).get();
+        }
+        if (run.equals("first")) {
+          process.toHandle().destroy();
+          assertThat(process.waitFor()).isZero();
+        }
+      } finally {
+        process.destroyForcibly().waitFor();
+      }
     }
+  }
+
+  @Test
+  void a_rebuild_keeps_the_jars_of_a_running_broker() throws Exception {
+    Path project = directory.resolve("project");
+    Path launcher = copyLauncher(project);
+    Files.createDirectories(project.resolve("cli/target/lib"));
+    Files.createFile(project.resolve("cli/target/tidelog.jar"));
+    Files.setLastModifiedTime(
+        Files.createFile(project.resolve("cli/target/tidelog.built")),
+        FileTime.from(Instant.now().plusSeconds(60)));
+    Path jre = directory.resolve("jre");
+    Path java = Files.createDirectories(jre.resolve("bin")).resolve("java");
+    Files.writeString(jre.resolve("release"), "JAVA_VERSION=\"17\"\n");
+    Files.writeString(java, "#!/bin/sh\necho started\nexec cat\n");
+    assertThat(java.toFile().setExecutable(true)).isTrue();
+    Map<String, String> environment =
+        Map.of("JAVA_HOME", jre.toString(), "TIDELOG_CLASS_ARCHIVES", "off");
+    Path current = project.resolve(".tidelog/app");
+    Callable<Integer> rebuild =
+        () -> {
+          Files.delete(current);
+          Process other = start(environment, launcher.toString(), "--version");
+          other.getOutputStream().close();
+          return other.waitFor();
+        };
+    Process broker = start(environment, launcher.toString(), "serve");
+    assertThat(broker.inputReader(StandardCharsets.UTF_8).readLine()).isEqualTo("started");
+    Path jars = Path.of(Files.readString(current).strip());
+
+    assertThat(rebuild.call()).isZero();
+    assertThat(jars.resolve("tidelog.jar")).exists();
+
+    broker.destroyForcibly().waitFor();
+    assertThat(rebuild.call()).isZero();
+    assertThat(jars).doesNotExist();
+  }
+
+  private static Path copyLauncher(Path project) throws IOException {
+    String shared = "cli/src/main/launcher";
+    Path copies = Files.createDirectories(project.resolve(shared));
+    try (DirectoryStream<Path> files = Files.newDirectoryStream(script(shared), "*.sh")) {
+      for (Path file : files) {
+        Files.copy(file, copies.resolve(file.getFileName()));
+      }
+    }
+    return Files.copy(script("tidelog"), project.resolve("tidelog"));
   }
 
   @Test

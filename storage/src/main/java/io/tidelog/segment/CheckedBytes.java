@@ -70,7 +70,13 @@ final class CheckedBytes implements SoundWalk.Trust {
 
   /** What is known, for a walk that cannot tell anything new. */
   SoundWalk.Trust withoutNotes() {
-    return (position, header) -> covers(position, header);
+    // Recovery calls this, and an AOT cache cannot hold a lambda of this interface.
+    return new SoundWalk.Trust() {
+      @Override
+      public boolean covers(int position, RecordBatch header) {
+        return CheckedBytes.this.covers(position, header);
+      }
+    };
   }
 
   @Override

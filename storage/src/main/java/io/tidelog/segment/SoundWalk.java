@@ -30,7 +30,7 @@ public final class SoundWalk {
   private long expected;
   private int knownToBeSound = -1;
 
-  /** Not a lambda, because a class archive cannot hold those of an interface with constants. */
+  /** Not a lambda: an AOT cache cannot hold a lambda whose interface has an initializer. */
   private record FixedTrust(boolean coversAll) implements Trust {
     @Override
     public boolean covers(int position, RecordBatch header) {
