@@ -196,6 +196,9 @@ public final class Follower {
       if (log.compactedCopy().isStale(records, response.highWatermark())) {
         return copyAgain(response.logStartOffset());
       }
+      if (divergedBelow(response.logStartOffset(), records)) {
+        return restartAt(response.logStartOffset());
+      }
       if (isOutOfSpace) {
         followStart(response.logStartOffset()); // That may free the space.
       }
@@ -210,6 +213,29 @@ public final class Follower {
     }
     log.raiseHighWatermark(leaderEpoch, response.highWatermark());
     followStart(response.logStartOffset());
+    return Next.FETCH;
+  }
+
+  /**
+   * The leader has no epochs below its log start offset, so it cannot report a divergence there.
+   * One shows if this log ends at that offset, and the leader's first batch begins before it.
+   */
+  private boolean divergedBelow(long leaderStart, ByteBuffer records) {
+    LogView view = log.view();
+    return view.end() == leaderStart
+        && view.start() < view.end()
+        && records.remaining() >= Long.BYTES
+        && records.getLong(records.position()) < leaderStart;
+  }
+
+  /** Only for a log that has no record from the leader's log start offset on. */
+  private Next restartAt(long leaderStart) throws IOException {
+    LOG.info(
+        "{}: restarting the log at offset {}, where the leader's begins; it ended at {}",
+        log.topicPartition(),
+        leaderStart,
+        log.view().end());
+    log.restartAt(leaderEpoch, leaderStart);
     return Next.FETCH;
   }
 
@@ -302,12 +328,7 @@ public final class Follower {
       truncate(leaderEnd, "the leader's log ends there");
     } else if (leaderStart >= log.view().end() && leaderStart > position) {
       endRestore();
-      LOG.info(
-          "{}: restarting the log at offset {}, where the leader's begins; it ended at {}",
-          log.topicPartition(),
-          leaderStart,
-          log.view().end());
-      log.restartAt(leaderEpoch, leaderStart);
+      return restartAt(leaderStart);
     } else if (leaderStart > position) { // The leader has deleted the lost range.
       endRestore();
       log.raiseHighWatermark(leaderEpoch, leaderStart);

@@ -103,6 +103,26 @@ class FollowerTest {
     assertHasAllBelow(3);
   }
 
+  @Test
+  void a_log_that_ends_inside_the_leaders_first_batch_is_restarted() throws IOException {
+    for (int offset = 1; offset < 4; offset++) {
+      respond(offset, 1);
+    }
+    SimpleRecord record = new SimpleRecord(1, new byte[100]);
+    MemoryRecords first =
+        MemoryRecords.withRecords(END - 1, Compression.NONE, 2, record, record, record);
+    FetchResponseData.PartitionData response =
+        response(first).setLogStartOffset(END).setHighWatermark(END + 2);
+
+    for (int fetches = 0; fetches < 2; fetches++) {
+      assertThat(follower.onFetch(follower.fetchOffset(), response)).isEqualTo(Follower.Next.FETCH);
+    }
+
+    assertThat(log.view().start()).isEqualTo(END);
+    assertThat(log.view().end()).isEqualTo(END + 2);
+    assertThat(read(END)).isEqualTo(first.buffer());
+  }
+
   private void assertHasAllBelow(int end) throws IOException {
     assertThat(log.view().end()).isEqualTo(end);
     assertThat(log.lostRanges()).isEmpty();
