@@ -11,6 +11,7 @@ import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicInteger;
 import java.util.function.BooleanSupplier;
 import java.util.function.Supplier;
+import org.apache.kafka.common.errors.NotCoordinatorException;
 import org.apache.kafka.coordinator.common.runtime.CoordinatorEvent;
 import org.apache.kafka.coordinator.common.runtime.CoordinatorEventProcessor;
 import org.slf4j.Logger;
@@ -111,7 +112,8 @@ final class GroupEventQueues implements CoordinatorEventProcessor {
   private void run(CoordinatorEvent event) {
     try {
       if (isClosed) {
-        event.complete(new RejectedExecutionException("The group coordinator is shutting down."));
+        // Clients retry this error. For any other, a consumer would fail.
+        event.complete(new NotCoordinatorException("The group coordinator is shutting down."));
       } else {
         event.run();
       }

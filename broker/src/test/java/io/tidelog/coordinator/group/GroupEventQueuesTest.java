@@ -10,6 +10,7 @@ import java.util.concurrent.CopyOnWriteArrayList;
 import java.util.concurrent.RejectedExecutionException;
 import java.util.stream.IntStream;
 import org.apache.kafka.common.TopicPartition;
+import org.apache.kafka.common.errors.NotCoordinatorException;
 import org.apache.kafka.coordinator.common.runtime.CoordinatorEvent;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Test;
@@ -179,6 +180,6 @@ class GroupEventQueuesTest {
     release.complete(null);
     closed.join();
     assertThat(running.thread).isCompleted();
-    assertThatThrownBy(waiting.thread::join).hasCauseInstanceOf(RejectedExecutionException.class);
+    assertThatThrownBy(waiting.thread::join).hasCauseInstanceOf(NotCoordinatorException.class);
   }
 }
