@@ -11,6 +11,7 @@ import io.tidelog.log.PartitionLog;
 import io.tidelog.log.RangeRestore;
 import io.tidelog.producer.OffsetRange;
 import io.tidelog.record.InvalidBatchException;
+import io.tidelog.segment.CorruptLogException;
 import java.io.IOException;
 import java.nio.ByteBuffer;
 import java.util.List;
@@ -397,6 +398,9 @@ public final class Follower {
       return log.isClosed() ? Next.STOP : backOff(e.getMessage());
     } catch (IOException e) {
       endRestore();
+      if (e instanceof CorruptLogException && !log.isClosed() && nextLostOffset() >= 0) {
+        return backOff(e.getMessage()); // The next fetch restores the corrupt range.
+      }
       throw e;
     } finally {
       busy.unlock();

@@ -24,6 +24,7 @@ import java.nio.file.Path;
 import java.time.Instant;
 import java.time.InstantSource;
 import java.util.List;
+import java.util.Map;
 import java.util.SplittableRandom;
 import org.apache.kafka.common.compress.Compression;
 import org.apache.kafka.common.message.FetchResponseData;
@@ -121,6 +122,40 @@ class FollowerTest {
     assertThat(log.view().start()).isEqualTo(END);
     assertThat(log.view().end()).isEqualTo(END + 2);
     assertThat(read(END)).isEqualTo(first.buffer());
+  }
+
+  @Test
+  void a_corrupt_batch_that_a_truncation_finds_is_restored_first() throws IOException {
+    TopicPartition indexed = new TopicPartition("indexed", 0);
+    follower.close();
+    log =
+        store.create(
+            indexed, new TopicId(7, 9), LogSettings.of(Map.of("index.interval.bytes", "1")));
+    follower = Follower.begin(log, 1);
+    for (int offset = 0; offset < END; offset++) {
+      respond(offset, 1);
+    }
+    store.close();
+    int size = batch(0, 1).sizeInBytes();
+    try (DiskFile file = disk.open(SegmentFiles.path(log.directory(), 0, SegmentFiles.LOG))) {
+      // The length of the batch at offset 2 is now 16 bytes too small.
+      file.write(ByteBuffer.allocate(Integer.BYTES).putInt(0, size - 12 - 16), 2L * size + 8);
+    }
+    open();
+    log = store.find(indexed).orElseThrow();
+    follower = Follower.begin(log, 2);
+    assertThat(log.lostRanges()).isEmpty();
+
+    FetchResponseData.PartitionData diverged =
+        response(MemoryRecords.EMPTY)
+            .setDivergingEpoch(new FetchResponseData.EpochEndOffset().setEpoch(1).setEndOffset(3));
+
+    assertThat(follower.onFetch(END, diverged)).isEqualTo(Follower.Next.BACK_OFF);
+    assertThat(log.view().end()).isEqualTo(END);
+    respond(2, 1);
+    assertThat(follower.onFetch(follower.fetchOffset(), diverged)).isEqualTo(Follower.Next.FETCH);
+
+    assertHasAllBelow(3);
   }
 
   private void assertHasAllBelow(int end) throws IOException {

@@ -1,8 +1,10 @@
 package io.tidelog.log;
 
+import io.tidelog.segment.CorruptLogException;
 import io.tidelog.segment.LogPart;
 import io.tidelog.segment.LostOffsetsException;
 import io.tidelog.segment.Segment;
+import io.tidelog.segment.SegmentBatches;
 import java.io.IOException;
 
 /**
@@ -23,12 +25,31 @@ record TruncationPlan(LogView view, long fileEnd) {
       long boundary =
           position == published ? offset : Math.min(offset, active.batchAt(position).baseOffset());
       if (active.batches().damage().isEmpty()) { // Also drop a gap that compaction left before it.
-        boundary = Math.min(boundary, active.batches().endByHeaders(position));
+        boundary = Math.min(boundary, endBefore(before, last, position, boundary));
       }
       return at(before, last, position, boundary);
     } catch (LostOffsetsException lost) {
       LogPart part = lost.stretch().part();
       return at(before, last, part.from(), part.firstOffset());
+    }
+  }
+
+  /**
+   * The offset after the last batch before a position. If a batch there is corrupt, this registers
+   * it before it throws, so that a follower restores it first and the next attempt succeeds.
+   */
+  private static long endBefore(LogView view, int index, int position, long boundary)
+      throws IOException {
+    SegmentBatches batches = view.segment(index).batches();
+    try {
+      return batches.endByHeaders(position);
+    } catch (CorruptLogException corrupt) {
+      try {
+        batches.positionOf(boundary - 1, view.extent(index));
+      } catch (LostOffsetsException registered) {
+        corrupt.addSuppressed(registered);
+      }
+      throw corrupt;
     }
   }
 
