@@ -168,7 +168,14 @@ public final class Follower {
    */
   public Next onFetch(long fetchOffset, FetchResponseData.PartitionData response)
       throws IOException {
-    return run(() -> apply(fetchOffset, response));
+    try {
+      return run(() -> apply(fetchOffset, response));
+    } catch (CorruptLogException e) {
+      if (log.isClosed() || nextLostOffset() < 0) {
+        throw e;
+      }
+      return backOff(e.getMessage()); // The next fetch restores the corrupt range.
+    }
   }
 
   private Next apply(long fetchOffset, FetchResponseData.PartitionData response)
@@ -198,7 +205,7 @@ public final class Follower {
         return copyAgain(response.logStartOffset());
       }
       if (divergedBelow(response.logStartOffset(), records)) {
-        return restartAt(response.logStartOffset());
+        return restartAt(response.logStartOffset(), "the leader's first batch overlaps it");
       }
       if (isOutOfSpace) {
         followStart(response.logStartOffset()); // That may free the space.
@@ -219,7 +226,8 @@ public final class Follower {
 
   /**
    * The leader has no epochs below its log start offset, so it cannot report a divergence there.
-   * One shows if this log ends at that offset, and the leader's first batch begins before it.
+   * The logs have diverged if this one ends at that offset and the leader's first batch begins
+   * before it.
    */
   private boolean divergedBelow(long leaderStart, ByteBuffer records) {
     LogView view = log.view();
@@ -230,12 +238,13 @@ public final class Follower {
   }
 
   /** Only for a log that has no record from the leader's log start offset on. */
-  private Next restartAt(long leaderStart) throws IOException {
+  private Next restartAt(long leaderStart, String reason) throws IOException {
     LOG.info(
-        "{}: restarting the log at offset {}, where the leader's begins; it ended at {}",
+        "{}: restarting the log at offset {}, where the leader's begins; it ended at {}, and {}",
         log.topicPartition(),
         leaderStart,
-        log.view().end());
+        log.view().end(),
+        reason);
     log.restartAt(leaderEpoch, leaderStart);
     return Next.FETCH;
   }
@@ -329,7 +338,7 @@ public final class Follower {
       truncate(leaderEnd, "the leader's log ends there");
     } else if (leaderStart >= log.view().end() && leaderStart > position) {
       endRestore();
-      return restartAt(leaderStart);
+      return restartAt(leaderStart, "the leader has deleted the next records");
     } else if (leaderStart > position) { // The leader has deleted the lost range.
       endRestore();
       log.raiseHighWatermark(leaderEpoch, leaderStart);
@@ -398,9 +407,6 @@ public final class Follower {
       return log.isClosed() ? Next.STOP : backOff(e.getMessage());
     } catch (IOException e) {
       endRestore();
-      if (e instanceof CorruptLogException && !log.isClosed() && nextLostOffset() >= 0) {
-        return backOff(e.getMessage()); // The next fetch restores the corrupt range.
-      }
       throw e;
     } finally {
       busy.unlock();

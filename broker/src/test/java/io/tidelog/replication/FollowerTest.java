@@ -33,6 +33,8 @@ import org.apache.kafka.common.record.internal.SimpleRecord;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.CsvSource;
 
 /**
  * A follower has offsets 0 to 5 of epoch 1, and 1 to 3 are corrupt. It may still be in the ISR, and
@@ -47,6 +49,7 @@ class FollowerTest {
   private LogStore store;
   private PartitionLog log;
   private Follower follower;
+  private int valueBytes = 100;
 
   @BeforeEach
   void corruptThreeBatches() throws IOException {
@@ -124,8 +127,12 @@ class FollowerTest {
     assertThat(read(END)).isEqualTo(first.buffer());
   }
 
-  @Test
-  void a_corrupt_batch_that_a_truncation_finds_is_restored_first() throws IOException {
+  /** A lookup trusts a large batch that this process has written. */
+  @ParameterizedTest
+  @CsvSource({"100, true", "16384, false"})
+  void a_corrupt_batch_that_a_truncation_finds_is_restored_first(int bytes, boolean restarts)
+      throws IOException {
+    valueBytes = bytes;
     TopicPartition indexed = new TopicPartition("indexed", 0);
     follower.close();
     log =
@@ -135,14 +142,16 @@ class FollowerTest {
     for (int offset = 0; offset < END; offset++) {
       respond(offset, 1);
     }
-    store.close();
     int size = batch(0, 1).sizeInBytes();
     try (DiskFile file = disk.open(SegmentFiles.path(log.directory(), 0, SegmentFiles.LOG))) {
       // The length of the batch at offset 2 is now 16 bytes too small.
       file.write(ByteBuffer.allocate(Integer.BYTES).putInt(0, size - 12 - 16), 2L * size + 8);
     }
-    open();
-    log = store.find(indexed).orElseThrow();
+    if (restarts) {
+      store.close();
+      open();
+      log = store.find(indexed).orElseThrow();
+    }
     follower = Follower.begin(log, 2);
     assertThat(log.lostRanges()).isEmpty();
 
@@ -193,9 +202,9 @@ class FollowerTest {
         .setRecords(records);
   }
 
-  private static MemoryRecords batch(long offset, int epoch) {
+  private MemoryRecords batch(long offset, int epoch) {
     return MemoryRecords.withRecords(
-        offset, Compression.NONE, epoch, new SimpleRecord(1, new byte[100]));
+        offset, Compression.NONE, epoch, new SimpleRecord(1, new byte[valueBytes]));
   }
 
   private ByteBuffer read(long offset) throws IOException {

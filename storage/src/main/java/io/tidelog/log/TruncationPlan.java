@@ -44,11 +44,7 @@ record TruncationPlan(LogView view, long fileEnd) {
     try {
       return batches.endByHeaders(position);
     } catch (CorruptLogException corrupt) {
-      try {
-        batches.positionOf(boundary - 1, view.extent(index));
-      } catch (LostOffsetsException registered) {
-        corrupt.addSuppressed(registered);
-      }
+      batches.walkFrom(boundary - 1, view.extent(index)).next();
       throw corrupt;
     }
   }

@@ -112,7 +112,7 @@ final class GroupEventQueues implements CoordinatorEventProcessor {
   private void run(CoordinatorEvent event) {
     try {
       if (isClosed) {
-        // Clients retry this error. For any other, a consumer would fail.
+        // Clients retry NOT_COORDINATOR, but not UNKNOWN_SERVER_ERROR.
         event.complete(new NotCoordinatorException("The group coordinator is shutting down."));
       } else {
         event.run();
