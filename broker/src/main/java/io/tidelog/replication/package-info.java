@@ -7,7 +7,7 @@
  * <p>Start reading at: {@code LeaderRules}, then {@link io.tidelog.replication.Leader} and {@link
  * io.tidelog.replication.Follower}.
  *
- * <p>Uses: checkpoint, disk, log, producer, record, Kafka's message classes, slf4j.
+ * <p>Uses: checkpoint, disk, log, producer, record, segment, Kafka's message classes, slf4j.
  *
  * <p>Threads: any thread may call a {@code Leader}. A {@code Follower} belongs to one fetcher
  * thread, but any thread may close it.
