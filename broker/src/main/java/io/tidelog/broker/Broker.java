@@ -5,6 +5,7 @@ import io.tidelog.config.RemovedConfigs;
 import io.tidelog.config.ServerSettings;
 import io.tidelog.coordinator.group.Groups;
 import io.tidelog.coordinator.txn.Transactions;
+import io.tidelog.disk.Internal;
 import io.tidelog.disk.NioDisk;
 import io.tidelog.handler.BrokerApis;
 import io.tidelog.metadata.IdentityFiles;
@@ -95,7 +96,8 @@ public final class Broker implements AutoCloseable {
     return start(settings, BrokerHooks.NONE);
   }
 
-  /** Starts a broker on the real disk and clock. Internal: not part of the released API. */
+  /** Starts a broker on the real disk and clock. */
+  @Internal
   public static Broker start(BrokerSettings settings, BrokerHooks hooks)
       throws BrokerStartException {
     return start(
@@ -119,9 +121,8 @@ public final class Broker implements AutoCloseable {
     return start(settings, around, BrokerHooks.NONE);
   }
 
-  /**
-   * Starts a broker for a host that needs its components. Internal: not part of the released API.
-   */
+  /** Starts a broker for a host that needs its components. */
+  @Internal
   public static Broker start(BrokerSettings settings, Surroundings around, BrokerHooks hooks)
       throws BrokerStartException {
     for (String warning : settings.warnings()) {
@@ -360,7 +361,8 @@ public final class Broker implements AutoCloseable {
     return internals != null;
   }
 
-  /** The components, for the console. Internal: not part of the released API. */
+  /** The components, for the console. */
+  @Internal
   public BrokerInternals internals() {
     if (internals == null) {
       throw new IllegalStateException("This node is only a controller");
@@ -381,7 +383,8 @@ public final class Broker implements AutoCloseable {
     return clusterId;
   }
 
-  /** Why a node of a cluster does not serve it now. Internal: not part of the released API. */
+  /** Why a node of a cluster does not serve it now. */
+  @Internal
   public Optional<String> whyNotReady() {
     return member == null ? Optional.empty() : member.whyNotReady();
   }
@@ -410,7 +413,8 @@ public final class Broker implements AutoCloseable {
     }
   }
 
-  /** Shuts down without the controlled shutdown. Internal: not part of the released API. */
+  /** Shuts down without the controlled shutdown. */
+  @Internal
   public synchronized void closeWithoutHandover() throws IOException {
     isClosed = true;
     try {

@@ -2,6 +2,7 @@ package io.tidelog.broker;
 
 import io.tidelog.coordinator.group.Groups;
 import io.tidelog.coordinator.txn.Transactions;
+import io.tidelog.disk.Internal;
 import io.tidelog.metrics.BrokerMetrics;
 import io.tidelog.metrics.snapshot.BrokerMonitor;
 import io.tidelog.net.Server;
@@ -10,15 +11,14 @@ import io.tidelog.replica.CombinedNode;
 import io.tidelog.store.LogStore;
 import io.tidelog.store.StoreEvents;
 
-/**
- * Gives the program that hosts a broker access to its components during startup. Internal: not part
- * of the released API.
- */
+/** Gives the program that hosts a broker access to its components during startup. */
+@Internal
 public interface BrokerHooks {
   /** Changes nothing. */
   BrokerHooks NONE = new BrokerHooks() {};
 
-  /** The components of one broker. Internal: not part of the released API. */
+  /** The components of one broker. */
+  @Internal
   record Components(
       LogStore store,
       CombinedNode node,

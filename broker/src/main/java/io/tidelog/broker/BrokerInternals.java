@@ -2,6 +2,7 @@ package io.tidelog.broker;
 
 import io.tidelog.coordinator.group.Groups;
 import io.tidelog.coordinator.txn.Transactions;
+import io.tidelog.disk.Internal;
 import io.tidelog.net.ListenerSecurity;
 import io.tidelog.protocol.Dispatcher;
 import io.tidelog.replica.CombinedNode;
@@ -14,11 +15,12 @@ import java.util.List;
 import java.util.Map;
 
 /**
- * What the console needs of a running broker. Internal: not part of the released API.
+ * What the console needs of a running broker.
  *
  * @param dispatcher checks ACLs, but applies no quotas and none of the host's hooks
  * @param secured the TLS and SASL of each listener that has any, by name
  */
+@Internal
 public record BrokerInternals(
     BrokerSettings settings,
     Surroundings around,

@@ -2,6 +2,7 @@ package io.tidelog.broker;
 
 import io.tidelog.disk.DiskFullException;
 import io.tidelog.disk.DiskLockedException;
+import io.tidelog.disk.Internal;
 import io.tidelog.disk.NotAFileException;
 import io.tidelog.metadata.RejectedDirectoryException;
 import io.tidelog.net.ListenException;
@@ -28,7 +29,7 @@ public final class BrokerStartException extends IOException {
     this.error = error;
   }
 
-  /** Internal: not part of the released API. */
+  @Internal
   public static BrokerStartException of(StartupError error, String message) {
     return new BrokerStartException(error, message, null);
   }

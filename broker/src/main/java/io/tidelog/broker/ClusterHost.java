@@ -3,6 +3,7 @@ package io.tidelog.broker;
 import io.tidelog.config.ClusterSettings;
 import io.tidelog.config.Limits;
 import io.tidelog.config.ServerSettings;
+import io.tidelog.disk.Internal;
 import io.tidelog.metadata.NodeIdentity;
 import io.tidelog.net.NetEvents;
 import io.tidelog.net.Server;
@@ -23,7 +24,8 @@ import java.util.concurrent.CompletableFuture;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
-/** What a {@link ClusterMember} needs of its node. Internal: not part of the released API. */
+/** What a {@link ClusterMember} needs of its node. */
+@Internal
 public final class ClusterHost {
   private static final Logger LOG = LoggerFactory.getLogger(ClusterHost.class);
 

@@ -1,5 +1,6 @@
 package io.tidelog.broker;
 
+import io.tidelog.disk.Internal;
 import io.tidelog.metadata.NodeIdentity;
 import io.tidelog.replica.CombinedNode;
 import io.tidelog.security.acl.AccessControl;
@@ -12,8 +13,9 @@ import org.apache.kafka.image.MetadataImage;
 /**
  * The part of a node that takes part in a cluster. The module {@code cluster} implements it, and is
  * loaded only if the settings ask for a cluster. Startup calls the methods in this order, and stops
- * after {@link #start} for a node without the broker role. Internal: not part of the released API.
+ * after {@link #start} for a node without the broker role.
  */
+@Internal
 public interface ClusterMember extends Closeable {
   /** Found by {@link java.util.ServiceLoader}. */
   interface Provider {

@@ -9,6 +9,7 @@ import io.tidelog.controller.ChangePublisher;
 import io.tidelog.controller.Controller;
 import io.tidelog.controller.Outcome;
 import io.tidelog.disk.Disk;
+import io.tidelog.disk.Internal;
 import io.tidelog.metadata.IdentityFiles;
 import io.tidelog.metadata.MetadataLog;
 import io.tidelog.metadata.NodeIdentity;
@@ -31,11 +32,12 @@ import org.apache.kafka.image.MetadataImage;
 
 /**
  * Writes SCRAM credentials to the metadata log while no broker runs, so that the first user exists
- * before any listener opens. Internal: not part of the released API.
+ * before any listener opens.
  *
  * <p>The caller may not know the broker's retention settings. So no background task runs, and no
  * partition is created or deleted.
  */
+@Internal
 public final class OfflineCredentials {
   private static final String CLEAN_SHUTDOWN = ".kafka_cleanshutdown";
 

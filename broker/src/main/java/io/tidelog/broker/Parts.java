@@ -1,14 +1,13 @@
 package io.tidelog.broker;
 
+import io.tidelog.disk.Internal;
 import java.io.Closeable;
 import java.io.IOException;
 import java.util.ArrayDeque;
 import java.util.Deque;
 
-/**
- * The components that startup has opened. They are closed in reverse order. Internal: not part of
- * the released API.
- */
+/** The components that startup has opened. They are closed in reverse order. */
+@Internal
 public final class Parts implements Closeable {
   private final Deque<Closeable> opened = new ArrayDeque<>();
 

@@ -29,8 +29,6 @@ import org.apache.kafka.common.config.ConfigDef;
  *
  * <p>Every startup builds this table, so it uses neither lambdas nor Kafka's ConfigDefs, which are
  * slow to load. A test compares it with Kafka's definitions.
- *
- * <p>Internal: not part of the released API.
  */
 public final class BrokerConfigDef {
   private static final int MAX_INT = Integer.MAX_VALUE;

@@ -3,9 +3,7 @@ package io.tidelog.config;
 import io.tidelog.store.CleanerSettings;
 import java.util.Map;
 
-/**
- * Converts {@code log.cleaner.*} to the engine's settings. Internal: not part of the released API.
- */
+/** Converts {@code log.cleaner.*} to the engine's settings. */
 public final class CleanerConfigs {
   static final String THREADS = "log.cleaner.threads";
   static final String DEDUPE_BUFFER_SIZE = "log.cleaner.dedupe.buffer.size";

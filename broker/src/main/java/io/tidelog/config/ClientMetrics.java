@@ -15,7 +15,7 @@ import org.apache.kafka.common.errors.InvalidRequestException;
 
 /**
  * The configs of client metrics subscriptions (KIP-714). They are stored and described, but the
- * broker does not collect client metrics. Internal: not part of the released API.
+ * broker does not collect client metrics.
  */
 public final class ClientMetrics {
   private static final String INTERVAL = "interval.ms";

@@ -11,7 +11,7 @@ import org.apache.kafka.common.security.auth.SecurityProtocol;
 import org.apache.kafka.common.utils.Utils;
 
 /**
- * The role and the addresses of a node of a cluster. Internal: not part of the released API.
+ * The role and the addresses of a node of a cluster.
  *
  * @param brokerEndpoints the advertised broker listeners; empty without the broker role
  * @param controllerEndpoints the advertised controller listeners; empty without the controller role

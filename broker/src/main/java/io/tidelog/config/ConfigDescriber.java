@@ -12,10 +12,7 @@ import org.apache.kafka.common.config.ConfigDef.ConfigKey;
 import org.apache.kafka.common.config.ConfigException;
 import org.apache.kafka.image.ConfigurationsImage;
 
-/**
- * Lists the configs of a resource with their values in effect, sorted by name. Internal: not part
- * of the released API.
- */
+/** Lists the configs of a resource with their values in effect, sorted by name. */
 public final class ConfigDescriber {
   private final ConfigLookup lookup;
 

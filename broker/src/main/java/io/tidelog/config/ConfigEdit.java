@@ -2,7 +2,7 @@ package io.tidelog.config;
 
 import java.util.Map;
 
-/** A change to the configs of one resource. Internal: not part of the released API. */
+/** A change to the configs of one resource. */
 @FunctionalInterface
 public interface ConfigEdit {
 

@@ -13,8 +13,6 @@ import org.apache.kafka.image.ConfigurationsImage;
 /**
  * Finds the value of a config that is in effect. The order of precedence is Kafka's: the topic's
  * own config, this broker's dynamic config, the cluster-wide dynamic default, the startup setting.
- *
- * <p>Internal: not part of the released API.
  */
 public final class ConfigLookup {
   /** The resource that holds the cluster-wide broker defaults. */

@@ -9,7 +9,7 @@ import org.apache.kafka.common.config.ConfigDef;
 
 /**
  * Replaces references such as {@code ${env:NAME}} and {@code ${file:PATH:KEY}} with Kafka's config
- * providers. Internal: not part of the released API.
+ * providers.
  */
 public final class ConfigProviders {
   /** The setting that lists the providers. Their own settings start with it and a dot. */

@@ -12,7 +12,7 @@ import org.apache.kafka.common.errors.InvalidRequestException;
 import org.apache.kafka.common.errors.UnknownTopicOrPartitionException;
 import org.apache.kafka.image.MetadataImage;
 
-/** Validates a change to the configs of a resource. Internal: not part of the released API. */
+/** Validates a change to the configs of a resource. */
 public final class ConfigRules {
   /** As in Kafka, one change may at most double or halve these. */
   private static final List<String> THREAD_COUNTS =

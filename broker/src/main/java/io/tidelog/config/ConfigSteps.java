@@ -10,8 +10,7 @@ import org.apache.kafka.common.config.ConfigDef.ConfigKey;
 import org.apache.kafka.common.errors.InvalidConfigurationException;
 
 /**
- * The operations of IncrementalAlterConfigs on one resource. Internal: not part of the released
- * API.
+ * The operations of IncrementalAlterConfigs on one resource.
  *
  * @param steps what to do
  * @param keys the key of a config; null if there is no such config

@@ -3,8 +3,7 @@ package io.tidelog.config;
 import org.apache.kafka.clients.admin.ConfigEntry.ConfigSource;
 
 /**
- * A value of a config from one source; DescribeConfigs calls it a synonym. Internal: not part of
- * the released API.
+ * A value of a config from one source; DescribeConfigs calls it a synonym.
  *
  * @param name the name under which it was set: the config's own or a broker setting's
  * @param value in the unit of that name; null if it has none

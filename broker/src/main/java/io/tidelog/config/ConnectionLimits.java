@@ -10,7 +10,7 @@ import java.util.Map;
 
 /**
  * The broker configs that limit connections. An invalid value counts as not set and is listed in
- * {@link #problems}. Immutable. Internal: not part of the released API.
+ * {@link #problems}. Immutable.
  */
 public final class ConnectionLimits {
   public static final int UNLIMITED = Integer.MAX_VALUE;

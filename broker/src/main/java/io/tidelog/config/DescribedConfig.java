@@ -10,7 +10,7 @@ import org.apache.kafka.common.requests.DescribeConfigsResponse;
 import org.apache.kafka.metadata.KafkaConfigSchema;
 
 /**
- * One entry of a DescribeConfigs response. Internal: not part of the released API.
+ * One entry of a DescribeConfigs response.
  *
  * @param type null if it is unknown
  * @param documentation null if there is none

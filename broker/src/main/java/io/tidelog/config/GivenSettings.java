@@ -10,7 +10,7 @@ import java.util.TreeMap;
 
 /**
  * Settings as a user gave them, each with its origin, such as "server.properties line 3". They are
- * not validated yet. Internal: not part of the released API.
+ * not validated yet.
  */
 public final class GivenSettings {
   /** Gives {@code flush.ms} its default, but also has a job of its own. */

@@ -11,7 +11,7 @@ import java.util.TreeSet;
 
 /**
  * Explains why a setting has no effect: no listener uses it, Tidelog does not implement it, Kafka
- * removed it, or the name is wrong. Internal: not part of the released API.
+ * removed it, or the name is wrong.
  */
 public final class IgnoredSettings {
   private static final int MAX_EDITS = 3;

@@ -8,10 +8,7 @@ import java.util.List;
 import java.util.Locale;
 import java.util.Map;
 
-/**
- * Reads settings from environment variables, by the rules of the {@code apache/kafka} image.
- * Internal: not part of the released API.
- */
+/** Reads settings from environment variables, by the rules of the {@code apache/kafka} image. */
 public final class ImageEnvironment {
   private static final String PREFIX = "KAFKA_";
   private static final String CLUSTER_ID = "CLUSTER_ID";

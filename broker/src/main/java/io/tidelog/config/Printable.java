@@ -1,9 +1,6 @@
 package io.tidelog.config;
 
-/**
- * Prepares a setting's name or value for a one-line message. Internal: not part of the released
- * API.
- */
+/** Prepares a setting's name or value for a one-line message. */
 public final class Printable {
   private static final int MAX_CHARS = 500;
 

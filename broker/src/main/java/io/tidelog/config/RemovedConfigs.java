@@ -12,8 +12,6 @@ import org.apache.kafka.image.ConfigurationsImage;
 /**
  * Finds configs that Kafka 4.0 removed in the metadata of an older Kafka. They stay in the metadata
  * log, so that the older Kafka can use the directory again.
- *
- * <p>Internal: not part of the released API.
  */
 public final class RemovedConfigs {
   private static final int MAX_NAMED_RESOURCES = 10;

@@ -5,7 +5,7 @@ import java.util.Optional;
 import org.apache.kafka.common.replica.ReplicaSelector;
 import org.apache.kafka.common.utils.Utils;
 
-/** Loads {@code replica.selector.class}. Internal: not part of the released API. */
+/** Loads {@code replica.selector.class}. */
 public final class ReplicaSelectors {
   public static final String SETTING = "replica.selector.class";
 

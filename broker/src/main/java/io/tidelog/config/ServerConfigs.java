@@ -18,8 +18,6 @@ import org.apache.kafka.server.config.DynamicConfig;
 /**
  * Kafka's own definitions of broker configs, so that clients can describe and alter them as in
  * Kafka. They are slow to load, so only the config APIs use this class, never startup.
- *
- * <p>Internal: not part of the released API.
  */
 public final class ServerConfigs {
   /** Kafka would open ports, load classes or read files for these. Storing them would mislead. */

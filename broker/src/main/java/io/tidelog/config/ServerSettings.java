@@ -6,7 +6,6 @@ import java.util.Optional;
 
 /**
  * Typed access to the settings given at startup, with the defaults of {@link BrokerConfigDef}.
- * Internal: not part of the released API.
  *
  * @param explicit the settings that were given, by name
  */

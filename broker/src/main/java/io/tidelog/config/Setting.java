@@ -5,7 +5,7 @@ import java.util.Map;
 import org.apache.kafka.common.config.ConfigDef;
 
 /**
- * One row of {@link BrokerConfigDef}. Internal: not part of the released API.
+ * One row of {@link BrokerConfigDef}.
  *
  * @param defaultValue null if it has none
  * @param range the valid numbers; null if the code that reads the setting validates it

@@ -15,8 +15,6 @@ import java.util.Properties;
 /**
  * Reads a {@code server.properties} in the encodings that editors write: UTF-8 with or without a
  * byte order mark, UTF-16 with one, and Latin-1.
- *
- * <p>Internal: not part of the released API.
  */
 public final class SettingsFile {
   private static final int MAX_BYTES = 4 << 20;

@@ -12,7 +12,7 @@ import javax.management.ObjectName;
 
 /**
  * What the operating system and the JVM allow this process. On Linux it reads a few small files of
- * /proc, because starting JMX would slow startup. Internal: not part of the released API.
+ * /proc, because starting JMX would slow startup.
  *
  * @param fileDescriptors {@code ulimit -n}, after the JVM has raised it to the hard limit
  * @param openDescriptors those that were open when the first broker started; 0 if that is unknown

@@ -16,8 +16,6 @@ import org.apache.kafka.storage.internals.log.LogConfig;
 /**
  * The topic configs that clients may set: Kafka's, with Kafka's types and bounds, and three of
  * Tidelog's own. Kafka's definitions are slow to load, so startup does not use this class.
- *
- * <p>Internal: not part of the released API.
  */
 public final class TopicConfigs {
   private static final List<String> TIERED_STORAGE =

@@ -11,8 +11,6 @@ import org.apache.kafka.common.internals.Topic;
  * Kafka's rules for topic names. They keep a partition's directory inside its data directory. Names
  * that differ only in "." and "_" collide, because they would share metric names. The name of the
  * metadata log is reserved.
- *
- * <p>Internal: not part of the released API.
  */
 public final class TopicNames {
   /** Up to this many dots and underscores, it is cheaper to look up each spelling than to scan. */

@@ -10,4 +10,7 @@
  * <p>Threads: one thread fills a {@link io.tidelog.config.GivenSettings}. Everything else is
  * immutable and may be used on any thread.
  */
+@Internal
 package io.tidelog.config;
+
+import io.tidelog.disk.Internal;

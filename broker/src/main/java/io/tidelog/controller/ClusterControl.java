@@ -15,7 +15,7 @@ import org.apache.kafka.common.requests.AbstractResponse;
 
 /**
  * The control plane of a broker whose controller is a KRaft quorum. Futures complete on a network
- * thread, so dependent actions must be quick. Internal: not part of the released API.
+ * thread, so dependent actions must be quick.
  */
 public interface ClusterControl extends ControlPlane {
   /** The epoch of this broker's registration. */

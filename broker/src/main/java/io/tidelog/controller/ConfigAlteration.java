@@ -15,10 +15,7 @@ import org.apache.kafka.common.errors.InvalidConfigurationException;
 import org.apache.kafka.image.MetadataImage;
 import org.apache.kafka.server.common.ApiMessageAndVersion;
 
-/**
- * Turns config edits into records. Each resource succeeds or fails individually. Internal: not part
- * of the released API.
- */
+/** Turns config edits into records. Each resource succeeds or fails individually. */
 public final class ConfigAlteration {
   /** As in Kafka. */
   private static final int MAX_VALUE_LENGTH = Short.MAX_VALUE;

@@ -12,8 +12,7 @@ import org.apache.kafka.common.Uuid;
 
 /**
  * What a broker asks of the controller on its own behalf. {@link Controller} is the control plane
- * of a single node, and {@link ClusterControl} that of a node of a cluster. Thread-safe. Internal:
- * not part of the released API.
+ * of a single node, and {@link ClusterControl} that of a node of a cluster. Thread-safe.
  */
 public interface ControlPlane extends Closeable {
   /** Creates topics. The future completes when this broker's metadata shows them. */

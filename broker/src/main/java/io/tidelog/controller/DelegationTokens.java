@@ -28,7 +28,7 @@ import org.apache.kafka.server.common.ApiMessageAndVersion;
 /**
  * Creates, renews and expires delegation tokens. The metadata log holds everything about a token
  * but its HMAC, which follows from the token id and delegation.token.secret.key. Futures behave
- * like those of {@link Controller}. Thread-safe. Internal: not part of the released API.
+ * like those of {@link Controller}. Thread-safe.
  */
 public final class DelegationTokens {
   private static final int MAX_TOKENS = 100_000;

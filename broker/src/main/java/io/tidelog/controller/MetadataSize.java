@@ -15,8 +15,7 @@ import org.apache.kafka.metadata.ScramCredentialData;
 import org.apache.kafka.metadata.authorizer.StandardAcl;
 
 /**
- * How much a metadata image holds, or how much a change adds to it. Internal: not part of the
- * released API.
+ * How much a metadata image holds, or how much a change adds to it.
  *
  * @param bytes the estimated heap for configs, ACLs, quotas, credentials and tokens
  */

@@ -8,8 +8,7 @@ import org.apache.kafka.image.MetadataImage;
 
 /**
  * Allocates producer ids and never repeats one. A block of ids is reserved in the metadata log
- * before its first id is used, and a restart skips the rest of the block. Internal: not part of the
- * released API.
+ * before its first id is used, and a restart skips the rest of the block.
  */
 public final class ProducerIds {
   private static final int BLOCK = 1000;

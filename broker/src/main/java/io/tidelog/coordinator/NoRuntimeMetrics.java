@@ -6,7 +6,7 @@ import org.apache.kafka.coordinator.common.runtime.CoordinatorRuntimeMetrics;
 
 /**
  * Drops the metrics of Kafka's coordinator runtime. The broker does not export them, and recording
- * them takes locks that all partitions share. Internal: not part of the released API.
+ * them takes locks that all partitions share.
  */
 public final class NoRuntimeMetrics implements CoordinatorRuntimeMetrics {
   @Override

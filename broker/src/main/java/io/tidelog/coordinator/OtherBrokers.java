@@ -13,8 +13,7 @@ import org.apache.kafka.common.protocol.Errors;
 
 /**
  * What transactions need from the other brokers of a cluster: markers in the partitions that they
- * lead, and verification by their coordinators. Thread-safe. Internal: not part of the released
- * API.
+ * lead, and verification by their coordinators. Thread-safe.
  */
 public final class OtherBrokers {
   private static final int NO_LEADER = -1;

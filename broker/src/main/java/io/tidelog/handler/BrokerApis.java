@@ -25,9 +25,7 @@ import java.util.concurrent.Executor;
 import org.apache.kafka.common.protocol.ApiKeys;
 import org.apache.kafka.common.protocol.Errors;
 
-/**
- * Creates the handlers of all APIs that a broker serves. Internal: not part of the released API.
- */
+/** Creates the handlers of all APIs that a broker serves. */
 public final class BrokerApis implements Closeable {
   private final Workers workers = new Workers();
   private final FetchApis fetch;

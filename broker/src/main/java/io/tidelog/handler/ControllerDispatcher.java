@@ -19,10 +19,7 @@ import org.apache.kafka.common.protocol.ApiKeys;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
-/**
- * Authorizes each request of a controller listener and routes it to its handler. Internal: not part
- * of the released API.
- */
+/** Authorizes each request of a controller listener and routes it to its handler. */
 public final class ControllerDispatcher implements Dispatcher {
   private static final Logger LOG = LoggerFactory.getLogger(ControllerDispatcher.class);
 

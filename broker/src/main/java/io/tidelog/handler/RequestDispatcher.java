@@ -17,8 +17,7 @@ import org.apache.kafka.common.protocol.ApiKeys;
 
 /**
  * Routes each request to the handler of its API. Every request of every listener passes through
- * {@link #dispatch}, so rules that apply to all APIs belong there. Internal: not part of the
- * released API.
+ * {@link #dispatch}, so rules that apply to all APIs belong there.
  */
 public final class RequestDispatcher implements Dispatcher {
   private final Map<ApiKeys, RequestHandler> handlers = new EnumMap<>(ApiKeys.class);

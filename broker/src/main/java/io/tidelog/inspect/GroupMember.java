@@ -6,7 +6,7 @@ import org.apache.kafka.clients.consumer.internals.ConsumerProtocol;
 import org.apache.kafka.common.TopicPartition;
 
 /**
- * A member of a group, and the partitions assigned to it. Internal: not part of the released API.
+ * A member of a group, and the partitions assigned to it.
  *
  * @param instanceId null unless it is a static member
  */

@@ -1,7 +1,7 @@
 package io.tidelog.inspect;
 
 /**
- * A group as ListGroups reports it. Internal: not part of the released API.
+ * A group as ListGroups reports it.
  *
  * @param type classic, consumer or streams
  * @param protocol the protocol type, such as consumer or connect; empty for a group that only

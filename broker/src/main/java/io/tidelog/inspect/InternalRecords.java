@@ -33,8 +33,6 @@ import org.apache.kafka.server.common.ApiMessageAndVersion;
  *
  * <p>A record that cannot be decoded gets the field {@code undecoded} with the reason. It is not
  * reported as corrupt: its CRC matches, and a newer Kafka may have written it.
- *
- * <p>Internal: not part of the released API.
  */
 public final class InternalRecords {
   /** The names of the internal topics. Constants, so that using them does not load this class. */

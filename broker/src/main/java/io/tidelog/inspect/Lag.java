@@ -6,7 +6,6 @@ import org.apache.kafka.common.TopicPartition;
 
 /**
  * How far a group is behind: the end offset minus the committed offset, as in Kafka's tools.
- * Internal: not part of the released API.
  *
  * @param committed the group's offsets
  * @param ends the end offsets that are known

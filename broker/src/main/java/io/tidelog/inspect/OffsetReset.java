@@ -1,7 +1,7 @@
 package io.tidelog.inspect;
 
 /**
- * Where an offset reset puts a group in one partition. Internal: not part of the released API.
+ * Where an offset reset puts a group in one partition.
  *
  * @param lag the lag after the reset
  * @param isClamped whether the requested offset was outside the log

@@ -29,8 +29,7 @@ import org.apache.kafka.coordinator.group.generated.StreamsGroupMetadataKey;
 
 /**
  * The groups that the records of {@code __consumer_offsets} describe: their committed offsets, and
- * the members that they had when the last record was written. Internal: not part of the released
- * API.
+ * the members that they had when the last record was written.
  */
 public final class StoredGroups {
   private static final String CLASSIC = "classic";

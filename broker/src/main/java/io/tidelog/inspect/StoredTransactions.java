@@ -7,10 +7,7 @@ import java.util.Map;
 import org.apache.kafka.coordinator.transaction.TransactionLog;
 import org.apache.kafka.coordinator.transaction.TransactionMetadata;
 
-/**
- * The transactional ids that the records of {@code __transaction_state} describe. Internal: not
- * part of the released API.
- */
+/** The transactional ids that the records of {@code __transaction_state} describe. */
 public final class StoredTransactions {
   private final Map<String, TransactionSummary> transactions = new HashMap<>();
 

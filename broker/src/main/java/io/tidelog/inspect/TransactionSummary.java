@@ -5,7 +5,7 @@ import java.util.Set;
 import org.apache.kafka.common.TopicPartition;
 
 /**
- * A transactional id as its coordinator knows it. Internal: not part of the released API.
+ * A transactional id as its coordinator knows it.
  *
  * @param state Kafka's name of the state, such as Ongoing
  * @param startMs when the current or last transaction began, or -1

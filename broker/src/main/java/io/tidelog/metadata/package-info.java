@@ -13,4 +13,7 @@
  * <p>Threads: startup reads on the caller's thread. Afterwards only the controller's thread uses
  * the log. Images and identities are immutable.
  */
+@Internal
 package io.tidelog.metadata;
+
+import io.tidelog.disk.Internal;

@@ -7,7 +7,7 @@ import org.apache.kafka.common.protocol.ApiKeys;
 import org.apache.kafka.common.protocol.Errors;
 
 /**
- * The completed requests of one API since startup. Internal: not part of the released API.
+ * The completed requests of one API since startup.
  *
  * @param latency from the start of each request until its response was encoded
  * @param versions the number of requests of each version

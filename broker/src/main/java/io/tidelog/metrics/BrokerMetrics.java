@@ -16,10 +16,9 @@ import org.apache.kafka.common.protocol.ApiKeys;
 
 /**
  * The counters of one broker, except those of its topics ({@link TopicTraffic}). It runs no thread.
- * Internal: not part of the released API.
  */
 public final class BrokerMetrics implements Closeable {
-  /** Where the broker is in its life. Internal: not part of the released API. */
+  /** Where the broker is in its life. */
   public enum Phase {
     STARTING,
     RUNNING,

@@ -1,6 +1,6 @@
 package io.tidelog.metrics;
 
-/** An immutable reading of a histogram of durations. Internal: not part of the released API. */
+/** An immutable reading of a histogram of durations. */
 public final class Distribution {
   private static final long US = 1_000;
   private static final long MS = 1_000_000;

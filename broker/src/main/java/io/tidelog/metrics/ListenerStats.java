@@ -3,7 +3,7 @@ package io.tidelog.metrics;
 import java.util.List;
 
 /**
- * The counters of one listener since startup. Internal: not part of the released API.
+ * The counters of one listener since startup.
  *
  * @param connections open now
  * @param badRequests malformed or unsupported requests, each of which closed its connection

@@ -1,7 +1,7 @@
 package io.tidelog.metrics;
 
 /**
- * How one event loop has spent its time since it started. Internal: not part of the released API.
+ * How one event loop has spent its time since it started.
  *
  * @param number its number within its listener
  * @param busyNanos outside the selector, including time blocked on the disk or a lock

@@ -4,7 +4,7 @@ import java.util.concurrent.atomic.LongAdder;
 
 /**
  * The counters of one topic, or of all topics. A topic holds its counters, so they go away with it.
- * Thread-safe. Internal: not part of the released API.
+ * Thread-safe.
  */
 public final class TopicTraffic {
   /** Null if this is the total. */

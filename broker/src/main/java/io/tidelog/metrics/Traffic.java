@@ -2,7 +2,7 @@ package io.tidelog.metrics;
 
 /**
  * What clients have produced and fetched since startup. As in Kafka, a request counts once for each
- * of its partitions. Internal: not part of the released API.
+ * of its partitions.
  *
  * @param bytesIn of the appended batches, as the producers sent them
  * @param bytesOut of the batches in fetch responses

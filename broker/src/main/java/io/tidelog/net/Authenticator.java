@@ -6,7 +6,7 @@ import org.apache.kafka.common.security.auth.KafkaPrincipal;
 /**
  * The SASL exchange of one connection, from its SaslHandshake request on. It sees whole frames
  * without their length, one at a time, on a worker thread. After a success it expects the handshake
- * of a re-authentication. Internal: not part of the released API.
+ * of a re-authentication.
  */
 public interface Authenticator {
   Step evaluate(ByteBuffer frame);

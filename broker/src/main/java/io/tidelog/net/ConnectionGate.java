@@ -2,10 +2,7 @@ package io.tidelog.net;
 
 import io.tidelog.protocol.Peer;
 
-/**
- * Decides which connections a listener accepts. Implementations are thread-safe. Internal: not part
- * of the released API.
- */
+/** Decides which connections a listener accepts. Implementations are thread-safe. */
 public interface ConnectionGate {
   /**
    * The decision about a new connection.

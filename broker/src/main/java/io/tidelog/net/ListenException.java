@@ -3,10 +3,7 @@ package io.tidelog.net;
 import java.io.IOException;
 import java.net.InetSocketAddress;
 
-/**
- * A listener could not be opened; the message names the address and what to do. Internal: not part
- * of the released API.
- */
+/** A listener could not be opened; the message names the address and what to do. */
 public final class ListenException extends IOException {
 
   private ListenException(String message, IOException cause) {

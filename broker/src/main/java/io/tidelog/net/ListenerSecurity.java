@@ -7,10 +7,7 @@ import javax.net.ssl.SSLSession;
 import org.apache.kafka.common.security.auth.KafkaPrincipal;
 import org.apache.kafka.common.security.auth.SecurityProtocol;
 
-/**
- * How one listener encrypts and authenticates its connections. Internal: not part of the released
- * API.
- */
+/** How one listener encrypts and authenticates its connections. */
 public interface ListenerSecurity {
   /**
    * What a connection may use before it has authenticated.

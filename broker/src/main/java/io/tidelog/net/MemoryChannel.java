@@ -23,8 +23,7 @@ import org.apache.kafka.common.network.ClientInformation;
 /**
  * The socket that Kafka's TLS and SASL classes see. It reads from one buffer and writes to another,
  * so its owner decides when the real socket is used, and on which thread Kafka's code runs. It is
- * always ready, and a write takes everything. One thread at a time may use it. Internal: not part
- * of the released API.
+ * always ready, and a write takes everything. One thread at a time may use it.
  */
 public final class MemoryChannel extends SocketChannel {
   /** Kafka's classes report to this for metrics that the broker does not have. */

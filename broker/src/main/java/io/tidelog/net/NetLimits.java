@@ -1,7 +1,7 @@
 package io.tidelog.net;
 
 /**
- * What connections may use. Internal: not part of the released API.
+ * What connections may use.
  *
  * @param maxFrameBytes longest frame that is received ({@code socket.request.max.bytes})
  * @param receiveMemoryBytes memory in receive buffers of all connections together; when it is

@@ -3,7 +3,7 @@ package io.tidelog.net;
 import java.net.InetSocketAddress;
 
 /**
- * Settings of one listener. Internal: not part of the released API.
+ * Settings of one listener.
  *
  * @param listen where to listen; port 0 takes a free one
  * @param listenerName the listener's name, such as PLAINTEXT

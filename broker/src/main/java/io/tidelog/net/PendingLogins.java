@@ -7,7 +7,6 @@ import java.util.Map;
 /**
  * Bounds the heap that a broker's unfinished logins hold, which anybody can start. It closes other
  * logins to admit a new one, so that idle connections cannot lock clients out. Thread-safe.
- * Internal: not part of the released API.
  */
 public final class PendingLogins {
   /**

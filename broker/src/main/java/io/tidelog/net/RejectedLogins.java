@@ -11,8 +11,7 @@ import org.slf4j.LoggerFactory;
 
 /**
  * Limits the log lines about a broker's rejected logins, which anybody can cause. The limit does
- * not depend on the reason, since a client chooses part of that text. Thread-safe. Internal: not
- * part of the released API.
+ * not depend on the reason, since a client chooses part of that text. Thread-safe.
  */
 public final class RejectedLogins {
   private static final Logger LOG = LoggerFactory.getLogger(RejectedLogins.class);

@@ -11,10 +11,7 @@ import java.util.function.LongSupplier;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
-/**
- * A listener. From {@link #start} until {@link #close} it runs one thread per event loop. Internal:
- * not part of the released API.
- */
+/** A listener. From {@link #start} until {@link #close} it runs one thread per event loop. */
 public final class Server implements AutoCloseable {
   private static final Logger LOG = LoggerFactory.getLogger(Server.class);
 

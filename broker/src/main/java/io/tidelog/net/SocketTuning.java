@@ -1,7 +1,7 @@
 package io.tidelog.net;
 
 /**
- * How sockets are set up. Internal: not part of the released API.
+ * How sockets are set up.
  *
  * @param backlog connections that may wait to be accepted ({@code socket.listen.backlog.size})
  * @param sendBufferBytes {@code socket.send.buffer.bytes}; {@link #SYSTEM_DEFAULT} leaves the size

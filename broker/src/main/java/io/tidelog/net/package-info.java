@@ -46,4 +46,7 @@
  * the receive memory is reserved for small frames. While connections wait for memory, a connection
  * whose frame arrives too slowly is closed.
  */
+@Internal
 package io.tidelog.net;
+
+import io.tidelog.disk.Internal;

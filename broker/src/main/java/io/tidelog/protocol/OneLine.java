@@ -1,9 +1,6 @@
 package io.tidelog.protocol;
 
-/**
- * Makes text that a peer has sent fit for a log line: no control characters, and not too long.
- * Internal: not part of the released API.
- */
+/** Makes text that a peer has sent fit for a log line: no control characters, and not too long. */
 public final class OneLine {
   private static final int MAX_CHARS = 300;
 

@@ -7,7 +7,7 @@ import org.apache.kafka.common.security.auth.SecurityProtocol;
 
 /**
  * The client of a connection, and the listener that accepted it. The principal is set before the
- * first request other than ApiVersions is dispatched. Internal: not part of the released API.
+ * first request other than ApiVersions is dispatched.
  */
 public final class Peer {
   private final String connectionId;

@@ -8,8 +8,7 @@ import java.util.function.Supplier;
 
 /**
  * Logs client errors at a limited rate: one line per client address and kind every ten seconds,
- * with the number of suppressed lines. Remembers at most a thousand entries. Thread-safe. Internal:
- * not part of the released API.
+ * with the number of suppressed lines. Remembers at most a thousand entries. Thread-safe.
  */
 public final class PeerFaults {
   private static final long INTERVAL_NANOS = 10_000_000_000L;

@@ -15,7 +15,7 @@ import org.apache.kafka.server.authorizer.AuthorizableRequestContext;
  * <p>The byte fields of some requests (record batches above all) are views of the receive buffer.
  * The buffer stays as it is until the handler responds or {@link #releaseBuffer} is called,
  * whichever is first; afterwards these fields must not be touched, since the bytes belong to
- * somebody else's request by then. Internal: not part of the released API.
+ * somebody else's request by then.
  */
 public final class Request implements AuthorizableRequestContext {
   private final RequestHeader header;

@@ -20,8 +20,6 @@ import org.apache.kafka.common.requests.RequestHeader;
  *   8     .  client id       length (2 bytes, -1 for null) and UTF-8; tagged fields follow in header version 2
  *   .     .  body            as the API and version say; bytes after it are ignored, as Kafka does
  * </pre>
- *
- * Internal: not part of the released API.
  */
 public final class RequestDecoder {
   private static final int SMALLEST_HEADER_BYTES = 8;

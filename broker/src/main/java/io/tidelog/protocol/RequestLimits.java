@@ -3,7 +3,7 @@ package io.tidelog.protocol;
 import io.tidelog.limit.Limit;
 
 /**
- * What decoded requests may take of the heap. Internal: not part of the released API.
+ * What decoded requests may take of the heap.
  *
  * @param elements the array elements and tagged fields of one request
  * @param memoryBytes the estimated heap of one request, and of all large requests in progress

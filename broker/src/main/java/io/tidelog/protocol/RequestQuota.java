@@ -2,9 +2,7 @@ package io.tidelog.protocol;
 
 import java.util.function.ObjIntConsumer;
 
-/**
- * The part of quota enforcement that only a handler can do. Internal: not part of the released API.
- */
+/** The part of quota enforcement that only a handler can do. */
 public interface RequestQuota {
   /** Whether this fetch must get an empty response, because its client is over a quota. */
   boolean rejectsFetch();

@@ -11,8 +11,7 @@ import org.apache.kafka.common.record.internal.BaseRecords;
 
 /**
  * Encodes a response as a frame: length, response header and body, at the request's version.
- * ApiVersions responses always have header version 0, so that any client can read them. Internal:
- * not part of the released API.
+ * ApiVersions responses always have header version 0, so that any client can read them.
  */
 public final class ResponseEncoder {
   private ResponseEncoder() {}

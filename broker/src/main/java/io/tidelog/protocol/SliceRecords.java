@@ -12,7 +12,7 @@ import org.slf4j.LoggerFactory;
 /**
  * A file slice as the records of a Kafka response: {@code
  * partitionData.setRecords(SliceRecords.of(slice))}. Whoever takes the response releases it; until
- * then its maker does. Internal: not part of the released API.
+ * then its maker does.
  */
 public final class SliceRecords implements BaseRecords {
   private static final Logger LOG = LoggerFactory.getLogger(SliceRecords.class);

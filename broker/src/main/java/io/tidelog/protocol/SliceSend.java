@@ -4,10 +4,7 @@ import java.io.IOException;
 import org.apache.kafka.common.network.TransferableChannel;
 import org.apache.kafka.common.record.internal.RecordsSend;
 
-/**
- * A {@link SliceRecords} on its way through Kafka's channel layer. Internal: not part of the
- * released API.
- */
+/** A {@link SliceRecords} on its way through Kafka's channel layer. */
 public final class SliceSend extends RecordsSend<SliceRecords> {
 
   SliceSend(SliceRecords records) {

@@ -6,10 +6,7 @@ import org.apache.kafka.common.message.ApiVersionsResponseData.ApiVersion;
 import org.apache.kafka.common.message.ApiVersionsResponseData.ApiVersionCollection;
 import org.apache.kafka.common.protocol.ApiKeys;
 
-/**
- * The APIs and versions that a broker accepts and advertises. ApiVersions is always among them.
- * Internal: not part of the released API.
- */
+/** The APIs and versions that a broker accepts and advertises. ApiVersions is always among them. */
 public final class SupportedApis {
   /**
    * Produce is accepted from v3, but some librdkafka releases disable features unless v0 is

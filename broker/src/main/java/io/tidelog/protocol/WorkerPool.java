@@ -9,7 +9,7 @@ import java.util.function.Consumer;
 
 /**
  * Threads for the parts of requests that would hold up an event loop. They start on demand and end
- * when idle. Thread-safe. Internal: not part of the released API.
+ * when idle. Thread-safe.
  *
  * <p>A connection has at most one task here at a time. That bounds the queue, and makes first come,
  * first served a round robin between connections. A long task checks {@link #shouldYield} between

@@ -5,7 +5,7 @@ import java.io.Closeable;
 /**
  * The two worker pools of a broker. They are separate so that a slow disk does not delay
  * decompression, and decompression does not delay reads. Close them after the listeners and before
- * the logs. Internal: not part of the released API.
+ * the logs.
  */
 public final class Workers implements Closeable {
   /** Kafka's default for num.io.threads. */

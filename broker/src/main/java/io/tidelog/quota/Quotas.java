@@ -16,7 +16,7 @@ import org.apache.kafka.image.MetadataImage;
 
 /**
  * The dispatcher that enforces quotas, in front of the one that routes requests. While no quota is
- * set, it costs a request one volatile read. Internal: not part of the released API.
+ * set, it costs a request one volatile read.
  */
 public final class Quotas implements Dispatcher, TopicsListener {
   private final MetadataCache cache;

@@ -1,6 +1,6 @@
 /**
  * Job: enforces client quotas and connection limits, and keeps them in step with the metadata
- * image. Internal: not part of the released API.
+ * image.
  *
  * <p>Start reading at: {@link io.tidelog.quota.Quotas}, then {@code MeteredRequest} for requests
  * and {@code ConnectionQuotas} for connections.
@@ -10,4 +10,7 @@
  * <p>Threads: none of its own. The controller's thread replaces the limits. Event loops, and
  * threads that complete a response, record usage under short locks.
  */
+@Internal
 package io.tidelog.quota;
+
+import io.tidelog.disk.Internal;

@@ -9,7 +9,6 @@ import org.apache.kafka.image.MetadataImage;
 
 /**
  * Fills a {@link MetadataCache} with images but no topics, for a controller, which has no replicas.
- * Internal: not part of the released API.
  */
 public final class ImageCache {
   private final MetadataCache cache;

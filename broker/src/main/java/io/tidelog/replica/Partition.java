@@ -13,7 +13,7 @@ import org.apache.kafka.metadata.PartitionRegistration;
 
 /**
  * A partition as of one metadata image, with this broker's replica if it has one. A single node
- * leads every partition. Internal: not part of the released API.
+ * leads every partition.
  *
  * @param index the partition's index, from 0
  * @param leaderEpoch the epoch for appends and for validating a client's epoch

@@ -5,7 +5,7 @@ import org.apache.kafka.image.MetadataImage;
 /**
  * Receives the role changes of this broker's replicas in a cluster, one at a time and in order. The
  * cache already shows the change, and the previous role has ended. The methods must be quick and
- * must not throw. Internal: not part of the released API.
+ * must not throw.
  */
 public interface ReplicaListener {
   /** Called once for each leader epoch that this broker leads. */

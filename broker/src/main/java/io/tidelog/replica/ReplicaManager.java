@@ -32,7 +32,7 @@ import org.slf4j.LoggerFactory;
 /**
  * Applies the metadata of a cluster to this broker: it creates and deletes the local replicas,
  * gives each its role, and fills the {@link MetadataCache}. A replica whose log cannot be created,
- * for example on a full disk, stays offline and is retried. Internal: not part of the released API.
+ * for example on a full disk, stays offline and is retried.
  */
 public final class ReplicaManager implements Closeable {
   private static final Logger LOG = LoggerFactory.getLogger(ReplicaManager.class);

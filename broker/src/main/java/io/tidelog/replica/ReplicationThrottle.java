@@ -15,8 +15,7 @@ import org.apache.kafka.image.ConfigurationsImage;
 /**
  * Limits the replication traffic of a reassignment on one side, the leader's or the follower's. It
  * follows Kafka's dynamic configs {@code SIDE.replication.throttled.rate} of the broker and {@code
- * SIDE.replication.throttled.replicas} of each topic. Thread-safe. Internal: not part of the
- * released API.
+ * SIDE.replication.throttled.replicas} of each topic. Thread-safe.
  */
 public final class ReplicationThrottle {
   private static final String ALL_REPLICAS = "*";

@@ -12,4 +12,7 @@
  * <p>Threads: any thread may call a {@code Leader}. A {@code Follower} belongs to one fetcher
  * thread, but any thread may close it.
  */
+@Internal
 package io.tidelog.replication;
+
+import io.tidelog.disk.Internal;

@@ -8,10 +8,7 @@ import picocli.AutoComplete;
 import picocli.CommandLine;
 import picocli.CommandLine.Model.CommandSpec;
 
-/**
- * Writes the man pages and the completion script of a package from the commands' own model.
- * Internal: not part of the released API.
- */
+/** Writes the man pages and the completion script of a package from the commands' own model. */
 public final class ShellSupport {
   private ShellSupport() {}
 

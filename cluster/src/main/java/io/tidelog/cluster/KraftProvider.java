@@ -3,10 +3,7 @@ package io.tidelog.cluster;
 import io.tidelog.broker.ClusterHost;
 import io.tidelog.broker.ClusterMember;
 
-/**
- * Found by the broker through {@link java.util.ServiceLoader}. Internal: not part of the released
- * API.
- */
+/** Found by the broker through {@link java.util.ServiceLoader}. */
 public final class KraftProvider implements ClusterMember.Provider {
   @Override
   public ClusterMember create(ClusterHost host) {

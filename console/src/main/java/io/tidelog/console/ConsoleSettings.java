@@ -16,7 +16,7 @@ import java.util.Map;
 
 /**
  * The console's share of a broker's settings. It is checked before the broker starts, so that a
- * mistake changes no file. Internal: not part of the released API.
+ * mistake changes no file.
  */
 public final class ConsoleSettings {
   public static final String ADDRESS = "tidelog.console.address";

@@ -18,7 +18,7 @@ import java.util.function.Supplier;
 
 /**
  * Serves /healthz and /readyz while there is no broker: on a node that waits for its quorum, and on
- * one that is only a controller. Internal: not part of the released API.
+ * one that is only a controller.
  */
 public final class HealthOnly implements AutoCloseable {
   private static final String TEXT = "text/plain; charset=utf-8";

@@ -51,10 +51,8 @@ public interface Disk {
   /** Opens an existing file for reading. */
   DiskFile openReadOnly(Path file) throws IOException;
 
-  /**
-   * Reads a small file, or the start of a larger one, into a heap buffer. Internal: not part of the
-   * released API.
-   */
+  /** Reads a small file, or the start of a larger one, into a heap buffer. */
+  @Internal
   default ByteBuffer readFirst(Path file, int maxBytes) throws IOException {
     try (DiskFile opened = openReadOnly(file)) {
       ByteBuffer contents = ByteBuffer.allocate((int) Math.min(opened.sizeBytes(), maxBytes));
@@ -80,11 +78,12 @@ public interface Disk {
   void syncDirectory(Path directory) throws IOException;
 
   /**
-   * Opens the file system of a directory for syncs. Internal: not part of the released API.
+   * Opens the file system of a directory for syncs.
    *
    * @param savedSyncs how many syncs of files and directories that would replace
    * @return empty if that is not supported, or if those syncs are likely to be faster
    */
+  @Internal
   default Optional<FileSystemSync> openFileSystem(Path directory, int savedSyncs) {
     return Optional.empty();
   }

@@ -6,7 +6,8 @@ import java.nio.file.Path;
 import java.util.List;
 import java.util.Optional;
 
-/** Forwards every call to another disk. Internal: not part of the released API. */
+/** Forwards every call to another disk. */
+@Internal
 public abstract class ForwardingDisk implements Disk {
   private final Disk disk;
 

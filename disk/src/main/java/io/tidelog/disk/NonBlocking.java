@@ -2,8 +2,9 @@ package io.tidelog.disk;
 
 /**
  * Marks the time in which a thread must not wait for the disk. Code that is about to do so calls
- * {@link #check} first, before it has changed anything. Internal: not part of the released API.
+ * {@link #check} first, before it has changed anything.
  */
+@Internal
 public final class NonBlocking {
   private static final ThreadLocal<NonBlocking> OF_THREAD = new ThreadLocal<>();
 

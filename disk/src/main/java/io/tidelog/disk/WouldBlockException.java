@@ -2,9 +2,9 @@ package io.tidelog.disk;
 
 /**
  * An attempt gave up because it could take long. It changed nothing, and its caller repeats it on a
- * thread that may wait. This is control flow, so it has no stack trace. Internal: not part of the
- * released API.
+ * thread that may wait. This is control flow, so it has no stack trace.
  */
+@Internal
 public final class WouldBlockException extends RuntimeException {
   private static final long serialVersionUID = 1L;
 

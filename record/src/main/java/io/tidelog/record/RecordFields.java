@@ -1,5 +1,6 @@
 package io.tidelog.record;
 
+import io.tidelog.disk.Internal;
 import java.nio.ByteBuffer;
 import java.util.Optional;
 import java.util.function.Consumer;
@@ -55,11 +56,11 @@ public final class RecordFields {
   }
 
   /**
-   * Visits every field that has at least one byte, in order. Internal: not part of the released
-   * API.
+   * Visits every field that has at least one byte, in order.
    *
    * @throws InvalidBatchException at the first malformed record, after the fields before the defect
    */
+  @Internal
   public static void forEach(RecordBatch batch, Consumer<Field> visitor) {
     new RecordFields(batch, Integer.MAX_VALUE, visitor).search();
   }

@@ -1,6 +1,7 @@
 package io.tidelog.checkpoint;
 
 import io.tidelog.disk.Disk;
+import io.tidelog.disk.Internal;
 import java.io.IOException;
 import java.nio.charset.StandardCharsets;
 import java.nio.file.NoSuchFileException;
@@ -23,9 +24,9 @@ public final class CleanShutdownMarker {
 
   /**
    * A file of the same format that a broker in fsync mode writes when it registers. It says that a
-   * crash in that epoch lost nothing replicated. Internal: not part of the released API.
+   * crash in that epoch lost nothing replicated.
    */
-  public static final String FSYNC_FILE_NAME = "fsync-broker-epoch";
+  @Internal public static final String FSYNC_FILE_NAME = "fsync-broker-epoch";
 
   private static final int MAX_BYTES = 4096;
   private static final Pattern BROKER_EPOCH =
@@ -41,7 +42,8 @@ public final class CleanShutdownMarker {
     this.file = new StateFile(disk, dataDirectory.resolve(name), MAX_BYTES);
   }
 
-  /** The file {@value #FSYNC_FILE_NAME}. Internal: not part of the released API. */
+  /** The file {@value #FSYNC_FILE_NAME}. */
+  @Internal
   public static CleanShutdownMarker ofFsyncMode(Disk disk, Path dataDirectory) {
     return new CleanShutdownMarker(disk, dataDirectory, FSYNC_FILE_NAME);
   }

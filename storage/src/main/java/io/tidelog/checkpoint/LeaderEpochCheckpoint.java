@@ -1,6 +1,7 @@
 package io.tidelog.checkpoint;
 
 import io.tidelog.disk.Disk;
+import io.tidelog.disk.Internal;
 import java.io.IOException;
 import java.nio.file.Path;
 import java.util.Collection;
@@ -56,12 +57,14 @@ public final class LeaderEpochCheckpoint {
     lines.write(entries);
   }
 
-  /** Writes the temporary file, without a sync. Internal: not part of the released API. */
+  /** Writes the temporary file, without a sync. */
+  @Internal
   public void writeTemporary(Collection<EpochEntry> entries) throws IOException {
     file.writeTemporary(lines.encode(entries));
   }
 
-  /** Gives the synced temporary file its name. Internal: not part of the released API. */
+  /** Gives the synced temporary file its name. */
+  @Internal
   public void renameTemporary() throws IOException {
     file.renameTemporary();
   }

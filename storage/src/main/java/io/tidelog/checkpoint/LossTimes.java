@@ -1,6 +1,7 @@
 package io.tidelog.checkpoint;
 
 import io.tidelog.disk.Disk;
+import io.tidelog.disk.Internal;
 import java.io.IOException;
 import java.nio.file.Path;
 import java.time.Instant;
@@ -11,7 +12,7 @@ import java.util.Optional;
 /**
  * When a repair gave up each range of {@link LostOffsets}, in the partition's {@code
  * lost-offsets-times}. It is a separate file so that earlier versions can still read the ranges.
- * Only messages depend on it. Internal: not part of the released API.
+ * Only messages depend on it.
  *
  * <pre>
  *  line     field           meaning
@@ -20,6 +21,7 @@ import java.util.Optional;
  *  3, 4, …  start end time  the range, end exclusive, and milliseconds since the epoch
  * </pre>
  */
+@Internal
 public final class LossTimes {
   public static final String FILE_NAME = "lost-offsets-times";
 

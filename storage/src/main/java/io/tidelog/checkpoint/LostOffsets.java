@@ -1,6 +1,7 @@
 package io.tidelog.checkpoint;
 
 import io.tidelog.disk.Disk;
+import io.tidelog.disk.Internal;
 import java.io.IOException;
 import java.nio.file.Path;
 import java.util.List;
@@ -20,11 +21,8 @@ import java.util.List;
 public final class LostOffsets {
   public static final String FILE_NAME = "lost-offsets-checkpoint";
 
-  /**
-   * A file of the same format, with the offsets that a replica still has to fetch again. Internal:
-   * not part of the released API.
-   */
-  public static final String MISSING_FILE_NAME = "missing-offsets-checkpoint";
+  /** A file of the same format, with the offsets that a replica still has to fetch again. */
+  @Internal public static final String MISSING_FILE_NAME = "missing-offsets-checkpoint";
 
   private final CheckpointLines<LostRange> lines;
 
@@ -39,7 +37,8 @@ public final class LostOffsets {
             new StateFile(disk, file, CheckpointLines.maxBytes()), new RangeFormat());
   }
 
-  /** The file {@value #MISSING_FILE_NAME}. Internal: not part of the released API. */
+  /** The file {@value #MISSING_FILE_NAME}. */
+  @Internal
   public static LostOffsets missing(Disk disk, Path partitionDirectory) {
     return new LostOffsets(disk, partitionDirectory, MISSING_FILE_NAME);
   }

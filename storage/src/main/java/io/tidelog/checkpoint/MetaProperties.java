@@ -1,6 +1,7 @@
 package io.tidelog.checkpoint;
 
 import io.tidelog.disk.Disk;
+import io.tidelog.disk.Internal;
 import java.io.ByteArrayOutputStream;
 import java.io.IOException;
 import java.io.StringReader;
@@ -54,22 +55,22 @@ public record MetaProperties(
     others = Map.copyOf(others);
   }
 
-  /** Whether the directory holds replicas of a cluster. Internal: not part of the released API. */
+  /** Whether the directory holds replicas of a cluster. */
+  @Internal
   public boolean isInCluster() {
     return Boolean.parseBoolean(others.get(IN_CLUSTER));
   }
 
-  /** The same with or without that mark. Internal: not part of the released API. */
+  /** The same with or without that mark. */
+  @Internal
   public MetaProperties withInCluster(boolean isInCluster) {
     Map<String, String> next = new TreeMap<>(others);
     next.compute(IN_CLUSTER, (key, old) -> isInCluster ? "true" : null);
     return new MetaProperties(clusterId, nodeId, directoryId, next);
   }
 
-  /**
-   * Whether this directory has a readable file with that mark. Internal: not part of the released
-   * API.
-   */
+  /** Whether this directory has a readable file with that mark. */
+  @Internal
   public static boolean isInCluster(Disk disk, Path dataDirectory) {
     try {
       return read(disk, dataDirectory).filter(MetaProperties::isInCluster).isPresent();

@@ -1,6 +1,7 @@
 package io.tidelog.checkpoint;
 
 import io.tidelog.disk.Disk;
+import io.tidelog.disk.Internal;
 import java.io.IOException;
 import java.nio.ByteBuffer;
 import java.nio.charset.StandardCharsets;
@@ -94,12 +95,14 @@ public final class PartitionMetadata {
     file.replace(encode(topicId));
   }
 
-  /** Writes the temporary file, without a sync. Internal: not part of the released API. */
+  /** Writes the temporary file, without a sync. */
+  @Internal
   public void writeTemporary(TopicId topicId) throws IOException {
     file.writeTemporary(encode(topicId));
   }
 
-  /** Gives the synced temporary file its name. Internal: not part of the released API. */
+  /** Gives the synced temporary file its name. */
+  @Internal
   public void renameTemporary() throws IOException {
     file.renameTemporary();
   }

@@ -1,6 +1,7 @@
 package io.tidelog.checkpoint;
 
 import io.tidelog.disk.Disk;
+import io.tidelog.disk.Internal;
 import java.io.IOException;
 import java.nio.charset.StandardCharsets;
 import java.nio.file.Path;
@@ -21,9 +22,8 @@ import java.util.TreeMap;
  *     2  count    the number of entries
  *    3…  entry    topic name, one space, topic id
  * </pre>
- *
- * <p>Internal: not part of the released API.
  */
+@Internal
 public final class PendingTopics {
   public static final String FILE_NAME = "pending-topics";
   public static final int MAX_TOPICS = 10_000;

@@ -1,6 +1,7 @@
 package io.tidelog.compaction;
 
 import io.tidelog.disk.Disk;
+import io.tidelog.disk.Internal;
 import io.tidelog.log.LogSettings;
 import io.tidelog.record.RecordBatch;
 import io.tidelog.segment.AbortedTransaction;
@@ -17,8 +18,9 @@ import java.util.Optional;
 /**
  * Runs the cleaner's {@link KeyScan} and {@link BatchFilter} over the files of a partition, and
  * counts the result instead of writing it. It skips corrupt ranges, where the cleaner would stop.
- * For one thread. Internal: not part of the released API.
+ * For one thread.
  */
+@Internal
 public final class CompactionDryRun {
   private final Disk disk;
   private final Path directory;

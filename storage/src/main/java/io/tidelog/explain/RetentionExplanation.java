@@ -1,5 +1,6 @@
 package io.tidelog.explain;
 
+import io.tidelog.disk.Internal;
 import io.tidelog.log.LogSettings;
 import io.tidelog.log.LogView;
 import io.tidelog.log.RetentionClock;
@@ -51,10 +52,8 @@ public final class RetentionExplanation {
     return of(log.segments(), offsets, settings, nowMs);
   }
 
-  /**
-   * The same for any segments. Only a {@link SegmentOnDisk} is scanned for its newest record.
-   * Internal: not part of the released API.
-   */
+  /** The same for any segments. Only a {@link SegmentOnDisk} is scanned for its newest record. */
+  @Internal
   public static List<Answer> of(
       List<? extends TimedSegment> segments,
       LogView.Offsets offsets,

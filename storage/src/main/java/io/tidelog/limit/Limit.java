@@ -9,7 +9,7 @@ import java.util.function.LongSupplier;
  * creates something for a client, and counts everything that exists with {@link #add}. The use can
  * therefore exceed the limit, for example in a directory that was written with a larger heap.
  *
- * <p>Thread-safe. Internal: not part of the released API.
+ * <p>Thread-safe.
  */
 public final class Limit {
   private static final long LOG_INTERVAL_NANOS = 10_000_000_000L;

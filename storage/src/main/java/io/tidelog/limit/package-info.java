@@ -1,6 +1,5 @@
 /**
- * Job: counts what clients can grow against its limit, and words and logs the rejections. Internal:
- * not part of the released API.
+ * Job: counts what clients can grow against its limit, and words and logs the rejections.
  *
  * <p>Start reading at: {@link io.tidelog.limit.Limit}.
  *
@@ -8,4 +7,7 @@
  *
  * <p>Threads: any thread may use a limit. None takes a lock.
  */
+@Internal
 package io.tidelog.limit;
+
+import io.tidelog.disk.Internal;

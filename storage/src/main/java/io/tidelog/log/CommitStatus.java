@@ -1,10 +1,9 @@
 package io.tidelog.log;
 
-/**
- * What became of records that a leader appended.
- *
- * <p>Internal: not part of the released API.
- */
+import io.tidelog.disk.Internal;
+
+/** What became of records that a leader appended. */
+@Internal
 public enum CommitStatus {
   /** The high watermark passed them in the leader epoch that wrote them. */
   COMMITTED,

@@ -1,5 +1,6 @@
 package io.tidelog.log;
 
+import io.tidelog.disk.Internal;
 import io.tidelog.record.RecordBatch;
 import io.tidelog.segment.Segment;
 import java.io.IOException;
@@ -12,8 +13,9 @@ import java.time.InstantSource;
  * them would keep deleted keys for ever, and a later commit would expose its aborted records.
  *
  * <p>The leader compacts only below the high watermark. So a follower that is sent compacted
- * batches is not electable, and may delete its log. Internal: not part of the released API.
+ * batches is not electable, and may delete its log.
  */
+@Internal
 public final class CompactedCopy {
   private final PartitionLog log;
   private final InstantSource clock;

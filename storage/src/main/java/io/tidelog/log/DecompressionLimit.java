@@ -1,12 +1,13 @@
 package io.tidelog.log;
 
+import io.tidelog.disk.Internal;
 import io.tidelog.record.InvalidBatchException;
 import java.util.function.Supplier;
 
 /**
  * The bytes that the offers of one request may decompress to together. For one thread at a time.
- * Internal: not part of the released API.
  */
+@Internal
 public final class DecompressionLimit {
   private final Supplier<String> rejection;
   private long bytesLeft;

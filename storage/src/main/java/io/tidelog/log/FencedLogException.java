@@ -1,11 +1,12 @@
 package io.tidelog.log;
 
+import io.tidelog.disk.Internal;
+
 /**
  * The replica does not have the role or the leader epoch that an operation needs. Nothing was
  * changed.
- *
- * <p>Internal: not part of the released API.
  */
+@Internal
 public final class FencedLogException extends RuntimeException {
   private static final long serialVersionUID = 1L;
 

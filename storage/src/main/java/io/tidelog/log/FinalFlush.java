@@ -1,13 +1,15 @@
 package io.tidelog.log;
 
+import io.tidelog.disk.Internal;
 import java.io.IOException;
 import java.nio.file.Path;
 
 /**
  * The small files that a log writes at a clean shutdown: indexes, producer snapshot and leader
  * epochs. {@link PartitionLog#close} must follow. It does whatever is left, and always syncs the
- * records through their own descriptor. Internal: not part of the released API.
+ * records through their own descriptor.
  */
+@Internal
 public final class FinalFlush implements StagedWrite {
   /** The fsyncs that {@link PartitionLog#close} saves after all steps. */
   public static final int SAVED_SYNCS = 8;

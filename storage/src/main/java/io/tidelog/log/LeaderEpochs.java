@@ -2,6 +2,7 @@ package io.tidelog.log;
 
 import io.tidelog.checkpoint.EpochEntry;
 import io.tidelog.checkpoint.LeaderEpochCheckpoint;
+import io.tidelog.disk.Internal;
 import java.io.IOException;
 import java.util.ArrayList;
 import java.util.List;
@@ -34,7 +35,8 @@ public final class LeaderEpochs {
     return of(file, file.read());
   }
 
-  /** The same with entries that were just read from it. Internal: not part of the released API. */
+  /** The same with entries that were just read from it. */
+  @Internal
   public static LeaderEpochs of(LeaderEpochCheckpoint file, List<EpochEntry> read) {
     List<EpochEntry> entries = List.copyOf(read);
     return new LeaderEpochs(file, entries, entries);

@@ -1,5 +1,6 @@
 package io.tidelog.log;
 
+import io.tidelog.disk.Internal;
 import io.tidelog.segment.Segment;
 import java.util.List;
 
@@ -12,10 +13,10 @@ import java.util.List;
  * @param recoveryPoint offset below which all is durable
  * @param epochs leader epochs up to the end
  * @param producers producer state at the end
- * @param highWatermark the end offset, except in a replica. Internal: not part of the released API.
- * @param lost what a replica has to fetch again; null on a single node. Internal: not part of the
- *     released API.
+ * @param highWatermark the end offset, except in a replica.
+ * @param lost what a replica has to fetch again; null on a single node.
  */
+@Internal
 public record LogContents(
     List<Segment> segments,
     long start,

@@ -1,5 +1,6 @@
 package io.tidelog.log;
 
+import io.tidelog.disk.Internal;
 import io.tidelog.segment.FileCache;
 import java.io.IOException;
 import java.nio.file.Path;
@@ -43,15 +44,14 @@ public interface LogHost {
   /** Reports a failure. */
   void noticed(String sentence);
 
-  /**
-   * The cache that the segments of all logs share, or empty for small separate ones. Internal: not
-   * part of the released API.
-   */
+  /** The cache that the segments of all logs share, or empty for small separate ones. */
+  @Internal
   default Optional<FileCache> fileCache() {
     return Optional.empty();
   }
 
-  /** Empty unless the logs are replicas. Internal: not part of the released API. */
+  /** Empty unless the logs are replicas. */
+  @Internal
   default Optional<ReplicaHost> replicaHost() {
     return Optional.empty();
   }

@@ -1,6 +1,7 @@
 package io.tidelog.log;
 
 import io.tidelog.checkpoint.TopicPartition;
+import io.tidelog.disk.Internal;
 import io.tidelog.producer.CorruptSnapshotException;
 import io.tidelog.producer.OffsetRange;
 import io.tidelog.producer.ProducerSnapshots;
@@ -49,8 +50,9 @@ public final class LogProducers {
 
   /**
    * Lets the replays of a recovery drop the producers last seen at or before this time, until
-   * {@link #restore} has run. Internal: not part of the released API.
+   * {@link #restore} has run.
    */
+  @Internal
   public void beginRecovery(long cutoffMs) {
     recoveryCutoffMs = cutoffMs;
   }
@@ -85,8 +87,9 @@ public final class LogProducers {
 
   /**
    * Sets the high watermark for {@link #restore}: a transaction whose marker is above it stays
-   * unstable. Internal: not part of the released API.
+   * unstable.
    */
+  @Internal
   public void commitTo(long highWatermark) {
     states.stableBelow(highWatermark);
   }

@@ -1,5 +1,6 @@
 package io.tidelog.log;
 
+import io.tidelog.disk.Internal;
 import io.tidelog.segment.AbortedTransaction;
 import io.tidelog.segment.PrefetchBuffer;
 import io.tidelog.segment.Segment;
@@ -102,13 +103,15 @@ public final class LogSlice {
 
   /**
    * The bytes if the lookup has read them, otherwise null. The view is valid until the next call
-   * that reads, sends or releases. Internal: not part of the released API.
+   * that reads, sends or releases.
    */
+  @Internal
   public ByteBuffer prefetched() {
     return prefetched == null ? null : prefetched.view(position, sizeBytes);
   }
 
-  /** Later reads use the file. Internal: not part of the released API. */
+  /** Later reads use the file. */
+  @Internal
   public void releasePrefetched() {
     if (prefetched != null) {
       prefetched.release();

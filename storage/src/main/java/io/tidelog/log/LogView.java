@@ -1,5 +1,6 @@
 package io.tidelog.log;
 
+import io.tidelog.disk.Internal;
 import io.tidelog.segment.Extent;
 import io.tidelog.segment.Segment;
 import java.nio.file.Path;
@@ -152,8 +153,9 @@ public final class LogView {
 
   /**
    * Whether the log has since truncated, replaced or deleted one of these segments. Takes linear
-   * time. Internal: not part of the released API.
+   * time.
    */
+  @Internal
   public boolean hasRetiredSegment() {
     return segments.stream().anyMatch(Segment::isRetired);
   }
@@ -173,15 +175,14 @@ public final class LogView {
     };
   }
 
-  /** The total size of the {@code .log} files. Internal: not part of the released API. */
+  /** The total size of the {@code .log} files. */
+  @Internal
   public long sizeBytes() {
     return segments.sealedBytes() + endPosition;
   }
 
-  /**
-   * See {@link Segment#unconfirmedBytes}, for the active segment. Internal: not part of the
-   * released API.
-   */
+  /** See {@link Segment#unconfirmedBytes}, for the active segment. */
+  @Internal
   public int unconfirmedBytes() {
     return active().unconfirmedBytes();
   }

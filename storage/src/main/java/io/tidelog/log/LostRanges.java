@@ -5,6 +5,7 @@ import io.tidelog.checkpoint.LostRange;
 import io.tidelog.checkpoint.MalformedFileException;
 import io.tidelog.disk.Disk;
 import io.tidelog.disk.DiskFullException;
+import io.tidelog.disk.Internal;
 import io.tidelog.producer.OffsetRange;
 import io.tidelog.segment.DamagedStretch;
 import io.tidelog.segment.LogPart;
@@ -21,9 +22,8 @@ import java.util.List;
  * The offsets that a replica should have and cannot read. Its segments know the corrupt ranges. A
  * missing range looks like a gap left by compaction, so this class keeps those in a file until they
  * are restored or given up. Thread-safe; readers take no lock.
- *
- * <p>Internal: not part of the released API.
  */
+@Internal
 public final class LostRanges {
   private final Disk disk;
   private volatile Path directory;

@@ -1,5 +1,6 @@
 package io.tidelog.log;
 
+import io.tidelog.disk.Internal;
 import io.tidelog.disk.WouldBlockException;
 import io.tidelog.producer.EndTransactionMarker;
 import io.tidelog.producer.TransactionGuard;
@@ -62,26 +63,28 @@ public final class Offer {
 
   /**
    * Defers the offer if its validation does not fit in the budget; null allows any amount of work.
-   * Internal: not part of the released API.
    */
+  @Internal
   public void setBudget(WorkBudget budget) {
     this.budget = budget;
   }
 
-  /** Rejects the offer if it exceeds the limit. Internal: not part of the released API. */
+  /** Rejects the offer if it exceeds the limit. */
+  @Internal
   public void setDecompressionLimit(DecompressionLimit limit) {
     this.decompressionLimit = limit;
   }
 
   /**
    * Whether the log has left it for a later call, because it or an earlier offer could take long.
-   * Internal: not part of the released API.
    */
+  @Internal
   public boolean isDeferred() {
     return rejection instanceof WouldBlockException;
   }
 
-  /** Whether its own budget deferred it. Internal: not part of the released API. */
+  /** Whether its own budget deferred it. */
+  @Internal
   public boolean isOverBudget() {
     return isOverBudget;
   }

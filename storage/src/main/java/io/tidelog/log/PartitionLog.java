@@ -4,6 +4,7 @@ import io.tidelog.checkpoint.LeaderEpochCheckpoint;
 import io.tidelog.checkpoint.TopicId;
 import io.tidelog.checkpoint.TopicPartition;
 import io.tidelog.disk.DiskFullException;
+import io.tidelog.disk.Internal;
 import io.tidelog.disk.NonBlocking;
 import io.tidelog.disk.WouldBlockException;
 import io.tidelog.limit.Limit;
@@ -314,7 +315,8 @@ public final class PartitionLog {
     }
   }
 
-  /** Calls the listeners, for a change outside the log. Internal: not part of the released API. */
+  /** Calls the listeners, for a change outside the log. */
+  @Internal
   public void notifyListeners() {
     for (LogListener listener : listeners.snapshot()) {
       listener.moved(this);
@@ -377,9 +379,9 @@ public final class PartitionLog {
 
   /**
    * Like {@link #appendAll}, but never waits for the disk or long for the lock. It {@linkplain
-   * Offer#isDeferred defers} the first offer that would have to, and all later ones. Internal: not
-   * part of the released API.
+   * Offer#isDeferred defers} the first offer that would have to, and all later ones.
    */
+  @Internal
   public void tryAppendAll(List<Offer> offers) {
     appendOffers(false, offers.toArray(Offer[]::new));
   }
@@ -387,8 +389,8 @@ public final class PartitionLog {
   /**
    * Whether an uncompressed batch of up to this size, with the current time, needs no roll, flush,
    * recompression or index file, and the lock is free. Only a log's single writer can rely on that.
-   * Internal: not part of the released API.
    */
+  @Internal
   public boolean canAppendAtOnce(int maxBytes) {
     if (!lock.tryLock()) {
       return false;
@@ -655,7 +657,8 @@ public final class PartitionLog {
     rollFlush.rolled(sealed.sizeBytes());
   }
 
-  /** Rolls unless the active segment is empty. Internal: not part of the released API. */
+  /** Rolls unless the active segment is empty. */
+  @Internal
   public void rollIfNotEmpty() throws IOException {
     exclusively(
         () -> {
@@ -702,10 +705,10 @@ public final class PartitionLog {
 
   /**
    * Like {@link #read}, for data that was appended or {@linkplain #load loaded} just before.
-   * Internal: not part of the released API.
    *
    * @throws WouldBlockException the read, or sending its result, could wait for the disk
    */
+  @Internal
   public LogSlice tryRead(long offset, int maxBytes, ReadUpTo upTo) throws IOException {
     NonBlocking scope = NonBlocking.begin();
     try {
@@ -717,11 +720,11 @@ public final class PartitionLog {
 
   /**
    * Loads a slice into the page cache, and for a sequential reader also the data after it.
-   * Internal: not part of the released API.
    *
    * @param offset the offset for which the slice was read
    * @return the number of bytes read ahead, about {@code maxAheadBytes} at most
    */
+  @Internal
   public int load(LogSlice slice, long offset, int maxAheadBytes) {
     return slice.sizeBytes() == 0 ? 0 : cached.load(view, slice, offset, maxAheadBytes);
   }
@@ -770,10 +773,11 @@ public final class PartitionLog {
   }
 
   /**
-   * Like {@link #guardTransaction}. Internal: not part of the released API.
+   * Like {@link #guardTransaction}.
    *
    * @throws WouldBlockException another thread holds the lock for long
    */
+  @Internal
   public Optional<TransactionGuard> tryGuardTransaction(FirstBatch batch) {
     if (!tryLock()) {
       throw new WouldBlockException();
@@ -795,10 +799,8 @@ public final class PartitionLog {
     return withProducers(states -> states.active(producerId));
   }
 
-  /**
-   * Counts this log's producers against a shared limit until the log is closed; null ends that.
-   * Internal: not part of the released API.
-   */
+  /** Counts this log's producers against a shared limit until the log is closed; null ends that. */
+  @Internal
   public void limitProducers(Limit limit) {
     withProducers(
         states -> {
@@ -807,7 +809,8 @@ public final class PartitionLog {
         });
   }
 
-  /** Like {@link #limitProducers}, for segments. Internal: not part of the released API. */
+  /** Like {@link #limitProducers}, for segments. */
+  @Internal
   public void limitSegments(Limit limit) {
     lock.lock();
     try {
@@ -1092,14 +1095,16 @@ public final class PartitionLog {
     }
   }
 
-  // ---- Replica roles. Internal: none of these methods is part of the released API.
+  // ---- Replica roles
 
   /** Whether the log belongs to a node of a cluster. */
+  @Internal
   public boolean isReplica() {
     return replicaHost != null;
   }
 
   /** The leader epoch in which this replica leads now, or -1. */
+  @Internal
   public int ledEpoch() {
     ReplicaRole now = role;
     return now != null && now.kind() == Kind.LEADER ? now.epoch() : -1;
@@ -1111,6 +1116,7 @@ public final class PartitionLog {
    *
    * @param endOffset the offset after the last of them
    */
+  @Internal
   public CommitStatus commitStatus(int leaderEpoch, long endOffset) {
     long highWatermark = view.highWatermark();
     ReplicaRole now = role;
@@ -1122,6 +1128,7 @@ public final class PartitionLog {
   }
 
   /** How far this replica counts as a copy: its end offset, or with fsync what it has synced. */
+  @Internal
   public long durableEnd() {
     return settings.durability() == Durability.FSYNC ? flusher.syncedEnd() : view.end();
   }
@@ -1132,6 +1139,7 @@ public final class PartitionLog {
    * @return the offset at which the epoch begins
    * @throws FencedLogException the replica has followed in this epoch or has seen a later one
    */
+  @Internal
   public long becomeLeader(int leaderEpoch) {
     long start;
     lock.lock();
@@ -1160,6 +1168,7 @@ public final class PartitionLog {
    *
    * @throws FencedLogException the replica has led in this epoch or has seen a later one
    */
+  @Internal
   public void becomeFollower(int leaderEpoch) {
     lock.lock();
     try {
@@ -1190,11 +1199,13 @@ public final class PartitionLog {
   }
 
   /** Ends the current role: no append is accepted until the next one. */
+  @Internal
   public void resign() {
     resign(Integer.MAX_VALUE);
   }
 
   /** Ends the role in a leader epoch. Has no effect if the replica is in a later one. */
+  @Internal
   public void resign(int leaderEpoch) {
     lock.lock();
     try {
@@ -1220,6 +1231,7 @@ public final class PartitionLog {
    * Raises the high watermark to an offset, or to the end offset if that is lower. Has no effect
    * unless the replica has a role in this leader epoch.
    */
+  @Internal
   public void raiseHighWatermark(int leaderEpoch, long offset) {
     LogView seen = view;
     if (Math.min(offset, seen.end()) <= seen.highWatermark()) {
@@ -1245,6 +1257,7 @@ public final class PartitionLog {
    * Like {@link #raiseHighWatermark}, but never waits long for the lock. If a roll or a restore
    * holds it, a background thread raises the high watermark afterwards.
    */
+  @Internal
   public void raiseHighWatermarkSoon(int leaderEpoch, long offset) {
     if (offset <= view.highWatermark()) {
       return;
@@ -1275,7 +1288,7 @@ public final class PartitionLog {
     raiseAndUnlock(raise.leaderEpoch, raise.offset);
   }
 
-  // ---- Follower. Internal: none of these methods is part of the released API.
+  // ---- Follower
 
   /**
    * Appends the records of a fetch at the end offset, with their offsets and leader epochs,
@@ -1286,6 +1299,7 @@ public final class PartitionLog {
    * @throws io.tidelog.record.InvalidBatchException the first batch is invalid
    * @throws NoRoomException the batches would use the disk reserve
    */
+  @Internal
   public void appendAsFollower(int leaderEpoch, ByteBuffer records) throws IOException {
     List<RecordBatch> batches = FetchedBatches.of(records, leaderEpoch);
     if (batches.isEmpty()) {
@@ -1310,6 +1324,7 @@ public final class PartitionLog {
   }
 
   /** Decides whether a follower has missed tombstones or markers. */
+  @Internal
   public CompactedCopy compactedCopy() {
     return compactedCopy;
   }
@@ -1394,6 +1409,7 @@ public final class PartitionLog {
    *
    * @throws FencedLogException the replica does not follow in this epoch
    */
+  @Internal
   public void truncateAsFollower(int leaderEpoch, long offset) throws IOException {
     try {
       exclusively(
@@ -1422,6 +1438,7 @@ public final class PartitionLog {
    *
    * @throws FencedLogException the replica does not follow in this epoch
    */
+  @Internal
   public void restartAt(int leaderEpoch, long offset) throws IOException {
     try {
       exclusively(
@@ -1467,23 +1484,26 @@ public final class PartitionLog {
     }
   }
 
-  // ---- Lost ranges. Internal: none of these methods is part of the released API.
+  // ---- Lost ranges
 
   /**
    * The missing and the known corrupt ranges of a replica, by ascending offset. Does not read the
    * disk. Empty on a single node.
    */
+  @Internal
   public List<OffsetRange> lostRanges() {
     return lost == null ? List.of() : lost.all(view, replicaHost.corruptionReports());
   }
 
   /** The first offset of {@link #lostRanges}, or -1. */
+  @Internal
   public long firstLostOffset() {
     List<OffsetRange> ranges = lostRanges();
     return ranges.isEmpty() ? -1 : ranges.get(0).start();
   }
 
   /** Whether some of the lost ranges are missing, as opposed to corrupt. */
+  @Internal
   public boolean hasMissingOffsets() {
     return lost != null && lost.isMissingFrom(view.start());
   }
@@ -1492,6 +1512,7 @@ public final class PartitionLog {
    * For the last copy of a partition: records its missing ranges as lost for good, so that reads
    * skip them as on a single node. Corrupt ranges stay until {@code tidelog repair} removes them.
    */
+  @Internal
   public void giveUpMissing() throws IOException {
     if (hasMissingOffsets()) {
       exclusively(

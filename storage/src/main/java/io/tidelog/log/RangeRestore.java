@@ -2,6 +2,7 @@ package io.tidelog.log;
 
 import io.tidelog.disk.Disk;
 import io.tidelog.disk.DiskFile;
+import io.tidelog.disk.Internal;
 import io.tidelog.producer.OffsetRange;
 import io.tidelog.record.RecordBatch;
 import io.tidelog.segment.DamagedStretch;
@@ -23,9 +24,8 @@ import java.util.List;
  * valid batch outside the range is touched, so this replica may hold the last copy of those.
  *
  * <p>One restore covers one segment. For one thread; every call may wait for the disk.
- *
- * <p>Internal: not part of the released API.
  */
+@Internal
 public final class RangeRestore implements Closeable {
   private static final int COPY_BYTES = 1 << 16;
   private static final int MAX_NEW_SEGMENT_BYTES = 1 << 30;

@@ -1,12 +1,10 @@
 package io.tidelog.log;
 
+import io.tidelog.disk.Internal;
 import java.io.IOException;
 
-/**
- * What a replica's log needs from its store, beyond {@link LogHost}.
- *
- * <p>Internal: not part of the released API.
- */
+/** What a replica's log needs from its store, beyond {@link LogHost}. */
+@Internal
 public interface ReplicaHost {
 
   /** Whether every log uses fsync durability, whatever its own settings say. */

@@ -1,5 +1,6 @@
 package io.tidelog.log;
 
+import io.tidelog.disk.Internal;
 import io.tidelog.segment.IndexView;
 import io.tidelog.segment.Segment;
 import io.tidelog.segment.TimedSegment;
@@ -39,15 +40,14 @@ public final class SegmentInfo implements TimedSegment {
     return segment.modifiedMs();
   }
 
-  /**
-   * The number of corrupt ranges that reads have found since the segment was opened. Internal: not
-   * part of the released API.
-   */
+  /** The number of corrupt ranges that reads have found since the segment was opened. */
+  @Internal
   public int knownCorruptRanges() {
     return segment.batches().damage().size();
   }
 
-  /** Its indexes as the log searches them. Internal: not part of the released API. */
+  /** Its indexes as the log searches them. */
+  @Internal
   public IndexView indexView() throws IOException {
     return segment.indexView();
   }

@@ -1,13 +1,15 @@
 package io.tidelog.log;
 
+import io.tidelog.disk.Internal;
 import io.tidelog.record.Compression;
 import io.tidelog.record.RecordBatch;
 
 /**
  * The processor time that some offers may take together, about a millisecond. An offer that does
  * not fit is deferred. The budget counts bytes and records, not time, so that it decides the same
- * way on every run. For one thread at a time. Internal: not part of the released API.
+ * way on every run. For one thread at a time.
  */
+@Internal
 public final class WorkBudget {
   /** A unit is the time to check and write one uncompressed byte. */
   private static final long UNITS = 2 << 20;

@@ -2,6 +2,7 @@ package io.tidelog.producer;
 
 import io.tidelog.disk.Disk;
 import io.tidelog.disk.DiskFile;
+import io.tidelog.disk.Internal;
 import java.io.IOException;
 import java.nio.file.FileAlreadyExistsException;
 import java.nio.file.NoSuchFileException;
@@ -80,12 +81,14 @@ public final class ProducerSnapshots {
     return List.copyOf(offsets);
   }
 
-  /** Whether there is a snapshot at this offset. Internal: not part of the released API. */
+  /** Whether there is a snapshot at this offset. */
+  @Internal
   public boolean has(long offset) {
     return offsets.contains(offset);
   }
 
-  /** The offsets above this one that have a snapshot. Internal: not part of the released API. */
+  /** The offsets above this one that have a snapshot. */
+  @Internal
   public List<Long> offsetsAfter(long offset) {
     return List.copyOf(offsets.tailSet(offset, false));
   }

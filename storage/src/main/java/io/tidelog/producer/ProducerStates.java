@@ -1,6 +1,7 @@
 package io.tidelog.producer;
 
 import io.tidelog.checkpoint.TopicPartition;
+import io.tidelog.disk.Internal;
 import io.tidelog.limit.Limit;
 import io.tidelog.record.Origin;
 import io.tidelog.record.RecordBatch;
@@ -80,10 +81,11 @@ public final class ProducerStates {
 
   /**
    * Counts the states and guards against a limit that other partitions share. Those that exist
-   * stay, however many they are. Internal: not part of the released API.
+   * stay, however many they are.
    *
    * @param shared null to stop counting
    */
+  @Internal
   public void limitTo(Limit shared) {
     if (limit != null) {
       limit.add(-counted);
@@ -114,10 +116,11 @@ public final class ProducerStates {
 
   /**
    * Drops expired producers while batches are replayed. A segment can hold many times the producers
-   * that the broker knew at any one time. Internal: not part of the released API.
+   * that the broker knew at any one time.
    *
    * @param cutoffMs as for {@link #removeExpired}; {@code Long.MIN_VALUE} ends the replay
    */
+  @Internal
   public void expireDuringReplay(long cutoffMs) {
     replayCutoffMs = cutoffMs;
     sweepAbove = SMALLEST_REPLAY_SWEEP;

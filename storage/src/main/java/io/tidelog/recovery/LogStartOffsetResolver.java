@@ -4,6 +4,7 @@ import io.tidelog.checkpoint.EpochEntry;
 import io.tidelog.checkpoint.LeaderEpochCheckpoint;
 import io.tidelog.checkpoint.OffsetCheckpoint.Kind;
 import io.tidelog.checkpoint.TopicPartition;
+import io.tidelog.disk.Internal;
 import io.tidelog.recovery.HeardStart.Ruling;
 import io.tidelog.segment.CorruptLogException;
 import java.io.IOException;
@@ -21,9 +22,8 @@ import java.util.function.Consumer;
  * that no record is hidden. After an unclean shutdown a higher leader epoch entry wins instead,
  * because Kafka writes the other checkpoint up to a minute later. Batches are read only if the
  * sources disagree.
- *
- * <p>Internal: not part of the released API.
  */
+@Internal
 public final class LogStartOffsetResolver {
   private static final String STARTS = Kind.LOG_START.fileName();
 

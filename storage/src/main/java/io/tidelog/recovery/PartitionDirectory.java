@@ -7,6 +7,7 @@ import io.tidelog.checkpoint.MalformedFileException;
 import io.tidelog.checkpoint.TopicPartition;
 import io.tidelog.disk.Disk;
 import io.tidelog.disk.DiskFile;
+import io.tidelog.disk.Internal;
 import io.tidelog.disk.NotAFileException;
 import io.tidelog.log.TransactionReplay;
 import io.tidelog.producer.ProducerSnapshots;
@@ -35,9 +36,8 @@ import java.util.TreeMap;
  * A read-only model of a partition directory, shared by startup, {@code verify}, {@code repair} and
  * {@code explain}. It lists the files once and reads their contents on demand. List the directory
  * again after changing it.
- *
- * <p>Internal: not part of the released API.
  */
+@Internal
 public final class PartitionDirectory {
   private static final int EMPTY_EPOCH_CHECKPOINT_BYTES = "0\n0\n".length();
 

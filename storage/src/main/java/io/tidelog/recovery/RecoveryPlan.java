@@ -1,6 +1,7 @@
 package io.tidelog.recovery;
 
 import io.tidelog.checkpoint.TopicPartition;
+import io.tidelog.disk.Internal;
 import io.tidelog.producer.OffsetRange;
 import io.tidelog.segment.DamagedStretch;
 import io.tidelog.segment.LogPart;
@@ -15,12 +16,11 @@ import java.util.Optional;
  * recovery point, so that the log is a prefix of what was written. Planning changes no file. {@link
  * LogRecovery} applies the plan, and the tools report it.
  *
- * <p>Internal: not part of the released API.
- *
  * @param truncation where the log is truncated; empty if the crash tore nothing
  * @param intactTo the offset below which the crash lost nothing: the recovery point, or the end of
  *     the last corrupt range that stays in place beyond it
  */
+@Internal
 public record RecoveryPlan(Optional<Truncation> truncation, long intactTo) {
 
   /**

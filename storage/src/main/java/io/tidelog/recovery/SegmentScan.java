@@ -2,6 +2,7 @@ package io.tidelog.recovery;
 
 import io.tidelog.disk.Disk;
 import io.tidelog.disk.DiskFile;
+import io.tidelog.disk.Internal;
 import io.tidelog.record.RecordBatch;
 import io.tidelog.segment.BaseOffsetRule;
 import io.tidelog.segment.DamagedStretch;
@@ -18,14 +19,13 @@ import java.util.List;
 /**
  * The valid and the corrupt ranges of one segment file. Scanning changes nothing.
  *
- * <p>Internal: not part of the released API.
- *
  * @param file the {@code .log} file
  * @param baseOffset the offset in its name
  * @param sizeBytes its size
  * @param runs the valid ranges, in file order
  * @param damage the corrupt ranges, in file order
  */
+@Internal
 public record SegmentScan(
     Path file, long baseOffset, int sizeBytes, List<Run> runs, List<DamagedStretch> damage) {
 

@@ -1,5 +1,6 @@
 package io.tidelog.retention;
 
+import io.tidelog.disk.Internal;
 import io.tidelog.log.LogSettings;
 import io.tidelog.log.LogView;
 import io.tidelog.log.RetentionClock;
@@ -58,8 +59,8 @@ public final class Retention {
 
   /**
    * The same for a log whose size is known, in time that does not depend on the segments that stay.
-   * Internal: not part of the released API.
    */
+  @Internal
   public static List<Verdict> deletable(
       List<? extends TimedSegment> segments,
       long sizeBytes,

@@ -1,5 +1,6 @@
 package io.tidelog.segment;
 
+import io.tidelog.disk.Internal;
 import io.tidelog.record.RecordBatch;
 import java.util.OptionalLong;
 
@@ -10,9 +11,8 @@ import java.util.OptionalLong;
  *
  * <p>Throughout, {@code first} is the offset after the previous batch. {@code end} is the base
  * offset of whatever follows, or {@link LogPart#OPEN}.
- *
- * <p>Internal: not part of the released API.
  */
+@Internal
 public final class BaseOffsetRule {
   private BaseOffsetRule() {}
 

@@ -1,6 +1,7 @@
 package io.tidelog.segment;
 
 import io.tidelog.disk.DiskFile;
+import io.tidelog.disk.Internal;
 import io.tidelog.record.RecordBatch;
 import java.io.IOException;
 import java.util.zip.CRC32C;
@@ -40,12 +41,11 @@ public final class BatchWalk {
   /**
    * Why the bytes at a position are not a valid batch.
    *
-   * <p>Internal: not part of the released API.
-   *
    * @param subject the field that is wrong
    * @param value what the file has
    * @param expected what a valid batch would have
    */
+  @Internal
   public record Defect(String subject, String value, String expected) {
     /** The subject and its value. */
     public String found() {
@@ -125,8 +125,9 @@ public final class BatchWalk {
 
   /**
    * Moves to the next batch if it is valid, which includes its CRC. Otherwise the walk stays there
-   * and {@link #defect} says why. Internal: not part of the released API.
+   * and {@link #defect} says why.
    */
+  @Internal
   public boolean nextValid() throws IOException {
     position = next;
     if (!readHeader() || !matchesCrc()) {
@@ -136,7 +137,8 @@ public final class BatchWalk {
         || reject("last offset delta", String.valueOf(batch.lastOffsetDelta()), "0 or more");
   }
 
-  /** Why {@link #nextValid} returned false. Internal: not part of the released API. */
+  /** Why {@link #nextValid} returned false. */
+  @Internal
   public Defect defect() {
     return defect;
   }
@@ -204,10 +206,8 @@ public final class BatchWalk {
     }
   }
 
-  /**
-   * The current batch with all its bytes, without a CRC check. Internal: not part of the released
-   * API.
-   */
+  /** The current batch with all its bytes, without a CRC check. */
+  @Internal
   public RecordBatch wholeBatch() throws IOException {
     hold(lastSizeBytes);
     return batch;
@@ -245,7 +245,8 @@ public final class BatchWalk {
         "0x%08x, the CRC of its contents".formatted(crc.getValue()));
   }
 
-  /** Makes the walk continue at a position. Internal: not part of the released API. */
+  /** Makes the walk continue at a position. */
+  @Internal
   public void seek(int at) {
     position = at;
     next = at;

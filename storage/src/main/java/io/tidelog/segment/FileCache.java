@@ -1,11 +1,13 @@
 package io.tidelog.segment;
 
+import io.tidelog.disk.Internal;
 import java.util.concurrent.atomic.AtomicInteger;
 
 /**
  * The two bounded caches that all segments of a store share: descriptors of {@code .log} files, and
- * pages of index files on the heap. Thread-safe. Internal: not part of the released API.
+ * pages of index files on the heap. Thread-safe.
  */
+@Internal
 public final class FileCache {
   /** Leaves most of the usual {@code ulimit -n} of 1,024 to the application. */
   public static final int DEFAULT_OPEN_SEGMENTS = 256;

@@ -1,6 +1,7 @@
 package io.tidelog.segment;
 
 import io.tidelog.disk.DiskFile;
+import io.tidelog.disk.Internal;
 import io.tidelog.record.Layout;
 import java.io.IOException;
 import java.nio.ByteBuffer;
@@ -20,13 +21,12 @@ import java.util.zip.CRC32;
  *  18     …  the rest
  * </pre>
  *
- * <p>Internal: not part of the released API.
- *
  * @param sizeBytes the size of the message, including its header
  * @param offset its last offset
  * @param magic its format version
  * @param isCompressed whether it wraps other messages, which may have lower offsets
  */
+@Internal
 public record LegacyBatch(int sizeBytes, long offset, int magic, boolean isCompressed) {
   /** The fields that both formats start with. */
   public static final Layout HEADER =

@@ -1,6 +1,7 @@
 package io.tidelog.segment;
 
 import io.tidelog.disk.DiskFile;
+import io.tidelog.disk.Internal;
 import io.tidelog.record.RecordBatch;
 import java.io.IOException;
 import java.nio.ByteBuffer;
@@ -8,8 +9,9 @@ import java.nio.ByteBuffer;
 /**
  * The bytes of a short read and the batch header after them. One file read then serves both the
  * search for the last whole batch and the response. Each thread that asks has a few of these
- * buffers, and any thread may release one. Internal: not part of the released API.
+ * buffers, and any thread may release one.
  */
+@Internal
 public final class PrefetchBuffer {
   /** The broker copies slices up to this size anyway. Longer ones leave with sendfile. */
   private static final int MAX_BYTES = 32 << 10;

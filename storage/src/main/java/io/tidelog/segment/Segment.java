@@ -2,6 +2,7 @@ package io.tidelog.segment;
 
 import io.tidelog.disk.Disk;
 import io.tidelog.disk.DiskFile;
+import io.tidelog.disk.Internal;
 import io.tidelog.disk.NonBlocking;
 import io.tidelog.record.RecordBatch;
 import java.io.IOException;
@@ -42,8 +43,9 @@ public final class Segment implements TimedSegment {
    * @param indexIntervalBytes bytes of log per index entry
    * @param nowMs the time at which the segment is opened
    * @param repairs told in a sentence when an index had to be rebuilt
-   * @param cache bounds the descriptors and index pages. Internal: not part of the released API.
+   * @param cache bounds the descriptors and index pages.
    */
+  @Internal
   public record Setting(
       Disk disk,
       Path directory,
@@ -198,7 +200,8 @@ public final class Segment implements TimedSegment {
     file().write(bytes, sizeBytes);
   }
 
-  /** The same for batches that are adjacent in a buffer. Internal: not part of the released API. */
+  /** The same for batches that are adjacent in a buffer. */
+  @Internal
   public void writeAhead(ByteBuffer batches) throws IOException {
     cutFailedWrite();
     file().write(batches, sizeBytes);
@@ -247,9 +250,8 @@ public final class Segment implements TimedSegment {
     return walk.batch();
   }
 
-  /**
-   * The indexes, with the entries that are only in memory. Internal: not part of the released API.
-   */
+  /** The indexes, with the entries that are only in memory. */
+  @Internal
   public IndexView indexView() throws IOException {
     return indexes().view();
   }
@@ -281,8 +283,9 @@ public final class Segment implements TimedSegment {
 
   /**
    * How many bytes the next {@link #syncLog} has to read back, because the descriptor was evicted
-   * before they were synced. Internal: not part of the released API.
+   * before they were synced.
    */
+  @Internal
   public int unconfirmedBytes() {
     return log.unconfirmedBytes();
   }
@@ -303,7 +306,8 @@ public final class Segment implements TimedSegment {
     aborted.sync(setting.repairs());
   }
 
-  /** Whether the index files have all entries. Internal: not part of the released API. */
+  /** Whether the index files have all entries. */
+  @Internal
   public boolean areIndexesWritten() throws IOException {
     return indexes().areWritten() && aborted.isWritten();
   }

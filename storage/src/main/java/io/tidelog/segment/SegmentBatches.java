@@ -1,5 +1,6 @@
 package io.tidelog.segment;
 
+import io.tidelog.disk.Internal;
 import io.tidelog.record.RecordBatch;
 import java.io.IOException;
 import java.util.ArrayList;
@@ -44,11 +45,11 @@ public final class SegmentBatches {
 
   /**
    * The same. If the index names the batch, the read that checks the entry also fills the buffer.
-   * Internal: not part of the released API.
    *
    * @param maxBytes how much the caller will read from that batch on
    * @param cachedTo where the data ends that can be read without waiting
    */
+  @Internal
   public int positionOf(
       long offset, Extent extent, PrefetchBuffer buffer, int maxBytes, int cachedTo)
       throws IOException {
@@ -81,12 +82,12 @@ public final class SegmentBatches {
   }
 
   /**
-   * Checks the end of this closed segment once, when a read first reaches it. Internal: not part of
-   * the released API.
+   * Checks the end of this closed segment once, when a read first reaches it.
    *
    * @param offset the base offset of the next segment
    * @param onGap receives the actual end offset if that is lower
    */
+  @Internal
   public void expectEnd(long offset, LongConsumer onGap) {
     expectedEnd.set(new ExpectedEnd(offset, onGap));
   }
@@ -290,8 +291,8 @@ public final class SegmentBatches {
 
   /**
    * The same without the index: reads the whole range into the buffer and walks over its batches.
-   * Internal: not part of the released API.
    */
+  @Internal
   public Boundary boundary(int from, int at, int to, PrefetchBuffer buffer) throws IOException {
     try {
       WalkWindow window = buffer.fill(segment.file(), from, at, to);

@@ -1,6 +1,7 @@
 package io.tidelog.store;
 
 import io.tidelog.disk.DiskFullException;
+import io.tidelog.disk.Internal;
 import io.tidelog.log.NoRoomException;
 import java.io.IOException;
 import java.nio.file.Path;
@@ -63,10 +64,8 @@ public final class DiskSpace {
     }
   }
 
-  /**
-   * Whether produce to a data directory is rejected for lack of space. Internal: not part of the
-   * released API.
-   */
+  /** Whether produce to a data directory is rejected for lack of space. */
+  @Internal
   public boolean isFull(Path dataDirectory) {
     return !debts.isEmpty()
         || reserves.stream().anyMatch(reserve -> reserve.isShortIn(dataDirectory));

@@ -1,8 +1,9 @@
 package io.tidelog.store;
 
+import io.tidelog.disk.Internal;
+
 /**
- * The use of a store's {@link FileLimits}. Counters count from startup. Internal: not part of the
- * released API.
+ * The use of a store's {@link FileLimits}. Counters count from startup.
  *
  * @param openSegments {@code .log} files that are open now
  * @param maxOpenSegments their limit
@@ -12,6 +13,7 @@ package io.tidelog.store;
  * @param maxIndexBytes its limit
  * @param indexPageReads how often an index page was read from its file
  */
+@Internal
 public record FileUsage(
     int openSegments,
     int maxOpenSegments,

@@ -4,6 +4,7 @@ import io.tidelog.checkpoint.TopicId;
 import io.tidelog.checkpoint.TopicPartition;
 import io.tidelog.disk.Disk;
 import io.tidelog.disk.DiskFullException;
+import io.tidelog.disk.Internal;
 import io.tidelog.disk.NioDisk;
 import io.tidelog.log.FinalFlush;
 import io.tidelog.log.LogSettings;
@@ -238,7 +239,8 @@ public final class LogStore implements Closeable {
     return space;
   }
 
-  /** How much of its {@link FileLimits} the store uses. Internal: not part of the released API. */
+  /** How much of its {@link FileLimits} the store uses. */
+  @Internal
   public FileUsage fileUsage() {
     return new FileUsage(
         fileCache.openSegments(),
@@ -250,7 +252,8 @@ public final class LogStore implements Closeable {
         fileCache.indexPageReads());
   }
 
-  /** The background tasks that wait for a retry. Internal: not part of the released API. */
+  /** The background tasks that wait for a retry. */
+  @Internal
   public Collection<TaskFailure> taskFailures() {
     return failures.all();
   }
@@ -278,9 +281,9 @@ public final class LogStore implements Closeable {
   /**
    * The broker epoch to register with, by which the controller knows that the replicas have all the
    * records that they had in it. That is so after a clean shutdown, and after a crash in fsync
-   * mode, unless recovery found a corrupt or missing range. Otherwise it is -1. Internal: not part
-   * of the released API.
+   * mode, unless recovery found a corrupt or missing range. Otherwise it is -1.
    */
+  @Internal
   public long previousBrokerEpoch() {
     return previousBrokerEpoch;
   }

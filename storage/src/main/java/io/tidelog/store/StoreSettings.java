@@ -2,6 +2,7 @@ package io.tidelog.store;
 
 import io.tidelog.checkpoint.TopicId;
 import io.tidelog.checkpoint.TopicPartition;
+import io.tidelog.disk.Internal;
 import io.tidelog.log.LogSettings;
 import java.util.Optional;
 import java.util.function.Function;
@@ -21,9 +22,10 @@ import java.util.function.Function;
  *     TopicId#ZERO} if nobody knows
  * @param cleaner compaction
  * @param replicas present if the store belongs to a node of a cluster, whose Raft client owns the
- *     metadata log. Internal: not part of the released API.
- * @param files bounds on descriptors and index pages. Internal: not part of the released API.
+ *     metadata log.
+ * @param files bounds on descriptors and index pages.
  */
+@Internal
 public record StoreSettings(
     Function<TopicPartition, LogSettings> logSettings,
     long flushCheckIntervalMs,
@@ -126,7 +128,8 @@ public record StoreSettings(
         replicas);
   }
 
-  /** The same with other file limits. Internal: not part of the released API. */
+  /** The same with other file limits. */
+  @Internal
   public StoreSettings withFileLimits(FileLimits limits) {
     return new StoreSettings(
         logSettings,
@@ -141,12 +144,14 @@ public record StoreSettings(
         replicas);
   }
 
-  /** The same for a node of a cluster. Internal: not part of the released API. */
+  /** The same for a node of a cluster. */
+  @Internal
   public StoreSettings inCluster() {
     return inCluster(ReplicaSettings.DEFAULTS);
   }
 
-  /** The same for a node of a cluster. Internal: not part of the released API. */
+  /** The same for a node of a cluster. */
+  @Internal
   public StoreSettings inCluster(ReplicaSettings settings) {
     return new StoreSettings(
         logSettings,
@@ -161,7 +166,8 @@ public record StoreSettings(
         Optional.of(settings));
   }
 
-  /** Whether the logs are replicas. Internal: not part of the released API. */
+  /** Whether the logs are replicas. */
+  @Internal
   public boolean isInCluster() {
     return replicas.isPresent();
   }

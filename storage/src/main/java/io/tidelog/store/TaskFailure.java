@@ -1,10 +1,10 @@
 package io.tidelog.store;
 
 import io.tidelog.checkpoint.TopicPartition;
+import io.tidelog.disk.Internal;
 
 /**
- * A background task that has failed on a partition and is being retried. Internal: not part of the
- * released API.
+ * A background task that has failed on a partition and is being retried.
  *
  * @param partition the partition
  * @param task such as retention, flush or compaction
@@ -12,5 +12,6 @@ import io.tidelog.checkpoint.TopicPartition;
  * @param attempts how many attempts in a row have failed
  * @param sinceMs when the first of them failed
  */
+@Internal
 public record TaskFailure(
     TopicPartition partition, String task, String reason, int attempts, long sinceMs) {}

@@ -8,6 +8,7 @@ import io.tidelog.checkpoint.TopicId;
 import io.tidelog.checkpoint.TopicPartition;
 import io.tidelog.disk.Disk;
 import io.tidelog.disk.DiskFile;
+import io.tidelog.disk.Internal;
 import io.tidelog.record.RecordBatch;
 import io.tidelog.recovery.PartitionDirectory;
 import io.tidelog.segment.LogPart;
@@ -31,12 +32,11 @@ import java.util.TreeMap;
  * <p>It compares batch headers with their CRCs. {@link Verifier} checks that the contents match
  * them.
  *
- * <p>Internal: not part of the released API.
- *
  * @param findings the first difference of each pair of replicas
  * @param partitions how many partitions have more than one replica in the directories
  * @param batches how many pairs of batches were compared
  */
+@Internal
 public record ReplicaComparison(List<Finding> findings, int partitions, long batches) {
 
   /**

@@ -15,10 +15,7 @@ import org.apache.kafka.common.config.ConfigException;
 import org.apache.kafka.coordinator.group.GroupCoordinatorConfig;
 import org.apache.kafka.coordinator.group.modern.share.ShareGroupConfig;
 
-/**
- * The group section of {@link BrokerConfigDef}, as Kafka's group coordinator takes it. Internal:
- * not part of the released API.
- */
+/** The group section of {@link BrokerConfigDef}, as Kafka's group coordinator takes it. */
 public final class GroupSettings {
   private static final String PROTOCOLS = "group.coordinator.rebalance.protocols";
   private static final List<String> SUPPORTED_PROTOCOLS = List.of("classic", "consumer", "streams");

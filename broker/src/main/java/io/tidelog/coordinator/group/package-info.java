@@ -13,4 +13,7 @@
  * <p>Threads: every call returns a future at once. {@code GroupEventQueues} gives the state of a
  * partition to one thread at a time: one of its pool, or the event loop of a small offset commit.
  */
+@Internal
 package io.tidelog.coordinator.group;
+
+import io.tidelog.disk.Internal;

@@ -10,10 +10,7 @@ import org.apache.kafka.coordinator.transaction.AddPartitionsToTxnConfig;
 import org.apache.kafka.coordinator.transaction.TransactionLogConfig;
 import org.apache.kafka.coordinator.transaction.TransactionStateManagerConfig;
 
-/**
- * The transaction section of {@link BrokerConfigDef}, validated by Kafka's config classes.
- * Internal: not part of the released API.
- */
+/** The transaction section of {@link BrokerConfigDef}, validated by Kafka's config classes. */
 public final class TransactionSettings {
   private final TransactionStateManagerConfig states;
   private final TransactionLogConfig log;

@@ -13,4 +13,7 @@
  * <p>Threads: every call returns a future at once. One thread of the runtime owns the shards and
  * completes the futures.
  */
+@Internal
 package io.tidelog.coordinator.txn;
+
+import io.tidelog.disk.Internal;

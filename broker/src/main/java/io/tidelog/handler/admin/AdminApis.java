@@ -24,7 +24,7 @@ import org.apache.kafka.common.Uuid;
 import org.apache.kafka.common.protocol.ApiKeys;
 import org.apache.kafka.common.protocol.Errors;
 
-/** The entry point of this package. Internal: not part of the released API. */
+/** The entry point of this package. */
 public final class AdminApis {
   /** In a cluster the active controller serves these. */
   private static final List<ApiKeys> FORWARDED =

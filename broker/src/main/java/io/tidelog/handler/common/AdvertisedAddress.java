@@ -8,8 +8,7 @@ import java.util.Map;
 
 /**
  * Chooses the address that a client should connect to: the {@code advertised.listeners} entry of
- * its listener, or else the address that it has already connected to. Internal: not part of the
- * released API.
+ * its listener, or else the address that it has already connected to.
  *
  * @param byListener unresolved host and port, by listener name; port 0 stands for the bound port
  */

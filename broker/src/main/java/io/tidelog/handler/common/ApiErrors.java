@@ -3,10 +3,7 @@ package io.tidelog.handler.common;
 import io.tidelog.controller.Outcome;
 import org.apache.kafka.common.requests.ApiError;
 
-/**
- * Converts the controller's results to the errors of a response. Internal: not part of the released
- * API.
- */
+/** Converts the controller's results to the errors of a response. */
 public final class ApiErrors {
   private ApiErrors() {}
 

@@ -5,10 +5,7 @@ import java.util.concurrent.Executor;
 import java.util.concurrent.RejectedExecutionException;
 import org.apache.kafka.common.protocol.Errors;
 
-/**
- * Runs the part of a request that would block an event loop. Internal: not part of the released
- * API.
- */
+/** Runs the part of a request that would block an event loop. */
 public final class Background {
   private Background() {}
 

@@ -8,7 +8,7 @@ import org.apache.kafka.common.protocol.Errors;
 
 /**
  * The error code of a Produce response for an invalid batch. It decides whether the producer gives
- * up, retries, or splits the batch. Internal: not part of the released API.
+ * up, retries, or splits the batch.
  */
 public final class BatchErrors {
   private BatchErrors() {}

@@ -9,10 +9,7 @@ import org.apache.kafka.image.TopicImage;
 import org.apache.kafka.metadata.BrokerRegistration;
 import org.apache.kafka.metadata.PartitionRegistration;
 
-/**
- * Finds the brokers of a cluster as the clients of one listener see them. Internal: not part of the
- * released API.
- */
+/** Finds the brokers of a cluster as the clients of one listener see them. */
 public final class Brokers {
   private Brokers() {}
 

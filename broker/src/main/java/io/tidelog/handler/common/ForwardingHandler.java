@@ -8,7 +8,7 @@ import org.apache.kafka.common.requests.AbstractResponse;
 
 /**
  * Serves an API that changes the metadata of a cluster, by passing the request to the active
- * controller. Internal: not part of the released API.
+ * controller.
  */
 public record ForwardingHandler(ClusterControl cluster) implements RequestHandler {
   @Override

@@ -22,10 +22,7 @@ import org.apache.kafka.metadata.PartitionRegistration;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
-/**
- * Maps exceptions from a partition's log to Kafka's error codes. Internal: not part of the released
- * API.
- */
+/** Maps exceptions from a partition's log to Kafka's error codes. */
 public final class LogErrors {
   private static final Logger LOG = LoggerFactory.getLogger(LogErrors.class);
   private static final long LOG_INTERVAL_NANOS = 10_000_000_000L;

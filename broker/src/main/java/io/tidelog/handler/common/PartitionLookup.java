@@ -11,7 +11,6 @@ import org.apache.kafka.common.protocol.Errors;
 
 /**
  * The result of looking up the partition that a request names: the partition, or an error.
- * Internal: not part of the released API.
  *
  * @param error NONE if the client may use the partition, which needs this broker to be its leader
  * @param unknownTopicError the error for a missing topic, which depends on whether the request uses

@@ -7,8 +7,7 @@ import org.apache.kafka.common.Uuid;
 import org.apache.kafka.common.protocol.Errors;
 
 /**
- * The result of looking up a topic for a client: the topic, or an error. Internal: not part of the
- * released API.
+ * The result of looking up a topic for a client: the topic, or an error.
  *
  * @param topic null unless the error is NONE
  */

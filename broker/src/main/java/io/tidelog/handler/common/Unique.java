@@ -9,7 +9,7 @@ import java.util.function.Function;
 
 /**
  * The entries of a request by key. All entries with a duplicate key are left out, because the
- * request is ambiguous about them. Internal: not part of the released API.
+ * request is ambiguous about them.
  *
  * @param parts the remaining entries, in request order
  * @param duplicates the keys that occur more than once

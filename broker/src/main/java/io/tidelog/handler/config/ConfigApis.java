@@ -12,7 +12,7 @@ import java.util.Map;
 import java.util.concurrent.Executor;
 import org.apache.kafka.common.protocol.ApiKeys;
 
-/** The entry point of this package. Internal: not part of the released API. */
+/** The entry point of this package. */
 public final class ConfigApis {
   private ConfigApis() {}
 

@@ -25,10 +25,7 @@ import org.apache.kafka.common.protocol.ApiKeys;
 import org.apache.kafka.common.requests.ApiError;
 import org.apache.kafka.image.MetadataImage;
 
-/**
- * The config APIs on a controller listener. They parse and authorize requests as on a broker.
- * Internal: not part of the released API.
- */
+/** The config APIs on a controller listener. They parse and authorize requests as on a broker. */
 public final class ControllerConfigApis {
   private final MetadataCache cache;
   private final Store store;

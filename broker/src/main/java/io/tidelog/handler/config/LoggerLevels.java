@@ -6,10 +6,7 @@ import java.util.TreeMap;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
-/**
- * The log levels of Tidelog, of the Kafka libraries, and of the root logger. Internal: not part of
- * the released API.
- */
+/** The log levels of Tidelog, of the Kafka libraries, and of the root logger. */
 public final class LoggerLevels {
   private static final List<String> LOGGERS = List.of("io.tidelog", "org.apache.kafka", "root");
 

@@ -10,4 +10,7 @@
  * <p>Threads: handlers are stateless and run on the event loops. The controller's thread completes
  * the response to a change. Quota entities are validated on a background thread.
  */
+@Internal
 package io.tidelog.handler.config;
+
+import io.tidelog.disk.Internal;

@@ -13,7 +13,7 @@ import java.util.SplittableRandom;
 import java.util.function.LongSupplier;
 import org.apache.kafka.common.protocol.ApiKeys;
 
-/** The entry point of this package. Internal: not part of the released API. */
+/** The entry point of this package. */
 public final class FetchApis implements Closeable {
   private final DelayedFetch.Purgatory purgatory = new DelayedFetch.Purgatory();
   private final Map<ApiKeys, RequestHandler> handlers;

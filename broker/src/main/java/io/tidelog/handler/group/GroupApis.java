@@ -14,7 +14,7 @@ import org.apache.kafka.common.protocol.ApiKeys;
 import org.apache.kafka.server.common.GroupVersion;
 import org.apache.kafka.server.common.StreamsVersion;
 
-/** The entry point of this package. Internal: not part of the released API. */
+/** The entry point of this package. */
 public final class GroupApis {
   private GroupApis() {}
 

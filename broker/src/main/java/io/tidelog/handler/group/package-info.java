@@ -11,4 +11,7 @@
  * <p>Threads: handlers are stateless and run on the event loops. The coordinator's threads complete
  * the responses.
  */
+@Internal
 package io.tidelog.handler.group;
+
+import io.tidelog.disk.Internal;

@@ -43,7 +43,6 @@ import org.slf4j.LoggerFactory;
 
 /**
  * CreateDelegationToken, RenewDelegationToken, ExpireDelegationToken and DescribeDelegationToken.
- * Internal: not part of the released API.
  */
 public final class TokenApis implements RequestHandler {
   private static final Logger LOG = LoggerFactory.getLogger(TokenApis.class);

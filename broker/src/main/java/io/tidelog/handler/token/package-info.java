@@ -1,6 +1,5 @@
 /**
- * Job: the four delegation token APIs: who may call them, and their responses. Internal: not part
- * of the released API.
+ * Job: the four delegation token APIs: who may call them, and their responses.
  *
  * <p>Start reading at: {@link io.tidelog.handler.token.TokenApis}.
  *
@@ -10,4 +9,7 @@
  * <p>Threads: changes complete on the controller's thread. Listing tokens and the periodic removal
  * of expired ones run on a background thread.
  */
+@Internal
 package io.tidelog.handler.token;
+
+import io.tidelog.disk.Internal;

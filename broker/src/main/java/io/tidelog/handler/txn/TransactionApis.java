@@ -9,7 +9,7 @@ import io.tidelog.security.acl.AccessControl;
 import java.util.Map;
 import org.apache.kafka.common.protocol.ApiKeys;
 
-/** The entry point of this package. Internal: not part of the released API. */
+/** The entry point of this package. */
 public final class TransactionApis {
   private TransactionApis() {}
 

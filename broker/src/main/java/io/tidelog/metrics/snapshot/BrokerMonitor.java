@@ -33,7 +33,7 @@ import org.apache.kafka.metadata.BrokerRegistration;
 
 /**
  * Reads the current state of a broker. It keeps no state and applies no ACLs. Counters count from
- * startup. Thread-safe, but not for event loops. Internal: not part of the released API.
+ * startup. Thread-safe, but not for event loops.
  */
 public final class BrokerMonitor {
   private final LogStore store;

@@ -1,7 +1,7 @@
 package io.tidelog.metrics.snapshot;
 
 /**
- * The use of one budget or limit. Internal: not part of the released API.
+ * The use of one budget or limit.
  *
  * @param name a stable name in snake case, which ends in the unit if that is bytes
  * @param used 0 for a limit that applies to each request

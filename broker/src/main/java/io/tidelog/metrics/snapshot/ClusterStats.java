@@ -1,7 +1,7 @@
 package io.tidelog.metrics.snapshot;
 
 /**
- * This broker's view of its cluster. Internal: not part of the released API.
+ * This broker's view of its cluster.
  *
  * @param brokers those that are registered and not fenced
  * @param leaderlessPartitions the partitions without a leader. Only the unfenced broker with the

@@ -8,7 +8,7 @@ import java.io.IOException;
 import java.util.Optional;
 
 /**
- * What compaction has yet to do. Internal: not part of the released API.
+ * What compaction has yet to do.
  *
  * @param dirtyBytes of the segments that may be compacted and have not been
  * @param maxDirtyRatio the highest dirty ratio of any partition, from 0 to 1

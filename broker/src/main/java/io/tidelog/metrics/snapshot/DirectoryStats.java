@@ -3,7 +3,7 @@ package io.tidelog.metrics.snapshot;
 import java.nio.file.Path;
 
 /**
- * The state of a data directory. Internal: not part of the released API.
+ * The state of a data directory.
  *
  * @param totalBytes of its file system; 0 if the directory cannot be read
  * @param isFull whether produce is rejected for lack of space

@@ -3,7 +3,7 @@ package io.tidelog.metrics.snapshot;
 import java.util.List;
 
 /**
- * The lag of one group. Internal: not part of the released API.
+ * The lag of one group.
  *
  * @param topics the existing topics for which it has a committed offset, by name
  */

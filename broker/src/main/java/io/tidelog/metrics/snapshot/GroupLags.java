@@ -3,7 +3,7 @@ package io.tidelog.metrics.snapshot;
 import java.util.List;
 
 /**
- * The lag of all groups. Internal: not part of the released API.
+ * The lag of all groups.
  *
  * @param groups by group id
  * @param isComplete false if the coordinator is still loading, did not respond in time, or has more

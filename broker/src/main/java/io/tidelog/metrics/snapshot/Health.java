@@ -8,7 +8,7 @@ import java.util.concurrent.TimeUnit;
 
 /**
  * The result of a health check. The message names no topic or path, because it is served without a
- * login. Internal: not part of the released API.
+ * login.
  */
 public record Health(boolean isOk, String message) {
   static final long NOT_READY_AFTER_SECONDS = 10;

@@ -15,7 +15,7 @@ import org.apache.kafka.common.TopicPartition;
 
 /**
  * One reading of the high watermarks of partitions in a cluster. It asks their leaders, because a
- * local follower may be far behind. Not thread-safe. Internal: not part of the released API.
+ * local follower may be far behind. Not thread-safe.
  */
 public final class HighWatermarks {
   private final MetadataCache cache;

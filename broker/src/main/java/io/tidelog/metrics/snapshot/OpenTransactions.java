@@ -1,7 +1,7 @@
 package io.tidelog.metrics.snapshot;
 
 /**
- * The transactions that have begun and are not complete. Internal: not part of the released API.
+ * The transactions that have begun and are not complete.
  *
  * @param oldestAgeMs 0 if there is none
  */

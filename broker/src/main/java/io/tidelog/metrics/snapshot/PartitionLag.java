@@ -1,8 +1,7 @@
 package io.tidelog.metrics.snapshot;
 
 /**
- * The lag of a group in one partition. Both numbers are -1 without a commit. Internal: not part of
- * the released API.
+ * The lag of a group in one partition. Both numbers are -1 without a commit.
  *
  * @param lag the high watermark minus the committed offset, at least 0; -1 if the leader of the
  *     partition did not report its high watermark

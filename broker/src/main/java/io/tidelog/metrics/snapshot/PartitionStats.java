@@ -6,7 +6,7 @@ import io.tidelog.replica.Partition;
 import java.util.List;
 
 /**
- * The offsets and size of a partition. Internal: not part of the released API.
+ * The offsets and size of a partition.
  *
  * @param sizeBytes of its {@code .log} files
  * @param corruptRanges those that fetches, compaction or the scrub have found since startup

@@ -23,8 +23,7 @@ import org.apache.kafka.common.requests.ListOffsetsResponse;
 
 /**
  * Asks other brokers for offsets, all at once, and waits at most a second. The results are by
- * broker id. They lack a broker that did not respond, and a partition with an error. Internal: not
- * part of the released API.
+ * broker id. They lack a broker that did not respond, and a partition with an error.
  */
 public final class RemoteOffsets {
   private static final long MAX_WAIT_MS = 1_000;

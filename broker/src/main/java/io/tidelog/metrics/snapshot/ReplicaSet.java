@@ -10,7 +10,7 @@ import org.apache.kafka.metadata.PartitionRegistration;
 import org.apache.kafka.metadata.Replicas;
 
 /**
- * The replicas of a partition in a cluster, as broker ids. Internal: not part of the released API.
+ * The replicas of a partition in a cluster, as broker ids.
  *
  * @param leader -1 if there is none
  * @param replicas the preferred leader first

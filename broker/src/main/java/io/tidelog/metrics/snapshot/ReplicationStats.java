@@ -9,7 +9,7 @@ import java.util.Comparator;
 import java.util.List;
 
 /**
- * The replication of one broker's partitions. Internal: not part of the released API.
+ * The replication of one broker's partitions.
  *
  * @param led the partitions that it leads
  * @param followed those that it follows, once their leader has responded
@@ -18,11 +18,10 @@ public record ReplicationStats(
     List<Led> led, List<Followed> followed, long isrShrinks, long isrExpands) {
   static final ReplicationStats SINGLE_NODE = new ReplicationStats(List.of(), List.of(), 0, 0);
 
-  /** Internal: not part of the released API. */
   public record Led(String topic, ReplicaSet replicas) {}
 
   /**
-   * Internal: not part of the released API.
+   * A partition that this broker follows.
    *
    * @param lag how far the log ends below the high watermark in the leader's last response
    */

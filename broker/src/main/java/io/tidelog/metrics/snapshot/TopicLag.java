@@ -3,7 +3,7 @@ package io.tidelog.metrics.snapshot;
 import java.util.List;
 
 /**
- * The lag of a group in one topic. Internal: not part of the released API.
+ * The lag of a group in one topic.
  *
  * @param lag the sum over the partitions that have a committed offset
  * @param partitions all of the topic; none once the limit of reported partitions is reached

@@ -4,7 +4,7 @@ import io.tidelog.metrics.Traffic;
 import java.util.List;
 
 /**
- * A topic's traffic and partitions. Internal: not part of the released API.
+ * A topic's traffic and partitions.
  *
  * @param partitions those of which this broker has a replica
  */

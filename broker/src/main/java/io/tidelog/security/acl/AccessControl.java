@@ -7,7 +7,7 @@ import org.apache.kafka.common.resource.ResourceType;
 
 /**
  * Decides what the client of a request may do. A handler may ask only for the permissions that
- * {@link ApiRules} declares for its API. Thread-safe. Internal: not part of the released API.
+ * {@link ApiRules} declares for its API. Thread-safe.
  */
 public interface AccessControl {
   /** A broker without an authorizer: every client may do everything. */

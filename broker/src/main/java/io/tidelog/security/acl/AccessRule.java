@@ -3,7 +3,7 @@ package io.tidelog.security.acl;
 import java.util.List;
 
 /**
- * The permissions that one API depends on. Internal: not part of the released API.
+ * The permissions that one API depends on.
  *
  * @param required what {@link RequestGate} checks, in this order, before the handler runs
  * @param inHandler what the handler checks, for example for each topic of the request

@@ -4,10 +4,7 @@ import java.util.List;
 import org.apache.kafka.common.acl.AclOperation;
 import org.apache.kafka.common.resource.ResourceType;
 
-/**
- * The authorized operations without an authorizer: all of them, as the protocol's bit sets.
- * Internal: not part of the released API.
- */
+/** The authorized operations without an authorizer: all of them, as the protocol's bit sets. */
 public final class AllOperations {
 
   public static final int ON_TOPIC =

@@ -35,8 +35,7 @@ import org.apache.kafka.server.authorizer.AuthorizerServerInfo;
 
 /**
  * The authorizer that {@code authorizer.class.name} names, from its creation to its close. Its life
- * is {@link #create}, {@link #load}, {@link #start}, then any number of {@link #apply}. Internal:
- * not part of the released API.
+ * is {@link #create}, {@link #load}, {@link #start}, then any number of {@link #apply}.
  */
 public final class ConfiguredAuthorizer implements AccessControl, Closeable {
   private final Authorizer authorizer;

@@ -9,7 +9,7 @@ import org.apache.kafka.common.protocol.ApiKeys;
 
 /**
  * The permissions of every API on a controller listener, as Kafka checks them. An API without a
- * rule cannot be served. Internal: not part of the released API.
+ * rule cannot be served.
  */
 public final class ControllerRules {
   private ControllerRules() {}

@@ -4,10 +4,7 @@ import org.apache.kafka.common.acl.AclOperation;
 import org.apache.kafka.common.protocol.Errors;
 import org.apache.kafka.common.resource.ResourceType;
 
-/**
- * An operation on a type of resource, as some API requires it. Internal: not part of the released
- * API.
- */
+/** An operation on a type of resource, as some API requires it. */
 public enum Permission {
   READ_TOPIC(AclOperation.READ, ResourceType.TOPIC),
   WRITE_TOPIC(AclOperation.WRITE, ResourceType.TOPIC),

@@ -19,10 +19,7 @@ import org.apache.kafka.common.requests.TxnOffsetCommitRequest;
 import org.apache.kafka.common.resource.Resource;
 import org.apache.kafka.common.resource.ResourceType;
 
-/**
- * Rejects a whole request if its client lacks a permission that the API requires. Internal: not
- * part of the released API.
- */
+/** Rejects a whole request if its client lacks a permission that the API requires. */
 public final class RequestGate implements RequestHandler {
   private final AccessControl access;
   private final List<Permission> required;

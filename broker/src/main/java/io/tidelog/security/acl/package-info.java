@@ -10,4 +10,7 @@
  * <p>Threads: any thread may ask for a decision, mostly the event loops. The controller's thread
  * applies changes of the ACLs.
  */
+@Internal
 package io.tidelog.security.acl;
+
+import io.tidelog.disk.Internal;

@@ -23,8 +23,7 @@ import org.slf4j.LoggerFactory;
 
 /**
  * The security of all listeners of one broker. Startup opens it before it touches a data directory,
- * and connects it to the metadata before the listeners accept clients. Internal: not part of the
- * released API.
+ * and connects it to the metadata before the listeners accept clients.
  */
 public final class Authentication implements Closeable {
   private static final Logger LOG = LoggerFactory.getLogger(Authentication.class);

@@ -7,7 +7,7 @@ import java.nio.file.NoSuchFileException;
 
 /**
  * A listener cannot be secured as its settings ask. The message names the setting and the cause. It
- * holds no secret, so it has no cause attached. Internal: not part of the released API.
+ * holds no secret, so it has no cause attached.
  */
 public final class SecuritySettingException extends IOException {
   private static final long serialVersionUID = 1L;

@@ -9,10 +9,7 @@ import org.apache.kafka.clients.admin.Admin;
 import org.apache.kafka.common.KafkaFuture;
 import org.apache.kafka.common.errors.AuthorizationException;
 
-/**
- * Kafka's admin client, with its failures translated into one sentence. Internal: not part of the
- * released API.
- */
+/** Kafka's admin client, with its failures translated into one sentence. */
 public final class BrokerAdmin implements AutoCloseable {
   private final Admin admin;
   private final BrokerOptions broker;

@@ -12,10 +12,7 @@ import org.apache.kafka.clients.CommonClientConfigs;
 import org.apache.kafka.common.KafkaException;
 import picocli.CommandLine.Option;
 
-/**
- * The options of every command that connects to a broker: address, timeout and client configs.
- * Internal: not part of the released API.
- */
+/** The options of every command that connects to a broker: address, timeout and client configs. */
 public final class BrokerOptions {
   static final String ADDRESS_VARIABLE = "TIDELOG_BOOTSTRAP_SERVER";
   static final String FILE_VARIABLE = "TIDELOG_COMMAND_CONFIG";

@@ -15,7 +15,7 @@ import org.apache.kafka.common.config.ConfigResource;
 
 /**
  * Configs to set and to remove in one request. Reports name them without values, which may be
- * secret. Internal: not part of the released API.
+ * secret.
  *
  * @param resource the topic, broker or group
  * @param set the new values

@@ -9,10 +9,7 @@ import java.util.Map;
 import java.util.function.Consumer;
 import picocli.CommandLine.Option;
 
-/**
- * The {@code --execute} option of the commands that destroy something. Internal: not part of the
- * released API.
- */
+/** The {@code --execute} option of the commands that destroy something. */
 public final class ExecuteOption {
   @Option(names = "--execute", description = "Make the change (default: only print the plan).")
   private boolean execute;

@@ -4,7 +4,7 @@ import io.tidelog.cli.terminal.Output;
 import io.tidelog.cli.terminal.Streams;
 import picocli.CommandLine.Option;
 
-/** The {@code --json} option. Internal: not part of the released API. */
+/** The {@code --json} option. */
 public final class OutputOptions {
   @Option(names = "--json", description = "Print one JSON object per line.")
   private boolean json;

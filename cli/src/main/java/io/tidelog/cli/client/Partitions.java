@@ -18,7 +18,7 @@ import org.apache.kafka.common.TopicPartition;
 import org.apache.kafka.common.errors.ApiException;
 import org.apache.kafka.common.errors.UnknownTopicOrPartitionException;
 
-/** Looks up partitions and their offsets. Internal: not part of the released API. */
+/** Looks up partitions and their offsets. */
 public final class Partitions {
   /** By topic, then by number. */
   public static final Comparator<TopicPartition> ORDER =

@@ -11,7 +11,7 @@ import java.util.regex.Pattern;
 
 /**
  * A position in a partition as a user writes it: {@code beginning}, {@code end}, an offset, or a
- * time. Internal: not part of the released API.
+ * time.
  *
  * @param kind which of these
  * @param number the offset, or the time in milliseconds since the epoch

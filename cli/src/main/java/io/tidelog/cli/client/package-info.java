@@ -8,4 +8,7 @@
  *
  * <p>Threads: the main thread.
  */
+@Internal
 package io.tidelog.cli.client;
+
+import io.tidelog.disk.Internal;

@@ -18,7 +18,7 @@ import org.apache.kafka.common.config.ConfigResource;
 import picocli.CommandLine.Command;
 import picocli.CommandLine.Mixin;
 
-/** {@code tidelog health}. Internal: not part of the released API. */
+/** {@code tidelog health}. */
 @Command(
     name = "health",
     description = {

@@ -8,4 +8,7 @@
  *
  * <p>Threads: one.
  */
+@Internal
 package io.tidelog.cli.decode;
+
+import io.tidelog.disk.Internal;

@@ -9,4 +9,7 @@
  *
  * <p>Threads: one.
  */
+@Internal
 package io.tidelog.cli.dump;
+
+import io.tidelog.disk.Internal;

@@ -9,4 +9,7 @@
  *
  * <p>Threads: one.
  */
+@Internal
 package io.tidelog.cli.explain;
+
+import io.tidelog.disk.Internal;

@@ -4,7 +4,7 @@ import io.tidelog.cli.terminal.Streams;
 import picocli.CommandLine;
 import picocli.CommandLine.Command;
 
-/** {@code tidelog groups}. Internal: not part of the released API. */
+/** {@code tidelog groups}. */
 @Command(
     name = "groups",
     synopsisSubcommandLabel = "COMMAND",

@@ -7,4 +7,7 @@
  *
  * <p>Threads: the main thread. The producer's thread reports acknowledgements.
  */
+@Internal
 package io.tidelog.cli.records;
+
+import io.tidelog.disk.Internal;

@@ -19,7 +19,7 @@ import picocli.CommandLine;
 import picocli.CommandLine.Command;
 import picocli.CommandLine.Mixin;
 
-/** {@code tidelog acls}. Internal: not part of the released API. */
+/** {@code tidelog acls}. */
 @Command(
     name = "acls",
     synopsisSubcommandLabel = "COMMAND",

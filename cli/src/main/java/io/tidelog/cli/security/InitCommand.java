@@ -37,7 +37,7 @@ import picocli.CommandLine.Mixin;
 import picocli.CommandLine.Option;
 import picocli.CommandLine.Parameters;
 
-/** {@code tidelog init}. Internal: not part of the released API. */
+/** {@code tidelog init}. */
 @Command(
     name = "init",
     description = {

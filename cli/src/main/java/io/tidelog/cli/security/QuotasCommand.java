@@ -25,7 +25,7 @@ import picocli.CommandLine.Command;
 import picocli.CommandLine.Mixin;
 import picocli.CommandLine.Parameters;
 
-/** {@code tidelog quotas}. Internal: not part of the released API. */
+/** {@code tidelog quotas}. */
 @Command(
     name = "quotas",
     synopsisSubcommandLabel = "COMMAND",

@@ -28,7 +28,6 @@ import picocli.CommandLine.Parameters;
 
 /**
  * {@code tidelog tokens}. A token is named by its id, so that its HMAC appears on no command line.
- * Internal: not part of the released API.
  */
 @Command(
     name = "tokens",

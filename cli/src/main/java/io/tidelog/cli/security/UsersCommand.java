@@ -29,7 +29,7 @@ import picocli.CommandLine.Mixin;
 import picocli.CommandLine.Option;
 import picocli.CommandLine.Parameters;
 
-/** {@code tidelog users}. Internal: not part of the released API. */
+/** {@code tidelog users}. */
 @Command(
     name = "users",
     synopsisSubcommandLabel = "COMMAND",

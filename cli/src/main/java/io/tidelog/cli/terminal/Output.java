@@ -10,7 +10,7 @@ import java.util.stream.Collectors;
 
 /**
  * Prints a command's rows as tables on a terminal, as {@code key=value} lines on a pipe, or as
- * JSON. Internal: not part of the released API.
+ * JSON.
  */
 public final class Output {
   /** Numbers that people copy into other commands get no thousands separators. */

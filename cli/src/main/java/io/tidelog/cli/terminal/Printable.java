@@ -2,7 +2,7 @@ package io.tidelog.cli.terminal;
 
 /**
  * Makes text from a broker, a file or a user safe to print: it cannot move the cursor, start a new
- * line or reverse the writing direction. Internal: not part of the released API.
+ * line or reverse the writing direction.
  */
 public final class Printable {
   private Printable() {}

@@ -9,4 +9,7 @@
  *
  * <p>Threads: one.
  */
+@Internal
 package io.tidelog.cli.terminal;
+
+import io.tidelog.disk.Internal;

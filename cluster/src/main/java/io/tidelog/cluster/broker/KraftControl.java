@@ -54,7 +54,7 @@ import org.apache.kafka.metadata.BrokerRegistration;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
-/** The control plane of a broker in a KRaft cluster. Internal: not part of the released API. */
+/** The control plane of a broker in a KRaft cluster. */
 public final class KraftControl implements ClusterControl {
   private static final Logger LOG = LoggerFactory.getLogger(KraftControl.class);
 

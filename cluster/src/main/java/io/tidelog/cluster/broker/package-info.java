@@ -12,4 +12,7 @@
  * <p>Threads: metadata is applied on the loader's thread. Responses arrive on the threads of the
  * senders, and retries start on the timer.
  */
+@Internal
 package io.tidelog.cluster.broker;
+
+import io.tidelog.disk.Internal;

@@ -19,10 +19,7 @@ import org.apache.kafka.server.common.ApiMessageAndVersion;
 import org.apache.kafka.server.common.EligibleLeaderReplicasVersion;
 import org.apache.kafka.server.common.KRaftVersion;
 
-/**
- * What {@code kafka-storage format} would write for a new cluster. Internal: not part of the
- * released API.
- */
+/** What {@code kafka-storage format} would write for a new cluster. */
 public final class Bootstrap {
   private Bootstrap() {}
 

@@ -18,7 +18,7 @@ import org.apache.kafka.controller.QuorumController;
 import org.apache.kafka.controller.QuorumFeatures;
 import org.apache.kafka.metadata.VersionRange;
 
-/** Assembles the controller of a node. Internal: not part of the released API. */
+/** Assembles the controller of a node. */
 public final class ControllerNode {
   private ControllerNode() {}
 

@@ -23,7 +23,7 @@ import org.apache.kafka.image.MetadataImage;
 
 /**
  * Gives each partition that this broker follows to a fetcher of its leader, and starts and stops
- * the fetchers' threads. Internal: not part of the released API.
+ * the fetchers' threads.
  */
 public final class Fetchers implements ReplicaListener, Closeable {
   /** The first version with the broker epoch. Later ones add nothing that a follower needs. */

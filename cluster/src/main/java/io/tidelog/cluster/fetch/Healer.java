@@ -33,7 +33,7 @@ import org.slf4j.LoggerFactory;
  * Watches the local replicas for corrupt or missing ranges, and carries out what {@link
  * HealingReplica} decides. A leader cannot remove itself from the ISR, so a replica is reported as
  * offline, as after a disk failure. So is a follower with a full disk, which would otherwise hold
- * up producers for replica.lag.time.max.ms. Internal: not part of the released API.
+ * up producers for replica.lag.time.max.ms.
  */
 public final class Healer implements Closeable {
   private static final Logger LOG = LoggerFactory.getLogger(Healer.class);

@@ -14,4 +14,7 @@
  * changes through a queue. None is ever interrupted, because that would close the file that it
  * writes. The healer runs on the node's timer.
  */
+@Internal
 package io.tidelog.cluster.fetch;
+
+import io.tidelog.disk.Internal;

@@ -18,7 +18,7 @@ import org.apache.kafka.common.requests.AbstractResponse;
 
 /**
  * Sends requests to the active controller on one connection, and repeats them when another
- * controller takes over. Thread-safe. Internal: not part of the released API.
+ * controller takes over. Thread-safe.
  */
 public final class ControllerChannel implements Closeable {
   private static final long RETRY_MS = 50;

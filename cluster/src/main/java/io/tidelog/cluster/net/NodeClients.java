@@ -35,7 +35,7 @@ import org.apache.kafka.image.MetadataImage;
 
 /**
  * Creates clients for other nodes. As in Kafka, a node connects with the key store, trust store and
- * JAAS configuration of the listener that it connects to. Internal: not part of the released API.
+ * JAAS configuration of the listener that it connects to.
  */
 public final class NodeClients {
   private static final int RECONNECT_BACKOFF_MS = 50;

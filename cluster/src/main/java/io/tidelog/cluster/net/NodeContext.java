@@ -16,7 +16,7 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * What all parts of a node of a cluster share. Internal: not part of the released API.
+ * What all parts of a node of a cluster share.
  *
  * @param time the real time, because other nodes measure the same timeouts
  * @param metrics takes the metrics of Kafka's classes

@@ -30,8 +30,7 @@ import org.slf4j.LoggerFactory;
 
 /**
  * Sends requests to other nodes on one thread, in order for each node. It replaces Kafka's
- * InterBrokerSendThread, which ends the JVM after an unexpected exception. Thread-safe. Internal:
- * not part of the released API.
+ * InterBrokerSendThread, which ends the JVM after an unexpected exception. Thread-safe.
  */
 public final class RequestSender implements Closeable {
   private static final Logger LOG = LoggerFactory.getLogger(RequestSender.class);

@@ -1,9 +1,6 @@
 package io.tidelog.cluster.net;
 
-/**
- * Waits that shutdown must finish, even on an interrupted thread. Internal: not part of the
- * released API.
- */
+/** Waits that shutdown must finish, even on an interrupted thread. */
 public final class Threads {
   private Threads() {}
 

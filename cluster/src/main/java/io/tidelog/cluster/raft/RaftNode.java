@@ -56,8 +56,7 @@ import org.apache.kafka.server.util.KafkaScheduler;
 
 /**
  * This node's copy of the metadata log, as a voter or an observer of the quorum, and the loader
- * that turns it into images. The broker and the controller of a node share it. Internal: not part
- * of the released API.
+ * that turns it into images. The broker and the controller of a node share it.
  */
 public final class RaftNode implements Closeable {
   private static final TopicPartition PARTITION = Topic.CLUSTER_METADATA_TOPIC_PARTITION;

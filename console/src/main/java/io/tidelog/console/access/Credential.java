@@ -5,7 +5,7 @@ import java.nio.charset.StandardCharsets;
 import java.util.Base64;
 
 /**
- * A user name with a password, or an OAuth token. Internal: not part of the released API.
+ * A user name with a password, or an OAuth token.
  *
  * @param user null for a token
  */

@@ -14,7 +14,6 @@ import org.apache.kafka.common.security.auth.SecurityProtocol;
 
 /**
  * Finds the user of a request, from its session cookie or its Authorization header. Thread-safe.
- * Internal: not part of the released API.
  */
 public final class Gate {
   private final String listenerName;

@@ -6,7 +6,7 @@ import java.util.concurrent.TimeUnit;
 
 /**
  * Limits how many requests of one kind run and wait, so that they cannot take all threads.
- * Thread-safe. Internal: not part of the released API.
+ * Thread-safe.
  */
 public final class Lane {
   private static final long MAX_WAIT_S = 15;

@@ -17,8 +17,7 @@ import javax.net.ssl.TrustManager;
 
 /**
  * Gives the HTTPS server the TLS engines of a broker's listener, and so its certificates, their
- * reloading, its protocols and its demand for client certificates. Internal: not part of the
- * released API.
+ * reloading, its protocols and its demand for client certificates.
  */
 public final class ListenerTls extends HttpsConfigurator {
   private final Engines engines;

@@ -31,7 +31,7 @@ import org.apache.kafka.common.security.scram.internals.ScramSaslClient;
 
 /**
  * Checks a credential by acting as a Kafka client of a listener's authenticator, without a socket.
- * The console thus has no user store of its own. Internal: not part of the released API.
+ * The console thus has no user store of its own.
  */
 public final class SaslLogin {
   private static final String PLAIN = "PLAIN";

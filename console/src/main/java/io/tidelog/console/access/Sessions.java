@@ -30,7 +30,7 @@ import org.slf4j.LoggerFactory;
 /**
  * The users who are logged in. A session keeps its credential in memory and presents it again after
  * each change of the stored users, and at least every minute. So it ends when the user is deleted,
- * the password changes or the token expires. Thread-safe. Internal: not part of the released API.
+ * the password changes or the token expires. Thread-safe.
  */
 public final class Sessions {
   private static final Logger LOG = LoggerFactory.getLogger(Sessions.class);

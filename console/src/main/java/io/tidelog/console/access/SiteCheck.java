@@ -12,8 +12,7 @@ import java.util.regex.Pattern;
 
 /**
  * Keeps other web sites from using a browser to reach the console. The Host check stops DNS
- * rebinding, and the Origin check stops cross-site requests. Internal: not part of the released
- * API.
+ * rebinding, and the Origin check stops cross-site requests.
  */
 public final class SiteCheck {
   private static final Pattern HOST =

@@ -9,4 +9,7 @@
  *
  * <p>Threads: it starts none. Any console thread may call any class, and a login blocks it.
  */
+@Internal
 package io.tidelog.console.access;
+
+import io.tidelog.disk.Internal;

@@ -31,7 +31,7 @@ import org.apache.kafka.common.record.internal.SimpleRecord;
 
 /**
  * The changes that the console can make. Each is one Kafka request of the user, which the broker
- * authorizes and validates. Internal: not part of the released API.
+ * authorizes and validates.
  */
 public final class Changes {
   private static final short PRODUCE_VERSION = 12;

@@ -10,16 +10,16 @@ import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.List;
 
-/** The result of one read from a partition. Internal: not part of the released API. */
+/** The result of one read from a partition. */
 public sealed interface Chunk {
   /** No batch holds the offset or a later one. */
   Chunk END = new Batches(List.of());
 
-  /** Whole batches that match their CRC. Internal: not part of the released API. */
+  /** Whole batches that match their CRC. */
   record Batches(List<RecordBatch> batches) implements Chunk {}
 
   /**
-   * Offsets whose records cannot be shown. Internal: not part of the released API.
+   * Offsets whose records cannot be shown.
    *
    * @param corrupt false if the bytes are valid, but beyond a limit or in an old format
    * @param segment the base offset of the segment; null if it is unknown

@@ -20,7 +20,7 @@ import org.apache.kafka.common.TopicPartition;
 
 /**
  * What one user may see, for one request. A listing leaves out what the user may not describe; a
- * lookup by name fails with status 403. Internal: not part of the released API.
+ * lookup by name fails with status 403.
  */
 public final class Cluster {
   /** By topic, then by partition. */

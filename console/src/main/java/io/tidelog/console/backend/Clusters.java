@@ -5,7 +5,7 @@ import io.tidelog.console.http.Routes;
 import io.tidelog.console.http.Source;
 import io.tidelog.console.http.User;
 
-/** Creates each user's view of the data. Internal: not part of the released API. */
+/** Creates each user's view of the data. */
 public final class Clusters {
   private final Backend backend;
   private final BrokerClient client;

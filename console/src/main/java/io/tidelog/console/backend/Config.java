@@ -6,7 +6,7 @@ import org.apache.kafka.common.requests.DescribeConfigsResponse.ConfigSource;
 import org.apache.kafka.common.requests.DescribeConfigsResponse.ConfigType;
 
 /**
- * A config as DescribeConfigs reports it. Internal: not part of the released API.
+ * A config as DescribeConfigs reports it.
  *
  * @param value null if there is none, or if it is sensitive
  * @param source topic, broker, cluster, startup or default

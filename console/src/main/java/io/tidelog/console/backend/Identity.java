@@ -3,7 +3,7 @@ package io.tidelog.console.backend;
 import java.util.List;
 
 /**
- * Whose data this is. Internal: not part of the released API.
+ * Whose data this is.
  *
  * @param clusterId null if the directory has no readable {@code meta.properties}
  * @param nodeId null in the same case

@@ -12,10 +12,7 @@ import java.nio.file.Path;
 import java.util.List;
 import java.util.Optional;
 
-/**
- * Read access to a partition: a broker's live log, or its files. Thread-safe. Internal: not part of
- * the released API.
- */
+/** Read access to a partition: a broker's live log, or its files. Thread-safe. */
 public interface PartitionData {
   /** The largest batch that the console reads. */
   int MAX_BATCH_BYTES = 16 << 20;
@@ -23,14 +20,14 @@ public interface PartitionData {
   /** The most that one record and one batch may decompress to. */
   UnpackLimits UNPACK_LIMITS = new UnpackLimits(MAX_BATCH_BYTES, 128 << 20);
 
-  /** What became of a batch's transaction. Internal: not part of the released API. */
+  /** What became of a batch's transaction. */
   enum Outcome {
     COMMITTED,
     ABORTED,
     OPEN
   }
 
-  /** A transaction without a marker yet. Internal: not part of the released API. */
+  /** A transaction without a marker yet. */
   record OpenTransaction(
       long producerId, int producerEpoch, long firstOffset, long lastTimestampMs) {}
 

@@ -30,14 +30,14 @@ import org.apache.kafka.metadata.ControllerRegistration;
 
 /**
  * The nodes of this broker's cluster. Requests go to them as this node, so the caller checks the
- * user's ACLs. Thread-safe. Internal: not part of the released API.
+ * user's ACLs. Thread-safe.
  */
 public final class Peers {
   private final MetadataCache cache;
   private final ClusterControl control;
 
   /**
-   * A registered broker, controller or both. Internal: not part of the released API.
+   * A registered broker, controller or both.
    *
    * @param state a broker's: unfenced, fenced or stopping; null for a dedicated controller
    */

@@ -6,7 +6,7 @@ import java.util.List;
 import java.util.Optional;
 
 /**
- * A topic and its partitions. Internal: not part of the released API.
+ * A topic and its partitions.
  *
  * @param id null if it is unknown
  * @param partitions by index. One broker of a cluster may hold only some of them.

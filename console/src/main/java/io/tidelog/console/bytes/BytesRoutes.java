@@ -17,7 +17,7 @@ import java.nio.channels.ClosedChannelException;
 import java.nio.file.NoSuchFileException;
 import java.util.OptionalLong;
 
-/** The API of the playground and of a partition's log. Internal: not part of the released API. */
+/** The API of the playground and of a partition's log. */
 public final class BytesRoutes {
   private static final String PARTITION = "/api/topics/{topic}/partitions/{partition}";
   private static final String EXAMPLE = "/api/topics/orders/partitions/0";

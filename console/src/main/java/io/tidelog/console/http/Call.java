@@ -14,7 +14,7 @@ import java.util.function.BooleanSupplier;
 
 /**
  * One request, as its handler sees it. A missing or invalid value throws an {@link HttpException}
- * with status 400. Internal: not part of the released API.
+ * with status 400.
  */
 public final class Call {
   private static final int MAX_VALUE_CHARS = 4096;

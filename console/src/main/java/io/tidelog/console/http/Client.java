@@ -5,7 +5,7 @@ import java.util.function.UnaryOperator;
 import javax.net.ssl.SSLSession;
 
 /**
- * The sender of a request, before it is authenticated. Internal: not part of the released API.
+ * The sender of a request, before it is authenticated.
  *
  * @param tls null without TLS
  * @param headers returns null for a missing header

@@ -1,9 +1,6 @@
 package io.tidelog.console.http;
 
-/**
- * Responds to the requests of one route. It may block briefly, and is never interrupted. Internal:
- * not part of the released API.
- */
+/** Responds to the requests of one route. It may block briefly, and is never interrupted. */
 @FunctionalInterface
 public interface Handler {
   /**

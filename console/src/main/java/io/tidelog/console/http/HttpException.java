@@ -1,9 +1,6 @@
 package io.tidelog.console.http;
 
-/**
- * Ends a request with an error status. The client gets the message, which is a sentence. Internal:
- * not part of the released API.
- */
+/** Ends a request with an error status. The client gets the message, which is a sentence. */
 public final class HttpException extends RuntimeException {
   private static final long serialVersionUID = 1L;
 

@@ -28,7 +28,7 @@ import java.util.OptionalDouble;
 import java.util.OptionalInt;
 import java.util.OptionalLong;
 
-/** The JSON of the API. Internal: not part of the released API. */
+/** The JSON of the API. */
 public final class Json {
   /** Larger numbers lose digits in JavaScript, so they are written as strings. */
   private static final long MAX_EXACT = (1L << 53) - 1;

@@ -7,7 +7,7 @@ import java.util.LinkedHashMap;
 import java.util.Map;
 
 /**
- * A response. Internal: not part of the released API.
+ * A response.
  *
  * @param bytes the body; null if it is streamed
  * @param writer null unless the body is streamed

@@ -10,10 +10,7 @@ import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 
-/**
- * A method, a path pattern, its handler and its documentation. Internal: not part of the released
- * API.
- */
+/** A method, a path pattern, its handler and its documentation. */
 public final class Route {
   private static final int DEFAULT_BODY_BYTES = 1 << 20;
   private static final int MAX_BODY_BYTES = 16 << 20;

@@ -7,7 +7,7 @@ import java.util.List;
 
 /**
  * The routes of one console. A pattern is a path in which {@code {name}} matches one segment. A
- * summary is a sentence for the API index. Internal: not part of the released API.
+ * summary is a sentence for the API index.
  */
 public final class Routes {
   private static final String GET = "GET";

@@ -8,8 +8,7 @@ import java.util.List;
 import java.util.Optional;
 
 /**
- * What a console shows: a running broker, or data directories without one. Internal: not part of
- * the released API.
+ * What a console shows: a running broker, or data directories without one.
  *
  * @param disk rejects writes
  * @param live empty without a broker

@@ -16,7 +16,7 @@ import org.apache.kafka.server.authorizer.AuthorizableRequestContext;
 
 /**
  * Who sent a request. Each check asks the broker's authorizer, so a changed ACL applies at once.
- * Thread-safe. Internal: not part of the released API.
+ * Thread-safe.
  */
 public final class User {
   private final Peer peer;

@@ -9,4 +9,7 @@
  * <p>Threads: one thread registers the routes. A {@link io.tidelog.console.http.Call} belongs to
  * the thread that runs its handler.
  */
+@Internal
 package io.tidelog.console.http;
+
+import io.tidelog.disk.Internal;

@@ -13,7 +13,7 @@ import java.util.regex.Pattern;
 import java.util.zip.Deflater;
 import java.util.zip.GZIPOutputStream;
 
-/** The routes /metrics, /healthz and /readyz. Internal: not part of the released API. */
+/** The routes /metrics, /healthz and /readyz. */
 public final class MetricsRoutes {
   private static final int OK = 200;
   private static final int UNAVAILABLE = 503;

@@ -9,4 +9,7 @@
  *
  * <p>Threads: it runs none. A scrape runs on the console's thread that serves the request.
  */
+@Internal
 package io.tidelog.console.metrics;
+
+import io.tidelog.disk.Internal;

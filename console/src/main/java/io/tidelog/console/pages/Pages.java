@@ -5,7 +5,7 @@ import io.tidelog.console.http.Routes;
 import io.tidelog.console.http.Source;
 import io.tidelog.console.records.RecordsApi;
 
-/** The entry point of this package. Internal: not part of the released API. */
+/** The entry point of this package. */
 public final class Pages {
   private Pages() {}
 

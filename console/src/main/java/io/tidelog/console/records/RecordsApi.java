@@ -16,7 +16,7 @@ import java.nio.ByteBuffer;
 import java.util.List;
 import java.util.Locale;
 
-/** The routes that return records. Internal: not part of the released API. */
+/** The routes that return records. */
 public final class RecordsApi {
   private final Clusters clusters;
   private final Cursors cursors = new Cursors();

@@ -24,7 +24,7 @@ import org.slf4j.LoggerFactory;
 
 /**
  * What one address serves. Every request passes through {@link #serve}, so the rules for all routes
- * are here. Thread-safe. Internal: not part of the released API.
+ * are here. Thread-safe.
  */
 public final class Site {
   private static final Logger LOG = LoggerFactory.getLogger(Site.class);

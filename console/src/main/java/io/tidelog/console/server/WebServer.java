@@ -12,7 +12,7 @@ import java.util.concurrent.Semaphore;
 import java.util.concurrent.TimeUnit;
 import java.util.function.LongSupplier;
 
-/** Serves one site on one address. Internal: not part of the released API. */
+/** Serves one site on one address. */
 public final class WebServer implements AutoCloseable {
   private static final int BACKLOG = 256;
 

@@ -10,4 +10,7 @@
  * {@code tidelog-http-N} threads that end when idle. One thread serves a request from its first
  * byte to its last.
  */
+@Internal
 package io.tidelog.console.server;
+
+import io.tidelog.disk.Internal;

@@ -2,7 +2,7 @@ package io.tidelog.embedded.bridge;
 
 import java.util.Objects;
 
-/** An ACL to create, as the builder received it. Internal: not part of the released API. */
+/** An ACL to create, as the builder received it. */
 public record AclSpec(
     boolean allows, String user, String operation, String resourceType, String resource) {
   public AclSpec {

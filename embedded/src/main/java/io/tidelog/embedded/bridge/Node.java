@@ -4,8 +4,7 @@ import java.util.List;
 
 /**
  * A broker in the isolated class loader, across its restarts. The methods match those of {@code
- * EmbeddedTidelog} and {@code Faults}, and throw only the JDK's exceptions. Internal: not part of
- * the released API.
+ * EmbeddedTidelog} and {@code Faults}, and throw only the JDK's exceptions.
  */
 public interface Node {
   /** The listener's host and port. */

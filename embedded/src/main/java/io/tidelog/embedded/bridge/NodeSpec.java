@@ -5,7 +5,7 @@ import java.util.List;
 import java.util.Map;
 
 /**
- * What to start. Internal: not part of the released API.
+ * What to start.
  *
  * @param isTemporary whether the directory is deleted on close, so that it needs no fsync
  * @param protocol the security protocol of the listener, which is also its name

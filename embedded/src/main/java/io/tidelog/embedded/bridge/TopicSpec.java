@@ -3,7 +3,7 @@ package io.tidelog.embedded.bridge;
 import java.util.Map;
 import java.util.Objects;
 
-/** A topic to create. Internal: not part of the released API. */
+/** A topic to create. */
 public record TopicSpec(String name, int partitions, Map<String, String> configs) {
   public TopicSpec {
     Objects.requireNonNull(name, "name");

@@ -1,6 +1,5 @@
 /**
- * Job: the only types that both the user's class loader and the isolated one see. Internal: not
- * part of the released API.
+ * Job: the only types that both the user's class loader and the isolated one see.
  *
  * <p>Start reading at: {@link io.tidelog.embedded.bridge.Node}.
  *
@@ -8,4 +7,7 @@
  *
  * <p>Threads: a node is thread-safe, and the records are immutable.
  */
+@Internal
 package io.tidelog.embedded.bridge;
+
+import io.tidelog.disk.Internal;

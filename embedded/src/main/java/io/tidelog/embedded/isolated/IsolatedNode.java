@@ -21,10 +21,7 @@ import java.util.SplittableRandom;
 import java.util.function.Predicate;
 import org.apache.kafka.image.MetadataImage;
 
-/**
- * An embedded broker across its restarts: the clock, the disk and the faults outlive each run.
- * Internal: not part of the released API.
- */
+/** An embedded broker across its restarts: the clock, the disk and the faults outlive each run. */
 public final class IsolatedNode implements Node {
   static final String HOST = "127.0.0.1";
 

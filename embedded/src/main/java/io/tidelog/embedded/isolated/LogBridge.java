@@ -18,7 +18,7 @@ import org.slf4j.spi.SLF4JServiceProvider;
 
 /**
  * Passes the log lines of all embedded brokers to {@link System.Logger}, the only logging API that
- * both class loaders share. Internal: not part of the released API.
+ * both class loaders share.
  */
 public final class LogBridge implements SLF4JServiceProvider, ILoggerFactory {
   private static final String LEVEL_PROPERTY = "tidelog.embedded.log.level";

@@ -1,6 +1,6 @@
 /**
  * Job: runs a broker with a movable clock and injected faults. Only the isolated class loader loads
- * these classes. Internal: not part of the released API.
+ * these classes.
  *
  * <p>Start reading at: {@link io.tidelog.embedded.isolated.IsolatedNode}.
  *
@@ -11,4 +11,7 @@
  * <p>Threads: calls that change a broker's state hold its node's lock. Faults are applied on the
  * event loops. Each broker has three background threads.
  */
+@Internal
 package io.tidelog.embedded.isolated;
+
+import io.tidelog.disk.Internal;
