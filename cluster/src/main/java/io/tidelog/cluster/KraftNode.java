@@ -201,7 +201,7 @@ final class KraftNode implements ClusterMember {
   @Override
   public Closeable serve(CombinedNode node, LogStore store) throws IOException {
     Parts serving = parts.add(new Parts());
-    control.publishTo(node.replicas().orElseThrow(), store);
+    control.publishTo(node, store);
     serving.add(control::stopPublishing);
     serving.add(Fetchers.start(context, node));
     serving.add(Healer.start(context, node, control::setOffline));

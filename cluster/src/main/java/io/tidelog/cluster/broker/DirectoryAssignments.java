@@ -1,34 +1,30 @@
 package io.tidelog.cluster.broker;
 
 import io.tidelog.checkpoint.TopicPartition;
-import io.tidelog.cluster.net.ControllerChannel;
-import io.tidelog.cluster.net.NodeContext;
+import io.tidelog.disk.Internal;
 import io.tidelog.log.PartitionLog;
+import io.tidelog.replica.MetadataCache;
+import io.tidelog.replica.Partition;
+import io.tidelog.replica.Topic;
 import io.tidelog.store.LogStore;
 import java.util.ArrayList;
 import java.util.Arrays;
-import java.util.Collection;
 import java.util.HashMap;
-import java.util.LinkedHashSet;
+import java.util.HashSet;
+import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
-import java.util.Optional;
 import java.util.Set;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ConcurrentHashMap;
-import java.util.function.IntPredicate;
-import java.util.function.LongSupplier;
-import java.util.stream.Collectors;
 import org.apache.kafka.common.DirectoryId;
 import org.apache.kafka.common.Uuid;
 import org.apache.kafka.common.message.AssignReplicasToDirsRequestData;
 import org.apache.kafka.common.protocol.Errors;
 import org.apache.kafka.common.requests.AssignReplicasToDirsRequest;
 import org.apache.kafka.common.requests.AssignReplicasToDirsResponse;
-import org.apache.kafka.image.MetadataDelta;
+import org.apache.kafka.image.ClusterImage;
 import org.apache.kafka.image.MetadataImage;
-import org.apache.kafka.image.TopicDelta;
-import org.apache.kafka.image.TopicImage;
 import org.apache.kafka.metadata.BrokerRegistration;
 import org.apache.kafka.metadata.LeaderConstants;
 import org.apache.kafka.metadata.PartitionRegistration;
@@ -37,127 +33,107 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Tells the controller which data directory holds each local replica. The controller treats a
- * replica as offline while its directory is not one that the broker registered: it leads nothing
- * and leaves the ISR. So a replica whose log a disk failure has closed is assigned to the LOST
- * directory.
+ * Reports to the controller which data directory holds each local replica. A replica that cannot
+ * serve is assigned to the LOST directory. The controller treats it as offline: it leads nothing
+ * and leaves the ISR.
+ *
+ * <p>Each scan compares all replicas with the metadata and sends the differences, so a lost or late
+ * request is corrected by a later one. All state belongs to the host's timer.
  */
-final class DirectoryAssignments {
+@Internal
+public final class DirectoryAssignments {
   private static final Logger LOG = LoggerFactory.getLogger(DirectoryAssignments.class);
-  private static final long ATTEMPT_MS = 10_000;
-  private static final long RETRY_MS = 1000;
-  private static final long FAILURE_SCAN_MS = 1000;
+  private static final long SCAN_MS = 500;
 
-  private final NodeContext context;
-  private final ControllerChannel channel;
-  private final MetadataFeed feed;
-  private final LongSupplier brokerEpoch;
-  private final LogStore store;
+  private final DirectoryHost host;
+  private final MetadataCache cache;
+  private final int nodeId;
+  private final FullReplicas full;
+  private final CompletableFuture<Void> started = new CompletableFuture<>();
+  private final Set<TopicPartition> healing = ConcurrentHashMap.newKeySet();
 
-  /** The partitions to compare with the metadata. Guarded by this, like the flag. */
-  private final Set<TopicPartition> unchecked = new LinkedHashSet<>();
+  /** The replicas that this run has reported as offline although their logs are intact. */
+  private final Set<PartitionLog> withdrawn = new HashSet<>();
 
+  /** The partition epoch in which the controller last held an election on request. */
+  private final Map<PartitionLog, Integer> electionEpochs = new HashMap<>();
+
+  private final Set<PartitionLog> reportedEmpty = new HashSet<>();
   private boolean isSending;
 
-  /** Completes when the controller has the assignments that startup found. */
-  private final CompletableFuture<Void> started = new CompletableFuture<>();
+  private record Assignment(Uuid topicId, Partition partition, Uuid directory) {}
 
-  private final Set<TopicPartition> withdrawn = ConcurrentHashMap.newKeySet();
-  private final Set<TopicPartition> reportedEmpty = ConcurrentHashMap.newKeySet();
-
-  /** Only the timer uses it. */
-  private Set<TopicPartition> failed = Set.of();
-
-  DirectoryAssignments(
-      NodeContext context,
-      ControllerChannel channel,
-      MetadataFeed feed,
-      LongSupplier brokerEpoch,
-      LogStore store) {
-    this.context = context;
-    this.channel = channel;
-    this.feed = feed;
-    this.brokerEpoch = brokerEpoch;
-    this.store = store;
-  }
-
-  /** Checks all replicas, and starts to watch for failed logs. */
-  synchronized void start() {
-    store.partitions().forEach(log -> unchecked.add(log.topicPartition()));
-    isSending = true;
-    context.after(0, this::send);
-    context.after(0, this::scanForFailures);
+  public DirectoryAssignments(DirectoryHost host, MetadataCache cache, LogStore store) {
+    this.host = host;
+    this.cache = cache;
+    this.nodeId = cache.node().nodeId();
+    this.full = new FullReplicas(nodeId, store.space());
   }
 
   /**
-   * The controller elects a broker when it unfences it, but only for replicas that are online then.
+   * Starts to scan. The future completes when the controller has the assignments that startup
+   * found. The broker must stay fenced until then, because unfencing elects its online replicas.
    */
-  CompletableFuture<Void> started() {
+  public CompletableFuture<Void> start() {
+    host.after(0, this::scan);
     return started;
-  }
-
-  private void scanForFailures() {
-    Set<TopicPartition> before = failed;
-    failed =
-        store.partitions().stream()
-            .filter(PartitionLog::isClosed)
-            .map(PartitionLog::topicPartition)
-            .collect(Collectors.toSet());
-    if (!failed.equals(before)) {
-      check(before, 0);
-      check(failed, 0);
-    }
-    context.after(FAILURE_SCAN_MS, this::scanForFailures);
   }
 
   void setOffline(TopicPartition partition, boolean isOffline) {
     if (isOffline) {
-      withdrawn.add(partition);
+      healing.add(partition);
     } else {
-      withdrawn.remove(partition);
-    }
-    check(List.of(partition), 0);
-  }
-
-  /** Checks the partitions of a change, after it was applied. */
-  void changed(MetadataDelta delta, MetadataImage image) {
-    if (delta.topicsDelta() == null) {
-      return;
-    }
-    List<TopicPartition> changed = new ArrayList<>();
-    for (TopicDelta topic : delta.topicsDelta().changedTopics().values()) {
-      topic
-          .partitionChanges()
-          .keySet()
-          .forEach(index -> changed.add(new TopicPartition(topic.name(), index)));
-    }
-    changed.removeIf(partition -> misplaced(image, partition).isEmpty());
-    feed.when(applied -> applied.offset() >= image.offset()).thenRun(() -> check(changed, 0));
-  }
-
-  synchronized void check(Collection<TopicPartition> partitions, long delayMs) {
-    unchecked.addAll(partitions);
-    if (!isSending && !unchecked.isEmpty()) {
-      isSending = true;
-      context.after(delayMs, this::send);
+      healing.remove(partition);
     }
   }
 
-  /** The directory of a local replica, if the metadata has another one. */
-  private Optional<Uuid> misplaced(MetadataImage image, TopicPartition partition) {
-    TopicImage topic = image.topics().getTopic(partition.topic());
-    PartitionRegistration state =
-        topic == null ? null : topic.partitions().get(partition.partition());
-    if (state == null
-        || !Replicas.contains(state.replicas, context.nodeId())
-        || !image.features().metadataVersionOrThrow().isDirectoryAssignmentSupported()) {
-      return Optional.empty();
+  private void scan() {
+    host.after(SCAN_MS, this::scan);
+    withdrawn.removeIf(PartitionLog::isClosed);
+    reportedEmpty.removeIf(PartitionLog::isClosed);
+    electionEpochs.keySet().removeIf(PartitionLog::isClosed);
+    full.beginScan();
+    MetadataImage image = cache.image();
+    List<Assignment> due = new ArrayList<>();
+    if (image.features().metadataVersionOrThrow().isDirectoryAssignmentSupported()) {
+      for (Topic topic : cache.all()) {
+        for (Partition partition : topic.partitions()) {
+          if (Replicas.contains(partition.state().replicas, nodeId)) {
+            Uuid directory = directoryOf(topic, partition, image.cluster());
+            if (isDue(partition, directory, image.cluster())) {
+              due.add(new Assignment(topic.id(), partition, directory));
+            }
+          }
+        }
+      }
     }
-    return store
-        .find(partition)
-        .filter(log -> !mustStayOffline(image, state, log))
-        .map(this::directoryOf)
-        .filter(actual -> !actual.equals(state.directory(context.nodeId())));
+    if (!isSending) {
+      send(due);
+    }
+  }
+
+  /** The directory that the metadata should have for a replica of this broker. */
+  private Uuid directoryOf(Topic topic, Partition partition, ClusterImage brokers) {
+    PartitionRegistration state = partition.state();
+    PartitionLog log = partition.log();
+    if (log == null || log.isClosed()) {
+      // An offline directory keeps its replicas, so that the metadata shows where they are.
+      return isOnline(brokers, state, nodeId) ? DirectoryId.LOST : state.directory(nodeId);
+    }
+    if (mustStayOffline(brokers, state, log)) {
+      return state.directory(nodeId);
+    }
+    if (full.mustBeOffline(topic, partition, brokers) || healing.contains(log.topicPartition())) {
+      if (withdrawn.add(log) && state.leader == nodeId) {
+        LOG.warn(
+            "{} is handed over to another replica, because its disk is full", log.topicPartition());
+      }
+      return DirectoryId.LOST;
+    }
+    if (isOnline(brokers, state, nodeId)) {
+      withdrawn.remove(log);
+    }
+    return cache.node().directoryIds().get(log.directory().getParent());
   }
 
   /**
@@ -166,18 +142,14 @@ final class DirectoryAssignments {
    * assignment until the partition has a leader.
    */
   private boolean mustStayOffline(
-      MetadataImage image, PartitionRegistration state, PartitionLog log) {
-    IntPredicate hasDirectory =
-        id -> {
-          BrokerRegistration broker = image.cluster().broker(id);
-          return broker != null && broker.hasOnlineDir(state.directory(id));
-        };
+      ClusterImage brokers, PartitionRegistration state, PartitionLog log) {
     boolean mustWait =
         state.leader == LeaderConstants.NO_LEADER
             && log.view().end() == 0
-            && !hasDirectory.test(context.nodeId())
-            && Arrays.stream(state.replicas).anyMatch(hasDirectory);
-    if (mustWait && reportedEmpty.add(log.topicPartition())) {
+            && !withdrawn.contains(log)
+            && !isOnline(brokers, state, nodeId)
+            && Arrays.stream(state.replicas).anyMatch(id -> isOnline(brokers, state, id));
+    if (mustWait && reportedEmpty.add(log)) {
       LOG.warn(
           "{} is empty because its directory was lost, and stays offline until another replica leads. If none is elected, restore the directory or run an unclean leader election.",
           log.topicPartition());
@@ -185,45 +157,85 @@ final class DirectoryAssignments {
     return mustWait;
   }
 
-  private Uuid directoryOf(PartitionLog log) {
-    return log.isClosed() || withdrawn.contains(log.topicPartition())
-        ? DirectoryId.LOST
-        : context.identity().directoryIds().get(log.directory().getParent());
-  }
-
-  private synchronized List<TopicPartition> nextBatch() {
-    List<TopicPartition> batch =
-        unchecked.stream().limit(AssignReplicasToDirsRequest.MAX_ASSIGNMENTS_PER_REQUEST).toList();
-    batch.forEach(unchecked::remove);
-    return batch;
-  }
-
-  private void send() {
-    List<TopicPartition> batch = nextBatch();
-    MetadataImage image = feed.current();
-    Map<Uuid, Map<Uuid, AssignReplicasToDirsRequestData.TopicData>> byDirectory = new HashMap<>();
-    for (TopicPartition partition : batch) {
-      misplaced(image, partition)
-          .ifPresent(
-              directory ->
-                  byDirectory
-                      .computeIfAbsent(directory, id -> new HashMap<>())
-                      .computeIfAbsent(
-                          image.topics().getTopic(partition.topic()).id(),
-                          id -> new AssignReplicasToDirsRequestData.TopicData().setTopicId(id))
-                      .partitions()
-                      .add(
-                          new AssignReplicasToDirsRequestData.PartitionData()
-                              .setPartitionIndex(partition.partition())));
+  /**
+   * Repeating an assignment has an effect too. The controller removes an offline replica that has
+   * rejoined the ISR. It also holds an election, which it does not when a replica comes online.
+   */
+  private boolean isDue(Partition partition, Uuid directory, ClusterImage brokers) {
+    PartitionRegistration state = partition.state();
+    if (!directory.equals(state.directory(nodeId))) {
+      return true;
     }
-    if (byDirectory.isEmpty()) {
-      finished(List.of());
+    if (!isOnline(brokers, state, nodeId)) {
+      return full.holdsUpProducers(partition);
+    }
+    return state.leader == LeaderConstants.NO_LEADER
+        && isActive(brokers, nodeId)
+        && electionEpochs.getOrDefault(partition.log(), -1) != state.partitionEpoch;
+  }
+
+  static boolean isActive(ClusterImage brokers, int brokerId) {
+    BrokerRegistration broker = brokers.broker(brokerId);
+    return broker != null && !broker.fenced() && !broker.inControlledShutdown();
+  }
+
+  /** Whether the controller counts the directory of a replica as online. */
+  static boolean isOnline(ClusterImage brokers, PartitionRegistration state, int brokerId) {
+    BrokerRegistration broker = brokers.broker(brokerId);
+    return broker != null && broker.hasOnlineDir(state.directory(brokerId));
+  }
+
+  @SuppressWarnings("FutureReturnValueIgnored") // the callback handles both outcomes
+  private void send(List<Assignment> due) {
+    isSending = !due.isEmpty();
+    if (due.isEmpty()) {
+      started.complete(null);
       return;
+    }
+    int count = Math.min(due.size(), AssignReplicasToDirsRequest.MAX_ASSIGNMENTS_PER_REQUEST);
+    host.send(request(due.subList(0, count)))
+        .whenComplete(
+            (response, failure) -> {
+              boolean isAccepted =
+                  failure == null
+                      && ((AssignReplicasToDirsResponse) response).data().errorCode()
+                          == Errors.NONE.code();
+              if (isAccepted) {
+                host.after(0, () -> accepted(due, count));
+              } else {
+                LOG.debug("AssignReplicasToDirs failed and is repeated", failure);
+                host.after(0, () -> isSending = false);
+              }
+            });
+  }
+
+  private void accepted(List<Assignment> due, int count) {
+    for (Assignment each : due.subList(0, count)) {
+      PartitionRegistration state = each.partition.state();
+      if (each.partition.isLocal() && each.directory.equals(state.directory(nodeId))) {
+        electionEpochs.put(each.partition.log(), state.partitionEpoch);
+      }
+    }
+    send(due.subList(count, due.size()));
+  }
+
+  private AssignReplicasToDirsRequest.Builder request(List<Assignment> assignments) {
+    Map<Uuid, Map<Uuid, AssignReplicasToDirsRequestData.TopicData>> byDirectory =
+        new LinkedHashMap<>();
+    for (Assignment each : assignments) {
+      byDirectory
+          .computeIfAbsent(each.directory, id -> new LinkedHashMap<>())
+          .computeIfAbsent(
+              each.topicId, id -> new AssignReplicasToDirsRequestData.TopicData().setTopicId(id))
+          .partitions()
+          .add(
+              new AssignReplicasToDirsRequestData.PartitionData()
+                  .setPartitionIndex(each.partition.index()));
     }
     AssignReplicasToDirsRequestData request =
         new AssignReplicasToDirsRequestData()
-            .setBrokerId(context.nodeId())
-            .setBrokerEpoch(brokerEpoch.getAsLong());
+            .setBrokerId(nodeId)
+            .setBrokerEpoch(host.brokerEpoch());
     byDirectory.forEach(
         (directory, topics) ->
             request
@@ -232,26 +244,6 @@ final class DirectoryAssignments {
                     new AssignReplicasToDirsRequestData.DirectoryData()
                         .setId(directory)
                         .setTopics(new ArrayList<>(topics.values()))));
-    channel
-        .send(new AssignReplicasToDirsRequest.Builder(request), ATTEMPT_MS)
-        .whenComplete(
-            (response, failure) -> {
-              boolean isDone =
-                  failure == null
-                      && ((AssignReplicasToDirsResponse) response).data().errorCode()
-                          == Errors.NONE.code();
-              if (!isDone) {
-                LOG.debug("AssignReplicasToDirs failed and is repeated", failure);
-              }
-              finished(isDone ? List.of() : batch);
-            });
-  }
-
-  private synchronized void finished(List<TopicPartition> unsent) {
-    isSending = false;
-    check(unsent, unsent.isEmpty() ? 0 : RETRY_MS);
-    if (!isSending) {
-      started.complete(null);
-    }
+    return new AssignReplicasToDirsRequest.Builder(request);
   }
 }

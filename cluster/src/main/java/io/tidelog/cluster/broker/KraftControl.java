@@ -16,7 +16,7 @@ import io.tidelog.controller.NewTopic;
 import io.tidelog.controller.Outcome;
 import io.tidelog.controller.ProducerIds;
 import io.tidelog.protocol.Request;
-import io.tidelog.replica.ReplicaManager;
+import io.tidelog.replica.CombinedNode;
 import io.tidelog.store.LogStore;
 import java.util.EnumMap;
 import java.util.List;
@@ -60,6 +60,7 @@ public final class KraftControl implements ClusterControl {
 
   private static final int BROKER_REQUEST_MS = 30_000;
   private static final long PRODUCER_IDS_MS = 5000;
+  private static final long ASSIGNMENT_MS = 5000;
   private static final long MAX_HANDOVER_MS = 30_000;
 
   /** A handover ends after this time without a controller, as when the whole cluster stops. */
@@ -84,6 +85,9 @@ public final class KraftControl implements ClusterControl {
 
   private boolean isClosed;
   private volatile DirectoryAssignments directories;
+
+  /** Completes when the controller knows the directories of the replicas that startup found. */
+  private CompletableFuture<Void> assigned;
 
   public KraftControl(NodeContext context, RaftNode raft) {
     this.context = context;
@@ -130,16 +134,28 @@ public final class KraftControl implements ClusterControl {
   }
 
   /** Applies the changes since {@link #holdMetadata}, and all later ones. */
-  public void publishTo(ReplicaManager replicas, LogStore store) {
-    DirectoryAssignments assignments =
-        new DirectoryAssignments(context, changes, feed, lifecycle::epoch, store);
-    directories = assignments;
-    feed.publishTo(
-        (delta, image) -> {
-          replicas.publish(delta, image);
-          assignments.changed(delta, image);
-        });
-    assignments.start();
+  public void publishTo(CombinedNode node, LogStore store) {
+    feed.publishTo(node.replicas().orElseThrow()::publish);
+    directories = new DirectoryAssignments(new Directories(), node.cache(), store);
+    assigned = directories.start();
+  }
+
+  private final class Directories implements DirectoryHost {
+    @Override
+    public long brokerEpoch() {
+      return lifecycle.epoch();
+    }
+
+    @Override
+    @SuppressWarnings("FutureReturnValueIgnored") // a failed task stops the node
+    public void after(long delayMs, Runnable task) {
+      context.after(delayMs, task);
+    }
+
+    @Override
+    public CompletableFuture<AbstractResponse> send(AbstractRequest.Builder<?> request) {
+      return changes.send(request, ASSIGNMENT_MS);
+    }
   }
 
   /**
@@ -158,7 +174,7 @@ public final class KraftControl implements ClusterControl {
 
   /** Asks to be unfenced. The future completes when this broker's metadata shows that. */
   public CompletableFuture<?> unfence() {
-    directories.started().thenRun(() -> context.after(0, lifecycle::askToUnfence));
+    assigned.thenRun(() -> context.after(0, lifecycle::askToUnfence));
     return feed.when(image -> !isFencedIn(image))
         .thenCombine(lifecycle.unfenced(), (image, done) -> image);
   }
@@ -327,11 +343,10 @@ public final class KraftControl implements ClusterControl {
             });
   }
 
-  /** Completes at once: the request is repeated in the background until it succeeds. */
+  /** Completes at once: the next scan of {@link DirectoryAssignments} reports the directory. */
   @Override
   public CompletableFuture<Void> assignDirectory(
       TopicPartition partition, Function<TopicPartition, Optional<Uuid>> directoryOf) {
-    directories.check(List.of(partition), 0);
     return CompletableFuture.completedFuture(null);
   }
 

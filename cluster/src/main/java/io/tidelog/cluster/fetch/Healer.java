@@ -3,7 +3,6 @@ package io.tidelog.cluster.fetch;
 import io.tidelog.checkpoint.TopicPartition;
 import io.tidelog.cluster.fetch.HealingReplica.State;
 import io.tidelog.cluster.net.NodeContext;
-import io.tidelog.controller.ClusterControl;
 import io.tidelog.log.LogClosedException;
 import io.tidelog.log.PartitionLog;
 import io.tidelog.producer.OffsetRange;
@@ -14,26 +13,20 @@ import io.tidelog.replica.Topic;
 import java.io.Closeable;
 import java.io.IOException;
 import java.util.HashMap;
-import java.util.HashSet;
 import java.util.List;
 import java.util.Map;
 import java.util.Set;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.function.BiConsumer;
 import java.util.stream.Collectors;
-import org.apache.kafka.common.message.AssignReplicasToDirsRequestData;
-import org.apache.kafka.common.requests.AssignReplicasToDirsRequest;
 import org.apache.kafka.metadata.BrokerRegistration;
-import org.apache.kafka.metadata.LeaderConstants;
-import org.apache.kafka.metadata.PartitionRegistration;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
  * Watches the local replicas for corrupt or missing ranges, and carries out what {@link
  * HealingReplica} decides. A leader cannot remove itself from the ISR, so a replica is reported as
- * offline, as after a disk failure. So is a follower with a full disk, which would otherwise hold
- * up producers for replica.lag.time.max.ms.
+ * offline, as after a disk failure.
  */
 public final class Healer implements Closeable {
   private static final Logger LOG = LoggerFactory.getLogger(Healer.class);
@@ -41,18 +34,11 @@ public final class Healer implements Closeable {
 
   private final NodeContext context;
   private final MetadataCache cache;
-  private final ClusterControl control;
   private final BiConsumer<TopicPartition, Boolean> setOffline;
   private final long waitMs;
 
-  /** Guarded by this, like the next three fields. */
+  /** Guarded by this, like the flag. */
   private final Map<PartitionLog, HealingReplica> healing = new HashMap<>();
-
-  /** The replicas that have been offline, and the partition epoch of the last election request. */
-  private final Map<PartitionLog, Integer> withdrawn = new HashMap<>();
-
-  /** The followers that are offline because their disk is full. */
-  private final Set<PartitionLog> full = new HashSet<>();
 
   private boolean isClosed;
 
@@ -63,7 +49,6 @@ public final class Healer implements Closeable {
       NodeContext context, CombinedNode node, BiConsumer<TopicPartition, Boolean> setOffline) {
     this.context = context;
     this.cache = node.cache();
-    this.control = node.cluster().orElseThrow();
     this.setOffline = setOffline;
     this.waitMs = context.settings().number("replica.lag.time.max.ms");
   }
@@ -83,14 +68,10 @@ public final class Healer implements Closeable {
       return;
     }
     List.copyOf(healing.keySet()).stream().filter(PartitionLog::isClosed).forEach(this::forget);
-    withdrawn.keySet().removeIf(PartitionLog::isClosed);
-    List.copyOf(full).stream().filter(PartitionLog::isClosed).forEach(this::forget);
     for (Topic topic : cache.all()) {
       for (Partition partition : topic.partitions()) {
         if (partition.isLocal() && !partition.log().isClosed()) {
           check(partition);
-          checkSpace(partition);
-          requestElection(topic, partition);
         }
       }
     }
@@ -126,25 +107,10 @@ public final class Healer implements Closeable {
     }
   }
 
-  private void checkSpace(Partition partition) {
-    PartitionLog log = partition.log();
-    // One that has joined the ISR while offline leaves it again only with a new report.
-    boolean isFull =
-        partition.follower() != null
-            && partition.follower().isOutOfSpace()
-            && !HealingReplica.hasRejoined(partition.state(), context.nodeId());
-    if (isFull ? full.add(log) : full.remove(log)) {
-      report(log);
-    }
-  }
-
   private void report(PartitionLog log) {
     HealingReplica replica = healing.get(log);
-    boolean isOffline = full.contains(log) || (replica != null && replica.state() == State.OFFLINE);
+    boolean isOffline = replica != null && replica.state() == State.OFFLINE;
     setOffline.accept(log.topicPartition(), isOffline);
-    if (isOffline) {
-      withdrawn.putIfAbsent(log, -1);
-    }
   }
 
   private boolean isUp(int brokerId) {
@@ -178,7 +144,6 @@ public final class Healer implements Closeable {
 
   private void forget(PartitionLog log) {
     healing.remove(log);
-    full.remove(log);
     cache.lastCopies().remove(log);
     report(log);
   }
@@ -200,50 +165,6 @@ public final class Healer implements Closeable {
                 givingUp.remove(log);
               }
             });
-  }
-
-  /**
-   * The last members of an ISR can go offline at the same time. The controller holds no election
-   * when one of them is online again, but it does when that assignment is repeated.
-   */
-  private void requestElection(Topic topic, Partition partition) {
-    PartitionRegistration state = partition.state();
-    if (state.leader != LeaderConstants.NO_LEADER
-        || HealingReplica.isOffline(state, context.nodeId())) {
-      return;
-    }
-    Integer requestedIn = withdrawn.replace(partition.log(), state.partitionEpoch);
-    if (requestedIn == null || requestedIn == state.partitionEpoch) {
-      return;
-    }
-    AssignReplicasToDirsRequestData.TopicData replica =
-        new AssignReplicasToDirsRequestData.TopicData().setTopicId(topic.id());
-    replica
-        .partitions()
-        .add(
-            new AssignReplicasToDirsRequestData.PartitionData()
-                .setPartitionIndex(partition.index()));
-    AssignReplicasToDirsRequestData request =
-        new AssignReplicasToDirsRequestData()
-            .setBrokerId(context.nodeId())
-            .setBrokerEpoch(control.brokerEpoch());
-    request
-        .directories()
-        .add(
-            new AssignReplicasToDirsRequestData.DirectoryData()
-                .setId(state.directory(context.nodeId()))
-                .setTopics(List.of(replica)));
-    control
-        .sendToController(new AssignReplicasToDirsRequest.Builder(request))
-        .exceptionally(
-            failure -> {
-              requestAgain(partition.log());
-              return null;
-            });
-  }
-
-  private synchronized void requestAgain(PartitionLog log) {
-    withdrawn.replace(log, -1);
   }
 
   @Override
