@@ -148,9 +148,9 @@ public final class Broker implements AutoCloseable {
   private static Broker open(
       BrokerSettings settings, Surroundings given, BrokerHooks hooks, Parts parts)
       throws IOException {
-    BrokerMetrics metrics = new BrokerMetrics(given, System::nanoTime);
+    BrokerMetrics metrics = new BrokerMetrics(given, given.platform()::nanoTime);
     Surroundings around = metrics.surroundings();
-    for (Listener listener : settings.listeners()) {
+    for (Listener listener : listenersOf(settings, hooks)) {
       Server.requireFree(settings.net(listener)); // Fail before recovery changes any file.
     }
     SecuredListeners security =
@@ -276,7 +276,8 @@ public final class Broker implements AutoCloseable {
   /** A fatal fault stops the node on a new thread, because shutdown joins the one that failed. */
   private Broker stoppedBy(ClusterHost host) {
     host.fault()
-        .thenAccept(sentence -> new Thread(() -> stopAfter(sentence), "tidelog-fault").start());
+        .thenAccept(
+            sentence -> host.around().platform().start("tidelog-fault", () -> stopAfter(sentence)));
     return this;
   }
 
@@ -290,6 +291,10 @@ public final class Broker implements AutoCloseable {
     }
   }
 
+  private static List<Listener> listenersOf(BrokerSettings settings, BrokerHooks hooks) {
+    return hooks.opensSockets() ? settings.listeners() : List.of();
+  }
+
   private static List<InetSocketAddress> listen(
       BrokerSettings settings,
       SecuredListeners security,
@@ -299,7 +304,7 @@ public final class Broker implements AutoCloseable {
       Parts parts)
       throws IOException {
     List<InetSocketAddress> addresses = new ArrayList<>();
-    for (Listener listener : settings.listeners()) {
+    for (Listener listener : listenersOf(settings, hooks)) {
       Server server =
           Server.start(
               security.secure(settings.net(listener)),

@@ -10,6 +10,7 @@ import io.tidelog.protocol.Dispatcher;
 import io.tidelog.replica.CombinedNode;
 import io.tidelog.store.LogStore;
 import io.tidelog.store.StoreEvents;
+import java.util.Optional;
 
 /** Gives the program that hosts a broker access to its components during startup. */
 @Internal
@@ -48,6 +49,16 @@ public interface BrokerHooks {
   /** Polled during such a wait. If it returns true, startup fails. */
   default boolean isCancelled() {
     return false;
+  }
+
+  /** False for a host that passes requests to the dispatcher itself, as a simulation does. */
+  default boolean opensSockets() {
+    return true;
+  }
+
+  /** Creates the cluster's part of the node; empty for the one on the class path. */
+  default Optional<ClusterMember.Provider> clusterProvider() {
+    return Optional.empty();
   }
 
   /** Called for each listener that has started. */

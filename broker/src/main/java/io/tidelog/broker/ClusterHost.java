@@ -56,8 +56,12 @@ public final class ClusterHost {
   }
 
   ClusterMember createMember() {
-    return ServiceLoader.load(ClusterMember.Provider.class, ClusterHost.class.getClassLoader())
-        .findFirst()
+    return hooks
+        .clusterProvider()
+        .or(
+            () ->
+                ServiceLoader.load(ClusterMember.Provider.class, ClusterHost.class.getClassLoader())
+                    .findFirst())
         .orElseThrow(
             () ->
                 new InvalidSettingException(
@@ -139,7 +143,7 @@ public final class ClusterHost {
               security.secure(settings.net(listener).withLoops(1)),
               dispatcher,
               NetEvents.NONE,
-              System::nanoTime);
+              around.platform()::nanoTime);
       servers.add(server::close);
       hooks.listening(server);
       controllerAddresses.add(server.address());

@@ -1,10 +1,11 @@
 package io.tidelog.coordinator;
 
+import io.tidelog.store.Platform;
 import java.time.InstantSource;
 import org.apache.kafka.common.utils.Time;
 
-/** Adapts the broker's clock to Kafka's {@link Time}. Elapsed time comes from the system. */
-public record ClockTime(InstantSource clock) implements Time {
+/** Adapts the broker's clocks to Kafka's {@link Time}. */
+public record ClockTime(InstantSource clock, Platform platform) implements Time {
 
   @Override
   public long milliseconds() {
@@ -13,7 +14,7 @@ public record ClockTime(InstantSource clock) implements Time {
 
   @Override
   public long nanoseconds() {
-    return System.nanoTime();
+    return platform.nanoTime();
   }
 
   @Override

@@ -4,6 +4,7 @@ import io.tidelog.replica.CombinedNode;
 import io.tidelog.replica.Partition;
 import io.tidelog.replica.ReplicaListener;
 import io.tidelog.replica.Topic;
+import io.tidelog.store.Platform;
 import java.io.Closeable;
 import java.util.List;
 import java.util.concurrent.CompletableFuture;
@@ -11,7 +12,6 @@ import java.util.concurrent.CompletionException;
 import java.util.concurrent.ExecutionException;
 import java.util.concurrent.Executor;
 import java.util.concurrent.ExecutorService;
-import java.util.concurrent.Executors;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.TimeoutException;
 import java.util.function.BiFunction;
@@ -67,6 +67,7 @@ public final class LazyCoordinator<C extends LazyCoordinator.Hosted> implements 
   private final String topicName;
   private final String threadName;
   private final BiFunction<Topic, Executor, C> factory;
+  private final Platform platform;
   private final ExecutorService executor;
   private final boolean isInCluster;
 
@@ -95,6 +96,7 @@ public final class LazyCoordinator<C extends LazyCoordinator.Hosted> implements 
       String name,
       String topicName,
       String threadName,
+      Platform platform,
       BiFunction<Topic, Executor, C> factory) {
     this.node = node;
     this.name = name;
@@ -102,13 +104,8 @@ public final class LazyCoordinator<C extends LazyCoordinator.Hosted> implements 
     this.threadName = threadName;
     this.factory = factory;
     this.isInCluster = node.cluster().isPresent();
-    this.executor =
-        Executors.newSingleThreadExecutor(
-            work -> {
-              Thread thread = new Thread(work, threadName);
-              thread.setDaemon(true);
-              return thread;
-            });
+    this.executor = platform.newPool(threadName, 1);
+    this.platform = platform;
   }
 
   /**
@@ -299,7 +296,7 @@ public final class LazyCoordinator<C extends LazyCoordinator.Hosted> implements 
 
   private void awaitFinish(C stopping) {
     try {
-      stopping.finish().get(FINISH_TIMEOUT_MS, TimeUnit.MILLISECONDS);
+      platform.await(stopping.finish(), FINISH_TIMEOUT_MS);
     } catch (InterruptedException e) {
       Thread.currentThread().interrupt();
     } catch (ExecutionException | TimeoutException e) {

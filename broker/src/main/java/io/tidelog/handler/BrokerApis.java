@@ -27,7 +27,7 @@ import org.apache.kafka.common.protocol.Errors;
 
 /** Creates the handlers of all APIs that a broker serves. */
 public final class BrokerApis implements Closeable {
-  private final Workers workers = new Workers();
+  private final Workers workers;
   private final FetchApis fetch;
   private final RequestDispatcher dispatcher;
 
@@ -52,6 +52,7 @@ public final class BrokerApis implements Closeable {
       BrokerFacts facts,
       Surroundings around,
       Config config) {
+    workers = new Workers(around.platform());
     MetadataCache cache = node.cache();
     AdvertisedAddress address = new AdvertisedAddress(config.advertised());
     Executor background = around.scheduler()::execute;

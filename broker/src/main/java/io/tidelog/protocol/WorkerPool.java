@@ -1,10 +1,8 @@
 package io.tidelog.protocol;
 
-import java.util.concurrent.LinkedBlockingQueue;
+import io.tidelog.store.Platform;
 import java.util.concurrent.RejectedExecutionException;
-import java.util.concurrent.ThreadPoolExecutor;
 import java.util.concurrent.TimeUnit;
-import java.util.concurrent.atomic.AtomicInteger;
 import java.util.function.Consumer;
 
 /**
@@ -16,26 +14,23 @@ import java.util.function.Consumer;
  * its steps and submits the rest anew.
  */
 public final class WorkerPool {
-  private static final long IDLE_SECONDS = 30;
+
   private static final long SHUTDOWN_SECONDS = 60;
 
+  /** The task that this thread runs, if any. */
+  private static final ThreadLocal<Task> RUNNING = new ThreadLocal<>();
+
+  private final Platform platform;
+  private final int threads;
   private final long sliceNanos;
-  private final ThreadPoolExecutor executor;
-
-  private static final class Worker extends Thread {
-    private long taskStartNanos;
-
-    Worker(Runnable work, String name) {
-      super(work, name);
-      setDaemon(true);
-    }
-  }
+  private final Platform.Pool executor;
 
   /** Work that was submitted. */
   public final class Task implements Runnable {
     private final Request request;
     private final Runnable work;
     private final Consumer<Throwable> onEnd;
+    private long startNanos;
 
     private Task(Request request, Runnable work, Consumer<Throwable> onEnd) {
       this.request = request;
@@ -45,8 +40,16 @@ public final class WorkerPool {
 
     @Override
     public void run() {
-      long startNanos = System.nanoTime();
-      ((Worker) Thread.currentThread()).taskStartNanos = startNanos;
+      startNanos = platform.nanoTime();
+      RUNNING.set(this);
+      try {
+        runAndReport();
+      } finally {
+        RUNNING.set(null);
+      }
+    }
+
+    private void runAndReport() {
       Throwable failure = null;
       try {
         work.run();
@@ -54,7 +57,7 @@ public final class WorkerPool {
         failure = thrown;
       }
       if (request.quota() != null) {
-        request.quota().recordWorkerTime(System.nanoTime() - startNanos);
+        request.quota().recordWorkerTime(platform.nanoTime() - startNanos);
       }
       onEnd.accept(failure);
     }
@@ -68,24 +71,16 @@ public final class WorkerPool {
   /**
    * @param sliceNanos how long a task runs at least before it yields
    */
-  WorkerPool(String namePrefix, int threads, long sliceNanos) {
+  WorkerPool(Platform platform, String namePrefix, int threads, long sliceNanos) {
+    this.platform = platform;
+    this.threads = threads;
     this.sliceNanos = sliceNanos;
-    AtomicInteger started = new AtomicInteger();
-    executor =
-        new ThreadPoolExecutor(
-            threads,
-            threads,
-            IDLE_SECONDS,
-            TimeUnit.SECONDS,
-            new LinkedBlockingQueue<>(),
-            work -> new Worker(work, namePrefix + started.getAndIncrement()),
-            new ThreadPoolExecutor.DiscardPolicy());
-    executor.allowCoreThreadTimeOut(true);
+    this.executor = platform.newPool(namePrefix, threads);
   }
 
   /** Whether the caller is a thread of any worker pool. */
   public static boolean isCurrent() {
-    return Thread.currentThread() instanceof Worker;
+    return RUNNING.get() != null;
   }
 
   /**
@@ -96,7 +91,11 @@ public final class WorkerPool {
    */
   public Task submit(Request request, Runnable work, Consumer<Throwable> onEnd) {
     Task task = new Task(request, work, onEnd);
-    executor.execute(task);
+    try {
+      executor.execute(task);
+    } catch (RejectedExecutionException shutDown) {
+      // The connection has closed with its listener.
+    }
     return task;
   }
 
@@ -116,8 +115,9 @@ public final class WorkerPool {
 
   /** Whether the calling task has had its time while others wait, or the pool shuts down. */
   public boolean shouldYield() {
-    long startNanos = ((Worker) Thread.currentThread()).taskStartNanos;
-    return executor.isShutdown() || (queued() > 0 && System.nanoTime() - startNanos >= sliceNanos);
+    long startNanos = RUNNING.get().startNanos;
+    return executor.isShutdown()
+        || (queued() > 0 && platform.nanoTime() - startNanos >= sliceNanos);
   }
 
   /** The number of tasks that wait for a thread. */
@@ -132,7 +132,7 @@ public final class WorkerPool {
 
   /** The largest number of threads. */
   public int threads() {
-    return executor.getMaximumPoolSize();
+    return threads;
   }
 
   /** Drops the queued tasks, and waits for the running ones. An interrupt could fail an fsync. */

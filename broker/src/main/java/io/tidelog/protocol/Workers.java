@@ -1,5 +1,6 @@
 package io.tidelog.protocol;
 
+import io.tidelog.store.Platform;
 import java.io.Closeable;
 
 /**
@@ -17,13 +18,16 @@ public final class Workers implements Closeable {
   /** Each may hold the buffers for the largest batch, and the loops need processors too. */
   private static final int MAX_COMPUTE_THREADS = 8;
 
-  private final WorkerPool disk = new WorkerPool("tidelog-disk-", DISK_THREADS, DISK_SLICE_NANOS);
-  private final WorkerPool compute =
-      new WorkerPool(
-          "tidelog-compute-",
-          Math.max(
-              2, Math.min(MAX_COMPUTE_THREADS, Runtime.getRuntime().availableProcessors() / 2)),
-          0);
+  private final WorkerPool disk;
+  private final WorkerPool compute;
+
+  public Workers(Platform platform) {
+    int half = Runtime.getRuntime().availableProcessors() / 2;
+    disk = new WorkerPool(platform, "tidelog-disk-", DISK_THREADS, DISK_SLICE_NANOS);
+    compute =
+        new WorkerPool(
+            platform, "tidelog-compute-", Math.max(2, Math.min(MAX_COMPUTE_THREADS, half)), 0);
+  }
 
   /** For work that waits: for the disk, or for a partition's lock. */
   public WorkerPool disk() {

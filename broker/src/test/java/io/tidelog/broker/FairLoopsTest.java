@@ -4,6 +4,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import io.tidelog.protocol.Workers;
 import io.tidelog.replica.Topic;
+import io.tidelog.store.Platform;
 import java.io.IOException;
 import java.util.ArrayList;
 import java.util.List;
@@ -332,7 +333,7 @@ class FairLoopsTest extends WithHeldWork {
   /** Gives each compute worker a request for two partitions, and waits until all are held. */
   private List<DataClient> occupyComputeWorkers(Hold hold) throws Exception {
     List<DataClient> busy = new ArrayList<>();
-    for (int i = new Workers().compute().threads(); i > 0; i--) {
+    for (int i = new Workers(Platform.SYSTEM).compute().threads(); i > 0; i--) {
       Topic topic = broker.create("busy" + i + ".busy", 2, RECOMPRESSES);
       DataClient each = connect();
       ProduceRequest request = each.produceRequest(topic, 0, Batches.of("v"));

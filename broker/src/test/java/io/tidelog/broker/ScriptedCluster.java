@@ -27,6 +27,7 @@ import io.tidelog.replica.Topic;
 import io.tidelog.security.acl.AccessControl;
 import io.tidelog.security.acl.Permission;
 import io.tidelog.store.LogStore;
+import io.tidelog.store.Platform;
 import io.tidelog.store.Scheduler;
 import io.tidelog.store.StoreSettings;
 import io.tidelog.store.Surroundings;
@@ -143,7 +144,7 @@ final class ScriptedCluster implements AutoCloseable {
     MetadataCache cache = new MetadataCache(identity, values, Limits.of(values));
     AccessControl access = access();
     node = parts.add(CombinedNode.inCluster(cache, store, around, access, control(), image));
-    Workers workers = parts.add(new Workers());
+    Workers workers = parts.add(new Workers(Platform.SYSTEM));
     AdvertisedAddress address = AdvertisedAddress.AS_CONNECTED;
     FetchApis fetch = new FetchApis(node, address, 10, 50 << 20, around, workers);
     Frames.NoFacts facts = new Frames.NoFacts();

@@ -9,7 +9,7 @@ import org.junit.jupiter.api.Test;
 
 class ClockTimerTest {
   private final MovedTime time = new MovedTime();
-  private final ClockTimer timer = new ClockTimer(new ClockTime(time), time);
+  private final ClockTimer timer = new ClockTimer(new ClockTime(time, time.platform()), time);
   private final List<String> ran = new ArrayList<>();
 
   private final class Noted extends TimerTask {

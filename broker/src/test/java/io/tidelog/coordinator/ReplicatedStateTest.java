@@ -107,7 +107,11 @@ class ReplicatedStateTest {
 
   private CompletableFuture<LoadSummary> load() {
     return new StateLoader<>(
-            led, Runnable::run, new ClockTime(time), 1_000, new GroupCoordinatorRecordSerde())
+            led,
+            Runnable::run,
+            new ClockTime(time, time.platform()),
+            1_000,
+            new GroupCoordinatorRecordSerde())
         .load(OffsetsLog.NAME, playback);
   }
 

@@ -32,7 +32,7 @@ class StateLoaderTest {
         new StateLoader<>(
             offsets.led,
             work::add,
-            new ClockTime(offsets.time),
+            new ClockTime(offsets.time, offsets.time.platform()),
             1_000,
             new GroupCoordinatorRecordSerde());
   }

@@ -7,10 +7,13 @@ import io.tidelog.broker.Parts;
 import io.tidelog.broker.StartupError;
 import io.tidelog.cluster.broker.KraftControl;
 import io.tidelog.cluster.controller.ControllerNode;
+import io.tidelog.cluster.fetch.FetcherDriver;
 import io.tidelog.cluster.fetch.Fetchers;
 import io.tidelog.cluster.fetch.Healer;
+import io.tidelog.cluster.net.Connector;
 import io.tidelog.cluster.net.NodeClients;
 import io.tidelog.cluster.net.NodeContext;
+import io.tidelog.cluster.raft.MetadataSource;
 import io.tidelog.cluster.raft.RaftNode;
 import io.tidelog.metadata.NodeIdentity;
 import io.tidelog.replica.CombinedNode;
@@ -22,8 +25,6 @@ import java.io.IOException;
 import java.util.List;
 import java.util.Optional;
 import java.util.concurrent.ScheduledExecutorService;
-import java.util.concurrent.ScheduledThreadPoolExecutor;
-import java.util.concurrent.ThreadPoolExecutor;
 import java.util.concurrent.TimeUnit;
 import org.apache.kafka.common.DirectoryId;
 import org.apache.kafka.common.Endpoint;
@@ -41,18 +42,20 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /** The steps by which a node joins a KRaft cluster and leaves it. */
-final class KraftNode implements ClusterMember {
+class KraftNode implements ClusterMember {
   private static final Logger LOG = LoggerFactory.getLogger(KraftNode.class);
   private static final long RETRY_MS = 100;
 
   private final ClusterHost host;
-  private final Time time = Time.SYSTEM;
+  private final Time time;
+  private final Connector connector;
+  private final FetcherDriver.Factory fetchers;
   private final StartupWait wait;
   private final Parts parts = new Parts();
 
   private NodeDirectories directories;
   private NodeContext context;
-  private RaftNode raft;
+  private MetadataSource raft;
 
   /** Null without the broker role. */
   private KraftControl control;
@@ -60,7 +63,14 @@ final class KraftNode implements ClusterMember {
   private volatile boolean isHandingOver;
 
   KraftNode(ClusterHost host) {
+    this(host, Time.SYSTEM, Connector.SOCKETS, FetcherDriver.THREADS);
+  }
+
+  KraftNode(ClusterHost host, Time time, Connector connector, FetcherDriver.Factory fetchers) {
     this.host = host;
+    this.time = time;
+    this.connector = connector;
+    this.fetchers = fetchers;
     this.wait = new StartupWait(host, time);
   }
 
@@ -68,31 +78,39 @@ final class KraftNode implements ClusterMember {
   public NodeIdentity start() throws IOException {
     NodeClients clients = new NodeClients(host.settings(), host.cluster(), time);
     directories = parts.add(new NodeDirectories(host));
-    try (QuorumProbe probe = new QuorumProbe(host, directories.clusterId(), clients, wait, time)) {
-      probe.check(directories.isNew());
-    }
+    probeQuorum(clients);
     NodeIdentity identity = directories.open();
     context =
-        new NodeContext(host, identity, clients, time, parts.add(new Metrics(time)), startTimer());
-    beforeRaft();
-    raft = parts.add(new RaftNode(context, directories.metadata()));
-    if (host.cluster().isController()) {
-      parts.add(ControllerNode.start(context, raft));
-    }
-    parts.add(() -> raft.resign(isHandingOver));
+        new NodeContext(
+            host, identity, clients, connector, time, parts.add(new Metrics(time)), startTimer());
+    raft = joinQuorum();
     if (host.cluster().isBroker()) {
       control = parts.add(new KraftControl(context, raft));
     }
     return identity;
   }
 
+  /** Asks the controllers whether this node may join. A simulation has no quorum to ask. */
+  void probeQuorum(NodeClients clients) throws IOException {
+    try (QuorumProbe probe = new QuorumProbe(host, directories.clusterId(), clients, wait, time)) {
+      probe.check(directories.isNew());
+    }
+  }
+
+  /** Starts the Raft client and any controller. A simulation supplies the metadata itself. */
+  MetadataSource joinQuorum() throws IOException {
+    beforeRaft();
+    RaftNode node = parts.add(new RaftNode(context, directories.metadata()));
+    if (host.cluster().isController()) {
+      parts.add(ControllerNode.start(context, node));
+    }
+    parts.add(() -> node.resign(isHandingOver));
+    return node;
+  }
+
   private ScheduledExecutorService startTimer() {
     String name = "tidelog-node-" + host.cluster().nodeId() + "-timer";
-    ScheduledThreadPoolExecutor timer =
-        new ScheduledThreadPoolExecutor(
-            1, ThreadUtils.createThreadFactory(name, true), new ThreadPoolExecutor.DiscardPolicy());
-    timer.setRemoveOnCancelPolicy(true);
-    timer.setExecuteExistingDelayedTasksAfterShutdownPolicy(false);
+    ScheduledExecutorService timer = host.around().platform().newTimer(name);
     parts.add(() -> ThreadUtils.shutdownExecutorServiceQuietly(timer, 10, TimeUnit.SECONDS));
     return timer;
   }
@@ -203,7 +221,7 @@ final class KraftNode implements ClusterMember {
     Parts serving = parts.add(new Parts());
     control.publishTo(node, store);
     serving.add(control::stopPublishing);
-    serving.add(Fetchers.start(context, node));
+    serving.add(Fetchers.start(context, node, fetchers));
     serving.add(Healer.start(context, node, control::setOffline));
     if (node.access().isEnforced()) {
       control.warnIfControllerHasNoAuthorizer();

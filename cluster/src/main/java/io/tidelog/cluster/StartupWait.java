@@ -5,7 +5,6 @@ import io.tidelog.broker.ClusterHost;
 import io.tidelog.broker.StartupError;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ExecutionException;
-import java.util.concurrent.TimeUnit;
 import java.util.concurrent.TimeoutException;
 import org.apache.kafka.common.utils.Time;
 import org.slf4j.Logger;
@@ -46,7 +45,12 @@ final class StartupWait {
 
   /** Waits for a future that does not fail. */
   <T> T await(CompletableFuture<T> future) throws BrokerStartException {
-    while (true) {
+    return await(future, Long.MAX_VALUE);
+  }
+
+  /** Returns null at the deadline. */
+  private <T> T await(CompletableFuture<T> future, long deadlineMs) throws BrokerStartException {
+    while (nowMs() < deadlineMs) {
       if (host.fault().isDone()) {
         throw BrokerStartException.of(StartupError.JOIN_FAILED, host.fault().join());
       }
@@ -58,7 +62,7 @@ final class StartupWait {
         LOG.warn(reason);
       }
       try {
-        return future.get(POLL_MS, TimeUnit.MILLISECONDS);
+        return host.around().platform().await(future, POLL_MS);
       } catch (TimeoutException notYet) {
         continue;
       } catch (ExecutionException e) {
@@ -68,10 +72,11 @@ final class StartupWait {
         throw cancelled();
       }
     }
+    return null;
   }
 
   void pause(long millis) throws BrokerStartException {
-    await(new CompletableFuture<Void>().completeOnTimeout(null, millis, TimeUnit.MILLISECONDS));
+    await(new CompletableFuture<Void>(), nowMs() + millis);
   }
 
   long nowMs() {

@@ -1,5 +1,6 @@
 package io.tidelog.store;
 
+import io.tidelog.disk.Internal;
 import java.io.Closeable;
 import java.time.InstantSource;
 
@@ -25,6 +26,12 @@ public interface Scheduler extends Closeable {
    */
   default long elapsedMs(InstantSource wallClock) {
     return wallClock.millis();
+  }
+
+  /** The source of all other threads of this scheduler's node, and of its monotonic clock. */
+  @Internal
+  default Platform platform() {
+    return Platform.SYSTEM;
   }
 
   /**

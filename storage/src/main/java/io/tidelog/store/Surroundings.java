@@ -1,6 +1,7 @@
 package io.tidelog.store;
 
 import io.tidelog.disk.Disk;
+import io.tidelog.disk.Internal;
 import java.time.InstantSource;
 import java.util.random.RandomGenerator;
 
@@ -18,4 +19,10 @@ public record Surroundings(
     InstantSource clock,
     RandomGenerator random,
     Scheduler scheduler,
-    StoreEvents events) {}
+    StoreEvents events) {
+  /** The monotonic clock and the threads. */
+  @Internal
+  public Platform platform() {
+    return scheduler.platform();
+  }
+}

@@ -92,6 +92,7 @@ public final class Groups implements TopicsListener, Closeable {
             "group coordinator",
             OFFSETS_TOPIC,
             "tidelog-groups",
+            around.platform(),
             (offsets, executor) ->
                 RunningGroups.start(
                     offsets, topics, node.access(), settings, admission, around, executor));

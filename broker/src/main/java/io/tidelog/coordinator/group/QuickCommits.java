@@ -1,5 +1,6 @@
 package io.tidelog.coordinator.group;
 
+import io.tidelog.coordinator.EventQueues;
 import io.tidelog.coordinator.LazyCoordinator;
 import io.tidelog.coordinator.LedPartitions;
 import java.util.function.Supplier;
@@ -19,7 +20,7 @@ final class QuickCommits {
 
   private static final int MAX_BYTES_PER_CHAR = 3;
 
-  private final GroupEventQueues events;
+  private final EventQueues events;
   private final LedPartitions led;
   private final int partitionCount;
 
@@ -27,10 +28,7 @@ final class QuickCommits {
   private final boolean isEnabled;
 
   QuickCommits(
-      GroupEventQueues events,
-      LedPartitions led,
-      int partitionCount,
-      GroupCoordinatorConfig config) {
+      EventQueues events, LedPartitions led, int partitionCount, GroupCoordinatorConfig config) {
     this.events = events;
     this.led = led;
     this.partitionCount = partitionCount;

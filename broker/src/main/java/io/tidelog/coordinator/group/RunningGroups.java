@@ -3,6 +3,7 @@ package io.tidelog.coordinator.group;
 import com.yammer.metrics.core.MetricsRegistry;
 import io.tidelog.coordinator.ClockTime;
 import io.tidelog.coordinator.ClockTimer;
+import io.tidelog.coordinator.EventQueues;
 import io.tidelog.coordinator.LazyCoordinator;
 import io.tidelog.coordinator.LedPartitions;
 import io.tidelog.coordinator.StateLoader;
@@ -56,10 +57,11 @@ final class RunningGroups implements LazyCoordinator.Hosted {
     this.topics = topics;
     missed = topics.settings().isCluster() ? null : new MissedDeletions();
     GroupCoordinatorConfig config = settings.config();
-    ClockTime time = new ClockTime(around.clock());
+    ClockTime time = new ClockTime(around.clock(), around.platform());
     timer = new ClockTimer(time, around.scheduler());
     limits = new GroupLimits(topics.limits(), led, partitionCount, timer::nowMs);
-    GroupEventQueues events = new GroupEventQueues(config.numThreads());
+    EventQueues events =
+        new EventQueues(around.platform(), "tidelog-group-events-", config.numThreads());
     commits = new QuickCommits(events, led, partitionCount, config);
     coordinator =
         new GroupServices(

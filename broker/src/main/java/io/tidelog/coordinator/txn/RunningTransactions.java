@@ -2,6 +2,7 @@ package io.tidelog.coordinator.txn;
 
 import io.tidelog.coordinator.ClockTime;
 import io.tidelog.coordinator.ClockTimer;
+import io.tidelog.coordinator.EventQueues;
 import io.tidelog.coordinator.LazyCoordinator;
 import io.tidelog.coordinator.LedPartitions;
 import io.tidelog.coordinator.NoRuntimeMetrics;
@@ -18,7 +19,6 @@ import java.util.OptionalInt;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionException;
 import java.util.concurrent.Executor;
-import java.util.concurrent.Executors;
 import java.util.function.Function;
 import org.apache.kafka.common.TopicPartition;
 import org.apache.kafka.common.errors.CoordinatorLoadInProgressException;
@@ -30,7 +30,6 @@ import org.apache.kafka.coordinator.common.runtime.CoordinatorMetricsShard;
 import org.apache.kafka.coordinator.common.runtime.CoordinatorResult;
 import org.apache.kafka.coordinator.common.runtime.CoordinatorRuntime;
 import org.apache.kafka.coordinator.common.runtime.CoordinatorRuntime.CoordinatorReadOperation;
-import org.apache.kafka.coordinator.common.runtime.MultiThreadedEventProcessor;
 import org.apache.kafka.coordinator.transaction.TransactionMetadata;
 import org.apache.kafka.server.common.TransactionVersion;
 import org.apache.kafka.server.util.timer.TimerTask;
@@ -68,7 +67,7 @@ final class RunningTransactions implements LazyCoordinator.Hosted {
     this.topics = topics;
     isInCluster = topics.settings().isCluster();
     expiry = new TransactionExpiry(this::transactionVersion, ids::take, settings.idExpirationMs());
-    time = new ClockTime(around.clock());
+    time = new ClockTime(around.clock(), around.platform());
     timer = new ClockTimer(time, around.scheduler());
     runtime = runtime(executor, settings.loadBufferBytes());
   }
@@ -88,8 +87,7 @@ final class RunningTransactions implements LazyCoordinator.Hosted {
         .withTime(time)
         .withTimer(timer)
         .withWriteTimeout(WRITE_TIMEOUT)
-        .withEventProcessor(
-            new MultiThreadedEventProcessor(context, THREAD, 1, time, runtimeMetrics))
+        .withEventProcessor(new EventQueues(time.platform(), THREAD, 1))
         .withPartitionWriter(
             new StateWriter(
                 led,
@@ -105,7 +103,7 @@ final class RunningTransactions implements LazyCoordinator.Hosted {
         .withCoordinatorRuntimeMetrics(runtimeMetrics)
         .withCoordinatorMetrics(new NoShardMetrics())
         .withSerializer(format)
-        .withExecutorService(Executors.newCachedThreadPool())
+        .withExecutorService(time.platform().newPool(THREAD + "background-", 1))
         .withCachedBufferMaxBytesSupplier(() -> StateWriter.cachedBufferBytes(MAX_BUFFER_BYTES))
         .build();
   }

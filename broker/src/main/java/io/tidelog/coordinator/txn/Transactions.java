@@ -80,6 +80,7 @@ public final class Transactions implements TransactionAdmission, TopicsListener,
             "transaction coordinator",
             TRANSACTIONS_TOPIC,
             "tidelog-transactions",
+            around.platform(),
             (topic, executor) ->
                 RunningTransactions.start(
                     topic, topics, settings, ids, this::writeMarkers, around, executor));

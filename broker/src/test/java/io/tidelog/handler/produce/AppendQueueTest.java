@@ -11,6 +11,7 @@ import io.tidelog.protocol.RequestDecoder;
 import io.tidelog.protocol.Responder;
 import io.tidelog.protocol.Workers;
 import io.tidelog.security.acl.AccessControl;
+import io.tidelog.store.Platform;
 import io.tidelog.testkit.SimDisk;
 import java.io.IOException;
 import java.nio.ByteBuffer;
@@ -45,7 +46,8 @@ class AppendQueueTest {
   void start() throws IOException {
     topics = TestTopics.start(new SimDisk(1), Map.of());
     topics.create(NewTopic.named("orders").withPartitions(1));
-    handler = new ProduceHandler(topics.cache(), null, AccessControl.OPEN, new Workers());
+    handler =
+        new ProduceHandler(topics.cache(), null, AccessControl.OPEN, new Workers(Platform.SYSTEM));
   }
 
   @AfterEach

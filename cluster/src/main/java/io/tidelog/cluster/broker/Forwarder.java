@@ -2,7 +2,7 @@ package io.tidelog.cluster.broker;
 
 import io.tidelog.cluster.net.ControllerChannel;
 import io.tidelog.cluster.net.NodeContext;
-import io.tidelog.cluster.raft.RaftNode;
+import io.tidelog.cluster.raft.MetadataSource;
 import io.tidelog.protocol.Request;
 import java.io.Closeable;
 import java.util.HashMap;
@@ -46,14 +46,14 @@ final class Forwarder implements Closeable {
       Set.of(ApiKeys.DESCRIBE_QUORUM, ApiKeys.LIST_PARTITION_REASSIGNMENTS);
 
   private final NodeContext context;
-  private final RaftNode raft;
+  private final MetadataSource raft;
   private final MetadataFeed feed;
   private final ControllerChannel channel;
 
   /** By listener name. Guarded by itself. */
   private final Map<String, KafkaPrincipalBuilder> serdes = new HashMap<>();
 
-  Forwarder(NodeContext context, RaftNode raft, MetadataFeed feed) {
+  Forwarder(NodeContext context, MetadataSource raft, MetadataFeed feed) {
     this.context = context;
     this.raft = raft;
     this.feed = feed;
@@ -145,7 +145,7 @@ final class Forwarder implements Closeable {
     MetadataImage image = feed.current();
     FetchRequestData.FetchPartition partition =
         new FetchRequestData.FetchPartition()
-            .setCurrentLeaderEpoch(raft.client().leaderAndEpoch().epoch())
+            .setCurrentLeaderEpoch(raft.leaderAndEpoch().epoch())
             .setFetchOffset(image.offset() + 1)
             .setLastFetchedEpoch(image.provenance().lastContainedEpoch());
     FetchRequestData request =

@@ -3,8 +3,8 @@ package io.tidelog.cluster.broker;
 import io.tidelog.checkpoint.TopicPartition;
 import io.tidelog.cluster.net.ControllerChannel;
 import io.tidelog.cluster.net.NodeContext;
-import io.tidelog.cluster.net.RequestSender;
-import io.tidelog.cluster.raft.RaftNode;
+import io.tidelog.cluster.net.Sender;
+import io.tidelog.cluster.raft.MetadataSource;
 import io.tidelog.config.ConfigEdit;
 import io.tidelog.config.ConfigLookup;
 import io.tidelog.config.ConfigRules;
@@ -25,7 +25,6 @@ import java.util.Optional;
 import java.util.OptionalInt;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ExecutionException;
-import java.util.concurrent.TimeUnit;
 import java.util.concurrent.TimeoutException;
 import java.util.function.Consumer;
 import java.util.function.Function;
@@ -69,7 +68,7 @@ public final class KraftControl implements ClusterControl {
   private static final long HANDOVER_POLL_MS = 50;
 
   private final NodeContext context;
-  private final RaftNode raft;
+  private final MetadataSource raft;
   private final MetadataFeed feed;
   private final ControllerChannel heartbeats;
   private final ControllerChannel changes;
@@ -81,7 +80,7 @@ public final class KraftControl implements ClusterControl {
   private final ConfigAlteration configs;
 
   /** Guarded by itself, like the flag. */
-  private final Map<ApiKeys, RequestSender> toBrokers = new EnumMap<>(ApiKeys.class);
+  private final Map<ApiKeys, Sender> toBrokers = new EnumMap<>(ApiKeys.class);
 
   private boolean isClosed;
   private volatile DirectoryAssignments directories;
@@ -89,7 +88,7 @@ public final class KraftControl implements ClusterControl {
   /** Completes when the controller knows the directories of the replicas that startup found. */
   private CompletableFuture<Void> assigned;
 
-  public KraftControl(NodeContext context, RaftNode raft) {
+  public KraftControl(NodeContext context, MetadataSource raft) {
     this.context = context;
     this.raft = raft;
     feed = new MetadataFeed(context);
@@ -103,7 +102,7 @@ public final class KraftControl implements ClusterControl {
     configs =
         new ConfigAlteration(
             new ConfigRules(new ConfigLookup(context.settings().explicit(), context.nodeId())));
-    raft.loader().installPublishers(List.of(feed));
+    raft.publishTo(feed);
   }
 
   /** Completes with the first image that has caught up with the quorum. */
@@ -191,7 +190,7 @@ public final class KraftControl implements ClusterControl {
         lifecycle.askToShutDown().thenCompose(allowed -> feed.when(this::isFencedIn));
     while (!context.host().fault().isDone()) {
       try {
-        done.get(HANDOVER_POLL_MS, TimeUnit.MILLISECONDS);
+        context.around().platform().await(done, HANDOVER_POLL_MS);
         LOG.info("Broker {} has handed over its partitions", context.nodeId());
         return;
       } catch (TimeoutException | ExecutionException notYet) {
@@ -241,12 +240,12 @@ public final class KraftControl implements ClusterControl {
 
   @Override
   public OptionalInt activeController() {
-    return raft.client().leaderAndEpoch().leaderId();
+    return raft.leaderAndEpoch().leaderId();
   }
 
   @Override
   public short kraftVersion() {
-    return raft.client().kraftVersion().featureLevel();
+    return raft.kraftVersion();
   }
 
   @Override
@@ -284,7 +283,7 @@ public final class KraftControl implements ClusterControl {
   public CompletableFuture<AbstractResponse> sendToBroker(
       int brokerId, AbstractRequest.Builder<?> request) {
     Optional<Node> node = context.clients().broker(feed.current(), brokerId);
-    RequestSender sender;
+    Sender sender;
     synchronized (toBrokers) {
       if (isClosed || node.isEmpty()) {
         return CompletableFuture.failedFuture(
@@ -298,13 +297,8 @@ public final class KraftControl implements ClusterControl {
     return sender.send(node.get(), request, BROKER_REQUEST_MS);
   }
 
-  private RequestSender newSender(ApiKeys api) {
-    String name = context.threadPrefix() + api.name;
-    return new RequestSender(
-        name,
-        () -> context.clients().toBrokers(name, BROKER_REQUEST_MS, -1),
-        context.time(),
-        context.fatal());
+  private Sender newSender(ApiKeys api) {
+    return context.connector().toBrokers(context, context.threadPrefix() + api.name);
   }
 
   @Override
@@ -358,11 +352,11 @@ public final class KraftControl implements ClusterControl {
     heartbeats.close();
     changes.close();
     forwarder.close();
-    List<RequestSender> senders;
+    List<Sender> senders;
     synchronized (toBrokers) {
       isClosed = true;
       senders = List.copyOf(toBrokers.values());
     }
-    senders.forEach(RequestSender::close);
+    senders.forEach(Sender::close);
   }
 }

@@ -14,13 +14,14 @@ import java.util.PriorityQueue;
 import java.util.Queue;
 import java.util.Set;
 import java.util.concurrent.ConcurrentLinkedQueue;
-import java.util.concurrent.Semaphore;
-import java.util.concurrent.TimeUnit;
+import java.util.function.BooleanSupplier;
+import java.util.function.Function;
 import org.apache.kafka.common.Node;
 import org.apache.kafka.common.message.FetchRequestData;
 import org.apache.kafka.common.message.FetchResponseData;
 import org.apache.kafka.common.message.FetchResponseData.FetchableTopicResponse;
 import org.apache.kafka.common.message.FetchResponseData.PartitionData;
+import org.apache.kafka.common.protocol.ApiMessage;
 import org.apache.kafka.common.protocol.Errors;
 import org.apache.kafka.common.requests.FetchResponse;
 import org.apache.kafka.common.requests.ListOffsetsRequest;
@@ -29,16 +30,18 @@ import org.slf4j.LoggerFactory;
 
 /**
  * Fetches a set of partitions from one leader, one request at a time. {@link Follower} decides what
- * a response means for a log; this class decides what is requested, and when.
+ * a response means for a log; this class decides what is requested, and when. It never waits for
+ * the network: a {@link FetcherDriver} carries out its steps.
  *
  * <p>Partitions are added and removed only between requests. So a response always reaches the
  * Follower of the epoch that requested it, and the log fences that Follower if the epoch has ended.
  */
-final class Fetcher implements Runnable {
+public final class Fetcher {
   private static final Logger LOG = LoggerFactory.getLogger(Fetcher.class);
   private static final long THROTTLE_CHECK_MS = 100;
   private static final long POSITION_CHECK_MS = 1000;
   private static final long IDLE_MS = 60_000;
+  private static final Pause NO_PAUSE = new Pause(0);
 
   /** Fewer errors in a row are normal while a metadata change reaches all brokers. */
   private static final int QUIET_FAILURES = 8;
@@ -46,10 +49,9 @@ final class Fetcher implements Runnable {
   private final int leaderId;
   private final FetchHost host;
   private final FetchSettings settings;
-  private final LeaderClient client;
 
   private final Queue<Change> changes = new ConcurrentLinkedQueue<>();
-  private final Semaphore wakeUps = new Semaphore(0);
+
   private volatile boolean hasAdditions;
   private volatile boolean isStopped;
 
@@ -71,11 +73,34 @@ final class Fetcher implements Runnable {
 
   private record Change(FollowedPartition partition, boolean isAdded) {}
 
-  Fetcher(int leaderId, FetchHost host, LeaderClient client) {
+  /** What the driver does next. */
+  sealed interface Step {}
+
+  /** Waits this long or until it is woken, and then calls {@link #begin}. */
+  record Pause(long millis) implements Step {}
+
+  /**
+   * Sends a request. If that fails, the driver calls {@link #failed(IOException)}.
+   *
+   * @param isObsolete is asked after a wake-up, while no byte of the response has arrived
+   * @param then takes the response, or null if the request was obsolete
+   */
+  record Call(
+      Node leader,
+      ApiMessage request,
+      short version,
+      BooleanSupplier isObsolete,
+      Function<ApiMessage, Step> then)
+      implements Step {}
+
+  Fetcher(int leaderId, FetchHost host) {
     this.leaderId = leaderId;
     this.host = host;
     this.settings = host.settings();
-    this.client = client;
+  }
+
+  FetchSettings settings() {
+    return settings;
   }
 
   // ---- For other threads
@@ -89,39 +114,20 @@ final class Fetcher implements Runnable {
     changes.add(new Change(partition, false));
   }
 
-  /** Ends a wait if partitions were added. */
-  void wakeUp() {
-    if (hasAdditions) {
-      wakeUps.release();
-      client.wakeUp();
-    }
+  /** Whether partitions were added, so that the driver should be woken. */
+  boolean hasAdditions() {
+    return hasAdditions;
   }
 
-  /** The thread ends after the append that it is in, if any. */
+  /** No append begins after this. */
   void stop() {
     isStopped = true;
-    wakeUps.release();
-    client.cancel();
   }
 
-  // ---- The fetcher's thread
+  // ---- The driver's thread
 
-  @Override
-  public void run() {
-    try (client) {
-      while (!isStopped) {
-        long pauseMs = step();
-        if (pauseMs > 0 && wakeUps.tryAcquire(pauseMs, TimeUnit.MILLISECONDS)) {
-          wakeUps.drainPermits();
-        }
-      }
-    } catch (InterruptedException e) {
-      throw new IllegalStateException("A fetcher was interrupted", e);
-    }
-  }
-
-  /** Sends at most one Fetch and applies its response. Returns how long to pause. */
-  long step() {
+  /** Begins a round: one Fetch, and ListOffsets if its response calls for that. */
+  Step begin() {
     nowMs = host.nowMs();
     applyChanges();
     resumeDue();
@@ -129,19 +135,12 @@ final class Fetcher implements Runnable {
       checkPositions();
     }
     if (session.isEmpty()) {
-      return untilResumeMs(IDLE_MS);
+      return new Pause(untilResumeMs(IDLE_MS));
     }
-    try {
-      if (leader == null) {
-        leader =
-            host.endpoint(leaderId)
-                .orElseThrow(() -> new IOException("It has no inter-broker listener"));
-      }
-      fetch();
-      return 0;
-    } catch (IOException e) {
-      return failed(e);
+    if (leader == null) {
+      leader = host.endpoint(leaderId).orElse(null);
     }
+    return leader == null ? failed(new IOException("It has no inter-broker listener")) : fetch();
   }
 
   private void applyChanges() {
@@ -207,30 +206,35 @@ final class Fetcher implements Runnable {
         && host.isThrottled(partition.topic, partition.key.index());
   }
 
-  private void fetch() throws IOException {
+  private Step fetch() {
     short version = host.fetchVersion();
     FetchRequestData request =
         host.newFetch(version)
             .setMinBytes(settings.minBytes())
             .setMaxWaitMs((int) untilResumeMs(settings.maxWaitMs()));
     session.fill(request, settings.partitionBytes());
-    FetchResponseData response =
-        (FetchResponseData) client.call(leader, request, version, this::shouldAbandon);
+    return new Call(
+        leader,
+        request,
+        version,
+        this::shouldAbandon,
+        response -> fetched((FetchResponseData) response));
+  }
+
+  private Step fetched(FetchResponseData response) {
     nowMs = host.nowMs();
     if (response == null) {
       session.restart();
       mayAbandonAtMs = nowMs + settings.maxWaitMs();
-      return;
+      return NO_PAUSE;
     }
     session.accept(response);
     if (response.errorCode() != Errors.NONE.code()) {
-      throw new IOException("It responded with " + Errors.forCode(response.errorCode()));
+      return failed(new IOException("It responded with " + Errors.forCode(response.errorCode())));
     }
     succeeded();
     apply(response);
-    if (!outOfRange.isEmpty()) {
-      resolveOutOfRange();
-    }
+    return outOfRange.isEmpty() ? NO_PAUSE : listOffsets();
   }
 
   /**
@@ -329,12 +333,23 @@ final class Fetcher implements Runnable {
   }
 
   /** OFFSET_OUT_OF_RANGE does not say where the leader's log begins and ends. */
-  private void resolveOutOfRange() throws IOException {
+  private Step listOffsets() {
     List<FollowedPartition> partitions = List.copyOf(outOfRange);
     outOfRange.clear();
-    LeaderOffsets offsets = new LeaderOffsets(client, leader, host.nodeId(), partitions);
-    Map<FollowedPartition, Long> starts = offsets.at(ListOffsetsRequest.EARLIEST_TIMESTAMP);
-    Map<FollowedPartition, Long> ends = offsets.at(ListOffsetsRequest.LATEST_TIMESTAMP);
+    LeaderOffsets offsets = new LeaderOffsets(leader, host.nodeId(), partitions);
+    return offsets.at(
+        ListOffsetsRequest.EARLIEST_TIMESTAMP,
+        starts ->
+            offsets.at(
+                ListOffsetsRequest.LATEST_TIMESTAMP,
+                ends -> reposition(partitions, offsets, starts, ends)));
+  }
+
+  private Step reposition(
+      List<FollowedPartition> partitions,
+      LeaderOffsets offsets,
+      Map<FollowedPartition, Long> starts,
+      Map<FollowedPartition, Long> ends) {
     for (FollowedPartition partition : partitions) {
       if (!starts.containsKey(partition) || !ends.containsKey(partition)) {
         backOff(partition, "ListOffsets failed with " + offsets.errorOf(partition), false);
@@ -352,6 +367,7 @@ final class Fetcher implements Runnable {
         failed(partition, e);
       }
     }
+    return NO_PAUSE;
   }
 
   // ---- Errors
@@ -395,7 +411,8 @@ final class Fetcher implements Runnable {
     session.remove(partition);
   }
 
-  private long failed(IOException e) {
+  /** Ends a round whose request has failed. */
+  Pause failed(IOException e) {
     session.restart();
     failures++;
     if (!isStopped && !hasReportedFailure && (failures > QUIET_FAILURES || isUnusual(e))) {
@@ -407,7 +424,7 @@ final class Fetcher implements Runnable {
           e.getMessage() == null ? "The connection was closed" : e.getMessage());
     }
     leader = null; // It may have registered with another address.
-    return settings.backoffAfter(failures);
+    return new Pause(settings.backoffAfter(failures));
   }
 
   /** A timeout or a failed login is not the ordinary sign of a leader that has stopped. */

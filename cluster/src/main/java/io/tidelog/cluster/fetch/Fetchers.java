@@ -2,7 +2,6 @@ package io.tidelog.cluster.fetch;
 
 import io.tidelog.cluster.fetch.FollowedPartition.Key;
 import io.tidelog.cluster.net.NodeContext;
-import io.tidelog.cluster.net.Threads;
 import io.tidelog.controller.ClusterControl;
 import io.tidelog.replica.CombinedNode;
 import io.tidelog.replica.MetadataCache;
@@ -23,7 +22,7 @@ import org.apache.kafka.image.MetadataImage;
 
 /**
  * Gives each partition that this broker follows to a fetcher of its leader, and starts and stops
- * the fetchers' threads.
+ * the fetchers.
  */
 public final class Fetchers implements ReplicaListener, Closeable {
   /** The first version with the broker epoch. Later ones add nothing that a follower needs. */
@@ -32,6 +31,7 @@ public final class Fetchers implements ReplicaListener, Closeable {
   private final NodeContext context;
   private final ReplicaManager replicas;
   private final FetchHost host;
+  private final FetcherDriver.Factory factory;
 
   /** Guarded by this, like the next three fields. */
   private final Map<Key, Assignment> assignments = new HashMap<>();
@@ -40,7 +40,7 @@ public final class Fetchers implements ReplicaListener, Closeable {
   private final Map<Integer, Running[]> byLeader = new HashMap<>();
 
   /** Includes those that are stopping. */
-  private final List<Thread> threads = new ArrayList<>();
+  private final List<FetcherDriver> drivers = new ArrayList<>();
 
   private boolean isClosed;
 
@@ -48,14 +48,17 @@ public final class Fetchers implements ReplicaListener, Closeable {
 
   private static final class Running {
     final Fetcher fetcher;
+    final FetcherDriver driver;
     int partitions;
 
-    Running(Fetcher fetcher) {
+    Running(Fetcher fetcher, FetcherDriver driver) {
       this.fetcher = fetcher;
+      this.driver = driver;
     }
   }
 
-  private Fetchers(NodeContext context, CombinedNode node) {
+  private Fetchers(NodeContext context, CombinedNode node, FetcherDriver.Factory factory) {
+    this.factory = factory;
     this.context = context;
     this.replicas = node.replicas().orElseThrow();
     this.host =
@@ -68,8 +71,9 @@ public final class Fetchers implements ReplicaListener, Closeable {
   }
 
   /** Starts to fetch the partitions that a broker follows, now and later. */
-  public static Fetchers start(NodeContext context, CombinedNode node) {
-    Fetchers fetchers = new Fetchers(context, node);
+  public static Fetchers start(
+      NodeContext context, CombinedNode node, FetcherDriver.Factory factory) {
+    Fetchers fetchers = new Fetchers(context, node, factory);
     fetchers.replicas.addListener(fetchers);
     return fetchers;
   }
@@ -129,18 +133,11 @@ public final class Fetchers implements ReplicaListener, Closeable {
 
   private Running startFetcher(int leaderId, int index) throws IOException {
     String name = context.threadPrefix() + "fetcher-" + leaderId + "-" + index;
-    LeaderClient client =
-        new LeaderConnection(
-            name, () -> context.clients().channelsToBrokers(name), host.settings(), context.time());
-    Fetcher fetcher = new Fetcher(leaderId, host, client);
-    Thread thread = new Thread(fetcher, name);
-    thread.setDaemon(true);
-    thread.setUncaughtExceptionHandler(
-        (failed, e) -> context.fatal().handleFault("Thread " + name + " failed", e));
-    threads.removeIf(old -> !old.isAlive());
-    threads.add(thread);
-    thread.start();
-    return new Running(fetcher);
+    Fetcher fetcher = new Fetcher(leaderId, host);
+    FetcherDriver driver = factory.start(context, name, fetcher);
+    drivers.removeIf(FetcherDriver::hasEnded);
+    drivers.add(driver);
+    return new Running(fetcher, driver);
   }
 
   @Override
@@ -150,11 +147,12 @@ public final class Fetchers implements ReplicaListener, Closeable {
         if (all[i] == null) {
           continue;
         }
-        if (all[i].partitions > 0 && !isClosed) {
-          all[i].fetcher.wakeUp();
-        } else {
+        if (all[i].partitions == 0 || isClosed) {
           all[i].fetcher.stop();
+          all[i].driver.stop();
           all[i] = null;
+        } else if (all[i].fetcher.hasAdditions()) {
+          all[i].driver.wakeUp();
         }
       }
     }
@@ -164,13 +162,13 @@ public final class Fetchers implements ReplicaListener, Closeable {
   @Override
   public void close() {
     replicas.removeListener(this);
-    List<Thread> running;
+    List<FetcherDriver> running;
     synchronized (this) {
       isClosed = true;
       published(MetadataImage.EMPTY);
-      running = List.copyOf(threads);
+      running = List.copyOf(drivers);
     }
-    running.forEach(Threads::join);
+    running.forEach(FetcherDriver::join);
   }
 
   private record BrokerHost(

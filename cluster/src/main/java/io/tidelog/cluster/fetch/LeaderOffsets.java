@@ -1,9 +1,9 @@
 package io.tidelog.cluster.fetch;
 
-import java.io.IOException;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
+import java.util.function.Function;
 import org.apache.kafka.common.Node;
 import org.apache.kafka.common.TopicPartition;
 import org.apache.kafka.common.message.ListOffsetsRequestData;
@@ -19,24 +19,30 @@ final class LeaderOffsets {
   /** Every KRaft broker supports it. */
   private static final short VERSION = 7;
 
-  private final LeaderClient client;
   private final Node leader;
   private final int nodeId;
   private final Map<TopicPartition, FollowedPartition> partitions = new HashMap<>();
   private final Map<FollowedPartition, Errors> errors = new HashMap<>();
 
-  LeaderOffsets(LeaderClient client, Node leader, int nodeId, List<FollowedPartition> partitions) {
-    this.client = client;
+  LeaderOffsets(Node leader, int nodeId, List<FollowedPartition> partitions) {
+
     this.leader = leader;
     this.nodeId = nodeId;
     partitions.forEach(
         each -> this.partitions.put(new TopicPartition(each.topic, each.key.index()), each));
   }
 
-  /** The offsets for one of ListOffsets' special timestamps. A partition with an error has none. */
-  Map<FollowedPartition, Long> at(long timestamp) throws IOException {
-    ListOffsetsResponseData response =
-        (ListOffsetsResponseData) client.call(leader, request(timestamp), VERSION, () -> false);
+  /** Requests the offsets for a special timestamp. A partition with an error has none. */
+  Fetcher.Call at(long timestamp, Function<Map<FollowedPartition, Long>, Fetcher.Step> then) {
+    return new Fetcher.Call(
+        leader,
+        request(timestamp),
+        VERSION,
+        () -> false,
+        response -> then.apply(offsetsIn((ListOffsetsResponseData) response)));
+  }
+
+  private Map<FollowedPartition, Long> offsetsIn(ListOffsetsResponseData response) {
     Map<FollowedPartition, Long> offsets = new HashMap<>();
     for (ListOffsetsTopicResponse topic : response.topics()) {
       for (ListOffsetsPartitionResponse found : topic.partitions()) {

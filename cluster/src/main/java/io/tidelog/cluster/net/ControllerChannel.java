@@ -26,7 +26,7 @@ public final class ControllerChannel implements Closeable {
 
   private final NodeContext context;
   private final Supplier<Optional<Node>> leader;
-  private final RequestSender sender;
+  private final Sender sender;
   private final Set<CompletableFuture<AbstractResponse>> pending = ConcurrentHashMap.newKeySet();
   private volatile boolean isClosed;
 
@@ -38,12 +38,7 @@ public final class ControllerChannel implements Closeable {
     this.context = context;
     this.leader = leader;
     String name = context.threadPrefix() + purpose;
-    this.sender =
-        new RequestSender(
-            name,
-            () -> context.clients().toControllers(name, 30_000),
-            context.time(),
-            context.fatal());
+    this.sender = context.connector().toControllers(context, name);
   }
 
   /**

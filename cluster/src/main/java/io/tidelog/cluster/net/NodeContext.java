@@ -26,6 +26,7 @@ public record NodeContext(
     ClusterHost host,
     NodeIdentity identity,
     NodeClients clients,
+    Connector connector,
     Time time,
     Metrics metrics,
     ScheduledExecutorService timer) {

@@ -1,6 +1,5 @@
 package io.tidelog.cluster.net;
 
-import java.io.Closeable;
 import java.util.ArrayDeque;
 import java.util.ArrayList;
 import java.util.Deque;
@@ -32,7 +31,7 @@ import org.slf4j.LoggerFactory;
  * Sends requests to other nodes on one thread, in order for each node. It replaces Kafka's
  * InterBrokerSendThread, which ends the JVM after an unexpected exception. Thread-safe.
  */
-public final class RequestSender implements Closeable {
+public final class RequestSender implements Sender {
   private static final Logger LOG = LoggerFactory.getLogger(RequestSender.class);
   private static final long IDLE_POLL_MS = 60_000;
 
@@ -71,11 +70,7 @@ public final class RequestSender implements Closeable {
     this.faults = faults;
   }
 
-  /**
-   * Sends a request once. The future fails with NetworkException if the connection cannot be made
-   * or is lost, with TimeoutException, with AuthenticationException, or with
-   * UnsupportedVersionException.
-   */
+  @Override
   public CompletableFuture<AbstractResponse> send(
       Node node, AbstractRequest.Builder<?> request, long timeoutMs) {
     Call call = new Call(node, request, time.hiResClockMs() + timeoutMs, new CompletableFuture<>());
@@ -101,7 +96,7 @@ public final class RequestSender implements Closeable {
     return call.response();
   }
 
-  /** Closes the connection to a node, which fails the requests that wait for it. */
+  @Override
   public void disconnect(Node node) {
     post(network -> network.disconnect(node.idString()));
   }

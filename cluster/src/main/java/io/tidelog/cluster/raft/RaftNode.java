@@ -45,6 +45,7 @@ import org.apache.kafka.metadata.MetadataRecordSerde;
 import org.apache.kafka.raft.Endpoints;
 import org.apache.kafka.raft.FileQuorumStateStore;
 import org.apache.kafka.raft.KafkaRaftClient;
+import org.apache.kafka.raft.LeaderAndEpoch;
 import org.apache.kafka.raft.MetadataLogConfig;
 import org.apache.kafka.raft.QuorumConfig;
 import org.apache.kafka.raft.RaftMessage;
@@ -58,7 +59,7 @@ import org.apache.kafka.server.util.KafkaScheduler;
  * This node's copy of the metadata log, as a voter or an observer of the quorum, and the loader
  * that turns it into images. The broker and the controller of a node share it.
  */
-public final class RaftNode implements Closeable {
+public final class RaftNode implements MetadataSource, Closeable {
   private static final TopicPartition PARTITION = Topic.CLUSTER_METADATA_TOPIC_PARTITION;
 
   /** Long enough for a leader to tell the voters that it resigns. */
@@ -271,12 +272,28 @@ public final class RaftNode implements Closeable {
     return logDirectory;
   }
 
-  /** The latest image. It is empty until the loader has caught up with the quorum. */
+  @Override
   public MetadataImage image() {
     return image;
   }
 
-  /** The active controller, if this node knows one and its address. */
+  @Override
+  public LeaderAndEpoch leaderAndEpoch() {
+    return client.leaderAndEpoch();
+  }
+
+  @Override
+  public short kraftVersion() {
+    return client.kraftVersion().featureLevel();
+  }
+
+  @Override
+  @SuppressWarnings("FutureReturnValueIgnored") // the loader reports its own faults
+  public void publishTo(MetadataPublisher publisher) {
+    loader.installPublishers(List.of(publisher));
+  }
+
+  @Override
   public Optional<Node> leader() {
     OptionalInt id = client.leaderAndEpoch().leaderId();
     return id.isPresent() ? client.voterNode(id.getAsInt(), listener) : Optional.empty();

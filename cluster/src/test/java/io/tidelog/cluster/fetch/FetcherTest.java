@@ -51,7 +51,7 @@ class FetcherTest {
   private final SimDisk disk = new SimDisk(1);
   private final Queue<Reply> replies = new ArrayDeque<>();
   private final Host host = new Host();
-  private final Fetcher fetcher = new Fetcher(2, host, new ScriptedLeader());
+  private final Fetcher fetcher = new Fetcher(2, host);
   private LogStore store;
 
   /** The last Fetch. */
@@ -122,7 +122,11 @@ class FetcherTest {
   /** One round in which the leader sends these partitions. */
   private void round(PartitionData... partitions) {
     replies.add(isObsolete -> response(SESSION, partitions));
-    assertThat(fetcher.step()).isZero();
+    assertThat(step()).isZero();
+  }
+
+  private long step() {
+    return FetcherThread.step(fetcher, new ScriptedLeader());
   }
 
   private List<FetchPartition> sent() {
@@ -173,12 +177,12 @@ class FetcherTest {
         isObsolete -> {
           throw new IOException("Connection reset");
         });
-    assertThat(fetcher.step()).isEqualTo(10);
+    assertThat(step()).isEqualTo(10);
 
     replies.add(
         isObsolete ->
             new FetchResponseData().setErrorCode(Errors.FETCH_SESSION_ID_NOT_FOUND.code()));
-    assertThat(fetcher.step()).isEqualTo(20);
+    assertThat(step()).isEqualTo(20);
     assertThat(sent()).hasSize(2);
     assertThat(request.sessionId()).isEqualTo(SESSION);
 
@@ -197,7 +201,7 @@ class FetcherTest {
     replies.add(isObsolete -> response(0, records(1, 0, EPOCH, 0)));
     replies.add(isObsolete -> response(0));
 
-    IntStream.range(0, 3).forEach(i -> fetcher.step());
+    IntStream.range(0, 3).forEach(i -> step());
 
     assertThat(positions()).containsExactly("2@0", "0@1", "1@1");
   }
@@ -233,7 +237,7 @@ class FetcherTest {
           follow(log, EPOCH + 1);
           return response(SESSION, records(0, 0, EPOCH, 1));
         });
-    fetcher.step();
+    step();
 
     round();
 
@@ -255,7 +259,7 @@ class FetcherTest {
             obsolete.add(isObsolete.getAsBoolean());
             return isObsolete.getAsBoolean() ? null : response(SESSION);
           });
-      fetcher.step();
+      step();
     }
 
     assertThat(obsolete).containsExactly(false, true, false, false);
@@ -286,7 +290,7 @@ class FetcherTest {
             response(SESSION, FetchResponse.partitionResponse(0, Errors.OFFSET_OUT_OF_RANGE)));
     replies.add(isObsolete -> offset(40));
     replies.add(isObsolete -> offset(90));
-    fetcher.step();
+    step();
 
     round();
 
@@ -333,7 +337,7 @@ class FetcherTest {
     PartitionLog log = follow(0).follower.log();
     disk.limitSpace(50);
     round(records(0, 0, EPOCH, 0));
-    assertThat(fetcher.step()).isEqualTo(10);
+    assertThat(step()).isEqualTo(10);
 
     disk.limitSpace(1L << 40);
     host.nowMs += 10;

@@ -1,8 +1,9 @@
-package io.tidelog.coordinator.group;
+package io.tidelog.coordinator;
 
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
+import io.tidelog.store.Platform;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.concurrent.CompletableFuture;
@@ -15,10 +16,10 @@ import org.apache.kafka.coordinator.common.runtime.CoordinatorEvent;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Test;
 
-class GroupEventQueuesTest {
+class EventQueuesTest {
   private static final String POOL = "tidelog-group-events-";
 
-  private final GroupEventQueues queues = new GroupEventQueues(2);
+  private final EventQueues queues = new EventQueues(Platform.SYSTEM, "tidelog-group-events-", 2);
   private final CompletableFuture<Void> release = new CompletableFuture<>();
 
   /**

@@ -1,14 +1,15 @@
-package io.tidelog.coordinator.group;
+package io.tidelog.coordinator;
 
+import io.tidelog.store.Platform;
 import java.util.ArrayDeque;
 import java.util.Deque;
 import java.util.Map;
+import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ConcurrentHashMap;
-import java.util.concurrent.LinkedBlockingQueue;
+import java.util.concurrent.ExecutionException;
 import java.util.concurrent.RejectedExecutionException;
-import java.util.concurrent.ThreadPoolExecutor;
 import java.util.concurrent.TimeUnit;
-import java.util.concurrent.atomic.AtomicInteger;
+import java.util.concurrent.TimeoutException;
 import java.util.function.BooleanSupplier;
 import java.util.function.Supplier;
 import org.apache.kafka.common.errors.NotCoordinatorException;
@@ -18,17 +19,18 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Runs the group coordinator's events, one at a time and in order for each partition. A pool of
- * threads runs them, except for those of {@link #runOnCaller}. Thread-safe.
+ * Runs a coordinator's events, one at a time and in order for each partition. A pool of threads
+ * runs them, except for those of {@link #runOnCaller}. Thread-safe.
  */
-final class GroupEventQueues implements CoordinatorEventProcessor {
-  private static final Logger LOG = LoggerFactory.getLogger(GroupEventQueues.class);
+public final class EventQueues implements CoordinatorEventProcessor {
+  private static final Logger LOG = LoggerFactory.getLogger(EventQueues.class);
 
   /** The write, its flush and the new high watermark. Then other partitions get the thread. */
   private static final int EVENTS_PER_TURN = 3;
 
   private final Map<Integer, PartitionQueue> queues = new ConcurrentHashMap<>();
-  private final ThreadPoolExecutor pool;
+  private final Platform platform;
+  private final Platform.Pool pool;
   private volatile boolean isClosed;
 
   /**
@@ -36,18 +38,11 @@ final class GroupEventQueues implements CoordinatorEventProcessor {
    */
   private record Queued(CoordinatorEvent event, boolean isFromCaller) {}
 
-  GroupEventQueues(int threads) {
-    AtomicInteger started = new AtomicInteger();
-    pool =
-        new ThreadPoolExecutor(
-            threads,
-            threads,
-            0,
-            TimeUnit.SECONDS,
-            new LinkedBlockingQueue<>(),
-            work -> new Thread(work, "tidelog-group-events-" + started.getAndIncrement()));
+  public EventQueues(Platform platform, String threadPrefix, int threads) {
+    this.platform = platform;
+    pool = platform.newPool(threadPrefix, threads);
     // A thread that failed to start later would leave its partition busy for good.
-    pool.prestartAllCoreThreads();
+    pool.keepThreads();
   }
 
   @Override
@@ -66,7 +61,7 @@ final class GroupEventQueues implements CoordinatorEventProcessor {
    *
    * @param isQuick is asked while no event of the partition runs; false leaves all to the pool
    */
-  <T> T runOnCaller(int partition, BooleanSupplier isQuick, Supplier<T> call) {
+  public <T> T runOnCaller(int partition, BooleanSupplier isQuick, Supplier<T> call) {
     PartitionQueue queue = queueOf(partition);
     if (!queue.tryClaim()) {
       return call.get();
@@ -96,12 +91,14 @@ final class GroupEventQueues implements CoordinatorEventProcessor {
     while (!pool.isTerminated()) {
       try {
         for (PartitionQueue queue : queues.values()) {
-          queue.awaitIdle();
+          platform.await(queue.idle(), Long.MAX_VALUE);
         }
         pool.shutdown();
         pool.awaitTermination(1, TimeUnit.MINUTES);
       } catch (InterruptedException e) {
         isInterrupted = true;
+      } catch (ExecutionException | TimeoutException impossible) {
+        throw new IllegalStateException(impossible);
       }
     }
     if (isInterrupted) {
@@ -113,12 +110,12 @@ final class GroupEventQueues implements CoordinatorEventProcessor {
     try {
       if (isClosed) {
         // Clients retry NOT_COORDINATOR, but not UNKNOWN_SERVER_ERROR.
-        event.complete(new NotCoordinatorException("The group coordinator is shutting down."));
+        event.complete(new NotCoordinatorException("The coordinator is shutting down."));
       } else {
         event.run();
       }
     } catch (Throwable thrown) {
-      LOG.error("{} of the group coordinator failed", event, thrown);
+      LOG.error("{} of a coordinator failed", event, thrown);
       event.complete(thrown);
     }
   }
@@ -132,9 +129,12 @@ final class GroupEventQueues implements CoordinatorEventProcessor {
     /** Null unless it is the turn of a caller of {@link #runOnCaller}. */
     private Thread caller;
 
+    /** Completes when the last turn after {@link #close} has ended. */
+    private final CompletableFuture<Void> idle = new CompletableFuture<>();
+
     synchronized void add(CoordinatorEvent event, boolean isFirst) {
       if (isClosed) {
-        throw new RejectedExecutionException("The group coordinator is shut down.");
+        throw new RejectedExecutionException("The coordinator is shut down.");
       }
       Queued queued = new Queued(event, Thread.currentThread().equals(caller));
       if (isFirst) {
@@ -186,14 +186,12 @@ final class GroupEventQueues implements CoordinatorEventProcessor {
       if (isBusy) {
         pool.execute(this::takeTurn);
       } else if (isClosed) {
-        notifyAll();
+        idle.complete(null);
       }
     }
 
-    synchronized void awaitIdle() throws InterruptedException {
-      while (isBusy) {
-        wait();
-      }
+    synchronized CompletableFuture<Void> idle() {
+      return isBusy ? idle : CompletableFuture.completedFuture(null);
     }
   }
 }
