@@ -58,7 +58,7 @@ final class Elections {
     Partition now = wanted.get(partition.index());
     return now != null
         && now.leaderEpoch() == partition.leaderEpoch()
-        && now.log() == partition.log();
+        && now.isSameReplica(partition);
   }
 
   /** The coordinator gets no further call. */

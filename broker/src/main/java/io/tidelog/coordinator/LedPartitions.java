@@ -60,7 +60,7 @@ public final class LedPartitions {
   /** Whether this partition is loaded, and its log can take a batch without waiting. */
   public boolean canAppendAtOnce(int index, int maxBytes) {
     Led led = byIndex.get(index);
-    return led != null && led.settled.isDone() && led.partition.log().canAppendAtOnce(maxBytes);
+    return led != null && led.settled.isDone() && led.partition.canAppendAtOnce(maxBytes);
   }
 
   Optional<Led> find(TopicPartition partition) {

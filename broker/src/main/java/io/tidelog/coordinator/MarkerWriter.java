@@ -87,8 +87,7 @@ public final class MarkerWriter {
 
   private static CompletableFuture<Void> append(Partition partition, EndTransactionMarker marker) {
     try {
-      return partition.awaitCommit(
-          partition.log().appendMarker(marker, partition.leaderEpoch()).lastOffset());
+      return partition.awaitCommit(partition.appendMarker(marker).lastOffset());
     } catch (FencedLogException e) {
       return CompletableFuture.failedFuture(new NotLeaderOrFollowerException(e.getMessage(), e));
     } catch (ProducerStateException rejected) {

@@ -1,7 +1,7 @@
 package io.tidelog.coordinator;
 
-import io.tidelog.log.PartitionLog;
 import io.tidelog.producer.EndTransactionMarker;
+import io.tidelog.replica.Partition;
 import java.io.IOException;
 import java.util.HashMap;
 import java.util.Map;
@@ -11,11 +11,10 @@ import org.apache.kafka.coordinator.common.runtime.CoordinatorPlayback;
 
 /**
  * Ends the transactions whose markers may have been in a gap of a coordinator's log. They get the
- * outcome that a read_committed consumer sees, not that of the producer's next transaction. It does
- * nothing in a cluster, where only markers end transactions.
+ * outcome that a read_committed consumer sees, not that of the producer's next transaction.
  */
 final class MissingMarkers {
-  private final PartitionLog log;
+  private final Partition partition;
   private final CoordinatorPlayback<?> playback;
   private final Map<Long, Open> open = new HashMap<>();
 
@@ -24,16 +23,13 @@ final class MissingMarkers {
 
   private record Open(long producerId, short epoch, long offset) {}
 
-  MissingMarkers(PartitionLog log, CoordinatorPlayback<?> playback) {
-    this.log = log;
+  MissingMarkers(Partition partition, CoordinatorPlayback<?> playback) {
+    this.partition = partition;
     this.playback = playback;
   }
 
   /** Call before each batch is replayed. */
   void before(RecordBatch batch) throws IOException {
-    if (log.isReplica()) {
-      return;
-    }
     if (batch.baseOffset() > next) {
       gapEnd = batch.baseOffset();
     }
@@ -59,7 +55,8 @@ final class MissingMarkers {
 
   /** If the real marker follows after all, it finds nothing left to end. */
   private void settle(Open transaction) throws IOException {
-    log.transactionOutcome(transaction.producerId, transaction.offset)
+    partition
+        .inferredOutcome(transaction.producerId, transaction.offset)
         .ifPresent(
             outcome ->
                 playback.replayEndTransactionMarker(

@@ -39,7 +39,7 @@ public final class OtherBrokers {
     return topics
         .find(name.topic())
         .flatMap(topic -> topic.partition(name.partition()))
-        .map(partition -> partition.leaderId(self))
+        .map(partition -> partition.state().leader)
         .filter(id -> id != self)
         .orElse(NO_LEADER);
   }

@@ -71,18 +71,15 @@ public final class StateLoader<U> implements CoordinatorLoader<U> {
     Led target = found.get();
     Partition source = target.partition();
     BooleanSupplier wanted =
-        () -> !closed && led.find(partition).equals(found) && !isFenced(source);
+        () -> !closed && led.find(partition).equals(found) && !source.isFenced();
     long askedMs = time.milliseconds();
     StateReplay<U> replay =
-        new StateReplay<>(source.log(), playback, records.apply(source.index()), bufferBytes);
+        new StateReplay<>(source, playback, records.apply(source.index()), bufferBytes);
     Runnable load =
         () -> {
           try {
             long startMs = time.milliseconds();
-            if (hasOtherCopy(source)) {
-              replay.failOnCorruption();
-            }
-            if (!replay.run(wanted) || isFenced(source)) {
+            if (!replay.run(wanted) || source.isFenced()) {
               throw notLed(partition);
             }
             result.complete(replay.summary(askedMs, startMs, time.milliseconds()));
@@ -90,29 +87,16 @@ public final class StateLoader<U> implements CoordinatorLoader<U> {
             giveUp(target, result, e);
           }
         };
-    if (source.log().isReplica()) {
-      // The wait fails if the log is fenced, and also if the ISR is too small after the commit.
-      CompletableFuture<?> unused =
-          source
-              .awaitCommit(source.log().view().end() - 1)
-              .whenCompleteAsync((committed, failure) -> load.run(), executor);
-    } else {
-      executor.execute(load);
-    }
+    // The wait fails if the log is fenced, and also if the ISR is too small after the commit.
+    CompletableFuture<?> unused =
+        source
+            .awaitInheritedRecords()
+            .whenCompleteAsync((committed, failure) -> load.run(), executor);
     return result;
   }
 
-  private static boolean isFenced(Partition partition) {
-    return !partition.isStillLeader() || (partition.leader() != null && partition.log().isClosed());
-  }
-
-  /** A replica outside the ISR counts too: skipping a range would move committed offsets back. */
-  private static boolean hasOtherCopy(Partition partition) {
-    return partition.leader() != null && partition.state().replicas.length > 1;
-  }
-
   private static void giveUp(Led target, CompletableFuture<LoadSummary> result, Throwable cause) {
-    if (isFenced(target.partition())) {
+    if (target.partition().isFenced()) {
       // The partition will be unloaded. The runtime could apply a failure to its next load.
       target.settled().complete(null);
       return;
@@ -120,7 +104,7 @@ public final class StateLoader<U> implements CoordinatorLoader<U> {
     if (!(cause instanceof NotLeaderOrFollowerException)) {
       LOG.error(
           "Could not load the coordinator state from {}, so its groups or transactions are unavailable: {}",
-          target.partition().log().topicPartition(),
+          target.partition().topicPartition(),
           cause.getMessage());
     }
     result.completeExceptionally(cause);

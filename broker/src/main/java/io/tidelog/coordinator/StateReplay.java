@@ -2,8 +2,8 @@ package io.tidelog.coordinator;
 
 import io.tidelog.log.LogSlice;
 import io.tidelog.log.LogView;
-import io.tidelog.log.PartitionLog;
 import io.tidelog.log.ReadUpTo;
+import io.tidelog.replica.Partition;
 import io.tidelog.segment.LostOffsetsException;
 import java.io.IOException;
 import java.nio.ByteBuffer;
@@ -21,7 +21,8 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Replays one log into a coordinator's state and skips corrupt ranges. Used once, by one thread.
+ * Replays one log into a coordinator's state and, if there is no other replica, skips corrupt
+ * ranges. Used once, by one thread.
  *
  * <p>The coordinator keeps a snapshot of every state between the committed and the written offset.
  * To bound the heap, the replay commits every {@value #COMMIT_INTERVAL} offsets and at the high
@@ -33,7 +34,7 @@ final class StateReplay<U> {
   private static final Logger LOG = LoggerFactory.getLogger(StateReplay.class);
   private static final long COMMIT_INTERVAL = 16_384;
 
-  private final PartitionLog log;
+  private final Partition partition;
   private final CoordinatorPlayback<U> playback;
   private final Deserializer<U> records;
   private final int bufferBytes;
@@ -43,20 +44,17 @@ final class StateReplay<U> {
   private long committed;
   private long recordCount;
   private long sizeBytes;
-  private boolean skipsCorruption = true;
 
   StateReplay(
-      PartitionLog log, CoordinatorPlayback<U> playback, Deserializer<U> records, int bufferBytes) {
-    this.log = log;
+      Partition partition,
+      CoordinatorPlayback<U> playback,
+      Deserializer<U> records,
+      int bufferBytes) {
+    this.partition = partition;
     this.playback = playback;
     this.records = records;
     this.bufferBytes = bufferBytes;
-    this.missing = new MissingMarkers(log, playback);
-  }
-
-  /** For a log of which another broker has a copy: that broker should serve the state instead. */
-  void failOnCorruption() {
-    skipsCorruption = false;
+    this.missing = new MissingMarkers(partition, playback);
   }
 
   /**
@@ -65,8 +63,8 @@ final class StateReplay<U> {
    * @throws IllegalStateException if a record is unreadable; the message names its log and offset
    */
   boolean run(BooleanSupplier wanted) throws IOException {
-    long offset = log.view().start();
-    for (long end = log.view().end(); offset < end; end = log.view().end()) {
+    long offset = partition.offsets().start();
+    for (long end = partition.offsets().end(); offset < end; end = partition.offsets().end()) {
       if (!wanted.getAsBoolean()) {
         return false;
       }
@@ -96,17 +94,20 @@ final class StateReplay<U> {
       }
       return read.sizeInBytes() == 0 ? end : offset;
     } catch (LostOffsetsException lost) {
-      if (!skipsCorruption) {
+      // A replica outside the ISR counts too: skipping a range would move committed offsets back.
+      if (partition.state().replicas.length > 1) {
         throw lost;
       }
       LOG.error(
-          "Skipped a corrupt range while loading {}: {}", log.topicPartition(), lost.getMessage());
+          "Skipped a corrupt range while loading {}: {}",
+          partition.topicPartition(),
+          lost.getMessage());
       return Math.min(lost.stretch().part().endOffset(), end);
     }
   }
 
   private MemoryRecords read(long offset) throws IOException {
-    LogSlice slice = log.read(offset, bufferBytes, ReadUpTo.LOG_END);
+    LogSlice slice = partition.read(offset, bufferBytes, ReadUpTo.LOG_END);
     try {
       if (buffer.capacity() < slice.sizeBytes()) {
         buffer = ByteBuffer.allocate(slice.sizeBytes());
@@ -136,13 +137,13 @@ final class StateReplay<U> {
       } catch (UnknownRecordTypeException e) {
         LOG.warn(
             "{} at offset {}: skipped a record of unknown type {}",
-            log.topicPartition(),
+            partition.topicPartition(),
             entry.offset(),
             e.unknownType());
       } catch (RuntimeException e) {
         throw new IllegalStateException(
             "%s at offset %d: the coordinator cannot replay the record: %s"
-                .formatted(log.topicPartition(), entry.offset(), e.getMessage()),
+                .formatted(partition.topicPartition(), entry.offset(), e.getMessage()),
             e);
       }
     }
@@ -162,7 +163,7 @@ final class StateReplay<U> {
    * watermark.
    */
   private void reached(long offset) {
-    LogView view = log.view();
+    LogView view = partition.offsets();
     boolean commit =
         offset == view.highWatermark()
             || (offset < view.highWatermark() && offset - committed >= COMMIT_INTERVAL);

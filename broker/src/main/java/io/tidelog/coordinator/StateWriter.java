@@ -2,12 +2,8 @@ package io.tidelog.coordinator;
 
 import io.tidelog.config.SystemLimits;
 import io.tidelog.coordinator.LedPartitions.Led;
-import io.tidelog.log.AppendSource;
-import io.tidelog.log.CommitStatus;
 import io.tidelog.log.FencedLogException;
 import io.tidelog.log.LogClosedException;
-import io.tidelog.log.LogListener;
-import io.tidelog.log.PartitionLog;
 import io.tidelog.producer.EndTransactionMarker;
 import io.tidelog.producer.EndTransactionMarker.Outcome;
 import io.tidelog.producer.FirstBatch;
@@ -16,6 +12,7 @@ import io.tidelog.producer.TransactionGuard;
 import io.tidelog.producer.TransactionProtocol;
 import io.tidelog.record.InvalidBatchException;
 import io.tidelog.replica.Partition;
+import io.tidelog.replica.PartitionListener;
 import java.io.IOException;
 import java.util.Collections;
 import java.util.Map;
@@ -45,8 +42,7 @@ import org.slf4j.LoggerFactory;
  * <p>The coordinator predicts the end offset of each append and reloads the partition if it is
  * wrong. The prediction holds because clients may not produce to this topic.
  *
- * <p>In a cluster, appends and the high watermark are bound to the leader epoch in which the state
- * was loaded.
+ * <p>Appends and the high watermark are bound to the leader epoch in which the state was loaded.
  */
 public final class StateWriter implements PartitionWriter {
   private static final Logger LOG = LoggerFactory.getLogger(StateWriter.class);
@@ -100,11 +96,10 @@ public final class StateWriter implements PartitionWriter {
   @Override
   public void registerListener(TopicPartition partition, Listener listener) {
     Partition source = led.require(partition);
-    PartitionLog log = source.log();
     HighWatermarkWatch watch = new HighWatermarkWatch(partition, source, listener);
     watches.put(listener, watch);
-    log.addListener(watch);
-    watch.moved(log);
+    source.addListener(watch);
+    watch.changed();
     led.find(partition).ifPresent(loaded -> loaded.settled().complete(null));
   }
 
@@ -119,7 +114,7 @@ public final class StateWriter implements PartitionWriter {
   /** While a new leader epoch is loading, a write can only come from the previous one's state. */
   private Partition writable(TopicPartition partition) {
     Led found = led.find(partition).orElse(null);
-    if (found == null || (found.partition().log().isReplica() && !found.settled().isDone())) {
+    if (found == null || !found.settled().isDone()) {
       throw new NotLeaderOrFollowerException("This broker is not the leader of " + partition);
     }
     return found.partition();
@@ -134,7 +129,7 @@ public final class StateWriter implements PartitionWriter {
     Partition target = writable(partition);
     target.requireMinIsr();
     return configs.computeIfAbsent(
-        target.log().settings().maxMessageBytes(),
+        target.settings().maxMessageBytes(),
         maxBatchBytes -> new LogConfig(Map.of("max.message.bytes", maxBatchBytes)));
   }
 
@@ -153,7 +148,7 @@ public final class StateWriter implements PartitionWriter {
       MemoryRecords records,
       short transactionVersion) {
     Partition target = writable(partition);
-    int limitBytes = target.log().settings().maxMessageBytes();
+    int limitBytes = target.settings().maxMessageBytes();
     if (records.sizeInBytes() > limitBytes) {
       throw new RecordTooLargeException(
           "%s accepts batches of up to %d bytes, but this one has %d. Increase the topic's max.message.bytes."
@@ -184,15 +179,12 @@ public final class StateWriter implements PartitionWriter {
   private long append(
       Partition target, MemoryRecords records, VerificationGuard guard, short transactionVersion)
       throws IOException {
-    PartitionLog log = target.log();
     if (records.firstBatch().isControlBatch()) {
       EndTransactionMarker marker = markerIn(records.firstBatch(), transactionVersion);
-      return log.appendMarker(marker, target.leaderEpoch()).lastOffset() + 1;
+      return target.appendMarker(marker).lastOffset() + 1;
     }
     TransactionGuard verified = guards.getOrDefault(guard, TransactionGuard.NONE);
-    return log.append(records.buffer(), target.leaderEpoch(), AppendSource.COORDINATOR, verified)
-            .lastOffset()
-        + 1;
+    return target.appendState(records.buffer(), verified).lastOffset() + 1;
   }
 
   private static EndTransactionMarker markerIn(RecordBatch batch, short transactionVersion) {
@@ -219,7 +211,7 @@ public final class StateWriter implements PartitionWriter {
         new FirstBatch(
             producerId, producerEpoch, io.tidelog.record.RecordBatch.NO_SEQUENCE, rule.protocol());
     try {
-      Optional<TransactionGuard> guard = led.require(partition).log().guardTransaction(first);
+      Optional<TransactionGuard> guard = led.require(partition).guardTransaction(first, true);
       if (guard.isEmpty()) {
         return CompletableFuture.completedFuture(VerificationGuard.SENTINEL);
       }
@@ -248,7 +240,7 @@ public final class StateWriter implements PartitionWriter {
   @Override
   public CompletableFuture<Void> deleteRecords(TopicPartition partition, long beforeOffset) {
     try {
-      led.require(partition).log().advanceStart(beforeOffset);
+      led.require(partition).advanceStart(beforeOffset);
       return CompletableFuture.completedFuture(null);
     } catch (IOException e) {
       return CompletableFuture.failedFuture(new KafkaStorageException(e.getMessage(), e));
@@ -256,7 +248,7 @@ public final class StateWriter implements PartitionWriter {
   }
 
   /** Reports each increase of the high watermark once and in order, although the callers race. */
-  private static final class HighWatermarkWatch implements LogListener {
+  private static final class HighWatermarkWatch implements PartitionListener {
     private final TopicPartition partition;
     private final Partition source;
     private final Listener listener;
@@ -270,18 +262,17 @@ public final class StateWriter implements PartitionWriter {
 
     /** Nothing is reported after this returns. */
     void stop() {
-      source.log().removeListener(this);
+      source.removeListener(this);
       synchronized (this) {
         reported = Long.MAX_VALUE;
       }
     }
 
     @Override
-    public synchronized void moved(PartitionLog moved) {
-      long highWatermark = moved.view().highWatermark();
+    public synchronized void changed() {
+      long highWatermark = source.offsets().highWatermark();
       // After the epoch has ended, these offsets may hold the records of another leader.
-      if (highWatermark > reported
-          && moved.commitStatus(source.leaderEpoch(), highWatermark) == CommitStatus.COMMITTED) {
+      if (highWatermark > reported && source.isCommitted(highWatermark)) {
         reported = highWatermark;
         listener.onHighWatermarkUpdated(partition, highWatermark);
       }

@@ -1,12 +1,10 @@
 package io.tidelog.replica;
 
-import io.tidelog.log.LogListener;
-import io.tidelog.log.PartitionLog;
 import java.util.concurrent.CompletableFuture;
 import org.apache.kafka.common.protocol.Errors;
 
 /** Waits until a partition's high watermark has passed an offset within one leader epoch. */
-final class HighWatermarkWaiter implements LogListener {
+final class HighWatermarkWaiter implements PartitionListener {
   private final Partition partition;
   private final long offset;
   private final CompletableFuture<Void> passed = new CompletableFuture<>();
@@ -17,20 +15,19 @@ final class HighWatermarkWaiter implements LogListener {
   }
 
   static CompletableFuture<Void> await(Partition partition, long offset) {
-    PartitionLog log = partition.log();
     HighWatermarkWaiter waiter = new HighWatermarkWaiter(partition, offset);
-    waiter.moved(log);
+    waiter.changed();
     if (!waiter.passed.isDone()) {
-      log.addListener(waiter);
+      partition.addListener(waiter);
       CompletableFuture<?> unused =
-          waiter.passed.whenComplete((done, failure) -> log.removeListener(waiter));
-      waiter.moved(log); // It may have advanced before the listener was added.
+          waiter.passed.whenComplete((done, failure) -> partition.removeListener(waiter));
+      waiter.changed(); // It may have advanced before the listener was added.
     }
     return waiter.passed;
   }
 
   @Override
-  public void moved(PartitionLog log) {
+  public void changed() {
     Errors result = partition.commitResult(offset);
     if (result == Errors.NONE) {
       passed.complete(null);
@@ -38,7 +35,7 @@ final class HighWatermarkWaiter implements LogListener {
       passed.completeExceptionally(
           result.exception(
               "Offset %d of %s is not acknowledged: %s."
-                  .formatted(offset, log.topicPartition(), reason(result))));
+                  .formatted(offset, partition.topicPartition(), reason(result))));
     }
   }
 

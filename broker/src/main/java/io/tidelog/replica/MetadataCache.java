@@ -90,6 +90,11 @@ public final class MetadataCache {
     return lastCopies;
   }
 
+  /** Whether no other replica can restore the lost offsets of this one. */
+  public boolean isLastCopy(Partition partition) {
+    return partition.state().replicas.length == 1 || lastCopies.contains(partition.log());
+  }
+
   public NodeIdentity node() {
     return node;
   }

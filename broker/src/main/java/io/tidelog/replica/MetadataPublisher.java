@@ -88,7 +88,8 @@ final class MetadataPublisher implements ChangePublisher {
   }
 
   private void open(TopicImage topic, MetadataImage image) throws IOException {
-    cache.put(logs.open(topic, logSettings(image, topic.name()), cache.trafficOf(topic.id())));
+    LogSettings settings = logSettings(image, topic.name());
+    cache.put(logs.open(topic, settings, cache.trafficOf(topic.id()), cache.node().nodeId()));
   }
 
   private void applyConfigs(MetadataDelta delta, MetadataImage next) {

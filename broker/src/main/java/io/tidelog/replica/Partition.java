@@ -1,80 +1,189 @@
 package io.tidelog.replica;
 
+import io.tidelog.checkpoint.TopicPartition;
+import io.tidelog.disk.WouldBlockException;
+import io.tidelog.log.AppendSource;
+import io.tidelog.log.Appended;
+import io.tidelog.log.Appender;
+import io.tidelog.log.CommitStatus;
+import io.tidelog.log.EpochEnd;
+import io.tidelog.log.LogSettings;
+import io.tidelog.log.LogSlice;
+import io.tidelog.log.LogView;
+import io.tidelog.log.OffsetAtTime;
 import io.tidelog.log.PartitionLog;
-import io.tidelog.replication.Follower;
+import io.tidelog.log.ReadUpTo;
+import io.tidelog.producer.ActiveProducer;
+import io.tidelog.producer.EndTransactionMarker;
+import io.tidelog.producer.FirstBatch;
+import io.tidelog.producer.TransactionGuard;
 import io.tidelog.replication.FollowerProgress;
 import io.tidelog.replication.Leader;
+import java.io.IOException;
+import java.nio.ByteBuffer;
+import java.nio.file.Path;
 import java.util.List;
+import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
+import java.util.function.IntPredicate;
 import org.apache.kafka.common.errors.NotEnoughReplicasException;
 import org.apache.kafka.common.errors.NotLeaderOrFollowerException;
 import org.apache.kafka.common.protocol.Errors;
 import org.apache.kafka.metadata.PartitionRegistration;
 
 /**
- * A partition as of one metadata image, with this broker's replica if it has one. A single node
- * leads every partition.
+ * A partition as of one metadata image, in the role that this broker has for it. Handlers and
+ * coordinators use only this interface, so they work alike on a single node and in a cluster.
  *
- * @param index the partition's index, from 0
- * @param leaderEpoch the epoch for appends and for validating a client's epoch
- * @param log null if this broker has no replica; closed when the replica is removed
- * @param state its leader, replicas and ISR; null on a single node
- * @param leader null unless this broker leads the partition in a cluster
- * @param follower null unless this broker follows a leader
+ * <p>The defaults describe a replica that does not lead. A method without a comment is the one of
+ * {@link PartitionLog}.
  */
-public record Partition(
-    int index,
-    int leaderEpoch,
-    PartitionLog log,
-    PartitionRegistration state,
-    Leader leader,
-    Follower follower) {
+public sealed interface Partition
+    permits SoleReplica, LeaderReplica, FollowerReplica, IdleReplica, NotHosted {
+  int index();
 
-  /** A partition of a single node. */
-  public Partition(int index, int leaderEpoch, PartitionLog log) {
-    this(index, leaderEpoch, log, null, null, null);
+  /** Its leader, replicas and ISR in the metadata. */
+  PartitionRegistration state();
+
+  /**
+   * The local log, for the code that manages or inspects replicas. It is closed when the replica is
+   * removed.
+   *
+   * @throws NotLeaderOrFollowerException this broker has no replica
+   */
+  PartitionLog log();
+
+  // ---- Role
+
+  /** The epoch for appends and for validating a client's epoch. */
+  default int leaderEpoch() {
+    return state().leaderEpoch;
   }
 
   /** Whether this broker has a replica. */
-  public boolean isLocal() {
-    return log != null;
+  default boolean isLocal() {
+    return true;
+  }
+
+  /** Whether both have the same local log, in whatever roles. */
+  default boolean isSameReplica(Partition other) {
+    return isLocal() && other.isLocal() && log() == other.log();
   }
 
   /** Whether this broker was the leader in this value's image. */
-  public boolean isLeader() {
-    return state == null || leader != null;
+  default boolean isLeader() {
+    return false;
   }
 
   /**
    * Whether this broker still leads in this value's epoch. If so, the log was not truncated since
    * the epoch began, so ask after a read.
    */
-  public boolean isStillLeader() {
-    return state == null || (leader != null && log.ledEpoch() == leaderEpoch);
+  default boolean isStillLeader() {
+    return false;
   }
 
-  /** The leader's broker id, or -1. */
-  public int leaderId(int thisNode) {
-    return state == null ? thisNode : state.leader;
-  }
-
-  /** The broker ids of the replicas, the preferred leader first. */
-  public int[] replicas(int thisNode) {
-    return state == null ? new int[] {thisNode} : state.replicas.clone();
+  /** Whether another leader or leader epoch has taken over, or is about to. */
+  default boolean isFenced() {
+    return !isStillLeader();
   }
 
   /** The in-sync replicas. A leader learns of a change before the metadata shows it. */
-  public int[] isr(int thisNode) {
-    if (leader != null) {
-      return leader.isr();
-    }
-    return state == null ? new int[] {thisNode} : state.isr.clone();
+  default int[] isr() {
+    return state().isr.clone();
   }
 
-  /** The progress of the other replicas; empty unless this broker leads in a cluster. */
-  public List<FollowerProgress> followers() {
-    return leader == null ? List.of() : leader.followers();
+  /** The progress of the other replicas; empty unless this broker leads. */
+  default List<FollowerProgress> followers() {
+    return List.of();
   }
+
+  /** Records a follower's fetch, after {@link #divergence} has found none. */
+  default Errors onFollowerFetch(int replicaId, long brokerEpoch, long offset, long startOffset) {
+    return Errors.NOT_LEADER_OR_FOLLOWER;
+  }
+
+  // ---- The local replica
+
+  default TopicPartition topicPartition() {
+    return log().topicPartition();
+  }
+
+  default LogSettings settings() {
+    return log().settings();
+  }
+
+  default Path directory() {
+    return log().directory();
+  }
+
+  default long sizeBytes() {
+    return log().sizeBytes();
+  }
+
+  default boolean isClosed() {
+    return log().isClosed();
+  }
+
+  default void addListener(PartitionListener listener) {
+    log().addListener(listener);
+  }
+
+  default void removeListener(PartitionListener listener) {
+    log().removeListener(listener);
+  }
+
+  // ---- Appending
+
+  /** The same object in every role of a replica, so offers that are grouped by it stay in order. */
+  default Appender appender() {
+    return log();
+  }
+
+  /** Appends a coordinator's batch in this value's epoch. */
+  default Appended appendState(ByteBuffer batch, TransactionGuard guard) throws IOException {
+    return log().append(batch, leaderEpoch(), AppendSource.COORDINATOR, guard);
+  }
+
+  default Appended appendMarker(EndTransactionMarker marker) throws IOException {
+    return log().appendMarker(marker, leaderEpoch());
+  }
+
+  default boolean canAppendAtOnce(int maxBytes) {
+    return log().canAppendAtOnce(maxBytes);
+  }
+
+  /**
+   * The guard for a batch that starts a transaction here; empty if the transaction is open.
+   *
+   * @throws WouldBlockException another thread holds the log's lock, and this one may not wait
+   */
+  default Optional<TransactionGuard> guardTransaction(FirstBatch batch, boolean mayWait) {
+    return mayWait ? log().guardTransaction(batch) : log().tryGuardTransaction(batch);
+  }
+
+  default List<ActiveProducer> activeProducers() {
+    return log().activeProducers();
+  }
+
+  default Optional<ActiveProducer> activeProducer(long producerId) {
+    return log().activeProducer(producerId);
+  }
+
+  /**
+   * The outcome of a transaction whose marker may be lost. Empty in a cluster, where only markers
+   * end transactions.
+   */
+  default Optional<EndTransactionMarker.Outcome> inferredOutcome(long producerId, long offset)
+      throws IOException {
+    return Optional.empty();
+  }
+
+  default void advanceStart(long offset) throws IOException {
+    log().advanceStart(offset);
+  }
+
+  // ---- Committing
 
   /**
    * Call this before an append that will wait for its commit.
@@ -82,31 +191,25 @@ public record Partition(
    * @throws NotLeaderOrFollowerException this broker is not the leader
    * @throws NotEnoughReplicasException the ISR is smaller than min.insync.replicas
    */
-  public void requireMinIsr() {
-    if (state == null) {
-      return;
-    }
+  default void requireMinIsr() {
     if (!isStillLeader()) {
       throw Errors.NOT_LEADER_OR_FOLLOWER.exception();
     }
-    if (leader.isUnderMinIsr()) {
-      throw new NotEnoughReplicasException(
-          "%s has %d in-sync replica(s), which is fewer than min.insync.replicas."
-              .formatted(log.topicPartition(), leader.isr().length));
-    }
+  }
+
+  /** Whether the offsets below this one are committed, and hold what this epoch put there. */
+  default boolean isCommitted(long endOffset) {
+    return log().commitStatus(leaderEpoch(), endOffset) == CommitStatus.COMMITTED;
   }
 
   /**
    * The result so far of an append in this epoch. It is REQUEST_TIMED_OUT while the high watermark
    * may still pass the offset, and KAFKA_STORAGE_ERROR if the log was closed before that.
    */
-  public Errors commitResult(long lastOffset) {
-    boolean isClosed = log.isClosed(); // Read first: a clean close commits what it has synced.
-    return switch (log.commitStatus(leaderEpoch, lastOffset + 1)) {
-      case COMMITTED ->
-          leader != null && leader.isUnderMinIsr()
-              ? Errors.NOT_ENOUGH_REPLICAS_AFTER_APPEND
-              : Errors.NONE;
+  default Errors commitResult(long lastOffset) {
+    boolean isClosed = isClosed(); // Read first: a clean close commits what it has synced.
+    return switch (log().commitStatus(leaderEpoch(), lastOffset + 1)) {
+      case COMMITTED -> Errors.NONE;
       case FENCED -> Errors.NOT_LEADER_OR_FOLLOWER;
       case PENDING -> isClosed ? Errors.KAFKA_STORAGE_ERROR : Errors.REQUEST_TIMED_OUT;
     };
@@ -116,7 +219,74 @@ public record Partition(
    * Completes when {@link #commitResult} is final, on the thread that changed the log, and fails
    * with the exception of its error. It has no timeout. Cancel the future to stop waiting.
    */
-  public CompletableFuture<Void> awaitCommit(long lastOffset) {
+  default CompletableFuture<Void> awaitCommit(long lastOffset) {
     return HighWatermarkWaiter.await(this, lastOffset);
+  }
+
+  /** Like {@link #awaitCommit}, for all that an earlier leader may have acknowledged. */
+  default CompletableFuture<Void> awaitInheritedRecords() {
+    return awaitCommit(offsets().end() - 1);
+  }
+
+  // ---- Offsets
+
+  /** The log start offset, last stable offset, high watermark and log end offset at one moment. */
+  default LogView offsets() {
+    return log().view();
+  }
+
+  /** False if another replica may have reported a higher high watermark than this one has. */
+  default boolean isHighWatermarkCurrent() {
+    return false;
+  }
+
+  /** The lowest log start offset of this replica and its live followers; -1 if one is unknown. */
+  default long lowWatermark(IntPredicate isAlive) {
+    return offsets().start();
+  }
+
+  default OffsetAtTime offsetAtTime(long timestampMs, ReadUpTo bound) throws IOException {
+    return log().offsetAtTime(timestampMs, bound);
+  }
+
+  default OffsetAtTime offsetOfMaxTimestamp() throws IOException {
+    return log().offsetOfMaxTimestamp();
+  }
+
+  default int epochAt(long offset) {
+    return log().epochAt(offset);
+  }
+
+  /** The end offset of an epoch. The current epoch ends at the log end, even if it is empty. */
+  default EpochEnd endOfEpoch(int epoch) {
+    return epoch == leaderEpoch() ? new EpochEnd(epoch, offsets().end()) : log().endOfEpoch(epoch);
+  }
+
+  /**
+   * The last epoch that a reader's log may share with this one, and its end offset.
+   *
+   * @return null if the logs have not diverged
+   */
+  default EpochEnd divergence(int lastFetchedEpoch, long fetchOffset) {
+    return Leader.diverging(log(), lastFetchedEpoch, fetchOffset);
+  }
+
+  // ---- Reading
+
+  /**
+   * Reads on an event loop.
+   *
+   * @throws WouldBlockException the read must complete later: a worker calls {@link #read}
+   */
+  default LogSlice tryRead(long offset, int maxBytes, ReadUpTo bound) throws IOException {
+    return log().tryRead(offset, maxBytes, bound);
+  }
+
+  default LogSlice read(long offset, int maxBytes, ReadUpTo bound) throws IOException {
+    return log().read(offset, maxBytes, bound);
+  }
+
+  default int load(LogSlice slice, long offset, int maxAheadBytes) {
+    return log().load(slice, offset, maxAheadBytes);
   }
 }

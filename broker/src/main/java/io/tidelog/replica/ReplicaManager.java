@@ -227,7 +227,7 @@ public final class ReplicaManager implements Closeable {
   private void announce(Topic old, Topic topic, List<PartitionLog> reassigned) {
     for (Partition partition : topic.partitions()) {
       Partition before = partitionOf(old, partition.index());
-      if (Roles.continues(before, partition.state(), partition.log())) {
+      if (Roles.continues(before, partition)) {
         continue;
       }
       if (partition.isLocal()) {
@@ -251,8 +251,8 @@ public final class ReplicaManager implements Closeable {
   private void tick() {
     for (Topic topic : cache.all()) {
       for (Partition partition : topic.partitions()) {
-        if (partition.leader() != null) {
-          partition.leader().tick();
+        if (partition instanceof LeaderReplica led) {
+          led.leader().tick();
         }
       }
     }

@@ -50,46 +50,61 @@ final class Roles implements LeaderHost {
       Partition old, int index, PartitionRegistration state, PartitionLog log, int minIsr) {
     int epoch = state.leaderEpoch;
     if (continues(old, state, log)) {
-      if (old.leader() != null) {
-        old.leader().update(state, minIsr);
+      if (old instanceof LeaderReplica led) {
+        led.leader().update(state, minIsr);
       }
-      return state.equals(old.state())
-          ? old
-          : new Partition(index, epoch, log, state, old.leader(), old.follower());
+      return state.equals(old.state()) ? old : withState(old, state);
     }
     if (old != null) {
       end(old);
     }
+    if (log == null) {
+      return new NotHosted(index, state);
+    }
     try {
-      if (log != null && state.leader == nodeId) {
-        Leader leader = Leader.begin(log, nodeId, state, minIsr, this);
-        return new Partition(index, epoch, log, state, leader, null);
+      if (state.leader == nodeId) {
+        return new LeaderReplica(index, state, log, Leader.begin(log, nodeId, state, minIsr, this));
       }
       // One fetch would bring a closed log back into the ISR, where it would hold up every produce.
-      if (log != null && state.leader >= 0 && !log.isClosed()) {
-        return new Partition(index, epoch, log, state, null, Follower.begin(log, epoch));
+      if (state.leader >= 0 && !log.isClosed()) {
+        return new FollowerReplica(index, state, log, Follower.begin(log, epoch));
       }
     } catch (LogClosedException | FencedLogException failed) {
       LOG.error("A replica has no role in leader epoch {}: {}", epoch, failed.getMessage());
     }
-    return new Partition(index, epoch, log, state, null, null);
+    return new IdleReplica(index, state, log);
   }
 
-  /** Whether a partition keeps its log and its role. */
-  static boolean continues(Partition old, PartitionRegistration state, PartitionLog log) {
+  private static Partition withState(Partition old, PartitionRegistration state) {
+    if (old instanceof LeaderReplica led) {
+      return new LeaderReplica(old.index(), state, old.log(), led.leader());
+    }
+    if (old instanceof FollowerReplica following) {
+      return new FollowerReplica(old.index(), state, old.log(), following.follower());
+    }
+    return old.isLocal()
+        ? new IdleReplica(old.index(), state, old.log())
+        : new NotHosted(old.index(), state);
+  }
+
+  /** Whether a partition has kept its log and its role. */
+  static boolean continues(Partition old, Partition next) {
+    return continues(old, next.state(), next.isLocal() ? next.log() : null);
+  }
+
+  private static boolean continues(Partition old, PartitionRegistration state, PartitionLog log) {
     return old != null
-        && old.log() == log
+        && (old.isLocal() ? old.log() == log : log == null)
         && old.leaderEpoch() == state.leaderEpoch
         && old.state().leader == state.leader;
   }
 
   /** Fences the appends and waits of the partition's epoch. */
   static void end(Partition partition) {
-    if (partition.leader() != null) {
-      partition.leader().close();
-    }
-    if (partition.follower() != null) {
-      partition.follower().close();
+    if (partition instanceof LeaderReplica led) {
+      led.leader().close();
+    } else if (partition instanceof FollowerReplica following) {
+      following.follower().close();
     }
   }
 

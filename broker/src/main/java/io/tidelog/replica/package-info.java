@@ -1,6 +1,7 @@
 /**
  * Job: applies the metadata image to the local partition logs, and gives handlers and coordinators
- * the topics with their logs. In a cluster it also gives each local replica its role.
+ * each {@link io.tidelog.replica.Partition} in its role. In a cluster it also gives each local
+ * replica its role.
  *
  * <p>This package is internal and may change in any release.
  *
@@ -8,8 +9,8 @@
  * io.tidelog.replica.MetadataCache}. {@code MetadataPublisher} fills it on a single node, and
  * {@link io.tidelog.replica.ReplicaManager} in a cluster.
  *
- * <p>Uses: checkpoint, config, controller, disk, log, metadata, metrics, replication, security.acl,
- * store, Kafka's image classes, slf4j.
+ * <p>Uses: checkpoint, config, controller, disk, log, metadata, metrics, producer, replication,
+ * security.acl, store, Kafka's image classes, slf4j.
  *
  * <p>Threads: any thread may read the cache. After startup only the controller's thread changes it
  * and calls its listeners. In a cluster the metadata thread does, under the replica manager's lock,

@@ -7,6 +7,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import static org.assertj.core.api.Assertions.tuple;
 
+import io.tidelog.replica.FollowerReplica;
 import io.tidelog.replica.Partition;
 import io.tidelog.replica.ReplicaListener;
 import io.tidelog.replica.Topic;
@@ -71,7 +72,7 @@ class ReplicaManagerTest {
 
               @Override
               public void becameFollower(Topic of, Partition partition) {
-                events.add(partition.follower() == null ? "waits" : "follows");
+                events.add(partition instanceof FollowerReplica ? "follows" : "waits");
               }
 
               @Override

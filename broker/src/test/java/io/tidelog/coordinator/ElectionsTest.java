@@ -4,6 +4,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import io.tidelog.coordinator.LedPartitions.Led;
 import io.tidelog.replica.Partition;
+import io.tidelog.replica.SoleReplica;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.concurrent.CompletableFuture;
@@ -15,7 +16,7 @@ class ElectionsTest {
   private final Elections elections = new Elections(new Coordinator());
 
   private void leadIn(int epoch) {
-    elections.follow(List.of(new Partition(0, epoch, null)));
+    elections.follow(List.of(new SoleReplica(0, 1, epoch, null)));
   }
 
   @Test

@@ -5,7 +5,7 @@ import io.tidelog.checkpoint.TopicPartition;
 import io.tidelog.disk.NioDisk;
 import io.tidelog.log.LogSettings;
 import io.tidelog.log.PartitionLog;
-import io.tidelog.replica.Partition;
+import io.tidelog.replica.SoleReplica;
 import io.tidelog.store.LogStore;
 import io.tidelog.store.StoreEvents;
 import io.tidelog.store.StoreSettings;
@@ -56,7 +56,7 @@ public final class OffsetsLog implements AutoCloseable {
         found.isPresent()
             ? found.get()
             : store.create(name, new TopicId(1, 2), LogSettings.of(settings));
-    led.add(new Partition(0, LEADER_EPOCH, log));
+    led.add(new SoleReplica(0, 1, LEADER_EPOCH, log)).settled().complete(null);
   }
 
   /** What another one has left in a directory. */

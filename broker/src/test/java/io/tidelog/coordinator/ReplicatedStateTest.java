@@ -10,7 +10,7 @@ import io.tidelog.disk.NioDisk;
 import io.tidelog.log.AppendSource;
 import io.tidelog.log.LogSettings;
 import io.tidelog.log.PartitionLog;
-import io.tidelog.replica.Partition;
+import io.tidelog.replica.LeaderReplica;
 import io.tidelog.replication.Leader;
 import io.tidelog.replication.LeaderHost;
 import io.tidelog.segment.LostOffsetsException;
@@ -96,7 +96,7 @@ class ReplicatedStateTest {
             .setPartitionEpoch(epoch)
             .build();
     leader = Leader.begin(log, SELF, state, isr.length, new Host());
-    return led.add(new Partition(0, epoch, log, state, leader, null));
+    return led.add(new LeaderReplica(0, state, log, leader));
   }
 
   private Led electWithUncommittedRecords() throws IOException {

@@ -28,6 +28,7 @@ class StateLoaderTest {
   void start(@TempDir Path directory) throws IOException {
     offsets = new OffsetsLog(directory, Map.of());
     offsets.append(OffsetsLog.commits(0, 10));
+    offsets.led.add(offsets.led.require(OffsetsLog.NAME)); // It is not loaded yet.
     loader =
         new StateLoader<>(
             offsets.led,

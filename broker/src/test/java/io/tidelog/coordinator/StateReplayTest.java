@@ -30,7 +30,10 @@ class StateReplayTest {
 
   private StateReplay<CoordinatorRecord> replay(OffsetsLog offsets) {
     return new StateReplay<>(
-        offsets.log, playback, new GroupCoordinatorRecordSerde(), BUFFER_BYTES);
+        offsets.led.require(OffsetsLog.NAME),
+        playback,
+        new GroupCoordinatorRecordSerde(),
+        BUFFER_BYTES);
   }
 
   @Test

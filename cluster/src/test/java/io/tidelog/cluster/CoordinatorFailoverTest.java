@@ -8,6 +8,7 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import io.tidelog.broker.BrokerInternals;
 import io.tidelog.coordinator.LazyCoordinator;
 import io.tidelog.metrics.snapshot.GroupLag;
+import io.tidelog.replica.LeaderReplica;
 import io.tidelog.replica.Partition;
 import io.tidelog.testkit.Sample;
 import java.io.IOException;
@@ -140,8 +141,8 @@ class CoordinatorFailoverTest {
           "the ISR is too small",
           () ->
               partitionOf(coordinator, GROUP_METADATA_TOPIC_NAME, "guarded")
-                  .leader()
-                  .isUnderMinIsr());
+                      instanceof LeaderReplica led
+                  && led.leader().isUnderMinIsr());
       var log = partitionOf(coordinator, GROUP_METADATA_TOPIC_NAME, "guarded").log();
       long end = log.view().end();
       assertThatThrownBy(

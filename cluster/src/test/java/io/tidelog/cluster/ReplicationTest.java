@@ -74,7 +74,7 @@ class ReplicationTest {
 
   private void failOver(KafkaProducer<String, String> producer) throws Exception {
     cluster.stop(2);
-    await(3, partition -> partition.isLeader() && partition.isr(3).length == 2);
+    await(3, partition -> partition.isLeader() && partition.isr().length == 2);
     assertThat(statsOf(3)).isEqualTo(new ClusterStats(2, false, 0, 1));
     try (KafkaProducer<String, String> once =
         producer(Map.of("retries", 0, "enable.idempotence", false))) {
@@ -90,7 +90,7 @@ class ReplicationTest {
 
   private void electPreferredLeader(KafkaProducer<String, String> producer) throws Exception {
     cluster.start(2);
-    await(1, partition -> partition.isr(1).length == 3);
+    await(1, partition -> partition.isr().length == 3);
     cluster.admin().electLeaders(ElectionType.PREFERRED, Set.of(ORDERS)).partitions().get();
     await(2, Partition::isLeader);
     produce(producer);
@@ -106,7 +106,7 @@ class ReplicationTest {
     await(
         1,
         partition ->
-            partition.isLeader() && Arrays.equals(partition.replicas(1), new int[] {1, 3}));
+            partition.isLeader() && Arrays.equals(partition.state().replicas, new int[] {1, 3}));
     await(2, partition -> !partition.isLocal());
     produce(producer);
   }

@@ -208,6 +208,20 @@ class ArrowsTest {
   }
 
   @Test
+  void handlers_and_coordinators_use_a_partition_without_its_log_or_its_role() {
+    noClasses()
+        .that()
+        .resideInAnyPackage("io.tidelog.handler..", "io.tidelog.coordinator..")
+        .should()
+        .dependOnClassesThat()
+        .haveNameMatching(
+            "io.tidelog.(log.PartitionLog|replication.(Leader|Follower)|replica.[A-Za-z]+Replica)")
+        .orShould()
+        .callMethod("io.tidelog.replica.Partition", "log")
+        .check(classes);
+  }
+
+  @Test
   void the_running_broker_does_not_use_the_repair_tools() {
     noClasses()
         .that()

@@ -53,7 +53,7 @@ import java.util.stream.Collectors;
  * only the second, so appends continue during an fsync. Listeners are called after the change, with
  * no lock held.
  */
-public final class PartitionLog {
+public final class PartitionLog implements Appender {
   private static final long RETRY_MS = 1000;
   private static final long NO_PENDING_START = -1;
 
@@ -373,6 +373,7 @@ public final class PartitionLog {
    * writes as possible, since large writes cost the kernel less per byte. Each offer gets its own
    * outcome; offers that share a failed write are rejected together.
    */
+  @Override
   public void appendAll(List<Offer> offers) {
     appendOffers(true, offers.toArray(Offer[]::new));
   }
@@ -382,6 +383,7 @@ public final class PartitionLog {
    * Offer#isDeferred defers} the first offer that would have to, and all later ones.
    */
   @Internal
+  @Override
   public void tryAppendAll(List<Offer> offers) {
     appendOffers(false, offers.toArray(Offer[]::new));
   }

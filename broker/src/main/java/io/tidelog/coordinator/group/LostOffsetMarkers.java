@@ -9,7 +9,6 @@ import io.tidelog.producer.EndTransactionMarker;
 import io.tidelog.producer.EndTransactionMarker.Outcome;
 import io.tidelog.producer.TransactionProtocol;
 import io.tidelog.replica.MetadataCache;
-import io.tidelog.replica.Partition;
 import java.util.Optional;
 import java.util.Set;
 import java.util.concurrent.CompletableFuture;
@@ -50,8 +49,7 @@ record LostOffsetMarkers(
     return topics
         .find(offsets.topic())
         .flatMap(topic -> topic.partition(offsets.partition()))
-        .map(Partition::log)
-        .flatMap(log -> log.activeProducer(next.producerId()))
+        .flatMap(partition -> partition.activeProducer(next.producerId()))
         .filter(producer -> producer.isCommittedByEpoch(next.producerEpoch()));
   }
 

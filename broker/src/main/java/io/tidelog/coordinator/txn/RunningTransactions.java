@@ -244,7 +244,7 @@ final class RunningTransactions implements LazyCoordinator.Hosted {
   /** Completes the transactions that were in a PREPARE state when the partition was loaded. */
   private void resume(TopicPartition loaded, TransactionShard shard) {
     if (!isInCluster) {
-      shard.reconcile(new TransactionRecovery(topics), led.require(loaded).log().view().end());
+      shard.reconcile(new TransactionRecovery(topics), led.require(loaded).offsets().end());
     }
     CompletableFuture<?> unused = runtime.scheduleWriteOperation("resume", loaded, this::decided);
   }

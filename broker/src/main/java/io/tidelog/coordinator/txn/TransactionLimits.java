@@ -69,9 +69,7 @@ final class TransactionLimits {
     return topics
         .find(name.topic())
         .flatMap(topic -> topic.partition(name.partition()))
-        .map(
-            partition ->
-                partition.isLocal() && partition.log().activeProducer(producerId).isEmpty())
+        .map(partition -> partition.isLocal() && partition.activeProducer(producerId).isEmpty())
         .orElse(true);
   }
 

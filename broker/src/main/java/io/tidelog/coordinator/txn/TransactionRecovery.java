@@ -102,7 +102,7 @@ final class TransactionRecovery {
     Map<Producer, Set<TopicPartition>> open = new HashMap<>();
     for (Topic topic : topics.all()) {
       for (Partition partition : topic.partitions()) {
-        for (ActiveProducer producer : partition.log().activeProducers()) {
+        for (ActiveProducer producer : partition.activeProducers()) {
           if (producer.transactionStart().isPresent() && wanted.test(producer)) {
             open.computeIfAbsent(
                     new Producer(producer.producerId(), producer.epoch()), first -> new HashSet<>())

@@ -115,7 +115,7 @@ public final class Transactions implements TransactionAdmission, TopicsListener,
     boolean holdsAny =
         topics.find(TRANSACTIONS_TOPIC).stream()
             .flatMap(topic -> topic.partitions().stream())
-            .anyMatch(partition -> partition.log().view().end() > partition.log().view().start());
+            .anyMatch(partition -> partition.offsets().end() > partition.offsets().start());
     if (holdsAny) {
       CompletableFuture<?> unused = host.started();
     }

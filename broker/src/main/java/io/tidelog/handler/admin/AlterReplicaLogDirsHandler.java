@@ -82,7 +82,7 @@ final class AlterReplicaLogDirsHandler implements RequestHandler {
     }
     PartitionLookup found = PartitionLookup.byName(cache, topic, index).orFollower();
     if (found.isUsable()) {
-      logDirs.move(found.log().topicPartition(), target.get());
+      logDirs.move(found.partition().topicPartition(), target.get());
     } else if (TopicPartition.problemWithTopic(topic).isEmpty() && index >= 0) {
       logDirs.place(new TopicPartition(topic, index), target.get());
     }

@@ -21,7 +21,18 @@ final class DelayedDeleteRecords {
   private static final long POLL_MS = 20;
 
   /** A partition whose leader has advanced its own log start offset to {@code offset}. */
-  record Pending(Partition partition, long offset, DeleteRecordsPartitionResult result) {}
+  record Pending(Partition partition, long offset, DeleteRecordsPartitionResult result) {
+    /** Updates the result, and returns whether it is final. */
+    boolean isFinished(MetadataImage image) {
+      long low = partition.lowWatermark(id -> Brokers.isAlive(image, id));
+      if (!partition.isStillLeader()) {
+        result.setLowWatermark(-1).setErrorCode(Errors.NOT_LEADER_OR_FOLLOWER.code());
+        return true;
+      }
+      result.setLowWatermark(low);
+      return low >= offset;
+    }
+  }
 
   private final MetadataCache cache;
   private final List<Pending> pending;
@@ -55,23 +66,12 @@ final class DelayedDeleteRecords {
     if (isAbandoned) {
       return;
     }
-    pending.removeIf(this::isFinished);
+    pending.removeIf(waiting -> waiting.isFinished(cache.image()));
     if (pending.isEmpty() || loop.nanoTime() - deadlineNanos >= 0) {
       pending.forEach(late -> late.result.setErrorCode(Errors.REQUEST_TIMED_OUT.code()));
       responder.complete(response);
     } else {
       loop.schedule(this::poll, POLL_MS);
     }
-  }
-
-  private boolean isFinished(Pending waiting) {
-    MetadataImage image = cache.image();
-    long low = waiting.partition.leader().lowWatermark(id -> Brokers.isAlive(image, id));
-    if (!waiting.partition.isStillLeader()) {
-      waiting.result.setLowWatermark(-1).setErrorCode(Errors.NOT_LEADER_OR_FOLLOWER.code());
-      return true;
-    }
-    waiting.result.setLowWatermark(low);
-    return low >= waiting.offset;
   }
 }

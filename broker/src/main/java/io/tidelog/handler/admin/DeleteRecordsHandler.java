@@ -4,11 +4,12 @@ import io.tidelog.handler.admin.DelayedDeleteRecords.Pending;
 import io.tidelog.handler.common.Background;
 import io.tidelog.handler.common.LogErrors;
 import io.tidelog.handler.common.PartitionLookup;
-import io.tidelog.log.PartitionLog;
+import io.tidelog.log.LogSettings;
 import io.tidelog.protocol.Request;
 import io.tidelog.protocol.RequestHandler;
 import io.tidelog.protocol.Responder;
 import io.tidelog.replica.MetadataCache;
+import io.tidelog.replica.Partition;
 import io.tidelog.security.acl.AccessControl;
 import io.tidelog.security.acl.Permission;
 import java.io.IOException;
@@ -96,11 +97,12 @@ final class DeleteRecordsHandler implements RequestHandler {
       if (rejection != Errors.NONE) {
         return result.setErrorCode(rejection.code());
       }
-      long offset = advance(found.log(), partition.offset());
-      if (found.partition().leader() != null) {
-        pending.add(new Pending(found.partition(), offset, result));
+      Pending deletion =
+          new Pending(found.partition(), advance(found.partition(), partition.offset()), result);
+      if (!deletion.isFinished(cache.image())) {
+        pending.add(deletion);
       }
-      return result.setLowWatermark(found.log().view().start());
+      return result;
     } catch (IOException | RuntimeException thrown) {
       return result.setErrorCode(errors.of(thrown, found).code());
     }
@@ -110,18 +112,21 @@ final class DeleteRecordsHandler implements RequestHandler {
     if (found.topic().isInternal()) {
       return Errors.INVALID_TOPIC_EXCEPTION;
     }
-    boolean compactsOnly = found.log().settings().compacts() && !found.log().settings().deletes();
+    LogSettings settings = found.partition().settings();
+    boolean compactsOnly = settings.compacts() && !settings.deletes();
     return compactsOnly ? Errors.POLICY_VIOLATION : Errors.NONE;
   }
 
   /** Returns the offset that the request stands for. */
-  private static long advance(PartitionLog log, long offset) throws IOException {
+  private static long advance(Partition partition, long offset) throws IOException {
     if (offset < DeleteRecordsRequest.HIGH_WATERMARK) {
       throw Errors.OFFSET_OUT_OF_RANGE.exception();
     }
     long start =
-        offset == DeleteRecordsRequest.HIGH_WATERMARK ? log.view().highWatermark() : offset;
-    log.advanceStart(start);
+        offset == DeleteRecordsRequest.HIGH_WATERMARK
+            ? partition.offsets().highWatermark()
+            : offset;
+    partition.advanceStart(start);
     return start;
   }
 }

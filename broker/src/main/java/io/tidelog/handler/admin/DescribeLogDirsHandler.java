@@ -60,7 +60,7 @@ final class DescribeLogDirsHandler implements RequestHandler {
     for (Topic topic : cache.all()) {
       for (Partition partition : topic.localPartitions()) {
         if (wanted.contains(topic.name(), partition.index())) {
-          add(held.get(partition.log().directory().getParent()), topic, partition);
+          add(held.get(partition.directory().getParent()), topic, partition);
         }
       }
     }
@@ -81,7 +81,7 @@ final class DescribeLogDirsHandler implements RequestHandler {
         .add(
             new DescribeLogDirsPartition()
                 .setPartitionIndex(partition.index())
-                .setPartitionSize(partition.log().sizeBytes()));
+                .setPartitionSize(partition.sizeBytes()));
   }
 
   private static List<DescribeLogDirsPartition> partitions(

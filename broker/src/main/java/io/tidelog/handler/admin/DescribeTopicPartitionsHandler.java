@@ -160,7 +160,7 @@ final class DescribeTopicPartitionsHandler implements RequestHandler {
     }
 
     private DescribeTopicPartitionsResponsePartition describe(Partition partition) {
-      if (partition.state() != null) {
+      if (cache.settings().isCluster()) {
         return new ClusterView(cache.image(), listener)
             .description(partition.index(), partition.state());
       }

@@ -7,7 +7,7 @@
  * io.tidelog.handler.admin.MetadataHandler}.
  *
  * <p>Uses: checkpoint, config, controller, disk, handler.common, log, metadata, protocol, replica,
- * replication, security.acl, store, Kafka's message and request classes.
+ * security.acl, store, Kafka's message and request classes.
  *
  * <p>Threads: handlers are stateless and run on the event loops. The controller's thread completes
  * the response to a change. Work that waits for a disk runs on a background thread.

@@ -10,6 +10,7 @@ import io.tidelog.log.OffsetOutOfRangeException;
 import io.tidelog.producer.ProducerStateException;
 import io.tidelog.record.InvalidBatchException;
 import io.tidelog.replica.MetadataCache;
+import io.tidelog.replica.Partition;
 import io.tidelog.replica.Topic;
 import io.tidelog.segment.CorruptLogException;
 import io.tidelog.segment.LostOffsetsException;
@@ -18,7 +19,6 @@ import java.util.Map;
 import java.util.concurrent.ConcurrentHashMap;
 import org.apache.kafka.common.errors.ApiException;
 import org.apache.kafka.common.protocol.Errors;
-import org.apache.kafka.metadata.PartitionRegistration;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
@@ -57,7 +57,7 @@ public final class LogErrors {
     if (thrown instanceof OffsetOutOfRangeException) {
       return Errors.OFFSET_OUT_OF_RANGE;
     }
-    if (thrown instanceof LogClosedException || found.log().isClosed()) {
+    if (thrown instanceof LogClosedException || found.partition().isClosed()) {
       return ofClosedLog(found);
     }
     if (thrown instanceof LostOffsetsException) {
@@ -66,7 +66,7 @@ public final class LogErrors {
     if (thrown instanceof NoRoomException) {
       return Errors.KAFKA_STORAGE_ERROR; // The store has logged the lack of free space.
     }
-    TopicPartition partition = found.log().topicPartition();
+    TopicPartition partition = found.partition().topicPartition();
     if (thrown instanceof CorruptLogException) {
       if (shouldLog(partition)) {
         LOG.error("A request for {} found corrupt data: {}", partition, thrown.getMessage());
@@ -88,12 +88,10 @@ public final class LogErrors {
    * consumer retries until that one leads or this one is restored.
    */
   public Errors ofConsumerRead(Exception thrown, PartitionLookup found) {
-    PartitionRegistration state = found.partition().state();
-    if (thrown instanceof LostOffsetsException && state != null) {
-      boolean isLastCopy = state.replicas.length == 1 || cache.lastCopies().contains(found.log());
-      if (!isLastCopy || !found.partition().isLeader()) {
-        return Errors.NOT_LEADER_OR_FOLLOWER;
-      }
+    Partition partition = found.partition();
+    if (thrown instanceof LostOffsetsException
+        && !(partition.isLeader() && cache.isLastCopy(partition))) {
+      return Errors.NOT_LEADER_OR_FOLLOWER;
     }
     return of(thrown, found);
   }
@@ -106,7 +104,7 @@ public final class LogErrors {
     if (topic == null) {
       return found.unknownTopicError();
     }
-    return topic.partitions().get(found.partition().index()).log() == found.log()
+    return topic.partitions().get(found.partition().index()).isSameReplica(found.partition())
         ? Errors.KAFKA_STORAGE_ERROR
         : Errors.NOT_LEADER_OR_FOLLOWER;
   }

@@ -1,7 +1,5 @@
 package io.tidelog.handler.common;
 
-import io.tidelog.log.EpochEnd;
-import io.tidelog.log.PartitionLog;
 import io.tidelog.record.RecordBatch;
 import io.tidelog.replica.MetadataCache;
 import io.tidelog.replica.Partition;
@@ -66,10 +64,6 @@ public record PartitionLookup(
     return error == Errors.NONE;
   }
 
-  public PartitionLog log() {
-    return partition.log();
-  }
-
   /**
    * Returns this, or an error if the client's leader epoch is not the current one. As in Kafka, a
    * follower checks the epoch too.
@@ -86,13 +80,6 @@ public record PartitionLookup(
         clientEpoch < partition.leaderEpoch()
             ? Errors.FENCED_LEADER_EPOCH
             : Errors.UNKNOWN_LEADER_EPOCH);
-  }
-
-  /** The end offset of an epoch. The current epoch ends at the log end, even if it is empty. */
-  public EpochEnd endOfEpoch(int epoch) {
-    return epoch == partition.leaderEpoch()
-        ? new EpochEnd(epoch, log().view().end())
-        : log().endOfEpoch(epoch);
   }
 
   public PartitionLookup withError(Errors newError) {

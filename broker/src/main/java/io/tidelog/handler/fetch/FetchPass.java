@@ -7,12 +7,10 @@ import io.tidelog.handler.common.PartitionLookup;
 import io.tidelog.log.EpochEnd;
 import io.tidelog.log.LogSlice;
 import io.tidelog.log.LogView;
-import io.tidelog.log.PartitionLog;
 import io.tidelog.log.ReadUpTo;
 import io.tidelog.protocol.SliceRecords;
 import io.tidelog.record.RecordBatch;
 import io.tidelog.replica.Partition;
-import io.tidelog.replication.Leader;
 import java.io.IOException;
 import java.util.ArrayList;
 import java.util.List;
@@ -137,7 +135,7 @@ final class FetchPass {
         bytes += slice.sizeBytes();
         long offset = next.read.requested().fetchOffset();
         int maxAheadBytes = Math.max(0, MAX_READ_AHEAD_BYTES - readAheadBytes);
-        readAheadBytes += next.read.log().load(slice, offset, maxAheadBytes);
+        readAheadBytes += next.read.partition().load(slice, offset, maxAheadBytes);
       } catch (IOException | RuntimeException thrown) {
         next.failure = thrown;
       }
@@ -235,7 +233,7 @@ final class FetchPass {
     Errors error = check(partition);
     if (error == Errors.NONE) {
       try {
-        readPartition(partition, partition.found().log());
+        readPartition(partition, partition.found().partition());
         return;
       } catch (IOException | RuntimeException thrown) {
         error = errorOf(thrown, partition);
@@ -260,7 +258,7 @@ final class FetchPass {
     if (params.isFromFollower() && !isAssigned(found.partition())) {
       return clientEpoch < 0 ? Errors.NOT_LEADER_OR_FOLLOWER : Errors.UNKNOWN_LEADER_EPOCH;
     }
-    if (found.log().isClosed()) {
+    if (found.partition().isClosed()) {
       return errors.ofClosedLog(found);
     }
     // A waiting consumer of a former leader gets the error too, so that it finds the new one.
@@ -269,11 +267,10 @@ final class FetchPass {
     return mayRead ? Errors.NONE : Errors.NOT_LEADER_OR_FOLLOWER;
   }
 
-  /** Whether the fetching broker has another replica. A single node has no followers. */
+  /** Whether the fetching broker has another replica. */
   private boolean isAssigned(Partition partition) {
     int replicaId = params.request().replicaId();
-    return partition.state() != null
-        && replicaId != params.cache().node().nodeId()
+    return replicaId != params.cache().node().nodeId()
         && Replicas.contains(partition.state().replicas, replicaId);
   }
 
@@ -286,11 +283,12 @@ final class FetchPass {
     return !found.isUsable() || !found.partition().isStillLeader();
   }
 
-  private void readPartition(FetchedPartition partition, PartitionLog log) throws IOException {
-    LogView view = log.view();
+  private void readPartition(FetchedPartition partition, Partition source) throws IOException {
+    LogView view = source.offsets();
     FetchPartition requested = partition.requested();
     long offset = requested.fetchOffset();
-    EpochEndOffset diverging = requested.lastFetchedEpoch() < 0 ? null : divergence(partition);
+    int lastEpoch = requested.lastFetchedEpoch();
+    EpochEnd diverging = lastEpoch < 0 ? null : source.divergence(lastEpoch, offset);
     // As in Kafka, a diverging epoch takes precedence over an offset beyond the log end.
     if (offset < view.start() || (diverging == null && offset > view.end())) {
       addError(
@@ -303,8 +301,8 @@ final class FetchPass {
     int preferred = FetchResponse.INVALID_PREFERRED_REPLICA_ID;
     if (params.replicas() != null && diverging == null) {
       if (reportsProgress) {
-        reportProgress(partition);
-        view = log.view();
+        reportProgress(source, requested);
+        view = source.offsets();
       } else if (params.mayReadFollower()) {
         preferred = params.replicas().preferredReplica(params.origin(), partition.found(), offset);
       }
@@ -330,7 +328,7 @@ final class FetchPass {
     if (isBehind && !isThrottled(partition)) {
       // The slice is empty if the last offsets of the log are lost. The fetch then waits for the
       // next append: an invented empty batch would make some clients loop.
-      PartitionRead read = new PartitionRead(log, requested, params.bound(), data);
+      PartitionRead read = new PartitionRead(source, requested, params.bound(), data);
       if (!tryRead(read)) {
         deferred = deferred.isEmpty() ? new ArrayList<>() : deferred;
         deferred.add(new Deferred(partition, read, mustInclude, included.size()));
@@ -342,7 +340,8 @@ final class FetchPass {
       mustRespond = true;
       data.setPreferredReadReplica(preferred);
       if (diverging != null) {
-        data.setDivergingEpoch(diverging);
+        data.setDivergingEpoch(
+            new EpochEndOffset().setEpoch(diverging.epoch()).setEndOffset(diverging.endOffset()));
       }
     }
     if (hasLostLeadership(partition)) {
@@ -353,11 +352,9 @@ final class FetchPass {
     }
   }
 
-  private void reportProgress(FetchedPartition partition) {
-    FetchPartition requested = partition.requested();
-    Leader leader = partition.found().partition().leader();
+  private void reportProgress(Partition leader, FetchPartition requested) {
     leader
-        .onFetch(
+        .onFollowerFetch(
             params.request().replicaId(),
             params.request().replicaEpoch(),
             requested.fetchOffset(),
@@ -368,27 +365,6 @@ final class FetchPass {
   private boolean isThrottled(FetchedPartition partition) {
     return params.isReplication()
         && params.replicas().mustPause(partition.found(), params.request().replicaId());
-  }
-
-  /** The point where the reader's log diverges from this one; null if it does not. */
-  private static EpochEndOffset divergence(FetchedPartition partition) {
-    FetchPartition requested = partition.requested();
-    PartitionLog log = partition.found().log();
-    if (log.isReplica()) {
-      EpochEnd end = Leader.diverging(log, requested.lastFetchedEpoch(), requested.fetchOffset());
-      return end == null ? null : toResponse(end);
-    }
-    EpochEnd end = partition.found().endOfEpoch(requested.lastFetchedEpoch());
-    if (end.equals(EpochEnd.UNKNOWN)) {
-      throw Errors.OFFSET_OUT_OF_RANGE.exception();
-    }
-    boolean matches =
-        end.epoch() == requested.lastFetchedEpoch() && end.endOffset() >= requested.fetchOffset();
-    return matches ? null : toResponse(end);
-  }
-
-  private static EpochEndOffset toResponse(EpochEnd end) {
-    return new EpochEndOffset().setEpoch(end.epoch()).setEndOffset(end.endOffset());
   }
 
   /** Returns false if a worker must read. Reads keep their order, which the byte limit needs. */

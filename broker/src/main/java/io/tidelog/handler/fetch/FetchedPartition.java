@@ -1,11 +1,11 @@
 package io.tidelog.handler.fetch;
 
 import io.tidelog.handler.common.PartitionLookup;
-import io.tidelog.log.LogListener;
 import io.tidelog.log.LogView;
-import io.tidelog.log.PartitionLog;
 import io.tidelog.log.ReadUpTo;
 import io.tidelog.replica.MetadataCache;
+import io.tidelog.replica.Partition;
+import io.tidelog.replica.PartitionListener;
 import java.util.concurrent.atomic.AtomicReference;
 import org.apache.kafka.common.Uuid;
 import org.apache.kafka.common.message.FetchRequestData.FetchPartition;
@@ -90,7 +90,7 @@ final class FetchedPartition {
    */
   @SuppressWarnings("ReferenceEquality") // The cache keeps the value of an unchanged partition.
   void lookUp(MetadataCache cache, boolean mayBeReplaced) {
-    if ((isUnchanged() || (found != null && found.isUsable() && !found.log().isClosed()))
+    if ((isUnchanged() || (found != null && found.isUsable() && !found.partition().isClosed()))
         && (!mayBeReplaced || key.lookUpIn(cache).partition() == found.partition())) {
       return;
     }
@@ -142,7 +142,7 @@ final class FetchedPartition {
   /** Watches the log. The caller must read it afterwards, or it may miss an append. */
   void watch(ReadUpTo bound) {
     if ((watch == null || watch.hasEnded()) && found.isUsable()) {
-      watch = new Watch(found.log(), onChange, bound);
+      watch = new Watch(found.partition(), onChange, bound);
       watch.begin();
     }
   }
@@ -155,7 +155,7 @@ final class FetchedPartition {
   }
 
   /** Listens to one log until its first change. */
-  private static final class Watch implements LogListener {
+  private static final class Watch implements PartitionListener {
 
     enum State {
       /** There may be something to return. */
@@ -166,33 +166,33 @@ final class FetchedPartition {
       ENDED
     }
 
-    private final PartitionLog log;
+    private final Partition partition;
     private final Runnable onChange;
     private final AtomicReference<State> state = new AtomicReference<>(State.CHANGED);
 
-    /** Null unless a consumer reads a replica. Then appends alone are no change. */
+    /** Null for a follower. For a consumer, appends alone are no change. */
     private final LogView seen;
 
-    private final int ledEpoch;
+    private final boolean wasLeader;
 
-    Watch(PartitionLog log, Runnable onChange, ReadUpTo bound) {
-      this.log = log;
+    Watch(Partition partition, Runnable onChange, ReadUpTo bound) {
+      this.partition = partition;
       this.onChange = onChange;
-      this.seen = log.isReplica() && bound != ReadUpTo.LOG_END ? log.view() : null;
-      this.ledEpoch = seen == null ? -1 : log.ledEpoch();
+      this.seen = bound == ReadUpTo.LOG_END ? null : partition.offsets();
+      this.wasLeader = partition.isStillLeader();
     }
 
     private boolean looksTheSame() {
-      LogView now = log.view();
+      LogView now = partition.offsets();
       return now.highWatermark() == seen.highWatermark()
           && now.stable() == seen.stable()
           && now.start() == seen.start()
-          && log.ledEpoch() == ledEpoch
-          && !log.isClosed();
+          && partition.isStillLeader() == wasLeader
+          && !partition.isClosed();
     }
 
     void begin() {
-      log.addListener(this);
+      partition.addListener(this);
     }
 
     boolean hasEnded() {
@@ -201,12 +201,12 @@ final class FetchedPartition {
 
     void end() {
       if (state.getAndSet(State.ENDED) != State.ENDED) {
-        log.removeListener(this);
+        partition.removeListener(this);
       }
     }
 
     @Override
-    public void moved(PartitionLog moved) {
+    public void changed() {
       if (seen == null || !looksTheSame()) {
         end();
         onChange.run();

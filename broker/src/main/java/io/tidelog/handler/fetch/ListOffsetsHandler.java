@@ -10,7 +10,7 @@ import io.tidelog.protocol.Request;
 import io.tidelog.protocol.RequestHandler;
 import io.tidelog.protocol.Responder;
 import io.tidelog.replica.MetadataCache;
-import io.tidelog.replication.Leader;
+import io.tidelog.replica.Partition;
 import io.tidelog.security.acl.AccessControl;
 import io.tidelog.security.acl.Permission;
 import java.io.IOException;
@@ -113,10 +113,9 @@ final class ListOffsetsHandler implements RequestHandler {
     }
     try {
       ReadUpTo bound = bound(requested);
-      Leader leader = found.partition().leader();
       boolean isBoundStale =
-          leader != null && bound != ReadUpTo.LOG_END && !leader.isHighWatermarkCurrent();
-      OffsetAtTime result = find(found, partition.timestamp(), bound);
+          bound != ReadUpTo.LOG_END && !found.partition().isHighWatermarkCurrent();
+      OffsetAtTime result = find(found.partition(), partition.timestamp(), bound);
       if (needsLeader && !found.partition().isStillLeader()) {
         return response.setErrorCode(Errors.NOT_LEADER_OR_FOLLOWER.code());
       }
@@ -173,30 +172,28 @@ final class ListOffsetsHandler implements RequestHandler {
     };
   }
 
-  private static OffsetAtTime find(PartitionLookup found, long timestamp, ReadUpTo bound)
+  private static OffsetAtTime find(Partition partition, long timestamp, ReadUpTo bound)
       throws IOException {
-    LogView view = found.log().view();
+    LogView view = partition.offsets();
     if (timestamp >= 0) {
-      return found.log().offsetAtTime(timestamp, bound);
+      return partition.offsetAtTime(timestamp, bound);
     }
     return switch ((int) timestamp) {
       case (int) ListOffsetsRequest.LATEST_TIMESTAMP ->
-          new OffsetAtTime(view.bound(bound), -1, found.partition().leaderEpoch());
+          new OffsetAtTime(view.bound(bound), -1, partition.leaderEpoch());
       case (int) ListOffsetsRequest.EARLIEST_TIMESTAMP,
           (int) ListOffsetsRequest.EARLIEST_LOCAL_TIMESTAMP ->
-          new OffsetAtTime(view.start(), -1, epochOfStart(found, view));
+          new OffsetAtTime(view.start(), -1, epochOfStart(partition, view));
       case (int) ListOffsetsRequest.MAX_TIMESTAMP ->
-          below(view.bound(bound), found.log().offsetOfMaxTimestamp());
+          below(view.bound(bound), partition.offsetOfMaxTimestamp());
       // There is no tiered storage.
       default -> OffsetAtTime.NONE;
     };
   }
 
   /** An empty log starts with the current leader epoch. */
-  private static int epochOfStart(PartitionLookup found, LogView view) {
-    return view.start() == view.end()
-        ? found.partition().leaderEpoch()
-        : found.log().epochAt(view.start());
+  private static int epochOfStart(Partition partition, LogView view) {
+    return view.start() == view.end() ? partition.leaderEpoch() : partition.epochAt(view.start());
   }
 
   private static OffsetAtTime below(long bound, OffsetAtTime found) {

@@ -66,7 +66,7 @@ final class OffsetForLeaderEpochHandler implements RequestHandler {
       return response.setErrorCode(found.error().code());
     }
     try {
-      EpochEnd end = found.endOfEpoch(requested.leaderEpoch());
+      EpochEnd end = found.partition().endOfEpoch(requested.leaderEpoch());
       if (!found.partition().isStillLeader()) {
         return response.setErrorCode(Errors.NOT_LEADER_OR_FOLLOWER.code());
       }

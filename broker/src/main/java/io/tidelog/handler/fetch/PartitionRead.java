@@ -3,9 +3,9 @@ package io.tidelog.handler.fetch;
 import io.tidelog.disk.WouldBlockException;
 import io.tidelog.log.LogSlice;
 import io.tidelog.log.LogView;
-import io.tidelog.log.PartitionLog;
 import io.tidelog.log.ReadUpTo;
 import io.tidelog.protocol.SliceRecords;
+import io.tidelog.replica.Partition;
 import java.io.IOException;
 import org.apache.kafka.common.message.FetchRequestData.FetchPartition;
 import org.apache.kafka.common.message.FetchResponseData.AbortedTransaction;
@@ -16,7 +16,7 @@ import org.apache.kafka.common.message.FetchResponseData.PartitionData;
  * so a worker can do it while the session changes.
  */
 record PartitionRead(
-    PartitionLog log, FetchPartition requested, ReadUpTo bound, PartitionData data) {
+    Partition partition, FetchPartition requested, ReadUpTo bound, PartitionData data) {
   /**
    * Reads on an event loop.
    *
@@ -29,7 +29,8 @@ record PartitionRead(
     int limit = limit(usedBytes, maxBytes);
     return usedBytes > 0 && limit <= 0
         ? 0
-        : take(log.tryRead(requested.fetchOffset(), limit, bound), usedBytes, limit).sizeBytes();
+        : take(partition.tryRead(requested.fetchOffset(), limit, bound), usedBytes, limit)
+            .sizeBytes();
   }
 
   /** Like {@link #tryRead}, on a worker. The slice belongs to the response. */
@@ -38,9 +39,9 @@ record PartitionRead(
     if (usedBytes > 0 && limit <= 0) {
       return LogSlice.EMPTY;
     }
-    LogSlice slice = take(log.read(requested.fetchOffset(), limit, bound), usedBytes, limit);
+    LogSlice slice = take(partition.read(requested.fetchOffset(), limit, bound), usedBytes, limit);
     // The log may have grown while this waited, and the offsets must cover the records.
-    setOffsets(data, log.view());
+    setOffsets(data, partition.offsets());
     return slice;
   }
 

@@ -82,7 +82,7 @@ final class ReplicaReads implements Closeable {
   boolean mustPause(PartitionLookup found, int replicaId) {
     return isThrottled(found)
         && throttle.isExceeded()
-        && !Replicas.contains(found.partition().leader().isr(), replicaId);
+        && !Replicas.contains(found.partition().isr(), replicaId);
   }
 
   void sentToFollower(PartitionLookup found, int sizeBytes) {
@@ -98,7 +98,7 @@ final class ReplicaReads implements Closeable {
   /** The follower that a consumer should read this offset from, or -1 to serve it here. */
   int preferredReplica(Request request, PartitionLookup found, long offset) {
     Partition partition = found.partition();
-    if (selector == null || partition.leader() == null) {
+    if (selector == null || !partition.isLeader()) {
       return FetchResponse.INVALID_PREFERRED_REPLICA_ID;
     }
     String rack = request.body(FetchRequest.class).rackId();
@@ -126,7 +126,7 @@ final class ReplicaReads implements Closeable {
   private DefaultPartitionView candidates(Partition partition, long offset, String listener) {
     MetadataImage image = cache.image();
     Node self = Brokers.find(image, cache.node().nodeId(), listener).orElse(Node.noNode());
-    ReplicaView leader = new DefaultReplicaView(self, partition.log().view().end(), 0);
+    ReplicaView leader = new DefaultReplicaView(self, partition.offsets().end(), 0);
     Set<ReplicaView> replicas = new HashSet<>();
     replicas.add(leader);
     long now = nowMs();

@@ -100,7 +100,7 @@ final class FindCoordinatorHandler implements RequestHandler {
 
   private Coordinator leader(Request request, Topic topic, String key) {
     int index = LazyCoordinator.partitionFor(key, topic.partitionCount());
-    int leaderId = topic.partitions().get(index).leaderId(nodeId);
+    int leaderId = topic.partitions().get(index).state().leader;
     return Brokers.find(cache.image(), leaderId, request.listenerName())
         .map(
             node ->

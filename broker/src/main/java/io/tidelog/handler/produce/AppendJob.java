@@ -1,7 +1,7 @@
 package io.tidelog.handler.produce;
 
+import io.tidelog.log.Appender;
 import io.tidelog.log.Offer;
-import io.tidelog.log.PartitionLog;
 import io.tidelog.log.WorkBudget;
 import io.tidelog.protocol.WorkerPool;
 import io.tidelog.protocol.Workers;
@@ -20,7 +20,7 @@ import java.util.function.Consumer;
  */
 final class AppendJob {
   /** Consecutive offers for one log. */
-  private record Step(PartitionLog log, List<Offer> offers) {}
+  private record Step(Appender log, List<Offer> offers) {}
 
   private final Workers workers;
   private final Consumer<AppendJob> onDone;
@@ -49,11 +49,13 @@ final class AppendJob {
   }
 
   void start() {
-    Map<PartitionLog, List<Offer>> byLog = new LinkedHashMap<>();
+    Map<Appender, List<Offer>> byLog = new LinkedHashMap<>();
     for (AppendQueue.Entry request : requests) {
       for (PartitionAppend append : request.appends()) {
         if (append.isDeferred()) {
-          byLog.computeIfAbsent(append.log(), log -> new ArrayList<>()).add(append.offer());
+          byLog
+              .computeIfAbsent(append.partition().appender(), log -> new ArrayList<>())
+              .add(append.offer());
           needsCompute |= append.offer().isOverBudget() && !request.isLarge();
         }
       }
@@ -96,7 +98,7 @@ final class AppendJob {
     keep(step.log, step.offers.stream().filter(Offer::isDeferred).toList());
   }
 
-  private void keep(PartitionLog log, List<Offer> left) {
+  private void keep(Appender log, List<Offer> left) {
     if (!left.isEmpty()) {
       steps.addFirst(new Step(log, left));
     }

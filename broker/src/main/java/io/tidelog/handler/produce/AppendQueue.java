@@ -1,7 +1,7 @@
 package io.tidelog.handler.produce;
 
+import io.tidelog.log.Appender;
 import io.tidelog.log.Offer;
-import io.tidelog.log.PartitionLog;
 import io.tidelog.log.WorkBudget;
 import io.tidelog.protocol.EventLoop;
 import io.tidelog.protocol.Peer;
@@ -62,7 +62,7 @@ final class AppendQueue {
   }
 
   private final EventLoop loop;
-  private final Map<PartitionLog, List<Offer>> offers = new LinkedHashMap<>();
+  private final Map<Appender, List<Offer>> offers = new LinkedHashMap<>();
   private final Queue<Entry> requests = new ArrayDeque<>();
   private final Workers workers;
   private final Map<Peer, AppendJob> jobs = new IdentityHashMap<>();
@@ -131,7 +131,7 @@ final class AppendQueue {
       Offer offer = append.offer();
       if (offer != null) {
         offer.setBudget(allowed);
-        offers.computeIfAbsent(append.log(), log -> new ArrayList<>()).add(offer);
+        offers.computeIfAbsent(append.partition().appender(), log -> new ArrayList<>()).add(offer);
         compressedOfOwner += append.batch().isCompressed() ? 1 : 0;
         recordBytes += offer.sizeBytes();
         fieldBytes -= offer.sizeBytes();
@@ -151,7 +151,7 @@ final class AppendQueue {
       return;
     }
     try {
-      offers.forEach(PartitionLog::tryAppendAll);
+      offers.forEach(Appender::tryAppendAll);
     } finally {
       offers.clear();
       recordBytes = 0;

@@ -1,9 +1,8 @@
 package io.tidelog.handler.produce;
 
-import io.tidelog.log.LogListener;
-import io.tidelog.log.PartitionLog;
 import io.tidelog.protocol.EventLoop;
 import io.tidelog.protocol.Responder;
+import io.tidelog.replica.PartitionListener;
 import java.util.List;
 import java.util.concurrent.RejectedExecutionException;
 
@@ -12,9 +11,9 @@ import java.util.concurrent.RejectedExecutionException;
  * closed, or until the request times out. The response needs all of its batches, so this listens
  * only to the log of the first one that is pending.
  *
- * <p>Any thread may call {@link #moved}. The rest runs on the request's event loop.
+ * <p>Any thread may call {@link #changed}. The rest runs on the request's event loop.
  */
-final class DelayedProduce implements LogListener, Runnable {
+final class DelayedProduce implements PartitionListener, Runnable {
   private final List<PartitionAppend> appends;
   private final EventLoop loop;
   private final Runnable respond;
@@ -43,7 +42,7 @@ final class DelayedProduce implements LogListener, Runnable {
   }
 
   @Override
-  public void moved(PartitionLog log) {
+  public void changed() {
     PartitionAppend append = awaited;
     if (append != null && !append.awaitsCommit()) {
       finished(append);
@@ -62,7 +61,7 @@ final class DelayedProduce implements LogListener, Runnable {
       PartitionAppend append = appends.get(next++);
       if (append.awaitsCommit()) {
         awaited = append;
-        append.log().addListener(this);
+        append.partition().addListener(this);
         if (append.awaitsCommit()) { // The log may have moved before the listener was added.
           return;
         }
@@ -78,7 +77,7 @@ final class DelayedProduce implements LogListener, Runnable {
 
   private synchronized void stopListening() {
     if (awaited != null) {
-      awaited.log().removeListener(this);
+      awaited.partition().removeListener(this);
       awaited = null;
     }
   }

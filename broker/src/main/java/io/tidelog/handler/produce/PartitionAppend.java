@@ -9,13 +9,13 @@ import io.tidelog.log.Appended;
 import io.tidelog.log.DecompressionLimit;
 import io.tidelog.log.Durability;
 import io.tidelog.log.Offer;
-import io.tidelog.log.PartitionLog;
 import io.tidelog.producer.FirstBatch;
 import io.tidelog.producer.ProducerStateException;
 import io.tidelog.producer.TransactionGuard;
 import io.tidelog.record.Compression;
 import io.tidelog.record.InvalidBatchException;
 import io.tidelog.record.RecordBatch;
+import io.tidelog.replica.Partition;
 import java.io.IOException;
 import java.util.List;
 import org.apache.kafka.common.TopicPartition;
@@ -88,7 +88,7 @@ final class PartitionAppend {
       checkRequest(acks, version);
       needsCommit = needsCommit(acks);
       if (needsCommit) {
-        found.partition().requireMinIsr();
+        partition().requireMinIsr();
       }
       if (batch.isTransactional()) {
         RecordBatch header = batch.header();
@@ -98,9 +98,7 @@ final class PartitionAppend {
                 header.producerEpoch(),
                 header.baseSequence(),
                 PartitionVerificationMode.ofProduce(version).protocol());
-        guard =
-            (mayWait ? log().guardTransaction(first) : log().tryGuardTransaction(first))
-                .orElse(null);
+        guard = partition().guardTransaction(first, mayWait).orElse(null);
       }
       if (guard == null) {
         createOffer(TransactionGuard.NONE);
@@ -130,11 +128,11 @@ final class PartitionAppend {
 
   /** With fsync, acks=1 also promises that the batch survives a power loss and an election. */
   private boolean needsCommit(short acks) {
-    return acks == -1 || (acks == 1 && log().settings().durability() == Durability.FSYNC);
+    return acks == -1 || (acks == 1 && partition().settings().durability() == Durability.FSYNC);
   }
 
   private void createOffer(TransactionGuard verifiedGuard) {
-    offer = new Offer(batch.bytes(), found.partition().leaderEpoch(), verifiedGuard);
+    offer = new Offer(batch.bytes(), partition().leaderEpoch(), verifiedGuard);
     offer.setDecompressionLimit(decompressionLimit);
   }
 
@@ -187,7 +185,7 @@ final class PartitionAppend {
   /** Whether the response must still wait for the high watermark. Any thread may ask. */
   boolean awaitsCommit() {
     return awaitedOffset != NOT_AWAITED
-        && found.partition().commitResult(awaitedOffset) == Errors.REQUEST_TIMED_OUT;
+        && partition().commitResult(awaitedOffset) == Errors.REQUEST_TIMED_OUT;
   }
 
   /** Ends the wait: the response gets an error unless the batch is committed. */
@@ -195,7 +193,7 @@ final class PartitionAppend {
     if (awaitedOffset == NOT_AWAITED) {
       return;
     }
-    Errors error = found.partition().commitResult(awaitedOffset);
+    Errors error = partition().commitResult(awaitedOffset);
     if (error != Errors.NONE) {
       response.setErrorCode(
           (error == Errors.KAFKA_STORAGE_ERROR ? errors.ofClosedLog(found) : error).code());
@@ -208,10 +206,10 @@ final class PartitionAppend {
     found.topic().traffic().produceFailed(batch.sizeBytes());
     if (cause instanceof InvalidBatchException invalid) {
       response
-          .setErrorCode(BatchErrors.of(invalid, batch.bytes(), log().settings()).code())
+          .setErrorCode(BatchErrors.of(invalid, batch.bytes(), partition().settings()).code())
           .setErrorMessage(invalid.getMessage())
           .setRecordErrors(recordErrors(invalid))
-          .setLogStartOffset(log().view().start());
+          .setLogStartOffset(partition().offsets().start());
       return;
     }
     response.setErrorCode(errors.of(cause, found).code());
@@ -230,8 +228,8 @@ final class PartitionAppend {
         .toList();
   }
 
-  PartitionLog log() {
-    return found.log();
+  Partition partition() {
+    return found.partition();
   }
 
   SentBatch batch() {

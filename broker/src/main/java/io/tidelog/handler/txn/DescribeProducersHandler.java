@@ -69,7 +69,7 @@ final class DescribeProducersHandler implements RequestHandler {
       return response.setErrorCode(found.error().code());
     }
     return response.setActiveProducers(
-        found.log().activeProducers().stream().map(DescribeProducersHandler::row).toList());
+        found.partition().activeProducers().stream().map(DescribeProducersHandler::row).toList());
   }
 
   private static ProducerState row(ActiveProducer producer) {

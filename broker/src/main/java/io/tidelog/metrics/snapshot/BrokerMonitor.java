@@ -87,7 +87,7 @@ public final class BrokerMonitor {
     return partition.log().isClosed()
         && cache
             .find(topic.id())
-            .filter(now -> now.partitions().get(partition.index()).log() == partition.log())
+            .filter(now -> now.partitions().get(partition.index()).isSameReplica(partition))
             .isPresent()
         && !isShuttingDown();
   }

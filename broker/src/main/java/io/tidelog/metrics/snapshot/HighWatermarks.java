@@ -40,9 +40,9 @@ public final class HighWatermarks {
       if (partition == null || !asked.add(name)) {
         continue;
       }
-      int leaderId = partition.leaderId(cache.node().nodeId());
+      int leaderId = partition.state().leader;
       if (partition.isLeader()) {
-        if (partition.leader().isHighWatermarkCurrent()) {
+        if (partition.isHighWatermarkCurrent()) {
           known.put(name, partition.log().view().highWatermark());
         }
       } else if (leaderId >= 0 && !silent.contains(leaderId)) {

@@ -3,6 +3,7 @@ package io.tidelog.metrics.snapshot;
 import io.tidelog.config.ConfigLookup;
 import io.tidelog.replica.MetadataCache;
 import io.tidelog.replica.Partition;
+import io.tidelog.replica.SoleReplica;
 import io.tidelog.replica.Topic;
 import java.util.List;
 import org.apache.kafka.image.ConfigurationsImage;
@@ -30,12 +31,11 @@ public record ReplicaSet(
 
   /** The partitions of a topic, by index; empty on a single node. */
   public static List<ReplicaSet> of(MetadataCache cache, Topic topic) {
-    if (topic.partitions().isEmpty() || topic.partitions().get(0).state() == null) {
+    if (topic.partitions().isEmpty() || topic.partitions().get(0) instanceof SoleReplica) {
       return List.of();
     }
-    int nodeId = cache.node().nodeId();
     int minIsr = minIsr(cache, topic.name());
-    return topic.partitions().stream().map(partition -> of(partition, nodeId, minIsr)).toList();
+    return topic.partitions().stream().map(partition -> of(partition, minIsr)).toList();
   }
 
   private static int minIsr(MetadataCache cache, String topic) {
@@ -49,14 +49,14 @@ public record ReplicaSet(
     }
   }
 
-  private static ReplicaSet of(Partition partition, int nodeId, int minIsr) {
+  private static ReplicaSet of(Partition partition, int minIsr) {
     PartitionRegistration state = partition.state();
     return new ReplicaSet(
         partition.index(),
         state.leader,
         state.leaderEpoch,
         Replicas.toList(state.replicas),
-        Replicas.toList(partition.isr(nodeId)),
+        Replicas.toList(partition.isr()),
         Replicas.toList(state.addingReplicas),
         Replicas.toList(state.removingReplicas),
         Math.min(minIsr, state.replicas.length));

@@ -1,5 +1,6 @@
 package io.tidelog.metrics.snapshot;
 
+import io.tidelog.replica.FollowerReplica;
 import io.tidelog.replica.MetadataCache;
 import io.tidelog.replica.Partition;
 import io.tidelog.replica.ReplicaManager;
@@ -33,7 +34,7 @@ public record ReplicationStats(
     for (Topic topic : cache.all().stream().sorted(Comparator.comparing(Topic::name)).toList()) {
       for (ReplicaSet replicas : ReplicaSet.of(cache, topic)) {
         Partition partition = topic.partitions().get(replicas.partition());
-        long lag = partition.follower() == null ? -1 : partition.follower().lag();
+        long lag = partition instanceof FollowerReplica following ? following.follower().lag() : -1;
         if (partition.isLeader()) {
           led.add(new Led(topic.name(), replicas));
         } else if (lag >= 0) {

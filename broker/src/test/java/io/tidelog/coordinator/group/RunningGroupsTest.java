@@ -14,6 +14,7 @@ import io.tidelog.log.AppendSource;
 import io.tidelog.metadata.IdentityFiles;
 import io.tidelog.replica.CombinedNode;
 import io.tidelog.replica.Partition;
+import io.tidelog.replica.SoleReplica;
 import io.tidelog.replica.Topic;
 import io.tidelog.security.acl.AccessControl;
 import io.tidelog.store.LogStore;
@@ -156,7 +157,7 @@ class RunningGroupsTest {
     groups.resign(0);
     assertThat(commit(6)).isEqualTo(Errors.NOT_COORDINATOR);
 
-    groups.lead(new Partition(0, partition.leaderEpoch() + 2, partition.log()));
+    groups.lead(new SoleReplica(0, 1, partition.leaderEpoch() + 2, partition.log()));
     done(groups.settled());
     assertThat(committed()).isEqualTo(5);
     assertThat(commit(7)).isEqualTo(Errors.NONE);
@@ -175,7 +176,7 @@ class RunningGroupsTest {
 
     groups.resign(0);
     assertThat(counted).allMatch(limit -> limit.used() == 0);
-    groups.lead(new Partition(0, partition.leaderEpoch() + 1, partition.log()));
+    groups.lead(new SoleReplica(0, 1, partition.leaderEpoch() + 1, partition.log()));
     done(groups.settled());
     assertThat(counted.stream().map(Limit::used)).isEqualTo(before);
   }
@@ -191,7 +192,7 @@ class RunningGroupsTest {
             OffsetsLog.commits(0, 3).buffer(),
             partition.leaderEpoch() + 1,
             AppendSource.COORDINATOR);
-    groups.lead(new Partition(0, partition.leaderEpoch() + 2, partition.log()));
+    groups.lead(new SoleReplica(0, 1, partition.leaderEpoch() + 2, partition.log()));
     done(groups.settled());
     assertThat(committed()).isEqualTo(100);
   }

@@ -1,6 +1,7 @@
 package io.tidelog.cluster.broker;
 
 import io.tidelog.log.PartitionLog;
+import io.tidelog.replica.FollowerReplica;
 import io.tidelog.replica.Partition;
 import io.tidelog.replica.Topic;
 import io.tidelog.replication.FollowerProgress;
@@ -61,8 +62,8 @@ final class FullReplicas {
 
   /** Whether this is a follower in the ISR that has failed to append for lack of space. */
   boolean holdsUpProducers(Partition partition) {
-    return partition.follower() != null
-        && partition.follower().isOutOfSpace()
+    return partition instanceof FollowerReplica following
+        && following.follower().isOutOfSpace()
         && Replicas.contains(partition.state().isr, nodeId);
   }
 

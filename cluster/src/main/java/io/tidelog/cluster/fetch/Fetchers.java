@@ -4,6 +4,7 @@ import io.tidelog.cluster.fetch.FollowedPartition.Key;
 import io.tidelog.cluster.net.NodeContext;
 import io.tidelog.controller.ClusterControl;
 import io.tidelog.replica.CombinedNode;
+import io.tidelog.replica.FollowerReplica;
 import io.tidelog.replica.MetadataCache;
 import io.tidelog.replica.Partition;
 import io.tidelog.replica.ReplicaListener;
@@ -81,12 +82,12 @@ public final class Fetchers implements ReplicaListener, Closeable {
   @Override
   public synchronized void becameFollower(Topic topic, Partition partition) {
     Key key = unassign(topic, partition);
-    if (partition.follower() == null || isClosed) {
+    if (!(partition instanceof FollowerReplica following) || isClosed) {
       return;
     }
     try {
       Running running = leastBusy(partition.state().leader);
-      FollowedPartition followed = new FollowedPartition(key, topic.name(), partition.follower());
+      FollowedPartition followed = new FollowedPartition(key, topic.name(), following.follower());
       assignments.put(key, new Assignment(followed, running));
       running.partitions++;
       running.fetcher.add(followed);

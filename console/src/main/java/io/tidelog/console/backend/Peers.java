@@ -120,7 +120,7 @@ public final class Peers {
       if (partition.isLocal()) {
         known.put(nodeId(), partition.log().view().end());
       }
-      for (int id : partition.replicas(nodeId())) {
+      for (int id : partition.state().replicas) {
         if (!known.containsKey(id) && id != nodeId() && isAlive(id)) {
           remote
               .computeIfAbsent(id, first -> new ArrayList<>())
@@ -141,7 +141,7 @@ public final class Peers {
   /** The leader of a partition, if that is another broker. */
   Optional<Integer> otherLeader(String topic, int index) {
     return partition(topic, index)
-        .map(partition -> partition.leaderId(nodeId()))
+        .map(partition -> partition.state().leader)
         .filter(leader -> leader >= 0 && leader != nodeId());
   }
 

@@ -1,0 +1,10 @@
+package io.tidelog.replica;
+
+import io.tidelog.log.PartitionLog;
+import io.tidelog.replication.Follower;
+import org.apache.kafka.metadata.PartitionRegistration;
+
+/** A partition that this broker copies from its leader. */
+public record FollowerReplica(
+    int index, PartitionRegistration state, PartitionLog log, Follower follower)
+    implements Partition {}

@@ -1,0 +1,7 @@
+package io.tidelog.replica;
+
+import io.tidelog.log.PartitionLog;
+import org.apache.kafka.metadata.PartitionRegistration;
+
+/** A local replica without a role: the partition has no leader, or the log has failed. */
+record IdleReplica(int index, PartitionRegistration state, PartitionLog log) implements Partition {}

@@ -1,0 +1,15 @@
+package io.tidelog.replica;
+
+import io.tidelog.log.LogListener;
+import io.tidelog.log.PartitionLog;
+
+/** A {@link LogListener} that does not see the log. */
+public interface PartitionListener extends LogListener {
+  /** Runs on the thread that changed the partition. It must be quick and must not throw. */
+  void changed();
+
+  @Override
+  default void moved(PartitionLog log) {
+    changed();
+  }
+}

@@ -1,0 +1,66 @@
+package io.tidelog.replica;
+
+import io.tidelog.log.EpochEnd;
+import io.tidelog.log.PartitionLog;
+import io.tidelog.producer.EndTransactionMarker;
+import java.io.IOException;
+import java.util.Optional;
+import java.util.concurrent.CompletableFuture;
+import org.apache.kafka.common.DirectoryId;
+import org.apache.kafka.common.protocol.Errors;
+import org.apache.kafka.metadata.LeaderRecoveryState;
+import org.apache.kafka.metadata.PartitionRegistration;
+
+/** A partition of a single node, which always leads. */
+public record SoleReplica(int index, int nodeId, int leaderEpoch, PartitionLog log)
+    implements Partition {
+  /** Not the stored state, which may have an older epoch than the log or name other brokers. */
+  @Override
+  public PartitionRegistration state() {
+    return new PartitionRegistration.Builder()
+        .setReplicas(new int[] {nodeId})
+        .setDirectories(DirectoryId.unassignedArray(1))
+        .setIsr(new int[] {nodeId})
+        .setLeader(nodeId)
+        .setLeaderRecoveryState(LeaderRecoveryState.RECOVERED)
+        .setLeaderEpoch(leaderEpoch)
+        .setPartitionEpoch(0)
+        .build();
+  }
+
+  @Override
+  public boolean isLeader() {
+    return true;
+  }
+
+  @Override
+  public boolean isStillLeader() {
+    return true;
+  }
+
+  @Override
+  public boolean isHighWatermarkCurrent() {
+    return true;
+  }
+
+  @Override
+  public CompletableFuture<Void> awaitInheritedRecords() {
+    return CompletableFuture.completedFuture(null);
+  }
+
+  @Override
+  public Optional<EndTransactionMarker.Outcome> inferredOutcome(long producerId, long offset)
+      throws IOException {
+    return log.transactionOutcome(producerId, offset);
+  }
+
+  /** Unlike a leader's log, this one learns of an epoch only with the first append in it. */
+  @Override
+  public EpochEnd divergence(int lastFetchedEpoch, long fetchOffset) {
+    EpochEnd end = endOfEpoch(lastFetchedEpoch);
+    if (end.equals(EpochEnd.UNKNOWN)) {
+      throw Errors.OFFSET_OUT_OF_RANGE.exception();
+    }
+    return end.epoch() == lastFetchedEpoch && end.endOffset() >= fetchOffset ? null : end;
+  }
+}
