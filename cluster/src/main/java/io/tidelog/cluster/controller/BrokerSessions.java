@@ -1,15 +1,7 @@
 package io.tidelog.cluster.controller;
 
-import io.tidelog.cluster.controller.FailureDetector.Port;
 import io.tidelog.cluster.net.NodeContext;
 import java.io.Closeable;
-import java.io.IOException;
-import java.net.ConnectException;
-import java.net.InetSocketAddress;
-import java.net.NoRouteToHostException;
-import java.net.Proxy;
-import java.net.Socket;
-import java.net.SocketTimeoutException;
 import java.util.Collections;
 import java.util.Locale;
 import java.util.Map;
@@ -20,7 +12,6 @@ import java.util.concurrent.SynchronousQueue;
 import java.util.concurrent.ThreadPoolExecutor;
 import java.util.concurrent.TimeUnit;
 import java.util.function.Supplier;
-import org.apache.kafka.common.Endpoint;
 import org.apache.kafka.common.errors.NotControllerException;
 import org.apache.kafka.common.message.BrokerHeartbeatRequestData;
 import org.apache.kafka.common.message.BrokerRegistrationRequestData;
@@ -51,7 +42,7 @@ final class BrokerSessions implements Closeable {
   private final QuorumController controller;
   private final ControllerImage image;
   private final Clock clock;
-  private final String interBrokerListener;
+  private final PortProbe ports;
   private final FailureDetector detector;
 
   /** At most one thread for each broker. It drops probes after shutdown. */
@@ -64,11 +55,13 @@ final class BrokerSessions implements Closeable {
     this.image = image;
     this.clock = clock;
     String name = context.settings().text("inter.broker.listener.name");
-    interBrokerListener =
-        (name == null || name.isEmpty()
-                ? context.settings().text("security.inter.broker.protocol")
-                : name)
-            .toUpperCase(Locale.ROOT);
+    ports =
+        new PortProbe(
+            (name == null || name.isEmpty()
+                    ? context.settings().text("security.inter.broker.protocol")
+                    : name)
+                .toUpperCase(Locale.ROOT),
+            CONNECT_TIMEOUT_MS);
     probes =
         new ThreadPoolExecutor(
             0,
@@ -82,14 +75,16 @@ final class BrokerSessions implements Closeable {
         new FailureDetector(
             context.time()::hiResClockMs,
             context.settings().number("broker.session.timeout.ms"),
-            broker -> CompletableFuture.supplyAsync(() -> probe(broker), probes),
+            broker -> CompletableFuture.supplyAsync(() -> ports.probe(broker), probes),
             this::fence);
     context.after(CHECK_INTERVAL_MS, this::check);
   }
 
   private void check() {
     if (!probes.isShutdown()) {
-      detector.check(image.current().cluster().brokers(), controller.curClaimEpoch());
+      Map<Integer, BrokerRegistration> brokers = image.current().cluster().brokers();
+      ports.retain(brokers.keySet());
+      detector.check(brokers, controller.curClaimEpoch());
       context.after(CHECK_INTERVAL_MS, this::check);
     }
   }
@@ -117,26 +112,6 @@ final class BrokerSessions implements Closeable {
               }
               return reply;
             });
-  }
-
-  /** Connects only to the listener that other nodes use too, and sends nothing. */
-  private Port probe(BrokerRegistration broker) {
-    Map<String, Endpoint> listeners = broker.listeners();
-    Endpoint endpoint =
-        listeners.size() == 1
-            ? listeners.values().iterator().next()
-            : listeners.get(interBrokerListener);
-    if (endpoint == null) {
-      return Port.UNKNOWN;
-    }
-    try (Socket socket = new Socket(Proxy.NO_PROXY)) {
-      socket.connect(new InetSocketAddress(endpoint.host(), endpoint.port()), CONNECT_TIMEOUT_MS);
-      return Port.OPEN;
-    } catch (ConnectException | NoRouteToHostException | SocketTimeoutException e) {
-      return Port.GONE;
-    } catch (IOException | IllegalArgumentException e) {
-      return Port.UNKNOWN;
-    }
   }
 
   private void fence(BrokerRegistration broker) {
@@ -172,6 +147,7 @@ final class BrokerSessions implements Closeable {
   @Override
   public void close() {
     probes.shutdown();
+    ports.close();
   }
 
   /** The controller's clock. It dates a heartbeat on the thread that passes it in. */

@@ -10,14 +10,18 @@ import org.apache.kafka.metadata.BrokerRegistration;
 
 /**
  * Finds dead brokers before their session times out. A broker is dead if its heartbeat is overdue
- * and its port, which accepted a connection before, no longer does. The kernel accepts connections
- * for a process that is slow or paused, so load does not cause a failover. Thread-safe.
+ * and {@link PortProbe} no longer finds its port. The kernel responds for a process that is slow or
+ * paused, so load does not cause a failover. Thread-safe.
  */
 final class FailureDetector {
   private static final long MIN_OVERDUE_MS = 1000;
   private static final long MAX_OVERDUE_MS = 3000;
   private static final long PROBE_INTERVAL_MS = 500;
   private static final long MAX_PROBE_INTERVAL_MS = 30_000;
+
+  /** Replaces the probe's connection before a broker would close it as an unfinished login. */
+  private static final long RENEWAL_MS = 10_000;
+
   private static final long NEVER = Long.MIN_VALUE;
   private static final int STANDBY = -1;
 
@@ -26,7 +30,7 @@ final class FailureDetector {
     OPEN,
     /** The connection was refused, or the host did not respond. */
     GONE,
-    /** The attempt failed for a local reason. */
+    /** The attempt failed for a local reason, or the accept queue may be full. */
     UNKNOWN
   }
 
@@ -118,7 +122,10 @@ final class FailureDetector {
         broker.heardMs = NEVER;
         broker.isReported = false;
       }
-      boolean isDue = broker.trustsProbe ? isSuspect(broker, nowMs) : !registration.fenced();
+      boolean needsConnection = !broker.trustsProbe || nowMs >= broker.nextProbeMs + RENEWAL_MS;
+      boolean isDue =
+          (broker.trustsProbe && isSuspect(broker, nowMs))
+              || (needsConnection && !registration.fenced());
       if (isDue && !broker.isProbing && nowMs >= broker.nextProbeMs) {
         startProbe(broker);
       }

@@ -72,17 +72,17 @@ class FailureDetectorTest {
     pass(60_000);
 
     assertThat(deaths).isEmpty();
-    assertThat(probes).isBetween(2, 20);
+    assertThat(probes).isBetween(2, 25);
   }
 
   @Test
-  void a_kafka_broker_is_not_even_probed_between_its_heartbeats() {
+  void a_kafka_broker_is_probed_only_to_renew_the_connection() {
     beat(3, 2000);
     probes = 0;
     closePort();
     beat(20, 2000);
 
-    assertThat(probes).isZero();
+    assertThat(probes).isEqualTo(4);
     assertThat(deaths).isEmpty();
   }
 

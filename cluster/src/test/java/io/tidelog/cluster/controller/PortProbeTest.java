@@ -1,0 +1,85 @@
+package io.tidelog.cluster.controller;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import io.tidelog.broker.Parts;
+import io.tidelog.cluster.controller.FailureDetector.Port;
+import java.io.IOException;
+import java.net.InetAddress;
+import java.net.ServerSocket;
+import java.net.Socket;
+import java.net.SocketTimeoutException;
+import java.util.List;
+import org.apache.kafka.common.Endpoint;
+import org.apache.kafka.common.Uuid;
+import org.apache.kafka.common.security.auth.SecurityProtocol;
+import org.apache.kafka.metadata.BrokerRegistration;
+import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Test;
+
+/** The listener accepts nothing, like that of a paused broker. */
+class PortProbeTest {
+  private final Parts parts = new Parts();
+  private final PortProbe probe = parts.add(new PortProbe("PLAINTEXT", 200));
+  private ServerSocket listener;
+  private BrokerRegistration broker;
+
+  @BeforeEach
+  void listen() throws IOException {
+    listener = parts.add(new ServerSocket(0, 1, InetAddress.getLoopbackAddress()));
+    Endpoint endpoint =
+        new Endpoint(
+            "PLAINTEXT",
+            SecurityProtocol.PLAINTEXT,
+            listener.getInetAddress().getHostAddress(),
+            listener.getLocalPort());
+    broker =
+        new BrokerRegistration.Builder()
+            .setId(1)
+            .setIncarnationId(Uuid.ONE_UUID)
+            .setListeners(List.of(endpoint))
+            .build();
+    assertThat(probe.probe(broker)).isEqualTo(Port.OPEN);
+  }
+
+  @AfterEach
+  void close() throws IOException {
+    parts.close();
+  }
+
+  private void fillAcceptQueue() throws IOException {
+    try {
+      while (true) {
+        parts.add(new Socket()).connect(listener.getLocalSocketAddress(), 200);
+      }
+    } catch (SocketTimeoutException full) {
+      // The kernel now drops every SYN.
+    }
+  }
+
+  @Test
+  void a_full_accept_queue_is_not_a_lost_host() throws IOException {
+    fillAcceptQueue();
+
+    assertThat(probe.probe(broker)).isEqualTo(Port.UNKNOWN);
+  }
+
+  @Test
+  void a_timeout_is_a_lost_host_once_the_kept_connection_has_failed() throws IOException {
+    try (Socket kept = listener.accept()) {
+      kept.setSoLinger(true, 0);
+    }
+    fillAcceptQueue();
+
+    assertThat(probe.probe(broker)).isEqualTo(Port.GONE);
+    assertThat(probe.probe(broker)).isEqualTo(Port.GONE);
+  }
+
+  @Test
+  void a_refused_connection_is_a_process_that_has_ended() throws IOException {
+    listener.close();
+
+    assertThat(probe.probe(broker)).isEqualTo(Port.GONE);
+  }
+}
