@@ -5,6 +5,7 @@ import io.tidelog.checkpoint.PartitionFolder;
 import io.tidelog.cluster.controller.Bootstrap;
 import io.tidelog.cluster.net.NodeContext;
 import io.tidelog.cluster.net.RequestSender;
+import io.tidelog.cluster.raft.VoteGuard;
 import io.tidelog.config.ClusterSettings;
 import io.tidelog.disk.Disk;
 import io.tidelog.metadata.MetadataDirectory;
@@ -13,7 +14,10 @@ import java.io.IOException;
 import java.net.InetSocketAddress;
 import java.nio.file.Path;
 import java.util.ArrayList;
+import java.util.Collection;
+import java.util.HashMap;
 import java.util.List;
+import java.util.Map;
 import java.util.OptionalInt;
 import org.apache.kafka.common.Endpoint;
 import org.apache.kafka.common.Node;
@@ -32,6 +36,8 @@ import org.slf4j.LoggerFactory;
  *
  * <p>A first server that has lost its disk looks the same, and must not start a second quorum. So
  * it waits until all other bootstrap servers have confirmed that they have never seen an election.
+ *
+ * <p>A static quorum has no first voter. There, a {@link VoteGuard} covers a lost disk.
  */
 final class FirstVoter {
   private static final Logger LOG = LoggerFactory.getLogger(FirstVoter.class);
@@ -55,11 +61,27 @@ final class FirstVoter {
     this.wait = wait;
   }
 
-  /** Writes the first voter set, if this node is the first of a quorum that does not exist yet. */
-  void foundQuorumIfNew() throws IOException {
-    if (!cluster.isController() || !cluster.voters().isEmpty() || hasMetadata()) {
-      return;
+  /** Writes what must be on disk before the Raft client opens the metadata log. */
+  VoteGuard prepare() throws IOException {
+    MetadataDirectory log = MetadataDirectory.in(disk, directory);
+    Map<Integer, InetSocketAddress> others = new HashMap<>(cluster.voters());
+    if (others.remove(context.nodeId()) == null) {
+      others.clear();
     }
+    boolean isEmpty = !hasRecords(log);
+    if (cluster.isController() && cluster.voters().isEmpty() && isEmpty && !isFormatted(log)) {
+      foundQuorumIfNew();
+    }
+    VoteGuard votes =
+        new VoteGuard(context.clusterId(), context.nodeId(), others.keySet(), log, isEmpty);
+    if (votes.isGuarding() && !areNew(others.values(), false)) {
+      votes.sawElection();
+    }
+    return votes;
+  }
+
+  /** Writes the first voter set, if this node is the first of a quorum that does not exist yet. */
+  private void foundQuorumIfNew() throws IOException {
     Endpoint own = cluster.controllerEndpoints().get(0);
     InetSocketAddress first = cluster.bootstrapServers().get(0);
     if (!first.getHostString().equalsIgnoreCase(own.host()) || first.getPort() != own.port()) {
@@ -67,7 +89,8 @@ final class FirstVoter {
           "Controller {} has no metadata log and joins the quorum at {}. A new quorum starts at the controller that advertises the first of these addresses.",
           context.nodeId(),
           cluster.quorumAddresses());
-    } else if (areOthersNew()) {
+    } else if (areNew(
+        cluster.bootstrapServers().stream().filter(each -> !each.equals(first)).toList(), true)) {
       requireNoPartitions();
       Bootstrap.writeFirstVoter(context, directory);
       LOG.info("Controller {} is the first voter of a new quorum", context.nodeId());
@@ -75,8 +98,7 @@ final class FirstVoter {
   }
 
   /** A controller that waited for a leader in vain has left an empty segment. */
-  private boolean hasMetadata() throws IOException {
-    MetadataDirectory log = MetadataDirectory.in(disk, directory);
+  private boolean hasRecords(MetadataDirectory log) throws IOException {
     if (!disk.isDirectory(log.path())) {
       return false;
     }
@@ -85,7 +107,11 @@ final class FirstVoter {
         return true;
       }
     }
-    return !log.snapshots().isEmpty();
+    return log.snapshots().stream().anyMatch(snapshot -> snapshot.endOffset() > 0);
+  }
+
+  private boolean isFormatted(MetadataDirectory log) throws IOException {
+    return disk.isDirectory(log.path()) && !log.snapshots().isEmpty();
   }
 
   /** A new quorum would not know these partitions, and the broker would delete them. */
@@ -101,12 +127,16 @@ final class FirstVoter {
     }
   }
 
-  private boolean areOthersNew() throws BrokerStartException {
+  /**
+   * Whether none of these controllers has seen an election.
+   *
+   * @param awaitsAll whether to wait for those that do not respond
+   */
+  private boolean areNew(Collection<InetSocketAddress> controllers, boolean awaitsAll)
+      throws BrokerStartException {
     List<Node> silent = new ArrayList<>();
-    for (InetSocketAddress server : cluster.bootstrapServers()) {
-      if (!server.equals(cluster.bootstrapServers().get(0))) {
-        silent.add(new Node(-1 - silent.size(), server.getHostString(), server.getPort()));
-      }
+    for (InetSocketAddress server : controllers) {
+      silent.add(new Node(-1 - silent.size(), server.getHostString(), server.getPort()));
     }
     String name = context.threadPrefix() + "first-voter";
     String subject = "all of the controllers at " + cluster.quorumAddresses();
@@ -131,7 +161,7 @@ final class FirstVoter {
             silent.remove(node);
           }
         }
-        if (silent.isEmpty()) {
+        if (silent.isEmpty() || !awaitsAll) {
           return true;
         }
         wait.explain(

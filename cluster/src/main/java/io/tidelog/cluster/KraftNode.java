@@ -15,6 +15,7 @@ import io.tidelog.cluster.net.NodeClients;
 import io.tidelog.cluster.net.NodeContext;
 import io.tidelog.cluster.raft.MetadataSource;
 import io.tidelog.cluster.raft.RaftNode;
+import io.tidelog.cluster.raft.VoteGuard;
 import io.tidelog.metadata.NodeIdentity;
 import io.tidelog.replica.CombinedNode;
 import io.tidelog.replica.MetadataCache;
@@ -99,8 +100,8 @@ class KraftNode implements ClusterMember {
 
   /** Starts the Raft client and any controller. A simulation supplies the metadata itself. */
   MetadataSource joinQuorum() throws IOException {
-    beforeRaft();
-    RaftNode node = parts.add(new RaftNode(context, directories.metadata()));
+    VoteGuard votes = new FirstVoter(context, directories.metadata(), wait).prepare();
+    RaftNode node = parts.add(new RaftNode(context, directories.metadata(), votes));
     if (host.cluster().isController()) {
       parts.add(ControllerNode.start(context, node));
     }
@@ -113,11 +114,6 @@ class KraftNode implements ClusterMember {
     ScheduledExecutorService timer = host.around().platform().newTimer(name);
     parts.add(() -> ThreadUtils.shutdownExecutorServiceQuietly(timer, 10, TimeUnit.SECONDS));
     return timer;
-  }
-
-  /** Writes what must be on disk before the Raft client opens the metadata log. */
-  private void beforeRaft() throws IOException {
-    new FirstVoter(context, directories.metadata(), wait).foundQuorumIfNew();
   }
 
   @Override
@@ -242,7 +238,7 @@ class KraftNode implements ClusterMember {
     }
     return raft.leader().isPresent() && !raft.image().features().isEmpty()
         ? Optional.empty()
-        : Optional.of("The controller quorum has no leader.");
+        : raft.whyNotVoting().or(() -> Optional.of("The controller quorum has no leader."));
   }
 
   @Override

@@ -35,7 +35,8 @@ final class FolderCheck {
   private static final Pattern CUT =
       Pattern.compile("[0-9]{20}\\.(log|log\\.[a-z]+|index|timeindex)\\.[0-9-]+\\.cut");
   private static final Pattern METADATA_NAME =
-      Pattern.compile("[0-9]{20}-[0-9]{10}\\.checkpoint|quorum-state|bootstrap\\.checkpoint");
+      Pattern.compile(
+          "[0-9]{20}-[0-9]{10}\\.checkpoint|quorum-state|catching-up|bootstrap\\.checkpoint");
 
   private final PartitionContext context;
   private final FindingList findings;

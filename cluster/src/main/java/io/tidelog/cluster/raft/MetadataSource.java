@@ -16,6 +16,11 @@ public interface MetadataSource {
 
   LeaderAndEpoch leaderAndEpoch();
 
+  /** What a voter that started with an empty log waits for, as a sentence. */
+  default Optional<String> whyNotVoting() {
+    return Optional.empty();
+  }
+
   /** The level of kraft.version, which is not in the image. */
   short kraftVersion();
 

@@ -48,12 +48,14 @@ final class RaftChannel implements NetworkChannel {
 
   private final NodeContext context;
   private final int requestTimeoutMs;
+  private final VoteGuard votes;
   private final RequestSender sender;
   private final AtomicInteger correlationIds = new AtomicInteger();
   private volatile BiConsumer<Node, Throwable> observer = (node, failure) -> {};
   private volatile long nextWarningMs = Long.MIN_VALUE;
 
-  RaftChannel(NodeContext context, int requestTimeoutMs) {
+  RaftChannel(NodeContext context, int requestTimeoutMs, VoteGuard votes) {
+    this.votes = votes;
     this.context = context;
     this.requestTimeoutMs = requestTimeoutMs;
     this.sender =
@@ -84,6 +86,7 @@ final class RaftChannel implements NetworkChannel {
 
   @Override
   public CompletionStage<RaftResponse.Inbound> send(RaftRequest.Outbound request) {
+    votes.sending(request.data());
     CompletableFuture<AbstractResponse> sent =
         request.destination() == null
             ? CompletableFuture.failedFuture(Errors.BROKER_NOT_AVAILABLE.exception())
@@ -114,6 +117,7 @@ final class RaftChannel implements NetworkChannel {
       } else if (errors.containsKey(Errors.INCONSISTENT_CLUSTER_ID)) {
         warn(request, "its cluster.id is not " + context.clusterId() + ".");
       } else {
+        votes.received(request.data(), response.data());
         return response.data();
       }
     }

@@ -70,6 +70,7 @@ public final class RaftNode implements MetadataSource, Closeable {
 
   private final NodeContext context;
   private final Path logDirectory;
+  private final VoteGuard votes;
   private final QuorumConfig quorumConfig;
   private final ListenerName listener;
   private final KafkaRaftClient<ApiMessageAndVersion> client;
@@ -86,8 +87,9 @@ public final class RaftNode implements MetadataSource, Closeable {
    * @param directory the locked directory that holds {@code __cluster_metadata-0}
    * @throws BrokerStartException if the log or the quorum state cannot be read
    */
-  public RaftNode(NodeContext context, Path directory) throws IOException {
+  public RaftNode(NodeContext context, Path directory, VoteGuard votes) throws IOException {
     this.context = context;
+    this.votes = votes;
     this.logDirectory = directory.toAbsolutePath().resolve(PARTITION.toString());
     this.listener = new ListenerName(context.cluster().toControllers().listener());
     try {
@@ -138,7 +140,7 @@ public final class RaftNode implements MetadataSource, Closeable {
             new MetadataLogConfig(config(MetadataLogConfig.CONFIG_DEF)),
             context.nodeId());
     closeLater(log);
-    RaftChannel channel = new RaftChannel(context, quorumConfig.requestTimeoutMs());
+    RaftChannel channel = new RaftChannel(context, quorumConfig.requestTimeoutMs(), votes);
     closeLater(channel);
     Map<ListenerName, InetSocketAddress> endpoints = new HashMap<>();
     for (Endpoint endpoint : cluster.controllerEndpoints()) {
@@ -249,14 +251,20 @@ public final class RaftNode implements MetadataSource, Closeable {
     try {
       while (!isStopped && client.isRunning()) {
         client.poll();
+        votes.persist(client.leaderAndEpoch().isLeader(context.nodeId()));
       }
-    } catch (RuntimeException | Error e) {
+    } catch (IOException | RuntimeException | Error e) {
       context.fatal().handleFault("The Raft client of " + logDirectory + " failed", e);
     }
   }
 
   public KafkaRaftClient<ApiMessageAndVersion> client() {
     return client;
+  }
+
+  @Override
+  public Optional<String> whyNotVoting() {
+    return votes.whyNotVoting();
   }
 
   public MetadataLoader loader() {
@@ -307,6 +315,10 @@ public final class RaftNode implements MetadataSource, Closeable {
   /** Serves a request of one of the Raft APIs that arrived on this listener. */
   public CompletableFuture<ApiMessage> handle(
       ListenerName arrivedOn, int correlationId, short version, ApiMessage request) {
+    Optional<ApiMessage> rejection = votes.rejection(request);
+    if (rejection.isPresent()) {
+      return CompletableFuture.completedFuture(rejection.get());
+    }
     return client
         .handle(
             new RaftRequest.Inbound(

@@ -6,7 +6,7 @@
  * <p>Start reading at: {@link io.tidelog.cluster.raft.RaftNode}.
  *
  * <p>Uses: broker, cluster.net, config, disk, metadata, store, Kafka's Raft client and metadata
- * loader.
+ * loader, slf4j.
  *
  * <p>Threads: one thread each for the Raft client, its requests, its log's background work, the
  * loader and snapshots.

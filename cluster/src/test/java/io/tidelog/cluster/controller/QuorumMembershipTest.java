@@ -109,6 +109,64 @@ class QuorumMembershipTest {
     }
   }
 
+  /** Leaves a config that only voters 1 and 2 have, and then loses the disk of voter 2. */
+  private static void loseOneOfTwoCopies(TestCluster cluster) throws Exception {
+    for (int id : List.of(3, 1)) {
+      cluster.start(id, Quorums.dedicated(cluster, id));
+    }
+    await(
+        "a majority of a new quorum has a leader", () -> cluster.broker(3).whyNotReady().isEmpty());
+    cluster.start(2, Quorums.dedicated(cluster, 2));
+    await("the last voter has caught up", () -> !metadataFiles(cluster, 2).contains("catching-up"));
+    cluster.stop(3);
+    try (Admin admin = Quorums.toControllers(cluster.controllerAddress(1))) {
+      Quorums.set(admin, ConfigLookup.ALL_BROKERS, RETENTION, "987654").get();
+    }
+    cluster.stop(1);
+    cluster.stop(2);
+    Utils.delete(cluster.directory(2).toFile());
+  }
+
+  @Test
+  void a_static_voter_that_lost_its_disk_elects_no_leader_that_lacks_committed_records()
+      throws Exception {
+    try (TestCluster cluster =
+        new TestCluster(root, 3, Map.of("controller.quorum.fetch.timeout.ms", "1000"))) {
+      loseOneOfTwoCopies(cluster);
+
+      cluster.start(2, Quorums.dedicated(cluster, 2));
+      cluster.start(3, Quorums.dedicated(cluster, 3));
+      await(
+          "voter 2 has rejected voter 3",
+          () -> cluster.broker(2).whyNotReady().orElse("").contains("voters [1]"));
+      assertThat(quorum(cluster, cluster.ids())).isNull();
+
+      cluster.start(1, Quorums.dedicated(cluster, 1));
+      await("voter 2 has caught up", () -> cluster.broker(2).whyNotReady().isEmpty());
+      try (Admin admin = Quorums.toControllers(cluster.controllerAddress(2))) {
+        assertThat(Quorums.get(admin, ConfigLookup.ALL_BROKERS, RETENTION)).isEqualTo("987654");
+      }
+    }
+  }
+
+  @Test
+  void the_only_voter_with_a_log_leads_the_voters_that_lost_theirs() throws Exception {
+    try (TestCluster cluster =
+        new TestCluster(root, 3, Map.of("controller.quorum.fetch.timeout.ms", "1000"))) {
+      loseOneOfTwoCopies(cluster);
+      Utils.delete(cluster.directory(3).toFile());
+
+      for (int id : List.of(1, 2, 3)) {
+        cluster.start(id, Quorums.dedicated(cluster, id));
+      }
+
+      await("voter 2 has caught up", () -> cluster.broker(2).whyNotReady().isEmpty());
+      try (Admin admin = Quorums.toControllers(cluster.controllerAddress(2))) {
+        assertThat(Quorums.get(admin, ConfigLookup.ALL_BROKERS, RETENTION)).isEqualTo("987654");
+      }
+    }
+  }
+
   @Test
   void the_first_server_starts_no_quorum_while_another_server_is_silent() {
     TestCluster cluster = new TestCluster(root, 2, Map.of());
