@@ -10,7 +10,8 @@ import java.util.concurrent.CompletableFuture;
 
 /**
  * Makes a coordinator in a cluster serve the partitions that this broker leads. Each leader epoch
- * gets a load of its own, because the log may have been truncated since the last one.
+ * gets a load of its own, because the log may have been truncated since the last one. A load that
+ * failed at a lost range is repeated within its epoch.
  *
  * <p>A partition is unloaded only after its load has settled. Kafka's runtime would otherwise take
  * the end of the old load for that of the next one, and serve a partial state. Thread-safe.
@@ -40,7 +41,7 @@ final class Elections {
       return;
     }
     for (Led led : List.copyOf(held.values())) {
-      if (led.settled().isDone() && !isWanted(led.partition())) {
+      if (led.settled().isDone() && (led.needsReload().isDone() || !isWanted(led.partition()))) {
         held.remove(led.partition().index());
         coordinator.resign(led.partition().index());
       }
@@ -50,6 +51,7 @@ final class Elections {
         Led led = coordinator.lead(partition);
         held.put(partition.index(), led);
         CompletableFuture<?> unused = led.settled().thenRun(this::reconcile);
+        CompletableFuture<?> alsoUnused = led.needsReload().thenRun(this::reconcile);
       }
     }
   }

@@ -17,13 +17,19 @@ public final class LedPartitions {
 
   /**
    * @param settled completes when the partition is loaded, or its load has failed or is abandoned
+   * @param needsReload completes when a load that has failed is worth repeating
    */
-  public record Led(Partition partition, CompletableFuture<Void> settled) {}
+  public record Led(
+      Partition partition, CompletableFuture<Void> settled, CompletableFuture<Void> needsReload) {
+    Led(Partition partition) {
+      this(partition, new CompletableFuture<>(), new CompletableFuture<>());
+    }
+  }
 
   private final Map<Integer, Led> byIndex = new ConcurrentHashMap<>();
 
   public Led add(Partition partition) {
-    Led led = new Led(partition, new CompletableFuture<>());
+    Led led = new Led(partition);
     byIndex.put(partition.index(), led);
     return led;
   }

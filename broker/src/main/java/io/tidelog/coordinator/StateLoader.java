@@ -2,6 +2,7 @@ package io.tidelog.coordinator;
 
 import io.tidelog.coordinator.LedPartitions.Led;
 import io.tidelog.replica.Partition;
+import io.tidelog.segment.LostOffsetsException;
 import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.Executor;
@@ -85,6 +86,9 @@ public final class StateLoader<U> implements CoordinatorLoader<U> {
             result.complete(replay.summary(askedMs, startMs, time.milliseconds()));
           } catch (Throwable e) {
             giveUp(target, result, e);
+            if (e instanceof LostOffsetsException) {
+              new RestoreWatch(target, replay::isStillLost, executor).start();
+            }
           }
         };
     // The wait fails if the log is fenced, and also if the ISR is too small after the commit.

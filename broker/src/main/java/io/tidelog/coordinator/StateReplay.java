@@ -40,6 +40,7 @@ final class StateReplay<U> {
   private final int bufferBytes;
   private final MissingMarkers missing;
   private ByteBuffer buffer = ByteBuffer.allocate(0);
+  private long lostAt;
   private long written;
   private long committed;
   private long recordCount;
@@ -96,6 +97,7 @@ final class StateReplay<U> {
     } catch (LostOffsetsException lost) {
       // A replica outside the ISR counts too: skipping a range would move committed offsets back.
       if (partition.state().replicas.length > 1) {
+        lostAt = from;
         throw lost;
       }
       LOG.error(
@@ -103,6 +105,16 @@ final class StateReplay<U> {
           partition.topicPartition(),
           lost.getMessage());
       return Math.min(lost.stretch().part().endOffset(), end);
+    }
+  }
+
+  /** Repeats the read at which {@link #run} threw a LostOffsetsException. */
+  boolean isStillLost() {
+    try {
+      partition.read(lostAt, bufferBytes, ReadUpTo.LOG_END).release();
+      return false;
+    } catch (IOException | RuntimeException e) {
+      return e instanceof LostOffsetsException;
     }
   }
 

@@ -42,6 +42,15 @@ class ElectionsTest {
   }
 
   @Test
+  void a_failed_load_is_repeated_within_its_epoch_when_it_asks_for_that() {
+    leadIn(1);
+    loads.get(0).settled().complete(null);
+    loads.get(0).needsReload().complete(null);
+    loads.get(1).settled().complete(null);
+    assertThat(calls).containsExactly("lead in 1", "resign", "lead in 1");
+  }
+
+  @Test
   void a_stopped_coordinator_gets_no_call() {
     leadIn(1);
     leadIn(2);
@@ -54,7 +63,7 @@ class ElectionsTest {
     @Override
     public Led lead(Partition partition) {
       calls.add("lead in " + partition.leaderEpoch());
-      Led led = new Led(partition, new CompletableFuture<>());
+      Led led = new Led(partition);
       loads.add(led);
       return led;
     }

@@ -186,6 +186,19 @@ class ReplicatedStateTest {
   }
 
   @Test
+  void a_load_that_failed_at_a_corrupt_range_is_wanted_again_only_when_the_range_is_gone()
+      throws IOException {
+    reopenWithCorruptBatch();
+    Led failed = elect(2, new int[] {SELF, FOLLOWER}, new int[] {SELF});
+    assertThat(load()).isCompletedExceptionally();
+
+    log.append(OffsetsLog.commits(3, 1).buffer(), 2, AppendSource.COORDINATOR);
+    assertThat(failed.needsReload()).isNotDone();
+    log.advanceStart(2);
+    assertThat(failed.needsReload()).isDone();
+  }
+
+  @Test
   void the_only_replica_skips_a_corrupt_range() throws IOException {
     reopenWithCorruptBatch();
     elect(2, new int[] {SELF}, new int[] {SELF});
