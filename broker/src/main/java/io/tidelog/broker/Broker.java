@@ -1,5 +1,6 @@
 package io.tidelog.broker;
 
+import io.tidelog.checkpoint.TopicPartition;
 import io.tidelog.config.Limits;
 import io.tidelog.config.RemovedConfigs;
 import io.tidelog.config.ServerSettings;
@@ -18,6 +19,7 @@ import io.tidelog.quota.Quotas;
 import io.tidelog.replica.CombinedNode;
 import io.tidelog.replica.MetadataCache;
 import io.tidelog.security.acl.AccessControl;
+import io.tidelog.store.DirectoryHealth;
 import io.tidelog.store.FileLimits;
 import io.tidelog.store.LogStore;
 import io.tidelog.store.ReplicaSettings;
@@ -27,12 +29,15 @@ import io.tidelog.store.ThreadScheduler;
 import java.io.Closeable;
 import java.io.IOException;
 import java.net.InetSocketAddress;
+import java.nio.file.Path;
 import java.time.InstantSource;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.Map;
 import java.util.Optional;
 import java.util.SplittableRandom;
 import java.util.concurrent.CompletableFuture;
+import java.util.function.Consumer;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
@@ -171,13 +176,21 @@ public final class Broker implements AutoCloseable {
         LOG.info("Node {} started as a controller", joined.nodeId());
         return new Broker(
                 joined.clusterId(), null, member, List.of(), parts, host.controllerAddresses())
-            .stoppedBy(host);
+            .stoppedBy(host.fault(), around);
       }
       storage = openInCluster(settings, host, member, joined, access, parts);
     }
     LogStore store = storage.store();
     CombinedNode node = storage.node();
     NodeIdentity identity = node.cache().node();
+    CompletableFuture<String> fault = host == null ? new CompletableFuture<>() : host.fault();
+    if (host == null) {
+      Path metadata = store.find(TopicPartition.METADATA).orElseThrow().directory().getParent();
+      watchDirectories(store.health(), metadata, fault::complete);
+      fault.thenAccept(sentence -> LOG.error("Node {} stops: {}", identity.nodeId(), sentence));
+    } else {
+      watchDirectories(store.health(), member.metadataDirectory(), why -> host.fail(why, null));
+    }
     Authorization.start(access, settings, identity);
     node.cache().addListener(new LoggedChanges(member != null));
     security.follow(node);
@@ -216,7 +229,23 @@ public final class Broker implements AutoCloseable {
     metrics.started();
     LOG.info("Node {} started with data directories {}", identity.nodeId(), store.directories());
     Broker broker = new Broker(identity.clusterId(), internals, member, waits, parts, addresses);
-    return host == null ? broker : broker.stoppedBy(host);
+    return broker.stoppedBy(fault, around);
+  }
+
+  /** As in Kafka, a node stops when its metadata directory or its last data directory fails. */
+  private static void watchDirectories(
+      DirectoryHealth health, Path metadata, Consumer<String> stop) {
+    health.addListener(
+        directory -> {
+          String reason = health.failureOf(directory).orElseThrow();
+          if (directory.equals(metadata)) {
+            stop.accept("%s holds the metadata log, and %s.".formatted(directory, reason));
+          } else if (health.directories().stream().allMatch(health::isOffline)) {
+            stop.accept(
+                "%s was the last online data directory, and %s.".formatted(directory, reason));
+          }
+        });
+    health.watch();
   }
 
   private static Storage openAlone(
@@ -248,8 +277,11 @@ public final class Broker implements AutoCloseable {
       AccessControl access,
       Parts parts)
       throws IOException {
+    Map<Path, String> unusable = member.unusableDirectories();
+    List<Path> usable =
+        settings.dataDirectories().stream().filter(path -> !unusable.containsKey(path)).toList();
     StartupValidator validator =
-        new StartupValidator(host.around().disk(), settings.dataDirectories(), settings.server());
+        new StartupValidator(host.around().disk(), usable, settings.server());
     StoreSettings storeSettings =
         settings
             .store(validator.admitReplicas(identity, member.awaitMetadata()))
@@ -257,7 +289,8 @@ public final class Broker implements AutoCloseable {
             .inCluster(
                 new ReplicaSettings(
                     settings.server().number("replica.high.watermark.checkpoint.interval.ms"),
-                    settings.server().text("tidelog.durability").equalsIgnoreCase("fsync")));
+                    settings.server().text("tidelog.durability").equalsIgnoreCase("fsync"),
+                    unusable));
     LogStore store = parts.add(openStore(settings, storeSettings, host.around(), host.limits()));
     parts.add(member); // Again, so that the metadata log is closed while the store has the locks.
     return new Storage(store, parts.add(member.register(store, access)));
@@ -274,10 +307,9 @@ public final class Broker implements AutoCloseable {
   }
 
   /** A fatal fault stops the node on a new thread, because shutdown joins the one that failed. */
-  private Broker stoppedBy(ClusterHost host) {
-    host.fault()
-        .thenAccept(
-            sentence -> host.around().platform().start("tidelog-fault", () -> stopAfter(sentence)));
+  private Broker stoppedBy(CompletableFuture<String> fault, Surroundings around) {
+    fault.thenAccept(
+        sentence -> around.platform().start("tidelog-fault", () -> stopAfter(sentence)));
     return this;
   }
 
@@ -395,8 +427,8 @@ public final class Broker implements AutoCloseable {
   }
 
   /**
-   * Completes with a sentence when a node of a cluster has stopped itself after a fault that it
-   * could not recover from.
+   * Completes with a sentence when the node has stopped itself after a fault that it could not
+   * recover from, such as the failure of the directory with its metadata log.
    */
   public CompletableFuture<String> failure() {
     return failure.copy();

@@ -7,6 +7,8 @@ import io.tidelog.security.acl.AccessControl;
 import io.tidelog.store.LogStore;
 import java.io.Closeable;
 import java.io.IOException;
+import java.nio.file.Path;
+import java.util.Map;
 import java.util.Optional;
 import org.apache.kafka.image.MetadataImage;
 
@@ -24,6 +26,12 @@ public interface ClusterMember extends Closeable {
 
   /** Checks the directories against the cluster, and starts the Raft client and any controller. */
   NodeIdentity start() throws IOException;
+
+  /** The directory that holds the metadata log. */
+  Path metadataDirectory();
+
+  /** The data directories that the node starts without, each with the reason. */
+  Map<Path, String> unusableDirectories();
 
   /** Waits until the metadata has caught up, and frees the data directories for the store. */
   MetadataImage awaitMetadata() throws IOException;

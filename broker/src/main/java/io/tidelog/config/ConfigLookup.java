@@ -22,6 +22,13 @@ public final class ConfigLookup {
   /** Kafka's config for tests that need segments below the minimum size. */
   private static final String INTERNAL_SEGMENT_BYTES = "internal.segment.bytes";
 
+  /** What replaces an invalid value where the default could lose records. */
+  private static final Map<String, String> CAUTIOUS =
+      Map.of(
+          "cleanup.policy", "",
+          "retention.ms", "-1",
+          "tidelog.durability", "fsync");
+
   private final Map<String, String> serverSettings;
   private final ConfigResource thisBroker;
 
@@ -121,38 +128,95 @@ public final class ConfigLookup {
   void check(Altered altered, Map<String, String> own, Map<String, String> changed) {
     try {
       TopicConfigs.check(changed, topicValues(altered, own, TopicConfigs.keys().keySet()));
-      logSettings(altered, own);
+      LogSettings.of(logValues(altered, own));
     } catch (IllegalArgumentException e) {
       throw new InvalidConfigurationException(e.getMessage(), e);
     }
   }
 
   /**
-   * The min.insync.replicas of a topic with these configs of its own.
-   *
-   * @throws IllegalArgumentException if the value is not a number
+   * The min.insync.replicas of a topic with these configs of its own. If it is not a number, all
+   * replicas must be in sync.
    */
   public int minInsyncReplicas(ConfigurationsImage configs, Map<String, String> own) {
     List<ConfigValue> set = ofTopic(configs, own, "min.insync.replicas");
-    return set.isEmpty() ? 1 : Integer.parseInt(set.get(0).value().trim());
+    try {
+      return set.isEmpty() ? 1 : Integer.parseInt(set.get(0).value().trim());
+    } catch (NumberFormatException invalid) {
+      return Integer.MAX_VALUE;
+    }
   }
 
   /**
-   * The engine's settings for a topic.
+   * The engine's settings for a topic. Kafka's controller stores values that the engine rejects, so
+   * each of those is replaced, and {@link #unsupported} lists them.
    *
    * @param own the configs that are set on the topic
-   * @throws IllegalArgumentException if the engine rejects a value
    */
   public LogSettings logSettings(ConfigurationsImage image, Map<String, String> own) {
-    return logSettings(altered(image), own);
+    return logSettings(logValues(altered(image), own), new ArrayList<>());
   }
 
-  private LogSettings logSettings(Altered altered, Map<String, String> own) {
-    Map<String, String> values = topicValues(altered, own, LogSettings.NAMES.keySet());
+  /**
+   * Like {@link #logSettings}, but replaces nothing.
+   *
+   * @throws IllegalArgumentException if the engine rejects a value
+   */
+  public LogSettings exactLogSettings(ConfigurationsImage image, Map<String, String> own) {
+    return LogSettings.of(logValues(altered(image), own));
+  }
+
+  /** A sentence for each config of a topic that is not applied as it is stored. */
+  public List<String> unsupported(ConfigurationsImage image, Map<String, String> own) {
+    List<String> problems = new ArrayList<>();
+    logSettings(logValues(altered(image), own), problems);
+    if (isTiered(own)) {
+      problems.add("tiered storage is not supported, so only local records are served.");
+    }
+    return problems;
+  }
+
+  /** Whether a topic with these configs of its own uses tiered storage. */
+  public static boolean isTiered(Map<String, String> own) {
+    return Boolean.parseBoolean(own.getOrDefault("remote.storage.enable", "false").trim());
+  }
+
+  private static LogSettings logSettings(Map<String, String> values, List<String> problems) {
+    try {
+      return values.isEmpty() ? LogSettings.DEFAULTS : LogSettings.of(values);
+    } catch (IllegalArgumentException someAreInvalid) {
+      values.replaceAll((name, value) -> validValue(name, value, problems));
+      return LogSettings.of(values);
+    }
+  }
+
+  private static String validValue(String name, String value, List<String> problems) {
+    try {
+      LogSettings.of(Map.of(name, value));
+      return value;
+    } catch (IllegalArgumentException invalid) {
+      String replacement = CAUTIOUS.getOrDefault(name, LogSettings.NAMES.get(name));
+      problems.add("%s. \"%s\" is used instead.".formatted(invalid.getMessage(), replacement));
+      return replacement;
+    }
+  }
+
+  private Map<String, String> logValues(Altered altered, Map<String, String> own) {
+    Map<String, String> values = new TreeMap<>();
+    for (String config : LogSettings.NAMES.keySet()) {
+      List<ConfigValue> set = ofTopic(altered, own, config);
+      try {
+        if (!set.isEmpty()) {
+          values.put(config, set.get(0).asTopicValue());
+        }
+      } catch (IllegalArgumentException notANumber) {
+        values.put(config, set.get(0).name() + "=" + set.get(0).value()); // The engine rejects it.
+      }
+    }
     if (own.containsKey(INTERNAL_SEGMENT_BYTES)) {
       values.put("segment.bytes", own.get(INTERNAL_SEGMENT_BYTES));
     }
-    return values.isEmpty() ? LogSettings.DEFAULTS : LogSettings.of(values);
+    return values;
   }
 
   /** The values in effect for these topic configs, without defaults. */

@@ -35,14 +35,16 @@ import org.apache.kafka.image.MetadataImage;
 import org.apache.kafka.image.TopicImage;
 import org.apache.kafka.metadata.PartitionRegistration;
 import org.apache.kafka.metadata.Replicas;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
 
 /**
  * Decides whether this node can serve the data directories that Tidelog or Kafka left. It only
  * reads, so a rejected directory is unchanged.
  */
 public final class StartupValidator {
+  private static final Logger LOG = LoggerFactory.getLogger(StartupValidator.class);
   private static final String LOCK = ".lock";
-  private static final String TIERED_STORAGE = "remote.storage.enable";
 
   private final Disk disk;
   private final List<Path> directories;
@@ -80,7 +82,7 @@ public final class StartupValidator {
     requireNotInUse();
     Optional<NodeIdentity> identity = IdentityFiles.read(disk, directories, configuredNodeId);
     IdentityFiles.requireClusterId(identity, server.clusterId());
-    Map<TopicPartition, Path> partitions = partitionDirectories(identity);
+    Map<TopicPartition, Path> partitions = partitionDirectories(identity, directories);
     Path metadata = partitions.remove(TopicPartition.METADATA);
     if (metadata == null) {
       Map<TopicPartition, Path> others = new TreeMap<>(partitions);
@@ -130,14 +132,25 @@ public final class StartupValidator {
                 .formatted(directory));
       }
     }
-    for (Map.Entry<TopicPartition, Path> partition : partitionDirectories(identity).entrySet()) {
-      checkMessageFormat(partition.getValue());
+    // A partition may be in two directories until the metadata shows which one is current.
+    int metadataLogs = 0;
+    for (Path directory : directories) {
+      Map<TopicPartition, Path> partitions = partitionDirectories(identity, List.of(directory));
+      for (Path partition : partitions.values()) {
+        checkMessageFormat(partition);
+      }
+      if (partitions.containsKey(TopicPartition.METADATA) && ++metadataLogs > 1) {
+        throw new RejectedDirectoryException(
+            Reason.DUPLICATE_PARTITION,
+            "%s holds a second metadata log. Move one of them out of the data directories."
+                .formatted(directory));
+      }
     }
     return identity;
   }
 
   /**
-   * Validates the topics of which a node of a cluster has replicas.
+   * Admits the replicas of a node of a cluster. It serves whatever the controller has stored.
    *
    * @param image the cluster's metadata
    * @return the settings to open each partition's log with
@@ -145,15 +158,10 @@ public final class StartupValidator {
   public Function<TopicPartition, LogSettings> admitReplicas(NodeIdentity node, MetadataImage image)
       throws IOException {
     ConfigLookup configs = new ConfigLookup(server.explicit(), node.nodeId());
-    for (TopicImage topic : image.topics().topicsById().values()) {
-      if (topic.partitions().values().stream()
-          .anyMatch(each -> Replicas.contains(each.replicas, node.nodeId()))) {
-        checkConfigs(configs, image, topic.name());
-      }
-    }
     validated = image;
     clusterNodeId = node.nodeId();
-    return logSettings(configs, image, partitionDirectories(Optional.of(node)).keySet());
+    return logSettings(
+        configs, image, partitionDirectories(Optional.of(node), directories).keySet());
   }
 
   /** After {@link #admit}: the topic id that the metadata or the library has for a partition. */
@@ -209,10 +217,10 @@ public final class StartupValidator {
             : byTopic.computeIfAbsent(partition.topic(), ofTopic);
   }
 
-  private Map<TopicPartition, Path> partitionDirectories(Optional<NodeIdentity> identity)
-      throws IOException {
+  private Map<TopicPartition, Path> partitionDirectories(
+      Optional<NodeIdentity> identity, List<Path> among) throws IOException {
     Map<TopicPartition, Path> partitions = new TreeMap<>();
-    for (Path directory : directories) {
+    for (Path directory : among) {
       Map<TopicPartition, TopicId> listed = new PendingTopics(disk, directory).read();
       pending.putAll(listed);
       boolean hasIdentity =
@@ -302,21 +310,15 @@ public final class StartupValidator {
   private static void checkConfigs(ConfigLookup configs, MetadataImage image, String topic)
       throws RejectedDirectoryException {
     Map<String, String> overrides = image.configs().configMapForResource(ConfigLookup.topic(topic));
-    if (Boolean.parseBoolean(overrides.getOrDefault(TIERED_STORAGE, "false").trim())) {
+    if (ConfigLookup.isTiered(overrides)) {
       throw new RejectedDirectoryException(
           Reason.UNSUPPORTED_TOPIC_CONFIG,
-          "Topic %s has %s=true. Tiered storage is not supported. Use Kafka to copy the records to a topic without it, then delete this topic."
-              .formatted(topic, TIERED_STORAGE));
+          "Topic %s has remote.storage.enable=true. Tiered storage is not supported. Use Kafka to copy the records to a topic without it, then delete this topic."
+              .formatted(topic));
     }
-    try {
-      configs.logSettings(image.configs(), overrides);
-    } catch (IllegalArgumentException e) {
-      throw new RejectedDirectoryException(
-          Reason.UNSUPPORTED_TOPIC_CONFIG,
-          "Topic %s has an unsupported config: %s. Use Kafka to alter it."
-              .formatted(topic, e.getMessage()),
-          e);
-    }
+    configs
+        .unsupported(image.configs(), overrides)
+        .forEach(problem -> LOG.warn("Topic {}: {}", topic, problem));
   }
 
   /**

@@ -3,9 +3,8 @@ package io.tidelog.metrics;
 import io.tidelog.disk.Disk;
 import io.tidelog.disk.DiskFile;
 import io.tidelog.disk.ForwardingDisk;
+import io.tidelog.disk.ForwardingFile;
 import java.io.IOException;
-import java.nio.ByteBuffer;
-import java.nio.channels.WritableByteChannel;
 import java.nio.file.Path;
 import java.util.function.LongSupplier;
 
@@ -57,67 +56,19 @@ final class TimedDisk extends ForwardingDisk {
     return new TimedFile(super.openReadOnly(file));
   }
 
-  private final class TimedFile implements DiskFile {
-    private final DiskFile file;
-
+  private final class TimedFile extends ForwardingFile {
     TimedFile(DiskFile file) {
-      this.file = file;
+      super(file);
     }
 
     @Override
     public void sync() throws IOException {
       long startNanos = nanoClock.getAsLong();
       try {
-        file.sync();
+        super.sync();
       } finally {
         recordSince(startNanos);
       }
-    }
-
-    @Override
-    public Path path() {
-      return file.path();
-    }
-
-    @Override
-    public long sizeBytes() throws IOException {
-      return file.sizeBytes();
-    }
-
-    @Override
-    public int read(ByteBuffer target, long position) throws IOException {
-      return file.read(target, position);
-    }
-
-    @Override
-    public void write(ByteBuffer source, long position) throws IOException {
-      file.write(source, position);
-    }
-
-    @Override
-    public void write(ByteBuffer[] sources, long position) throws IOException {
-      file.write(sources, position);
-    }
-
-    @Override
-    public long transferTo(long position, long count, WritableByteChannel target)
-        throws IOException {
-      return file.transferTo(position, count, target);
-    }
-
-    @Override
-    public ByteBuffer map(long position, long sizeBytes) throws IOException {
-      return file.map(position, sizeBytes);
-    }
-
-    @Override
-    public void truncate(long sizeBytes) throws IOException {
-      file.truncate(sizeBytes);
-    }
-
-    @Override
-    public void close() throws IOException {
-      file.close();
     }
   }
 }

@@ -19,7 +19,7 @@ import java.util.HashSet;
 import java.util.List;
 import java.util.Optional;
 import java.util.Set;
-import java.util.function.Predicate;
+import java.util.function.IntPredicate;
 import java.util.stream.Collectors;
 import org.apache.kafka.common.Uuid;
 import org.apache.kafka.image.MetadataImage;
@@ -61,17 +61,16 @@ final class LocalLogs {
    * is moved out of the way.
    */
   List<NewPartition> missing(TopicImage topic, LogSettings settings) throws IOException {
-    return missing(topic, settings, state -> true);
+    return missing(topic, settings, index -> true);
   }
 
   /** Like {@link #missing(TopicImage, LogSettings)}, among the partitions of this broker. */
-  List<NewPartition> missing(
-      TopicImage topic, LogSettings settings, Predicate<PartitionRegistration> isAssigned)
+  List<NewPartition> missing(TopicImage topic, LogSettings settings, IntPredicate needsLog)
       throws IOException {
     TopicId id = Ids.topicId(topic.id());
     List<NewPartition> missing = new ArrayList<>();
     for (int index = 0; index < topic.partitions().size(); index++) {
-      if (!isAssigned.test(topic.partitions().get(index))) {
+      if (!needsLog.test(index)) {
         continue;
       }
       TopicPartition name = new TopicPartition(topic.name(), index);

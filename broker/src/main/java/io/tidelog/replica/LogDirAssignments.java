@@ -7,6 +7,7 @@ import io.tidelog.store.LogStore;
 import io.tidelog.store.MovingLog;
 import java.nio.file.Path;
 import java.util.Collection;
+import java.util.List;
 import java.util.Optional;
 import org.apache.kafka.common.Uuid;
 import org.slf4j.Logger;
@@ -29,9 +30,18 @@ public final class LogDirAssignments {
     this.node = node;
   }
 
+  /** All data directories, also those that are offline. */
+  public List<Path> all() {
+    return store.health().directories();
+  }
+
+  public boolean isOffline(Path directory) {
+    return store.health().isOffline(directory);
+  }
+
   /** The data directory with this path. As in Kafka, only the absolute path matches. */
   public Optional<Path> directory(String absolutePath) {
-    return store.directories().stream()
+    return all().stream()
         .filter(path -> path.toAbsolutePath().toString().equals(absolutePath))
         .findFirst();
   }

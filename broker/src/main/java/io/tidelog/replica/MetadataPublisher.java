@@ -43,11 +43,7 @@ final class MetadataPublisher implements ChangePublisher {
   void start(MetadataImage image, Set<Uuid> deleted) throws IOException {
     logs.finishDeletions(deleted);
     for (TopicImage topic : image.topics().topicsById().values()) {
-      try {
-        open(topic, image);
-      } catch (IllegalArgumentException e) {
-        throw new IOException("Topic " + topic.name() + " cannot be served: " + e.getMessage(), e);
-      }
+      open(topic, image);
     }
     logs.reportStrays(image);
     cleaner.follow(image.configs());

@@ -43,6 +43,7 @@ public final class ReplicaManager implements Closeable {
   private final ConfigLookup configs;
   private final int nodeId;
   private final Scheduler scheduler;
+  private final LogStore store;
   private final LocalLogs logs;
   private final DynamicCleanerConfig cleaner;
   private final Roles roles;
@@ -50,15 +51,19 @@ public final class ReplicaManager implements Closeable {
   private final ReplicationThrottle followerThrottle;
   private final List<ReplicaListener> listeners = new CopyOnWriteArrayList<>();
 
-  /** The topics with a replica whose log could not be created. Guarded by this, like the flag. */
+  /**
+   * The topics with a replica whose log could not be created. Guarded by this, like the next three.
+   */
   private final Set<Uuid> incomplete = new HashSet<>();
 
+  private final Set<String> warnings = new HashSet<>();
   private boolean isClosed;
+  private WithheldReplicas withheld;
 
   /**
    * A topic with the configs of its local replicas.
    *
-   * @param settings null if it has no local replica, or if the engine rejects its configs
+   * @param settings null if it has no local replica
    */
   private record Configured(TopicImage topic, LogSettings settings, int minIsr) {}
 
@@ -67,6 +72,7 @@ public final class ReplicaManager implements Closeable {
     this.configs = cache.configs();
     this.nodeId = cache.node().nodeId();
     this.scheduler = around.scheduler();
+    this.store = store;
     this.logs = new LocalLogs(store, around.disk(), cache.limits());
     this.cleaner = new DynamicCleanerConfig(store.compactor(), configs);
     this.roles = new Roles(cache, around, control);
@@ -77,6 +83,7 @@ public final class ReplicaManager implements Closeable {
   /** Applies the first image, which holds this broker's current registration. */
   synchronized void start(MetadataImage image) throws IOException {
     logs.removeUnassigned(image, nodeId);
+    withheld = new WithheldReplicas(cache.node(), store, image);
     cache.setImage(image);
     cleaner.follow(image.configs());
     followThrottles(image);
@@ -168,17 +175,15 @@ public final class ReplicaManager implements Closeable {
     }
     Map<String, String> own =
         image.configs().configMapForResource(ConfigLookup.topic(topic.name()));
-    int minIsr = Integer.MAX_VALUE; // With an invalid value, all replicas must be in sync.
-    try {
-      minIsr = configs.minInsyncReplicas(image.configs(), own);
-      return new Configured(topic, configs.logSettings(image.configs(), own), minIsr);
-    } catch (IllegalArgumentException rejected) {
-      LOG.error(
-          "The configs of topic {} cannot be applied: {}. Its replicas keep their previous configs, and new ones stay offline.",
-          topic.name(),
-          rejected.getMessage());
-      return new Configured(topic, null, minIsr);
+    for (String problem : configs.unsupported(image.configs(), own)) {
+      if (warnings.add(topic.id() + problem)) {
+        LOG.warn("Topic {}: {}", topic.name(), problem);
+      }
     }
+    return new Configured(
+        topic,
+        configs.logSettings(image.configs(), own),
+        configs.minInsyncReplicas(image.configs(), own));
   }
 
   private boolean isAssigned(PartitionRegistration state) {
@@ -186,18 +191,25 @@ public final class ReplicaManager implements Closeable {
   }
 
   private void createLogs(List<Configured> topics) {
-    List<Configured> local = topics.stream().filter(topic -> topic.settings != null).toList();
     try {
       List<NewPartition> missing = new ArrayList<>();
-      for (Configured topic : local) {
-        missing.addAll(logs.missing(topic.topic, topic.settings, this::isAssigned));
+      for (Configured each : topics) {
+        missing.addAll(
+            logs.missing(each.topic, each.settings, index -> withheld.needsLog(each.topic, index)));
       }
       logs.create(missing);
     } catch (IOException e) {
+      if (topics.size() > 1) {
+        // A creation is all or nothing, and one topic must not hold up the others.
+        topics.forEach(each -> createLogs(List.of(each)));
+        return;
+      }
+      TopicImage topic = topics.get(0).topic;
       LOG.error(
-          "Could not create the logs of new replicas: {}. They are offline until a retry succeeds.",
+          "Could not create the new replicas of topic {}: {}. They are offline until a retry succeeds.",
+          topic.name(),
           e.getMessage());
-      local.forEach(topic -> incomplete.add(topic.topic.id()));
+      incomplete.add(topic.id());
     }
   }
 
@@ -211,7 +223,7 @@ public final class ReplicaManager implements Closeable {
       if (isAssigned(state)) {
         log = before != null && before.isLocal() ? before.log() : logs.take(topic, index);
       }
-      if (log != null && configured.settings != null) {
+      if (log != null) {
         log.apply(configured.settings);
       }
       partitions.add(roles.next(before, index, state, log, configured.minIsr));

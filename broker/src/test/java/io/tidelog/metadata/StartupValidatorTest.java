@@ -171,9 +171,19 @@ class StartupValidatorTest extends WithDirectory {
   }
 
   @Test
-  void a_topic_setting_that_is_not_supported_is_rejected() throws IOException {
-    append(topic(), partition(), config("segment.bytes", "-5"));
-    assertRefused("orders", "segment.bytes is \"-5\"", "alter it");
+  void a_stored_value_that_the_engine_rejects_is_replaced_and_deletes_nothing() throws IOException {
+    append(
+        topic(),
+        partition(),
+        config("retention.bytes", "-2"),
+        config("retention.ms", "soon"),
+        config("segment.bytes", "5000"));
+
+    assertThat(admit().apply(new TopicPartition("orders", 0)).values())
+        .containsEntry("retention.bytes", "-1")
+        .containsEntry("retention.ms", "-1")
+        .containsEntry("segment.bytes", "5000");
+    assertThat(StartupLog.of(this::admit)).contains("Topic orders: retention.bytes is \"-2\"");
   }
 
   @Test

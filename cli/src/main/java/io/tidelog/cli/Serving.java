@@ -9,7 +9,6 @@ import io.tidelog.cli.terminal.CommandException;
 import io.tidelog.cli.terminal.ExitCode;
 import io.tidelog.cli.terminal.StopRequest;
 import io.tidelog.cli.terminal.Streams;
-import io.tidelog.config.ClusterSettings;
 import io.tidelog.console.ConsoleSettings;
 import java.io.IOException;
 import java.net.InetSocketAddress;
@@ -60,9 +59,7 @@ final class Serving {
             wantsConsole(settings.explicit()) ? new ServedConsole(settings) : null;
         Broker broker = Broker.start(settings, new StopHook(asked))) {
       CompletableFuture<String> failure = broker.failure();
-      if (ClusterSettings.isCluster(settings.explicit())) {
-        failure.thenRun(asked::countDown);
-      }
+      failure.thenRun(asked::countDown);
       streams.out().println(ready(broker, settings));
       streams.out().flush();
       if (console == null) {

@@ -23,7 +23,9 @@ import io.tidelog.security.acl.AccessControl;
 import io.tidelog.store.LogStore;
 import java.io.Closeable;
 import java.io.IOException;
+import java.nio.file.Path;
 import java.util.List;
+import java.util.Map;
 import java.util.Optional;
 import java.util.concurrent.ScheduledExecutorService;
 import java.util.concurrent.TimeUnit;
@@ -117,10 +119,21 @@ class KraftNode implements ClusterMember {
   }
 
   @Override
+  public Path metadataDirectory() {
+    return directories.metadata();
+  }
+
+  @Override
+  public Map<Path, String> unusableDirectories() {
+    return directories.unusable();
+  }
+
+  @Override
   public MetadataImage awaitMetadata() throws IOException {
     wait.expect(quorum());
     MetadataImage image = wait.await(control.caughtUp());
     Rejections.checkFeatures(host, image.features());
+    directories.setAsideDuplicates(context.identity(), image);
     directories.unlockDataDirectories();
     return image;
   }

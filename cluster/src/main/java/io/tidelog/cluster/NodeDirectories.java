@@ -16,17 +16,21 @@ import io.tidelog.metadata.Quorum;
 import io.tidelog.metadata.RejectedDirectoryException;
 import io.tidelog.metadata.RejectedDirectoryException.Reason;
 import io.tidelog.metadata.StartupValidator;
+import io.tidelog.store.DirectoryProbe;
 import io.tidelog.verify.LostMetadataException;
 import java.io.Closeable;
 import java.io.IOException;
 import java.nio.file.Path;
+import java.util.ArrayList;
 import java.util.HashMap;
+import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 import java.util.Set;
 import java.util.stream.Stream;
 import org.apache.kafka.image.ClusterImage;
+import org.apache.kafka.image.MetadataImage;
 
 /**
  * The data directories and the metadata directory of a node of a cluster: validation, locks and
@@ -38,9 +42,12 @@ final class NodeDirectories implements Closeable {
   private final ClusterHost host;
   private final ClusterSettings cluster;
   private final Disk disk;
-  private final List<Path> data;
+
+  /** The data directories, without the unusable ones. */
+  private final List<Path> data = new ArrayList<>();
+
+  private final Map<Path, String> unusable = new LinkedHashMap<>();
   private final Path metadata;
-  private final List<Path> all;
   private final Optional<NodeIdentity> found;
   private final Map<Path, DiskLock> locks = new HashMap<>();
 
@@ -49,10 +56,17 @@ final class NodeDirectories implements Closeable {
     this.host = host;
     this.cluster = host.cluster();
     this.disk = host.around().disk();
-    this.data = cluster.isBroker() ? host.dataDirectories() : List.of();
     this.metadata = findMetadataDirectory();
-    this.all = Stream.concat(Stream.of(metadata), data.stream()).distinct().toList();
-    this.found = new StartupValidator(disk, all, host.settings()).admitToCluster(cluster.nodeId());
+    if (cluster.isBroker()) {
+      data.addAll(host.dataDirectories());
+      for (Path directory : host.dataDirectories()) {
+        if (canStartWithout(directory) && disk.exists(directory)) {
+          whyUnusable(directory).ifPresent(reason -> leaveOut(directory, reason));
+        }
+      }
+    }
+    this.found =
+        new StartupValidator(disk, all(), host.settings()).admitToCluster(cluster.nodeId());
     if (found.isEmpty() && host.settings().clusterId().isEmpty()) {
       throw BrokerStartException.of(
           StartupError.INVALID_SETTING,
@@ -62,6 +76,43 @@ final class NodeDirectories implements Closeable {
     if (found.isPresent()) {
       requireOwnHistory();
     }
+  }
+
+  private List<Path> all() {
+    return Stream.concat(Stream.of(metadata), data.stream()).distinct().toList();
+  }
+
+  /**
+   * A node needs its metadata log and one data directory. Without metadata.log.dir, a log that was
+   * not found may be in the directory that cannot be read.
+   */
+  private boolean canStartWithout(Path directory) {
+    String setting = host.settings().text("metadata.log.dir");
+    return data.size() > 1
+        && !directory.equals(metadata)
+        && ((setting != null && !setting.isEmpty())
+            || disk.isDirectory(MetadataDirectory.in(disk, metadata).path()));
+  }
+
+  private Optional<String> whyUnusable(Path directory) {
+    try {
+      if (disk.isDirectory(directory)) {
+        disk.list(directory);
+      }
+    } catch (IOException e) {
+      return Optional.of("it cannot be read");
+    }
+    return DirectoryProbe.failureOf(disk, directory);
+  }
+
+  private void leaveOut(Path directory, String reason) {
+    data.remove(directory);
+    unusable.put(directory, reason);
+  }
+
+  /** The data directories that the node starts without, each with the reason. */
+  Map<Path, String> unusable() {
+    return unusable;
   }
 
   /** metadata.log.dir, or the data directory that has the log, or the first. */
@@ -165,11 +216,19 @@ final class NodeDirectories implements Closeable {
 
   /** Creates and locks the directories, and writes meta.properties where it is missing. */
   NodeIdentity open() throws IOException {
-    for (Path directory : all) {
-      createDurably(directory.toAbsolutePath());
+    for (Path directory : all()) {
+      try {
+        createDurably(directory.toAbsolutePath());
+      } catch (IOException e) {
+        if (!canStartWithout(directory)) {
+          throw e;
+        }
+        leaveOut(directory, "it cannot be created");
+        continue;
+      }
       locks.put(directory, disk.lock(directory.resolve(LOCK)));
     }
-    return new IdentityFiles(disk, all, host.around().random())
+    return new IdentityFiles(disk, all(), host.around().random())
         .readOrCreateInCluster(cluster.nodeId(), clusterId());
   }
 
@@ -179,6 +238,10 @@ final class NodeDirectories implements Closeable {
       disk.createDirectories(directory);
       disk.syncDirectory(directory.getParent());
     }
+  }
+
+  void setAsideDuplicates(NodeIdentity identity, MetadataImage image) throws IOException {
+    new DuplicateReplicas(disk, host.around().random(), identity, image).setAsideOutdated(data);
   }
 
   /** The store takes these locks itself. */
@@ -197,6 +260,6 @@ final class NodeDirectories implements Closeable {
 
   @Override
   public void close() throws IOException {
-    unlock(all);
+    unlock(all());
   }
 }

@@ -124,7 +124,7 @@ final class CleanOffsets {
 
   /** Writes all files, as after a move from one directory to another. */
   synchronized void save() throws IOException {
-    for (DataDirectory directory : directories) {
+    for (DataDirectory directory : DataDirectory.online(directories)) {
       Map<TopicPartition, Long> here = new TreeMap<>();
       for (PartitionLog log : directory.logs()) {
         Long offset = offsets.get(log.topicPartition());

@@ -35,6 +35,7 @@ final class DataDirectory implements Closeable {
   private static final long MOST_UNSAVED_BYTES = 64 << 20;
 
   private final Path path;
+  private final DirectoryHealth health;
   private final DiskLock lock;
   private final CleanShutdownMarker marker;
   private final CleanShutdownMarker fsyncMarker;
@@ -69,10 +70,15 @@ final class DataDirectory implements Closeable {
   private volatile boolean namesGone;
 
   private DataDirectory(
-      Surroundings around, Path path, DiskLock lock, Map<TopicPartition, PartitionLog> served)
+      Surroundings around,
+      DirectoryHealth health,
+      Path path,
+      DiskLock lock,
+      Map<TopicPartition, PartitionLog> served)
       throws IOException {
     Disk disk = around.disk();
     this.path = path;
+    this.health = health;
     this.lock = lock;
     this.served = served;
     this.marker = new CleanShutdownMarker(disk, path);
@@ -107,11 +113,15 @@ final class DataDirectory implements Closeable {
 
   /** Locks the directory, creating it if it is missing. */
   private static DataDirectory open(
-      Surroundings around, Path path, Map<TopicPartition, PartitionLog> served) throws IOException {
+      Surroundings around,
+      DirectoryHealth health,
+      Path path,
+      Map<TopicPartition, PartitionLog> served)
+      throws IOException {
     createDurably(around.disk(), path);
     DiskLock lock = around.disk().lock(path.resolve(LOCK));
     try {
-      return new DataDirectory(around, path, lock, served);
+      return new DataDirectory(around, health, path, lock, served);
     } catch (IOException | RuntimeException e) {
       lock.close();
       throw e;
@@ -139,17 +149,19 @@ final class DataDirectory implements Closeable {
   }
 
   /**
-   * Locks all directories, or none.
+   * Locks all online directories, or none.
    *
    * @param served the logs of all directories, which the store keeps up to date
    */
   static List<DataDirectory> openAll(
-      Surroundings around, List<Path> paths, Map<TopicPartition, PartitionLog> served)
+      Surroundings around, DirectoryHealth health, Map<TopicPartition, PartitionLog> served)
       throws IOException {
     List<DataDirectory> directories = new ArrayList<>();
     try {
-      for (Path path : paths) {
-        directories.add(open(around, path, served));
+      for (Path path : health.directories()) {
+        if (!health.isOffline(path)) {
+          directories.add(open(around, health, path, served));
+        }
       }
       return List.copyOf(directories);
     } catch (IOException | RuntimeException e) {
@@ -162,6 +174,15 @@ final class DataDirectory implements Closeable {
 
   Path path() {
     return path;
+  }
+
+  boolean isOnline() {
+    return !health.isOffline(path);
+  }
+
+  /** Those that can be written to now. */
+  static List<DataDirectory> online(List<DataDirectory> directories) {
+    return directories.stream().filter(DataDirectory::isOnline).toList();
   }
 
   /** The logs that are in this directory now. */

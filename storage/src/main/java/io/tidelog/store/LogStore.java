@@ -52,6 +52,7 @@ public final class LogStore implements Closeable {
   private final Surroundings around;
   private final List<DataDirectory> directories;
   private final Map<TopicPartition, PartitionLog> logs;
+  private final DirectoryHealth health;
   private final Placing placing;
   private final LogMoves moves;
   private final CleanOffsets cleanOffsets;
@@ -69,12 +70,14 @@ public final class LogStore implements Closeable {
   private LogStore(
       StoreSettings settings,
       Surroundings around,
+      DirectoryHealth health,
       List<DataDirectory> directories,
       Map<TopicPartition, PartitionLog> logs,
       FileCache fileCache) {
     this.settings = settings;
     this.around = around;
     this.directories = directories;
+    this.health = health;
     this.logs = logs;
     this.fileCache = fileCache;
     this.failures = new TaskFailures(around);
@@ -142,9 +145,12 @@ public final class LogStore implements Closeable {
       throws IOException {
     FileCache cache =
         new FileCache(settings.files().maxOpenSegments(), settings.files().maxIndexBytes());
-    Disk disk = new EvictingDisk(around.disk(), cache);
+    DirectoryHealth health =
+        new DirectoryHealth(
+            around, paths, settings.replicas().map(ReplicaSettings::unusable).orElse(Map.of()));
+    Disk disk = new ReportingDisk(new EvictingDisk(around.disk(), cache), health);
     return open(
-        paths,
+        health,
         settings,
         new Surroundings(
             disk, around.clock(), around.random(), around.scheduler(), around.events()),
@@ -152,11 +158,11 @@ public final class LogStore implements Closeable {
   }
 
   private static LogStore open(
-      List<Path> paths, StoreSettings settings, Surroundings around, FileCache cache)
+      DirectoryHealth health, StoreSettings settings, Surroundings around, FileCache cache)
       throws IOException {
     Map<TopicPartition, PartitionLog> logs = new ConcurrentHashMap<>();
-    List<DataDirectory> directories = DataDirectory.openAll(around, paths, logs);
-    LogStore store = new LogStore(settings, around, directories, logs, cache);
+    List<DataDirectory> directories = DataDirectory.openAll(around, health, logs);
+    LogStore store = new LogStore(settings, around, health, directories, logs, cache);
     try {
       new FoundLogs(settings, around, store.logSurroundings, logs).open(directories);
       store.cleanOffsets.read();
@@ -172,7 +178,9 @@ public final class LogStore implements Closeable {
       throw e;
     }
     store.backgroundTasks.start(settings);
+    health.addListener(store::failed);
     if (settings.isInCluster()) {
+      health.watch();
       around
           .scheduler()
           .every(
@@ -189,7 +197,9 @@ public final class LogStore implements Closeable {
       epochs.add(directory.openReplicas());
     }
     boolean isWhole =
-        logs.values().stream().noneMatch(log -> log.isClosed() || log.firstLostOffset() >= 0);
+        !health.hasOfflineDirectory()
+            && logs.values().stream()
+                .noneMatch(log -> log.isClosed() || log.firstLostOffset() >= 0);
     previousBrokerEpoch = isWhole && epochs.size() == 1 ? epochs.iterator().next() : -1;
     if (!isWhole) {
       for (DataDirectory directory : directories) {
@@ -198,8 +208,32 @@ public final class LogStore implements Closeable {
     }
   }
 
+  private List<DataDirectory> online() {
+    return DataDirectory.online(directories);
+  }
+
+  private void failed(Path directory) {
+    if (settings.isInCluster()) {
+      registeredAs(-1);
+    }
+    closeLogsIn(directory);
+  }
+
+  /** The logs stay in the store, so that no partition is created again in another directory. */
+  private void closeLogsIn(Path offline) {
+    for (PartitionLog log : partitions()) {
+      if (log.directory().getParent().equals(offline)) {
+        try {
+          log.abandon();
+        } catch (IOException closedAllTheSame) {
+          // The failure of its directory has been reported.
+        }
+      }
+    }
+  }
+
   private void saveReplicaOffsets() {
-    for (DataDirectory directory : directories) {
+    for (DataDirectory directory : online()) {
       try {
         directory.saveReplicaOffsets();
       } catch (IOException reportedWithTheOtherCheckpoints) {
@@ -227,6 +261,12 @@ public final class LogStore implements Closeable {
   /** The data directories, in the order given. */
   public List<Path> directories() {
     return directories.stream().map(DataDirectory::path).toList();
+  }
+
+  /** Knows which directories are offline. */
+  @Internal
+  public DirectoryHealth health() {
+    return health;
   }
 
   /** Whether the last shutdown was clean. False for a new directory. */
@@ -260,12 +300,14 @@ public final class LogStore implements Closeable {
 
   /** Sets the broker epoch that the clean-shutdown marker records. The default is -1. */
   public void registeredAs(long brokerEpoch) {
-    directories.forEach(directory -> directory.registeredAs(brokerEpoch));
+    // An offline directory may be empty at the next startup, which must then count as a loss.
+    long epoch = settings.isInCluster() && health.hasOfflineDirectory() ? -1 : brokerEpoch;
+    directories.forEach(directory -> directory.registeredAs(epoch));
     if (settings.isInCluster()) {
       boolean isFsync = settings.replicas().orElseThrow().isFsync();
-      for (DataDirectory directory : directories) {
+      for (DataDirectory directory : online()) {
         try {
-          directory.markFsyncEpoch(isFsync ? brokerEpoch : -1);
+          directory.markFsyncEpoch(isFsync ? epoch : -1);
         } catch (IOException e) {
           around
               .events()
@@ -303,15 +345,17 @@ public final class LogStore implements Closeable {
   /** Creates several partitions in parallel: all of them, or none. */
   public synchronized void createAll(Collection<NewPartition> wanted) throws IOException {
     requireOpen();
-    for (DataDirectory directory : directories) {
+    for (DataDirectory directory : online()) {
       directory.requireForgotten(wanted);
     }
     List<NewPartitions.Placed> places = new ArrayList<>();
-    Placing.Round round = placing.round();
+    Placing.Round round = placing.round(space);
     wanted.forEach(one -> places.add(new NewPartitions.Placed(one, round.next(one.partition()))));
     new NewPartitions(around.disk(), logSurroundings, sharedSync())
         .create(places, waitingThreads(places.size()))
         .forEach(log -> logs.put(log.topicPartition(), log));
+    // A directory may have gone offline meanwhile.
+    directories().stream().filter(health::isOffline).forEach(this::closeLogsIn);
   }
 
   private SharedSync sharedSync() {
@@ -422,7 +466,7 @@ public final class LogStore implements Closeable {
    */
   public void saveCheckpoints() throws IOException {
     cleanOffsets.saveIfStale();
-    for (DataDirectory directory : directories) {
+    for (DataDirectory directory : online()) {
       directory.saveCheckpoints();
     }
   }
@@ -443,7 +487,7 @@ public final class LogStore implements Closeable {
     try {
       closeLogs();
       saveCheckpoints();
-      for (DataDirectory directory : directories) {
+      for (DataDirectory directory : online()) {
         directory.markStopped();
       }
     } finally {

@@ -2,6 +2,7 @@ package io.tidelog.store;
 
 import io.tidelog.checkpoint.TopicPartition;
 import io.tidelog.log.PartitionLog;
+import java.io.IOException;
 import java.nio.file.Path;
 import java.util.Collections;
 import java.util.HashMap;
@@ -10,8 +11,8 @@ import java.util.List;
 import java.util.Map;
 
 /**
- * In which data directory a partition lies, or is to be created: where somebody wished, or else
- * where the fewest are.
+ * Finds the data directory of a partition. A new one goes to the requested directory, or to the one
+ * with the fewest partitions. Offline directories get none, and full ones only if all are full.
  */
 final class Placing {
   private static final int MOST_WISHES = 10_000;
@@ -65,19 +66,26 @@ final class Placing {
   }
 
   /** Places some partitions one after another. */
-  Round round() {
+  Round round(DiskSpace space) throws IOException {
+    List<DataDirectory> online = DataDirectory.online(directories);
+    if (online.isEmpty()) {
+      throw new IOException("All data directories are offline");
+    }
+    List<DataDirectory> free = online.stream().filter(each -> !space.isFull(each.path())).toList();
     Map<DataDirectory, Integer> counts = new HashMap<>();
     // Counting takes time linear in the partitions, and one directory leaves no choice.
-    directories.forEach(
-        directory -> counts.put(directory, directories.size() == 1 ? 0 : directory.logs().size()));
-    return new Round(counts);
+    online.forEach(
+        directory -> counts.put(directory, online.size() == 1 ? 0 : directory.logs().size()));
+    return new Round(free.isEmpty() ? online : free, counts);
   }
 
   /** Knows how many partitions each directory holds, with those that it has placed. */
   final class Round {
     private final Map<DataDirectory, Integer> counts;
+    private final List<DataDirectory> choices;
 
-    private Round(Map<DataDirectory, Integer> counts) {
+    private Round(List<DataDirectory> choices, Map<DataDirectory, Integer> counts) {
+      this.choices = choices;
       this.counts = counts;
     }
 
@@ -85,9 +93,9 @@ final class Placing {
     Path next(TopicPartition partition) {
       DataDirectory wished = takeWish(partition);
       DataDirectory chosen =
-          wished != null
+          counts.containsKey(wished)
               ? wished
-              : Collections.min(directories, (a, b) -> counts.get(a).compareTo(counts.get(b)));
+              : Collections.min(choices, (a, b) -> counts.get(a).compareTo(counts.get(b)));
       counts.merge(chosen, 1, Integer::sum);
       return chosen.path();
     }

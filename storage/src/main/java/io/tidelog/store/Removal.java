@@ -46,6 +46,9 @@ final class Removal {
     IOException failure = null;
     boolean areNamesWhole = true;
     for (PartitionLog log : deleted) {
+      if (!directoryOf(log).isOnline()) {
+        continue; // The next startup that can read the directory removes it.
+      }
       try {
         // A name that was shortened does not tell startup which partition was deleted.
         areNamesWhole &=
@@ -55,7 +58,7 @@ final class Removal {
         failure = e;
       }
     }
-    for (DataDirectory directory : directories) {
+    for (DataDirectory directory : DataDirectory.online(directories)) {
       List<PartitionLog> here = deleted.stream().filter(directory::holds).toList();
       if (!here.isEmpty()) {
         around.disk().syncDirectory(directory.path());
@@ -110,7 +113,9 @@ final class Removal {
 
   private void renameLater(PartitionLog log) {
     try {
-      rename(log);
+      if (directoryOf(log).isOnline()) {
+        rename(log);
+      }
     } catch (IOException e) {
       around.scheduler().after(RETRY_MS, () -> renameLater(log));
     }

@@ -1,6 +1,8 @@
 package io.tidelog.store;
 
 import io.tidelog.disk.Internal;
+import java.nio.file.Path;
+import java.util.Map;
 
 /**
  * The settings of a store whose logs are replicas.
@@ -8,8 +10,14 @@ import io.tidelog.disk.Internal;
  * @param checkpointIntervalMs replica.high.watermark.checkpoint.interval.ms
  * @param isFsync whether every log uses fsync durability, so that the node loses no replicated
  *     record in a power failure
+ * @param unusable the data directories that stay offline and unread, each with the reason
  */
 @Internal
-public record ReplicaSettings(long checkpointIntervalMs, boolean isFsync) {
+public record ReplicaSettings(
+    long checkpointIntervalMs, boolean isFsync, Map<Path, String> unusable) {
   public static final ReplicaSettings DEFAULTS = new ReplicaSettings(5_000, false);
+
+  public ReplicaSettings(long checkpointIntervalMs, boolean isFsync) {
+    this(checkpointIntervalMs, isFsync, Map.of());
+  }
 }

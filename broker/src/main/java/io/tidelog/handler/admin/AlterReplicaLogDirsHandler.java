@@ -80,6 +80,9 @@ final class AlterReplicaLogDirsHandler implements RequestHandler {
     if (target.isEmpty()) {
       return Errors.LOG_DIR_NOT_FOUND;
     }
+    if (logDirs.isOffline(target.get())) {
+      return Errors.KAFKA_STORAGE_ERROR;
+    }
     PartitionLookup found = PartitionLookup.byName(cache, topic, index).orFollower();
     if (found.isUsable()) {
       logDirs.move(found.partition().topicPartition(), target.get());

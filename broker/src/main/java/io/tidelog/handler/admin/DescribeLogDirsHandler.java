@@ -53,7 +53,7 @@ final class DescribeLogDirsHandler implements RequestHandler {
 
   private DescribeLogDirsResponseData describe(DescribeLogDirsRequest requested) {
     Map<Path, Map<String, DescribeLogDirsTopic>> held = new TreeMap<>();
-    cache.node().directoryIds().keySet().forEach(path -> held.put(path, new TreeMap<>()));
+    logDirs.all().forEach(path -> held.put(path, new TreeMap<>()));
     Wanted wanted = Wanted.by(requested);
     // Read first, or a move that finishes meanwhile would show only the old directory.
     Collection<MovingLog> moves = logDirs.moving();
@@ -100,9 +100,11 @@ final class DescribeLogDirsHandler implements RequestHandler {
 
   private DescribeLogDirsResult result(Path path, Map<String, DescribeLogDirsTopic> held) {
     DescribeLogDirsResult result =
-        new DescribeLogDirsResult()
-            .setLogDir(path.toAbsolutePath().toString())
-            .setTopics(List.copyOf(held.values()));
+        new DescribeLogDirsResult().setLogDir(path.toAbsolutePath().toString());
+    if (logDirs.isOffline(path)) {
+      return result.setErrorCode(Errors.KAFKA_STORAGE_ERROR.code());
+    }
+    result.setTopics(List.copyOf(held.values()));
     try {
       return result.setTotalBytes(disk.totalBytes(path)).setUsableBytes(disk.usableBytes(path));
     } catch (IOException e) {

@@ -129,7 +129,7 @@ public final class SavedConfigs {
     Map<String, String> overrides =
         new TreeMap<>(configs.configMapForResource(ConfigLookup.topic(topic)));
     overrides.putAll(whatIf);
-    return new ConfigLookup(serverSettings, nodeId).logSettings(configs, overrides);
+    return new ConfigLookup(serverSettings, nodeId).exactLogSettings(configs, overrides);
   }
 
   /**

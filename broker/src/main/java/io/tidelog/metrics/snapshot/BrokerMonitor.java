@@ -167,13 +167,17 @@ public final class BrokerMonitor {
   /** The data directories, in the order of the settings. */
   public List<DirectoryStats> directories() {
     List<PartitionLog> failed = failedLogs();
-    return store.directories().stream().map(path -> statsOf(path, failed)).toList();
+    return store.health().directories().stream().map(path -> statsOf(path, failed)).toList();
   }
 
   private DirectoryStats statsOf(Path path, List<PartitionLog> failed) {
     int offline =
         (int) failed.stream().filter(log -> path.equals(log.directory().getParent())).count();
     boolean isFull = store.space().isFull(path);
+    Optional<String> why = store.health().failureOf(path);
+    if (why.isPresent()) {
+      return new DirectoryStats(path, 0, 0, isFull, offline, why.get());
+    }
     Disk disk = metrics.surroundings().disk();
     try {
       if (disk.isDirectory(path)) {

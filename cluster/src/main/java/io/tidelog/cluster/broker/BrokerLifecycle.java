@@ -4,7 +4,9 @@ import io.tidelog.cluster.net.ControllerChannel;
 import io.tidelog.cluster.net.NodeContext;
 import java.util.List;
 import java.util.Optional;
+import java.util.Set;
 import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.CopyOnWriteArraySet;
 import java.util.concurrent.Future;
 import org.apache.kafka.common.Endpoint;
 import org.apache.kafka.common.Uuid;
@@ -40,6 +42,7 @@ final class BrokerLifecycle {
   private final long sessionMs;
   private final CompletableFuture<Void> unfenced = new CompletableFuture<>();
   private final CompletableFuture<Void> mayShutDown = new CompletableFuture<>();
+  private final Set<Uuid> offlineDirectories = new CopyOnWriteArraySet<>();
 
   private volatile long epoch = -1;
   private volatile boolean isFenced = true;
@@ -158,6 +161,12 @@ final class BrokerLifecycle {
     return mayShutDown;
   }
 
+  /** Every later heartbeat names this data directory as offline. */
+  void reportOffline(Uuid directoryId) {
+    offlineDirectories.add(directoryId);
+    hurry();
+  }
+
   synchronized void stop() {
     isStopped = true;
   }
@@ -187,6 +196,7 @@ final class BrokerLifecycle {
             .setBrokerId(context.nodeId())
             .setBrokerEpoch(epoch)
             .setCurrentMetadataOffset(image.offset())
+            .setOfflineLogDirs(List.copyOf(offlineDirectories))
             .setWantFence(!wantsUnfence)
             .setWantShutDown(wantsShutdown);
     if (image

@@ -52,14 +52,16 @@ public final class DirectoryAssignments {
   private final CompletableFuture<Void> started = new CompletableFuture<>();
   private final Set<TopicPartition> healing = ConcurrentHashMap.newKeySet();
 
-  /** The replicas that this run has reported as offline although their logs are intact. */
-  private final Set<PartitionLog> withdrawn = new HashSet<>();
+  /** The replicas that this run has reported as offline, although they have lost no records. */
+  private final Set<Key> withdrawn = new HashSet<>();
 
   /** The partition epoch in which the controller last held an election on request. */
   private final Map<PartitionLog, Integer> electionEpochs = new HashMap<>();
 
   private final Set<PartitionLog> reportedEmpty = new HashSet<>();
   private boolean isSending;
+
+  private record Key(Uuid topicId, int index) {}
 
   private record Assignment(Uuid topicId, Partition partition, Uuid directory) {}
 
@@ -89,11 +91,11 @@ public final class DirectoryAssignments {
 
   private void scan() {
     host.after(SCAN_MS, this::scan);
-    withdrawn.removeIf(PartitionLog::isClosed);
     reportedEmpty.removeIf(PartitionLog::isClosed);
     electionEpochs.keySet().removeIf(PartitionLog::isClosed);
     full.beginScan();
     MetadataImage image = cache.image();
+    withdrawn.removeIf(key -> image.topics().getPartition(key.topicId, key.index) == null);
     List<Assignment> due = new ArrayList<>();
     if (image.features().metadataVersionOrThrow().isDirectoryAssignmentSupported()) {
       for (Topic topic : cache.all()) {
@@ -115,23 +117,28 @@ public final class DirectoryAssignments {
   /** The directory that the metadata should have for a replica of this broker. */
   private Uuid directoryOf(Topic topic, Partition partition, ClusterImage brokers) {
     PartitionRegistration state = partition.state();
-    PartitionLog log = partition.log();
-    if (log == null || log.isClosed()) {
+    Key key = new Key(topic.id(), partition.index());
+    boolean isOnline = isOnline(brokers, state, nodeId);
+    if (!isOpen(partition)) {
+      if (!partition.isLocal() && isOnline) {
+        withdrawn.add(key); // Its log is not created yet.
+      }
       // An offline directory keeps its replicas, so that the metadata shows where they are.
-      return isOnline(brokers, state, nodeId) ? DirectoryId.LOST : state.directory(nodeId);
+      return isOnline ? DirectoryId.LOST : state.directory(nodeId);
     }
-    if (mustStayOffline(brokers, state, log)) {
+    PartitionLog log = partition.log();
+    if (!isOnline && !withdrawn.contains(key) && mustStayOffline(brokers, state, log)) {
       return state.directory(nodeId);
     }
     if (full.mustBeOffline(topic, partition, brokers) || healing.contains(log.topicPartition())) {
-      if (withdrawn.add(log) && state.leader == nodeId) {
+      if (isOnline && withdrawn.add(key) && state.leader == nodeId) {
         LOG.warn(
             "{} is handed over to another replica, because its disk is full", log.topicPartition());
       }
       return DirectoryId.LOST;
     }
-    if (isOnline(brokers, state, nodeId)) {
-      withdrawn.remove(log);
+    if (isOnline && state.leader != LeaderConstants.NO_LEADER) {
+      withdrawn.remove(key);
     }
     return cache.node().directoryIds().get(log.directory().getParent());
   }
@@ -146,8 +153,6 @@ public final class DirectoryAssignments {
     boolean mustWait =
         state.leader == LeaderConstants.NO_LEADER
             && log.view().end() == 0
-            && !withdrawn.contains(log)
-            && !isOnline(brokers, state, nodeId)
             && Arrays.stream(state.replicas).anyMatch(id -> isOnline(brokers, state, id));
     if (mustWait && reportedEmpty.add(log)) {
       LOG.warn(
@@ -167,11 +172,17 @@ public final class DirectoryAssignments {
       return true;
     }
     if (!isOnline(brokers, state, nodeId)) {
-      return full.holdsUpProducers(partition);
+      return state.leader != LeaderConstants.NO_LEADER
+          && Replicas.contains(state.isr, nodeId)
+          && (!isOpen(partition) || FullReplicas.hasFailedToAppend(partition));
     }
     return state.leader == LeaderConstants.NO_LEADER
         && isActive(brokers, nodeId)
         && electionEpochs.getOrDefault(partition.log(), -1) != state.partitionEpoch;
+  }
+
+  private static boolean isOpen(Partition partition) {
+    return partition.isLocal() && !partition.isClosed();
   }
 
   static boolean isActive(ClusterImage brokers, int brokerId) {

@@ -52,7 +52,7 @@ final class FullReplicas {
   boolean mustBeOffline(Topic topic, Partition partition, ClusterImage brokers) {
     // Internal topics may use the reserve.
     boolean isFull =
-        holdsUpProducers(partition)
+        hasFailedToAppend(partition)
             || (!topic.isInternal() && space.isFull(partition.log().directory().getParent()));
     if (!isFull || partition.state().leader == LeaderConstants.NO_LEADER) {
       return false;
@@ -60,11 +60,9 @@ final class FullReplicas {
     return partition.state().leader != nodeId || canHandOver(partition, brokers);
   }
 
-  /** Whether this is a follower in the ISR that has failed to append for lack of space. */
-  boolean holdsUpProducers(Partition partition) {
-    return partition instanceof FollowerReplica following
-        && following.follower().isOutOfSpace()
-        && Replicas.contains(partition.state().isr, nodeId);
+  /** Whether this is a follower whose last append failed for lack of space. */
+  static boolean hasFailedToAppend(Partition partition) {
+    return partition instanceof FollowerReplica following && following.follower().isOutOfSpace();
   }
 
   /**

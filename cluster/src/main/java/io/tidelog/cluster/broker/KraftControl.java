@@ -18,6 +18,7 @@ import io.tidelog.controller.ProducerIds;
 import io.tidelog.protocol.Request;
 import io.tidelog.replica.CombinedNode;
 import io.tidelog.store.LogStore;
+import java.nio.file.Path;
 import java.util.EnumMap;
 import java.util.List;
 import java.util.Map;
@@ -137,6 +138,24 @@ public final class KraftControl implements ClusterControl {
     feed.publishTo(node.replicas().orElseThrow()::publish);
     directories = new DirectoryAssignments(new Directories(), node.cache(), store);
     assigned = directories.start();
+    store.health().addListener(this::reportOffline);
+  }
+
+  private void reportOffline(Path directory) {
+    if (!feed.current().features().metadataVersionOrThrow().isDirectoryAssignmentSupported()) {
+      context
+          .host()
+          .fail(
+              directory
+                  + " is offline, and below metadata.version 3.7 the controller cannot move its partitions.",
+              null);
+      return;
+    }
+    // One that was offline at startup has no known id, and is not registered.
+    Uuid id = context.identity().directoryIds().get(directory);
+    if (id != null) {
+      lifecycle.reportOffline(id);
+    }
   }
 
   private final class Directories implements DirectoryHost {

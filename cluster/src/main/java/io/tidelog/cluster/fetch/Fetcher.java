@@ -172,7 +172,9 @@ public final class Fetcher {
     checkPositionsAtMs = nowMs + POSITION_CHECK_MS;
     for (FollowedPartition partition : List.copyOf(session.members())) {
       try {
-        if (partition.updatePosition()) {
+        if (partition.follower.log().isClosed()) {
+          drop(partition); // Its fetches would keep an idle partition in the ISR.
+        } else if (partition.updatePosition()) {
           session.put(partition);
         }
       } catch (RuntimeException e) {

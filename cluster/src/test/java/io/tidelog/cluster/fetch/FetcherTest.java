@@ -145,6 +145,19 @@ class FetcherTest {
   }
 
   @Test
+  void an_idle_partition_whose_log_has_closed_is_no_longer_fetched() throws IOException {
+    FollowedPartition failed = follow(0);
+    follow(1);
+    round();
+
+    failed.follower.log().abandon();
+    host.nowMs += 1000;
+    round();
+
+    assertThat(forgotten()).containsExactly(0);
+  }
+
+  @Test
   void a_request_names_only_the_partitions_that_changed() throws IOException {
     for (int i = 0; i < 50; i++) {
       follow(i);

@@ -106,11 +106,7 @@ record DirectoryListing(
   }
 
   private static LogSettings settings(ConfigLookup configs, MetadataImage image, String topic) {
-    try {
-      return configs.logSettings(
-          image.configs(), image.configs().configMapForResource(ConfigLookup.topic(topic)));
-    } catch (IllegalArgumentException onlyKafkaSupportsIt) {
-      return LogSettings.DEFAULTS;
-    }
+    return configs.logSettings(
+        image.configs(), image.configs().configMapForResource(ConfigLookup.topic(topic)));
   }
 }
