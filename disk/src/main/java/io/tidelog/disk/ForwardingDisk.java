@@ -66,6 +66,7 @@ public abstract class ForwardingDisk implements Disk {
   }
 
   @Override
+  @Internal
   public ByteBuffer readFirst(Path file, int maxBytes) throws IOException {
     return disk.readFirst(file, maxBytes);
   }
@@ -86,6 +87,7 @@ public abstract class ForwardingDisk implements Disk {
   }
 
   @Override
+  @Internal
   public Optional<FileSystemSync> openFileSystem(Path directory, int savedSyncs) {
     return disk.openFileSystem(directory, savedSyncs);
   }

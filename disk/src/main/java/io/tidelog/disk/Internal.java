@@ -9,7 +9,8 @@ import java.lang.annotation.Target;
 /**
  * Marks what is public only so that another package of Tidelog can use it. It is not part of the
  * released API, and any version may change or remove it. On a package or a type, it covers
- * everything inside, but no subpackages.
+ * everything inside, but no subpackages. On a record component, it also covers the canonical
+ * constructor.
  */
 @Internal
 @Documented

@@ -98,6 +98,7 @@ public final class NioDisk implements Disk {
    * Startup reads five such files per partition, and a stream runs far less code than a channel.
    */
   @Override
+  @Internal
   public ByteBuffer readFirst(Path file, int maxBytes) throws IOException {
     File named = file.toFile();
     long sizeBytes = named.length(); // 0 for a missing file, and for a pipe, which would block
@@ -150,6 +151,7 @@ public final class NioDisk implements Disk {
   }
 
   @Override
+  @Internal
   public Optional<FileSystemSync> openFileSystem(Path directory, int savedSyncs) {
     return savedSyncs < MIN_SAVED_SYNCS ? Optional.empty() : Syncfs.open(directory, savedSyncs);
   }

@@ -46,6 +46,7 @@ public final class ReadOnlyDisk extends ForwardingDisk {
   }
 
   @Override
+  @Internal
   public Optional<FileSystemSync> openFileSystem(Path directory, int savedSyncs) {
     throw refusal(directory);
   }

@@ -16,7 +16,6 @@ import java.util.List;
  * @param highWatermark the end offset, except in a replica.
  * @param lost what a replica has to fetch again; null on a single node.
  */
-@Internal
 public record LogContents(
     List<Segment> segments,
     long start,
@@ -24,8 +23,8 @@ public record LogContents(
     long recoveryPoint,
     LeaderEpochs epochs,
     LogProducers producers,
-    long highWatermark,
-    LostRanges lost) {
+    @Internal long highWatermark,
+    @Internal LostRanges lost) {
 
   /** The contents of a log on a single node. */
   public LogContents(

@@ -45,14 +45,13 @@ public final class Segment implements TimedSegment {
    * @param repairs told in a sentence when an index had to be rebuilt
    * @param cache bounds the descriptors and index pages.
    */
-  @Internal
   public record Setting(
       Disk disk,
       Path directory,
       int indexIntervalBytes,
       long nowMs,
       Consumer<String> repairs,
-      FileCache cache) {
+      @Internal FileCache cache) {
 
     /** With a small cache of its own. */
     public Setting(

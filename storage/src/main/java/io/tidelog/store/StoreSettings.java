@@ -25,7 +25,6 @@ import java.util.function.Function;
  *     metadata log.
  * @param files bounds on descriptors and index pages.
  */
-@Internal
 public record StoreSettings(
     Function<TopicPartition, LogSettings> logSettings,
     long flushCheckIntervalMs,
@@ -35,8 +34,8 @@ public record StoreSettings(
     long reservedBytes,
     Function<TopicPartition, TopicId> topicIds,
     CleanerSettings cleaner,
-    FileLimits files,
-    Optional<ReplicaSettings> replicas) {
+    @Internal FileLimits files,
+    @Internal Optional<ReplicaSettings> replicas) {
   public static final StoreSettings DEFAULTS =
       new StoreSettings(partition -> LogSettings.DEFAULTS, 3_000, 300_000, 60_000, 2);
 
