@@ -8,6 +8,7 @@ import io.tidelog.bench.run.Load;
 import io.tidelog.bench.run.Pairs;
 import io.tidelog.bench.run.Plan;
 import io.tidelog.bench.run.Scratch;
+import io.tidelog.bench.run.Subject;
 import io.tidelog.bench.server.RunningServer;
 import io.tidelog.bench.server.Server;
 import io.tidelog.bench.server.TidelogServer;
@@ -25,69 +26,148 @@ import java.util.Set;
  * down produce, fetch, startup or {@code verify}.
  */
 public final class Baseline {
+  private static final int OPTIONS_FROM = 4;
+  private static final int USAGE = 2;
   private static final double MAX_RATIO = 1.05;
-  private static final List<String> LOADS = List.of("produce-1k", "produce-16k", "fetch-16k");
+  private static final String START = "start";
+  private static final String VERIFY = "verify";
+
+  /** Stands for {@link #BROKER_LOADS}. */
+  private static final String BROKER = "broker";
+
+  private static final List<String> BROKER_LOADS =
+      List.of(
+          START,
+          "produce-1k",
+          "produce-16k",
+          "produce-1m",
+          "produce-zstd",
+          "fetch-16k",
+          "java-produce",
+          "java-consume");
   private static final Set<String> FIGURES =
       Set.of("broker CPU", "first record", "resident", "shallow", "deep");
 
-  /** More and shorter pairs than beside Kafka, because the difference to detect is small. */
-  private static final Plan PLAN =
-      new Plan(
-          "baseline",
-          11,
-          new Plan.Times(Duration.ofSeconds(6), Duration.ofMillis(500), Duration.ZERO),
-          Plan.FULL.sizes());
+  /**
+   * How long a run is.
+   *
+   * @param rounds two processes of one build can differ by 5 %, so each round has new ones
+   */
+  private record Effort(int rounds, Plan plan) {
+    /** More and shorter pairs than beside Kafka, because the difference to detect is small. */
+    static final Effort FULL = of("baseline", 3, 11, 6);
 
-  /** Two processes of one build can differ by 5 %, so each round has new ones. */
-  private static final int ROUNDS = 3;
+    static final Effort QUICK = of("baseline-quick", 2, 5, 4);
+    static final Effort TRY = new Effort(1, Plan.TRY);
+
+    static Effort of(String name, int rounds, int pairs, int warmUpSeconds) {
+      Plan.Times times =
+          new Plan.Times(Duration.ofSeconds(warmUpSeconds), Duration.ofMillis(500), Duration.ZERO);
+      return new Effort(rounds, new Plan(name, pairs, times, Plan.FULL.sizes()));
+    }
+  }
 
   private Baseline() {}
 
   /**
    * Measures.
    *
-   * @param args this checkout's launcher, its Java, the directory for results, the other launcher,
-   *     and optionally {@code broker} to leave out {@code verify}
+   * @param args this checkout's launcher, its Java, the directory for results and the other
+   *     launcher; then optionally {@code quick} or {@code try}, and the names of the loads
    */
   public static void main(String[] args) throws Exception {
     RunningServer.killAllAtExit();
+    List<String> names = new ArrayList<>(List.of(args).subList(OPTIONS_FROM, args.length));
+    Effort effort =
+        names.remove("try") ? Effort.TRY : names.remove("quick") ? Effort.QUICK : Effort.FULL;
+    Plan plan = effort.plan();
+    if (names.isEmpty()) {
+      names.addAll(List.of(BROKER, VERIFY));
+    }
+    requireKnown(names, plan);
+    if (names.remove(BROKER)) {
+      names.addAll(BROKER_LOADS);
+    }
     Path launcher = Path.of(args[0]);
     Path otherLauncher = Path.of(args[3]);
     Server current = new TidelogServer(launcher);
     Server other = new TidelogServer(otherLauncher);
     Report report =
         Report.begin(
-            Path.of(args[1]), "baseline, " + ROUNDS + " rounds of " + PLAN.pairs() + " pairs");
+            Path.of(args[1]),
+            plan.name() + ", " + effort.rounds() + " rounds of " + plan.pairs() + " pairs");
     Map<String, Comparison> rows = new LinkedHashMap<>();
-    for (int round = 0; round < ROUNDS; round++) {
-      for (Comparison row : measureLoads(current, other)) {
+    for (int round = 0; round < effort.rounds(); round++) {
+      for (Comparison row : measureLoads(names, plan, current, other)) {
         rows.merge(row.load() + row.figure(), row, Comparison::plus);
       }
     }
     add(report, List.copyOf(rows.values()));
-    if (!List.of(args).contains("broker")) {
+    if (names.contains(VERIFY)) {
       add(report, VerifyBench.beside(launcher, otherLauncher));
     }
-    report.write(Path.of(args[2]), PLAN.name());
+    if (!effort.equals(Effort.TRY)) {
+      report.write(Path.of(args[2]), plan.name());
+    }
     System.exit(0);
   }
 
-  private static List<Comparison> measureLoads(Server current, Server other) throws Exception {
-    List<Comparison> rows = new ArrayList<>(new Pairs(PLAN).run(new Start(), current, other));
+  private static void requireKnown(List<String> names, Plan plan) {
+    List<String> known = new ArrayList<>(List.of(BROKER, START, VERIFY));
+    for (Load.OfRequests load : Loads.ofRequests(plan)) {
+      if (load.figures().stream().anyMatch(Baseline::isCompared)) {
+        known.add(load.name());
+      }
+    }
+    List<String> unknown = names.stream().filter(name -> !known.contains(name)).toList();
+    if (!unknown.isEmpty()) {
+      System.err.println("Unknown loads: " + unknown + ". The loads are: " + known);
+      System.exit(USAGE);
+    }
+  }
+
+  private static List<Comparison> measureLoads(
+      List<String> names, Plan plan, Server current, Server other) throws Exception {
+    List<Comparison> rows = new ArrayList<>();
+    if (names.contains(START)) {
+      rows.addAll(new Pairs(plan).run(new Start(), current, other));
+    }
     try (Scratch scratch = new Scratch();
         RunningServer ours = RunningServer.startNew(current, scratch.folder("current"));
         RunningServer theirs = RunningServer.startNew(other, scratch.folder("baseline"))) {
-      for (Load.OfRequests load : Choice.of(LOADS, PLAN).ofRequests()) {
-        rows.addAll(new Pairs(PLAN).run(load, ours, theirs));
+      for (Load.OfRequests load : Choice.of(names, plan).ofRequests()) {
+        rows.addAll(new Pairs(plan).run(new WithoutFloor(load), ours, theirs));
       }
     }
     return rows;
   }
 
+  private static boolean isCompared(Figure figure) {
+    return figure.against() != Figure.Against.FLOOR && FIGURES.contains(figure.name());
+  }
+
+  /** Saves the time of measuring a floor that the report would leave out. */
+  private record WithoutFloor(Load.OfRequests load) implements Load.OfRequests {
+    @Override
+    public String name() {
+      return load.name();
+    }
+
+    @Override
+    public List<Figure> figures() {
+      return load.figures().stream().filter(Baseline::isCompared).toList();
+    }
+
+    @Override
+    public Subject on(RunningServer server, Plan plan) throws Exception {
+      return load.on(server, plan);
+    }
+  }
+
   private static void add(Report report, List<Comparison> rows) {
     for (Comparison row : rows) {
       Figure figure = row.figure();
-      if (figure.against() != Figure.Against.FLOOR && FIGURES.contains(figure.name())) {
+      if (isCompared(figure)) {
         report.add(
             new Comparison(
                 row.load(), figure.besideBaseline().atMost(MAX_RATIO), row.ours(), row.theirs()));
