@@ -1,6 +1,7 @@
 package io.tidelog.released;
 
 import static java.nio.charset.StandardCharsets.UTF_8;
+import static org.assertj.core.api.Assertions.assertThat;
 
 import com.fasterxml.jackson.databind.JsonNode;
 import com.fasterxml.jackson.databind.ObjectMapper;
@@ -10,6 +11,7 @@ import io.tidelog.cli.terminal.Streams;
 import java.io.ByteArrayOutputStream;
 import java.io.IOException;
 import java.io.InputStream;
+import java.io.OutputStream;
 import java.io.PrintStream;
 import java.lang.reflect.Method;
 import java.nio.file.Files;
@@ -18,6 +20,7 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.SortedSet;
 import java.util.TreeSet;
+import java.util.function.Function;
 import java.util.regex.Matcher;
 import java.util.regex.Pattern;
 import picocli.CommandLine;
@@ -54,6 +57,8 @@ final class Cli {
   /** Run after one batch was corrupted. */
   private static final List<String> ON_CORRUPT =
       List.of("verify DATA", "repair DATA", "dump DATA/codecs-0/" + SEGMENT + ".log");
+
+  private static final StopRequest NEVER = action -> {};
 
   private Cli() {}
 
@@ -92,29 +97,59 @@ final class Cli {
   /** The exit codes and output fields of the offline tools. Corrupts the directory. */
   static SortedSet<String> output(Path data) throws IOException {
     SortedSet<String> lines = new TreeSet<>();
+    Function<String, List<String>> inData = word -> List.of(word.replace("DATA", data.toString()));
     for (String command : ON_VALID) {
-      addOutput("valid: ", command, data, lines);
+      addOutput("valid: ", command, inData, lines);
     }
     Path segment = data.resolve("codecs-0/" + SEGMENT + ".log");
     byte[] bytes = Files.readAllBytes(segment);
     bytes[100] ^= 1;
     Files.write(segment, bytes);
     for (String command : ON_CORRUPT) {
-      addOutput("corrupt: ", command, data, lines);
+      addOutput("corrupt: ", command, inData, lines);
     }
     return lines;
   }
 
-  private static void addOutput(String state, String command, Path data, SortedSet<String> lines)
+  /** The exit codes and output fields of commands that talk to this node, run in this order. */
+  static SortedSet<String> output(List<String> commands, Node node) throws IOException {
+    SortedSet<String> lines = new TreeSet<>();
+    for (String command : commands) {
+      addOutput(
+          "",
+          command + " BROKER",
+          word -> word.equals("BROKER") ? node.clientOptions() : List.of(word),
+          lines);
+    }
+    return lines;
+  }
+
+  /** Runs a command that must succeed. */
+  static String run(String... arguments) {
+    ByteArrayOutputStream out = new ByteArrayOutputStream();
+    assertThat(Tidelog.run(streams(out), NEVER, arguments)).as("%s", List.of(arguments)).isZero();
+    return out.toString(UTF_8);
+  }
+
+  /**
+   * Runs a command twice, the second time with {@code --json}. {@code NAME} stands for a name that
+   * differs between the two, so that both can create or delete it.
+   */
+  private static void addOutput(
+      String state, String command, Function<String, List<String>> expand, SortedSet<String> lines)
       throws IOException {
     for (String line : List.of(command, command + " --json")) {
       ByteArrayOutputStream out = new ByteArrayOutputStream();
-      String[] arguments = line.split(" ");
-      for (int i = 0; i < arguments.length; i++) {
-        arguments[i] = arguments[i].replace("DATA", data.toString());
+      List<String> arguments = new ArrayList<>();
+      for (String word :
+          line.replace("NAME", line.equals(command) ? "first" : "second").split(" ", -1)) {
+        arguments.addAll(expand.apply(word));
       }
       String prefix = state + line + " -> ";
-      lines.add(prefix + "exit code " + Tidelog.run(streams(out), null, arguments));
+      lines.add(
+          prefix
+              + "exit code "
+              + Tidelog.run(streams(out), NEVER, arguments.toArray(String[]::new)));
       for (String printed : out.toString(UTF_8).lines().toList()) {
         if (line.endsWith("--json")) {
           JsonNode row = new ObjectMapper().readTree(printed);
@@ -129,7 +164,8 @@ final class Cli {
     }
   }
 
-  private static void addFields(String path, JsonNode node, SortedSet<String> lines) {
+  /** The path and type of each value in a JSON document. */
+  static void addFields(String path, JsonNode node, SortedSet<String> lines) {
     if (node.isObject()) {
       node.fieldNames()
           .forEachRemaining(name -> addFields(path + "." + name, node.get(name), lines));
@@ -140,11 +176,11 @@ final class Cli {
     }
   }
 
-  private static Streams streams(ByteArrayOutputStream out) {
+  static Streams streams(OutputStream out) {
     return new Streams(
         InputStream.nullInputStream(),
         new PrintStream(out, true, UTF_8),
-        new PrintStream(new ByteArrayOutputStream(), true, UTF_8),
+        System.err,
         Streams.ErrorOutput.REDIRECTED);
   }
 }

@@ -5,23 +5,22 @@ import static org.awaitility.Awaitility.await;
 
 import io.tidelog.broker.Broker;
 import io.tidelog.broker.BrokerSettings;
-import io.tidelog.checkpoint.TopicId;
 import io.tidelog.cli.Tidelog;
 import io.tidelog.cli.terminal.Streams;
-import io.tidelog.disk.Disk;
-import io.tidelog.record.RecordBatch;
 import io.tidelog.verify.FindingKind;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
+import java.time.Duration;
+import java.util.Collection;
+import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.SortedSet;
 import java.util.TreeSet;
-import java.util.jar.JarFile;
+import java.util.concurrent.Callable;
+import java.util.concurrent.atomic.AtomicReference;
 import java.util.stream.Stream;
-import java.util.zip.ZipEntry;
-import java.util.zip.ZipOutputStream;
 import org.apache.kafka.clients.admin.Admin;
 import org.apache.kafka.clients.admin.NewTopic;
 import org.apache.kafka.clients.admin.RecordsToDelete;
@@ -35,21 +34,89 @@ import org.apache.kafka.common.serialization.StringDeserializer;
 import org.apache.kafka.common.serialization.StringSerializer;
 
 /**
- * Records a release. Run it in the directory {@code it}, with the release's {@code
- * cli/target/tidelog.jar} ahead of the test classes and their libraries on the class path.
+ * Records a release. Run it in the directory {@code it} of the release's sources, with the
+ * release's {@code cli/target/tidelog.jar} ahead of the test classes and their libraries on the
+ * class path.
  */
-public final class RecordRelease {
-  private RecordRelease() {}
+public final class RecordRelease implements Facts {
+  /** Longer than the console's interval between two samples of the traffic. */
+  private static final Duration SETTLE = Duration.ofSeconds(5);
 
+  private final Release release;
+
+  private RecordRelease(Release release) {
+    this.release = release;
+  }
+
+  /** The arguments are the release's commit, and the parts to record. */
   public static void main(String[] args) throws Exception {
-    Files.write(Release.FILES.resolve("api.txt"), api());
-    Files.write(Release.FILES.resolve("flags.txt"), Cli.flags());
-    Files.write(
-        Release.FILES.resolve("finding-kinds.txt"),
-        Stream.of(FindingKind.values()).map(FindingKind::code).toList());
-    Files.write(Release.FILES.resolve("settings.txt"), settings());
+    RecordRelease recorder = new RecordRelease(new Release(args[0]));
+    Files.createDirectories(recorder.release.file(""));
+    for (String part : List.of(args).subList(1, args.length)) {
+      Path data = Files.createTempDirectory("release").resolve("data");
+      switch (part) {
+        case "api" -> recorder.once("api.txt", PublicApi.offered());
+        case "single" -> recorder.recordSingleNode(data);
+        case "secured" -> recorder.recordSecuredNode(data);
+        case "healing" -> RecordCluster.healing(recorder.release, recorder, data);
+        case "given-up" -> RecordCluster.givenUp(recorder.release, data);
+        default -> throw new IllegalArgumentException("Unknown part: " + part);
+      }
+    }
+  }
 
-    Path data = Files.createTempDirectory("release").resolve("data");
+  @Override
+  public void once(String file, Collection<String> lines) throws IOException {
+    Files.write(release.file(file), lines);
+  }
+
+  /** Records the facts once they have stopped changing. */
+  @Override
+  public void soon(String file, Callable<Collection<String>> lines) throws IOException {
+    AtomicReference<Collection<String>> last = new AtomicReference<>();
+    Release.eventually()
+        .pollInterval(Duration.ofSeconds(1))
+        .during(SETTLE)
+        .until(
+            () -> {
+              Collection<String> now = lines.call();
+              return now.equals(last.getAndSet(now));
+            });
+    once(file, last.get());
+  }
+
+  private void recordSecuredNode(Path data) throws Exception {
+    Cli.run("users", "add", "admin", "--data", data.toString(), "--password", "admin-secret");
+    try (Node node = SecuredNode.start(data)) {
+      node.run("topics create orders");
+      node.run("topics create payroll");
+      node.run("users add alice --password alice-secret");
+      node.run("users add bob --password bob-secret --mechanism SCRAM-SHA-512 --iterations 8192");
+      node.run("acls add --user alice --consumer --topic * --group billing");
+      node.run("acls add --user alice --deny --operation all --prefix --topic pay");
+      node.run("quotas set --user alice consumer_byte_rate=1048576");
+      node.run("quotas set --user bob --client-id batch producer_byte_rate=4096");
+      node.run("quotas set --default-ip connection_creation_rate=1000");
+      node.run("tokens create --owner alice --renewer bob");
+      try (var producer = producer(node.client(), Map.of())) {
+        send(producer, "orders", 3);
+        send(producer, "payroll", 3);
+      }
+      node.run("groups reset billing --topic orders --to 1 --execute");
+      once("secured-served.txt", ClientView.data(node.client()));
+      once("secured-security.txt", ClientView.security(node.client()));
+    }
+    release.compress(data, "secured.zip");
+    try (Node node = SecuredNode.start(data)) {
+      SecuredNode.exercise(node, data, this);
+    }
+  }
+
+  private void recordSingleNode(Path data) throws Exception {
+    once("flags.txt", Cli.flags());
+    once("finding-kinds.txt", Stream.of(FindingKind.values()).map(FindingKind::code).toList());
+    once("settings.txt", settings());
+    once("names.txt", Names.all());
     try (Broker broker =
         Broker.start(
             Release.settings(data)
@@ -59,31 +126,15 @@ public final class RecordRelease {
     }
     loseOneBatch(data);
     try (Broker broker = Broker.start(Release.settings(data))) {
-      try (var producer = producer(broker, Map.of())) {
+      try (var producer = producer(Release.client(broker), Map.of())) {
         send(producer, "durable", 3);
       }
-      Files.write(Release.FILES.resolve("served.txt"), Release.served(broker));
+      once("served.txt", ClientView.data(Release.client(broker)));
       // What a kill -9 would leave: every write is in the page cache.
-      compress(data, "killed.zip");
+      release.compress(data, "killed.zip");
     }
-    compress(data, "clean-shutdown.zip");
-    Files.write(Release.FILES.resolve("output.txt"), Cli.output(data));
-  }
-
-  private static SortedSet<String> api() throws Exception {
-    SortedSet<String> lines = new TreeSet<>();
-    for (Class<?> inJar : List.of(Disk.class, RecordBatch.class, TopicId.class, Broker.class)) {
-      String prefix = inJar == Broker.class ? "io/tidelog/broker/" : "io/tidelog/";
-      Path jar = Path.of(inJar.getProtectionDomain().getCodeSource().getLocation().toURI());
-      try (JarFile file = new JarFile(jar.toFile())) {
-        file.stream()
-            .map(ZipEntry::getName)
-            .filter(name -> name.startsWith(prefix) && name.endsWith(".class"))
-            .forEach(
-                name -> lines.addAll(PublicApi.of(name.replace(".class", "").replace('/', '.'))));
-      }
-    }
-    return lines;
+    release.compress(data, "clean-shutdown.zip");
+    once("output.txt", Cli.output(data));
   }
 
   /** The settings that take effect, each with the value that the broker describes. */
@@ -91,7 +142,7 @@ public final class RecordRelease {
     SortedSet<String> lines = new TreeSet<>();
     try (Broker broker =
         Broker.start(BrokerSettings.embedded(Files.createTempDirectory("release")))) {
-      Release.brokerConfigs(broker)
+      ClientView.brokerConfigs(Release.client(broker))
           .forEach(
               (name, value) -> {
                 if (BrokerSettings.defaults().with(name, value).withoutEffect().isEmpty()) {
@@ -131,11 +182,11 @@ public final class RecordRelease {
           .all()
           .get();
       for (String codec : List.of("none", "gzip", "snappy", "lz4", "zstd")) {
-        try (var producer = producer(broker, Map.of("compression.type", codec))) {
+        try (var producer = producer(Release.client(broker), Map.of("compression.type", codec))) {
           send(producer, "codecs", 4);
         }
       }
-      try (var producer = producer(broker, Map.of())) {
+      try (var producer = producer(Release.client(broker), Map.of())) {
         for (int i = 0; i < 5; i++) {
           for (String topic : List.of("compacted", "deleted", "durable", "repaired", "trimmed")) {
             send(producer, topic, 3);
@@ -149,13 +200,23 @@ public final class RecordRelease {
           .all()
           .get();
     }
-    TopicPartition codecs = new TopicPartition("codecs", 0);
-    Map<String, Object> member = Release.client(broker);
+    transact(Release.client(broker), "codecs", "trimmed");
+    await()
+        .until(
+            () ->
+                Files.exists(data.resolve("cleaner-offset-checkpoint"))
+                    && Files.readString(data.resolve("cleaner-offset-checkpoint"))
+                        .contains("compacted 0 15"));
+  }
+
+  /** Commits and aborts transactions, and commits an offset in each of two topics. */
+  static void transact(Map<String, Object> client, String plain, String transactional) {
+    Map<String, Object> member = new HashMap<>(client);
     member.put("group.id", "readers");
     try (var consumer =
             new KafkaConsumer<>(member, new StringDeserializer(), new StringDeserializer());
-        var producer = producer(broker, Map.of("transactional.id", "writer"))) {
-      consumer.commitSync(Map.of(codecs, new OffsetAndMetadata(5, "plain")));
+        var producer = producer(client, Map.of("transactional.id", "writer"))) {
+      consumer.commitSync(Map.of(new TopicPartition(plain, 0), new OffsetAndMetadata(5, "plain")));
       ConsumerGroupMetadata group = consumer.groupMetadata();
       producer.initTransactions();
       for (int i = 0; i < 3; i++) {
@@ -163,7 +224,8 @@ public final class RecordRelease {
         send(producer, "transactions", 2);
         producer.sendOffsetsToTransaction(
             Map.of(
-                new TopicPartition("trimmed", 0), new OffsetAndMetadata(8 + i, "in-transaction")),
+                new TopicPartition(transactional, 0),
+                new OffsetAndMetadata(8 + i, "in-transaction")),
             group);
         if (i == 1) {
           producer.abortTransaction();
@@ -172,12 +234,6 @@ public final class RecordRelease {
         }
       }
     }
-    await()
-        .until(
-            () ->
-                Files.exists(data.resolve("cleaner-offset-checkpoint"))
-                    && Files.readString(data.resolve("cleaner-offset-checkpoint"))
-                        .contains("compacted 0 15"));
   }
 
   /** Leaves the side files of a repair that gave offsets up. */
@@ -198,31 +254,21 @@ public final class RecordRelease {
     return new NewTopic(name, partitions, (short) 1).configs(configs);
   }
 
-  private static KafkaProducer<String, String> producer(Broker broker, Map<String, String> more) {
-    Map<String, Object> configs = Release.client(broker);
+  static KafkaProducer<String, String> producer(
+      Map<String, Object> client, Map<String, String> more) {
+    Map<String, Object> configs = new HashMap<>(client);
     configs.put("linger.ms", "1000");
     configs.putAll(more);
     return new KafkaProducer<>(configs, new StringSerializer(), new StringSerializer());
   }
 
   /** Sends one batch to partition 0. */
-  private static void send(KafkaProducer<String, String> producer, String topic, int records) {
+  static void send(KafkaProducer<String, String> producer, String topic, int records) {
     for (int i = 0; i < records; i++) {
       var record = new ProducerRecord<>(topic, 0, "key-" + i, topic + "-" + i);
       record.headers().add("header", Integer.toString(i).getBytes(UTF_8));
       producer.send(record);
     }
     producer.flush();
-  }
-
-  private static void compress(Path data, String name) throws IOException {
-    try (ZipOutputStream zip =
-            new ZipOutputStream(Files.newOutputStream(Release.FILES.resolve(name)));
-        Stream<Path> files = Files.walk(data)) {
-      for (Path file : files.filter(Files::isRegularFile).sorted().toList()) {
-        zip.putNextEntry(new ZipEntry(data.relativize(file).toString()));
-        Files.copy(file, zip);
-      }
-    }
   }
 }

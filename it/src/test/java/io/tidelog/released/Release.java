@@ -1,6 +1,7 @@
 package io.tidelog.released;
 
-import static java.nio.charset.StandardCharsets.UTF_8;
+import static org.assertj.core.api.Assertions.assertThat;
+import static org.awaitility.Awaitility.await;
 
 import io.tidelog.broker.Broker;
 import io.tidelog.broker.BrokerSettings;
@@ -8,41 +9,70 @@ import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Duration;
-import java.util.ArrayList;
+import java.util.Collection;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
-import java.util.Set;
-import java.util.TreeSet;
+import java.util.stream.Stream;
 import java.util.zip.ZipEntry;
 import java.util.zip.ZipInputStream;
-import org.apache.kafka.clients.admin.Admin;
-import org.apache.kafka.clients.admin.ConfigEntry;
-import org.apache.kafka.clients.admin.TopicDescription;
-import org.apache.kafka.clients.consumer.ConsumerRecord;
-import org.apache.kafka.clients.consumer.KafkaConsumer;
-import org.apache.kafka.common.TopicPartition;
-import org.apache.kafka.common.config.ConfigResource;
-import org.apache.kafka.common.header.Header;
-import org.apache.kafka.common.serialization.StringDeserializer;
+import java.util.zip.ZipOutputStream;
+import org.awaitility.core.ConditionFactory;
 
-/** The recorded files of the release, and what Kafka's clients see of a data directory. */
-final class Release {
-  static final Path FILES = Path.of("src", "test", "resources", "released");
+/** The recorded files of one release. */
+record Release(String commit) {
+  static final Path ROOT = Path.of("src", "test", "resources", "released");
+
+  /** The first one with security, a console and clusters. */
+  static final Release E6884C6C = new Release("e6884c6c");
 
   /** The stored offsets and transactional ids must not expire as the recording gets older. */
   private static final String FOREVER = Integer.toString(Integer.MAX_VALUE);
 
-  private Release() {}
-
-  static List<String> lines(String name) throws IOException {
-    return Files.readAllLines(FILES.resolve(name));
+  static List<Release> all() {
+    return List.of(new Release("10820a4"), E6884C6C);
   }
 
-  /** Extracts a recorded data directory. */
-  static Path extract(String name, Path parent) throws IOException {
+  /** Polls patiently, and treats an exception as "not yet". */
+  static ConditionFactory eventually() {
+    return await()
+        .atMost(Duration.ofSeconds(90))
+        .pollDelay(Duration.ZERO)
+        .pollInSameThread()
+        .ignoreExceptions();
+  }
+
+  Path file(String name) {
+    return ROOT.resolve(commit).resolve(name);
+  }
+
+  List<String> lines(String name) throws IOException {
+    List<String> lines = Files.readAllLines(file(name));
+    assertThat(lines).as("%s", file(name)).isNotEmpty();
+    return lines;
+  }
+
+  /** Fails unless every recorded line is among the current ones. */
+  void assertKept(String name, Collection<String> current) throws IOException {
+    assertThat(lines(name).stream().filter(line -> !isKept(line, current)))
+        .as("released in %s but gone; deprecate it, do not remove it", file(name))
+        .isEmpty();
+  }
+
+  /** A JSON field that was null may have any value now. */
+  private static boolean isKept(String line, Collection<String> current) {
+    if (!line.endsWith(" NULL")) {
+      return current.contains(line);
+    }
+    String path = line.substring(0, line.lastIndexOf(' '));
+    return current.stream()
+        .anyMatch(now -> Stream.of(" ", ".", "[").anyMatch(next -> now.startsWith(path + next)));
+  }
+
+  /** Extracts a recorded directory. */
+  Path extract(String name, Path parent) throws IOException {
     Path data = parent.resolve("data");
-    try (ZipInputStream zip = new ZipInputStream(Files.newInputStream(FILES.resolve(name)))) {
+    try (ZipInputStream zip = new ZipInputStream(Files.newInputStream(file(name)))) {
       for (ZipEntry entry = zip.getNextEntry(); entry != null; entry = zip.getNextEntry()) {
         Path file = data.resolve(entry.getName());
         Files.createDirectories(file.getParent());
@@ -52,6 +82,18 @@ final class Release {
     return data;
   }
 
+  /** Records a directory. */
+  void compress(Path data, String name) throws IOException {
+    try (ZipOutputStream zip = new ZipOutputStream(Files.newOutputStream(file(name)));
+        Stream<Path> files = Files.walk(data)) {
+      for (Path file : files.filter(Files::isRegularFile).sorted().toList()) {
+        zip.putNextEntry(new ZipEntry(data.relativize(file).toString()));
+        Files.copy(file, zip);
+      }
+    }
+  }
+
+  /** The settings with which every recorded directory is written and served. */
   static BrokerSettings settings(Path data) {
     return BrokerSettings.embedded(data)
         .with("offsets.topic.num.partitions", "2")
@@ -64,100 +106,5 @@ final class Release {
 
   static Map<String, Object> client(Broker broker) {
     return new HashMap<>(Map.of("bootstrap.servers", "127.0.0.1:" + broker.port()));
-  }
-
-  /** The cluster id, topics, configs, records, group offsets and transactions, a line each. */
-  static List<String> served(Broker broker) throws Exception {
-    List<String> lines = new ArrayList<>();
-    try (Admin admin = Admin.create(client(broker))) {
-      lines.add("cluster " + admin.describeCluster().clusterId().get());
-      for (String name : new TreeSet<>(admin.listTopics().names().get())) {
-        TopicDescription topic =
-            admin.describeTopics(List.of(name)).allTopicNames().get().get(name);
-        lines.add("topic %s %s %s".formatted(name, topic.topicId(), configs(admin, name)));
-        for (int partition = 0; partition < topic.partitions().size(); partition++) {
-          for (String isolation : List.of("read_uncommitted", "read_committed")) {
-            read(broker, new TopicPartition(name, partition), isolation, lines);
-          }
-        }
-      }
-      Set<String> state = new TreeSet<>();
-      for (var group : admin.listGroups().all().get()) {
-        admin
-            .listConsumerGroupOffsets(group.groupId())
-            .partitionsToOffsetAndMetadata()
-            .get()
-            .forEach(
-                (partition, at) ->
-                    state.add(
-                        "group %s %s %d %s"
-                            .formatted(group.groupId(), partition, at.offset(), at.metadata())));
-      }
-      for (var listed : admin.listTransactions().all().get()) {
-        state.add(
-            "transaction %s %d %s"
-                .formatted(listed.transactionalId(), listed.producerId(), listed.state()));
-      }
-      lines.addAll(state);
-    }
-    return lines;
-  }
-
-  /** The broker's configs that have a default, with it. */
-  static Map<String, String> brokerConfigs(Broker broker) throws Exception {
-    Map<String, String> defaults = new HashMap<>();
-    try (Admin admin = Admin.create(client(broker))) {
-      String id = admin.describeCluster().nodes().get().iterator().next().idString();
-      ConfigResource resource = new ConfigResource(ConfigResource.Type.BROKER, id);
-      for (var entry :
-          admin.describeConfigs(List.of(resource)).all().get().get(resource).entries()) {
-        if (entry.isDefault() && entry.value() != null) {
-          defaults.put(entry.name(), entry.value());
-        }
-      }
-    }
-    return defaults;
-  }
-
-  private static Set<String> configs(Admin admin, String topic) throws Exception {
-    ConfigResource resource = new ConfigResource(ConfigResource.Type.TOPIC, topic);
-    Set<String> set = new TreeSet<>();
-    for (var entry : admin.describeConfigs(List.of(resource)).all().get().get(resource).entries()) {
-      if (entry.source() == ConfigEntry.ConfigSource.DYNAMIC_TOPIC_CONFIG) {
-        set.add(entry.name() + "=" + entry.value());
-      }
-    }
-    return set;
-  }
-
-  private static void read(
-      Broker broker, TopicPartition partition, String isolation, List<String> lines) {
-    Map<String, Object> configs = client(broker);
-    configs.put("isolation.level", isolation);
-    configs.put("fetch.max.wait.ms", "10");
-    try (KafkaConsumer<String, String> consumer =
-        new KafkaConsumer<>(configs, new StringDeserializer(), new StringDeserializer())) {
-      consumer.assign(List.of(partition));
-      consumer.seekToBeginning(List.of(partition));
-      long end = consumer.endOffsets(List.of(partition)).get(partition);
-      lines.add(
-          "%s %s from %d to %d".formatted(partition, isolation, consumer.position(partition), end));
-      while (consumer.position(partition) < end) {
-        for (ConsumerRecord<String, String> record : consumer.poll(Duration.ofMillis(20))) {
-          StringBuilder line =
-              new StringBuilder(
-                  "  %d %d %s %s"
-                      .formatted(
-                          record.offset(), record.timestamp(), record.key(), record.value()));
-          for (Header header : record.headers()) {
-            line.append(' ')
-                .append(header.key())
-                .append('=')
-                .append(new String(header.value(), UTF_8));
-          }
-          lines.add(line.toString());
-        }
-      }
-    }
   }
 }

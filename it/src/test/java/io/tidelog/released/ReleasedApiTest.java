@@ -5,59 +5,89 @@ import static org.assertj.core.api.Assertions.assertThat;
 import io.tidelog.broker.BrokerSettings;
 import io.tidelog.verify.FindingKind;
 import java.io.IOException;
+import java.nio.file.Files;
 import java.nio.file.Path;
-import java.util.Collection;
 import java.util.List;
 import java.util.Set;
 import java.util.TreeSet;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.MethodSource;
 
-/** A program or script that was written against the release keeps working. */
+/** A program or script that was written against a release keeps working. */
 class ReleasedApiTest {
 
-  private static void assertKept(String recorded, Collection<String> current) throws IOException {
-    List<String> released = Release.lines(recorded);
-    assertThat(released).isNotEmpty();
-    assertThat(released.stream().filter(line -> !current.contains(line)))
-        .as("released in %s but gone; deprecate it, do not remove it", recorded)
-        .isEmpty();
-  }
+  private static final Path NEW_API = Release.ROOT.resolve("new-api.txt");
 
-  @Test
-  void every_public_type_and_member_keeps_its_signature() throws IOException {
+  @ParameterizedTest
+  @MethodSource("io.tidelog.released.Release#all")
+  void every_public_type_and_member_keeps_its_signature(Release release) throws IOException {
     Set<String> current = new TreeSet<>();
-    Release.lines("api.txt").stream()
+    release.lines("api.txt").stream()
         .map(line -> line.substring(0, line.indexOf(' ')))
         .distinct()
         .forEach(type -> current.addAll(PublicApi.of(type)));
-    assertKept("api.txt", current);
+    release.assertKept("api.txt", current);
   }
 
-  @Test
-  void every_command_and_flag_stays() throws Exception {
-    assertKept("flags.txt", Cli.flags());
+  @ParameterizedTest
+  @MethodSource("io.tidelog.released.Release#all")
+  void every_command_and_flag_stays(Release release) throws Exception {
+    release.assertKept("flags.txt", Cli.flags());
   }
 
-  @Test
-  void exit_codes_and_output_fields_stay(@TempDir Path directory) throws IOException {
-    assertKept("output.txt", Cli.output(Release.extract("clean-shutdown.zip", directory)));
+  @ParameterizedTest
+  @MethodSource("io.tidelog.released.Release#all")
+  void exit_codes_and_output_fields_stay(Release release, @TempDir Path directory)
+      throws IOException {
+    release.assertKept("output.txt", Cli.output(release.extract("clean-shutdown.zip", directory)));
   }
 
-  @Test
-  void every_finding_kind_stays() throws IOException {
-    assertKept(
+  @ParameterizedTest
+  @MethodSource("io.tidelog.released.Release#all")
+  void every_finding_kind_stays(Release release) throws IOException {
+    release.assertKept(
         "finding-kinds.txt", Stream.of(FindingKind.values()).map(FindingKind::code).toList());
   }
 
-  @Test
-  void every_setting_accepts_its_released_default_and_takes_effect() throws IOException {
-    List<String> settings = Release.lines("settings.txt");
-    assertThat(settings).isNotEmpty();
+  @ParameterizedTest
+  @MethodSource("io.tidelog.released.Release#all")
+  void every_setting_accepts_its_released_default_and_takes_effect(Release release)
+      throws IOException {
+    List<String> settings = release.lines("settings.txt");
     for (String line : settings) {
       String[] setting = line.split("=", 2);
       assertThat(BrokerSettings.defaults().with(setting[0], setting[1]).withoutEffect()).isEmpty();
     }
+  }
+
+  @Test
+  void every_setting_and_startup_error_keeps_its_name() throws IOException {
+    Release.E6884C6C.assertKept("names.txt", Names.all());
+  }
+
+  @Test
+  void every_public_member_is_released_or_internal_or_listed_as_new() throws Exception {
+    Set<String> unreleased = PublicApi.offered();
+    for (Release release : Release.all()) {
+      release.lines("api.txt").forEach(unreleased::remove);
+    }
+    if (Boolean.getBoolean("tidelog.api.write")) {
+      Files.write(NEW_API, unreleased);
+    }
+    List<String> listed = Files.readAllLines(NEW_API);
+    assertThat(unreleased.stream().filter(line -> !listed.contains(line)))
+        .as("public but not released; annotate it with @Internal, or list it in %s", NEW_API)
+        .isEmpty();
+    assertThat(listed.stream().filter(line -> !unreleased.contains(line)))
+        .as("listed in %s but not new public API", NEW_API)
+        .isEmpty();
+  }
+
+  @Test
+  void nothing_that_is_released_is_annotated_as_internal() throws Exception {
+    Release.E6884C6C.assertKept("api.txt", PublicApi.offered());
   }
 }

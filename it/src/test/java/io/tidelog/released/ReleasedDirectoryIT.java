@@ -9,21 +9,29 @@ import org.apache.kafka.clients.producer.ProducerRecord;
 import org.apache.kafka.common.serialization.StringSerializer;
 import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
-import org.junit.jupiter.params.provider.ValueSource;
+import org.junit.jupiter.params.provider.CsvSource;
 
-/** What the release stored is served whole: every codec, compaction, transactions, a repair. */
+/** What a release stored is served whole: every codec, compaction, transactions, a repair. */
 class ReleasedDirectoryIT {
   @TempDir Path directory;
 
   @ParameterizedTest
-  @ValueSource(strings = {"clean-shutdown.zip", "killed.zip"})
-  void clients_see_what_the_release_served_and_can_append(String recorded) throws Exception {
-    Path data = Release.extract(recorded, directory);
+  @CsvSource({
+    "10820a4, clean-shutdown.zip",
+    "10820a4, killed.zip",
+    "e6884c6c, clean-shutdown.zip",
+    "e6884c6c, killed.zip"
+  })
+  void clients_see_what_the_release_served_and_can_append(String commit, String recorded)
+      throws Exception {
+    Release release = new Release(commit);
+    Path data = release.extract(recorded, directory);
     try (Broker broker = Broker.start(Release.settings(data));
         var producer =
             new KafkaProducer<>(
                 Release.client(broker), new StringSerializer(), new StringSerializer())) {
-      assertThat(Release.served(broker)).containsExactlyElementsOf(Release.lines("served.txt"));
+      assertThat(ClientView.data(Release.client(broker)))
+          .containsExactlyElementsOf(release.lines("served.txt"));
       assertThat(producer.send(new ProducerRecord<>("repaired", "next")).get().offset())
           .isEqualTo(15);
     }

@@ -1,9 +1,9 @@
 /**
  * Checks that what was released keeps working: the Java API, the command line, the output that
- * scripts parse, and stored data.
+ * scripts parse, the console's API, the metrics, and stored data.
  *
- * <p>The files in {@code src/test/resources/released} describe commit 10820a4. {@link
- * io.tidelog.released.RecordRelease} wrote them with that commit's jars. Never record them again
- * from a later build: a new release adds files of its own.
+ * <p>Each directory in {@code src/test/resources/released} describes one commit. {@link
+ * io.tidelog.released.RecordRelease} wrote its files with that commit's code. Never record them
+ * again from a later build: a new release adds a directory of its own.
  */
 package io.tidelog.released;

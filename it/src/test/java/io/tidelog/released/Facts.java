@@ -1,0 +1,28 @@
+package io.tidelog.released;
+
+import java.io.IOException;
+import java.util.Collection;
+import java.util.concurrent.Callable;
+
+/** Receives the facts of a running node, to record them or to compare them with a recording. */
+interface Facts {
+  void once(String file, Collection<String> lines) throws IOException;
+
+  /** For facts that may take a while to appear, such as the first sample of the traffic. */
+  void soon(String file, Callable<Collection<String>> lines) throws Exception;
+
+  /** Fails if a fact of the release is gone. */
+  static Facts keptSince(Release release) {
+    return new Facts() {
+      @Override
+      public void once(String file, Collection<String> lines) throws IOException {
+        release.assertKept(file, lines);
+      }
+
+      @Override
+      public void soon(String file, Callable<Collection<String>> lines) {
+        Release.eventually().untilAsserted(() -> once(file, lines.call()));
+      }
+    };
+  }
+}
