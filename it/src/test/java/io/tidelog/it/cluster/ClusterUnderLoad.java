@@ -51,7 +51,11 @@ final class ClusterUnderLoad implements AutoCloseable {
 
   /** Starts the nodes and the load. The input topic gets small segments. */
   void start() throws Exception {
-    cluster.start(Program.TIDELOG, 1, 2, 3);
+    start(Program.TIDELOG);
+  }
+
+  void start(Program program) throws Exception {
+    cluster.start(program, 1, 2, 3);
     NewTopic input =
         new NewTopic(CopyLoad.INPUT, PARTITIONS, (short) 3)
             .configs(Map.of("internal.segment.bytes", "4096"));

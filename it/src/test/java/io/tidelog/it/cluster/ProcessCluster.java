@@ -41,6 +41,8 @@ final class ProcessCluster implements AutoCloseable {
 
   enum Program {
     TIDELOG,
+    /** The {@link ReleasedBuild} of Tidelog. */
+    RELEASED,
     KAFKA
   }
 
@@ -140,8 +142,13 @@ final class ProcessCluster implements AutoCloseable {
               "kafka.Kafka",
               properties.toString()));
     } else {
+      String classPath =
+          program == Program.RELEASED
+              ? ReleasedBuild.jar().toString()
+              : System.getProperty("java.class.path");
       command.addAll(
-          ChildJvm.command("-Xmx256m", "io.tidelog.cli.Tidelog", "serve", properties.toString()));
+          ChildJvm.commandOn(
+              classPath, "-Xmx256m", "io.tidelog.cli.Tidelog", "serve", properties.toString()));
     }
     running.put(
         id,
