@@ -233,6 +233,10 @@ final class ProcessCluster implements AutoCloseable {
     return List.copyOf(running.keySet());
   }
 
+  boolean isAlive(int id) {
+    return running.get(id).isAlive();
+  }
+
   long pid(int id) {
     return running.get(id).pid();
   }
