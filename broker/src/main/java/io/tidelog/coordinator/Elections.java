@@ -9,9 +9,9 @@ import java.util.Map;
 import java.util.concurrent.CompletableFuture;
 
 /**
- * Makes a coordinator in a cluster serve the partitions that this broker leads. Each leader epoch
- * gets a load of its own, because the log may have been truncated since the last one. A load that
- * failed at a lost range is repeated within its epoch.
+ * Makes a coordinator serve the partitions that this broker leads. Each leader epoch gets a load of
+ * its own, because the log may have been truncated since the last one. A load that failed at a lost
+ * range is repeated within its epoch.
  *
  * <p>A partition is unloaded only after its load has settled. Kafka's runtime would otherwise take
  * the end of the old load for that of the next one, and serve a partial state. Thread-safe.

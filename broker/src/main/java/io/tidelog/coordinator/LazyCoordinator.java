@@ -80,7 +80,7 @@ public final class LazyCoordinator<C extends LazyCoordinator.Hosted> implements 
   /** Null or failed if the next call must start a coordinator. */
   private CompletableFuture<C> started;
 
-  /** Of the running coordinator of a cluster, else null. Guarded by this, like the next field. */
+  /** Of the running coordinator, else null. Guarded by this, like the next field. */
   private Elections elections;
 
   private Uuid topicId;
@@ -170,17 +170,19 @@ public final class LazyCoordinator<C extends LazyCoordinator.Hosted> implements 
             });
   }
 
-  /** From now on, loads and unloads partitions as their leaders change. Only for a cluster. */
+  /**
+   * From now on, loads and unloads partitions as their leaders change. A single node has no such
+   * changes.
+   */
   public void followLeadership() {
-    node.replicas()
-        .orElseThrow()
-        .addListener(
-            new ReplicaListener() {
-              @Override
-              public void published(MetadataImage image) {
-                leadersChanged();
-              }
-            });
+    ReplicaListener listener =
+        new ReplicaListener() {
+          @Override
+          public void published(MetadataImage image) {
+            leadersChanged();
+          }
+        };
+    node.replicas().ifPresent(replicas -> replicas.addListener(listener));
   }
 
   private void leadersChanged() {
@@ -210,11 +212,7 @@ public final class LazyCoordinator<C extends LazyCoordinator.Hosted> implements 
       }
       C hosted = factory.apply(topic, executor);
       attach(hosted);
-      if (isInCluster) {
-        elect(hosted, topic.id());
-      } else {
-        topic.partitions().forEach(hosted::lead);
-      }
+      elect(hosted, topic.id());
       return hosted;
     }
   }
@@ -284,9 +282,9 @@ public final class LazyCoordinator<C extends LazyCoordinator.Hosted> implements 
     if (now == null) {
       return;
     }
+    stopElections();
     if (isInCluster) {
       // The followers may be gone, so pending writes are left to the next leader.
-      stopElections();
       CompletableFuture<?> unused = now.finish();
     } else {
       awaitFinish(now);

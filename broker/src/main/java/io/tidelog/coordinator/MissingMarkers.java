@@ -30,6 +30,9 @@ final class MissingMarkers {
 
   /** Call before each batch is replayed. */
   void before(RecordBatch batch) throws IOException {
+    if (!partition.repairsTransactions()) {
+      return;
+    }
     if (batch.baseOffset() > next) {
       gapEnd = batch.baseOffset();
     }
@@ -56,7 +59,7 @@ final class MissingMarkers {
   /** If the real marker follows after all, it finds nothing left to end. */
   private void settle(Open transaction) throws IOException {
     partition
-        .inferredOutcome(transaction.producerId, transaction.offset)
+        .transactionOutcome(transaction.producerId, transaction.offset)
         .ifPresent(
             outcome ->
                 playback.replayEndTransactionMarker(

@@ -171,12 +171,16 @@ public sealed interface Partition
   }
 
   /**
-   * The outcome of a transaction whose marker may be lost. Empty in a cluster, where only markers
-   * end transactions.
+   * Whether the coordinators repair transactions whose markers are lost. A replica in a cluster
+   * must not differ from the others, so only markers end its transactions.
    */
-  default Optional<EndTransactionMarker.Outcome> inferredOutcome(long producerId, long offset)
+  default boolean repairsTransactions() {
+    return false;
+  }
+
+  default Optional<EndTransactionMarker.Outcome> transactionOutcome(long producerId, long offset)
       throws IOException {
-    return Optional.empty();
+    return log().transactionOutcome(producerId, offset);
   }
 
   default void advanceStart(long offset) throws IOException {

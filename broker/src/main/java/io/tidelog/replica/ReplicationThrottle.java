@@ -18,6 +18,9 @@ import org.apache.kafka.image.ConfigurationsImage;
  * SIDE.replication.throttled.replicas} of each topic. Thread-safe.
  */
 public final class ReplicationThrottle {
+  /** Throttles no replica. */
+  public static final ReplicationThrottle NONE = new ReplicationThrottle("leader", -1, () -> 0);
+
   private static final String ALL_REPLICAS = "*";
 
   /** A throttled fetch waits for replica.fetch.wait.max.ms, and must not lose that time's bytes. */

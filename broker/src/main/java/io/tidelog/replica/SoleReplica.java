@@ -2,9 +2,6 @@ package io.tidelog.replica;
 
 import io.tidelog.log.EpochEnd;
 import io.tidelog.log.PartitionLog;
-import io.tidelog.producer.EndTransactionMarker;
-import java.io.IOException;
-import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
 import org.apache.kafka.common.DirectoryId;
 import org.apache.kafka.common.protocol.Errors;
@@ -49,9 +46,8 @@ public record SoleReplica(int index, int nodeId, int leaderEpoch, PartitionLog l
   }
 
   @Override
-  public Optional<EndTransactionMarker.Outcome> inferredOutcome(long producerId, long offset)
-      throws IOException {
-    return log.transactionOutcome(producerId, offset);
+  public boolean repairsTransactions() {
+    return true;
   }
 
   /** Unlike a leader's log, this one learns of an epoch only with the first append in it. */

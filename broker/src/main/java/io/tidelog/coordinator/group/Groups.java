@@ -112,9 +112,7 @@ public final class Groups implements TopicsListener, Closeable {
     Groups groups = new Groups(node, settings, transactions, surroundings);
     transactions.setOffsetMarkerWriter(groups::completeTransaction);
     node.cache().addListener(groups);
-    if (groups.host.isInCluster()) {
-      groups.host.followLeadership();
-    }
+    groups.host.followLeadership();
     return groups;
   }
 
@@ -248,11 +246,7 @@ public final class Groups implements TopicsListener, Closeable {
         new ProducerClaim(request.transactionalId(), request.producerId(), request.producerEpoch());
     PartitionVerificationMode rule =
         PartitionVerificationMode.ofOffsetCommit(from.requestVersion());
-    CompletableFuture<Void> earlierEnded =
-        host.isInCluster()
-            ? CompletableFuture.completedFuture(null)
-            : offsetsOf(request.groupId())
-                .thenCompose(offsets -> unended.endBefore(producer, offsets, rule));
+    CompletableFuture<Void> earlierEnded = unended.endBefore(producer, request.groupId(), rule);
     return earlierEnded.thenCompose(
         ended ->
             limited(
@@ -265,18 +259,12 @@ public final class Groups implements TopicsListener, Closeable {
 
   /** The partition of {@code __consumer_offsets} that holds a group's offsets. */
   public CompletableFuture<TopicPartition> offsetsOf(String groupId) {
-    if (host.isInCluster()) {
-      return topic()
-          .thenApply(
-              offsets ->
-                  new TopicPartition(
-                      OFFSETS_TOPIC,
-                      LazyCoordinator.partitionFor(groupId, offsets.partitionCount())));
-    }
-    return host.started()
+    return topic()
         .thenApply(
-            groups ->
-                new TopicPartition(OFFSETS_TOPIC, groups.coordinator().partitionFor(groupId)));
+            offsets ->
+                new TopicPartition(
+                    OFFSETS_TOPIC,
+                    LazyCoordinator.partitionFor(groupId, offsets.partitionCount())));
   }
 
   /**

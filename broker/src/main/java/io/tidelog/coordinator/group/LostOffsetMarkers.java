@@ -1,5 +1,8 @@
 package io.tidelog.coordinator.group;
 
+import static org.apache.kafka.common.internals.Topic.GROUP_METADATA_TOPIC_NAME;
+
+import io.tidelog.coordinator.LazyCoordinator;
 import io.tidelog.coordinator.MarkerWriter;
 import io.tidelog.coordinator.PartitionVerificationMode;
 import io.tidelog.coordinator.ProducerClaim;
@@ -9,6 +12,7 @@ import io.tidelog.producer.EndTransactionMarker;
 import io.tidelog.producer.EndTransactionMarker.Outcome;
 import io.tidelog.producer.TransactionProtocol;
 import io.tidelog.replica.MetadataCache;
+import io.tidelog.replica.Partition;
 import java.util.Optional;
 import java.util.Set;
 import java.util.concurrent.CompletableFuture;
@@ -17,8 +21,7 @@ import org.apache.kafka.common.errors.CoordinatorNotAvailableException;
 
 /**
  * Commits pending offsets whose transaction marker was lost. The log treats such a transaction as
- * committed once its producer starts another one, but the group coordinator needs a marker. Only
- * for a single node.
+ * committed once its producer starts another one, but the group coordinator needs a marker.
  */
 record LostOffsetMarkers(
     MetadataCache topics, TransactionAdmission admission, MarkerWriter markers) {
@@ -27,15 +30,24 @@ record LostOffsetMarkers(
    * the real marker may still be in flight.
    */
   CompletableFuture<Void> endBefore(
-      ProducerClaim next, TopicPartition offsets, PartitionVerificationMode rule) {
-    if (earlier(next, offsets).isEmpty()) {
+      ProducerClaim next, String groupId, PartitionVerificationMode rule) {
+    Partition partition =
+        topics
+            .find(GROUP_METADATA_TOPIC_NAME)
+            .flatMap(
+                topic ->
+                    topic.partition(LazyCoordinator.partitionFor(groupId, topic.partitionCount())))
+            .filter(Partition::repairsTransactions)
+            .orElse(null);
+    if (partition == null || earlier(next, partition).isEmpty()) {
       return CompletableFuture.completedFuture(null);
     }
+    TopicPartition offsets = new TopicPartition(GROUP_METADATA_TOPIC_NAME, partition.index());
     return admission
         .admit(next, Set.of(offsets), rule)
         .thenCompose(
             rejected ->
-                earlier(next, offsets)
+                earlier(next, partition)
                     .filter(producer -> rejected.isEmpty())
                     .map(producer -> markers.write(offsets, commitOf(producer)))
                     .orElse(CompletableFuture.completedFuture(null)))
@@ -45,11 +57,9 @@ record LostOffsetMarkers(
             });
   }
 
-  private Optional<ActiveProducer> earlier(ProducerClaim next, TopicPartition offsets) {
-    return topics
-        .find(offsets.topic())
-        .flatMap(topic -> topic.partition(offsets.partition()))
-        .flatMap(partition -> partition.activeProducer(next.producerId()))
+  private static Optional<ActiveProducer> earlier(ProducerClaim next, Partition offsets) {
+    return offsets
+        .activeProducer(next.producerId())
         .filter(producer -> producer.isCommittedByEpoch(next.producerEpoch()));
   }
 

@@ -46,7 +46,6 @@ final class RunningTransactions implements LazyCoordinator.Hosted {
 
   private final Topic topic;
   private final MetadataCache topics;
-  private final boolean isInCluster;
   private final TransactionExpiry expiry;
   private final ClockTime time;
   private final ClockTimer timer;
@@ -65,7 +64,6 @@ final class RunningTransactions implements LazyCoordinator.Hosted {
     this.topic = topic;
     this.markers = markers;
     this.topics = topics;
-    isInCluster = topics.settings().isCluster();
     expiry = new TransactionExpiry(this::transactionVersion, ids::take, settings.idExpirationMs());
     time = new ClockTime(around.clock(), around.platform());
     timer = new ClockTimer(time, around.scheduler());
@@ -243,8 +241,9 @@ final class RunningTransactions implements LazyCoordinator.Hosted {
 
   /** Completes the transactions that were in a PREPARE state when the partition was loaded. */
   private void resume(TopicPartition loaded, TransactionShard shard) {
-    if (!isInCluster) {
-      shard.reconcile(new TransactionRecovery(topics), led.require(loaded).offsets().end());
+    Partition source = led.require(loaded);
+    if (source.repairsTransactions()) {
+      shard.reconcile(new TransactionRecovery(topics), source.offsets().end());
     }
     CompletableFuture<?> unused = runtime.scheduleWriteOperation("resume", loaded, this::decided);
   }

@@ -108,13 +108,10 @@ public final class Transactions implements TransactionAdmission, TopicsListener,
    * out. In a cluster it starts once this broker leads a partition. Call it once.
    */
   public void resume() {
-    if (host.isInCluster()) {
-      host.followLeadership();
-      return;
-    }
+    host.followLeadership();
     boolean holdsAny =
         topics.find(TRANSACTIONS_TOPIC).stream()
-            .flatMap(topic -> topic.partitions().stream())
+            .flatMap(topic -> topic.ledPartitions().stream())
             .anyMatch(partition -> partition.offsets().end() > partition.offsets().start());
     if (holdsAny) {
       CompletableFuture<?> unused = host.started();

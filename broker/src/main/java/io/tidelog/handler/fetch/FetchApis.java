@@ -17,8 +17,6 @@ import org.apache.kafka.common.protocol.ApiKeys;
 public final class FetchApis implements Closeable {
   private final DelayedFetch.Purgatory purgatory = new DelayedFetch.Purgatory();
   private final Map<ApiKeys, RequestHandler> handlers;
-
-  /** Null on a single node. */
   private final ReplicaReads replicas;
 
   /**
@@ -35,10 +33,7 @@ public final class FetchApis implements Closeable {
     MetadataCache cache = node.cache();
     AccessControl access = node.access();
     LongSupplier elapsedMs = () -> around.scheduler().elapsedMs(around.clock());
-    replicas =
-        node.replicas().isEmpty()
-            ? null
-            : new ReplicaReads(cache, node.replicas().get().leaderThrottle(), elapsedMs);
+    replicas = ReplicaReads.of(node, elapsedMs);
     FetchSessions sessions =
         new FetchSessions(
             sessionSlots,
@@ -70,8 +65,6 @@ public final class FetchApis implements Closeable {
   @Override
   public void close() {
     purgatory.close();
-    if (replicas != null) {
-      replicas.close();
-    }
+    replicas.close();
   }
 }

@@ -31,7 +31,6 @@ final class FetchHandler implements RequestHandler {
 
   /**
    * @param maxBytes fetch.max.bytes; only the first batch of a response may exceed it
-   * @param replicas null on a single node
    */
   FetchHandler(
       MetadataCache cache,
@@ -85,8 +84,9 @@ final class FetchHandler implements RequestHandler {
       return new FetchContext.Sessionless(partitions);
     }
     boolean isFollower =
-        replicas != null
-            && fetch.isFromFollower()
+        fetch.isFromFollower()
+            && fetch.replicaId() != cache.node().nodeId()
+            && cache.image().cluster().broker(fetch.replicaId()) != null
             && access.allowsQuietly(request, Permission.CLUSTER_ACTION);
     return new FetchContext.Full(
         sessions, FetchSession.Naming.at(fetch.version()), partitions, isFollower);

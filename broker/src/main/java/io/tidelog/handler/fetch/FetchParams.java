@@ -16,7 +16,6 @@ import org.apache.kafka.common.requests.FetchRequest;
  *
  * @param brokerMaxBytes fetch.max.bytes
  * @param access null if there is no authorizer
- * @param replicas null on a single node
  */
 record FetchParams(
     Request origin,
@@ -44,7 +43,7 @@ record FetchParams(
   }
 
   ReadUpTo bound() {
-    return isReplication() ? ReadUpTo.LOG_END : Isolation.bound(request.data().isolationLevel());
+    return isFromFollower() ? ReadUpTo.LOG_END : Isolation.bound(request.data().isolationLevel());
   }
 
   /** NONE if the client may read the partition. */
@@ -54,11 +53,6 @@ record FetchParams(
 
   boolean isFromFollower() {
     return request.isFromFollower();
-  }
-
-  /** Whether a follower fetches from a broker of a cluster. */
-  boolean isReplication() {
-    return replicas != null && request.isFromFollower();
   }
 
   /** Whether a follower may serve this fetch (KIP-392). */
@@ -72,10 +66,12 @@ record FetchParams(
 
   /** The address of a broker for this client. */
   Optional<Node> endpointOf(int brokerId) {
-    if (replicas != null) {
-      return Brokers.find(cache.image(), brokerId, origin.listenerName());
+    Optional<Node> registered = Brokers.find(cache.image(), brokerId, origin.listenerName());
+    if (brokerId != cache.node().nodeId()) {
+      return registered;
     }
     InetSocketAddress own = address.of(origin.peer());
-    return Optional.of(new Node(brokerId, own.getHostString(), own.getPort()));
+    String rack = registered.map(Node::rack).orElse(null);
+    return Optional.of(new Node(brokerId, own.getHostString(), own.getPort(), rack));
   }
 }

@@ -102,7 +102,7 @@ final class FetchPass {
 
   /** The first read of a request. */
   FetchPass readFirst() {
-    if (params.isReplication()) {
+    if (params.isFromFollower()) {
       ReplicaReads replicas = params.replicas();
       reportsProgress = true;
       reportsIdle = partitions.isProgressDue(replicas.nowMs(), replicas.progressIntervalMs());
@@ -200,7 +200,7 @@ final class FetchPass {
       return;
     }
     int sizeBytes = data.records().sizeInBytes();
-    if (params.isReplication()) {
+    if (params.isFromFollower()) {
       params.replicas().sentToFollower(found, sizeBytes);
       sizeBytes = 0;
     }
@@ -243,7 +243,7 @@ final class FetchPass {
   }
 
   private Errors errorOf(Exception thrown, FetchedPartition partition) {
-    return params.isReplication()
+    return params.isFromFollower()
         ? errors.of(thrown, partition.found())
         : errors.ofConsumerRead(thrown, partition.found());
   }
@@ -276,7 +276,7 @@ final class FetchPass {
 
   /** A log that has lost its role may have been truncated, so a follower must not get its reads. */
   private boolean hasLostLeadership(FetchedPartition partition) {
-    if (!params.isReplication()) {
+    if (!params.isFromFollower()) {
       return false;
     }
     PartitionLookup found = partition.found();
@@ -299,7 +299,7 @@ final class FetchPass {
       return;
     }
     int preferred = FetchResponse.INVALID_PREFERRED_REPLICA_ID;
-    if (params.replicas() != null && diverging == null) {
+    if (diverging == null) {
       if (reportsProgress) {
         reportProgress(source, requested);
         view = source.offsets();
@@ -314,7 +314,7 @@ final class FetchPass {
       return;
     }
     boolean mustInclude = !isIncremental || isRedirect || !partition.wasSent(view);
-    hasNewOffsetsForFollower |= isIncremental && mustInclude && params.isReplication();
+    hasNewOffsetsForFollower |= isIncremental && mustInclude && params.isFromFollower();
     if (!isBehind && !mustInclude) {
       return;
     }
@@ -363,7 +363,7 @@ final class FetchPass {
   }
 
   private boolean isThrottled(FetchedPartition partition) {
-    return params.isReplication()
+    return params.isFromFollower()
         && params.replicas().mustPause(partition.found(), params.request().replicaId());
   }
 
@@ -429,18 +429,17 @@ final class FetchPass {
   /** Saves the client a Metadata request (KIP-951). */
   private void addLeaderHint(FetchedPartition partition, PartitionData data) {
     PartitionLookup found = partition.found();
-    int leaderId = params.cache().node().nodeId();
-    int leaderEpoch = found.partition().leaderEpoch();
-    if (params.replicas() != null) {
-      PartitionRegistration state =
-          Brokers.withLeader(params.cache().image(), found.topic().id(), data.partitionIndex());
-      if (state == null) {
-        return;
-      }
-      leaderId = state.leader;
-      leaderEpoch = state.leaderEpoch;
+    PartitionRegistration state =
+        Brokers.withLeader(params.cache().image(), found.topic().id(), data.partitionIndex());
+    if (state == null) {
+      return;
     }
-    data.currentLeader().setLeaderId(leaderId).setLeaderEpoch(leaderEpoch);
+    // The image is ahead during a change of roles. A sole replica's epoch can be ahead of it.
+    if (state.leaderEpoch <= found.partition().leaderEpoch()) {
+      state = found.partition().state();
+    }
+    int leaderId = state.leader;
+    data.currentLeader().setLeaderId(leaderId).setLeaderEpoch(state.leaderEpoch);
     if (response.nodeEndpoints().find(leaderId) == null && !params.isFromFollower()) {
       params
           .endpointOf(leaderId)

@@ -5,6 +5,7 @@ import io.tidelog.config.ServerSettings;
 import io.tidelog.handler.common.Brokers;
 import io.tidelog.handler.common.PartitionLookup;
 import io.tidelog.protocol.Request;
+import io.tidelog.replica.CombinedNode;
 import io.tidelog.replica.MetadataCache;
 import io.tidelog.replica.Partition;
 import io.tidelog.replica.ReplicationThrottle;
@@ -29,8 +30,8 @@ import org.apache.kafka.image.MetadataImage;
 import org.apache.kafka.metadata.Replicas;
 
 /**
- * The policies of Fetch that only a cluster has: the leader's throttle, how soon followers learn
- * new offsets, and which replica a consumer should read (KIP-392). Thread-safe.
+ * The policies of Fetch that concern other replicas: the leader's throttle, how soon followers
+ * learn new offsets, and which replica a consumer should read (KIP-392). Thread-safe.
  */
 final class ReplicaReads implements Closeable {
   /**
@@ -52,17 +53,36 @@ final class ReplicaReads implements Closeable {
   /** Null if consumers read from the leader. */
   private final ReplicaSelector selector;
 
-  ReplicaReads(MetadataCache cache, ReplicationThrottle throttle, LongSupplier nowMs) {
+  private ReplicaReads(
+      MetadataCache cache,
+      ReplicationThrottle throttle,
+      LongSupplier nowMs,
+      long maxLagMs,
+      ReplicaSelector selector) {
     this.cache = cache;
     this.throttle = throttle;
     this.nowMs = nowMs;
-    ServerSettings settings = cache.settings();
-    this.progressIntervalMs =
-        Math.min(MAX_PROGRESS_INTERVAL_MS, settings.number("replica.lag.time.max.ms") / 4);
-    this.selector = ReplicaSelectors.find(settings.explicit()).map(Utils::newInstance).orElse(null);
+    this.progressIntervalMs = Math.min(MAX_PROGRESS_INTERVAL_MS, maxLagMs / 4);
+    this.selector = selector;
+  }
+
+  /** A single node ignores the settings of replication, and has not validated them. */
+  static ReplicaReads of(CombinedNode node, LongSupplier nowMs) {
+    if (node.replicas().isEmpty()) {
+      return new ReplicaReads(node.cache(), ReplicationThrottle.NONE, nowMs, Long.MAX_VALUE, null);
+    }
+    ServerSettings settings = node.cache().settings();
+    ReplicaSelector selector =
+        ReplicaSelectors.find(settings.explicit()).map(Utils::newInstance).orElse(null);
     if (selector != null) {
       selector.configure(settings.explicit());
     }
+    return new ReplicaReads(
+        node.cache(),
+        node.replicas().get().leaderThrottle(),
+        nowMs,
+        settings.number("replica.lag.time.max.ms"),
+        selector);
   }
 
   long nowMs() {

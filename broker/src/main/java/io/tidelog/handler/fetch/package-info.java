@@ -6,7 +6,7 @@
  * {@code FetchSessions}, {@code FetchSession}, {@code FetchPass}, {@code FetchedPartitions}, {@code
  * FetchedPartition}, {@code PartitionRead}. Each class uses only later ones. An append wakes a
  * delayed fetch through {@code FetchedPartitions.Waiter}. {@code ReplicaReads} has the policies
- * that only a cluster needs.
+ * that concern other replicas.
  *
  * <p>Start reading at: {@link io.tidelog.handler.fetch.FetchHandler}, then {@link
  * io.tidelog.handler.fetch.FetchPass}.
