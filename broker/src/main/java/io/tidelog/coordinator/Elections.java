@@ -51,7 +51,7 @@ final class Elections {
         Led led = coordinator.lead(partition);
         held.put(partition.index(), led);
         CompletableFuture<?> unused = led.settled().thenRun(this::reconcile);
-        CompletableFuture<?> alsoUnused = led.needsReload().thenRun(this::reconcile);
+        CompletableFuture<?> unusedReload = led.needsReload().thenRun(this::reconcile);
       }
     }
   }

@@ -59,10 +59,13 @@ final class LedgerReader implements AutoCloseable {
     ledgers.forEach((topic, ledger) -> ends.merge(topic.id(), ledger.end(), Math::max));
     ends.forEach(
         (partition, end) -> {
-          for (long at; (at = consumer.position(partition, limit)) < end; poll()) {
+          for (long at = consumer.position(partition, limit);
+              at < end;
+              at = consumer.position(partition, limit)) {
             assertThat(deadline - System.nanoTime())
                 .withFailMessage("%s is served only up to offset %d of %d", partition, at, end)
                 .isPositive();
+            poll();
           }
         });
   }
