@@ -5,10 +5,8 @@ import java.util.List;
 import java.util.function.ObjIntConsumer;
 import org.apache.kafka.common.errors.InvalidPartitionsException;
 import org.apache.kafka.common.errors.InvalidReplicaAssignmentException;
-import org.apache.kafka.common.errors.InvalidRequestException;
 import org.apache.kafka.common.errors.PolicyViolationException;
 import org.apache.kafka.common.errors.UnknownTopicOrPartitionException;
-import org.apache.kafka.common.internals.Topic;
 import org.apache.kafka.image.MetadataImage;
 import org.apache.kafka.image.TopicImage;
 import org.apache.kafka.server.common.ApiMessageAndVersion;
@@ -60,11 +58,7 @@ final class CreatePartitions {
   }
 
   private void check(MorePartitions request, int now) {
-    if (Topic.isInternal(request.topic())) {
-      throw new InvalidRequestException(
-          request.topic()
-              + " is an internal topic. Its partition count cannot change, because it determines which partition holds each key.");
-    }
+
     if (request.partitions() == now) {
       throw new InvalidPartitionsException("Topic already has " + now + " partition(s).");
     }

@@ -1,7 +1,6 @@
 package io.tidelog.handler.admin;
 
 import io.tidelog.controller.Controller;
-import io.tidelog.controller.Outcome;
 import io.tidelog.disk.Disk;
 import io.tidelog.handler.common.AdvertisedAddress;
 import io.tidelog.handler.common.ForwardingHandler;
@@ -17,10 +16,7 @@ import java.time.InstantSource;
 import java.util.EnumMap;
 import java.util.List;
 import java.util.Map;
-import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.Executor;
-import java.util.function.ObjIntConsumer;
-import org.apache.kafka.common.Uuid;
 import org.apache.kafka.common.protocol.ApiKeys;
 import org.apache.kafka.common.protocol.Errors;
 
@@ -46,23 +42,23 @@ public final class AdminApis {
 
   private AdminApis() {}
 
-  /** Deletes topics, as {@link Controller#deleteTopics(List, ObjIntConsumer)} does. */
-  public interface TopicDeleter {
-    CompletableFuture<List<Outcome<Void>>> deleteTopics(
-        List<Uuid> ids, ObjIntConsumer<String> quota);
+  /** The handlers that change topics, on a single node and on a controller of a cluster. */
+  public static Map<ApiKeys, RequestHandler> topics(
+      MetadataCache cache, TopicWriter writer, AccessControl access) {
+    return Map.of(
+        ApiKeys.CREATE_TOPICS, new CreateTopicsHandler(writer, access),
+        ApiKeys.CREATE_PARTITIONS, new CreatePartitionsHandler(writer, access),
+        ApiKeys.DELETE_TOPICS, new DeleteTopicsHandler(cache, writer, access));
   }
 
-  /** DeleteTopics, for a controller of a cluster. */
-  public static RequestHandler deleteTopics(
-      MetadataCache cache, TopicDeleter deleter, AccessControl access) {
-    return new DeleteTopicsHandler(cache, deleter, access);
-  }
-
-  /** The one handler of DescribeAcls, CreateAcls and DeleteAcls. */
-  public static RequestHandler acls(AccessControl access, Executor background) {
-    return access.isEnforced()
-        ? AclHandler.of(access, background)
-        : AdminApis::rejectWithoutAuthorizer;
+  /** The handlers of the ACL APIs, on a broker and on a controller. */
+  public static Map<ApiKeys, RequestHandler> acls(AccessControl access, Executor background) {
+    RequestHandler acls =
+        access.isEnforced()
+            ? AclHandler.of(access, background)
+            : AdminApis::rejectWithoutAuthorizer;
+    return Map.of(
+        ApiKeys.DESCRIBE_ACLS, acls, ApiKeys.CREATE_ACLS, acls, ApiKeys.DELETE_ACLS, acls);
   }
 
   /**
@@ -93,10 +89,7 @@ public final class AdminApis {
         new AlterReplicaLogDirsHandler(cache, node.logDirs(), background));
 
     handlers.put(ApiKeys.DESCRIBE_CLUSTER, new DescribeClusterHandler(cache, address, access));
-    RequestHandler acls = acls(access, background);
-    handlers.put(ApiKeys.DESCRIBE_ACLS, acls);
-    handlers.put(ApiKeys.CREATE_ACLS, acls);
-    handlers.put(ApiKeys.DELETE_ACLS, acls);
+    handlers.putAll(acls(access, background));
     if (node.cluster().isPresent()) {
       RequestHandler forwarding = new ForwardingHandler(node.cluster().get());
       FORWARDED.forEach(api -> handlers.put(api, forwarding));
@@ -114,10 +107,7 @@ public final class AdminApis {
     NodeIdentity identity = cache.node();
     RaftVoterHandlers voters = new RaftVoterHandlers(identity.clusterId());
     Map<ApiKeys, RequestHandler> handlers = new EnumMap<>(ApiKeys.class);
-    handlers.put(ApiKeys.CREATE_TOPICS, new CreateTopicsHandler(cache, controller, access));
-    handlers.put(
-        ApiKeys.DELETE_TOPICS, new DeleteTopicsHandler(cache, controller::deleteTopics, access));
-    handlers.put(ApiKeys.CREATE_PARTITIONS, new CreatePartitionsHandler(controller, access));
+    handlers.putAll(topics(cache, new SingleNodeTopics(cache, controller), access));
     handlers.put(ApiKeys.DESCRIBE_QUORUM, new DescribeQuorumHandler(cache, address, clock));
     handlers.put(ApiKeys.UPDATE_FEATURES, new UpdateFeaturesHandler(controller, facts));
     handlers.put(ApiKeys.ELECT_LEADERS, new ElectLeadersHandler(cache));

@@ -4,7 +4,6 @@ import io.tidelog.handler.common.ApiErrors;
 import io.tidelog.handler.common.Unique;
 import io.tidelog.protocol.Request;
 import io.tidelog.protocol.RequestHandler;
-import io.tidelog.protocol.RequestQuota;
 import io.tidelog.protocol.Responder;
 import io.tidelog.replica.MetadataCache;
 import io.tidelog.security.acl.AccessControl;
@@ -31,18 +30,9 @@ import org.apache.kafka.image.TopicsImage;
  * DeleteTopics, by name or id: each topic succeeds or fails separately. The response waits until
  * the topics are gone and their names can be reused.
  */
-final class DeleteTopicsHandler implements RequestHandler {
+record DeleteTopicsHandler(MetadataCache cache, TopicWriter writer, AccessControl access)
+    implements RequestHandler {
   private static final short FIRST_VERSION_WITH_DELETION_DISABLED = 3;
-
-  private final MetadataCache cache;
-  private final AdminApis.TopicDeleter deleter;
-  private final AccessControl access;
-
-  DeleteTopicsHandler(MetadataCache cache, AdminApis.TopicDeleter deleter, AccessControl access) {
-    this.cache = cache;
-    this.deleter = deleter;
-    this.access = access;
-  }
 
   @Override
   public void handle(Request request, Responder responder) {
@@ -70,7 +60,7 @@ final class DeleteTopicsHandler implements RequestHandler {
       Responder responder) {
     List<Uuid> ids = accepted.stream().map(DeletableTopicResult::topicId).toList();
     responder.completeWhenDone(
-        deleter.deleteTopics(ids, RequestQuota.mutationsOf(request)),
+        writer.delete(request, ids),
         outcomes -> {
           DeleteTopicsResponseData body = new DeleteTopicsResponseData();
           for (int i = 0; i < accepted.size(); i++) {

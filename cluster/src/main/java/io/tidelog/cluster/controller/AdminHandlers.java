@@ -3,6 +3,7 @@ package io.tidelog.cluster.controller;
 import io.tidelog.cluster.net.NodeContext;
 import io.tidelog.cluster.raft.RaftNode;
 import io.tidelog.handler.admin.AdminApis;
+import io.tidelog.handler.admin.TopicWriter;
 import io.tidelog.handler.config.ControllerConfigApis;
 import io.tidelog.protocol.Request;
 import io.tidelog.protocol.RequestHandler;
@@ -22,6 +23,7 @@ import org.apache.kafka.common.message.UnregisterBrokerResponseData;
 import org.apache.kafka.common.message.UnregisterControllerResponseData;
 import org.apache.kafka.common.protocol.ApiKeys;
 import org.apache.kafka.common.protocol.ApiMessage;
+import org.apache.kafka.common.protocol.Errors;
 import org.apache.kafka.common.requests.AlterClientQuotasRequest;
 import org.apache.kafka.common.requests.AlterClientQuotasResponse;
 import org.apache.kafka.common.requests.AlterConfigsRequest;
@@ -36,13 +38,14 @@ import org.apache.kafka.common.requests.UnregisterControllerRequest;
 import org.apache.kafka.common.requests.UpdateFeaturesRequest;
 import org.apache.kafka.controller.QuorumController;
 
-/** The admin APIs of a controller, except those for topics and delegation tokens. */
+/** The admin APIs of a controller, except those for delegation tokens. */
 final class AdminHandlers {
   private final NodeContext context;
   private final RaftNode raft;
   private final QuorumController controller;
   private final ControllerImage image;
   private final AccessControl access;
+  private final PartitionBudget partitions;
 
   AdminHandlers(
       NodeContext context,
@@ -55,6 +58,8 @@ final class AdminHandlers {
     this.controller = controller;
     this.image = image;
     this.access = access;
+    this.partitions =
+        new PartitionBudget(context.host().limits().partitions(), () -> image.current().topics());
   }
 
   /** A new map. */
@@ -69,10 +74,11 @@ final class AdminHandlers {
                     image.whenVisible(alterConfigs(request, resources, isForwarded)),
                 isForwarded,
                 background));
-    RequestHandler acls = AdminApis.acls(access, background);
-    handlers.put(ApiKeys.DESCRIBE_ACLS, acls);
-    handlers.put(ApiKeys.CREATE_ACLS, acls);
-    handlers.put(ApiKeys.DELETE_ACLS, acls);
+    handlers.putAll(AdminApis.acls(access, background));
+    TopicWriter topics =
+        new QuorumTopics(controller, image, partitions, context.time(), isForwarded);
+    handlers.putAll(AdminApis.topics(image.cache(), topics, access));
+    handlers.put(ApiKeys.DELETE_TOPICS, onCurrentImage(handlers.get(ApiKeys.DELETE_TOPICS)));
     handlers.put(ApiKeys.DESCRIBE_CLUSTER, new DescribeControllers(context, raft, image, access));
     handlers.put(
         ApiKeys.LIST_PARTITION_REASSIGNMENTS,
@@ -91,6 +97,24 @@ final class AdminHandlers {
     return handlers;
   }
 
+  /** For a handler that looks into the image, which only the active controller can trust. */
+  private RequestHandler onCurrentImage(RequestHandler handler) {
+    return (request, responder) -> {
+      if (!controller.isActive()) {
+        throw Errors.NOT_CONTROLLER.exception();
+      }
+      CompletableFuture<?> unused =
+          image
+              .caughtUp()
+              .thenRun(() -> handler.handle(request, responder))
+              .exceptionally(
+                  failure -> {
+                    responder.fail(Errors.maybeUnwrapException(failure));
+                    return null;
+                  });
+    };
+  }
+
   private RequestHandler change(Function<Request, CompletableFuture<? extends ApiMessage>> call) {
     return (request, responder) ->
         responder.completeWhenDone(image.whenVisible(call.apply(request)));
@@ -100,15 +124,13 @@ final class AdminHandlers {
     AlterPartitionReassignmentsRequest body =
         request.body(AlterPartitionReassignmentsRequest.class);
     return controller.alterPartitionReassignments(
-        Contexts.of(request, context.time(), body.data().timeoutMs(), partitions -> {}),
-        body.data());
+        Contexts.of(request, context.time(), body.data().timeoutMs(), count -> {}), body.data());
   }
 
   private CompletableFuture<? extends ApiMessage> electLeaders(Request request) {
     ElectLeadersRequest body = request.body(ElectLeadersRequest.class);
     return controller.electLeaders(
-        Contexts.of(request, context.time(), body.data().timeoutMs(), partitions -> {}),
-        body.data());
+        Contexts.of(request, context.time(), body.data().timeoutMs(), count -> {}), body.data());
   }
 
   private CompletableFuture<? extends ApiMessage> updateFeatures(Request request) {

@@ -31,7 +31,7 @@ final class ControllerApis implements Dispatcher {
       AccessControl access) {
     Map<ApiKeys, RequestHandler> raftHandlers = RaftHandlers.of(raft);
     Map<ApiKeys, RequestHandler> nodes = NodeHandlers.of(controller, sessions);
-    TopicHandlers topics = new TopicHandlers(context, controller, image, access);
+
     AdminHandlers admin = new AdminHandlers(context, raft, controller, image, access);
     TokenHandlers tokens = new TokenHandlers(controller, image, access);
     MetadataBudget budget = new MetadataBudget(image.cache());
@@ -39,7 +39,7 @@ final class ControllerApis implements Dispatcher {
     Function<Boolean, Map<ApiKeys, RequestHandler>> forClients =
         isForwarded -> {
           Map<ApiKeys, RequestHandler> handlers = admin.handlers(isForwarded);
-          handlers.putAll(topics.handlers(isForwarded));
+
           handlers.putAll(tokens.handlers(isForwarded));
           handlers.replaceAll((api, handler) -> budget.before(handler));
           return handlers;

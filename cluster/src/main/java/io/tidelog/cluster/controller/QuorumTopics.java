@@ -1,0 +1,104 @@
+package io.tidelog.cluster.controller;
+
+import io.tidelog.controller.Outcome;
+import io.tidelog.handler.admin.TopicWriter;
+import io.tidelog.protocol.Request;
+import io.tidelog.protocol.RequestQuota;
+import java.util.List;
+import java.util.Set;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.atomic.AtomicInteger;
+import java.util.function.Consumer;
+import java.util.function.Function;
+import java.util.function.ObjIntConsumer;
+import org.apache.kafka.common.Uuid;
+import org.apache.kafka.common.internals.Topic;
+import org.apache.kafka.common.message.CreatePartitionsRequestData.CreatePartitionsTopic;
+import org.apache.kafka.common.message.CreatePartitionsResponseData.CreatePartitionsTopicResult;
+import org.apache.kafka.common.message.CreateTopicsRequestData;
+import org.apache.kafka.common.message.CreateTopicsResponseData;
+import org.apache.kafka.common.requests.CreatePartitionsRequest;
+import org.apache.kafka.common.requests.CreateTopicsRequest;
+import org.apache.kafka.common.requests.DeleteTopicsRequest;
+import org.apache.kafka.common.utils.Time;
+import org.apache.kafka.controller.ControllerRequestContext;
+import org.apache.kafka.controller.QuorumController;
+
+/**
+ * Passes topic changes to QuorumController.
+ *
+ * @param isForwarded whether a broker has forwarded the requests
+ */
+record QuorumTopics(
+    QuorumController controller,
+    ControllerImage image,
+    PartitionBudget budget,
+    Time time,
+    boolean isForwarded)
+    implements TopicWriter {
+  @Override
+  public CompletableFuture<CreateTopicsResponseData> create(
+      Request request, CreateTopicsRequestData accepted, Set<String> describable) {
+    // As on a single node, a full cluster still gets the topics of its coordinators.
+    boolean isLimited = !accepted.topics().stream().allMatch(each -> Topic.isInternal(each.name()));
+    return addPartitions(
+        request,
+        request.body(CreateTopicsRequest.class).data().timeoutMs(),
+        isLimited,
+        origin -> controller.createTopics(origin, accepted, describable, isForwarded));
+  }
+
+  @Override
+  public CompletableFuture<List<CreatePartitionsTopicResult>> grow(
+      Request request, List<CreatePartitionsTopic> topics, boolean validateOnly) {
+    return addPartitions(
+        request,
+        request.body(CreatePartitionsRequest.class).data().timeoutMs(),
+        true,
+        origin -> controller.createPartitions(origin, topics, validateOnly));
+  }
+
+  private <T> CompletableFuture<T> addPartitions(
+      Request request,
+      int timeoutMs,
+      boolean isLimited,
+      Function<ControllerRequestContext, CompletableFuture<T>> change) {
+    PartitionBudget.Reservation reservation = budget.newReservation();
+    Consumer<Integer> quota = quotaOf(request);
+    ControllerRequestContext origin =
+        Contexts.of(
+            request,
+            time,
+            timeoutMs,
+            partitions -> {
+              if (isLimited) {
+                reservation.check(partitions);
+              }
+              quota.accept(partitions);
+              reservation.add(partitions);
+            });
+    return image
+        .whenVisible(change.apply(origin))
+        .whenComplete((result, failure) -> reservation.release());
+  }
+
+  /** A quota counts a topic once, by name. The controller reports each once, without its name. */
+  private static Consumer<Integer> quotaOf(Request request) {
+    ObjIntConsumer<String> quota = RequestQuota.mutationsOf(request);
+    AtomicInteger topics = new AtomicInteger();
+    return partitions -> quota.accept(Integer.toString(topics.getAndIncrement()), partitions);
+  }
+
+  @Override
+  public CompletableFuture<List<Outcome<Void>>> delete(Request request, List<Uuid> ids) {
+    int timeoutMs = request.body(DeleteTopicsRequest.class).data().timeoutMs();
+    return image
+        .whenVisible(
+            controller.deleteTopics(Contexts.of(request, time, timeoutMs, quotaOf(request)), ids))
+        .thenApply(
+            errors ->
+                ids.stream()
+                    .map(id -> new Outcome<Void>(null, errors.get(id).exception()))
+                    .toList());
+  }
+}
