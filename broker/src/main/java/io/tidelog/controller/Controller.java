@@ -332,7 +332,7 @@ public final class Controller implements ControlPlane {
     return queue.submit(image -> AclChanges.delete(image, filters));
   }
 
-  /** The operations on delegation tokens. The settings must have a secret key. */
+  /** The operations on delegation tokens. */
   public DelegationTokens delegationTokens(ServerSettings settings, InstantSource clock) {
     return new DelegationTokens(queue, settings, clock);
   }

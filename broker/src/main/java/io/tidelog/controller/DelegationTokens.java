@@ -11,8 +11,6 @@ import java.util.List;
 import java.util.Map;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ConcurrentHashMap;
-import java.util.stream.Stream;
-import javax.crypto.SecretKey;
 import javax.crypto.spec.SecretKeySpec;
 import org.apache.kafka.common.Uuid;
 import org.apache.kafka.common.metadata.RemoveDelegationTokenRecord;
@@ -31,14 +29,14 @@ import org.apache.kafka.server.common.ApiMessageAndVersion;
  * like those of {@link Controller}. Thread-safe.
  */
 public final class DelegationTokens {
+  private static final String SECRET_KEY = "delegation.token.secret.key";
   private static final int MAX_TOKENS = 100_000;
-  private static final int MAX_RENEWERS = 100;
-  private static final int MAX_PRINCIPAL_CHARS = 1_024;
+
   private static final int REMOVALS_PER_BATCH = 1_000;
 
   private final ControllerEventQueue queue;
   private final InstantSource clock;
-  private final SecretKey secretKey;
+  private final String secret;
   private final long maxLifetimeMs;
   private final long renewPeriodMs;
 
@@ -53,8 +51,7 @@ public final class DelegationTokens {
   DelegationTokens(ControllerEventQueue queue, ServerSettings settings, InstantSource clock) {
     this.queue = queue;
     this.clock = clock;
-    byte[] secret = settings.text("delegation.token.secret.key").getBytes(StandardCharsets.UTF_8);
-    this.secretKey = new SecretKeySpec(secret, "HmacSHA512");
+    this.secret = settings.text(SECRET_KEY);
     this.maxLifetimeMs = settings.number("delegation.token.max.lifetime.ms");
     this.renewPeriodMs = settings.number("delegation.token.expiry.time.ms");
   }
@@ -72,9 +69,12 @@ public final class DelegationTokens {
     return queue.submit(
         image -> {
           requireSupported(image);
-          checkPrincipals(owner, requester, renewers);
+
           long nowMs = clock.millis();
-          List<ApiMessageAndVersion> records = makeCapacity(image, nowMs);
+          // At the limit, expired tokens are removed without waiting for the periodic check.
+          List<ApiMessageAndVersion> records =
+              new ArrayList<>(
+                  tokens(image).size() < MAX_TOKENS ? List.of() : removalsOfExpired(image, nowMs));
           long maxMs = plus(nowMs, atMost(lifetimeMs, maxLifetimeMs));
           long expiryMs = Math.min(maxMs, plus(nowMs, renewPeriodMs));
           TokenInformation token =
@@ -85,28 +85,22 @@ public final class DelegationTokens {
         });
   }
 
-  private static void checkPrincipals(
-      KafkaPrincipal owner, KafkaPrincipal requester, List<KafkaPrincipal> renewers) {
-    if (renewers.size() > MAX_RENEWERS
-        || Stream.concat(Stream.of(owner, requester), renewers.stream())
-            .anyMatch(principal -> principal.toString().length() > MAX_PRINCIPAL_CHARS)) {
-      throw Errors.INVALID_REQUEST.exception(
-          "A delegation token may have %d renewers, and a principal %d characters."
-              .formatted(MAX_RENEWERS, MAX_PRINCIPAL_CHARS));
-    }
+  /** Whether there is a secret key. Without one, no method of an instance may be called. */
+  public static boolean areEnabled(ServerSettings settings) {
+    String secret = settings.text(SECRET_KEY);
+    return secret != null && !secret.isEmpty();
   }
 
-  /** At the limit, expired tokens are removed without waiting for the periodic check. */
-  private static List<ApiMessageAndVersion> makeCapacity(MetadataImage image, long nowMs) {
-    List<ApiMessageAndVersion> records = new ArrayList<>();
-    if (tokens(image).size() >= MAX_TOKENS) {
-      records.addAll(removalsOfExpired(image, nowMs));
-      if (records.isEmpty()) {
-        throw Errors.POLICY_VIOLATION.exception(
-            "The broker has reached its limit of " + MAX_TOKENS + " delegation tokens.");
-      }
+  /** Throws if the image has the most unexpired tokens that are allowed. */
+  public static void checkCapacity(MetadataImage image, long nowMs) {
+    if (tokens(image).size() >= MAX_TOKENS
+        && tokens(image).stream()
+                .filter(token -> !isExpired(token.tokenInformation(), nowMs))
+                .count()
+            >= MAX_TOKENS) {
+      throw Errors.POLICY_VIOLATION.exception(
+          "The broker has reached its limit of " + MAX_TOKENS + " delegation tokens.");
     }
-    return records;
   }
 
   /**
@@ -163,7 +157,11 @@ public final class DelegationTokens {
   }
 
   private byte[] hmac(String tokenId) {
-    return hmacs.computeIfAbsent(tokenId, id -> DelegationTokenManager.createHmac(id, secretKey));
+    return hmacs.computeIfAbsent(
+        tokenId,
+        id ->
+            DelegationTokenManager.createHmac(
+                id, new SecretKeySpec(secret.getBytes(StandardCharsets.UTF_8), "HmacSHA512")));
   }
 
   private TokenInformation find(MetadataImage image, byte[] hmac) {

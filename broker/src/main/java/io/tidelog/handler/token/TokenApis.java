@@ -1,38 +1,40 @@
 package io.tidelog.handler.token;
 
+import io.tidelog.config.ServerSettings;
 import io.tidelog.controller.DelegationTokens;
 import io.tidelog.handler.common.Background;
-import io.tidelog.handler.common.ForwardingHandler;
 import io.tidelog.protocol.Request;
 import io.tidelog.protocol.RequestHandler;
 import io.tidelog.protocol.Responder;
 import io.tidelog.replica.CombinedNode;
+import io.tidelog.replica.MetadataCache;
+import io.tidelog.security.acl.AccessControl;
 import io.tidelog.security.acl.Permission;
-import io.tidelog.store.Scheduler;
 import io.tidelog.store.Surroundings;
-import java.nio.ByteBuffer;
+import java.time.InstantSource;
 import java.util.Comparator;
+import java.util.EnumMap;
 import java.util.List;
 import java.util.Map;
+import java.util.Objects;
 import java.util.Set;
 import java.util.concurrent.CompletableFuture;
 import java.util.stream.Collectors;
+import java.util.stream.Stream;
 import org.apache.kafka.common.errors.ApiException;
 import org.apache.kafka.common.message.CreateDelegationTokenRequestData;
+import org.apache.kafka.common.message.CreateDelegationTokenResponseData;
 import org.apache.kafka.common.message.DescribeDelegationTokenRequestData;
-import org.apache.kafka.common.message.ExpireDelegationTokenRequestData;
 import org.apache.kafka.common.message.ExpireDelegationTokenResponseData;
-import org.apache.kafka.common.message.RenewDelegationTokenRequestData;
 import org.apache.kafka.common.message.RenewDelegationTokenResponseData;
 import org.apache.kafka.common.protocol.ApiKeys;
 import org.apache.kafka.common.protocol.ApiMessage;
 import org.apache.kafka.common.protocol.Errors;
+import org.apache.kafka.common.requests.AbstractResponse;
 import org.apache.kafka.common.requests.CreateDelegationTokenRequest;
 import org.apache.kafka.common.requests.CreateDelegationTokenResponse;
 import org.apache.kafka.common.requests.DescribeDelegationTokenRequest;
 import org.apache.kafka.common.requests.DescribeDelegationTokenResponse;
-import org.apache.kafka.common.requests.ExpireDelegationTokenRequest;
-import org.apache.kafka.common.requests.RenewDelegationTokenRequest;
 import org.apache.kafka.common.security.auth.KafkaPrincipal;
 import org.apache.kafka.common.security.auth.SecurityProtocol;
 import org.apache.kafka.common.security.token.delegation.DelegationToken;
@@ -44,191 +46,193 @@ import org.slf4j.LoggerFactory;
 /**
  * CreateDelegationToken, RenewDelegationToken, ExpireDelegationToken and DescribeDelegationToken.
  */
-public final class TokenApis implements RequestHandler {
+public final class TokenApis {
   private static final Logger LOG = LoggerFactory.getLogger(TokenApis.class);
   private static final long NO_TIMESTAMP = -1;
+  private static final int MAX_RENEWERS = 100;
+  private static final int MAX_PRINCIPAL_CHARS = 1_024;
+  private static final short FIRST_VERSION_WITH_REQUESTER = 3;
 
-  private final CombinedNode node;
-  private final Scheduler scheduler;
+  private final MetadataCache cache;
+  private final AccessControl access;
+  private final InstantSource clock;
+  private final TokenWriter writer;
+  private final boolean isForwarded;
 
-  /** Null without delegation.token.secret.key. */
-  private final DelegationTokens tokens;
-
-  private TokenApis(CombinedNode node, Surroundings around) {
-    this.node = node;
-    this.scheduler = around.scheduler();
-    String secret = node.cache().settings().text("delegation.token.secret.key");
-    if (secret == null || secret.isEmpty()) {
-      this.tokens = null;
-    } else if (node.cluster().isPresent()) {
-      this.tokens = DelegationTokens.readOnly(node.cache().settings(), around.clock());
-    } else {
-      this.tokens = node.controller().delegationTokens(node.cache().settings(), around.clock());
-    }
+  /**
+   * Creates the handlers.
+   *
+   * @param writer is called only if tokens are enabled
+   * @param isForwarded whether a broker has forwarded the requests, after checking their listener
+   */
+  public TokenApis(
+      MetadataCache cache,
+      AccessControl access,
+      InstantSource clock,
+      TokenWriter writer,
+      boolean isForwarded) {
+    this.cache = cache;
+    this.access = access;
+    this.clock = clock;
+    this.writer = writer;
+    this.isForwarded = isForwarded;
   }
 
-  /** Creates the handlers. If tokens are enabled, it also schedules the removal of expired ones. */
+  /** The handlers of a broker. A single node also schedules the removal of expired tokens. */
   public static Map<ApiKeys, RequestHandler> handlers(CombinedNode node, Surroundings around) {
-    TokenApis apis = new TokenApis(node, around);
-    if (apis.tokens != null && node.cluster().isEmpty()) {
-      long periodMs = node.cache().settings().number("delegation.token.expiry.check.interval.ms");
-      around.scheduler().every(periodMs, apis::removeExpired);
+    ServerSettings settings = node.cache().settings();
+    DelegationTokens tokens;
+    TokenWriter writer;
+    if (node.cluster().isPresent()) {
+      tokens = DelegationTokens.readOnly(settings, around.clock());
+      writer =
+          request ->
+              node.cluster()
+                  .get()
+                  .forward(request, request.body())
+                  .thenApply(AbstractResponse::data);
+    } else {
+      tokens = node.controller().delegationTokens(settings, around.clock());
+      SingleNodeTokens own = new SingleNodeTokens(tokens);
+      if (DelegationTokens.areEnabled(settings)) {
+        around
+            .scheduler()
+            .every(
+                settings.number("delegation.token.expiry.check.interval.ms"), own::removeExpired);
+      }
+      writer = own;
     }
+    TokenApis apis = new TokenApis(node.cache(), node.access(), around.clock(), writer, false);
+    Map<ApiKeys, RequestHandler> handlers = new EnumMap<>(apis.changes());
+    handlers.put(
+        ApiKeys.DESCRIBE_DELEGATION_TOKEN,
+        (request, responder) ->
+            Background.run(
+                around.scheduler()::execute,
+                responder,
+                () -> responder.complete(apis.describe(request, tokens))));
+    return handlers;
+  }
+
+  /** The handlers that change tokens. */
+  public Map<ApiKeys, RequestHandler> changes() {
     return Map.of(
-        ApiKeys.CREATE_DELEGATION_TOKEN, apis,
-        ApiKeys.RENEW_DELEGATION_TOKEN, apis,
-        ApiKeys.EXPIRE_DELEGATION_TOKEN, apis,
-        ApiKeys.DESCRIBE_DELEGATION_TOKEN, apis);
-  }
-
-  private void removeExpired() {
-    CompletableFuture<?> unused =
-        tokens
-            .removeExpired()
-            .exceptionally(
-                failure -> {
-                  LOG.warn(
-                      "Could not remove expired delegation tokens: {}",
-                      Errors.maybeUnwrapException(failure).getMessage());
-                  return null;
-                });
-  }
-
-  @Override
-  public void handle(Request request, Responder responder) {
-    if (node.cluster().isPresent()
-        && request.apiKey().forwardable
-        && check(request) == Errors.NONE) {
-      new ForwardingHandler(node.cluster().get()).handle(request, responder);
-      return;
-    }
-    switch (request.apiKey()) {
-      case CREATE_DELEGATION_TOKEN -> responder.completeWhenDone(create(request));
-      case RENEW_DELEGATION_TOKEN -> responder.completeWhenDone(renew(request));
-      case EXPIRE_DELEGATION_TOKEN -> responder.completeWhenDone(expire(request));
-      default ->
-          Background.run(
-              scheduler::execute, responder, () -> responder.complete(describe(request)));
-    }
+        ApiKeys.CREATE_DELEGATION_TOKEN,
+            (request, responder) -> responder.completeWhenDone(create(request)),
+        ApiKeys.RENEW_DELEGATION_TOKEN, this::setExpiry,
+        ApiKeys.EXPIRE_DELEGATION_TOKEN, this::setExpiry);
   }
 
   /** A token must not be able to outlive itself by creating or renewing tokens. */
-  private static boolean isAuthenticatedWithoutToken(Request request) {
-    SecurityProtocol protocol = request.securityProtocol();
-    return !request.principal().tokenAuthenticated()
-        && protocol != SecurityProtocol.PLAINTEXT
-        && !(protocol == SecurityProtocol.SSL
-            && request.principal().equals(KafkaPrincipal.ANONYMOUS));
-  }
-
   private Errors check(Request request) {
-    if (!isAuthenticatedWithoutToken(request)) {
+    SecurityProtocol protocol = request.securityProtocol();
+    boolean isAnonymous =
+        protocol == SecurityProtocol.PLAINTEXT
+            || (protocol == SecurityProtocol.SSL
+                && request.principal().equals(KafkaPrincipal.ANONYMOUS));
+    if (request.principal().tokenAuthenticated() || (isAnonymous && !isForwarded)) {
       return Errors.DELEGATION_TOKEN_REQUEST_NOT_ALLOWED;
     }
-    return tokens == null ? Errors.DELEGATION_TOKEN_AUTH_DISABLED : Errors.NONE;
+    return DelegationTokens.areEnabled(cache.settings())
+        ? Errors.NONE
+        : Errors.DELEGATION_TOKEN_AUTH_DISABLED;
   }
 
   private CompletableFuture<ApiMessage> create(Request request) {
-    CreateDelegationTokenRequestData data = request.body(CreateDelegationTokenRequest.class).data();
-    KafkaPrincipal requester = caller(request);
-    KafkaPrincipal owner =
-        data.ownerPrincipalName() == null || data.ownerPrincipalName().isEmpty()
-            ? requester
-            : new KafkaPrincipal(
-                data.ownerPrincipalType() == null ? "" : data.ownerPrincipalType(),
-                data.ownerPrincipalName());
-    List<KafkaPrincipal> renewers =
-        data.renewers().stream()
-            .map(renewer -> new KafkaPrincipal(renewer.principalType(), renewer.principalName()))
-            .toList();
-    Errors error = checkCreation(request, owner, renewers);
-    if (error != Errors.NONE) {
-      return CompletableFuture.completedFuture(notCreated(request, owner, error));
+    try {
+      checkCreation(request);
+    } catch (ApiException rejected) {
+      return CompletableFuture.completedFuture(notCreated(request, rejected));
     }
-    return tokens
-        .create(owner, requester, renewers, data.maxLifetimeMs())
+    return writer
+        .write(request)
         .handle(
-            (token, failure) ->
-                failure == null
-                    ? created(request, token)
-                    : notCreated(request, owner, toError(request, failure)));
+            (body, failure) -> {
+              if (failure != null) {
+                return notCreated(request, Errors.maybeUnwrapException(failure));
+              }
+              CreateDelegationTokenResponseData created = (CreateDelegationTokenResponseData) body;
+              // QuorumController sets these fields at every version, and the old ones cannot be
+              // written then.
+              return request.version() < FIRST_VERSION_WITH_REQUESTER
+                  ? created.setTokenRequesterPrincipalType("").setTokenRequesterPrincipalName("")
+                  : created;
+            });
   }
 
-  private Errors checkCreation(
-      Request request, KafkaPrincipal owner, List<KafkaPrincipal> renewers) {
-    if (!isAuthenticatedWithoutToken(request)) {
-      return Errors.DELEGATION_TOKEN_REQUEST_NOT_ALLOWED;
+  private void checkCreation(Request request) {
+    KafkaPrincipal owner = owner(request);
+    List<KafkaPrincipal> renewers =
+        renewers(request.body(CreateDelegationTokenRequest.class).data());
+    Errors error = check(request);
+    if (error == Errors.DELEGATION_TOKEN_REQUEST_NOT_ALLOWED) {
+      throw error.exception();
     }
     if (!owner.equals(caller(request))
-        && !node.access().allows(request, Permission.CREATE_USER_TOKENS, owner.toString())) {
-      return Errors.DELEGATION_TOKEN_AUTHORIZATION_FAILED;
+        && !access.allows(request, Permission.CREATE_USER_TOKENS, owner.toString())) {
+      throw Errors.DELEGATION_TOKEN_AUTHORIZATION_FAILED.exception();
     }
     // The record stores "type:name", so a colon in the type would turn it into another principal.
     if (owner.getPrincipalType().isEmpty()
         || owner.getPrincipalType().contains(":")
         || renewers.stream()
             .anyMatch(renewer -> !renewer.getPrincipalType().equals(KafkaPrincipal.USER_TYPE))) {
-      return Errors.INVALID_PRINCIPAL_TYPE;
+      throw Errors.INVALID_PRINCIPAL_TYPE.exception();
     }
-    return check(request);
-  }
-
-  private static ApiMessage created(Request request, DelegationToken token) {
-    TokenInformation info = token.tokenInfo();
-    return CreateDelegationTokenResponse.prepareResponse(
-            request.version(),
-            0,
-            Errors.NONE,
-            info.owner(),
-            info.tokenRequester(),
-            info.issueTimestamp(),
-            info.expiryTimestamp(),
-            info.maxTimestamp(),
-            info.tokenId(),
-            ByteBuffer.wrap(token.hmac()))
-        .data();
-  }
-
-  private static ApiMessage notCreated(Request request, KafkaPrincipal owner, Errors error) {
-    return CreateDelegationTokenResponse.prepareResponse(
-            request.version(), 0, error, owner, request.principal())
-        .data();
+    error.maybeThrow();
+    if (renewers.size() > MAX_RENEWERS
+        || Stream.concat(Stream.of(owner, caller(request)), renewers.stream())
+            .anyMatch(principal -> principal.toString().length() > MAX_PRINCIPAL_CHARS)) {
+      throw Errors.INVALID_REQUEST.exception(
+          "A delegation token may have %d renewers, and a principal %d characters."
+              .formatted(MAX_RENEWERS, MAX_PRINCIPAL_CHARS));
+    }
+    DelegationTokens.checkCapacity(cache.image(), clock.millis());
   }
 
   /** The response has no field for a message, so the log names a limit that was reached. */
-  private static Errors toError(Request request, Throwable failure) {
-    Throwable cause = Errors.maybeUnwrapException(failure);
-    if (cause instanceof ApiException) {
+  private static ApiMessage notCreated(Request request, Throwable cause) {
+    Errors error = Errors.forException(cause);
+    if (error == Errors.INVALID_REQUEST || error == Errors.POLICY_VIOLATION) {
       LOG.info("Rejected {}: {}", request, cause.getMessage());
     }
-    return Errors.forException(cause);
+    return CreateDelegationTokenResponse.prepareResponse(
+            request.version(), 0, error, owner(request), request.principal())
+        .data();
   }
 
-  private CompletableFuture<ApiMessage> renew(Request request) {
-    RenewDelegationTokenRequestData data = request.body(RenewDelegationTokenRequest.class).data();
-    RenewDelegationTokenResponseData body = new RenewDelegationTokenResponseData();
-    Errors error = check(request);
-    return error == Errors.NONE
-        ? tokens
-            .renew(caller(request), data.hmac(), data.renewPeriodMs())
-            .thenApply(body::setExpiryTimestampMs)
-        : CompletableFuture.completedFuture(
-            body.setErrorCode(error.code()).setExpiryTimestampMs(NO_TIMESTAMP));
+  static KafkaPrincipal owner(Request request) {
+    CreateDelegationTokenRequestData data = request.body(CreateDelegationTokenRequest.class).data();
+    return data.ownerPrincipalName() == null || data.ownerPrincipalName().isEmpty()
+        ? caller(request)
+        : new KafkaPrincipal(
+            Objects.requireNonNullElse(data.ownerPrincipalType(), ""), data.ownerPrincipalName());
   }
 
-  private CompletableFuture<ApiMessage> expire(Request request) {
-    ExpireDelegationTokenRequestData data = request.body(ExpireDelegationTokenRequest.class).data();
-    ExpireDelegationTokenResponseData body = new ExpireDelegationTokenResponseData();
-    Errors error = check(request);
-    return error == Errors.NONE
-        ? tokens
-            .expire(caller(request), data.hmac(), data.expiryTimePeriodMs())
-            .thenApply(body::setExpiryTimestampMs)
-        : CompletableFuture.completedFuture(
-            body.setErrorCode(error.code()).setExpiryTimestampMs(NO_TIMESTAMP));
+  static List<KafkaPrincipal> renewers(CreateDelegationTokenRequestData data) {
+    return data.renewers().stream()
+        .map(renewer -> new KafkaPrincipal(renewer.principalType(), renewer.principalName()))
+        .toList();
   }
 
-  private DescribeDelegationTokenResponse describe(Request request) {
+  private void setExpiry(Request request, Responder responder) {
+    short error = check(request).code();
+    if (error == Errors.NONE.code()) {
+      responder.completeWhenDone(writer.write(request));
+    } else if (request.apiKey() == ApiKeys.RENEW_DELEGATION_TOKEN) {
+      responder.complete(
+          new RenewDelegationTokenResponseData()
+              .setErrorCode(error)
+              .setExpiryTimestampMs(NO_TIMESTAMP));
+    } else {
+      responder.complete(
+          new ExpireDelegationTokenResponseData()
+              .setErrorCode(error)
+              .setExpiryTimestampMs(NO_TIMESTAMP));
+    }
+  }
+
+  private DescribeDelegationTokenResponse describe(Request request, DelegationTokens tokens) {
     Errors error = check(request);
     if (error != Errors.NONE) {
       return new DescribeDelegationTokenResponse(request.version(), 0, error);
@@ -242,7 +246,7 @@ public final class TokenApis implements RequestHandler {
                 .map(owner -> new KafkaPrincipal(owner.principalType(), owner.principalName()))
                 .collect(Collectors.toSet());
     List<DelegationToken> visible =
-        node.cache().image().delegationTokens().tokens().values().stream()
+        cache.image().delegationTokens().tokens().values().stream()
             .map(DelegationTokenData::tokenInformation)
             .filter(token -> owners == null || involvesAny(token, owners))
             .filter(token -> isVisible(request, token))
@@ -260,13 +264,12 @@ public final class TokenApis implements RequestHandler {
 
   private boolean isVisible(Request request, TokenInformation token) {
     return token.ownerOrRenewer(caller(request))
-        || node.access().allowsQuietly(request, Permission.DESCRIBE_TOKEN, token.tokenId())
-        || node.access()
-            .allowsQuietly(request, Permission.DESCRIBE_USER_TOKENS, token.ownerAsString());
+        || access.allowsQuietly(request, Permission.DESCRIBE_TOKEN, token.tokenId())
+        || access.allowsQuietly(request, Permission.DESCRIBE_USER_TOKENS, token.ownerAsString());
   }
 
   /** A principal builder may return a subclass, which would equal no stored principal. */
-  private static KafkaPrincipal caller(Request request) {
+  static KafkaPrincipal caller(Request request) {
     KafkaPrincipal principal = request.principal();
     return new KafkaPrincipal(principal.getPrincipalType(), principal.getName());
   }

@@ -5,6 +5,8 @@ import io.tidelog.cluster.raft.RaftNode;
 import io.tidelog.handler.admin.AdminApis;
 import io.tidelog.handler.admin.TopicWriter;
 import io.tidelog.handler.config.ControllerConfigApis;
+import io.tidelog.handler.token.TokenApis;
+import io.tidelog.handler.token.TokenWriter;
 import io.tidelog.protocol.Request;
 import io.tidelog.protocol.RequestHandler;
 import io.tidelog.security.acl.AccessControl;
@@ -18,7 +20,10 @@ import java.util.concurrent.Executor;
 import java.util.function.Function;
 import org.apache.kafka.clients.admin.AlterConfigOp.OpType;
 import org.apache.kafka.common.config.ConfigResource;
+import org.apache.kafka.common.message.CreateDelegationTokenRequestData;
+import org.apache.kafka.common.message.ExpireDelegationTokenRequestData;
 import org.apache.kafka.common.message.IncrementalAlterConfigsRequestData;
+import org.apache.kafka.common.message.RenewDelegationTokenRequestData;
 import org.apache.kafka.common.message.UnregisterBrokerResponseData;
 import org.apache.kafka.common.message.UnregisterControllerResponseData;
 import org.apache.kafka.common.protocol.ApiKeys;
@@ -38,7 +43,7 @@ import org.apache.kafka.common.requests.UnregisterControllerRequest;
 import org.apache.kafka.common.requests.UpdateFeaturesRequest;
 import org.apache.kafka.controller.QuorumController;
 
-/** The admin APIs of a controller, except those for delegation tokens. */
+/** The admin APIs of a controller. */
 final class AdminHandlers {
   private final NodeContext context;
   private final RaftNode raft;
@@ -79,6 +84,10 @@ final class AdminHandlers {
         new QuorumTopics(controller, image, partitions, context.time(), isForwarded);
     handlers.putAll(AdminApis.topics(image.cache(), topics, access));
     handlers.put(ApiKeys.DELETE_TOPICS, onCurrentImage(handlers.get(ApiKeys.DELETE_TOPICS)));
+    TokenWriter tokens = request -> image.whenVisible(changeToken(request));
+    handlers.putAll(
+        new TokenApis(image.cache(), access, context.around().clock(), tokens, isForwarded)
+            .changes());
     handlers.put(ApiKeys.DESCRIBE_CLUSTER, new DescribeControllers(context, raft, image, access));
     handlers.put(
         ApiKeys.LIST_PARTITION_REASSIGNMENTS,
@@ -118,6 +127,18 @@ final class AdminHandlers {
   private RequestHandler change(Function<Request, CompletableFuture<? extends ApiMessage>> call) {
     return (request, responder) ->
         responder.completeWhenDone(image.whenVisible(call.apply(request)));
+  }
+
+  private CompletableFuture<? extends ApiMessage> changeToken(Request request) {
+    ApiMessage body = request.body().data();
+    if (body instanceof RenewDelegationTokenRequestData renew) {
+      return controller.renewDelegationToken(Contexts.of(request), renew);
+    }
+    if (body instanceof ExpireDelegationTokenRequestData expire) {
+      return controller.expireDelegationToken(Contexts.of(request), expire);
+    }
+    return controller.createDelegationToken(
+        Contexts.of(request), (CreateDelegationTokenRequestData) body);
   }
 
   private CompletableFuture<? extends ApiMessage> reassign(Request request) {

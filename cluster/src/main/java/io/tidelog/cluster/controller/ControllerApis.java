@@ -33,14 +33,13 @@ final class ControllerApis implements Dispatcher {
     Map<ApiKeys, RequestHandler> nodes = NodeHandlers.of(controller, sessions);
 
     AdminHandlers admin = new AdminHandlers(context, raft, controller, image, access);
-    TokenHandlers tokens = new TokenHandlers(controller, image, access);
+
     MetadataBudget budget = new MetadataBudget(image.cache());
     image.cache().addListener(budget);
     Function<Boolean, Map<ApiKeys, RequestHandler>> forClients =
         isForwarded -> {
           Map<ApiKeys, RequestHandler> handlers = admin.handlers(isForwarded);
 
-          handlers.putAll(tokens.handlers(isForwarded));
           handlers.replaceAll((api, handler) -> budget.before(handler));
           return handlers;
         };

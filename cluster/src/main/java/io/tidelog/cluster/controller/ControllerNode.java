@@ -41,7 +41,7 @@ public final class ControllerNode {
   private static void assemble(NodeContext context, RaftNode raft, Parts parts) throws IOException {
     AccessControl access = context.host().openAuthorizer(context.identity());
     ControllerImage image = new ControllerImage(context, raft);
-    TokenHandlers.Cache tokens = new TokenHandlers.Cache(context);
+    TokenCache tokens = new TokenCache(context);
     image.cache().addListener(tokens);
     BrokerSessions.Clock clock = new BrokerSessions.Clock(context);
     QuorumController controller = build(context, raft, image, tokens, clock);
@@ -57,11 +57,7 @@ public final class ControllerNode {
   }
 
   private static QuorumController build(
-      NodeContext context,
-      RaftNode raft,
-      ControllerImage image,
-      TokenHandlers.Cache tokens,
-      Time time)
+      NodeContext context, RaftNode raft, ControllerImage image, TokenCache tokens, Time time)
       throws IOException {
     ServerSettings settings = context.settings();
     Map<String, VersionRange> features = new HashMap<>();
