@@ -155,17 +155,18 @@ public final class Broker implements AutoCloseable {
       throws IOException {
     BrokerMetrics metrics = new BrokerMetrics(given, given.platform()::nanoTime);
     Surroundings around = metrics.surroundings();
-    for (Listener listener : listenersOf(settings, hooks)) {
-      Server.requireFree(settings.net(listener)); // Fail before recovery changes any file.
-    }
-    SecuredListeners security =
-        parts.add(new SecuredListeners(settings, settings.listeners(), around.clock()));
+    Listeners listeners =
+        parts.add(
+            new Listeners(
+                settings, hooks.opensSockets() ? settings.listeners() : List.of(), around.clock()));
     AccessControl access = Authorization.open(settings, parts);
     ServerSettings server = settings.server();
     Limits limits = Limits.of(server);
     LOG.info(limits.describe());
     ClusterHost host =
-        settings.cluster() == null ? null : new ClusterHost(settings, around, limits, hooks, parts);
+        settings.cluster() == null
+            ? null
+            : new ClusterHost(settings, around, limits, hooks, listeners, parts);
     ClusterMember member = host == null ? null : parts.add(host.createMember());
     Storage storage;
     if (member == null) {
@@ -193,7 +194,9 @@ public final class Broker implements AutoCloseable {
     }
     Authorization.start(access, settings, identity);
     node.cache().addListener(new LoggedChanges(member != null));
-    security.follow(node);
+    listeners.follow(node.cache());
+    node.control()
+        .checkBrokerConfigsWith(host == null ? listeners::validate : host::validateListeners);
     Transactions transactions = parts.add(Transactions.over(node, settings.transactions(), around));
     Groups groups = parts.add(Groups.over(node, settings.groups(), transactions, around));
     BrokerApis apis =
@@ -213,7 +216,7 @@ public final class Broker implements AutoCloseable {
     BrokerHooks.Components components =
         new BrokerHooks.Components(store, node, transactions, groups, metrics);
     BrokerInternals internals =
-        new BrokerInternals(settings, around, components, apis.dispatcher(), security.byName());
+        new BrokerInternals(settings, around, components, apis.dispatcher(), listeners.byName());
     Dispatcher dispatcher = hooks.beforeListening(components, internals.dispatcher());
     Quotas quotas = Quotas.over(node.cache(), around.clock(), dispatcher);
     List<Closeable> waits = new ArrayList<>(List.of(metrics, apis, transactions, groups));
@@ -221,7 +224,7 @@ public final class Broker implements AutoCloseable {
       // No metadata change may reach a coordinator that is already closed.
       waits.add(1, parts.add(member.serve(node, store)));
     }
-    List<InetSocketAddress> addresses = listen(settings, security, quotas, metrics, hooks, parts);
+    List<InetSocketAddress> addresses = listen(settings, listeners, quotas, metrics, hooks, parts);
     if (member != null) {
       member.unfence();
     }
@@ -323,32 +326,24 @@ public final class Broker implements AutoCloseable {
     }
   }
 
-  private static List<Listener> listenersOf(BrokerSettings settings, BrokerHooks hooks) {
-    return hooks.opensSockets() ? settings.listeners() : List.of();
-  }
-
   private static List<InetSocketAddress> listen(
       BrokerSettings settings,
-      SecuredListeners security,
+      Listeners listeners,
       Quotas quotas,
       BrokerMetrics metrics,
       BrokerHooks hooks,
       Parts parts)
       throws IOException {
     List<InetSocketAddress> addresses = new ArrayList<>();
-    for (Listener listener : listenersOf(settings, hooks)) {
-      Server server =
-          Server.start(
-              security.secure(settings.net(listener)),
-              quotas,
-              metrics.newListener(listener.name()),
-              metrics.nanoClock(),
-              quotas.gate(listener.name()));
-      parts.add(server::close);
-      metrics.listening(listener.name(), server);
+    for (Map.Entry<String, Server> listener :
+        listeners
+            .open(quotas, quotas, metrics::newListener, metrics.nanoClock(), parts)
+            .entrySet()) {
+      Server server = listener.getValue();
+      metrics.listening(listener.getKey(), server);
       hooks.listening(server);
       addresses.add(server.address());
-      InetSocketAddress advertised = settings.advertised().get(listener.name());
+      InetSocketAddress advertised = settings.advertised().get(listener.getKey());
       if (advertised != null && advertised.getPort() == 0) {
         advertised =
             InetSocketAddress.createUnresolved(
@@ -356,7 +351,7 @@ public final class Broker implements AutoCloseable {
       }
       LOG.info(
           "Listener {} is bound to {} and advertises {}",
-          listener.name(),
+          listener.getKey(),
           hostAndPort(server.address()),
           advertised == null
               ? "the address that each client connects to"

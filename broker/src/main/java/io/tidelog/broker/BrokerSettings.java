@@ -283,7 +283,7 @@ public final class BrokerSettings {
     return new NetSettings(
         listener.toBind(),
         listener.name(),
-        server.integer("num.network.threads"),
+        controllerListeners().contains(listener) ? 1 : server.integer("num.network.threads"),
         new NetLimits(
             server.integer("socket.request.max.bytes"),
             receiveMemoryBytes < 0 ? defaultReceiveMemoryBytes(standard) : receiveMemoryBytes,

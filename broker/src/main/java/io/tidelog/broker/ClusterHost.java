@@ -6,11 +6,12 @@ import io.tidelog.config.ServerSettings;
 import io.tidelog.disk.Internal;
 import io.tidelog.metadata.NodeIdentity;
 import io.tidelog.net.NetEvents;
-import io.tidelog.net.Server;
 import io.tidelog.protocol.BrokerFacts;
 import io.tidelog.protocol.Dispatcher;
+import io.tidelog.quota.Quotas;
 import io.tidelog.replica.MetadataCache;
 import io.tidelog.security.acl.AccessControl;
+import io.tidelog.security.auth.Authentication;
 import io.tidelog.store.Surroundings;
 import java.io.Closeable;
 import java.io.IOException;
@@ -34,25 +35,28 @@ public final class ClusterHost {
   private final Limits limits;
   private final BrokerHooks hooks;
   private final Parts parts;
-  private final SecuredListeners security;
+  private final Listeners ofBroker;
+  private final Listeners ofController;
   private final List<InetSocketAddress> controllerAddresses = new ArrayList<>();
   private final CompletableFuture<String> fault = new CompletableFuture<>();
 
   /** Loads the key stores of the controller listeners, and changes no file. */
   ClusterHost(
-      BrokerSettings settings, Surroundings around, Limits limits, BrokerHooks hooks, Parts parts)
+      BrokerSettings settings,
+      Surroundings around,
+      Limits limits,
+      BrokerHooks hooks,
+      Listeners ofBroker,
+      Parts parts)
       throws IOException {
     this.settings = settings;
     this.around = around;
     this.limits = limits;
     this.hooks = hooks;
     this.parts = parts.add(new Parts());
-    for (Listener listener : settings.controllerListeners()) {
-      Server.requireFree(settings.net(listener));
-    }
-    security =
-        this.parts.add(
-            new SecuredListeners(settings, settings.controllerListeners(), around.clock()));
+    this.ofBroker = ofBroker;
+    this.ofController =
+        this.parts.add(new Listeners(settings, settings.controllerListeners(), around.clock()));
   }
 
   ClusterMember createMember() {
@@ -133,26 +137,37 @@ public final class ClusterHost {
    * @param credentials supplies SCRAM users, delegation tokens and dynamic TLS configs
    * @return closes the listeners
    */
-  public Closeable listenAsController(Dispatcher dispatcher, MetadataCache credentials)
-      throws IOException {
-    security.follow(credentials);
+  public Closeable listenAsController(
+      Dispatcher dispatcher, Quotas quotas, MetadataCache credentials) throws IOException {
+    ofController.follow(credentials);
     Parts servers = parts.add(new Parts());
-    for (Listener listener : settings.controllerListeners()) {
-      Server server =
-          Server.start(
-              security.secure(settings.net(listener).withLoops(1)),
-              dispatcher,
-              NetEvents.NONE,
-              around.platform()::nanoTime);
-      servers.add(server::close);
-      hooks.listening(server);
-      controllerAddresses.add(server.address());
-      LOG.info(
-          "Controller listener {} is bound to {}",
-          listener.name(),
-          Broker.hostAndPort(server.address()));
-    }
+    ofController
+        .open(dispatcher, quotas, name -> NetEvents.NONE, around.platform()::nanoTime, servers)
+        .forEach(
+            (name, server) -> {
+              hooks.listening(server);
+              controllerAddresses.add(server.address());
+              LOG.info(
+                  "Controller listener {} is bound to {}",
+                  name,
+                  Broker.hostAndPort(server.address()));
+            });
     return servers;
+  }
+
+  /** Throws an API exception if the listeners of a node may not get these dynamic configs. */
+  public void validateSecurity(
+      int nodeId, Map<String, String> current, Map<String, String> wanted) {
+    if (nodeId == cluster().nodeId()) {
+      validateListeners(wanted);
+    } else {
+      Authentication.validateForOtherNode(current, wanted);
+    }
+  }
+
+  void validateListeners(Map<String, String> dynamic) {
+    ofBroker.validate(dynamic);
+    ofController.validate(dynamic);
   }
 
   List<InetSocketAddress> controllerAddresses() {

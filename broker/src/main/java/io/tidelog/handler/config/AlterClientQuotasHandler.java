@@ -1,6 +1,5 @@
 package io.tidelog.handler.config;
 
-import io.tidelog.controller.Controller;
 import io.tidelog.controller.QuotaEdit;
 import io.tidelog.handler.common.Background;
 import io.tidelog.protocol.Request;
@@ -13,33 +12,25 @@ import java.util.Map;
 import java.util.concurrent.Executor;
 import org.apache.kafka.common.errors.ApiException;
 import org.apache.kafka.common.errors.InvalidRequestException;
-import org.apache.kafka.common.message.AlterClientQuotasResponseData;
 import org.apache.kafka.common.quota.ClientQuotaAlteration;
 import org.apache.kafka.common.quota.ClientQuotaEntity;
 import org.apache.kafka.common.requests.AlterClientQuotasRequest;
 import org.apache.kafka.common.requests.AlterClientQuotasResponse;
 import org.apache.kafka.common.requests.ApiError;
 
-/** AlterClientQuotas: sets and removes quotas per entity. */
-final class AlterClientQuotasHandler implements RequestHandler {
-  private final Controller controller;
-  private final Executor background;
-
-  /**
-   * @param background validates entities, which may resolve a host name
-   */
-  AlterClientQuotasHandler(Controller controller, Executor background) {
-    this.controller = controller;
-    this.background = background;
-  }
-
+/**
+ * AlterClientQuotas: sets and removes quotas per entity.
+ *
+ * @param background validates entities, which may resolve a host name
+ */
+record AlterClientQuotasHandler(QuotaWriter writer, Executor background) implements RequestHandler {
   @Override
   public void handle(Request request, Responder responder) {
-    AlterClientQuotasRequest requested = request.body(AlterClientQuotasRequest.class);
-    Background.run(background, responder, () -> alter(requested, responder));
+    Background.run(background, responder, () -> alter(request, responder));
   }
 
-  private void alter(AlterClientQuotasRequest requested, Responder responder) {
+  private void alter(Request request, Responder responder) {
+    AlterClientQuotasRequest requested = request.body(AlterClientQuotasRequest.class);
     Map<ClientQuotaEntity, ApiError> errors = new HashMap<>();
     List<QuotaEdit> edits = new ArrayList<>();
     for (ClientQuotaAlteration part : requested.entries()) {
@@ -57,8 +48,11 @@ final class AlterClientQuotasHandler implements RequestHandler {
     }
     edits.removeIf(edit -> errors.get(edit.entity()).isFailure());
     responder.completeWhenDone(
-        controller.alterQuotas(edits, Controller.Mode.of(requested.validateOnly())),
-        done -> response(errors));
+        writer.write(request, edits, requested.validateOnly()),
+        written -> {
+          errors.putAll(written);
+          return AlterClientQuotasResponse.fromQuotaEntities(errors, 0).data();
+        });
   }
 
   private static QuotaEdit edit(ClientQuotaAlteration part) {
@@ -74,9 +68,5 @@ final class AlterClientQuotasHandler implements RequestHandler {
       values.put(op.key(), op.value());
     }
     return new QuotaEdit(part.entity(), values);
-  }
-
-  private static AlterClientQuotasResponseData response(Map<ClientQuotaEntity, ApiError> errors) {
-    return AlterClientQuotasResponse.fromQuotaEntities(errors, 0).data();
   }
 }

@@ -1,85 +1,164 @@
 package io.tidelog.handler.config;
 
-import io.tidelog.config.ConfigEdit;
-import io.tidelog.controller.Controller;
+import io.tidelog.config.ClientMetrics;
+import io.tidelog.config.ConfigSteps;
+import io.tidelog.config.ConfigSteps.Step;
+import io.tidelog.config.ConfigSteps.Verb;
+import io.tidelog.config.ServerConfigs;
+import io.tidelog.config.TopicConfigs;
 import io.tidelog.coordinator.group.GroupConfigs;
+import io.tidelog.handler.common.Unique;
 import io.tidelog.protocol.Request;
 import io.tidelog.protocol.RequestHandler;
 import io.tidelog.protocol.Responder;
 import io.tidelog.security.acl.AccessControl;
+import java.util.ArrayList;
+import java.util.Collection;
+import java.util.HashMap;
+import java.util.LinkedHashMap;
+import java.util.List;
 import java.util.Map;
-import java.util.TreeMap;
-import java.util.TreeSet;
+import java.util.function.Supplier;
+import java.util.stream.Collectors;
+import org.apache.kafka.clients.admin.AlterConfigOp.OpType;
+import org.apache.kafka.common.config.ConfigDef.ConfigKey;
 import org.apache.kafka.common.config.ConfigResource;
+import org.apache.kafka.common.errors.ApiException;
 import org.apache.kafka.common.errors.InvalidRequestException;
-import org.apache.kafka.common.message.AlterConfigsRequestData;
-import org.apache.kafka.common.message.AlterConfigsRequestData.AlterConfigsResource;
-import org.apache.kafka.common.message.AlterConfigsRequestData.AlterableConfig;
 import org.apache.kafka.common.message.AlterConfigsResponseData;
-import org.apache.kafka.common.message.AlterConfigsResponseData.AlterConfigsResourceResponse;
+import org.apache.kafka.common.message.IncrementalAlterConfigsRequestData.AlterableConfig;
+import org.apache.kafka.common.message.IncrementalAlterConfigsResponseData;
+import org.apache.kafka.common.protocol.ApiKeys;
+import org.apache.kafka.common.protocol.ApiMessage;
+import org.apache.kafka.common.protocol.Errors;
 import org.apache.kafka.common.requests.AlterConfigsRequest;
 import org.apache.kafka.common.requests.ApiError;
+import org.apache.kafka.common.requests.IncrementalAlterConfigsRequest;
 
-/** AlterConfigs: replaces all configs of a resource. Omitted configs return to their defaults. */
-final class AlterConfigsHandler implements RequestHandler {
-  private final ConfigWriter writer;
-  private final GroupConfigs groups;
-  private final AccessControl access;
-
-  AlterConfigsHandler(ConfigWriter writer, GroupConfigs groups, AccessControl access) {
-    this.writer = writer;
-    this.groups = groups;
-    this.access = access;
+/**
+ * IncrementalAlterConfigs, which changes individual configs, and AlterConfigs, which replaces all
+ * configs of a resource. Each resource succeeds or fails separately.
+ */
+record AlterConfigsHandler(ConfigWriter writer, Supplier<GroupConfigs> groups, AccessControl access)
+    implements RequestHandler {
+  /** A resource of either request. */
+  private record Entry(byte type, String name, Collection<AlterableConfig> configs) {
+    ConfigResource resource() {
+      return new ConfigResource(ConfigResource.Type.forId(type), name);
+    }
   }
 
   @Override
   public void handle(Request request, Responder responder) {
-    AlterConfigsRequestData requested = request.body(AlterConfigsRequest.class).data();
-    responder.completeWhenDone(
-        ConfigAlterations.of(
-                requested.resources(),
-                AlterConfigsHandler::resource,
-                AlterConfigsHandler::edit,
-                new ConfigAccess(access, request))
-            .checkedBy(groups)
-            .apply(writer, request, Controller.Mode.of(requested.validateOnly())),
-        errors -> response(requested, errors));
-  }
-
-  private static ConfigResource resource(AlterConfigsResource part) {
-    return new ConfigResource(ConfigResource.Type.forId(part.resourceType()), part.resourceName());
-  }
-
-  private static ConfigEdit edit(AlterConfigsResource part) {
-    Map<String, String> wanted = new TreeMap<>();
-    TreeSet<String> withoutValue = new TreeSet<>();
-    for (AlterableConfig config :
-        ConfigAlterations.eachOnce(part.configs(), AlterableConfig::name)) {
-      wanted.put(config.name(), config.value());
-      if (config.value() == null) {
-        withoutValue.add(config.name());
+    List<Entry> entries = new ArrayList<>();
+    boolean validateOnly;
+    if (request.body() instanceof AlterConfigsRequest whole) {
+      validateOnly = whole.validateOnly();
+      for (var part : whole.data().resources()) {
+        // The default operation is SET.
+        List<AlterableConfig> configs =
+            part.configs().stream()
+                .map(each -> new AlterableConfig().setName(each.name()).setValue(each.value()))
+                .toList();
+        entries.add(new Entry(part.resourceType(), part.resourceName(), configs));
+      }
+    } else {
+      var data = request.body(IncrementalAlterConfigsRequest.class).data();
+      validateOnly = data.validateOnly();
+      for (var part : data.resources()) {
+        entries.add(new Entry(part.resourceType(), part.resourceName(), part.configs()));
       }
     }
+    Unique<ConfigResource, Entry> unique = Unique.of(entries, Entry::resource);
+    Map<ConfigResource, ConfigChange> accepted = new LinkedHashMap<>();
+    Map<ConfigResource, ApiError> errors = new HashMap<>();
+    ApiError twice =
+        new ApiError(Errors.INVALID_REQUEST, "Each resource must appear at most once.");
+    unique.duplicates().forEach(resource -> errors.put(resource, twice));
+    for (Entry entry : unique.parts().values()) {
+      ConfigResource resource = entry.resource();
+      try {
+        ConfigChange change = parse(entry, request.apiKey() == ApiKeys.ALTER_CONFIGS);
+        new ConfigAccess(access, request).requireAlter(resource);
+        writer.validate(resource, change);
+        accepted.put(resource, change);
+      } catch (ApiException e) {
+        errors.put(resource, ApiError.fromThrowable(e));
+      }
+    }
+    responder.completeWhenDone(
+        writer.write(request, accepted, validateOnly),
+        written -> {
+          errors.putAll(written);
+          return response(request, entries, errors);
+        });
+  }
+
+  private ConfigChange parse(Entry entry, boolean replacesAll) {
+    if (!Unique.of(entry.configs(), AlterableConfig::name).duplicates().isEmpty()) {
+      throw new InvalidRequestException("Error due to duplicate config keys");
+    }
+    List<String> withoutValue =
+        entry.configs().stream()
+            .filter(
+                config -> config.value() == null && config.configOperation() != OpType.DELETE.id())
+            .map(AlterableConfig::name)
+            .toList();
     if (!withoutValue.isEmpty()) {
       throw new InvalidRequestException(
           "Null value not supported for : " + String.join(", ", withoutValue));
     }
-    return current -> wanted;
+    ConfigResource.Type type = entry.resource().type();
+    return new ConfigChange(
+        new ConfigSteps(
+            entry.configs().stream().map(AlterConfigsHandler::step).toList(),
+            name -> keys(type).get(name)),
+        replacesAll,
+        type == ConfigResource.Type.GROUP ? groups.get()::check : wanted -> {});
   }
 
-  private static AlterConfigsResponseData response(
-      AlterConfigsRequestData requested, Map<ConfigResource, ApiError> errors) {
-    AlterConfigsResponseData body = new AlterConfigsResponseData();
-    for (AlterConfigsResource part : requested.resources()) {
-      ApiError error = errors.get(resource(part));
-      body.responses()
+  private static Map<String, ConfigKey> keys(ConfigResource.Type type) {
+    return switch (type) {
+      case BROKER -> ServerConfigs.keys();
+      case GROUP ->
+          GroupConfigs.keys().stream().collect(Collectors.toMap(key -> key.name, key -> key));
+      case CLIENT_METRICS -> ClientMetrics.keys();
+      default -> TopicConfigs.keys();
+    };
+  }
+
+  private static Step step(AlterableConfig config) {
+    OpType operation = OpType.forId(config.configOperation());
+    if (operation == null) {
+      throw new InvalidRequestException("Unknown operation type " + config.configOperation());
+    }
+    return new Step(Verb.valueOf(operation.name()), config.name(), config.value());
+  }
+
+  private static ApiMessage response(
+      Request request, List<Entry> entries, Map<ConfigResource, ApiError> errors) {
+    AlterConfigsResponseData whole = new AlterConfigsResponseData();
+    IncrementalAlterConfigsResponseData incremental = new IncrementalAlterConfigsResponseData();
+    for (Entry entry : entries) {
+      ApiError error =
+          errors.getOrDefault(entry.resource(), new ApiError(Errors.UNKNOWN_SERVER_ERROR));
+      whole
+          .responses()
           .add(
-              new AlterConfigsResourceResponse()
-                  .setResourceType(part.resourceType())
-                  .setResourceName(part.resourceName())
+              new AlterConfigsResponseData.AlterConfigsResourceResponse()
+                  .setResourceType(entry.type())
+                  .setResourceName(entry.name())
+                  .setErrorCode(error.error().code())
+                  .setErrorMessage(error.message()));
+      incremental
+          .responses()
+          .add(
+              new IncrementalAlterConfigsResponseData.AlterConfigsResourceResponse()
+                  .setResourceType(entry.type())
+                  .setResourceName(entry.name())
                   .setErrorCode(error.error().code())
                   .setErrorMessage(error.message()));
     }
-    return body;
+    return request.apiKey() == ApiKeys.ALTER_CONFIGS ? whole : incremental;
   }
 }

@@ -3,13 +3,18 @@ package io.tidelog.handler.config;
 import io.tidelog.controller.Controller;
 import io.tidelog.coordinator.group.GroupConfigs;
 import io.tidelog.coordinator.group.GroupSettings;
+import io.tidelog.handler.common.ApiErrors;
 import io.tidelog.handler.common.Background;
 import io.tidelog.handler.common.ForwardingHandler;
 import io.tidelog.protocol.RequestHandler;
 import io.tidelog.replica.CombinedNode;
 import io.tidelog.replica.MetadataCache;
+import io.tidelog.security.acl.AccessControl;
+import java.util.LinkedHashMap;
 import java.util.Map;
 import java.util.concurrent.Executor;
+import java.util.function.Supplier;
+import java.util.stream.Collectors;
 import org.apache.kafka.common.protocol.ApiKeys;
 
 /** The entry point of this package. */
@@ -23,29 +28,37 @@ public final class ConfigApis {
   public static Map<ApiKeys, RequestHandler> handlers(
       CombinedNode node, GroupSettings groupSettings, Executor background) {
     MetadataCache cache = node.cache();
-    GroupConfigs groups = new GroupConfigs(groupSettings);
-    ConfigWriter writer;
+    Supplier<GroupConfigs> groups = () -> new GroupConfigs(groupSettings);
+    RequestHandler configs;
     RequestHandler quotas;
     RequestHandler credentials;
     if (node.cluster().isPresent()) {
-      writer = new ForwardedConfigs(node.cluster().get());
+      configs =
+          offLoop(
+              new AlterConfigsHandler(
+                  new ForwardedConfigs(node.cluster().get()), groups, node.access()),
+              background);
       quotas = new ForwardingHandler(node.cluster().get());
       credentials = quotas;
     } else {
       Controller controller = node.controller();
-      writer = (request, edits, mode) -> controller.alterConfigs(edits, mode);
-      quotas = new AlterClientQuotasHandler(controller, background);
+      configs = new AlterConfigsHandler(writerOf(controller), groups, node.access());
+      quotas =
+          new AlterClientQuotasHandler(
+              (request, edits, validateOnly) ->
+                  controller
+                      .alterQuotas(edits, Controller.Mode.of(validateOnly))
+                      .thenApply(done -> Map.of()),
+              background);
       credentials = new AlterUserScramCredentialsHandler(controller);
     }
-    RequestHandler whole = new AlterConfigsHandler(writer, groups, node.access());
-    RequestHandler incremental = new IncrementalAlterConfigsHandler(writer, groups, node.access());
     return Map.of(
         ApiKeys.DESCRIBE_CONFIGS,
         new DescribeConfigsHandler(cache, node.access()),
         ApiKeys.ALTER_CONFIGS,
-        node.cluster().isPresent() ? offLoop(whole, background) : whole,
+        configs,
         ApiKeys.INCREMENTAL_ALTER_CONFIGS,
-        node.cluster().isPresent() ? offLoop(incremental, background) : incremental,
+        configs,
         ApiKeys.LIST_CONFIG_RESOURCES,
         new ListConfigResourcesHandler(cache),
         ApiKeys.DESCRIBE_CLIENT_QUOTAS,
@@ -58,7 +71,41 @@ public final class ConfigApis {
         credentials);
   }
 
-  /** Validation may read key stores. A single node does that on its controller's thread. */
+  /** The controller of a single node validates each change on its own thread. */
+  private static ConfigWriter writerOf(Controller controller) {
+    return (request, changes, validateOnly) ->
+        controller
+            .alterConfigs(new LinkedHashMap<>(changes), Controller.Mode.of(validateOnly))
+            .thenApply(
+                outcomes ->
+                    outcomes.entrySet().stream()
+                        .collect(
+                            Collectors.toMap(
+                                Map.Entry::getKey, each -> ApiErrors.of(each.getValue()))));
+  }
+
+  /** The same handlers, for a controller of a cluster. */
+  public static Map<ApiKeys, RequestHandler> ofController(
+      MetadataCache cache,
+      AccessControl access,
+      ConfigWriter configs,
+      QuotaWriter quotas,
+      Executor background) {
+    // Loading the group coordinator's settings would slow the startup of a controller.
+    Supplier<GroupConfigs> groups =
+        () -> new GroupConfigs(GroupSettings.of(cache.settings().explicit()));
+    RequestHandler alter = offLoop(new AlterConfigsHandler(configs, groups, access), background);
+    return Map.of(
+        ApiKeys.DESCRIBE_CONFIGS,
+        offLoop(new DescribeConfigsHandler(cache, access), background),
+        ApiKeys.ALTER_CONFIGS,
+        alter,
+        ApiKeys.INCREMENTAL_ALTER_CONFIGS,
+        alter,
+        ApiKeys.ALTER_CLIENT_QUOTAS,
+        new AlterClientQuotasHandler(quotas, background));
+  }
+
   private static RequestHandler offLoop(RequestHandler handler, Executor background) {
     return (request, responder) ->
         Background.run(background, responder, () -> handler.handle(request, responder));

@@ -1,19 +1,14 @@
 package io.tidelog.handler.config;
 
-import io.tidelog.config.ConfigEdit;
 import io.tidelog.controller.ClusterControl;
-import io.tidelog.controller.Controller;
 import io.tidelog.controller.Outcome;
 import io.tidelog.protocol.Request;
-import java.util.HashMap;
-import java.util.HashSet;
 import java.util.Map;
 import java.util.Set;
 import java.util.concurrent.CompletableFuture;
 import org.apache.kafka.common.config.ConfigResource;
 import org.apache.kafka.common.message.AlterConfigsRequestData;
 import org.apache.kafka.common.message.IncrementalAlterConfigsRequestData;
-import org.apache.kafka.common.protocol.Errors;
 import org.apache.kafka.common.requests.AbstractRequest;
 import org.apache.kafka.common.requests.AbstractResponse;
 import org.apache.kafka.common.requests.AlterConfigsRequest;
@@ -28,29 +23,23 @@ import org.apache.kafka.common.requests.IncrementalAlterConfigsResponse;
  */
 record ForwardedConfigs(ClusterControl cluster) implements ConfigWriter {
   @Override
-  public CompletableFuture<Map<ConfigResource, Outcome<Void>>> write(
-      Request request, Map<ConfigResource, ConfigEdit> edits, Controller.Mode mode) {
-    Map<ConfigResource, ConfigEdit> local = new HashMap<>(edits);
-    local.keySet().removeIf(resource -> resource.type() == ConfigResource.Type.TOPIC);
-    Map<ConfigResource, Outcome<Void>> outcomes = new HashMap<>(cluster.validateConfigs(local));
-    outcomes.values().removeIf(outcome -> !outcome.isRejected());
-    Set<ConfigResource> accepted = new HashSet<>(edits.keySet());
-    accepted.removeAll(outcomes.keySet());
-    if (accepted.isEmpty()) {
-      return CompletableFuture.completedFuture(outcomes);
+  public void validate(ConfigResource resource, ConfigChange change) {
+    if (resource.type() != ConfigResource.Type.TOPIC) {
+      Outcome<Void> outcome = cluster.validateConfigs(Map.of(resource, change)).get(resource);
+      if (outcome.isRejected()) {
+        throw outcome.error();
+      }
     }
-    return cluster
-        .forward(request, only(accepted, request))
-        .thenApply(
-            response -> {
-              Map<ConfigResource, ApiError> errors = errorsOf(response);
-              for (ConfigResource resource : accepted) {
-                ApiError error =
-                    errors.getOrDefault(resource, new ApiError(Errors.UNKNOWN_SERVER_ERROR));
-                outcomes.put(resource, new Outcome<>(null, error.exception()));
-              }
-              return outcomes;
-            });
+  }
+
+  @Override
+  public CompletableFuture<Map<ConfigResource, ApiError>> write(
+      Request request, Map<ConfigResource, ConfigChange> changes, boolean validateOnly) {
+    return changes.isEmpty()
+        ? CompletableFuture.completedFuture(Map.of())
+        : cluster
+            .forward(request, only(changes.keySet(), request))
+            .thenApply(ForwardedConfigs::errorsOf);
   }
 
   private static Map<ConfigResource, ApiError> errorsOf(AbstractResponse response) {

@@ -13,6 +13,7 @@ import java.util.List;
 import java.util.Map;
 import java.util.Objects;
 import java.util.Set;
+import java.util.concurrent.ConcurrentHashMap;
 import java.util.function.Supplier;
 import org.apache.kafka.common.config.SslConfigs;
 import org.apache.kafka.common.errors.InvalidRequestException;
@@ -34,7 +35,7 @@ public final class Authentication implements Closeable {
   private final Map<String, SecureListener> listeners = new LinkedHashMap<>();
 
   /** The dynamic configs that startup applied and that only a restart can change, by name. */
-  private final Map<String, Stored> untilRestart = new HashMap<>();
+  private final Map<String, Stored> untilRestart = new ConcurrentHashMap<>();
 
   private volatile Supplier<MetadataImage> image = () -> MetadataImage.EMPTY;
 
@@ -93,37 +94,52 @@ public final class Authentication implements Closeable {
    */
   public void follow(MetadataCache cache) throws SecuritySettingException {
     image = cache::image;
-    Map<String, String> stored = dynamicConfigs(cache);
-    if (!stored.isEmpty()) {
-      // Each listener must see the references itself, so that its errors hide their values.
-      Map<String, Stored> applied = new HashMap<>();
-      for (SecureListener listener : listeners.values().toArray(SecureListener[]::new)) {
-        apply(listener, stored, next -> reopen(listener, next, stored, applied));
-      }
-      untilRestart.putAll(applied);
-    }
+    applyAtStartup(dynamicConfigs(cache));
     cache.addListener(
         (delta, next) -> {
           if (delta.configsDelta() != null
               && delta.configsDelta().changes().containsKey(cache.configs().thisBroker())) {
-            reconfigure(dynamicConfigs(cache));
+            // A controller gets its first image only after its listeners have opened.
+            reconfigure(dynamicConfigs(cache), delta.image().isEmpty());
           }
         });
   }
 
-  private void reopen(
-      SecureListener listener,
-      ListenerConfig next,
-      Map<String, String> stored,
-      Map<String, Stored> applied)
-      throws SecuritySettingException {
+  private void applyAtStartup(Map<String, String> stored) throws SecuritySettingException {
+    if (!stored.isEmpty()) {
+      // Each listener must see the references itself, so that its errors hide their values.
+      Map<String, Stored> applied = new HashMap<>();
+      for (SecureListener listener : listeners.values().toArray(SecureListener[]::new)) {
+        apply(
+            listener,
+            stored,
+            next -> {
+              applied.putAll(needingRestart(next, stored));
+              reopen(listener, next);
+            });
+      }
+      untilRestart.putAll(applied);
+    }
+  }
+
+  private static Map<String, Stored> needingRestart(
+      ListenerConfig next, Map<String, String> stored) {
+    Map<String, Stored> found = new HashMap<>();
     stored.forEach(
         (name, text) -> {
-          if (next.uses(name)
-              && SslConfigs.RECONFIGURABLE_CONFIGS.stream().noneMatch(name::endsWith)) {
-            applied.put(name, new Stored(text, next.brokerWide(name)));
+          if (next.uses(name) && !isStore(name)) {
+            found.put(name, new Stored(text, next.brokerWide(name)));
           }
         });
+    return found;
+  }
+
+  private static boolean isStore(String name) {
+    return SslConfigs.RECONFIGURABLE_CONFIGS.stream().anyMatch(name::endsWith);
+  }
+
+  private void reopen(SecureListener listener, ListenerConfig next)
+      throws SecuritySettingException {
     Set<String> changed = listener.changedIn(next);
     if (!changed.isEmpty()) {
       LOG.info(
@@ -149,6 +165,25 @@ public final class Authentication implements Closeable {
     }
   }
 
+  /**
+   * Checks the dynamic configs of a node whose settings and files are unknown here. That node
+   * validates new stores before it uses them.
+   *
+   * @throws InvalidRequestException if another security setting gets a new value
+   */
+  public static void validateForOtherNode(Map<String, String> current, Map<String, String> wanted) {
+    wanted.forEach(
+        (name, value) -> {
+          String plain = name.replaceFirst("^listener\\.name\\.[^.]+\\.", "");
+          if (!value.equals(current.get(name))
+              && isSecuritySetting(plain, !plain.equals(name))
+              && !isStore(name)) {
+            throw new InvalidRequestException(
+                name + " cannot change while the node runs. Edit the settings file and restart.");
+          }
+        });
+  }
+
   /** The security of one of the listeners that this was opened with. */
   public ListenerSecurity of(String listener) {
     return Objects.requireNonNull(listeners.get(listener), listener);
@@ -166,7 +201,8 @@ public final class Authentication implements Closeable {
     listeners.clear();
   }
 
-  private void reconfigure(Map<String, String> dynamic) {
+  /** Another node may have stored the change, so it is validated here too. */
+  private void reconfigure(Map<String, String> dynamic, boolean isStartup) {
     for (String name : untilRestart.keySet()) {
       if (!dynamic.containsKey(name)) {
         LOG.warn(
@@ -176,7 +212,17 @@ public final class Authentication implements Closeable {
     }
     for (SecureListener listener : listeners.values()) {
       try {
-        apply(listener, dynamic, listener::reconfigure);
+        apply(
+            listener,
+            dynamic,
+            next -> {
+              if (isStartup) {
+                untilRestart.putAll(needingRestart(next, dynamic));
+              } else {
+                listener.validate(next);
+              }
+              listener.reconfigure(next);
+            });
       } catch (SecuritySettingException e) {
         LOG.error("The previous security settings stay in use. {}", e.getMessage());
       }

@@ -2,41 +2,39 @@ package io.tidelog.cluster.controller;
 
 import io.tidelog.cluster.net.NodeContext;
 import io.tidelog.cluster.raft.RaftNode;
+import io.tidelog.controller.QuotaEdit;
 import io.tidelog.handler.admin.AdminApis;
 import io.tidelog.handler.admin.TopicWriter;
-import io.tidelog.handler.config.ControllerConfigApis;
+import io.tidelog.handler.config.ConfigApis;
+import io.tidelog.handler.config.ConfigWriter;
 import io.tidelog.handler.token.TokenApis;
 import io.tidelog.handler.token.TokenWriter;
 import io.tidelog.protocol.Request;
 import io.tidelog.protocol.RequestHandler;
 import io.tidelog.security.acl.AccessControl;
-import java.util.AbstractMap.SimpleEntry;
 import java.util.EnumMap;
-import java.util.HashMap;
+import java.util.List;
 import java.util.Map;
 import java.util.Set;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.Executor;
 import java.util.function.Function;
-import org.apache.kafka.clients.admin.AlterConfigOp.OpType;
-import org.apache.kafka.common.config.ConfigResource;
+import java.util.stream.Collectors;
 import org.apache.kafka.common.message.CreateDelegationTokenRequestData;
 import org.apache.kafka.common.message.ExpireDelegationTokenRequestData;
-import org.apache.kafka.common.message.IncrementalAlterConfigsRequestData;
 import org.apache.kafka.common.message.RenewDelegationTokenRequestData;
 import org.apache.kafka.common.message.UnregisterBrokerResponseData;
 import org.apache.kafka.common.message.UnregisterControllerResponseData;
 import org.apache.kafka.common.protocol.ApiKeys;
 import org.apache.kafka.common.protocol.ApiMessage;
 import org.apache.kafka.common.protocol.Errors;
+import org.apache.kafka.common.quota.ClientQuotaAlteration;
+import org.apache.kafka.common.quota.ClientQuotaEntity;
 import org.apache.kafka.common.requests.AlterClientQuotasRequest;
-import org.apache.kafka.common.requests.AlterClientQuotasResponse;
-import org.apache.kafka.common.requests.AlterConfigsRequest;
 import org.apache.kafka.common.requests.AlterPartitionReassignmentsRequest;
 import org.apache.kafka.common.requests.AlterUserScramCredentialsRequest;
 import org.apache.kafka.common.requests.ApiError;
 import org.apache.kafka.common.requests.ElectLeadersRequest;
-import org.apache.kafka.common.requests.IncrementalAlterConfigsRequest;
 import org.apache.kafka.common.requests.ListPartitionReassignmentsRequest;
 import org.apache.kafka.common.requests.UnregisterBrokerRequest;
 import org.apache.kafka.common.requests.UnregisterControllerRequest;
@@ -70,15 +68,10 @@ final class AdminHandlers {
   /** A new map. */
   Map<ApiKeys, RequestHandler> handlers(boolean isForwarded) {
     Executor background = context.around().scheduler()::execute;
+    ConfigWriter configs = new QuorumConfigs(controller, image, context.host(), isForwarded);
     Map<ApiKeys, RequestHandler> handlers =
         new EnumMap<>(
-            ControllerConfigApis.handlers(
-                image.cache(),
-                access,
-                (request, resources) ->
-                    image.whenVisible(alterConfigs(request, resources, isForwarded)),
-                isForwarded,
-                background));
+            ConfigApis.ofController(image.cache(), access, configs, this::alterQuotas, background));
     handlers.putAll(AdminApis.acls(access, background));
     TopicWriter topics =
         new QuorumTopics(controller, image, partitions, context.time(), isForwarded);
@@ -99,7 +92,7 @@ final class AdminHandlers {
     handlers.put(ApiKeys.ALTER_PARTITION_REASSIGNMENTS, change(this::reassign));
     handlers.put(ApiKeys.ELECT_LEADERS, change(this::electLeaders));
     handlers.put(ApiKeys.UPDATE_FEATURES, change(this::updateFeatures));
-    handlers.put(ApiKeys.ALTER_CLIENT_QUOTAS, change(this::alterQuotas));
+
     handlers.put(ApiKeys.ALTER_USER_SCRAM_CREDENTIALS, change(this::alterCredentials));
     handlers.put(ApiKeys.UNREGISTER_BROKER, change(this::unregisterBroker));
     handlers.put(ApiKeys.UNREGISTER_CONTROLLER, change(this::unregisterController));
@@ -159,11 +152,16 @@ final class AdminHandlers {
         Contexts.of(request), request.body(UpdateFeaturesRequest.class).data());
   }
 
-  private CompletableFuture<? extends ApiMessage> alterQuotas(Request request) {
-    AlterClientQuotasRequest body = request.body(AlterClientQuotasRequest.class);
-    return controller
-        .alterClientQuotas(Contexts.of(request), body.entries(), body.validateOnly())
-        .thenApply(errors -> AlterClientQuotasResponse.fromQuotaEntities(errors, 0).data());
+  private CompletableFuture<Map<ClientQuotaEntity, ApiError>> alterQuotas(
+      Request request, List<QuotaEdit> edits, boolean validateOnly) {
+    Set<ClientQuotaEntity> accepted =
+        edits.stream().map(QuotaEdit::entity).collect(Collectors.toSet());
+    List<ClientQuotaAlteration> entries =
+        request.body(AlterClientQuotasRequest.class).entries().stream()
+            .filter(entry -> accepted.contains(entry.entity()))
+            .toList();
+    return image.whenVisible(
+        controller.alterClientQuotas(Contexts.of(request), entries, validateOnly));
   }
 
   private CompletableFuture<? extends ApiMessage> alterCredentials(Request request) {
@@ -183,40 +181,5 @@ final class AdminHandlers {
     return controller
         .unregisterController(Contexts.of(request), id)
         .thenApply(done -> new UnregisterControllerResponseData());
-  }
-
-  /** Passes on the steps, not their result, so that concurrent changes do not undo each other. */
-  private CompletableFuture<Map<ConfigResource, ApiError>> alterConfigs(
-      Request request, Set<ConfigResource> resources, boolean isForwarded) {
-    if (request.body() instanceof AlterConfigsRequest whole) {
-      Map<ConfigResource, Map<String, String>> wanted = new HashMap<>();
-      for (var part : whole.data().resources()) {
-        Map<String, String> configs = new HashMap<>();
-        part.configs().forEach(config -> configs.put(config.name(), config.value()));
-        wanted.put(resource(part.resourceType(), part.resourceName()), configs);
-      }
-      wanted.keySet().retainAll(resources);
-      return controller.legacyAlterConfigs(
-          Contexts.of(request), wanted, whole.validateOnly(), isForwarded);
-    }
-    IncrementalAlterConfigsRequestData body =
-        request.body(IncrementalAlterConfigsRequest.class).data();
-    Map<ConfigResource, Map<String, Map.Entry<OpType, String>>> changes = new HashMap<>();
-    for (var part : body.resources()) {
-      Map<String, Map.Entry<OpType, String>> steps = new HashMap<>();
-      for (var config : part.configs()) {
-        steps.put(
-            config.name(),
-            new SimpleEntry<>(OpType.forId(config.configOperation()), config.value()));
-      }
-      changes.put(resource(part.resourceType(), part.resourceName()), steps);
-    }
-    changes.keySet().retainAll(resources);
-    return controller.incrementalAlterConfigs(
-        Contexts.of(request), changes, body.validateOnly(), isForwarded);
-  }
-
-  private static ConfigResource resource(byte type, String name) {
-    return new ConfigResource(ConfigResource.Type.forId(type), name);
   }
 }

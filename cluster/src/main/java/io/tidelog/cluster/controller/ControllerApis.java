@@ -20,7 +20,7 @@ import org.apache.kafka.controller.QuorumController;
 /** All APIs of a controller listener. */
 final class ControllerApis implements Dispatcher {
   private final Dispatcher direct;
-  private final Dispatcher metered;
+  private final Quotas metered;
 
   ControllerApis(
       NodeContext context,
@@ -59,6 +59,10 @@ final class ControllerApis implements Dispatcher {
                 nodes,
                 Map.of(ApiKeys.ENVELOPE, new EnvelopeHandler(context, controller, forwarded))));
     metered = Quotas.over(image.cache(), context.around().clock(), direct);
+  }
+
+  Quotas quotas() {
+    return metered;
   }
 
   @Override

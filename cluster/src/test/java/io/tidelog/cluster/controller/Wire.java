@@ -46,19 +46,26 @@ final class Wire implements Closeable {
 
   /** The header and the body, at the latest version. */
   static ByteBuffer serialize(ApiMessage body) {
-    RequestHeader header = header(body);
+    return serialize(header(body), body);
+  }
+
+  private static ByteBuffer serialize(RequestHeader header, ApiMessage body) {
     return RequestUtils.serialize(header.data(), header.headerVersion(), body, header.apiVersion());
   }
 
   AbstractResponse send(ApiMessage body) throws IOException {
-    ByteBuffer request = serialize(body);
+    return send(body, header(body).apiVersion());
+  }
+
+  AbstractResponse send(ApiMessage body, short version) throws IOException {
+    RequestHeader header = new RequestHeader(ApiKeys.forId(body.apiKey()), version, "test", 7);
+    ByteBuffer request = serialize(header, body);
     int size = request.remaining();
     socket
         .getOutputStream()
         .write(ByteBuffer.allocate(Integer.BYTES + size).putInt(size).put(request).array());
     DataInputStream in = new DataInputStream(socket.getInputStream());
-    return AbstractResponse.parseResponse(
-        ByteBuffer.wrap(in.readNBytes(in.readInt())), header(body));
+    return AbstractResponse.parseResponse(ByteBuffer.wrap(in.readNBytes(in.readInt())), header);
   }
 
   @Override

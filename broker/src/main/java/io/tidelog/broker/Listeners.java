@@ -1,8 +1,11 @@
 package io.tidelog.broker;
 
 import io.tidelog.net.ListenerSecurity;
+import io.tidelog.net.NetEvents;
 import io.tidelog.net.NetSettings;
-import io.tidelog.replica.CombinedNode;
+import io.tidelog.net.Server;
+import io.tidelog.protocol.Dispatcher;
+import io.tidelog.quota.Quotas;
 import io.tidelog.replica.MetadataCache;
 import io.tidelog.security.auth.Authentication;
 import java.io.Closeable;
@@ -12,25 +15,38 @@ import java.util.HashMap;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
+import java.util.function.Function;
+import java.util.function.LongSupplier;
 import org.apache.kafka.common.security.auth.SecurityProtocol;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
-/** Gives each listener its TLS and SASL. It loads no security class unless a listener needs one. */
-final class SecuredListeners implements Closeable {
-  private static final Logger LOG = LoggerFactory.getLogger(SecuredListeners.class);
+/**
+ * The listeners of a node's broker, or those of its controller. Each gets its TLS, its SASL and its
+ * connection limits here. No security class is loaded unless a listener needs one.
+ */
+final class Listeners implements Closeable {
+  private static final Logger LOG = LoggerFactory.getLogger(Listeners.class);
 
+  private final BrokerSettings settings;
+  private final List<Listener> listeners;
   private final Map<String, SecurityProtocol> protocols;
 
   /** Null if all listeners are plain. */
   private final Authentication authentication;
 
-  /** Loads the stores and JAAS configurations. Call it before any data directory changes. */
-  SecuredListeners(BrokerSettings settings, List<Listener> listeners, InstantSource clock)
+  /**
+   * Checks the ports, and loads the stores and JAAS configurations. Call it before any data
+   * directory changes.
+   */
+  Listeners(BrokerSettings settings, List<Listener> listeners, InstantSource clock)
       throws IOException {
+    this.settings = settings;
+    this.listeners = listeners;
     protocols = new LinkedHashMap<>();
     Map<String, SecurityProtocol> secured = settings.protocols().secured();
     for (Listener listener : listeners) {
+      Server.requireFree(settings.net(listener));
       if (secured.containsKey(listener.name())) {
         protocols.put(listener.name(), secured.get(listener.name()));
       }
@@ -40,17 +56,47 @@ final class SecuredListeners implements Closeable {
   }
 
   /** Takes credentials and dynamic configs from the node's metadata. */
-  void follow(CombinedNode node) throws IOException {
-    if (authentication != null) {
-      follow(node.cache());
-      node.control().checkBrokerConfigsWith(authentication::validate);
-    }
-  }
-
   void follow(MetadataCache cache) throws IOException {
     if (authentication != null) {
       authentication.follow(cache);
     }
+  }
+
+  /** Throws an API exception if a listener could not use these dynamic configs of its node. */
+  void validate(Map<String, String> dynamic) {
+    if (authentication != null) {
+      authentication.validate(dynamic);
+    }
+  }
+
+  /**
+   * Opens the listeners.
+   *
+   * @param quotas limits the connections
+   * @param events counts for the listener of this name
+   * @param parts closes them
+   */
+  Map<String, Server> open(
+      Dispatcher dispatcher,
+      Quotas quotas,
+      Function<String, NetEvents> events,
+      LongSupplier nanoClock,
+      Parts parts)
+      throws IOException {
+    Map<String, Server> servers = new LinkedHashMap<>();
+    for (Listener listener : listeners) {
+      String name = listener.name();
+      Server server =
+          Server.start(
+              secure(settings.net(listener)),
+              dispatcher,
+              events.apply(name),
+              nanoClock,
+              quotas.gate(name));
+      parts.add(server::close);
+      servers.put(name, server);
+    }
+    return servers;
   }
 
   /** The security of each listener that has any. Call it after {@link #follow}. */

@@ -20,7 +20,7 @@ import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
 
-class SecuredListenersTest {
+class ListenersTest {
   private static final Identity BROKER = new TestAuthority("CN=Test CA").issue("CN=localhost");
 
   /** Nothing is bound here. */
@@ -50,8 +50,8 @@ class SecuredListenersTest {
                 "sasl.enabled.mechanisms",
                 "SCRAM-SHA-512"));
     try (CapturedLog log = CapturedLog.start();
-        SecuredListeners listeners =
-            new SecuredListeners(settings, settings.listeners(), InstantSource.system())) {
+        Listeners listeners =
+            new Listeners(settings, settings.listeners(), InstantSource.system())) {
       listeners.secure(settings.net(settings.listeners().get(0)));
 
       assertThat(log.linesWith("without authentication")).hasSize(warnings);
