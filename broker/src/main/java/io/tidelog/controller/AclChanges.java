@@ -10,6 +10,7 @@ import java.util.List;
 import java.util.Map;
 import java.util.Set;
 import java.util.random.RandomGenerator;
+import java.util.stream.Collectors;
 import org.apache.kafka.common.Uuid;
 import org.apache.kafka.common.acl.AclBinding;
 import org.apache.kafka.common.acl.AclBindingFilter;
@@ -28,7 +29,7 @@ import org.apache.kafka.server.authorizer.internals.CidrUtils;
 import org.apache.kafka.server.common.ApiMessageAndVersion;
 
 /** Decides the records that create and delete ACLs. */
-final class AclChanges {
+public final class AclChanges {
   static final int MAX_ACLS = 100_000;
 
   /** Kafka's limit for the records of one operation. */
@@ -45,7 +46,7 @@ final class AclChanges {
     Set<StandardAcl> existing = new HashSet<>(image.acls().acls().values());
     List<ApiMessageAndVersion> records = new ArrayList<>();
     List<AclCreateResult> results = new ArrayList<>();
-    long chars = 0;
+
     for (AclBinding binding : acls) {
       try {
         validate(image, binding);
@@ -58,22 +59,38 @@ final class AclChanges {
         records.add(
             MetadataRecords.version0(
                 new StandardAclWithId(unusedId(image, random), acl).toRecord()));
-        chars +=
-            (long) acl.resourceName().length() + acl.principal().length() + acl.host().length();
       }
       results.add(AclCreateResult.SUCCESS);
     }
-    if (records.size() > MAX_ACLS_PER_REQUEST || chars > MAX_CHARS_PER_REQUEST) {
+    return new ControllerResult<>(records, results);
+  }
+
+  /** Throws if the ACLs that the image lacks are too many, for one request or in total. */
+  public static void checkLimits(MetadataImage image, List<AclBinding> acls) {
+    Set<StandardAcl> added =
+        acls.stream()
+            .map(StandardAcl::fromAclBinding)
+            .collect(Collectors.toCollection(HashSet::new));
+    image.acls().acls().values().forEach(added::remove);
+    long chars =
+        added.stream()
+            .mapToLong(
+                acl ->
+                    (long) acl.resourceName().length()
+                        + acl.principal().length()
+                        + acl.host().length())
+            .sum();
+    int total = image.acls().acls().size() + added.size();
+    if (added.size() > MAX_ACLS_PER_REQUEST || chars > MAX_CHARS_PER_REQUEST) {
       throw new PolicyViolationException(
           "One request can create at most %d ACLs with %d characters of text. Split the request."
               .formatted(MAX_ACLS_PER_REQUEST, MAX_CHARS_PER_REQUEST));
     }
-    if (!records.isEmpty() && existing.size() > MAX_ACLS) {
+    if (!added.isEmpty() && total > MAX_ACLS) {
       throw new PolicyViolationException(
           "The broker would have %d ACLs, but the limit is %d. Use prefixed patterns, or delete ACLs."
-              .formatted(existing.size(), MAX_ACLS));
+              .formatted(total, MAX_ACLS));
     }
-    return new ControllerResult<>(records, results);
   }
 
   private static Uuid unusedId(MetadataImage image, RandomGenerator random) {

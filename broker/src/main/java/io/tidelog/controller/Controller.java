@@ -322,7 +322,7 @@ public final class Controller implements ControlPlane {
     return queue.submit(image -> CredentialAlteration.decide(image, request));
   }
 
-  /** Creates ACLs; returns a result for each. Fails if the request exceeds a limit. */
+  /** Creates ACLs; returns a result for each. */
   public CompletableFuture<List<AclCreateResult>> createAcls(List<AclBinding> acls) {
     return queue.submit(image -> AclChanges.create(image, acls, random));
   }

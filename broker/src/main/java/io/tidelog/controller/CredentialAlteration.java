@@ -111,9 +111,7 @@ final class CredentialAlteration {
           "The iteration count is %d, expected %d to %d"
               .formatted(iterations, rules.minIterations(), MAX_ITERATIONS));
     }
-    if (request.saltedPassword().length == 0) {
-      throw new UnacceptableCredentialException("The salted password is empty");
-    }
+
     try {
       return new ScramFormatter(rules)
           .generateCredential(request.salt(), request.saltedPassword(), iterations);

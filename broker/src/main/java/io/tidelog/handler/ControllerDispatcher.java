@@ -9,9 +9,7 @@ import io.tidelog.protocol.Responder;
 import io.tidelog.protocol.SupportedApis;
 import io.tidelog.security.acl.AccessControl;
 import io.tidelog.security.acl.ControllerRules;
-import io.tidelog.security.acl.RequestGate;
 import java.util.ArrayList;
-import java.util.EnumMap;
 import java.util.List;
 import java.util.Map;
 import org.apache.kafka.common.errors.AuthorizerNotReadyException;
@@ -23,9 +21,8 @@ import org.slf4j.LoggerFactory;
 public final class ControllerDispatcher implements Dispatcher {
   private static final Logger LOG = LoggerFactory.getLogger(ControllerDispatcher.class);
 
-  private final Map<ApiKeys, RequestHandler> handlers = new EnumMap<>(ApiKeys.class);
   private final PeerFaults faults = new PeerFaults(LOG::warn, System::nanoTime);
-  private final SupportedApis supportedApis;
+  private final RequestDispatcher routes;
 
   /**
    * Supports ApiVersions, the SASL APIs and every stable version of the APIs that have a handler.
@@ -37,28 +34,19 @@ public final class ControllerDispatcher implements Dispatcher {
       BrokerFacts facts, AccessControl access, List<Map<ApiKeys, RequestHandler>> families) {
     List<Map<ApiKeys, RequestHandler>> all = new ArrayList<>(families);
     all.add(SaslApis.handlers());
-    SupportedApis.Builder supported = SupportedApis.builder();
-    for (Map<ApiKeys, RequestHandler> family : all) {
-      family.forEach(
-          (api, handler) -> {
-            supported.add(api);
-            handlers.put(api, RequestGate.before(handler, ControllerRules.of(api), access));
-          });
-    }
-    supportedApis = supported.build();
-    handlers.put(ApiKeys.API_VERSIONS, new ApiVersionsHandler(supportedApis, facts));
+    routes = new RequestDispatcher(facts, access, ControllerRules::of, all);
   }
 
   @Override
   public SupportedApis supportedApis() {
-    return supportedApis;
+    return routes.supportedApis();
   }
 
   /** A handler must have read the request's views of the receive buffer when it returns. */
   @Override
   public void dispatch(Request request, Responder responder) {
     try {
-      handlers.get(request.apiKey()).handle(request, responder);
+      routes.handlerOf(request.apiKey()).handle(request, responder);
     } catch (AuthorizerNotReadyException e) {
       faults.log(
           request.peer(),

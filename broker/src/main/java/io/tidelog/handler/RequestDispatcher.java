@@ -13,6 +13,7 @@ import io.tidelog.security.acl.RequestGate;
 import java.util.EnumMap;
 import java.util.List;
 import java.util.Map;
+import java.util.function.Function;
 import org.apache.kafka.common.protocol.ApiKeys;
 
 /**
@@ -36,11 +37,19 @@ public final class RequestDispatcher implements Dispatcher {
    */
   public RequestDispatcher(
       BrokerFacts facts, AccessControl access, List<Map<ApiKeys, RequestHandler>> families) {
+    this(facts, access, ApiRules::of, families);
+  }
+
+  RequestDispatcher(
+      BrokerFacts facts,
+      AccessControl access,
+      Function<ApiKeys, AccessRule> rules,
+      List<Map<ApiKeys, RequestHandler>> families) {
     SupportedApis.Builder supported = SupportedApis.builder();
     for (Map<ApiKeys, RequestHandler> family : families) {
       for (ApiKeys api : family.keySet()) {
         supported.add(api);
-        AccessRule rule = ApiRules.of(api);
+        AccessRule rule = rules.apply(api);
         RequestHandler handler = family.get(api);
         handlers.put(
             api, access.isEnforced() ? RequestGate.before(handler, rule, access) : handler);
@@ -48,6 +57,10 @@ public final class RequestDispatcher implements Dispatcher {
     }
     supportedApis = supported.build();
     handlers.put(ApiKeys.API_VERSIONS, new ApiVersionsHandler(supportedApis, facts));
+  }
+
+  RequestHandler handlerOf(ApiKeys api) {
+    return handlers.get(api);
   }
 
   @Override

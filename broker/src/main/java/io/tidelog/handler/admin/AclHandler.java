@@ -1,10 +1,11 @@
 package io.tidelog.handler.admin;
 
+import io.tidelog.controller.AclChanges;
 import io.tidelog.handler.common.Background;
 import io.tidelog.protocol.Request;
 import io.tidelog.protocol.RequestHandler;
 import io.tidelog.protocol.Responder;
-import io.tidelog.security.acl.AccessControl;
+import io.tidelog.replica.MetadataCache;
 import io.tidelog.security.acl.ConfiguredAuthorizer;
 import java.util.Iterator;
 import java.util.List;
@@ -32,23 +33,11 @@ import org.apache.kafka.server.authorizer.AclCreateResult;
 /**
  * DescribeAcls, CreateAcls and DeleteAcls on a broker with an authorizer. The authorizer stores the
  * ACLs; StandardAuthorizer has applied a change before the response is sent.
+ *
+ * @param background calls the authorizer, which may scan all ACLs or wait for its own storage
  */
-final class AclHandler implements RequestHandler {
-  private final ConfiguredAuthorizer authorizer;
-  private final Executor background;
-
-  private AclHandler(ConfiguredAuthorizer authorizer, Executor background) {
-    this.authorizer = authorizer;
-    this.background = background;
-  }
-
-  /**
-   * @param background calls the authorizer, which may scan all ACLs or wait for its own storage
-   */
-  static RequestHandler of(AccessControl access, Executor background) {
-    return new AclHandler(access.authorizer().orElseThrow(), background);
-  }
-
+record AclHandler(MetadataCache cache, ConfiguredAuthorizer authorizer, Executor background)
+    implements RequestHandler {
   @Override
   public void handle(Request request, Responder responder) {
     Background.run(
@@ -73,6 +62,7 @@ final class AclHandler implements RequestHandler {
   private CompletableFuture<CreateAclsResponseData> create(Request request) {
     List<AclBinding> all = bindings(request.body(CreateAclsRequest.class));
     List<AclBinding> valid = all.stream().filter(acl -> check(acl).isSuccess()).toList();
+    AclChanges.checkLimits(cache.image(), valid);
     return authorizer
         .createAcls(request, valid)
         .thenApply(

@@ -52,10 +52,11 @@ public final class AdminApis {
   }
 
   /** The handlers of the ACL APIs, on a broker and on a controller. */
-  public static Map<ApiKeys, RequestHandler> acls(AccessControl access, Executor background) {
+  public static Map<ApiKeys, RequestHandler> acls(
+      MetadataCache cache, AccessControl access, Executor background) {
     RequestHandler acls =
         access.isEnforced()
-            ? AclHandler.of(access, background)
+            ? new AclHandler(cache, access.authorizer().orElseThrow(), background)
             : AdminApis::rejectWithoutAuthorizer;
     return Map.of(
         ApiKeys.DESCRIBE_ACLS, acls, ApiKeys.CREATE_ACLS, acls, ApiKeys.DELETE_ACLS, acls);
@@ -89,7 +90,7 @@ public final class AdminApis {
         new AlterReplicaLogDirsHandler(cache, node.logDirs(), background));
 
     handlers.put(ApiKeys.DESCRIBE_CLUSTER, new DescribeClusterHandler(cache, address, access));
-    handlers.putAll(acls(access, background));
+    handlers.putAll(acls(cache, access, background));
     if (node.cluster().isPresent()) {
       RequestHandler forwarding = new ForwardingHandler(node.cluster().get());
       FORWARDED.forEach(api -> handlers.put(api, forwarding));

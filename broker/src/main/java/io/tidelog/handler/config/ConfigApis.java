@@ -50,7 +50,9 @@ public final class ConfigApis {
                       .alterQuotas(edits, Controller.Mode.of(validateOnly))
                       .thenApply(done -> Map.of()),
               background);
-      credentials = new AlterUserScramCredentialsHandler(controller);
+      credentials =
+          new AlterUserScramCredentialsHandler(
+              AlterUserScramCredentialsHandler.writerOf(controller));
     }
     return Map.of(
         ApiKeys.DESCRIBE_CONFIGS,
@@ -90,6 +92,7 @@ public final class ConfigApis {
       AccessControl access,
       ConfigWriter configs,
       QuotaWriter quotas,
+      CredentialWriter credentials,
       Executor background) {
     // Loading the group coordinator's settings would slow the startup of a controller.
     Supplier<GroupConfigs> groups =
@@ -103,7 +106,9 @@ public final class ConfigApis {
         ApiKeys.INCREMENTAL_ALTER_CONFIGS,
         alter,
         ApiKeys.ALTER_CLIENT_QUOTAS,
-        new AlterClientQuotasHandler(quotas, background));
+        new AlterClientQuotasHandler(quotas, background),
+        ApiKeys.ALTER_USER_SCRAM_CREDENTIALS,
+        new AlterUserScramCredentialsHandler(credentials));
   }
 
   private static RequestHandler offLoop(RequestHandler handler, Executor background) {

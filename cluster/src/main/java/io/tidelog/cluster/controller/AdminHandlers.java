@@ -7,6 +7,7 @@ import io.tidelog.handler.admin.AdminApis;
 import io.tidelog.handler.admin.TopicWriter;
 import io.tidelog.handler.config.ConfigApis;
 import io.tidelog.handler.config.ConfigWriter;
+import io.tidelog.handler.config.CredentialWriter;
 import io.tidelog.handler.token.TokenApis;
 import io.tidelog.handler.token.TokenWriter;
 import io.tidelog.protocol.Request;
@@ -32,7 +33,6 @@ import org.apache.kafka.common.quota.ClientQuotaAlteration;
 import org.apache.kafka.common.quota.ClientQuotaEntity;
 import org.apache.kafka.common.requests.AlterClientQuotasRequest;
 import org.apache.kafka.common.requests.AlterPartitionReassignmentsRequest;
-import org.apache.kafka.common.requests.AlterUserScramCredentialsRequest;
 import org.apache.kafka.common.requests.ApiError;
 import org.apache.kafka.common.requests.ElectLeadersRequest;
 import org.apache.kafka.common.requests.ListPartitionReassignmentsRequest;
@@ -69,10 +69,14 @@ final class AdminHandlers {
   Map<ApiKeys, RequestHandler> handlers(boolean isForwarded) {
     Executor background = context.around().scheduler()::execute;
     ConfigWriter configs = new QuorumConfigs(controller, image, context.host(), isForwarded);
+    CredentialWriter credentials =
+        (request, accepted) ->
+            image.whenVisible(controller.alterUserScramCredentials(Contexts.of(request), accepted));
     Map<ApiKeys, RequestHandler> handlers =
         new EnumMap<>(
-            ConfigApis.ofController(image.cache(), access, configs, this::alterQuotas, background));
-    handlers.putAll(AdminApis.acls(access, background));
+            ConfigApis.ofController(
+                image.cache(), access, configs, this::alterQuotas, credentials, background));
+    handlers.putAll(AdminApis.acls(image.cache(), access, background));
     TopicWriter topics =
         new QuorumTopics(controller, image, partitions, context.time(), isForwarded);
     handlers.putAll(AdminApis.topics(image.cache(), topics, access));
@@ -93,7 +97,6 @@ final class AdminHandlers {
     handlers.put(ApiKeys.ELECT_LEADERS, change(this::electLeaders));
     handlers.put(ApiKeys.UPDATE_FEATURES, change(this::updateFeatures));
 
-    handlers.put(ApiKeys.ALTER_USER_SCRAM_CREDENTIALS, change(this::alterCredentials));
     handlers.put(ApiKeys.UNREGISTER_BROKER, change(this::unregisterBroker));
     handlers.put(ApiKeys.UNREGISTER_CONTROLLER, change(this::unregisterController));
     return handlers;
@@ -162,11 +165,6 @@ final class AdminHandlers {
             .toList();
     return image.whenVisible(
         controller.alterClientQuotas(Contexts.of(request), entries, validateOnly));
-  }
-
-  private CompletableFuture<? extends ApiMessage> alterCredentials(Request request) {
-    return controller.alterUserScramCredentials(
-        Contexts.of(request), request.body(AlterUserScramCredentialsRequest.class).data());
   }
 
   private CompletableFuture<? extends ApiMessage> unregisterBroker(Request request) {

@@ -107,7 +107,8 @@ class ControllerListenerTest {
       assertThat(set(controller, "2", "listener.name.controller.ssl.client.auth", "none"))
           .containsExactly(Errors.INVALID_REQUEST);
       assertThat(set(controller, "2", "listener.name.controller.ssl.keystore.type", "PEM"))
-          .containsExactly(Errors.NONE);
+          .as("QuorumController has got the change")
+          .containsExactly(Errors.BROKER_ID_NOT_REGISTERED);
     }
   }
 
