@@ -8,7 +8,8 @@
  * security.acl, Kafka's message and request classes, slf4j.
  *
  * <p>Threads: handlers are stateless and run on the event loops. The controller's thread completes
- * the response to a change. Quota entities are validated on a background thread.
+ * the response to a change. Quota entities, and configs in a cluster, are validated on a background
+ * thread.
  */
 @Internal
 package io.tidelog.handler.config;
