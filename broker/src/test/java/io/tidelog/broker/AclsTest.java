@@ -287,18 +287,19 @@ class AclsTest {
   @Test
   @Tag("long")
   void the_number_of_acls_is_limited() throws Exception {
-    try (TestBroker broker = TestBroker.start(directory)) {
-      assertThatThrownBy(() -> grant(broker, many("a", 10_001)))
+    try (TestBroker broker = TestBroker.start(settings().with("super.users", ME));
+        Admin admin = Admin.create(client(broker))) {
+      assertThatThrownBy(() -> admin.createAcls(List.of(many("a", 10_001))).all().get())
           .hasCauseInstanceOf(PolicyViolationException.class)
           .hasMessageContaining("10000");
-      assertThatThrownBy(() -> grant(broker, many("a".repeat(300), 10_000)))
+      assertThatThrownBy(() -> admin.createAcls(List.of(many("a".repeat(300), 10_000))).all().get())
           .hasCauseInstanceOf(PolicyViolationException.class)
           .hasMessageContaining("characters");
-      grant(broker, many("a".repeat(150), 10_000));
+      admin.createAcls(List.of(many("a".repeat(150), 10_000))).all().get();
       for (int request = 1; request < 10; request++) {
         grant(broker, many(request + "-", 10_000));
       }
-      assertThatThrownBy(() -> grant(broker, MAY_READ))
+      assertThatThrownBy(() -> admin.createAcls(List.of(MAY_READ)).all().get())
           .hasCauseInstanceOf(PolicyViolationException.class)
           .hasMessageContaining("100000");
       assertThatThrownBy(
