@@ -49,7 +49,7 @@ public enum StartupError {
   UNSUPPORTED_METADATA,
   /** A partition has records in message format 0 or 1. */
   UNSUPPORTED_MESSAGE_FORMAT,
-  /** A topic uses tiered storage, or has a config value that the engine rejects. */
+  /** A topic uses tiered storage. */
   UNSUPPORTED_TOPIC_CONFIG,
   /** The metadata log cannot be read. */
   UNREADABLE_METADATA_LOG,

@@ -29,7 +29,7 @@ public final class RejectedDirectoryException extends IOException {
     UNSUPPORTED_METADATA,
     /** A partition starts in message format v0 or v1. */
     UNSUPPORTED_MESSAGE_FORMAT,
-    /** A topic uses tiered storage or has a config value that is not supported. */
+    /** A topic uses tiered storage. */
     UNSUPPORTED_TOPIC_CONFIG,
     /** The metadata log cannot be opened or read to its end. */
     UNREADABLE_METADATA_LOG,

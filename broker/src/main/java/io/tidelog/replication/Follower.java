@@ -53,6 +53,7 @@ public final class Follower {
   private String problem;
   private volatile long leaderHighWatermark = -1;
   private volatile boolean isOutOfSpace;
+  private volatile String stallReason;
   private volatile boolean isClosed;
 
   /** What the fetcher does next for this partition. */
@@ -432,6 +433,15 @@ public final class Follower {
   /** Why the last result was {@link Next#BACK_OFF}; otherwise null. */
   public String problem() {
     return problem;
+  }
+
+  /** Why fetches keep failing; null while they work. Any thread may ask. */
+  public String stallReason() {
+    return stallReason;
+  }
+
+  public void setStallReason(String reason) {
+    stallReason = reason;
   }
 
   /** Whether a write has failed on a full disk, and no append has succeeded since. */

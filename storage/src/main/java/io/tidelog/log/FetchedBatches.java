@@ -21,6 +21,7 @@ final class FetchedBatches {
    * @throws InvalidBatchException the first batch is invalid
    */
   static List<RecordBatch> of(ByteBuffer records, int maxEpoch) {
+    requireCurrentFormat(records);
     List<RecordBatch> batches = new ArrayList<>();
     long next = 0;
     for (int at = records.position(); records.limit() - at >= RecordBatch.HEADER_BYTES; ) {
@@ -43,6 +44,21 @@ final class FetchedBatches {
       at += batch.sizeBytes();
     }
     return batches;
+  }
+
+  /** A message of an older format can be shorter than a batch header. */
+  private static void requireCurrentFormat(ByteBuffer records) {
+    int at = records.position();
+    byte magic =
+        records.remaining() > RecordBatch.MAGIC_AT
+            ? records.get(at + RecordBatch.MAGIC_AT)
+            : RecordBatch.MAGIC;
+    if (magic >= 0 && magic < RecordBatch.MAGIC) {
+      throw new InvalidBatchException(
+          InvalidBatchException.Reason.UNSUPPORTED_MAGIC,
+          "The leader has records of message format %d at offset %d, and only format 2 is replicated. Delete those records, or cancel the reassignment"
+              .formatted(magic, records.getLong(at)));
+    }
   }
 
   private static String headerProblem(RecordBatch batch, long next, int maxEpoch) {

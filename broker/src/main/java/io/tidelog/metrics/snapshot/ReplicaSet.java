@@ -1,6 +1,7 @@
 package io.tidelog.metrics.snapshot;
 
 import io.tidelog.config.ConfigLookup;
+import io.tidelog.replica.FollowerReplica;
 import io.tidelog.replica.MetadataCache;
 import io.tidelog.replica.Partition;
 import io.tidelog.replica.SoleReplica;
@@ -18,6 +19,7 @@ import org.apache.kafka.metadata.Replicas;
  * @param adding those that a reassignment adds
  * @param removing those that a reassignment removes
  * @param minIsr min.insync.replicas, but at most the number of replicas
+ * @param stallReason why this broker's replica cannot be fetched; null if it can or is no follower
  */
 public record ReplicaSet(
     int partition,
@@ -27,7 +29,8 @@ public record ReplicaSet(
     List<Integer> isr,
     List<Integer> adding,
     List<Integer> removing,
-    int minIsr) {
+    int minIsr,
+    String stallReason) {
 
   /** The partitions of a topic, by index; empty on a single node. */
   public static List<ReplicaSet> of(MetadataCache cache, Topic topic) {
@@ -40,13 +43,9 @@ public record ReplicaSet(
 
   private static int minIsr(MetadataCache cache, String topic) {
     ConfigurationsImage configs = cache.image().configs();
-    try {
-      return cache
-          .configs()
-          .minInsyncReplicas(configs, configs.configMapForResource(ConfigLookup.topic(topic)));
-    } catch (IllegalArgumentException invalid) {
-      return Integer.MAX_VALUE; // As the leader takes it.
-    }
+    return cache
+        .configs()
+        .minInsyncReplicas(configs, configs.configMapForResource(ConfigLookup.topic(topic)));
   }
 
   private static ReplicaSet of(Partition partition, int minIsr) {
@@ -59,7 +58,8 @@ public record ReplicaSet(
         Replicas.toList(partition.isr()),
         Replicas.toList(state.addingReplicas),
         Replicas.toList(state.removingReplicas),
-        Math.min(minIsr, state.replicas.length));
+        Math.min(minIsr, state.replicas.length),
+        partition instanceof FollowerReplica following ? following.follower().stallReason() : null);
   }
 
   public boolean isOffline() {

@@ -14,10 +14,11 @@ import java.util.List;
  *
  * @param led the partitions that it leads
  * @param followed those that it follows, once their leader has responded
+ * @param stalled how many followers keep failing to fetch
  */
 public record ReplicationStats(
-    List<Led> led, List<Followed> followed, long isrShrinks, long isrExpands) {
-  static final ReplicationStats SINGLE_NODE = new ReplicationStats(List.of(), List.of(), 0, 0);
+    List<Led> led, List<Followed> followed, int stalled, long isrShrinks, long isrExpands) {
+  static final ReplicationStats SINGLE_NODE = new ReplicationStats(List.of(), List.of(), 0, 0, 0);
 
   public record Led(String topic, ReplicaSet replicas) {}
 
@@ -31,10 +32,12 @@ public record ReplicationStats(
   static ReplicationStats of(MetadataCache cache, ReplicaManager manager) {
     List<Led> led = new ArrayList<>();
     List<Followed> followed = new ArrayList<>();
+    int stalled = 0;
     for (Topic topic : cache.all().stream().sorted(Comparator.comparing(Topic::name)).toList()) {
       for (ReplicaSet replicas : ReplicaSet.of(cache, topic)) {
         Partition partition = topic.partitions().get(replicas.partition());
         long lag = partition instanceof FollowerReplica following ? following.follower().lag() : -1;
+        stalled += replicas.stallReason() == null ? 0 : 1;
         if (partition.isLeader()) {
           led.add(new Led(topic.name(), replicas));
         } else if (lag >= 0) {
@@ -42,6 +45,6 @@ public record ReplicationStats(
         }
       }
     }
-    return new ReplicationStats(led, followed, manager.isrShrinks(), manager.isrExpands());
+    return new ReplicationStats(led, followed, stalled, manager.isrShrinks(), manager.isrExpands());
   }
 }

@@ -305,8 +305,8 @@ public final class Fetcher {
         session.put(partition);
       }
       partition.failures = 0;
-      if (partition.reported != null) {
-        partition.reported = null;
+      if (partition.follower.stallReason() != null) {
+        partition.follower.setStallReason(null);
         LOG.info("{} is fetched from broker {} again", partition, leaderId);
       }
     } catch (IOException | RuntimeException e) {
@@ -379,7 +379,7 @@ public final class Fetcher {
       drop(partition); // It was deleted, or the store has logged the disk failure.
       return;
     }
-    if (e instanceof RuntimeException && partition.reported == null) {
+    if (e instanceof RuntimeException && partition.follower.stallReason() == null) {
       LOG.error("Replication of {} failed with an internal error", partition, e);
     }
     backOff(partition, e.toString(), true);
@@ -390,8 +390,9 @@ public final class Fetcher {
    */
   private void backOff(FollowedPartition partition, String problem, boolean isLocal) {
     partition.failures++;
-    if (partition.reported == null && (isLocal || partition.failures > QUIET_FAILURES)) {
-      partition.reported = problem;
+    if (partition.follower.stallReason() == null
+        && (isLocal || partition.failures > QUIET_FAILURES)) {
+      partition.follower.setStallReason(problem);
       LOG.warn(
           "{} cannot be fetched from broker {} at offset {}, and is retried: {}",
           partition,

@@ -27,9 +27,6 @@ final class FollowedPartition {
   /** While it is paused: when it is fetched again. */
   long resumeAtMs;
 
-  /** The problem that was last logged, or null. */
-  String reported;
-
   FollowedPartition(Key key, String topic, Follower follower) {
     this.key = key;
     this.topic = topic;

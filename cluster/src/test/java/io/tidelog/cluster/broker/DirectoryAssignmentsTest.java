@@ -45,6 +45,7 @@ class DirectoryAssignmentsTest {
   private static PartitionRecord partition(Uuid topicId, int leader, Uuid own, Integer... isr) {
     return new PartitionRecord()
         .setTopicId(topicId)
+        .setPartitionId(0)
         .setReplicas(List.of(1, 2, 3))
         .setDirectories(directories(own))
         .setIsr(List.of(isr))
@@ -65,6 +66,7 @@ class DirectoryAssignmentsTest {
     broker.publish(
         new PartitionChangeRecord()
             .setTopicId(TOPIC)
+            .setPartitionId(0)
             .setLeader(leader)
             .setDirectories(directories(own))
             .setIsr(List.of(isr)));

@@ -41,7 +41,9 @@ import org.apache.kafka.image.MetadataImage;
 import org.apache.kafka.image.MetadataProvenance;
 import org.apache.kafka.server.common.MetadataVersion;
 
-/** The replicas and directory assignments of broker 1, on one thread. The test is its controller. */
+/**
+ * The replicas and directory assignments of broker 1, on one thread. The test is its controller.
+ */
 final class ScriptedBroker implements DirectoryHost, AutoCloseable {
   static final Path DATA = Path.of("/data");
   static final long EPOCH = 100;

@@ -158,6 +158,22 @@ class FetcherTest {
   }
 
   @Test
+  void records_of_an_old_format_stall_a_partition_with_the_reason_until_they_are_gone()
+      throws IOException {
+    FollowedPartition partition = follow(0);
+    round(
+        records(0, 0, EPOCH, 1)
+            .setRecords(
+                MemoryRecords.withRecords(
+                    (byte) 1, Compression.NONE, new SimpleRecord(1, new byte[1]))));
+    assertThat(partition.follower.stallReason()).contains("message format 1 at offset 0");
+
+    host.nowMs += 1000;
+    round(records(0, 0, EPOCH, 1));
+    assertThat(partition.follower.stallReason()).isNull();
+  }
+
+  @Test
   void a_request_names_only_the_partitions_that_changed() throws IOException {
     for (int i = 0; i < 50; i++) {
       follow(i);

@@ -47,6 +47,10 @@ final class ReplicationFamilies {
         "kafka_server_replicafetchermanager_maxlag",
         "The highest lag of a follower on this broker.",
         (double) stats.followed().stream().mapToLong(Followed::lag).max().orElse(0));
+    out.gauge(
+        "kafka_server_replicafetchermanager_failedpartitionscount",
+        "Followers on this broker whose fetches keep failing. The log and the console give the reason.",
+        (double) stats.stalled());
   }
 
   private static void writePartitions(Exposition out, List<Row<ReplicaSet>> led)

@@ -11,9 +11,15 @@ import java.util.Map;
  * @param leader null if there is none
  * @param state the worst that applies: offline, under-min-isr, under-replicated, reassigning, ok
  * @param replicas the preferred leader first
+ * @param stallReason why this broker's replica cannot be fetched, or null
  */
 record Replication(
-    Integer leader, int leaderEpoch, int minIsr, String state, List<Replica> replicas) {
+    Integer leader,
+    int leaderEpoch,
+    int minIsr,
+    String state,
+    List<Replica> replicas,
+    String stallReason) {
   static final String OK = "ok";
 
   /**
@@ -46,7 +52,8 @@ record Replication(
                             : set.removing().contains(id) ? "removing" : null,
                         ends.get(id),
                         lag(leaderEnd, ends.get(id))))
-            .toList());
+            .toList(),
+        set.stallReason());
   }
 
   /** The offsets are not read at the same moment, so a follower may seem to be ahead. */

@@ -44,7 +44,7 @@ export const LAG_COLUMN = { title: 'Follower lag', numeric: true, wide: true, ce
 /** @param {{replication: Replication}} props */
 export function ReplicasCard({ replication }) {
   const { nodeId } = useSession()
-  const { leader, leaderEpoch, minIsr, replicas } = replication
+  const { leader, leaderEpoch, minIsr, replicas, stallReason } = replication
   /** @type {import('../kit/index.js').Column<Replica>[]} */
   const columns = [
     { title: 'Broker', cell: (row) => html`${row.broker} ${row.broker === nodeId && html`<span class="muted small">this node</span>`}` },
@@ -55,6 +55,7 @@ export function ReplicasCard({ replication }) {
         <${Badge} tone=${row.inSync ? 'good' : 'warn'}>${row.inSync ? 'in sync' : 'out of sync'}<//>
         ${row.fenced && html`<${Badge} tone="bad">fenced<//>`}
         ${row.move && html`<${Badge} tone="info">${row.move}<//>`}
+        ${row.broker === nodeId && stallReason && html`<${Badge} tone="bad">stalled<//><span class="muted small">${stallReason}</span>`}
       </div>`
     },
     { title: 'Log end offset', numeric: true, wide: true, cell: (row) => formatOffset(row.logEndOffset) },

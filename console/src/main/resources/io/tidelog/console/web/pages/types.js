@@ -8,7 +8,8 @@
  *   underReplicatedPartitions: number}} TopicRow
  * @typedef {{broker: number, inSync: boolean, fenced: boolean, move: string | null, logEndOffset: Long | null,
  *   lag: Long | null}} Replica
- * @typedef {{leader: number | null, leaderEpoch: number, minIsr: number, state: string, replicas: Replica[]}} Replication
+ * @typedef {{leader: number | null, leaderEpoch: number, minIsr: number, state: string, replicas: Replica[],
+ *   stallReason: string | null}} Replication
  * @typedef {{name: string, value: string | null, source: string, type: string, sensitive: boolean,
  *   documentation: string | null}} Config
  * @typedef {{topic: string, partitions: number[]}} TopicPartitions
