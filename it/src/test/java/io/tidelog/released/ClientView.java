@@ -56,7 +56,8 @@ final class ClientView {
                 (partition, at) ->
                     state.add(
                         "group %s %s %d %s"
-                            .formatted(group.groupId(), partition, at.offset(), at.metadata())));
+                            .formatted(group.groupId(), partition, at.offset(), at.metadata())
+                            .strip()));
       }
       for (var listed : admin.listTransactions().all().get()) {
         state.add(

@@ -73,13 +73,13 @@ public final class RecordRelease implements Facts {
   /** Records the facts once they have stopped changing. */
   @Override
   public void soon(String file, Callable<Collection<String>> lines) throws IOException {
-    AtomicReference<Collection<String>> last = new AtomicReference<>();
+    AtomicReference<List<String>> last = new AtomicReference<>();
     Release.eventually()
         .pollInterval(Duration.ofSeconds(1))
         .during(SETTLE)
         .until(
             () -> {
-              Collection<String> now = lines.call();
+              List<String> now = List.copyOf(lines.call());
               return now.equals(last.getAndSet(now));
             });
     once(file, last.get());
