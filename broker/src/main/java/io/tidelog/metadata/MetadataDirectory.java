@@ -32,7 +32,7 @@ public record MetadataDirectory(Disk disk, Path path) {
   /** The name of the file in which Kafka keeps the state of its Raft election. */
   public static final String QUORUM_STATE = "quorum-state";
 
-  /** An empty file, from the startup of a static voter with an empty log until it may vote. */
+  /** An empty file, from the startup of a controller with an empty log until it may vote. */
   public static final String CATCHING_UP = "catching-up";
 
   private static final int MAX_QUORUM_STATE_BYTES = 1 << 20;

@@ -37,7 +37,7 @@ import org.slf4j.LoggerFactory;
  * <p>A first server that has lost its disk looks the same, and must not start a second quorum. So
  * it waits until all other bootstrap servers have confirmed that they have never seen an election.
  *
- * <p>A static quorum has no first voter. There, a {@link VoteGuard} covers a lost disk.
+ * <p>Every other controller with an empty log gets a {@link VoteGuard}.
  */
 final class FirstVoter {
   private static final Logger LOG = LoggerFactory.getLogger(FirstVoter.class);
@@ -69,11 +69,14 @@ final class FirstVoter {
       others.clear();
     }
     boolean isEmpty = !hasRecords(log);
-    if (cluster.isController() && cluster.voters().isEmpty() && isEmpty && !isFormatted(log)) {
+    boolean isDynamic = cluster.isController() && cluster.voters().isEmpty();
+    if (isDynamic && isEmpty && !isFormatted(log)) {
       foundQuorumIfNew();
     }
+    // A dynamic quorum notices a new directory id, but not a directory that has only lost its log.
+    boolean needsGuard = isEmpty && (isDynamic ? !isFormatted(log) : !others.isEmpty());
     VoteGuard votes =
-        new VoteGuard(context.clusterId(), context.nodeId(), others.keySet(), log, isEmpty);
+        new VoteGuard(context.clusterId(), context.nodeId(), others.keySet(), log, needsGuard);
     if (votes.isGuarding() && !areNew(others.values(), false)) {
       votes.sawElection();
     }

@@ -23,8 +23,8 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Keeps a static voter that has started with an empty metadata log out of elections. It may have
- * lost its disk, and with it records that were committed because it had them.
+ * Keeps a voter that has started with an empty metadata log out of elections. It may have lost its
+ * disk, and with it records that were committed because it had them.
  *
  * <p><b>Invariant:</b> no vote of this node, not even its own, elects a leader that lacks a
  * committed record which another voter still has. So until it has fetched up to a leader's high
@@ -36,6 +36,8 @@ import org.slf4j.LoggerFactory;
  *   <li>no voter is known to have seen an election. The quorum is then taken to be new, and the
  *       guard ends when a majority has reported an empty log. A voter that is down cannot object.
  * </ul>
+ *
+ * <p>Both exceptions need a static quorum, because a dynamic one has its voters in the log.
  *
  * <p>Voters without a leader report their logs in their Vote requests. No timer ends the guard, and
  * a marker file keeps it across restarts. Thread-safe.
@@ -62,9 +64,10 @@ public final class VoteGuard {
   private OffsetAndEpoch target;
 
   /**
-   * Writes the marker if the log is empty. Call it before the Raft client opens the log.
+   * Creates the guard. Call it before the Raft client opens the log.
    *
-   * @param others the other static voters; empty if this node is not one
+   * @param others the other voters of a static quorum, or none
+   * @param isEmpty whether this is a controller that may have lost its log; writes the marker
    */
   public VoteGuard(
       String clusterId, int nodeId, Set<Integer> others, MetadataDirectory log, boolean isEmpty)
@@ -74,14 +77,14 @@ public final class VoteGuard {
     this.others = Set.copyOf(others);
     this.disk = log.disk();
     this.marker = log.path().resolve(MetadataDirectory.CATCHING_UP);
-    if (isEmpty && !others.isEmpty() && !disk.exists(marker)) {
+    if (isEmpty && !disk.exists(marker)) {
       disk.createDirectories(log.path());
       disk.create(marker).close();
       disk.syncDirectory(log.path());
     }
     isMarked = disk.exists(marker);
-    isGuarding = isMarked && !others.isEmpty();
-    hasHistory = !isEmpty;
+    isGuarding = isMarked;
+    hasHistory = !isEmpty || others.isEmpty();
   }
 
   public synchronized boolean isGuarding() {
@@ -137,7 +140,7 @@ public final class VoteGuard {
     if (!isGuarding || !hasHistory) {
       return true;
     }
-    if (ends.size() == others.size()) {
+    if (!others.isEmpty() && ends.size() == others.size()) {
       return endOf(candidate).compareTo(Collections.max(ends.values())) >= 0;
     }
     String reason = reason();

@@ -26,6 +26,7 @@ import org.apache.kafka.common.protocol.Errors;
 import org.apache.kafka.common.requests.DescribeQuorumRequest;
 import org.apache.kafka.common.requests.DescribeQuorumResponse;
 import org.apache.kafka.common.utils.Utils;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
@@ -146,6 +147,29 @@ class QuorumMembershipTest {
       try (Admin admin = Quorums.toControllers(cluster.controllerAddress(2))) {
         assertThat(Quorums.get(admin, ConfigLookup.ALL_BROKERS, RETENTION)).isEqualTo("987654");
       }
+    }
+  }
+
+  @Test
+  @Tag("long")
+  void a_copy_of_another_voters_log_ends_the_wait_for_a_voter_that_is_lost() throws Exception {
+    try (TestCluster cluster =
+        new TestCluster(root, 3, Map.of("controller.quorum.fetch.timeout.ms", "1000"))) {
+      loseOneOfTwoCopies(cluster);
+      cluster.start(2, Quorums.dedicated(cluster, 2));
+      cluster.stop(2);
+
+      Path log = cluster.directory(2).resolve("__cluster_metadata-0");
+      Utils.delete(log.toFile());
+      Files.createDirectory(log);
+      for (String name : metadataFiles(cluster, 1)) {
+        Files.copy(
+            cluster.directory(1).resolve(log.getFileName()).resolve(name), log.resolve(name));
+      }
+      cluster.start(1, Quorums.dedicated(cluster, 1));
+      cluster.start(2, Quorums.dedicated(cluster, 2));
+
+      await("voter 2 has a leader", () -> cluster.broker(2).whyNotReady().isEmpty());
     }
   }
 

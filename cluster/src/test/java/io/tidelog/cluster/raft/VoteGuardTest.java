@@ -103,6 +103,17 @@ class VoteGuardTest {
   }
 
   @Test
+  void in_a_dynamic_quorum_it_votes_only_when_it_has_caught_up() throws IOException {
+    VoteGuard guard = start(Set.of(), true);
+
+    assertThat(votesFor(guard, 2, 0, 0)).isFalse();
+    assertThat(votesFor(guard, 3, 4, 100)).isFalse();
+    respond(guard, 4, committed(100));
+    guard.sending(fetch(4, 100));
+    assertThat(votesFor(guard, 3, 4, 100)).isTrue();
+  }
+
+  @Test
   void a_quorum_is_new_when_a_majority_is_empty() throws IOException {
     VoteGuard guard = start(Set.of(2, 3, 4, 5), true);
 
