@@ -14,7 +14,7 @@ import org.apache.kafka.image.MetadataImage;
 import org.apache.kafka.server.common.ApiMessageAndVersion;
 
 /** Validates replica assignments. The cluster has one node, which holds every partition. */
-final class Placement {
+public final class Placement {
   private final NodeIdentity node;
   private final int defaultPartitions;
 
@@ -78,10 +78,12 @@ final class Placement {
     return numbers.size();
   }
 
-  /**
-   * @throws InvalidReplicaAssignmentException if these nodes are not a valid replica list
-   */
   void checkReplicas(Collection<Integer> nodes) {
+    checkReplicas(node, nodes);
+  }
+
+  /** Throws InvalidReplicaAssignmentException unless the replica list is just this node. */
+  public static void checkReplicas(NodeIdentity node, Collection<Integer> nodes) {
     if (nodes.isEmpty()) {
       throw new InvalidReplicaAssignmentException(
           "The manual partition assignment includes an empty replica list.");

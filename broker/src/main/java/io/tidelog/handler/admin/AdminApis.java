@@ -17,6 +17,7 @@ import java.util.EnumMap;
 import java.util.List;
 import java.util.Map;
 import java.util.concurrent.Executor;
+import org.apache.kafka.common.message.ListPartitionReassignmentsResponseData;
 import org.apache.kafka.common.protocol.ApiKeys;
 import org.apache.kafka.common.protocol.Errors;
 
@@ -106,7 +107,7 @@ public final class AdminApis {
     Controller controller = node.controller();
     AccessControl access = node.access();
     NodeIdentity identity = cache.node();
-    RaftVoterHandlers voters = new RaftVoterHandlers(identity.clusterId());
+
     Map<ApiKeys, RequestHandler> handlers = new EnumMap<>(ApiKeys.class);
     handlers.putAll(topics(cache, new SingleNodeTopics(cache, controller), access));
     handlers.put(ApiKeys.DESCRIBE_QUORUM, new DescribeQuorumHandler(cache, address, clock));
@@ -114,11 +115,11 @@ public final class AdminApis {
     handlers.put(ApiKeys.ELECT_LEADERS, new ElectLeadersHandler(cache));
     handlers.put(
         ApiKeys.ALTER_PARTITION_REASSIGNMENTS, new AlterPartitionReassignmentsHandler(cache));
-    handlers.put(ApiKeys.LIST_PARTITION_REASSIGNMENTS, new ListPartitionReassignmentsHandler());
-    handlers.put(ApiKeys.UNREGISTER_BROKER, new UnregisterBrokerHandler(identity.nodeId()));
-    handlers.put(ApiKeys.UNREGISTER_CONTROLLER, new UnregisterControllerHandler(identity.nodeId()));
-    handlers.put(ApiKeys.ADD_RAFT_VOTER, voters.adding());
-    handlers.put(ApiKeys.REMOVE_RAFT_VOTER, voters.removing());
+    // One node never has a reassignment in progress.
+    handlers.put(
+        ApiKeys.LIST_PARTITION_REASSIGNMENTS,
+        (request, responder) -> responder.complete(new ListPartitionReassignmentsResponseData()));
+    handlers.putAll(new MembershipHandlers(identity.clusterId(), identity.nodeId()).handlers());
     return handlers;
   }
 

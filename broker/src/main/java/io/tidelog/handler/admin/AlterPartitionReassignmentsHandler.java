@@ -1,15 +1,12 @@
 package io.tidelog.handler.admin;
 
+import io.tidelog.controller.Placement;
 import io.tidelog.protocol.Request;
 import io.tidelog.protocol.RequestHandler;
 import io.tidelog.protocol.Responder;
 import io.tidelog.replica.MetadataCache;
 import io.tidelog.replica.Topic;
-import java.util.HashSet;
-import java.util.List;
-import java.util.Set;
 import org.apache.kafka.common.errors.ApiException;
-import org.apache.kafka.common.errors.InvalidReplicaAssignmentException;
 import org.apache.kafka.common.errors.NoReassignmentInProgressException;
 import org.apache.kafka.common.errors.UnknownTopicOrPartitionException;
 import org.apache.kafka.common.message.AlterPartitionReassignmentsRequestData;
@@ -62,7 +59,7 @@ final class AlterPartitionReassignmentsHandler implements RequestHandler {
       if (wanted.replicas() == null) {
         throw new NoReassignmentInProgressException(Errors.NO_REASSIGNMENT_IN_PROGRESS.message());
       }
-      checkReplicas(wanted.replicas());
+      Placement.checkReplicas(cache.node(), wanted.replicas());
       return ApiError.NONE;
     } catch (ApiException rejected) {
       return ApiError.fromThrowable(rejected);
@@ -80,26 +77,6 @@ final class AlterPartitionReassignmentsHandler implements RequestHandler {
     if (topic.partition(index).isEmpty()) {
       throw new UnknownTopicOrPartitionException(
           "Unable to find partition " + name + ":" + index + ".");
-    }
-  }
-
-  private void checkReplicas(List<Integer> replicas) {
-    if (replicas.isEmpty()) {
-      throw new InvalidReplicaAssignmentException(
-          "The manual partition assignment includes an empty replica list.");
-    }
-    Set<Integer> seen = new HashSet<>();
-    for (int broker : replicas.stream().sorted().toList()) {
-      if (broker != cache.node().nodeId()) {
-        throw new InvalidReplicaAssignmentException(
-            "The manual partition assignment includes broker "
-                + broker
-                + ", but no such broker is registered.");
-      }
-      if (!seen.add(broker)) {
-        throw new InvalidReplicaAssignmentException(
-            "The manual partition assignment includes the broker " + broker + " more than once.");
-      }
     }
   }
 }

@@ -10,6 +10,7 @@ import io.tidelog.replica.MetadataCache;
 import io.tidelog.security.acl.AccessControl;
 import java.net.InetSocketAddress;
 import java.util.List;
+import java.util.Optional;
 import org.apache.kafka.clients.admin.EndpointType;
 import org.apache.kafka.common.Node;
 import org.apache.kafka.common.message.DescribeClusterRequestData;
@@ -20,7 +21,7 @@ import org.apache.kafka.common.requests.DescribeClusterRequest;
 import org.apache.kafka.image.MetadataImage;
 
 /** DescribeCluster: returns the brokers that have the listener of the request. */
-final class DescribeClusterHandler implements RequestHandler {
+public final class DescribeClusterHandler implements RequestHandler {
   private final MetadataCache cache;
   private final boolean isCluster;
   private final AdvertisedAddress address;
@@ -36,19 +37,28 @@ final class DescribeClusterHandler implements RequestHandler {
   @Override
   public void handle(Request request, Responder responder) {
     DescribeClusterRequestData requested = request.body(DescribeClusterRequest.class).data();
-    EndpointType wanted = EndpointType.fromId(requested.endpointType());
     responder.complete(
-        switch (wanted) {
-          case BROKER -> describe(request, requested);
-          case CONTROLLER ->
-              rejected(
-                  Errors.MISMATCHED_ENDPOINT_TYPE,
-                  "This endpoint is of type BROKER, but the request is for one of type CONTROLLER.");
-          case UNKNOWN ->
-              rejected(
-                  Errors.UNSUPPORTED_ENDPOINT_TYPE,
-                  "Endpoint type " + requested.endpointType() + " is not supported.");
-        });
+        rejection(request, EndpointType.BROKER).orElseGet(() -> describe(request, requested)));
+  }
+
+  /** The error response, if the request is for another type of endpoint than the one it reached. */
+  public static Optional<DescribeClusterResponseData> rejection(Request request, EndpointType own) {
+    byte type = request.body(DescribeClusterRequest.class).data().endpointType();
+    EndpointType wanted = EndpointType.fromId(type);
+    if (wanted == own) {
+      return Optional.empty();
+    }
+    // Version 0 does not know the precise error.
+    Errors mismatch =
+        request.version() == 0 ? Errors.INVALID_REQUEST : Errors.MISMATCHED_ENDPOINT_TYPE;
+    return Optional.of(
+        wanted == EndpointType.UNKNOWN
+            ? rejected(
+                Errors.UNSUPPORTED_ENDPOINT_TYPE, "Endpoint type " + type + " is not supported.")
+            : rejected(
+                mismatch,
+                "This endpoint is of type %s, but the request is for one of type %s."
+                    .formatted(own, wanted)));
   }
 
   private DescribeClusterResponseData describe(

@@ -16,6 +16,8 @@ import java.util.concurrent.Executor;
 import java.util.function.Supplier;
 import java.util.stream.Collectors;
 import org.apache.kafka.common.protocol.ApiKeys;
+import org.apache.kafka.common.requests.DescribeClientQuotasRequest;
+import org.apache.kafka.common.requests.DescribeUserScramCredentialsRequest;
 
 /** The entry point of this package. */
 public final class ConfigApis {
@@ -64,11 +66,21 @@ public final class ConfigApis {
         ApiKeys.LIST_CONFIG_RESOURCES,
         new ListConfigResourcesHandler(cache),
         ApiKeys.DESCRIBE_CLIENT_QUOTAS,
-        new DescribeClientQuotasHandler(cache),
+        (request, responder) ->
+            responder.complete(
+                cache
+                    .image()
+                    .clientQuotas()
+                    .describe(request.body(DescribeClientQuotasRequest.class).data())),
         ApiKeys.ALTER_CLIENT_QUOTAS,
         quotas,
         ApiKeys.DESCRIBE_USER_SCRAM_CREDENTIALS,
-        new DescribeUserScramCredentialsHandler(cache),
+        (request, responder) ->
+            responder.complete(
+                cache
+                    .image()
+                    .scram()
+                    .describe(request.body(DescribeUserScramCredentialsRequest.class).data())),
         ApiKeys.ALTER_USER_SCRAM_CREDENTIALS,
         credentials);
   }

@@ -2,6 +2,7 @@ package io.tidelog.cluster.controller;
 
 import io.tidelog.cluster.net.NodeContext;
 import io.tidelog.cluster.raft.RaftNode;
+import io.tidelog.handler.admin.DescribeClusterHandler;
 import io.tidelog.protocol.Request;
 import io.tidelog.protocol.RequestHandler;
 import io.tidelog.protocol.Responder;
@@ -22,22 +23,11 @@ import org.apache.kafka.server.common.MetadataVersion;
  * <p>The response waits for an election to end. After a response without an active controller,
  * Kafka's admin client does not ask again for minutes, and its calls time out.
  */
-final class DescribeControllers implements RequestHandler {
+record DescribeControllers(
+    NodeContext context, RaftNode raft, ControllerImage image, AccessControl access)
+    implements RequestHandler {
   private static final long MAX_WAIT_MS = 10_000;
   private static final long RETRY_MS = 50;
-
-  private final NodeContext context;
-  private final RaftNode raft;
-  private final ControllerImage image;
-  private final AccessControl access;
-
-  DescribeControllers(
-      NodeContext context, RaftNode raft, ControllerImage image, AccessControl access) {
-    this.context = context;
-    this.raft = raft;
-    this.image = image;
-    this.access = access;
-  }
 
   @Override
   public void handle(Request request, Responder responder) {
@@ -46,7 +36,9 @@ final class DescribeControllers implements RequestHandler {
 
   private void attempt(Request request, Responder responder, long remainingMs) {
     try {
-      DescribeClusterResponseData body = describe(request);
+      DescribeClusterResponseData body =
+          DescribeClusterHandler.rejection(request, EndpointType.CONTROLLER)
+              .orElseGet(() -> describe(request));
       if (body.errorCode() == Errors.NONE.code() && body.controllerId() < 0 && remainingMs > 0) {
         request
             .loop()
@@ -63,18 +55,7 @@ final class DescribeControllers implements RequestHandler {
     DescribeClusterRequestData requested = request.body(DescribeClusterRequest.class).data();
     MetadataImage current = image.current();
     DescribeClusterResponseData body = new DescribeClusterResponseData();
-    if (requested.endpointType() == EndpointType.BROKER.id()) {
-      // Version 0 does not know the precise error.
-      Errors error =
-          request.version() == 0 ? Errors.INVALID_REQUEST : Errors.MISMATCHED_ENDPOINT_TYPE;
-      return body.setErrorCode(error.code())
-          .setErrorMessage(
-              "This endpoint is of type CONTROLLER, but the request is for one of type BROKER.");
-    }
-    if (requested.endpointType() != EndpointType.CONTROLLER.id()) {
-      return body.setErrorCode(Errors.UNSUPPORTED_ENDPOINT_TYPE.code())
-          .setErrorMessage("Endpoint type " + requested.endpointType() + " is not supported.");
-    }
+
     if (!current
         .features()
         .metadataVersion()
