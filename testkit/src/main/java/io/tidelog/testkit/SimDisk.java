@@ -156,6 +156,11 @@ public final class SimDisk implements Disk, AutoCloseable {
     return new SimDisk(tree.afterCrash(CrashLuck.losesNothing()), clock, seed, freeBytes);
   }
 
+  /** A copy of what programs see now, without this disk's faults. */
+  public synchronized SimDisk snapshot() {
+    return new SimDisk(tree.afterCrash(CrashLuck.losesNothing()), clock, 0, freeBytes);
+  }
+
   /** From now on this many bytes may be written. */
   public synchronized void limitSpace(long usableBytes) {
     freeBytes = usableBytes;

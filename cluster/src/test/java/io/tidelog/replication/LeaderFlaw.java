@@ -1,13 +1,16 @@
 package io.tidelog.replication;
 
+import java.lang.reflect.Field;
 import java.lang.reflect.Method;
+import java.lang.reflect.Modifier;
 import java.util.Arrays;
 import java.util.List;
+import org.apache.kafka.common.metadata.PartitionRecord;
 import org.apache.kafka.common.protocol.Errors;
+import org.apache.kafka.metadata.PartitionRegistration;
 
 /** A leader that lacks one rule. The simulation must fail with each of them. */
-enum Flaw {
-  NONE,
+public enum LeaderFlaw {
   IGNORES_PROPOSED_MEMBERS,
   IGNORES_MEMBERS_BEING_REMOVED,
   COMMITS_BELOW_MIN_ISR,
@@ -17,16 +20,41 @@ enum Flaw {
   TRUSTS_FETCHES_OF_OLD_BROKER_EPOCHS,
   TAKES_ANY_ERROR_FOR_A_REJECTION,
   ADOPTS_OLDER_METADATA,
-  COUNTS_ITS_UNSYNCED_RECORDS,
-  IGNORES_DIVERGENCE,
-  ACKNOWLEDGES_BY_OFFSET_ALONE;
+  COUNTS_ITS_UNSYNCED_RECORDS;
 
-  LeaderRules rules(LeaderRules.Start start) {
-    return this == NONE ? new LeaderRules(start) : new Flawed(start, this);
+  private static final PartitionRegistration ANY_STATE =
+      new PartitionRegistration(new PartitionRecord());
+
+  /** Gives a running leader these rules, with the state of its own. A second call has no effect. */
+  public void injectInto(Leader leader) {
+    try {
+      Field rules = Leader.class.getDeclaredField("rules");
+      rules.setAccessible(true);
+      if (!(rules.get(leader) instanceof Flawed)) {
+        rules.set(leader, copyOf((LeaderRules) rules.get(leader)));
+      }
+    } catch (ReflectiveOperationException e) {
+      throw new LinkageError("The fields of Leader have changed", e);
+    }
+  }
+
+  private Flawed copyOf(LeaderRules sound) throws ReflectiveOperationException {
+    Field host = LeaderRules.class.getDeclaredField("host");
+    host.setAccessible(true);
+    Flawed copy =
+        new Flawed(
+            new LeaderRules.Start(0, ANY_STATE, 1, 0, 0, (LeaderHost) host.get(sound)), this);
+    for (Field field : LeaderRules.class.getDeclaredFields()) {
+      if (!Modifier.isStatic(field.getModifiers())) {
+        field.setAccessible(true);
+        field.set(copy, field.get(sound));
+      }
+    }
+    return copy;
   }
 
   /** The methods of {@link LeaderRules} that some flaw overrides. */
-  static List<String> removedRules() {
+  public static List<String> removedRules() {
     return Arrays.stream(Flawed.class.getDeclaredMethods())
         .filter(method -> !method.isSynthetic())
         .map(Method::getName)
@@ -34,9 +62,9 @@ enum Flaw {
   }
 
   private static final class Flawed extends LeaderRules {
-    private final Flaw flaw;
+    private final LeaderFlaw flaw;
 
-    Flawed(Start start, Flaw flaw) {
+    Flawed(Start start, LeaderFlaw flaw) {
       super(start);
       this.flaw = flaw;
     }

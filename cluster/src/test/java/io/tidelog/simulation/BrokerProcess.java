@@ -1,0 +1,190 @@
+package io.tidelog.simulation;
+
+import io.tidelog.protocol.EventLoop;
+import io.tidelog.store.Platform;
+import io.tidelog.store.Scheduler;
+import io.tidelog.testkit.PowerCut;
+import java.util.concurrent.ExecutionException;
+import java.util.concurrent.Future;
+import java.util.concurrent.ScheduledExecutorService;
+import java.util.concurrent.TimeUnit;
+import java.util.concurrent.TimeoutException;
+import org.apache.kafka.common.utils.Time;
+
+/** One run of a broker's JVM. Its threads are events, which interleave between tasks. */
+final class BrokerProcess implements Scheduler, Platform, Time {
+  final Machine machine;
+  final EventLoop loop = new Loop();
+  long pausedUntilMs;
+
+  private final Events events;
+  private final NodeDisks disks;
+  private boolean hasEnded;
+  private boolean isSchedulerClosed;
+
+  /** Unwinds a startup or shutdown whose process has ended meanwhile. */
+  private static final class Ended extends Error {
+    private static final long serialVersionUID = 1L;
+  }
+
+  BrokerProcess(Events events, Machine machine, NodeDisks disks) {
+    this.events = events;
+    this.machine = machine;
+    this.disks = disks;
+  }
+
+  boolean isAlive() {
+    return !hasEnded && !disks.isPowerCut();
+  }
+
+  void end() {
+    hasEnded = true;
+  }
+
+  void run(Runnable work) {
+    try {
+      work.run();
+    } catch (RuntimeException | PowerCut | Ended e) {
+      if (isAlive()) {
+        throw e;
+      }
+    }
+    if (!hasEnded) {
+      machine.afterEvent();
+    }
+  }
+
+  /** How long a task waits for its thread. A background fsync can be slower than the followers. */
+  long threadDelayMs() {
+    return events.fault(4) ? events.random.nextInt(300) : events.random.nextInt(2);
+  }
+
+  // ---- Scheduler
+
+  @Override
+  public void execute(Runnable work) {
+    after(0, work);
+  }
+
+  @Override
+  public void after(long delayMs, Runnable work) {
+    events.after(
+        this,
+        delayMs + threadDelayMs(),
+        () -> {
+          if (!isSchedulerClosed) {
+            work.run();
+          }
+        });
+  }
+
+  @Override
+  public void every(long periodMs, Runnable work) {
+    after(
+        periodMs,
+        () -> {
+          work.run();
+          every(periodMs, work);
+        });
+  }
+
+  @Override
+  public Platform platform() {
+    return this;
+  }
+
+  @Override
+  public void close() {
+    isSchedulerClosed = true;
+  }
+
+  // ---- Platform
+
+  @Override
+  public long nanoTime() {
+    return TimeUnit.MILLISECONDS.toNanos(events.nowMs());
+  }
+
+  @Override
+  public Pool newPool(String name, int threads) {
+    return new SimExecutor(events, this);
+  }
+
+  @Override
+  public ScheduledExecutorService newTimer(String name) {
+    return new SimExecutor(events, this);
+  }
+
+  @Override
+  public void start(String name, Runnable work) {
+    events.after(this, 0, work);
+  }
+
+  /** The rest of the cluster runs inside this call. */
+  @Override
+  public <T> T await(Future<T> future, long timeoutMs)
+      throws InterruptedException, ExecutionException, TimeoutException {
+    boolean[] isDue = {false};
+    Events.Event timeout = events.after(this, timeoutMs, () -> isDue[0] = true);
+    while (isAlive() && ((!future.isDone() && !isDue[0]) || pausedUntilMs > events.nowMs())) {
+      events.runNext();
+    }
+    timeout.cancel();
+    if (!isAlive()) {
+      throw new Ended();
+    }
+    return future.get(0, TimeUnit.MILLISECONDS);
+  }
+
+  // ---- Kafka's clock
+
+  @Override
+  public long milliseconds() {
+    return events.clock.millis();
+  }
+
+  @Override
+  public long nanoseconds() {
+    return nanoTime();
+  }
+
+  @Override
+  public void sleep(long ms) {
+    throw new UnsupportedOperationException("A simulated broker cannot sleep");
+  }
+
+  private final class Loop implements EventLoop {
+    private boolean isCurrent;
+
+    @Override
+    public void execute(Runnable task) {
+      schedule(task, 0);
+    }
+
+    @Override
+    public EventLoop.Timeout schedule(Runnable task, long delayMs) {
+      return events.after(
+              BrokerProcess.this,
+              delayMs,
+              () -> {
+                isCurrent = true;
+                try {
+                  task.run();
+                } finally {
+                  isCurrent = false;
+                }
+              })
+          ::cancel;
+    }
+
+    @Override
+    public boolean isCurrent() {
+      return isCurrent;
+    }
+
+    @Override
+    public long nanoTime() {
+      return BrokerProcess.this.nanoTime();
+    }
+  }
+}

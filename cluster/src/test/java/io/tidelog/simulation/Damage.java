@@ -1,0 +1,160 @@
+package io.tidelog.simulation;
+
+import io.tidelog.disk.DiskFile;
+import java.io.IOException;
+import java.io.UncheckedIOException;
+import java.nio.ByteBuffer;
+import java.nio.file.Path;
+import java.util.List;
+import java.util.Set;
+import java.util.function.Predicate;
+import org.apache.kafka.common.record.internal.Records;
+import org.apache.kafka.metadata.PartitionRegistration;
+import org.apache.kafka.metadata.Replicas;
+
+/**
+ * Changes the files of a broker that is down. It first reads the other replicas' files, to know
+ * which records lose their last valid copy.
+ */
+final class Damage {
+  private final Simulation sim;
+  private final Events events;
+  private final Machine machine;
+  private final History partition;
+  private final ReplicaFiles files;
+
+  private Damage(Simulation sim, Machine machine, History partition) throws IOException {
+    this.sim = sim;
+    this.events = sim.events;
+    this.machine = machine;
+    this.partition = partition;
+    this.files = new ReplicaFiles(machine.disks, partition);
+  }
+
+  /** Damages one replica, unless that would destroy more than the scenario allows. */
+  static void attempt(Simulation sim, Machine machine, History partition) {
+    try {
+      new Damage(sim, machine, partition).attempt();
+    } catch (IOException e) {
+      throw new UncheckedIOException(e);
+    }
+  }
+
+  private void attempt() throws IOException {
+    if (files.batches.isEmpty()) {
+      return;
+    }
+    ReplicaFiles.Stored target = events.oneOf(files.batches);
+    Path segment = target.segment();
+    switch (events.random.nextInt(8)) {
+      case 0 -> {
+        if (mayDestroy(stored -> true, "loses " + files.directory)) {
+          deleteAll(name -> true);
+          machine.disks.delete(files.directory);
+        }
+      }
+      case 1, 2 -> {
+        // Nothing tells a segment that is missing with its indexes from a gap of compaction.
+        boolean isInner =
+            !segment.equals(files.segments.get(0))
+                && !segment.equals(files.segments.get(files.segments.size() - 1));
+        boolean withIndexes = events.percent(60) && !(isInner && partition.topic.isCompacted());
+        if (mayDestroy(
+            stored -> stored.segment().equals(segment),
+            "loses " + segment + (withIndexes ? " and its indexes" : ""))) {
+          String name = segment.getFileName().toString();
+          deleteAll(
+              other -> other.startsWith(withIndexes ? name.substring(0, name.indexOf('.')) : name));
+        }
+      }
+      case 3 -> {
+        int size =
+            events.percent(30)
+                ? target.position()
+                : events.random.nextInt(target.position(), target.end());
+        if (mayDestroy(
+            stored -> stored.segment().equals(segment) && stored.end() > size,
+            "has " + segment + " cut to " + size + " bytes")) {
+          try (DiskFile file = machine.disks.open(segment)) {
+            file.truncate(size);
+          }
+        }
+      }
+      default -> flipBit(target);
+    }
+  }
+
+  /** Spares the base offset and the leader epoch, which no CRC covers. */
+  private void flipBit(ReplicaFiles.Stored target) throws IOException {
+    int position =
+        events.percent(20)
+            ? target.position() + Records.SIZE_OFFSET + events.random.nextInt(4)
+            : events.random.nextInt(target.position() + Records.MAGIC_OFFSET, target.end());
+    if (mayDestroy(
+        stored ->
+            stored.segment().equals(target.segment()) && stored.position() == target.position(),
+        "has a flipped bit at byte " + position + " of " + target.segment())) {
+      try (DiskFile file = machine.disks.open(target.segment())) {
+        ByteBuffer one = ByteBuffer.allocate(1);
+        file.read(one, position);
+        file.write(
+            ByteBuffer.wrap(new byte[] {(byte) (one.get(0) ^ (1 << events.random.nextInt(8)))}),
+            position);
+      }
+    }
+  }
+
+  private void deleteAll(Predicate<String> isChosen) throws IOException {
+    for (String name : machine.disks.list(files.directory)) {
+      if (isChosen.test(name)) {
+        machine.disks.delete(files.directory.resolve(name));
+      }
+    }
+  }
+
+  /**
+   * A last copy is destroyed only where the outcome is defined: without a tombstone or a marker,
+   * nobody could say which values and transactions are right.
+   */
+  private boolean mayDestroy(Predicate<ReplicaFiles.Stored> isHit, String what) throws IOException {
+    List<ReplicaFiles.Stored> hit = files.batches.stream().filter(isHit).toList();
+    Set<History.Place> lastCopies = ReplicaFiles.placesOf(hit);
+    lastCopies.removeIf(this::isDiverged);
+    PartitionRegistration state = sim.controller.state(partition);
+    for (int id : state.replicas) {
+      Machine other = sim.machine(id);
+      if (other != machine
+          && !Replicas.contains(state.removingReplicas, id)
+          && !Replicas.contains(state.addingReplicas, id)) {
+        ReplicaFiles theirs = new ReplicaFiles(other.disks, partition);
+        lastCopies.removeAll(ReplicaFiles.placesOf(theirs.batches));
+        if (partition.topic.isCompacted() && !sim.faults.isSuspect(other)) {
+          lastCopies.removeIf(
+              compactedAway -> compactedAway.offset() < Math.min(theirs.end(), partition.end()));
+        }
+      }
+    }
+    if (!lastCopies.isEmpty()
+        && (!sim.scenario.has(Fault.LAST_COPY_DAMAGE)
+            || partition.topic.isCompacted()
+            || sim.scenario.hasTransactions())) {
+      return false;
+    }
+    lastCopies.forEach(place -> partition.destroyed.add(place.offset()));
+    events.count(lastCopies.isEmpty() ? "damage" : "damage to a last copy");
+    machine.note(
+        "FAULT: "
+            + what
+            + ", with offsets "
+            + hit.get(0).batch().baseOffset()
+            + " to "
+            + hit.get(hit.size() - 1).batch().lastOffset()
+            + (lastCopies.isEmpty() ? "" : "; no copy is left of " + partition.destroyed));
+    return true;
+  }
+
+  private boolean isDiverged(History.Place place) {
+    Entry committed = partition.at(place.offset());
+    return committed != null && committed.leaderEpoch() != place.leaderEpoch();
+  }
+}

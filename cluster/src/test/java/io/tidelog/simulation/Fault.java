@@ -1,0 +1,29 @@
+package io.tidelog.simulation;
+
+/** The kinds of faults. Each seed has its own selection of them. */
+enum Fault {
+  LOST_MESSAGES,
+  LATE_MESSAGES,
+  /** Delays an ISR proposal, and disturbs its new member meanwhile. */
+  LATE_PROPOSAL,
+  /** The whole process stands still. */
+  PAUSE,
+  /** A broker's fetches do not arrive, but its heartbeats do. */
+  STALLED_FETCHES,
+  LATE_METADATA,
+  ISOLATION,
+  CONTROLLER_OUTAGE,
+  ELECTION,
+  SHUTDOWN,
+  KILL,
+  POWER_CUT,
+  REASSIGNMENT,
+  DELETE_RECORDS,
+  /** Flipped bits, and truncated or missing segments and partition directories. */
+  DAMAGE,
+  /** Lets damage take the last valid copy of a record, so that an operator must give it up. */
+  LAST_COPY_DAMAGE,
+  EMPTY_DISK,
+  FAILING_DISK,
+  FULL_DISK
+}

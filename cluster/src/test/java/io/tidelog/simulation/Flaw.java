@@ -1,0 +1,16 @@
+package io.tidelog.simulation;
+
+import org.apache.kafka.common.protocol.ApiMessage;
+
+/** A broker that lacks one rule. The simulation must fail with each of them. */
+interface Flaw {
+  Flaw NONE = new Flaw() {};
+
+  /** Runs after each event of a broker whose logs are open. */
+  default void afterEvent(Simulation sim, Machine machine) {}
+
+  /** May replace a request. The sender is null for a client. */
+  default ApiMessage onRequest(BrokerProcess sender, ApiMessage request) {
+    return request;
+  }
+}

@@ -1,0 +1,94 @@
+package io.tidelog.simulation;
+
+import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.fail;
+
+import io.tidelog.replica.LeaderReplica;
+import io.tidelog.replica.Partition;
+import io.tidelog.replication.LeaderFlaw;
+import java.io.IOException;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.util.Set;
+import java.util.function.LongFunction;
+import java.util.regex.Pattern;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.EnumSource;
+
+/** The simulation can fail: it finds each rule that is taken out of the brokers. */
+class FlawsAreFoundTest {
+  private static final int MAX_SEEDS = 1000;
+
+  @ParameterizedTest
+  @EnumSource(names = "TRUSTS_FETCHES_OF_OLD_BROKER_EPOCHS", mode = EnumSource.Mode.EXCLUDE)
+  void a_leader_that_lacks_one_rule_breaks_an_invariant(LeaderFlaw rule) {
+    Flaw flaw =
+        new Flaw() {
+          @Override
+          public void afterEvent(Simulation sim, Machine machine) {
+            for (Partition partition : machine.replicas()) {
+              if (partition instanceof LeaderReplica led) {
+                rule.injectInto(led.leader());
+              }
+            }
+          }
+        };
+    requireFound(rule, flaw, seed -> scenarioFor(rule, seed));
+  }
+
+  /** The faults that need the rule, so that few seeds are enough. */
+  private static Scenario scenarioFor(LeaderFlaw rule, long seed) {
+    return switch (rule) {
+      case COMMITS_BELOW_MIN_ISR -> focused(seed, false, Fault.STALLED_FETCHES);
+      case COUNTS_ITS_UNSYNCED_RECORDS -> focused(seed, true, Fault.POWER_CUT);
+      case ADMITS_BELOW_EPOCH_START ->
+          focused(seed, false, Fault.STALLED_FETCHES, Fault.ELECTION, Fault.SHUTDOWN);
+      case PROPOSES_WITHOUT_BROKER_EPOCH, TRUSTS_FETCHES_OF_OLD_BROKER_EPOCHS ->
+          focused(seed, false, Fault.POWER_CUT, Fault.LATE_PROPOSAL, Fault.STALLED_FETCHES);
+      case ADOPTS_OLDER_METADATA ->
+          focused(seed, false, Fault.STALLED_FETCHES, Fault.LATE_PROPOSAL, Fault.LATE_METADATA);
+      default -> focused(seed, false, Fault.STALLED_FETCHES, Fault.LATE_PROPOSAL);
+    };
+  }
+
+  private static Scenario focused(long seed, boolean isFsync, Fault... faults) {
+    return new Scenario(seed, 3, isFsync, 200, false, false, -1, 900, Set.of(faults));
+  }
+
+  @ParameterizedTest
+  @EnumSource
+  void a_broker_that_lacks_one_rule_breaks_an_invariant(BrokerFlaw flaw) {
+    requireFound(flaw, flaw, flaw::scenario);
+  }
+
+  /** A failure counts only if the same seed passes without the flaw. */
+  private static void requireFound(Enum<?> name, Flaw flaw, LongFunction<Scenario> scenarios) {
+    for (long seed = 0; seed < MAX_SEEDS; seed++) {
+      Scenario scenario = scenarios.apply(seed);
+      if (Seeds.violationOf(new Simulation(scenario, flaw)) != null
+          && Seeds.violationOf(new Simulation(scenario, Flaw.NONE)) == null) {
+        return;
+      }
+    }
+    fail("No seed shows that the simulation finds " + name);
+  }
+
+  /** The rules are the methods between two headings in the source. */
+  @Test
+  void every_rule_of_the_leader_has_a_flaw_that_removes_it() throws IOException {
+    String source =
+        Files.readString(
+            Path.of("../broker/src/main/java/io/tidelog/replication/LeaderRules.java"));
+    String rules =
+        source.substring(source.indexOf("// ---- The rules"), source.indexOf("// ---- Input"));
+
+    assertThat(
+            Pattern.compile("(?m)^  \\w[\\w ]* (\\w+)\\(")
+                .matcher(rules)
+                .results()
+                .map(rule -> rule.group(1)))
+        .isNotEmpty()
+        .containsExactlyInAnyOrderElementsOf(LeaderFlaw.removedRules());
+  }
+}

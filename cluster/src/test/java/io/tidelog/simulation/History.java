@@ -1,0 +1,239 @@
+package io.tidelog.simulation;
+
+import io.tidelog.log.PartitionLog;
+import java.util.ArrayList;
+import java.util.HashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.Objects;
+import java.util.Set;
+import java.util.TreeMap;
+import java.util.TreeSet;
+import org.apache.kafka.common.record.internal.ControlRecordType;
+import org.apache.kafka.common.record.internal.MemoryRecords;
+import org.apache.kafka.common.record.internal.RecordBatch;
+
+/**
+ * What a partition has committed, and which of it a consumer may miss. It learns the records from
+ * the responses to followers, so it never reads a log and never finds damage for a broker.
+ */
+final class History {
+  final Scenario.TopicPlan topic;
+  final int index;
+  final io.tidelog.checkpoint.TopicPartition name;
+
+  /** The highest offset of a DeleteRecords request. */
+  long deletedBelow;
+
+  /** The offsets whose last valid copy a fault has destroyed. */
+  final Set<Long> destroyed = new TreeSet<>();
+
+  /** Whether an operator has given up offsets. */
+  boolean isGivenUp;
+
+  private final Events events;
+  private final Outcomes outcomes;
+  private final long retentionMs;
+  private final Map<Place, Entry> copied = new HashMap<>();
+
+  /** By offset; null where a record was destroyed before it was committed. */
+  private final List<Entry> committed = new ArrayList<>();
+
+  /** The newest record of each key, without open and aborted transactions. */
+  private final Map<String, Entry> latest = new TreeMap<>();
+
+  /** The records of open transactions, by producer id. */
+  private final Map<Long, List<Entry>> open = new HashMap<>();
+
+  /** Whether a transaction was committed, once its marker is committed in this partition. */
+  private final Map<Entry.Transaction, Boolean> ended = new HashMap<>();
+
+  private final Map<String, Entry> idempotent = new HashMap<>();
+
+  /** An offset and a leader epoch identify a record. */
+  record Place(long offset, int leaderEpoch) {}
+
+  History(Simulation sim, Scenario.TopicPlan topic, int index) {
+    this.events = sim.events;
+    this.outcomes = sim.outcomes;
+    this.topic = topic;
+    this.index = index;
+    this.name = new io.tidelog.checkpoint.TopicPartition(topic.name(), index);
+    this.retentionMs = Long.parseLong(topic.configs().getOrDefault("retention.ms", "-1"));
+  }
+
+  /** The offset after the last committed record. */
+  long end() {
+    return committed.size();
+  }
+
+  /** Null if it is not committed. */
+  Entry at(long offset) {
+    return offset >= 0 && offset < end() ? committed.get((int) offset) : null;
+  }
+
+  boolean hasOpenTransaction() {
+    return !open.isEmpty();
+  }
+
+  /** A leader has sent these batches to another broker. */
+  void sentToFollower(MemoryRecords records) {
+    for (RecordBatch batch : records.batches()) {
+      if (batch.lastOffset() >= end()
+          && !copied.containsKey(new Place(batch.lastOffset(), batch.partitionLeaderEpoch()))
+          && batch.isValid()) {
+        Entry.allOf(batch)
+            .forEach(entry -> copied.put(new Place(entry.offset(), entry.leaderEpoch()), entry));
+      }
+    }
+  }
+
+  /** Takes what has come below the high watermark of a replica. */
+  void observe(int brokerId, PartitionLog log) {
+    long highWatermark = log.view().highWatermark();
+    while (end() < highWatermark) {
+      Entry entry = copied.remove(new Place(end(), log.epochAt(end())));
+      events.check(
+          entry != null || wasGivenUp(end()),
+          "Broker %d commits offset %d of %s, which no follower was sent",
+          brokerId,
+          end(),
+          this);
+      committed.add(entry);
+      if (entry != null && !topic.isInternal()) {
+        apply(entry);
+      } else if (entry != null) {
+        supersede(entry);
+      }
+    }
+  }
+
+  private void apply(Entry entry) {
+    if (entry.marker() != null) {
+      boolean isCommit = entry.marker() == ControlRecordType.COMMIT;
+      for (Entry member :
+          Objects.requireNonNullElse(
+              open.remove(entry.transaction().producerId()), List.<Entry>of())) {
+        ended.put(member.transaction(), isCommit);
+        outcomes.marked(member.transaction(), isCommit, this);
+        if (isCommit) {
+          supersede(member);
+        }
+      }
+      return;
+    }
+    if (entry.value() != null && entry.value().startsWith(Producer.IDEMPOTENT)) {
+      Entry first = idempotent.put(entry.value(), entry);
+      events.check(
+          first == null || mayBeDeleted(first) || !destroyed.isEmpty(),
+          "%s has a retried batch twice: %s and %s",
+          this,
+          first,
+          entry);
+    }
+    if (entry.transaction() == null) {
+      supersede(entry);
+    } else {
+      events.check(
+          !ended.containsKey(entry.transaction()),
+          "%s has %s after the marker of its transaction",
+          this,
+          entry);
+      open.computeIfAbsent(entry.transaction().producerId(), id -> new ArrayList<>()).add(entry);
+    }
+  }
+
+  private void supersede(Entry entry) {
+    latest.merge(entry.key(), entry, (old, next) -> old.offset() > next.offset() ? old : next);
+  }
+
+  /** A producer has got a response to acks=all. */
+  void acknowledged(long offset, String key, String value) {
+    Entry entry = at(offset);
+    events.check(
+        entry != null && entry.key().equals(key) && Objects.equals(entry.value(), value),
+        "%s acknowledged %s=%s at offset %d, but has committed %s there",
+        this,
+        key,
+        value,
+        offset,
+        entry);
+  }
+
+  /** A consumer has got this record. */
+  void served(int brokerId, Entry entry) {
+    events.check(
+        entry.equals(at(entry.offset())),
+        "Broker %d serves %s of %s, but the committed record is %s",
+        brokerId,
+        entry,
+        this,
+        at(entry.offset()));
+  }
+
+  /** A read_committed consumer has returned or dropped a record of a transaction. */
+  void filtered(int brokerId, Entry entry, boolean isReturned) {
+    // After a restart the marker may still be above the high watermark, as in Kafka.
+    outcomes.marked(
+        entry.transaction(),
+        isReturned,
+        "read_committed at offset " + entry.offset() + " of " + this + " on broker " + brokerId);
+  }
+
+  /** A broker has led a consumer past these offsets. */
+  void skipped(int brokerId, long from, long to) {
+    for (long offset = from; offset < to; offset++) {
+      Entry entry = at(offset);
+      boolean isAllowed =
+          wasGivenUp(offset) || (entry != null && (mayBeDeleted(entry) || mayBeCompacted(entry)));
+      events.check(
+          isAllowed,
+          "Broker %d leads a consumer of %s from offset %d to %d, past %s",
+          brokerId,
+          this,
+          from,
+          to,
+          entry);
+    }
+  }
+
+  private boolean wasGivenUp(long offset) {
+    return isGivenUp && destroyed.contains(offset);
+  }
+
+  private boolean mayBeDeleted(Entry entry) {
+    return entry.offset() < deletedBelow || (retentionMs >= 0 && ageMs(entry) >= retentionMs);
+  }
+
+  private boolean mayBeCompacted(Entry entry) {
+    if (!topic.isCompacted()) {
+      return false;
+    }
+    if (entry.marker() != null) {
+      return true;
+    }
+    if (entry.transaction() != null && !ended.getOrDefault(entry.transaction(), false)) {
+      return ended.containsKey(entry.transaction());
+    }
+    return latest.get(entry.key()).offset() > entry.offset()
+        || (entry.value() == null && ageMs(entry) >= Scenario.DELETE_RETENTION_MS);
+  }
+
+  private long ageMs(Entry entry) {
+    return events.clock.millis() - entry.timestampMs();
+  }
+
+  /** The latest value of each key that is not deleted. */
+  Map<String, String> values() {
+    Map<String, String> values = new TreeMap<>();
+    latest.values().stream()
+        .filter(entry -> entry.value() != null)
+        .forEach(entry -> values.put(entry.key(), entry.value()));
+    return values;
+  }
+
+  @Override
+  public String toString() {
+    return topic.name() + "-" + index;
+  }
+}

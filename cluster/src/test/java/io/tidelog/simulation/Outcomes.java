@@ -1,0 +1,44 @@
+package io.tidelog.simulation;
+
+import java.util.HashMap;
+import java.util.HashSet;
+import java.util.Map;
+import java.util.Set;
+
+/** Checks that a transaction ends the same way in every partition, and as its producer was told. */
+final class Outcomes {
+  private final Events events;
+  private final Set<Entry.Transaction> commitRequested = new HashSet<>();
+  private final Map<Entry.Transaction, Boolean> isCommitted = new HashMap<>();
+
+  Outcomes(Events events) {
+    this.events = events;
+  }
+
+  void commitRequested(Entry.Transaction transaction) {
+    commitRequested.add(transaction);
+  }
+
+  /**
+   * Records an outcome.
+   *
+   * @param witness the partition that has the marker, or the client that has seen the outcome
+   */
+  void marked(Entry.Transaction transaction, boolean isCommit, Object witness) {
+    events.check(
+        !isCommit || commitRequested.contains(transaction),
+        "%s commits %s, which its producer did not request",
+        witness,
+        transaction);
+    Boolean before = isCommitted.put(transaction, isCommit);
+    events.check(
+        before == null || before == isCommit,
+        "For %s, %s is %s, unlike before",
+        witness,
+        transaction,
+        isCommit ? "committed" : "aborted");
+    if (before == null) {
+      events.count(isCommit ? "committed transaction" : "aborted transaction");
+    }
+  }
+}

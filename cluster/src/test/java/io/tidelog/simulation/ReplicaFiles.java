@@ -1,0 +1,111 @@
+package io.tidelog.simulation;
+
+import io.tidelog.testkit.SimDisk;
+import java.io.IOException;
+import java.nio.ByteBuffer;
+import java.nio.file.Path;
+import java.util.ArrayList;
+import java.util.LinkedHashSet;
+import java.util.List;
+import java.util.Set;
+import org.apache.kafka.common.record.internal.DefaultRecordBatch;
+import org.apache.kafka.common.record.internal.MemoryRecords;
+import org.apache.kafka.common.record.internal.RecordBatch;
+import org.apache.kafka.common.record.internal.Records;
+
+/** The valid batches in the files of one replica, found without any code of the broker. */
+final class ReplicaFiles {
+  private static final int HEADER_BYTES = DefaultRecordBatch.RECORD_BATCH_OVERHEAD;
+
+  /** Null if the replica has no directory. */
+  final Path directory;
+
+  final List<Path> segments = new ArrayList<>();
+  final List<Stored> batches = new ArrayList<>();
+
+  /** Whether a segment has bytes that belong to no valid batch. */
+  boolean hasCorruption;
+
+  /** A batch with a valid CRC. */
+  record Stored(Path segment, int position, RecordBatch batch) {
+    int end() {
+      return position + batch.sizeInBytes();
+    }
+  }
+
+  /** Reads a snapshot, so that a failing disk can be read and counts no call. */
+  ReplicaFiles(NodeDisks disks, History partition) throws IOException {
+    directory =
+        NodeDisks.DATA.stream()
+            .map(each -> each.resolve(partition.toString()))
+            .filter(disks::isDirectory)
+            .findFirst()
+            .orElse(null);
+    if (directory == null) {
+      return;
+    }
+    SimDisk disk = disks.of(directory).snapshot();
+    for (String name : disk.list(directory)) {
+      if (name.endsWith(".log")) {
+        segments.add(directory.resolve(name));
+        scan(directory.resolve(name), disk.readFirst(directory.resolve(name), Integer.MAX_VALUE));
+      }
+    }
+  }
+
+  private void scan(Path segment, ByteBuffer bytes) {
+    int position = 0;
+    while (position < bytes.limit()) {
+      RecordBatch batch = validBatchAt(bytes, position);
+      if (batch == null) {
+        hasCorruption = true;
+        position++;
+      } else {
+        batches.add(new Stored(segment, position, batch));
+        position += batch.sizeInBytes();
+      }
+    }
+  }
+
+  private static RecordBatch validBatchAt(ByteBuffer bytes, int position) {
+    int left = bytes.limit() - position;
+    if (left < HEADER_BYTES
+        || bytes.get(position + Records.MAGIC_OFFSET) != RecordBatch.MAGIC_VALUE_V2) {
+      return null;
+    }
+    long size = (long) bytes.getInt(position + Records.SIZE_OFFSET) + Records.LOG_OVERHEAD;
+    if (size < HEADER_BYTES || size > left) {
+      return null;
+    }
+    RecordBatch batch =
+        MemoryRecords.readableRecords(bytes.slice(position, (int) size)).firstBatch();
+    return batch.isValid() ? batch : null;
+  }
+
+  static Set<History.Place> placesOf(List<Stored> batches) {
+    Set<History.Place> places = new LinkedHashSet<>();
+    for (Stored stored : batches) {
+      for (org.apache.kafka.common.record.internal.Record record : stored.batch) {
+        places.add(new History.Place(record.offset(), stored.batch.partitionLeaderEpoch()));
+      }
+    }
+    return places;
+  }
+
+  /** The offset after the last valid batch. */
+  long end() {
+    return batches.isEmpty() ? 0 : batches.get(batches.size() - 1).batch.nextOffset();
+  }
+
+  /** Whether the batches have every offset from this one to their end. */
+  boolean isDenseFrom(long start) {
+    long next = start;
+    for (Stored stored : batches) {
+      if (stored.batch.baseOffset() > next) {
+        return false;
+      }
+      next = Math.max(next, stored.batch.nextOffset());
+    }
+    return true;
+  }
+}

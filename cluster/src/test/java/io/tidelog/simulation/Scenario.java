@@ -1,0 +1,149 @@
+package io.tidelog.simulation;
+
+import io.tidelog.broker.BrokerSettings;
+import java.util.ArrayList;
+import java.util.EnumSet;
+import java.util.HashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.Set;
+import java.util.SplittableRandom;
+import java.util.concurrent.ConcurrentHashMap;
+import org.apache.kafka.common.Uuid;
+import org.apache.kafka.common.internals.Topic;
+
+/**
+ * What a seed decides before the first event.
+ *
+ * @param fetchBytes the most that a follower gets of one partition in one response
+ * @param retentionMs that of the plain topic, or -1
+ * @param faultGapMs the longest time between two faults
+ */
+record Scenario(
+    long seed,
+    int brokers,
+    boolean isFsync,
+    int fetchBytes,
+    boolean hasCompaction,
+    boolean hasTransactions,
+    long retentionMs,
+    int faultGapMs,
+    Set<Fault> faults) {
+  static final String CLUSTER_ID = "c2ltdWxhdGVkY2x1c3Rlcg";
+  static final long SESSION_MS = 1000;
+  static final long DELETE_RETENTION_MS = 1500;
+
+  private static final Map<Map<String, String>, BrokerSettings> PARSED = new ConcurrentHashMap<>();
+
+  /** A topic with three replicas of each partition. */
+  record TopicPlan(String name, Uuid id, int partitions, Map<String, String> configs) {
+    boolean isCompacted() {
+      return "compact".equals(configs.get("cleanup.policy"));
+    }
+
+    boolean isInternal() {
+      return name.startsWith("__");
+    }
+  }
+
+  /** Few kinds of faults reach states that many together would hide, so their number varies. */
+  static Scenario of(long seed) {
+    SplittableRandom random = new SplittableRandom(~seed);
+    int percent = random.nextInt(25, 90);
+    Set<Fault> faults = EnumSet.noneOf(Fault.class);
+    for (Fault fault : Fault.values()) {
+      if (random.nextInt(100) < percent) {
+        faults.add(fault);
+      }
+    }
+    return new Scenario(
+        seed,
+        faults.contains(Fault.REASSIGNMENT) ? 4 : 3,
+        random.nextInt(3) == 0,
+        random.nextBoolean() ? 200 : 4000,
+        random.nextBoolean(),
+        random.nextInt(3) == 0,
+        random.nextInt(4) == 0 ? 4000 : -1,
+        random.nextInt(500, 2000),
+        faults);
+  }
+
+  Scenario withFaults(Set<Fault> others) {
+    return new Scenario(
+        seed,
+        brokers,
+        isFsync,
+        fetchBytes,
+        hasCompaction,
+        hasTransactions,
+        retentionMs,
+        faultGapMs,
+        others);
+  }
+
+  boolean has(Fault fault) {
+    return faults.contains(fault);
+  }
+
+  List<TopicPlan> topics() {
+    List<TopicPlan> topics = new ArrayList<>();
+    topics.add(
+        topic(
+            "plain", 1, hasCompaction ? 1 : 2, Map.of("retention.ms", Long.toString(retentionMs))));
+    Map<String, String> compacted =
+        Map.of(
+            "cleanup.policy",
+            "compact",
+            "min.cleanable.dirty.ratio",
+            "0.1",
+            "delete.retention.ms",
+            Long.toString(DELETE_RETENTION_MS));
+    if (hasCompaction) {
+      topics.add(topic("compacted", 2, 1, compacted));
+    }
+    if (hasTransactions) {
+      topics.add(topic(Topic.TRANSACTION_STATE_TOPIC_NAME, 3, 1, compacted));
+    }
+    return topics;
+  }
+
+  private static TopicPlan topic(String name, int number, int partitions, Map<String, String> own) {
+    Map<String, String> configs = new HashMap<>(own);
+    configs.put("min.insync.replicas", "2");
+    configs.put("segment.bytes", "2500");
+    configs.put("index.interval.bytes", "400");
+    configs.put("file.delete.delay.ms", "300");
+    return new TopicPlan(name, new Uuid(7, number), partitions, configs);
+  }
+
+  /** Timeouts are about a tenth of the defaults. No socket is opened at these addresses. */
+  BrokerSettings settingsOf(int id) {
+    Map<String, String> values = new HashMap<>();
+    values.put("node.id", Integer.toString(id));
+    values.put("cluster.id", CLUSTER_ID);
+    values.put("process.roles", "broker");
+    values.put("listeners", "PLAINTEXT://127.0.0.1:" + (9100 + id));
+    values.put("controller.listener.names", "CONTROLLER");
+    values.put("controller.quorum.voters", Network.CONTROLLER + "@127.0.0.1:9093");
+    values.put("metadata.log.dir", NodeDisks.METADATA.toString());
+    values.put("log.dirs", NodeDisks.DATA.get(0) + "," + NodeDisks.DATA.get(1));
+    values.put("num.recovery.threads.per.data.dir", "1");
+    values.put("tidelog.durability", isFsync ? "fsync" : "page-cache");
+    values.put("tidelog.reserved.disk.bytes", "0");
+    values.put("broker.heartbeat.interval.ms", "250");
+    values.put("broker.session.timeout.ms", Long.toString(SESSION_MS));
+    values.put("replica.lag.time.max.ms", "800");
+    values.put("replica.fetch.max.bytes", Integer.toString(fetchBytes));
+    values.put("replica.fetch.wait.max.ms", "200");
+    values.put("replica.fetch.backoff.ms", "100");
+    values.put("replica.socket.timeout.ms", "2000");
+    values.put("replica.high.watermark.checkpoint.interval.ms", "1500");
+    values.put("log.flush.offset.checkpoint.interval.ms", "4000");
+    values.put("log.retention.check.interval.ms", "1000");
+    values.put("log.cleaner.backoff.ms", "700");
+    values.put("log.cleaner.dedupe.buffer.size", "16384");
+    values.put("log.cleaner.io.buffer.size", "8192");
+    values.put("transaction.abort.timed.out.transaction.cleanup.interval.ms", "1000");
+    return PARSED.computeIfAbsent(values, BrokerSettings::of);
+  }
+}

@@ -1,0 +1,158 @@
+package io.tidelog.simulation;
+
+import java.io.IOException;
+import java.io.UncheckedIOException;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.util.ArrayList;
+import java.util.EnumSet;
+import java.util.List;
+import java.util.Locale;
+import java.util.Map;
+import java.util.Set;
+import java.util.TreeMap;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.ExecutorService;
+import java.util.concurrent.Executors;
+import java.util.concurrent.TimeUnit;
+import java.util.concurrent.atomic.AtomicLong;
+import java.util.function.BiConsumer;
+import java.util.stream.IntStream;
+import org.apache.kafka.common.utils.Utils;
+
+/**
+ * Runs seeds and reports their failures. The system properties are:
+ *
+ * <ul>
+ *   <li>{@code sim.trace}: how many of the last lines of a failure's trace are printed;
+ *   <li>{@code sim.without}: faults that no seed has, separated by commas.
+ * </ul>
+ */
+public final class Seeds {
+  private static final int TRACE_LINES = 80;
+
+  private Seeds() {}
+
+  /**
+   * Arguments: the number of seeds and the first one. With one seed it prints the whole trace, and
+   * with more it saves that of each failure.
+   */
+  public static void main(String[] arguments) {
+    long count = Long.parseLong(arguments[0]);
+    long first = Long.parseLong(arguments[1]);
+    long startNanos = System.nanoTime();
+    Map<String, Integer> counts = new TreeMap<>();
+    AtomicLong failures = new AtomicLong();
+    run(
+        first,
+        count,
+        counts,
+        (sim, violation) -> {
+          if (count == 1) {
+            System.out.println(report(sim, violation, Integer.MAX_VALUE));
+          } else if (violation != null) {
+            System.out.println(save(sim, violation) + ": " + violation.getMessage());
+          }
+          if (violation != null) {
+            failures.incrementAndGet();
+          }
+        });
+    System.out.println(counts);
+    System.out.printf(
+        Locale.ROOT,
+        "%d of %d seeds failed, in %d s%n",
+        failures.get(),
+        count,
+        TimeUnit.NANOSECONDS.toSeconds(System.nanoTime() - startNanos));
+    System.exit(failures.get() == 0 ? 0 : 1);
+  }
+
+  private static Path save(Simulation sim, Violation violation) {
+    Path directory = Path.of("target", "sim");
+    try {
+      return Files.writeString(
+          Files.createDirectories(directory).resolve(sim.scenario.seed() + ".txt"),
+          report(sim, violation, Integer.MAX_VALUE) + "\n");
+    } catch (IOException e) {
+      throw new UncheckedIOException(e);
+    }
+  }
+
+  static Scenario scenario(long seed) {
+    Scenario all = Scenario.of(seed);
+    Set<Fault> faults = EnumSet.noneOf(Fault.class);
+    List<String> without = List.of(System.getProperty("sim.without", "DAMAGE").split(",", -1));
+    all.faults().stream().filter(fault -> !without.contains(fault.name())).forEach(faults::add);
+    return all.withFaults(faults);
+  }
+
+  /**
+   * Runs seeds on all processors.
+   *
+   * @param counts receives how often each kind of thing has happened
+   * @param then gets each simulation with its violation or null, on one thread at a time
+   */
+  static void run(
+      long first, long count, Map<String, Integer> counts, BiConsumer<Simulation, Violation> then) {
+    AtomicLong next = new AtomicLong(first);
+    int threads =
+        (int)
+            Math.min(
+                count,
+                Integer.getInteger("sim.threads", Runtime.getRuntime().availableProcessors()));
+    ExecutorService pool = Executors.newFixedThreadPool(threads);
+    Runnable work =
+        () -> {
+          for (long seed = next.getAndIncrement();
+              seed < first + count;
+              seed = next.getAndIncrement()) {
+            Simulation sim = new Simulation(scenario(seed), Flaw.NONE);
+            Violation violation = violationOf(sim);
+            synchronized (next) {
+              sim.events.counts().forEach((what, times) -> counts.merge(what, times, Integer::sum));
+              then.accept(sim, violation);
+            }
+          }
+        };
+    try {
+      CompletableFuture.allOf(
+              IntStream.range(0, threads)
+                  .mapToObj(i -> CompletableFuture.runAsync(work, pool))
+                  .toArray(CompletableFuture<?>[]::new))
+          .join();
+    } finally {
+      pool.shutdown();
+    }
+  }
+
+  /** Null if all checks hold. */
+  static Violation violationOf(Simulation sim) {
+    try {
+      sim.run();
+      return null;
+    } catch (Violation violation) {
+      return violation;
+    }
+  }
+
+  static String report(Simulation sim, Violation violation) {
+    return report(sim, violation, Integer.getInteger("sim.trace", TRACE_LINES));
+  }
+
+  private static String report(Simulation sim, Violation violation, int traceLines) {
+    List<String> trace = sim.events.trace();
+    List<String> lines =
+        new ArrayList<>(trace.subList(Math.max(0, trace.size() - traceLines), trace.size()));
+    if (violation != null && violation.getCause() != null) {
+      lines.add(Utils.stackTrace(violation.getCause()));
+    }
+    lines.addAll(sim.describe());
+    lines.add(sim.scenario.toString());
+    lines.add(
+        violation == null
+            ? "All checks hold; digest " + sim.events.digest()
+            : violation.getMessage());
+    lines.add("Repeat it with: ./dev sim 1 " + sim.scenario.seed());
+    return String.join("\n", lines);
+  }
+}

@@ -1,0 +1,388 @@
+package io.tidelog.simulation;
+
+import io.tidelog.log.LogView;
+import io.tidelog.log.PartitionLog;
+import java.util.ArrayList;
+import java.util.LinkedHashMap;
+import java.util.LinkedHashSet;
+import java.util.List;
+import java.util.Map;
+import java.util.Set;
+import java.util.function.BooleanSupplier;
+import java.util.function.Supplier;
+import java.util.stream.IntStream;
+import org.apache.kafka.common.IsolationLevel;
+import org.apache.kafka.common.Uuid;
+import org.apache.kafka.common.message.FetchRequestData;
+import org.apache.kafka.common.message.FetchResponseData;
+import org.apache.kafka.common.message.FetchResponseData.FetchableTopicResponse;
+import org.apache.kafka.common.message.FetchResponseData.PartitionData;
+import org.apache.kafka.common.protocol.ApiMessage;
+import org.apache.kafka.common.record.internal.MemoryRecords;
+import org.apache.kafka.common.requests.FetchRequest;
+import org.apache.kafka.common.requests.FetchResponse;
+import org.apache.kafka.metadata.PartitionRegistration;
+import org.apache.kafka.metadata.Replicas;
+
+/**
+ * Whole brokers and their clients on one thread, under the faults of one seed. It checks that:
+ *
+ * <ol>
+ *   <li>no consumer is led past a committed record, none sees a record that is later truncated, and
+ *       every replica that the controller may elect has all committed records;
+ *   <li>when the faults stop, every partition takes writes again within {@link #RECOVERY_MS}, and
+ *       serves every committed record that has a valid copy on any disk;
+ *   <li>every replica, made leader, gives the same read_committed view and the same latest values.
+ * </ol>
+ */
+final class Simulation {
+  private static final long FAULTS_MS = 10_000;
+  private static final long RECOVERY_MS = 30_000;
+  private static final int REPLICAS = 3;
+
+  final Scenario scenario;
+  final Flaw flaw;
+  final Events events;
+  final Network network;
+  final SimController controller;
+  final Faults faults;
+  final Outcomes outcomes;
+  final List<Machine> machines = new ArrayList<>();
+  final List<History> partitions = new ArrayList<>();
+
+  private final List<PlainProducer> producers = new ArrayList<>();
+  private final List<TransactionalProducer> transactional = new ArrayList<>();
+  private final List<Reader> readers = new ArrayList<>();
+  private long values;
+
+  Simulation(Scenario scenario, Flaw flaw) {
+    this.scenario = scenario;
+    this.flaw = flaw;
+    this.events = new Events(scenario.seed());
+    this.network = new Network(this);
+    this.controller = new SimController(this);
+    this.faults = new Faults(this);
+    this.outcomes = new Outcomes(events);
+    for (int id = 1; id <= scenario.brokers(); id++) {
+      machines.add(new Machine(this, id));
+    }
+  }
+
+  /**
+   * Runs it to the end.
+   *
+   * @throws Violation if a check fails
+   */
+  void run() {
+    BrokerLog.capture(events);
+    try {
+      startCluster();
+      startClients();
+      runFaults();
+      checkWrites();
+      checkRecovery();
+      for (int turn = 0; turn < REPLICAS; turn++) {
+        checkReplicas(turn);
+      }
+    } finally {
+      BrokerLog.release();
+    }
+  }
+
+  private void startCluster() {
+    controller.start();
+    machines.forEach(Machine::start);
+    await("the brokers to start", () -> machines.stream().allMatch(Machine::isServing));
+    for (Scenario.TopicPlan topic : scenario.topics()) {
+      List<List<Integer>> assignments = new ArrayList<>();
+      for (int index = 0; index < topic.partitions(); index++) {
+        int first = events.random.nextInt(machines.size());
+        assignments.add(
+            IntStream.range(first, first + REPLICAS)
+                .mapToObj(i -> i % machines.size() + 1)
+                .toList());
+      }
+      controller.create(topic, assignments);
+      IntStream.range(0, topic.partitions())
+          .forEach(index -> partitions.add(new History(this, topic, index)));
+    }
+  }
+
+  private void startClients() {
+    for (History partition : userPartitions()) {
+      producers.add(new PlainProducer(this, partition, -1));
+      producers.add(new PlainProducer(this, partition, 1));
+      readers.add(
+          new Reader(
+              this,
+              partition,
+              events.percent(60) ? IsolationLevel.READ_COMMITTED : IsolationLevel.READ_UNCOMMITTED,
+              false));
+    }
+    if (scenario.hasTransactions()) {
+      for (String id : List.of("first", "second")) {
+        transactional.add(
+            new TransactionalProducer(
+                this, id, partitions.get(partitions.size() - 1), userPartitions()));
+      }
+    }
+    producers.forEach(PlainProducer::run);
+    transactional.forEach(TransactionalProducer::run);
+    readers.forEach(Reader::run);
+  }
+
+  private void runFaults() {
+    events.hasFaults = true;
+    events.after(events.random.nextInt(500, 2500), faults::run);
+    events.after(
+        FAULTS_MS,
+        () -> {
+          events.note("---- The faults stop");
+          events.hasFaults = false;
+          producers.forEach(producer -> producer.isActive = false);
+          transactional.forEach(producer -> producer.isActive = false);
+          readers.forEach(reader -> reader.isActive = false);
+        });
+    while (events.hasFaults) {
+      events.runNext();
+    }
+  }
+
+  /** One broker may still have a failed or full disk, and no operator has acted yet. */
+  private void checkWrites() {
+    await(
+        "the brokers to start",
+        () ->
+            machines.stream()
+                .allMatch(
+                    machine ->
+                        machine == faults.broken
+                            || (machine.isServing()
+                                && machine.whenDown == null
+                                && !machine.hasDiskTrouble())));
+    // A follower cannot copy a range that nobody has.
+    writeTo(userPartitions().stream().filter(partition -> partition.destroyed.isEmpty()).toList());
+    if (faults.broken != null) {
+      faults.broken.repairDisks();
+    }
+  }
+
+  private void writeTo(List<History> targets) {
+    Set<History> waiting = new LinkedHashSet<>(targets);
+    targets.forEach(
+        partition ->
+            new PlainProducer(this, partition, -1).writeOne(() -> waiting.remove(partition)));
+    await(() -> "a write to " + waiting, waiting::isEmpty);
+  }
+
+  private void checkRecovery() {
+    events.note("---- All disks are repaired");
+    await("the brokers to start", () -> machines.stream().allMatch(Machine::isServing));
+    List<History> incomplete =
+        partitions.stream().filter(partition -> !partition.destroyed.isEmpty()).toList();
+    if (!incomplete.isEmpty()) {
+      new Operator(this, incomplete).start();
+      writeTo(incomplete);
+    }
+    await(
+        "the producers to get their responses",
+        () ->
+            producers.stream().noneMatch(producer -> producer.isWaiting)
+                && transactional.stream().allMatch(producer -> producer.isDone));
+    await(
+        "the transactions to end",
+        () -> partitions.stream().noneMatch(History::hasOpenTransaction));
+  }
+
+  private boolean isInSync(History partition) {
+    PartitionRegistration state = controller.state(partition);
+    return state.replicas.length == REPLICAS && state.isr.length == REPLICAS;
+  }
+
+  /** Makes one replica of each partition its leader, and reads all from it. */
+  private void checkReplicas(int turn) {
+    await("all replicas to be in sync", () -> partitions.stream().allMatch(this::isInSync));
+    events.note("---- Each partition is read from its replica number " + turn);
+    Map<History, Reader> passes = new LinkedHashMap<>();
+    partitions.forEach(partition -> passes.put(partition, null));
+    await(
+        () ->
+            "a complete read of "
+                + passes.entrySet().stream()
+                    .map(
+                        pass ->
+                            pass.getKey()
+                                + " from broker "
+                                + controller.state(pass.getKey()).replicas[turn]
+                                + (pass.getValue() == null
+                                    ? ""
+                                    : ", which is at offset " + pass.getValue().position))
+                    .toList(),
+        () -> {
+          passes
+              .entrySet()
+              .removeIf(pass -> isRead(pass, controller.state(pass.getKey()).replicas[turn]));
+          return passes.isEmpty();
+        });
+  }
+
+  private boolean isRead(Map.Entry<History, Reader> pass, int brokerId) {
+    History partition = pass.getKey();
+    Reader reader = pass.getValue();
+    controller.elect(partition, brokerId);
+    if (reader != null && !reader.isActive && reader.servedBy == brokerId) {
+      events.check(
+          !partition.topic.isCompacted() || reader.values.equals(partition.values()),
+          "Broker %d gives %s the values %s instead of %s",
+          brokerId,
+          partition,
+          reader.values,
+          partition.values());
+      return true;
+    }
+    if ((reader == null || !reader.isActive) && controller.state(partition).leader == brokerId) {
+      pass.setValue(new Reader(this, partition, IsolationLevel.READ_COMMITTED, true));
+      pass.getValue().run();
+    }
+    return false;
+  }
+
+  private void await(String subject, BooleanSupplier isDone) {
+    await(() -> subject, isDone);
+  }
+
+  /** The deadline is an event, because a broker that waits in its startup runs the events too. */
+  private void await(Supplier<String> subject, BooleanSupplier isDone) {
+    Events.Event deadline =
+        events.after(
+            RECOVERY_MS,
+            () -> events.fail("Waited " + RECOVERY_MS + " ms for " + subject.get(), null));
+    while (!isDone.getAsBoolean()) {
+      events.runNext();
+    }
+    deadline.cancel();
+  }
+
+  // ---- What the parts report
+
+  /** Runs after each event of a broker whose logs are open. */
+  void observe(Machine machine) {
+    flaw.afterEvent(this, machine);
+    boolean hasCommitted = false;
+    for (History partition : partitions) {
+      PartitionLog log = machine.anyLog(partition);
+      if (log != null && log.view().highWatermark() > partition.end()) {
+        partition.observe(machine.id, log);
+        hasCommitted = true;
+      }
+    }
+    if (hasCommitted) {
+      machines.forEach(this::checkElectable);
+    }
+  }
+
+  void metadataChanged() {
+    machines.forEach(this::checkElectable);
+  }
+
+  /** The controller knows of a loss once the broker has registered, which is before it serves. */
+  private void checkElectable(Machine machine) {
+    if (machine.components == null || faults.isDamaged(machine)) {
+      return;
+    }
+    for (History partition : partitions) {
+      PartitionRegistration state = controller.state(partition);
+      PartitionLog log = machine.log(partition);
+      Entry last = partition.at(partition.end() - 1);
+      if (log != null
+          && last != null
+          && (Replicas.contains(state.isr, machine.id)
+              || Replicas.contains(state.elr, machine.id))) {
+        LogView view = log.view();
+        boolean hasAll =
+            view.end() > last.offset()
+                && (view.start() > last.offset()
+                    || log.epochAt(last.offset()) == last.leaderEpoch());
+        events.check(
+            hasAll || !partition.destroyed.isEmpty(),
+            "Broker %d may be elected for %s, but lacks %s",
+            machine.id,
+            partition,
+            last);
+      }
+    }
+  }
+
+  void responding(Network.Call call, ApiMessage body) {
+    if (call.request instanceof FetchRequestData request
+        && FetchRequest.replicaId(request) >= 0
+        && body instanceof FetchResponseData response) {
+      for (FetchableTopicResponse topic : response.responses()) {
+        for (PartitionData data : topic.partitions()) {
+          if (data.records() instanceof MemoryRecords records && records.sizeInBytes() > 0) {
+            partition(topic.topicId(), data.partitionIndex()).sentToFollower(records);
+          } else if (FetchResponse.isDivergingEpoch(data)) {
+            events.count("divergence");
+          }
+        }
+      }
+    }
+  }
+
+  void ended(BrokerProcess process, Machine.Ending ending) {
+    network.ended(process);
+    faults.ended(process, ending);
+  }
+
+  // ---- Lookups
+
+  Machine machine(int id) {
+    return machines.get(id - 1);
+  }
+
+  History partition(Uuid topicId, int index) {
+    for (History partition : partitions) {
+      if (partition.index == index && partition.topic.id().equals(topicId)) {
+        return partition;
+      }
+    }
+    throw new IllegalArgumentException("No partition " + index + " of topic " + topicId);
+  }
+
+  List<History> partitionsOf(Machine machine) {
+    return partitions.stream()
+        .filter(partition -> Replicas.contains(controller.state(partition).replicas, machine.id))
+        .toList();
+  }
+
+  private List<History> userPartitions() {
+    return partitions.stream().filter(partition -> !partition.topic.isInternal()).toList();
+  }
+
+  /** A number that no other record or producer has. */
+  long nextValue() {
+    return values++;
+  }
+
+  /** The state of every replica, for a failure. */
+  List<String> describe() {
+    List<String> lines = new ArrayList<>();
+    for (History partition : partitions) {
+      PartitionRegistration state = controller.state(partition);
+      lines.add(
+          partition + ": committed to " + partition.end() + ", " + controller.describe(state));
+      for (int id : state.replicas) {
+        PartitionLog log = machine(id).log(partition);
+        lines.add(
+            "  broker "
+                + id
+                + ": "
+                + (log == null
+                    ? "no open log"
+                    : log.view().offsets()
+                        + (log.firstLostOffset() < 0 ? "" : ", lost " + log.lostRanges())));
+      }
+    }
+    return lines;
+  }
+}

@@ -1,0 +1,75 @@
+package io.tidelog.simulation;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import io.tidelog.testkit.Sample;
+import java.util.ArrayList;
+import java.util.HashSet;
+import java.util.List;
+import java.util.Map;
+import java.util.Set;
+import java.util.TreeMap;
+import java.util.concurrent.TimeUnit;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.Timeout;
+
+/**
+ * Runs the {@link Simulation} of the real code. {@code ./dev sim} runs more seeds, or repeats one.
+ */
+class SimulationTest {
+  @Test
+  @Timeout(value = 30, unit = TimeUnit.MINUTES)
+  void nothing_committed_is_lost_or_changed_and_the_cluster_recovers() {
+    Map<String, Integer> counts = new TreeMap<>();
+    List<String> failures = new ArrayList<>();
+
+    Seeds.run(
+        0,
+        Sample.isLongRun() ? 2000 : 50,
+        counts,
+        (sim, violation) -> {
+          if (violation != null) {
+            failures.add(
+                failures.isEmpty()
+                    ? Seeds.report(sim, violation)
+                    : "seed " + sim.scenario.seed() + ": " + violation.getMessage());
+          }
+        });
+
+    assertThat(failures).withFailMessage(() -> String.join("\n", failures)).isEmpty();
+    assertThat(counts)
+        .as("what the seeds went through")
+        .containsKeys(
+            "KILL",
+            "POWER_CUT",
+            "FAILING_DISK",
+            "FULL_DISK",
+            "empty disk",
+            "lost request",
+            "divergence",
+            "reassignment",
+            "committed transaction",
+            "aborted transaction",
+            "store: COMPACTED",
+            "store: DELETED",
+            "AlterPartition: INELIGIBLE_REPLICA",
+            "AlterPartition: INVALID_UPDATE_VERSION");
+  }
+
+  @Test
+  void one_seed_gives_the_same_trace_twice() {
+    Set<Long> digests = new HashSet<>();
+    int seeds = Sample.isLongRun() ? 200 : 4;
+    for (long seed = 0; seed < seeds; seed++) {
+      Simulation first = new Simulation(Scenario.of(seed), Flaw.NONE);
+      Simulation second = new Simulation(Scenario.of(seed), Flaw.NONE);
+      Seeds.violationOf(first);
+      Seeds.violationOf(second);
+
+      assertThat(second.events.trace()).as("seed %d", seed).isEqualTo(first.events.trace());
+      assertThat(second.events.digest()).as("seed %d", seed).isEqualTo(first.events.digest());
+      digests.add(first.events.digest());
+    }
+    assertThat(digests).as("different seeds give different runs").hasSize(seeds);
+  }
+}
