@@ -3,6 +3,7 @@ package io.tidelog.cluster;
 import static io.tidelog.cluster.Clients.eventually;
 import static org.assertj.core.api.Assertions.assertThat;
 
+import io.tidelog.broker.Broker;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -138,6 +139,19 @@ class FailedDirectoryTest {
     plugIn();
     startTwo();
     assertThat(values("t")).containsExactly("first");
+  }
+
+  @Test
+  @Tag("long")
+  void a_node_stops_when_its_last_data_directory_fails() throws Exception {
+    Map<String, String> settings = cluster.settingsOf(4);
+    settings.put("metadata.log.dir", root.resolve("metadata").toString());
+    Broker node = cluster.start(4, settings);
+    Files.move(cluster.directory(4), root.resolve("unplugged"));
+    Files.createFile(cluster.directory(4));
+    create("u", 4);
+
+    assertThat(node.failure().get()).contains("was the last online data directory");
   }
 
   @Test

@@ -56,6 +56,7 @@ import java.util.stream.Collectors;
 public final class PartitionLog implements Appender {
   private static final long RETRY_MS = 1000;
   private static final long NO_PENDING_START = -1;
+  private static final long TRUNCATION_SPACE_BYTES = 64 << 10;
 
   /** Longer than another event loop holds the lock for an ordinary append. */
   private static final long MAX_LOCK_WAIT_MICROS = 250;
@@ -1037,6 +1038,9 @@ public final class PartitionLog implements Appender {
     if (offset >= before.end()) {
       return;
     }
+    if (replicaHost != null) {
+      requireSpaceToFinish();
+    }
     TruncationPlan plan = TruncationPlan.of(before, offset);
     LogView after = plan.view();
     flusher.truncateTo(after.end(), after.active().baseOffset());
@@ -1453,9 +1457,17 @@ public final class PartitionLog implements Appender {
     }
   }
 
+  /** A truncation that fails halfway closes the log, so on a full disk it does not begin. */
+  private void requireSpaceToFinish() throws IOException {
+    if (around.disk().usableBytes(directory()) < TRUNCATION_SPACE_BYTES) {
+      throw new DiskFullException(directory(), null);
+    }
+  }
+
   /** A crash leaves a prefix of the old log, or an empty log at the old or the new start offset. */
   private void restart(long offset) throws IOException {
     LogView before = view;
+    requireSpaceToFinish();
     flusher.truncateTo(before.start(), 0);
     host.saveRecoveryPoint(this);
     host.cutting(this, Math.min(offset, before.start()));

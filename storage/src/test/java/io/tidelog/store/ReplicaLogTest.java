@@ -269,6 +269,27 @@ class ReplicaLogTest {
   }
 
   @Test
+  void a_nearly_full_disk_postpones_a_restart_or_a_truncation_and_leaves_the_log_open()
+      throws IOException {
+    try (Replica leader = leader(SMALL, 10);
+        Replica follower = follower(SMALL)) {
+      follower.copy(leader, 1);
+      for (int freeBytes = 0; freeBytes < 100; freeBytes++) {
+        disk.limitSpace(freeBytes);
+        assertThatThrownBy(() -> follower.log.restartAt(1, 1_000_000))
+            .isInstanceOf(DiskFullException.class);
+        assertThatThrownBy(() -> follower.log.truncateAsFollower(1, 3))
+            .isInstanceOf(DiskFullException.class);
+        assertThat(follower.log.isClosed()).isFalse();
+      }
+
+      disk.limitSpace(1 << 30);
+      follower.log.restartAt(1, 1_000_000);
+      assertThat(follower.log.view().start()).isEqualTo(1_000_000);
+    }
+  }
+
+  @Test
   void a_full_disk_rejects_the_fetch_and_a_later_one_continues() throws IOException {
     try (Replica leader = leader(SMALL, 20);
         Replica follower = follower(SMALL)) {

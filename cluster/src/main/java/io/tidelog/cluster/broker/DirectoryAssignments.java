@@ -196,7 +196,6 @@ public final class DirectoryAssignments {
     return broker != null && broker.hasOnlineDir(state.directory(brokerId));
   }
 
-  @SuppressWarnings("FutureReturnValueIgnored") // the callback handles both outcomes
   private void send(List<Assignment> due) {
     isSending = !due.isEmpty();
     if (due.isEmpty()) {

@@ -165,7 +165,6 @@ public final class KraftControl implements ClusterControl {
     }
 
     @Override
-    @SuppressWarnings("FutureReturnValueIgnored") // a failed task stops the node
     public void after(long delayMs, Runnable task) {
       context.after(delayMs, task);
     }

@@ -100,7 +100,7 @@ final class ScriptedBroker implements DirectoryHost, AutoCloseable {
     NodeIdentity identity = new NodeIdentity("cluster", 1, Map.of(DATA, directoryOf(1)));
     MetadataCache cache = new MetadataCache(identity, settings, Limits.of(settings));
     node = CombinedNode.inCluster(cache, store, around, AccessControl.OPEN, control(), image);
-    CompletableFuture<?> unused = new DirectoryAssignments(this, cache, store).start();
+    new DirectoryAssignments(this, cache, store).start();
     nextScan = immediate.remove();
   }
 
