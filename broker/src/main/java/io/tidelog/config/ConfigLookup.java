@@ -147,6 +147,12 @@ public final class ConfigLookup {
     }
   }
 
+  /** A topic's unclean.leader.election.enable. */
+  public boolean allowsUncleanElection(ConfigurationsImage configs, Map<String, String> own) {
+    List<ConfigValue> set = ofTopic(configs, own, "unclean.leader.election.enable");
+    return !set.isEmpty() && Boolean.parseBoolean(set.get(0).value().trim());
+  }
+
   /**
    * The engine's settings for a topic. Kafka's controller stores values that the engine rejects, so
    * each of those is replaced, and {@link #unsupported} lists them.

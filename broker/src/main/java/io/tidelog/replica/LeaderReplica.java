@@ -1,8 +1,12 @@
 package io.tidelog.replica;
 
+import io.tidelog.log.EpochEnd;
+import io.tidelog.log.LogHealing;
 import io.tidelog.log.PartitionLog;
+import io.tidelog.producer.OffsetRange;
 import io.tidelog.replication.FollowerProgress;
 import io.tidelog.replication.Leader;
+import io.tidelog.replication.LostRangeTag;
 import java.util.List;
 import java.util.function.IntPredicate;
 import org.apache.kafka.common.errors.NotEnoughReplicasException;
@@ -63,6 +67,49 @@ public record LeaderReplica(int index, PartitionRegistration state, PartitionLog
   @Override
   public boolean isHighWatermarkCurrent() {
     return leader.isHighWatermarkCurrent();
+  }
+
+  /**
+   * Epochs that were rebuilt from the batches lack one that lies wholly in a lost range. A follower
+   * that ends in such an epoch may have the last copy of the range, and must not truncate it.
+   */
+  @Override
+  public EpochEnd divergence(int lastFetchedEpoch, long fetchOffset) {
+    EpochEnd end = Partition.super.divergence(lastFetchedEpoch, fetchOffset);
+    if (end != null && end.epoch() < lastFetchedEpoch && fetchOffset <= end.endOffset()) {
+      OffsetRange lost = log.healing().rangeAfter(end.endOffset() - 1);
+      if (lost != null && lost.start() < fetchOffset && !isLostEverywhere(lost.start())) {
+        throw Errors.REPLICA_NOT_AVAILABLE.exception();
+      }
+    }
+    return end;
+  }
+
+  @Override
+  public boolean isLostEverywhere(long offset) {
+    LogHealing healing = log.healing();
+    return healing.isSole() || (isUnavailable(offset) && healing.search().silent().isEmpty());
+  }
+
+  /** Whether the other replicas were asked for the next lost range, and none has supplied it. */
+  private boolean isUnavailable(long offset) {
+    OffsetRange range = log.healing().rangeAfter(offset);
+    return range != null && log.healing().search().covers(range);
+  }
+
+  /**
+   * A follower may continue after a range that no reachable replica has, or it could never rejoin
+   * the ISR. But a reassignment must not end while a replica that it removes may have the range.
+   */
+  @Override
+  public LostRangeTag lostRangeAt(long offset, boolean isForFollower) {
+    boolean maySkip =
+        !isForFollower
+            || (offset < Math.max(offsets().highWatermark(), leader.epochStartOffset())
+                && (state.removingReplicas.length > 0
+                    ? isLostEverywhere(offset)
+                    : isUnavailable(offset)));
+    return maySkip ? LostRangeTag.at(log, offset) : null;
   }
 
   @Override

@@ -3,7 +3,6 @@ package io.tidelog.replica;
 import io.tidelog.config.ConfigLookup;
 import io.tidelog.config.Limits;
 import io.tidelog.config.ServerSettings;
-import io.tidelog.log.PartitionLog;
 import io.tidelog.metadata.NodeIdentity;
 import io.tidelog.metrics.TopicTraffic;
 import java.util.Collection;
@@ -34,7 +33,6 @@ public final class MetadataCache {
   private final Map<String, Topic> byName = new ConcurrentHashMap<>();
   private final Map<Uuid, Topic> byId = new ConcurrentHashMap<>();
   private final List<TopicsListener> listeners = new CopyOnWriteArrayList<>();
-  private final Set<PartitionLog> lastCopies = ConcurrentHashMap.newKeySet();
   private final TopicTraffic totalTraffic = new TopicTraffic();
 
   /** Oldest first. Guarded by this. */
@@ -83,16 +81,6 @@ public final class MetadataCache {
 
   void partitionsChanged() {
     partitionsVersion.incrementAndGet();
-  }
-
-  /** The logs with lost offsets that no other replica can restore. Self-healing fills the set. */
-  public Set<PartitionLog> lastCopies() {
-    return lastCopies;
-  }
-
-  /** Whether no other replica can restore the lost offsets of this one. */
-  public boolean isLastCopy(Partition partition) {
-    return partition.state().replicas.length == 1 || lastCopies.contains(partition.log());
   }
 
   public NodeIdentity node() {

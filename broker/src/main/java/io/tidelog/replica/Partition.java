@@ -19,6 +19,7 @@ import io.tidelog.producer.FirstBatch;
 import io.tidelog.producer.TransactionGuard;
 import io.tidelog.replication.FollowerProgress;
 import io.tidelog.replication.Leader;
+import io.tidelog.replication.LostRangeTag;
 import java.io.IOException;
 import java.nio.ByteBuffer;
 import java.nio.file.Path;
@@ -39,7 +40,7 @@ import org.apache.kafka.metadata.PartitionRegistration;
  * {@link PartitionLog}.
  */
 public sealed interface Partition
-    permits SoleReplica, LeaderReplica, FollowerReplica, IdleReplica, NotHosted {
+    permits SoleReplica, LeaderReplica, FollowerReplica, ElectedReplica, IdleReplica, NotHosted {
   int index();
 
   /** Its leader, replicas and ISR in the metadata. */
@@ -276,6 +277,21 @@ public sealed interface Partition
   }
 
   // ---- Reading
+
+  /** Whether a read has failed at this offset for good, as opposed to until it is restored. */
+  default boolean isLostEverywhere(long offset) {
+    return false;
+  }
+
+  /**
+   * The end of the lost offsets that a read at this offset has met, for another replica.
+   *
+   * @param isForFollower whether that replica would continue its log after them
+   * @return null if there are none, or if the follower must wait for them
+   */
+  default LostRangeTag lostRangeAt(long offset, boolean isForFollower) {
+    return isForFollower ? null : LostRangeTag.at(log(), offset);
+  }
 
   /**
    * Reads on an event loop.

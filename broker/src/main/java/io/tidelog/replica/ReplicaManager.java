@@ -47,6 +47,7 @@ public final class ReplicaManager implements Closeable {
   private final LocalLogs logs;
   private final DynamicCleanerConfig cleaner;
   private final Roles roles;
+  private final Healer healer;
   private final ReplicationThrottle leaderThrottle;
   private final ReplicationThrottle followerThrottle;
   private final List<ReplicaListener> listeners = new CopyOnWriteArrayList<>();
@@ -58,6 +59,10 @@ public final class ReplicaManager implements Closeable {
 
   private final Set<String> warnings = new HashSet<>();
   private boolean isClosed;
+
+  /** The topics with an elected replica that may lead now. Guarded by itself. */
+  private final Set<Uuid> settled = new LinkedHashSet<>();
+
   private WithheldReplicas withheld;
 
   /**
@@ -76,6 +81,7 @@ public final class ReplicaManager implements Closeable {
     this.logs = new LocalLogs(store, around.disk(), cache.limits());
     this.cleaner = new DynamicCleanerConfig(store.compactor(), configs);
     this.roles = new Roles(cache, around, control);
+    this.healer = new Healer(cache, control, scheduler, roles::nowMs, this::giveRolesSoon);
     this.leaderThrottle = new ReplicationThrottle("leader", nodeId, roles::nowMs);
     this.followerThrottle = new ReplicationThrottle("follower", nodeId, roles::nowMs);
   }
@@ -90,6 +96,7 @@ public final class ReplicaManager implements Closeable {
     apply(image.topics().topicsById().keySet(), image);
     scheduler.every(Math.max(1, Math.min(MAX_TICK_MS, roles.maxLagMs() / 4)), this::tick);
     scheduler.every(RETRY_MS, this::retry);
+    scheduler.every(Healer.SCAN_MS, healer::scan);
   }
 
   /** Applies a change. One thread at a time calls it, in order. */
@@ -254,7 +261,7 @@ public final class ReplicaManager implements Closeable {
   private static void announce(ReplicaListener listener, Topic topic, Partition partition) {
     if (partition.isLeader()) {
       listener.becameLeader(topic, partition);
-    } else {
+    } else if (!(partition instanceof ElectedReplica)) {
       listener.becameFollower(topic, partition);
     }
   }
@@ -277,6 +284,30 @@ public final class ReplicaManager implements Closeable {
       apply(ids, cache.image());
       cache.notifyListeners(new MetadataDelta.Builder().setImage(cache.image()).build(), List.of());
     }
+  }
+
+  /** Many replicas are settled at once after a restart, and one pass serves them all. */
+  private void giveRolesSoon(Uuid topicId) {
+    synchronized (settled) {
+      if (settled.add(topicId) && settled.size() == 1) {
+        scheduler.execute(this::giveRoles);
+      }
+    }
+  }
+
+  private synchronized void giveRoles() {
+    List<Uuid> ids;
+    synchronized (settled) {
+      ids = List.copyOf(settled);
+      settled.clear();
+    }
+    if (!isClosed) {
+      apply(ids, cache.image());
+    }
+  }
+
+  public Healer healer() {
+    return healer;
   }
 
   /** Passes the current role of every local replica to the listener, and then every change. */

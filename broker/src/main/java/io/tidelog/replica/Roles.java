@@ -8,13 +8,16 @@ import io.tidelog.replication.Follower;
 import io.tidelog.replication.Leader;
 import io.tidelog.replication.LeaderHost;
 import io.tidelog.store.Surroundings;
+import java.io.IOException;
 import java.util.Arrays;
 import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.concurrent.atomic.LongAdder;
 import org.apache.kafka.common.Uuid;
 import org.apache.kafka.common.message.AlterPartitionRequestData;
 import org.apache.kafka.common.message.AlterPartitionResponseData;
 import org.apache.kafka.metadata.BrokerRegistration;
+import org.apache.kafka.metadata.LeaderRecoveryState;
 import org.apache.kafka.metadata.PartitionRegistration;
 import org.apache.kafka.metadata.Replicas;
 import org.slf4j.Logger;
@@ -49,9 +52,18 @@ final class Roles implements LeaderHost {
   Partition next(
       Partition old, int index, PartitionRegistration state, PartitionLog log, int minIsr) {
     int epoch = state.leaderEpoch;
-    if (continues(old, state, log)) {
+    if (log != null && !log.isClosed()) {
+      setSole(log, state.replicas.length == 1);
+    }
+    boolean isSettled =
+        continues(old, state, log)
+            && old instanceof ElectedReplica elected
+            && (elected.isSettled().get() || state.replicas.length == 1);
+    if (continues(old, state, log) && !isSettled) {
       if (old instanceof LeaderReplica led) {
         led.leader().update(state, minIsr);
+      } else if (old instanceof FollowerReplica following) {
+        following.follower().setInIsr(Replicas.contains(state.isr, nodeId));
       }
       return state.equals(old.state()) ? old : withState(old, state);
     }
@@ -63,11 +75,16 @@ final class Roles implements LeaderHost {
     }
     try {
       if (state.leader == nodeId) {
+        if (!isSettled && mayLackLastRecords(old, state, log)) {
+          return new ElectedReplica(index, state, log, new AtomicBoolean());
+        }
         return new LeaderReplica(index, state, log, Leader.begin(log, nodeId, state, minIsr, this));
       }
       // One fetch would bring a closed log back into the ISR, where it would hold up every produce.
       if (state.leader >= 0 && !log.isClosed()) {
-        return new FollowerReplica(index, state, log, Follower.begin(log, epoch));
+        Follower follower = Follower.begin(log, epoch);
+        follower.setInIsr(Replicas.contains(state.isr, nodeId));
+        return new FollowerReplica(index, state, log, follower);
       }
     } catch (LogClosedException | FencedLogException failed) {
       LOG.error("A replica has no role in leader epoch {}: {}", epoch, failed.getMessage());
@@ -75,7 +92,29 @@ final class Roles implements LeaderHost {
     return new IdleReplica(index, state, log);
   }
 
+  private static void setSole(PartitionLog log, boolean isSole) {
+    try {
+      log.healing().setSole(isSole);
+    } catch (IOException e) {
+      LOG.warn("{}: could not record its lost offsets: {}", log.topicPartition(), e.getMessage());
+    }
+  }
+
+  /** The controller marks a leader as recovering if it was not known to have all records. */
+  private static boolean mayLackLastRecords(
+      Partition old, PartitionRegistration state, PartitionLog log) {
+    boolean isUnclean =
+        state.leaderRecoveryState == LeaderRecoveryState.RECOVERING
+            && !(old instanceof LeaderReplica);
+    return state.replicas.length > 1
+        && !log.isClosed()
+        && (isUnclean || log.healing().isEndUnknown());
+  }
+
   private static Partition withState(Partition old, PartitionRegistration state) {
+    if (old instanceof ElectedReplica elected) {
+      return new ElectedReplica(old.index(), state, old.log(), elected.isSettled());
+    }
     if (old instanceof LeaderReplica led) {
       return new LeaderReplica(old.index(), state, old.log(), led.leader());
     }
@@ -89,7 +128,8 @@ final class Roles implements LeaderHost {
 
   /** Whether a partition has kept its log and its role. */
   static boolean continues(Partition old, Partition next) {
-    return continues(old, next.state(), next.isLocal() ? next.log() : null);
+    return continues(old, next.state(), next.isLocal() ? next.log() : null)
+        && old.isLeader() == next.isLeader();
   }
 
   private static boolean continues(Partition old, PartitionRegistration state, PartitionLog log) {

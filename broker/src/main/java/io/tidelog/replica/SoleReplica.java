@@ -36,6 +36,11 @@ public record SoleReplica(int index, int nodeId, int leaderEpoch, PartitionLog l
   }
 
   @Override
+  public boolean isLostEverywhere(long offset) {
+    return true;
+  }
+
+  @Override
   public boolean isHighWatermarkCurrent() {
     return true;
   }

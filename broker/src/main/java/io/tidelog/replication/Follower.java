@@ -5,17 +5,16 @@ import io.tidelog.log.EpochEnd;
 import io.tidelog.log.FencedLogException;
 import io.tidelog.log.LogChangedException;
 import io.tidelog.log.LogClosedException;
+import io.tidelog.log.LogHealing;
 import io.tidelog.log.LogView;
 import io.tidelog.log.NoRoomException;
 import io.tidelog.log.PartitionLog;
-import io.tidelog.log.RangeRestore;
 import io.tidelog.producer.OffsetRange;
 import io.tidelog.record.InvalidBatchException;
 import io.tidelog.segment.CorruptLogException;
 import java.io.IOException;
 import java.nio.ByteBuffer;
 import java.util.List;
-import java.util.concurrent.locks.ReentrantLock;
 import org.apache.kafka.common.message.FetchResponseData;
 import org.apache.kafka.common.protocol.Errors;
 import org.apache.kafka.common.record.internal.MemoryRecords;
@@ -25,12 +24,12 @@ import org.slf4j.LoggerFactory;
 /**
  * A follower of a partition in one leader epoch: decides what to fetch, and applies the responses
  * to the log. It has no network code. One fetcher thread calls it, and that may wait for the disk;
- * {@link #begin}, {@link #close}, {@link #lag} and {@link #isOutOfSpace} may be called from any
- * thread.
+ * {@link #begin}, {@link #close}, {@link #setInIsr}, {@link #lag} and {@link #isOutOfSpace} may be
+ * called from any thread.
  *
- * <p>The leader takes the fetch offset as a claim to have everything below it. So a follower with a
- * corrupt or missing range fetches at that range until it is restored, and with fsync durability it
- * claims only what it has synced.
+ * <p>The leader takes the fetch offset as a claim to have everything below it. So a follower does
+ * not fetch past a lost range that the leader could supply, and with fsync durability it claims
+ * only what it has synced. The healer restores the range.
  */
 public final class Follower {
   private static final Logger LOG = LoggerFactory.getLogger(Follower.class);
@@ -38,20 +37,12 @@ public final class Follower {
   private final PartitionLog log;
   private final int leaderEpoch;
 
-  /** Held by the fetcher thread while it works, so that closing does not disturb a restore. */
-  private final ReentrantLock busy = new ReentrantLock();
-
-  /** Null unless a lost range is being restored. */
-  private RangeRestore restore;
-
-  /** The leader lacks the lost ranges below this offset too. */
-  private long unrestorableTo;
-
   /** What {@link #fetchOffset} returned, until the log is changed; then -1. */
   private long requestedOffset = -1;
 
   private String problem;
   private volatile long leaderHighWatermark = -1;
+  private volatile boolean isInIsr;
   private volatile boolean isOutOfSpace;
   private volatile String stallReason;
   private volatile boolean isClosed;
@@ -90,11 +81,16 @@ public final class Follower {
     return leaderEpoch;
   }
 
+  /** Sets what the metadata says. */
+  public void setInIsr(boolean isMember) {
+    isInIsr = isMember;
+  }
+
   // ---- The request
 
   /** The offset to fetch. It can change without a response, when a read finds a corrupt range. */
   public long fetchOffset() {
-    if (log.durableEnd() < log.view().end() || (restore == null && nextLostOffset() >= 0)) {
+    if (log.durableEnd() < log.view().end() || log.healing().isEndUnknown()) {
       try {
         run(this::prepare);
       } catch (IOException thrownAgainWithTheResponse) {
@@ -106,22 +102,26 @@ public final class Follower {
   }
 
   private long position() {
-    RangeRestore running = restore;
-    if (running != null) {
-      return Math.min(running.fetchOffset(), log.durableEnd());
-    }
-    long lost = nextLostOffset();
-    return lost >= 0 ? Math.min(lost, log.durableEnd()) : log.durableEnd();
+    OffsetRange awaited = awaitedRange();
+    return awaited == null ? log.durableEnd() : Math.min(awaited.start(), log.durableEnd());
   }
 
-  private long nextLostOffset() {
+  /**
+   * The first lost range that this replica must not claim, or null. It may claim what the leader
+   * lacks too. A member of the ISR is already counted for the committed offsets, and would hold up
+   * producers if it stopped for them.
+   */
+  private OffsetRange awaitedRange() {
     List<OffsetRange> ranges = log.lostRanges();
     for (int i = 0; i < ranges.size(); i++) {
-      if (ranges.get(i).end() > unrestorableTo) {
-        return Math.max(ranges.get(i).start(), unrestorableTo);
+      OffsetRange range = ranges.get(i);
+      LogHealing.Search search = log.healing().search();
+      boolean isCounted = isInIsr && range.end() <= log.view().highWatermark();
+      if (!isCounted && !(search.leaderEpoch() == leaderEpoch && search.covers(range))) {
+        return range;
       }
     }
-    return -1;
+    return null;
   }
 
   /**
@@ -148,13 +148,13 @@ public final class Follower {
     if (log.durableEnd() < log.view().end()) {
       log.flush();
     }
-    if (restore == null && nextLostOffset() >= 0) {
-      restore = RangeRestore.begin(log, unrestorableTo);
-      // Only startup finds missing offsets, and the broker has then left the ISR. A member of the
-      // ISR must not truncate: it could be elected with nothing to show that it lacks records.
-      if (restore != null && restore.isTail() && log.hasMissingOffsets()) {
-        truncate(restore.range().start(), "its last records are missing");
+    // Only startup finds this, and the broker has then left the ISR. The leader knows the end.
+    if (log.healing().isEndUnknown()) {
+      OffsetRange tail = log.healing().rangeAfter(log.view().end() - 1);
+      if (tail != null) {
+        truncate(tail.start(), "its last records are missing");
       }
+      log.settleEnd(log.view(), List.of(), 0);
     }
     return Next.FETCH;
   }
@@ -172,10 +172,10 @@ public final class Follower {
     try {
       return run(() -> apply(fetchOffset, response));
     } catch (CorruptLogException e) {
-      if (log.isClosed() || nextLostOffset() < 0) {
+      if (log.isClosed() || log.lostRanges().isEmpty()) {
         throw e;
       }
-      return backOff(e.getMessage()); // The next fetch restores the corrupt range.
+      return backOff(e.getMessage()); // The corrupt range is known now.
     }
   }
 
@@ -187,7 +187,7 @@ public final class Follower {
     }
     Errors error = Errors.forCode(response.errorCode());
     if (error != Errors.NONE) {
-      return onError(error);
+      return onError(error, LostRangeTag.of(response));
     }
     if (response.divergingEpoch().epoch() >= 0) {
       return onDivergence(response.divergingEpoch());
@@ -195,11 +195,8 @@ public final class Follower {
     leaderHighWatermark = response.highWatermark();
     ByteBuffer records =
         response.records() instanceof MemoryRecords memory ? memory.buffer() : null;
-    if (restore != null) {
-      return onLostRecords(records);
-    }
     if (fetchOffset != log.view().end()) {
-      return Next.FETCH; // A read has just found another corrupt range.
+      return backOff("it waits until its own lost offsets are restored");
     }
     if (records != null && records.hasRemaining()) {
       if (log.compactedCopy().isStale(records, response.highWatermark())) {
@@ -259,17 +256,23 @@ public final class Follower {
     return Next.FETCH;
   }
 
-  private Next onError(Errors error) throws IOException {
+  /**
+   * @param lacking null unless the leader lets this replica continue after offsets that it has lost
+   */
+  private Next onError(Errors error, LostRangeTag lacking) throws IOException {
     if (error == Errors.OFFSET_OUT_OF_RANGE) {
       return Next.LIST_OFFSETS;
     }
-    if (error == Errors.CORRUPT_MESSAGE && restore != null) {
+    long end = log.view().end();
+    if (error == Errors.CORRUPT_MESSAGE
+        && lacking != null
+        && position() == end
+        && lacking.end() > end) {
       LOG.warn(
-          "{}: cannot restore {}, because the leader's copy is corrupt too",
+          "{}: the leader has lost {}. This replica continues after them, and records them as missing.",
           log.topicPartition(),
-          restore.range().describe());
-      unrestorableTo = restore.range().end();
-      endRestore();
+          new OffsetRange(end, lacking.end()).describe());
+      log.skipLostAsFollower(leaderEpoch, lacking.leaderEpoch(), lacking.end());
       return Next.FETCH;
     }
     return backOff("the leader responded with " + error.name());
@@ -286,29 +289,6 @@ public final class Follower {
               .formatted(offset, log.view().end()));
     }
     truncate(offset, "the leader ends epoch " + leaders.epoch() + " at " + leaders.endOffset());
-    return Next.FETCH;
-  }
-
-  /** The rest of the log is not known to match the leader's yet, so the high watermark stays. */
-  private Next onLostRecords(ByteBuffer records) throws IOException {
-    long before = restore.fetchOffset();
-    long start = restore.range().start();
-    switch (records == null ? RangeRestore.Result.MORE : restore.accept(records)) {
-      case DONE -> endRestore();
-      case DIVERGED -> truncate(restore.fetchOffset(), "the leader has other records there");
-      case MORE -> {
-        if (restore.fetchOffset() >= leaderHighWatermark) {
-          if (restore.fetchOffset() == before) {
-            return Next.LIST_OFFSETS; // The leader's log may end here.
-          }
-          // The next fetch could admit this replica to the ISR with records that it lacks. With
-          // a corrupt range it may still be a member, and the high watermark may be stale.
-          if (log.hasMissingOffsets()) {
-            truncate(start, "a missing range is not committed");
-          }
-        }
-      }
-    }
     return Next.FETCH;
   }
 
@@ -335,13 +315,11 @@ public final class Follower {
     if (leaderStart < 0 || leaderEnd < 0) {
       return backOff("the leader did not report its offsets");
     }
-    if (leaderEnd < position || (restore != null && leaderEnd == position)) {
+    if (leaderEnd < position) {
       truncate(leaderEnd, "the leader's log ends there");
     } else if (leaderStart >= log.view().end() && leaderStart > position) {
-      endRestore();
       return restartAt(leaderStart, "the leader has deleted the next records");
     } else if (leaderStart > position) { // The leader has deleted the lost range.
-      endRestore();
       log.raiseHighWatermark(leaderEpoch, leaderStart);
       followStart(leaderStart);
     } else {
@@ -353,10 +331,6 @@ public final class Follower {
   }
 
   private void truncate(long offset, String reason) throws IOException {
-    if (restore != null && offset == restore.fetchOffset()) {
-      restore.completeBeforeTruncation(); // The batches that matched may be committed.
-    }
-    endRestore();
     LogView before = log.view();
     log.truncateAsFollower(leaderEpoch, offset);
     String line =
@@ -374,14 +348,6 @@ public final class Follower {
     }
   }
 
-  private void endRestore() throws IOException {
-    RangeRestore ended = restore;
-    restore = null;
-    if (ended != null) {
-      ended.close();
-    }
-  }
-
   private Next backOff(String reason) {
     problem = reason;
     return Next.BACK_OFF;
@@ -394,39 +360,15 @@ public final class Follower {
   }
 
   private Next run(Step step) throws IOException {
-    busy.lock();
     try {
       problem = null;
       requestedOffset = -1;
       return isClosed ? Next.STOP : step.run();
     } catch (FencedLogException | LogClosedException ended) {
-      endRestore();
       return Next.STOP;
     } catch (InvalidBatchException | NoRoomException | DiskFullException | LogChangedException e) {
       isOutOfSpace |= e instanceof NoRoomException || e instanceof DiskFullException;
-      endRestore();
       return log.isClosed() ? Next.STOP : backOff(e.getMessage());
-    } catch (IOException e) {
-      endRestore();
-      throw e;
-    } finally {
-      busy.unlock();
-      if (isClosed) {
-        abandonRestore();
-      }
-    }
-  }
-
-  /** If the fetcher thread is at work, it does this when it has finished. */
-  private void abandonRestore() {
-    if (busy.tryLock()) {
-      try {
-        endRestore();
-      } catch (IOException deletedAtTheNextStartup) {
-        // Only a temporary file is left.
-      } finally {
-        busy.unlock();
-      }
     }
   }
 
@@ -459,6 +401,5 @@ public final class Follower {
   public void close() {
     isClosed = true;
     log.resign(leaderEpoch);
-    abandonRestore();
   }
 }

@@ -2,12 +2,10 @@ package io.tidelog.replication;
 
 import io.tidelog.checkpoint.TopicId;
 import io.tidelog.log.EpochEnd;
-import io.tidelog.log.LogClosedException;
 import io.tidelog.log.LogListener;
 import io.tidelog.log.LogView;
 import io.tidelog.log.OffsetOutOfRangeException;
 import io.tidelog.log.PartitionLog;
-import java.io.IOException;
 import java.util.Arrays;
 import java.util.List;
 import java.util.function.Function;
@@ -17,8 +15,6 @@ import org.apache.kafka.common.message.AlterPartitionRequestData;
 import org.apache.kafka.common.message.AlterPartitionResponseData;
 import org.apache.kafka.common.protocol.Errors;
 import org.apache.kafka.metadata.PartitionRegistration;
-import org.slf4j.Logger;
-import org.slf4j.LoggerFactory;
 
 /**
  * The leader of a partition in one leader epoch. It feeds {@link LeaderRules}, raises the log's
@@ -26,7 +22,6 @@ import org.slf4j.LoggerFactory;
  * without holding its own lock. Only {@link #begin} and {@link #close} wait for the log's lock.
  */
 public final class Leader {
-  private static final Logger LOG = LoggerFactory.getLogger(Leader.class);
 
   private final PartitionLog log;
   private final LeaderHost host;
@@ -80,19 +75,8 @@ public final class Leader {
         new LeaderRules.Start(nodeId, state, minIsr, startOffset, log.view().highWatermark(), host);
     Leader leader = new Leader(log, start, rules.apply(start));
     log.addListener(leader.listener);
-    if (state.replicas.length == 1) {
-      giveUpMissing(log);
-    }
     leader.advance();
     return leader;
-  }
-
-  private static void giveUpMissing(PartitionLog log) {
-    try {
-      log.giveUpMissing();
-    } catch (IOException | LogClosedException e) {
-      LOG.warn("{}: could not record its lost offsets: {}", log.topicPartition(), e.getMessage());
-    }
   }
 
   /**

@@ -1,11 +1,12 @@
 /**
  * Job: the replication protocol of one partition, without a network or threads: when the high
- * watermark advances, who is in the ISR, and what a follower does with a fetch response.
+ * watermark advances, who is in the ISR, and what a follower does with a fetch response, and how a
+ * replica gets lost offsets back.
  *
  * <p>This package is internal and may change in any release.
  *
  * <p>Start reading at: {@code LeaderRules}, then {@link io.tidelog.replication.Leader} and {@link
- * io.tidelog.replication.Follower}.
+ * io.tidelog.replication.Follower}. For healing: {@link io.tidelog.replication.HealingRound}.
  *
  * <p>Uses: checkpoint, disk, log, producer, record, segment, Kafka's message classes, slf4j.
  *

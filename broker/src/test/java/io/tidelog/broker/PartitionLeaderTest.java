@@ -6,6 +6,7 @@ import static org.apache.kafka.common.config.ConfigResource.Type.TOPIC;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.tidelog.disk.DiskFile;
+import io.tidelog.log.LogHealing;
 import io.tidelog.net.RawClient;
 import io.tidelog.replica.Topic;
 import io.tidelog.security.acl.Permission;
@@ -347,7 +348,7 @@ class PartitionLeaderTest {
   }
 
   @Test
-  void a_consumer_sees_a_corrupt_range_only_on_the_last_copy() throws Exception {
+  void a_consumer_sees_a_corrupt_range_only_when_no_replica_has_it() throws Exception {
     for (String value : List.of("a", "b", "c")) {
       produce(value);
     }
@@ -364,7 +365,11 @@ class PartitionLeaderTest {
     assertThat(error(client.fetch(topic, 0, 1).errorCode()))
         .isEqualTo(Errors.NOT_LEADER_OR_FOLLOWER);
     assertThat(error(fetch(cluster.follower(2), 1).errorCode())).isEqualTo(Errors.CORRUPT_MESSAGE);
-    cluster.cache().lastCopies().add(cluster.current(topic).log());
+    LogHealing healing = cluster.current(topic).log().healing();
+    healing.searched(new LogHealing.Search(healing.ranges(), List.of(3), 0));
+    assertThat(error(client.fetch(topic, 0, 1).errorCode()))
+        .isEqualTo(Errors.NOT_LEADER_OR_FOLLOWER);
+    healing.searched(new LogHealing.Search(healing.ranges(), List.of(), 0));
     assertThat(error(client.fetch(topic, 0, 1).errorCode())).isEqualTo(Errors.CORRUPT_MESSAGE);
   }
 

@@ -6,9 +6,11 @@ import static org.assertj.core.api.Assertions.catchThrowable;
 import io.tidelog.checkpoint.TopicId;
 import io.tidelog.checkpoint.TopicPartition;
 import io.tidelog.disk.DiskFile;
+import io.tidelog.log.LogHealing;
 import io.tidelog.log.LogSettings;
 import io.tidelog.log.LogSlice;
 import io.tidelog.log.PartitionLog;
+import io.tidelog.log.RangeRestore;
 import io.tidelog.log.ReadUpTo;
 import io.tidelog.producer.OffsetRange;
 import io.tidelog.segment.SegmentFiles;
@@ -28,6 +30,7 @@ import java.util.Map;
 import java.util.SplittableRandom;
 import org.apache.kafka.common.compress.Compression;
 import org.apache.kafka.common.message.FetchResponseData;
+import org.apache.kafka.common.protocol.Errors;
 import org.apache.kafka.common.record.internal.MemoryRecords;
 import org.apache.kafka.common.record.internal.SimpleRecord;
 import org.junit.jupiter.api.AfterEach;
@@ -36,10 +39,7 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
 
-/**
- * A follower has offsets 0 to 5 of epoch 1, and 1 to 3 are corrupt. It may still be in the ISR, and
- * be elected after any response. So its log must never end below a record that the leader has too.
- */
+/** A follower has offsets 0 to 5 of epoch 1, and 1 to 3 are corrupt. */
 class FollowerTest {
   private static final TopicPartition PARTITION = new TopicPartition("t", 0);
   private static final int END = 6;
@@ -78,40 +78,46 @@ class FollowerTest {
   }
 
   @Test
-  void a_corrupt_range_above_the_leaders_high_watermark_is_restored_without_truncation()
-      throws IOException {
-    for (int offset = 1; offset < 4; offset++) {
-      respond(offset, 1);
-      assertThat(log.view().end()).isEqualTo(END);
-    }
+  void it_does_not_claim_a_lost_range_that_the_leader_may_have() throws IOException {
+    log.raiseHighWatermark(2, END);
+    assertThat(follower.fetchOffset()).isEqualTo(1);
+    assertThat(follower.onFetch(1, response(batch(1, 1)))).isEqualTo(Follower.Next.BACK_OFF);
 
-    assertHasAllBelow(END);
+    log.healing().searched(new LogHealing.Search(log.lostRanges(), List.of(), 1));
+    assertThat(follower.fetchOffset()).as("only an earlier leader lacked it").isEqualTo(1);
+    log.healing().searched(new LogHealing.Search(log.lostRanges(), List.of(), 2));
+    assertThat(follower.fetchOffset()).isEqualTo(END);
   }
 
   @Test
-  void a_divergence_in_a_corrupt_range_keeps_the_batches_before_it() throws IOException {
-    respond(1, 1);
-    respond(2, 2);
-
-    assertHasAllBelow(2);
+  void a_member_of_the_isr_stops_only_for_lost_offsets_that_are_not_committed() {
+    follower.setInIsr(true);
+    assertThat(follower.fetchOffset()).isEqualTo(1);
+    log.raiseHighWatermark(2, 4);
+    assertThat(follower.fetchOffset()).isEqualTo(END);
   }
 
   @Test
-  void a_leaders_log_that_ends_in_a_corrupt_range_is_copied_to_its_end() throws IOException {
-    respond(1, 1);
-    respond(2, 1);
-    assertThat(follower.onFetch(3, response(MemoryRecords.EMPTY)))
-        .isEqualTo(Follower.Next.LIST_OFFSETS);
-    follower.onLeaderOffsets(0, 3);
+  void offsets_that_the_leader_has_lost_become_missing_here() throws IOException {
+    restore();
+    FetchResponseData.PartitionData lost =
+        response(MemoryRecords.EMPTY).setErrorCode(Errors.CORRUPT_MESSAGE.code());
+    assertThat(follower.onFetch(END, lost)).isEqualTo(Follower.Next.BACK_OFF);
 
-    assertHasAllBelow(3);
+    new LostRangeTag(END + 10, 2).addTo(lost);
+    assertThat(follower.onFetch(END, lost)).isEqualTo(Follower.Next.FETCH);
+    store.close();
+    open();
+    log = store.find(PARTITION).orElseThrow();
+
+    assertThat(log.lostRanges()).containsExactly(new OffsetRange(END, END + 10));
+    assertThat(log.epochAt(END)).isEqualTo(2);
+    assertThat(log.healing().isEndUnknown()).isFalse();
   }
 
   @Test
   void a_log_that_ends_inside_the_leaders_first_batch_is_restarted() throws IOException {
-    for (int offset = 1; offset < 4; offset++) {
-      respond(offset, 1);
-    }
+    restore();
     SimpleRecord record = new SimpleRecord(1, new byte[100]);
     MemoryRecords first =
         MemoryRecords.withRecords(END - 1, Compression.NONE, 2, record, record, record);
@@ -161,7 +167,7 @@ class FollowerTest {
 
     assertThat(follower.onFetch(END, diverged)).isEqualTo(Follower.Next.BACK_OFF);
     assertThat(log.view().end()).isEqualTo(END);
-    respond(2, 1);
+    restore();
     assertThat(follower.onFetch(follower.fetchOffset(), diverged)).isEqualTo(Follower.Next.FETCH);
 
     assertHasAllBelow(3);
@@ -173,6 +179,16 @@ class FollowerTest {
     assertThat(follower.fetchOffset()).isEqualTo(end);
     for (int offset = 0; offset < end; offset++) {
       assertThat(read(offset)).isEqualTo(batch(offset, 1).buffer());
+    }
+  }
+
+  private void restore() throws IOException {
+    OffsetRange lost = log.lostRanges().get(0);
+    try (RangeRestore restore = RangeRestore.begin(log, lost, RangeRestore.Method.COMPLETE)) {
+      for (long offset = lost.start(); offset < lost.end(); offset++) {
+        restore.accept(batch(offset, 1).buffer(), END);
+      }
+      assertThat(restore.end()).containsExactly(lost);
     }
   }
 

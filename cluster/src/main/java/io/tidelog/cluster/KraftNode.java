@@ -9,7 +9,6 @@ import io.tidelog.cluster.broker.KraftControl;
 import io.tidelog.cluster.controller.ControllerNode;
 import io.tidelog.cluster.fetch.FetcherDriver;
 import io.tidelog.cluster.fetch.Fetchers;
-import io.tidelog.cluster.fetch.Healer;
 import io.tidelog.cluster.net.Connector;
 import io.tidelog.cluster.net.NodeClients;
 import io.tidelog.cluster.net.NodeContext;
@@ -231,7 +230,6 @@ class KraftNode implements ClusterMember {
     control.publishTo(node, store);
     serving.add(control::stopPublishing);
     serving.add(Fetchers.start(context, node, fetchers));
-    serving.add(Healer.start(context, node, control::setOffline));
     if (node.access().isEnforced()) {
       control.warnIfControllerHasNoAuthorizer();
     }

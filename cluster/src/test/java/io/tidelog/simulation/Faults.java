@@ -100,7 +100,7 @@ final class Faults {
     for (History partition : sim.partitionsOf(machine)) {
       PartitionLog log = machine.log(partition);
       if (log == null
-          || log.firstLostOffset() >= 0
+          || !log.lostRanges().isEmpty()
           || !Replicas.contains(sim.controller.state(partition).isr, machine.id)) {
         return false;
       }

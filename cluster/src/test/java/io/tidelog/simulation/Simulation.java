@@ -380,7 +380,7 @@ final class Simulation {
                 + (log == null
                     ? "no open log"
                     : log.view().offsets()
-                        + (log.firstLostOffset() < 0 ? "" : ", lost " + log.lostRanges())));
+                        + (log.lostRanges().isEmpty() ? "" : ", lost " + log.lostRanges())));
       }
     }
     return lines;

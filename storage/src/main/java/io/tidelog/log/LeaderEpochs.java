@@ -106,6 +106,26 @@ public final class LeaderEpochs {
     }
   }
 
+  /** The epochs of the offsets in {@code [from, to)}. The first entry begins at {@code from}. */
+  List<EpochEntry> between(long from, long to) {
+    return from(from).stream().filter(entry -> entry.startOffset() < to).toList();
+  }
+
+  /** Sets the epochs from the first entry up to an offset, and keeps those around them. */
+  void replace(List<EpochEntry> within, long to) {
+    List<EpochEntry> later = from(to);
+    List<EpochEntry> all = new ArrayList<>(entries);
+    all.removeIf(entry -> entry.startOffset() >= within.get(0).startOffset());
+    for (List<EpochEntry> part : List.of(within, later)) {
+      for (EpochEntry entry : part) {
+        if (all.isEmpty() || all.get(all.size() - 1).epoch() < entry.epoch()) {
+          all.add(entry);
+        }
+      }
+    }
+    entries = List.copyOf(all);
+  }
+
   /** Forgets what began at or after an offset. */
   public void truncateTo(long end) {
     List<EpochEntry> kept = new ArrayList<>(entries);

@@ -105,10 +105,16 @@ public final class LogProducers {
    * Rebuilds the transaction indexes and snapshots from a segment on, after batches were restored
    * in it. It stops at the first snapshot that is right, or at a segment that still lacks offsets.
    *
+   * @param restoredTo the offset after the restored batches
    * @param lost the ranges that the log still lacks
    */
   void rebuildFrom(
-      LogView view, int first, List<OffsetRange> lost, long cutoffMs, Consumer<String> repairs)
+      LogView view,
+      int first,
+      long restoredTo,
+      List<OffsetRange> lost,
+      long cutoffMs,
+      Consumer<String> repairs)
       throws IOException {
     List<Segment> segments = view.segmentList();
     LogProducers then = before(segments.get(first).baseOffset(), segments.subList(0, first));
@@ -117,13 +123,18 @@ public final class LogProducers {
       long end = view.endOf(i);
       segment.aborted().replace(sink -> then.replay(segment, end, end, sink));
       segment.aborted().checked();
-      if (lost.stream().anyMatch(r -> r.start() < end && r.end() > segment.baseOffset())) {
+      if (end >= restoredTo
+          && lost.stream().anyMatch(r -> r.start() < end && r.end() > segment.baseOffset())) {
         return;
       }
       if (i + 1 < segments.size()) {
         then.states.removeExpired(cutoffMs);
         if (snapshots.at(end).filter(then::agreesWith).isPresent()) {
-          return;
+          // The index entry of a restored transaction is in the segment of its marker.
+          if (end >= restoredTo && !then.isInTransactionBelow(restoredTo)) {
+            return;
+          }
+          continue;
         }
         snapshots.deleteAt(List.of(end));
         snapshots.write(end, then.states);
@@ -134,6 +145,11 @@ public final class LogProducers {
     long synced = syncedTo;
     restore(segments, new OffsetRange(view.start(), view.end()), cutoffMs, repairs);
     syncedTo = synced;
+  }
+
+  private boolean isInTransactionBelow(long offset) {
+    return states.inTransaction().stream()
+        .anyMatch(producer -> producer.transactionStart().orElseThrow() < offset);
   }
 
   /** A snapshot may also have producers that have expired since, but no other open transaction. */

@@ -40,10 +40,19 @@ final class LogReader {
    * @param maxBytes most bytes wanted
    * @param upTo where the read stops
    * @param only null, or the data outside of which the read throws {@link WouldBlockException}
+   * @param limit an offset at which the read stops too
    */
-  record Request(long offset, int maxBytes, ReadUpTo upTo, CachedData only) {
-    Request(long offset, int maxBytes, ReadUpTo upTo) {
-      this(offset, maxBytes, upTo, null);
+  record Request(long offset, int maxBytes, ReadUpTo upTo, CachedData only, long limit) {
+    Request(long offset, int maxBytes, ReadUpTo upTo, CachedData only) {
+      this(offset, maxBytes, upTo, only, Long.MAX_VALUE);
+    }
+
+    Request below(long lower) {
+      return new Request(offset, maxBytes, upTo, only, lower);
+    }
+
+    long bound(LogView view) {
+      return Math.min(limit, view.bound(upTo));
     }
   }
 
@@ -63,7 +72,7 @@ final class LogReader {
     if (request.offset < view.start() || request.offset > view.end()) {
       throw new OffsetOutOfRangeException(name, request.offset, view.start(), view.end());
     }
-    return request.offset >= view.bound(request.upTo)
+    return request.offset >= request.bound(view)
         ? LogSlice.EMPTY
         : readFrom(view, view.floor(request.offset), request);
   }
@@ -154,10 +163,12 @@ final class LogReader {
       view.segment(index).maxTimestamp(); // its indexes may tell that it was longer
     }
     long base = view.segment(index + 1).baseOffset();
-    return base >= view.bound(request.upTo)
+    return base >= request.bound(view)
         ? LogSlice.EMPTY
         : readFrom(
-            view, index + 1, new Request(base, request.maxBytes, request.upTo, request.only));
+            view,
+            index + 1,
+            new Request(base, request.maxBytes, request.upTo, request.only, request.limit));
   }
 
   /**
@@ -202,7 +213,7 @@ final class LogReader {
       throws IOException {
     SegmentBatches batches = view.segment(index).batches();
     Extent extent = view.extent(index);
-    long bound = Math.min(view.bound(request.upTo), view.endOf(index));
+    long bound = Math.min(request.bound(view), view.endOf(index));
     int wanted = (int) Math.min((long) from.position + request.maxBytes, extent.bytes());
     int sound = batches.soundTo(from.position, from.first, wanted, extent);
     int to = Math.min(sound, endPosition(view, index, bound));

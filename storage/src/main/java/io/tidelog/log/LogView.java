@@ -147,6 +147,11 @@ public final class LogView {
     return segments.copy();
   }
 
+  @SuppressWarnings("ReferenceEquality") // the list is replaced, never changed
+  boolean hasSegmentsOf(LogView other) {
+    return segments == other.segments;
+  }
+
   List<Segment> segmentList() {
     return segments;
   }

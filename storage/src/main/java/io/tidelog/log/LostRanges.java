@@ -8,10 +8,6 @@ import io.tidelog.disk.DiskFullException;
 import io.tidelog.disk.Internal;
 import io.tidelog.producer.OffsetRange;
 import io.tidelog.segment.DamagedStretch;
-import io.tidelog.segment.LogPart;
-import io.tidelog.segment.LostOffsetsException;
-import io.tidelog.segment.Segment;
-import io.tidelog.segment.SegmentFiles;
 import java.io.IOException;
 import java.nio.file.Path;
 import java.util.ArrayList;
@@ -21,13 +17,23 @@ import java.util.List;
 /**
  * The offsets that a replica should have and cannot read. Its segments know the corrupt ranges. A
  * missing range looks like a gap left by compaction, so this class keeps those in a file until they
- * are restored or given up. Thread-safe; readers take no lock.
+ * are restored or given up. A range without an end says that the log may have been longer.
+ *
+ * <p>Thread-safe; readers take no lock.
  */
 @Internal
 public final class LostRanges {
   private final Disk disk;
   private volatile Path directory;
   private volatile List<OffsetRange> missing = List.of();
+
+  /** What a repair or a sole replica has recorded as lost. */
+  private volatile List<OffsetRange> accepted = List.of();
+
+  /** The missing ranges, and the accepted ones while another replica may have them. */
+  private volatile List<OffsetRange> unreadable = List.of();
+
+  private volatile boolean isSole = true;
   private volatile Cached cached;
 
   /** The result of {@link #all}, and what it was computed from. */
@@ -49,6 +55,10 @@ public final class LostRanges {
     if (names.contains(LostOffsets.MISSING_FILE_NAME)) {
       lost.missing = merged(read(LostOffsets.missing(disk, directory)));
     }
+    if (names.contains(LostOffsets.FILE_NAME)) {
+      lost.accepted = merged(read(new LostOffsets(disk, directory)));
+    }
+    lost.unreadable = lost.missing;
     return lost;
   }
 
@@ -60,57 +70,86 @@ public final class LostRanges {
     }
   }
 
-  /** Durably records a missing range. On a full disk it is only kept in memory. */
+  /** Records a missing range that startup has found. On a full disk it is only kept in memory. */
   public synchronized void addMissing(long from, long to) throws IOException {
     if (from < to) {
-      List<OffsetRange> all = new ArrayList<>(missing);
-      all.add(new OffsetRange(from, to));
-      save(merged(all));
+      save(with(missing, List.of(new OffsetRange(from, to))), accepted);
     }
   }
 
-  /** Forgets the missing offsets outside the log, and those that were given up. */
+  /** Durably records a range as missing, before the log lacks it. */
+  synchronized void willMiss(long from, long to) throws IOException {
+    List<OffsetRange> next = with(missing, List.of(new OffsetRange(from, to)));
+    write(LostOffsets.missing(disk, directory), next);
+    set(next, accepted);
+  }
+
+  /** Forgets the ranges outside the log. Accepted offsets are not missing as well. */
   public synchronized void retain(OffsetRange log) throws IOException {
-    if (missing.isEmpty()) {
-      return;
-    }
+    boolean isEndUnknown = isEndUnknown();
     List<OffsetRange> left = without(without(missing, 0, log.start()), log.end(), Long.MAX_VALUE);
-    for (OffsetRange givenUp : read(new LostOffsets(disk, directory))) {
-      left = without(left, givenUp.start(), givenUp.end());
+    for (OffsetRange range : accepted) {
+      left = without(left, range.start(), range.end());
     }
-    save(left);
-  }
-
-  synchronized void removeMissing(long from, long to) throws IOException {
-    save(without(missing, from, to));
-  }
-
-  /** Records the missing ranges as lost for good, as {@code repair} does, and returns them. */
-  synchronized List<OffsetRange> giveUpMissing() throws IOException {
-    List<OffsetRange> ranges = missing;
-    if (!ranges.isEmpty()) {
-      LostOffsets file = new LostOffsets(disk, directory);
-      List<OffsetRange> all = new ArrayList<>(read(file));
-      all.addAll(ranges);
-      write(file, merged(all));
-      save(List.of());
+    if (isEndUnknown) {
+      left = with(left, List.of(new OffsetRange(log.end(), Long.MAX_VALUE)));
     }
-    return ranges;
+    save(left, without(accepted, log.end(), Long.MAX_VALUE));
   }
 
-  private void save(List<OffsetRange> next) throws IOException {
-    if (!next.equals(missing)) {
-      missing = next;
-      write(LostOffsets.missing(disk, directory), next);
+  /** These offsets were restored or truncated. */
+  synchronized void remove(long from, long to) throws IOException {
+    save(without(missing, from, to), without(accepted, from, to));
+  }
+
+  /** Returns the missing ranges that a sole replica has accepted as lost. */
+  synchronized List<OffsetRange> setSole(boolean sole, long logEnd) throws IOException {
+    List<OffsetRange> givenUp = sole ? without(missing, logEnd, Long.MAX_VALUE) : List.of();
+    if (sole != isSole || (sole && !missing.isEmpty())) {
+      isSole = sole;
+      save(sole ? List.of() : missing, with(accepted, givenUp));
     }
+    return givenUp;
   }
 
-  private static void write(LostOffsets file, List<OffsetRange> ranges) throws IOException {
+  private void save(List<OffsetRange> nextMissing, List<OffsetRange> nextAccepted)
+      throws IOException {
+    boolean changesMissing = !nextMissing.equals(missing);
+    boolean changesAccepted = !nextAccepted.equals(accepted);
+    set(nextMissing, nextAccepted);
     try {
-      file.write(ranges.stream().map(each -> new LostRange(each.start(), each.end())).toList());
+      if (changesAccepted) {
+        write(new LostOffsets(disk, directory), nextAccepted);
+      }
+      if (changesMissing) {
+        write(LostOffsets.missing(disk, directory), nextMissing);
+      }
     } catch (DiskFullException full) {
       // A full disk must not keep the replica from starting or from freeing space.
     }
+  }
+
+  private void set(List<OffsetRange> nextMissing, List<OffsetRange> nextAccepted) {
+    missing = nextMissing;
+    accepted = nextAccepted;
+    unreadable = isSole ? nextMissing : with(nextMissing, nextAccepted);
+  }
+
+  private static void write(LostOffsets file, List<OffsetRange> ranges) throws IOException {
+    file.write(ranges.stream().map(each -> new LostRange(each.start(), each.end())).toList());
+  }
+
+  boolean isSole() {
+    return isSole;
+  }
+
+  List<OffsetRange> accepted() {
+    return accepted;
+  }
+
+  boolean isEndUnknown() {
+    List<OffsetRange> now = missing;
+    return !now.isEmpty() && now.get(now.size() - 1).end() == Long.MAX_VALUE;
   }
 
   /** The log has moved to another directory; it has no missing ranges. */
@@ -118,28 +157,15 @@ public final class LostRanges {
     directory = other;
   }
 
-  /** Whether offsets from this one on are missing. */
-  boolean isMissingFrom(long offset) {
-    List<OffsetRange> now = missing;
-    return !now.isEmpty() && now.get(now.size() - 1).end() > offset;
-  }
-
-  /** Keeps a read from skipping missing offsets as if they had been compacted. */
-  void requirePresent(LogView view, long offset) throws LostOffsetsException {
-    if (offset < view.start() || !isMissingFrom(offset)) {
-      return;
-    }
-    for (OffsetRange range : missing) {
-      if (range.start() <= offset && offset < range.end()) {
-        Segment segment = view.segment(view.floor(offset));
-        int size = segment.sizeBytes();
-        throw new LostOffsetsException(
-            new DamagedStretch(
-                segment.path(SegmentFiles.LOG),
-                new LogPart(size, size, range.start(), range.end()),
-                "records are missing and have not been restored from another replica yet"));
+  /** The first missing range that ends after an offset, or null. */
+  public OffsetRange missingAfter(long offset) {
+    List<OffsetRange> now = unreadable;
+    for (int i = 0; i < now.size(); i++) {
+      if (now.get(i).end() > offset) {
+        return now.get(i);
       }
     }
+    return null;
   }
 
   /**
@@ -149,7 +175,7 @@ public final class LostRanges {
    */
   @SuppressWarnings("ReferenceEquality") // both lists are replaced, never changed
   List<OffsetRange> all(LogView view, long reports) {
-    List<OffsetRange> nowMissing = missing;
+    List<OffsetRange> nowMissing = unreadable;
     Cached known = cached;
     if (known != null
         && known.reports == reports
@@ -174,6 +200,12 @@ public final class LostRanges {
     return ranges;
   }
 
+  private static List<OffsetRange> with(List<OffsetRange> ranges, List<OffsetRange> others) {
+    List<OffsetRange> all = new ArrayList<>(ranges);
+    all.addAll(others);
+    return merged(all);
+  }
+
   private static List<OffsetRange> merged(List<OffsetRange> ranges) {
     List<OffsetRange> sorted = new ArrayList<>(ranges);
     sorted.sort(Comparator.comparingLong(OffsetRange::start));
@@ -190,7 +222,20 @@ public final class LostRanges {
     return List.copyOf(merged);
   }
 
-  static List<OffsetRange> without(List<OffsetRange> ranges, long from, long to) {
+  /** The parts of some ranges that lie inside others. */
+  public static List<OffsetRange> within(List<OffsetRange> ranges, List<OffsetRange> others) {
+    List<OffsetRange> parts = new ArrayList<>();
+    for (OffsetRange other : others) {
+      parts.addAll(without(without(ranges, 0, other.start()), other.end(), Long.MAX_VALUE));
+    }
+    return merged(parts);
+  }
+
+  /** The parts of some ranges that lie outside {@code [from, to)}. */
+  public static List<OffsetRange> without(List<OffsetRange> ranges, long from, long to) {
+    if (ranges.isEmpty() || from >= to) {
+      return ranges;
+    }
     List<OffsetRange> left = new ArrayList<>();
     for (OffsetRange range : ranges) {
       if (range.start() < from) {

@@ -1,5 +1,6 @@
 package io.tidelog.log;
 
+import io.tidelog.checkpoint.EpochEntry;
 import io.tidelog.checkpoint.LeaderEpochCheckpoint;
 import io.tidelog.checkpoint.TopicId;
 import io.tidelog.checkpoint.TopicPartition;
@@ -32,7 +33,6 @@ import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 import java.util.concurrent.TimeUnit;
-import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.concurrent.atomic.AtomicReference;
 import java.util.concurrent.locks.ReentrantLock;
 import java.util.function.Function;
@@ -91,11 +91,13 @@ public final class PartitionLog implements Appender {
   /** Null on a single node, and for a log that could not be opened. */
   private final LostRanges lost;
 
+  /** Null if {@link #lost} is. */
+  private final LogHealing healing;
+
   /** Null on a single node. Changed under the lock. */
   private volatile ReplicaRole role;
 
   private final AtomicReference<Raise> deferredRaise = new AtomicReference<>();
-  private final AtomicBoolean isRestoring = new AtomicBoolean();
   private volatile LogSettings settings;
   private volatile LogView view;
   private volatile LogClosedException closed;
@@ -122,6 +124,7 @@ public final class PartitionLog implements Appender {
     this.replicaHost = host.replicaHost().orElse(null);
     this.compactedCopy = replicaHost == null ? null : new CompactedCopy(this, around.clock());
     this.lost = contents.lost();
+    this.healing = lost == null ? null : new LogHealing(this, lost, replicaHost);
     this.role = replicaHost == null ? null : ReplicaRole.INITIAL;
     this.settings = effective(settings);
     this.epochs = contents.epochs();
@@ -686,14 +689,11 @@ public final class PartitionLog implements Appender {
    * @throws io.tidelog.segment.CorruptLogException the segment is corrupt at this offset
    */
   public LogSlice read(long offset, int maxBytes, ReadUpTo upTo) throws IOException {
-    return query(now -> read(now, new LogReader.Request(offset, maxBytes, upTo)));
+    return query(now -> read(now, new LogReader.Request(offset, maxBytes, upTo, null)));
   }
 
   private LogSlice read(LogView now, LogReader.Request request) throws IOException {
-    if (lost != null) {
-      lost.requirePresent(now, request.offset());
-    }
-    return reader.read(now, request);
+    return healing == null ? reader.read(now, request) : healing.read(reader, now, request);
   }
 
   /** Like {@link #read}, but empty if the first batch does not fit in {@code maxBytes}. */
@@ -734,10 +734,12 @@ public final class PartitionLog implements Appender {
 
   /** The lowest readable offset below the bound whose timestamp is at or after the target. */
   public OffsetAtTime offsetAtTime(long timestampMs, ReadUpTo upTo) throws IOException {
-    return query(
-        now ->
-            TimeSearch.in(
-                now, around.validations(), search -> search.atOrAfter(timestampMs, upTo)));
+    OffsetAtTime found =
+        query(
+            now ->
+                TimeSearch.in(
+                    now, around.validations(), search -> search.atOrAfter(timestampMs, upTo)));
+    return healing == null ? found : healing.notPastLost(found);
   }
 
   /** The first record that has the largest timestamp. */
@@ -1054,7 +1056,8 @@ public final class PartitionLog implements Appender {
         roll(); // Offsets below the log start offset must not be assigned again.
       }
       if (lost != null) {
-        lost.removeMissing(after.end(), Long.MAX_VALUE);
+        lost.remove(after.end(), Long.MAX_VALUE);
+        healing.changed();
       }
       if (replicaHost != null && after.highWatermark() < before.highWatermark()) {
         replicaHost.saveHighWatermark(this); // The old one would cover the next appends.
@@ -1313,7 +1316,12 @@ public final class PartitionLog implements Appender {
     }
     RecordBatch first = batches.get(0);
     LogView before = view;
-    if (first.baseOffset() < before.end()) {
+    if (Filler.is(first)
+        && first.baseOffset() < before.end()
+        && before.end() < first.nextOffset()) {
+      // This replica has some of the records that the leader has given up.
+      batches = List.of(Filler.of(before.end(), first.nextOffset(), first.leaderEpoch()));
+    } else if (first.baseOffset() < before.end()) {
       if (before.start() < before.end() || first.nextOffset() <= before.end()) {
         throw FetchedBatches.invalid(first, "the log already ends at offset " + before.end());
       }
@@ -1401,13 +1409,17 @@ public final class PartitionLog implements Appender {
         () -> {
           requireRole(Kind.FOLLOWER, leaderEpoch);
           replicaHost.allowGaps(this);
-          view.active().seal();
-          producers.takeSnapshot(offset);
-          LogView next = view.withActive(Segment.create(segmentSetting(directory()), offset));
-          publish(next.withEnd(offset, 0, next.highWatermark(), next.stable()));
-          sync();
-          host.saveRecoveryPoint(this); // Otherwise recovery takes the gap for a lost write.
+          continueAt(offset);
         });
+  }
+
+  private void continueAt(long offset) throws IOException {
+    view.active().seal();
+    producers.takeSnapshot(offset);
+    LogView next = view.withActive(Segment.create(segmentSetting(directory()), offset));
+    publish(next.withEnd(offset, 0, next.highWatermark(), next.stable()));
+    sync();
+    host.saveRecoveryPoint(this); // Otherwise recovery takes the gap for a lost write.
   }
 
   /**
@@ -1421,16 +1433,15 @@ public final class PartitionLog implements Appender {
       exclusively(
           () -> {
             requireRole(Kind.FOLLOWER, leaderEpoch);
-            long end = offset;
-            for (OffsetRange range : lostRanges()) {
-              if (range.start() < offset && offset <= range.end()) {
-                end = range.start(); // The log must not end with offsets that it lacks.
-              }
-            }
-            if (end < view.start()) {
-              restart(end);
-            } else {
-              truncate(end);
+            OffsetRange range = healing.rangeAfter(offset - 1);
+            if (offset < view.start()) {
+              restart(offset);
+            } else if (range == null || range.start() >= offset) {
+              truncate(offset);
+            } else { // The lost offsets below it may be committed, so they stay on record.
+              List<EpochEntry> history = epochs.between(range.start(), offset);
+              truncate(range.start());
+              extend(history, offset);
             }
           });
     } finally {
@@ -1477,7 +1488,8 @@ public final class PartitionLog implements Appender {
       producers.clear();
       epochs.truncateTo(0);
       epochs.save();
-      lost.removeMissing(0, Long.MAX_VALUE);
+      lost.remove(0, Long.MAX_VALUE);
+      healing.changed();
       around.disk().syncDirectory(before.directory());
       flusher.truncateTo(offset, 0);
       host.saveRecoveryPoint(this);
@@ -1509,111 +1521,165 @@ public final class PartitionLog implements Appender {
     return lost == null ? List.of() : lost.all(view, replicaHost.corruptionReports());
   }
 
-  /** The first offset of {@link #lostRanges}, or -1. */
+  /** Null on a single node, and for a log that could not be opened. */
   @Internal
-  public long firstLostOffset() {
-    List<OffsetRange> ranges = lostRanges();
-    return ranges.isEmpty() ? -1 : ranges.get(0).start();
+  public LogHealing healing() {
+    return healing;
   }
 
   /** Whether some of the lost ranges are missing, as opposed to corrupt. */
   @Internal
   public boolean hasMissingOffsets() {
-    return lost != null && lost.isMissingFrom(view.start());
+    LogView now = view;
+    return healing != null && healing.hasMissingIn(new OffsetRange(now.start(), now.end()));
+  }
+
+  /** Whether an offset lies in a missing range. */
+  @Internal
+  public boolean isMissing(long offset) {
+    return healing != null
+        && offset >= view.start()
+        && healing.hasMissingIn(new OffsetRange(offset, offset + 1));
   }
 
   /**
-   * For the last copy of a partition: records its missing ranges as lost for good, so that reads
-   * skip them as on a single node. Corrupt ranges stay until {@code tidelog repair} removes them.
+   * Continues a follower's log after offsets that its leader has lost. They are missing here too.
+   *
+   * @param epochOfRange the leader epoch of those offsets
+   * @throws FencedLogException the replica does not follow in this epoch
    */
   @Internal
-  public void giveUpMissing() throws IOException {
-    if (hasMissingOffsets()) {
-      exclusively(
-          () -> {
-            for (OffsetRange range : lost.giveUpMissing()) {
-              host.noticed(
-                  "%s: no other replica can supply %s; consumers skip these records"
-                      .formatted(topicPartition(), range.describe()));
-            }
-          });
-    }
-  }
-
-  LogSurroundings beginRestore() throws LogChangedException {
-    if (!isRestoring.compareAndSet(false, true)) {
-      throw new LogChangedException(topicPartition() + " is already restoring a range");
-    }
-    return around;
-  }
-
-  void endRestore() {
-    isRestoring.set(false);
-  }
-
-  /** Puts a restored segment file in place. */
-  @FunctionalInterface
-  interface Restored {
-    Segment install(Segment.Setting setting) throws IOException;
-  }
-
-  /**
-   * Replaces a sealed segment, or adds one after it, and rebuilds what is derived from its batches.
-   * The range is recorded as missing meanwhile, so that it is restored again after a crash.
-   *
-   * @param oldEnd the base offset of the segment that followed it when the restore began
-   * @param replacedTo the offset up to which the old bytes are dropped
-   * @param file null if no byte changes
-   */
-  void completeRestore(Segment old, long oldEnd, OffsetRange range, long replacedTo, Restored file)
-      throws IOException {
+  public void skipLostAsFollower(int leaderEpoch, int epochOfRange, long to) throws IOException {
     try {
       exclusively(
           () -> {
-            int index = view.floor(old.baseOffset());
-            if (view.segment(index) != old || old == view.active() || view.endOf(index) != oldEnd) {
-              throw RangeRestore.changed(this);
-            }
-            sync();
-            host.saveRecoveryPoint(this); // Recovery must not truncate at the rest of the range.
-            host.cutting(this, range.start()); // The restored records are not compacted.
-            lost.addMissing(range.start(), replacedTo);
-            try {
-              installRestored(index, range, file);
-            } catch (IOException e) {
-              fail(e);
-              throw e;
-            }
+            requireRole(Kind.FOLLOWER, leaderEpoch);
+            extend(List.of(new EpochEntry(epochOfRange, view.end())), to);
           });
-      host.repaired(
-          "%s: restored %s from another replica".formatted(topicPartition(), range.describe()));
     } finally {
       notifyListeners();
     }
   }
 
-  private void installRestored(int index, OffsetRange range, Restored file) throws IOException {
-    if (file != null) {
-      Segment old = view.segment(index);
-      Segment fresh = file.install(segmentSetting(directory()));
-      List<Segment> segments = new ArrayList<>(view.segmentList());
-      segments.add(index + 1, fresh);
-      if (old.isRetired()) {
-        segments.remove(index);
-      }
-      publish(view.withSegments(segments.toArray(Segment[]::new)));
-      if (old.isRetired()) {
-        old.unpin();
+  /**
+   * Settles where a log ends. It takes over the leader epochs of another replica for offsets of
+   * which it has no batch, and those up to that replica's end become missing.
+   *
+   * @param seen the view that the caller has compared with the other replica
+   * @param history empty to keep the log as it is
+   * @throws LogChangedException the replica has had a role since
+   */
+  @Internal
+  public void settleEnd(LogView seen, List<EpochEntry> history, long end) throws IOException {
+    exclusively(
+        () -> {
+          if (view.end() != seen.end()
+              || view.active() != seen.active()
+              || (role.kind() != Kind.NONE && !history.isEmpty())) {
+            throw new LogChangedException(topicPartition() + " changed while its end was settled");
+          }
+          extend(history, end);
+          lost.remove(view.end(), Long.MAX_VALUE);
+        });
+  }
+
+  private void extend(List<EpochEntry> history, long to) throws IOException {
+    if (to > view.end()) {
+      lost.willMiss(view.end(), to);
+    }
+    if (!history.isEmpty()) {
+      epochs.truncateTo(history.get(0).startOffset());
+      history.forEach(entry -> epochs.note(entry.epoch(), entry.startOffset()));
+      epochs.save();
+    }
+    if (to > view.end()) {
+      continueAt(to);
+    }
+  }
+
+  /** The leader epochs of the offsets in {@code [from, to)}. */
+  List<EpochEntry> epochsBetween(long from, long to) {
+    return epochs.between(from, to);
+  }
+
+  LogSurroundings surroundings() {
+    return around;
+  }
+
+  /** A copy of the producer state at the start of a segment. */
+  LogProducers producersBefore(LogView at, int index) throws IOException {
+    lock.lock();
+    try {
+      return producers.before(at.segment(index).baseOffset(), at.segmentList().subList(0, index));
+    } finally {
+      lock.unlock();
+    }
+  }
+
+  /**
+   * Installs restored batches and rebuilds what is derived from them. Their offsets are recorded as
+   * missing meanwhile, so that a crash leaves nothing half done in service.
+   */
+  void completeRestore(RangeRestore.Outcome outcome) throws IOException {
+    OffsetRange replaced = outcome.replaced();
+    try {
+      exclusively(
+          () -> {
+            if (!outcome.patches().stream().allMatch(patch -> patch.isCurrent(view))) {
+              throw SegmentPatch.changed(this);
+            }
+            sync();
+            host.saveRecoveryPoint(this); // Recovery must not truncate at the rest of the range.
+            if (settings.compacts()) {
+              replicaHost.allowGaps(this);
+            }
+            host.cutting(this, replaced.start()); // The restored records are not compacted.
+            lost.willMiss(replaced.start(), replaced.end());
+            try {
+              install(outcome);
+            } catch (IOException e) {
+              fail(e);
+              throw e;
+            }
+          });
+    } finally {
+      notifyListeners();
+    }
+  }
+
+  private void install(RangeRestore.Outcome outcome) throws IOException {
+    for (SegmentPatch patch : outcome.patches()) {
+      if (patch.hasFile()) {
+        Segment old = patch.segment();
+        List<Segment> segments = new ArrayList<>(view.segmentList());
+        int index = view.floor(old.baseOffset());
+        segments.add(index + 1, patch.install(segmentSetting(directory()), outcome.keepsAborts()));
+        if (old.isRetired()) {
+          segments.remove(index);
+        }
+        publish(view.withSegments(segments.toArray(Segment[]::new)));
+        if (old.isRetired()) {
+          old.unpin();
+        }
       }
     }
+    OffsetRange replaced = outcome.replaced();
+    if (!outcome.epochs().isEmpty()) {
+      epochs.replace(outcome.epochs(), replaced.end());
+      epochs.save();
+    }
+    List<OffsetRange> left = lostRanges();
+    for (OffsetRange range : outcome.restored()) {
+      left = LostRanges.without(left, range.start(), range.end());
+    }
+    long restoredTo = outcome.restored().get(outcome.restored().size() - 1).end();
     producers.rebuildFrom(
-        view,
-        view.floor(range.start()),
-        LostRanges.without(lostRanges(), range.start(), range.end()),
-        producerCutoffMs(),
-        host::repaired);
+        view, view.floor(replaced.start()), restoredTo, left, producerCutoffMs(), host::repaired);
     advanceHighWatermark(view.highWatermark()); // The last stable offset may have changed.
-    lost.removeMissing(range.start(), range.end());
+    healing.changed();
+    for (OffsetRange range : outcome.restored()) {
+      lost.remove(range.start(), range.end());
+    }
   }
 
   // ---- Compaction

@@ -1,373 +1,475 @@
 package io.tidelog.log;
 
-import io.tidelog.disk.Disk;
-import io.tidelog.disk.DiskFile;
+import io.tidelog.checkpoint.EpochEntry;
 import io.tidelog.disk.Internal;
+import io.tidelog.producer.EndTransactionMarker;
 import io.tidelog.producer.OffsetRange;
+import io.tidelog.producer.ProducerState;
+import io.tidelog.producer.TransactionProtocol;
+import io.tidelog.record.Codecs;
 import io.tidelog.record.RecordBatch;
-import io.tidelog.segment.DamagedStretch;
-import io.tidelog.segment.LogPart;
-import io.tidelog.segment.Rescanned;
-import io.tidelog.segment.Segment;
-import io.tidelog.segment.SegmentFiles;
-import io.tidelog.segment.SoundWalk;
+import io.tidelog.record.compress.KafkaCodecs;
+import io.tidelog.segment.AbortedTransaction;
 import java.io.Closeable;
 import java.io.IOException;
 import java.nio.ByteBuffer;
-import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.Map;
+import java.util.Optional;
+import java.util.OptionalLong;
+import java.util.SortedMap;
+import java.util.TreeMap;
 
 /**
- * Restores a corrupt or missing range of a replica from the batches of another one. It writes a new
- * segment file with the old bytes around the fetched batches, and renames it over the old file. No
- * valid batch outside the range is touched, so this replica may hold the last copy of those.
+ * One attempt to restore a lost range of a replica from one other replica, the source. The log
+ * changes only when the attempt ends. For one thread at a time; every call may wait for the disk.
  *
- * <p>One restore covers one segment. For one thread; every call may wait for the disk.
+ * <p>Its invariants:
+ *
+ * <ol>
+ *   <li>A batch is taken only if its leader epoch proves that it is the batch that was lost.
+ *   <li>Offsets that the source did not supply stay lost.
+ *   <li>No valid batch is dropped, except when the whole compacted part of the log is replaced.
+ *   <li>Two compaction states are never spliced, except by {@link Method#SPLICE}.
+ * </ol>
  */
 @Internal
 public final class RangeRestore implements Closeable {
-  private static final int COPY_BYTES = 1 << 16;
-  private static final int MAX_NEW_SEGMENT_BYTES = 1 << 30;
+  /** What an attempt takes from the source. */
+  public enum Method {
+    /** In a compacted log: the batches whose remains are the corrupt bytes. */
+    IDENTICAL,
+    /**
+     * Batches that compaction has not touched. This log must not be compacted after the range: it
+     * may have removed the tombstone or marker of a record that would come back.
+     */
+    COMPLETE,
+    /** In a compacted log: everything up to the end of the range and of the compacted part. */
+    PREFIX,
+    /** Whatever the source has, for a range that is being given up. */
+    SPLICE
+  }
 
   private final PartitionLog log;
-  private final LogSurroundings around;
-  private final Disk disk;
-  private final Segment segment;
-  private final long segmentEnd;
+  private final Method method;
 
-  /** The offsets to replace. */
-  private long from;
+  /** The lost range in which the attempt begins or, with {@link Method#PREFIX}, ends. */
+  private final OffsetRange lost;
 
-  private long to;
+  private final boolean mayHaveGaps;
 
-  /** The bytes of the segment that are replaced. */
-  private int fromByte;
+  /** One, except with {@link Method#PREFIX}. */
+  private final List<SegmentPatch> patches = new ArrayList<>();
 
-  private int toByte;
+  private final List<OffsetRange> restored = new ArrayList<>();
 
-  /** The offset after the last batch that is kept before the range, or written to the draft. */
-  private long writtenTo;
+  /** The leader epochs of the new batches. */
+  private final List<EpochEntry> epochs = new ArrayList<>();
 
-  /** Of the new segment file. */
-  private long baseOffset;
-
+  private boolean correctsEpochs;
+  private int current;
   private long fetchOffset;
-  private boolean isTail;
-  private DiskFile draft;
-  private Path draftPath;
-  private long draftBytes;
-  private boolean isClosed;
+  private int matchedBytes;
 
-  /** The outcome of {@link #accept}. */
-  public enum Result {
-    /** Fetch again at {@link #fetchOffset}. */
-    MORE,
-    /** The batches are in the log. Other ranges, or the rest of a large one, may remain. */
-    DONE,
-    /** The other replica has different records here. The log is unchanged. */
-    DIVERGED
-  }
-
-  private RangeRestore(PartitionLog log, LogSurroundings around, LogView view, OffsetRange range) {
-    int index = view.floor(range.start());
+  private RangeRestore(PartitionLog log, Method method, OffsetRange lost) {
     this.log = log;
-    this.around = around;
-    this.disk = around.disk();
-    this.segment = view.segment(index);
-    this.segmentEnd = view.endOf(index);
-    this.from = range.start();
-    this.to = Math.min(range.end(), segmentEnd);
-  }
-
-  /** Begins with the first lost range of a log; returns null if there is none. */
-  public static RangeRestore begin(PartitionLog log) throws IOException {
-    return begin(log, 0);
+    this.method = method;
+    this.lost = lost;
+    this.mayHaveGaps = log.healing().mayHaveGaps();
   }
 
   /**
-   * Begins with the first lost range that ends after an offset; returns null if there is none.
+   * Begins at the start of a lost range. Only one attempt at a time may run on a log.
    *
-   * @throws LogChangedException another restore is running, or the log has just changed
+   * @return null if the method does not apply to the range
+   * @throws LogChangedException the log has just changed
    */
-  public static RangeRestore begin(PartitionLog log, long after) throws IOException {
-    OffsetRange range = firstAfter(log, after);
-    if (range == null) {
+  public static RangeRestore begin(PartitionLog log, OffsetRange lost, Method method)
+      throws IOException {
+    RangeRestore restore = new RangeRestore(log, method, lost);
+    if (!restore.plan()) {
       return null;
     }
-    if (log.view().active().baseOffset() <= range.start()) {
-      log.rollIfNotEmpty();
+    restore.fetchOffset = restore.range().start();
+    return restore;
+  }
+
+  private boolean plan() throws IOException {
+    LogHealing healing = log.healing();
+    boolean applies =
+        switch (method) {
+          case IDENTICAL -> mayHaveGaps && !healing.hasMissingIn(lost);
+          case COMPLETE -> isUncompactedAfterRange();
+          case PREFIX, SPLICE -> mayHaveGaps;
+        };
+    if (!applies) {
+      return false;
     }
-    LogView view = log.openView();
-    if (range.start() < view.start() || range.start() >= view.active().baseOffset()) {
-      throw changed(log);
+    if (method == Method.PREFIX) {
+      long to = Math.max(lost.end(), healing.compactedTo());
+      LogView view = healing.sealedTo(to);
+      for (long from = view.start(); from < to; from = range().end()) {
+        patches.add(new SegmentPatch(log, view, from, to));
+      }
+      return !patches.isEmpty();
     }
-    RangeRestore restore = new RangeRestore(log, log.beginRestore(), view, range);
-    boolean isLocated = false;
-    try {
-      restore.locate(view);
-      isLocated = true;
-      return restore;
-    } finally {
-      if (!isLocated) {
-        log.endRestore();
+    SegmentPatch patch = firstWithoutValid(log, lost);
+    if (patch != null) {
+      patches.add(patch);
+    }
+    return patch != null;
+  }
+
+  /** The start of a range up to its first valid batch; null if it begins with one. */
+  private static SegmentPatch firstWithoutValid(PartitionLog log, OffsetRange lost)
+      throws IOException {
+    LogView view = log.healing().sealedTo(lost.start() + 1);
+    SegmentPatch patch = new SegmentPatch(log, view, lost.start(), lost.end());
+    if (patch.valid() != null && patch.valid().start() > lost.start()) {
+      patch = new SegmentPatch(log, view, lost.start(), patch.valid().start());
+    }
+    return patch.valid() == null ? patch : null;
+  }
+
+  private boolean isUncompactedAfterRange() throws IOException {
+    return !mayHaveGaps || log.healing().compactedTo() <= lost.start();
+  }
+
+  /**
+   * Puts the first valid batches of a lost range back in service. A crash during a restore leaves
+   * such batches, and so do files from a backup.
+   *
+   * @param splices whether compacted batches count too
+   * @return whether there were any
+   */
+  public static boolean keepValid(PartitionLog log, OffsetRange lost, boolean splices)
+      throws IOException {
+    for (long from = lost.start(); from < lost.end(); ) {
+      SegmentPatch patch =
+          new SegmentPatch(log, log.healing().sealedTo(from + 1), from, lost.end());
+      OffsetRange valid = patch.valid();
+      if (valid != null && (splices || patch.isValidComplete())) {
+        log.completeRestore(new Outcome(List.of(patch), valid, List.of(valid), List.of(), true));
+        return true;
+      }
+      from = valid == null ? patch.range().end() : valid.end();
+    }
+    return false;
+  }
+
+  /**
+   * Gives up the start of a lost range that has no valid batch, as far as one segment goes. A
+   * {@link Filler} takes its place.
+   *
+   * @return the offsets that were given up
+   */
+  public static OffsetRange giveUp(PartitionLog log, OffsetRange lost) throws IOException {
+    SegmentPatch first = firstWithoutValid(log, lost);
+    if (first == null) {
+      throw SegmentPatch.changed(log);
+    }
+    try (SegmentPatch patch = first) {
+      OffsetRange range = new OffsetRange(patch.range().start(), patch.limit());
+      long next = range.start();
+      for (RecordBatch marker : markersIn(log, range).values()) {
+        fill(log, patch, next, marker.baseOffset());
+        patch.write(marker);
+        next = marker.nextOffset();
+      }
+      fill(log, patch, next, range.end());
+      patch.keepOldBytes();
+      patch.finish();
+      log.completeRestore(
+          new Outcome(List.of(patch), patch.range(), List.of(range), List.of(), true));
+      return range;
+    }
+  }
+
+  private static void fill(PartitionLog log, SegmentPatch patch, long from, long to)
+      throws IOException {
+    for (long next = from; next < to; ) {
+      long end = log.healing().endOfEpochAt(next, to);
+      patch.write(Filler.of(next, end, log.epochAt(next)));
+      next = end;
+    }
+  }
+
+  /**
+   * New markers for the transactions that are open at a range and are known to have ended, by
+   * offset. Without them a transaction would get the outcome of its producer's next one.
+   */
+  private static SortedMap<Long, RecordBatch> markersIn(PartitionLog log, OffsetRange range)
+      throws IOException {
+    SortedMap<Long, RecordBatch> markers = new TreeMap<>();
+    Map<Long, ProducerState> producers = new TreeMap<>();
+    log.healing()
+        .producersAt(range.start())
+        .forEach(each -> producers.put(each.producerId(), each));
+    for (AbortedTransaction abort : log.abortedBetween(range.start(), range.end())) {
+      if (abort.lastOffset() < range.end()) {
+        ProducerState producer = producers.get(abort.producerId());
+        short epoch = producer == null ? 0 : producer.epoch();
+        markers.put(
+            abort.lastOffset(),
+            marker(
+                log,
+                abort.producerId(),
+                epoch,
+                EndTransactionMarker.Outcome.ABORT,
+                abort.lastOffset()));
       }
     }
-  }
-
-  private static OffsetRange firstAfter(PartitionLog log, long after) {
-    for (OffsetRange range : log.lostRanges()) {
-      if (range.end() > after) {
-        return new OffsetRange(Math.max(after, range.start()), range.end());
+    long free = range.start();
+    for (ProducerState producer : producers.values()) {
+      OptionalLong start = producer.transactionStart();
+      while (markers.containsKey(free)) {
+        free++;
+      }
+      if (start.isPresent()
+          && free < range.end()
+          && log.transactionOutcome(producer.producerId(), start.getAsLong())
+              .equals(Optional.of(EndTransactionMarker.Outcome.COMMIT))) {
+        markers.put(
+            free,
+            marker(
+                log,
+                producer.producerId(),
+                producer.epoch(),
+                EndTransactionMarker.Outcome.COMMIT,
+                free));
       }
     }
-    return null;
+    return markers;
   }
 
-  static LogChangedException changed(PartitionLog log) {
-    return new LogChangedException(log.topicPartition() + " changed while a range was restored");
-  }
-
-  /** Finds the bytes of the range, and widens it to the whole batches and corrupt bytes there. */
-  private void locate(LogView view) throws IOException {
-    List<DamagedStretch> corrupt = new ArrayList<>();
-    boolean hasValidBatch = false;
-    writtenTo = segment.baseOffset();
-    toByte = segment.sizeBytes();
-    pin();
-    try {
-      SoundWalk walk =
-          segment.batches().walkFrom(writtenTo, view.extent(view.floor(from)), corrupt::add);
-      while (walk.next()) {
-        RecordBatch batch = walk.batch();
-        if (batch.nextOffset() <= from) {
-          fromByte = walk.end();
-          writtenTo = batch.nextOffset();
-          corrupt.clear();
-        } else if (batch.baseOffset() >= to) {
-          toByte = walk.position();
-          break;
-        } else {
-          hasValidBatch = true;
-          from = Math.min(from, batch.baseOffset());
-          to = Math.max(to, batch.nextOffset());
-        }
-      }
-    } finally {
-      segment.unpin();
-    }
-    for (DamagedStretch stretch : corrupt) {
-      LogPart part = stretch.part();
-      from = Math.min(from, Math.max(writtenTo, part.firstOffset()));
-      to = Math.max(to, Math.min(segmentEnd, part.endOffset()));
-    }
-    from = Math.max(from, view.start());
-    fetchOffset = from;
-    baseOffset = isNewSegment() ? writtenTo : segment.baseOffset();
-    isTail = !hasValidBatch && to >= view.end();
-  }
-
-  private void pin() throws IOException {
-    if (!segment.pin()) {
-      throw changed(log);
+  private static RecordBatch marker(
+      PartitionLog log,
+      long producerId,
+      short epoch,
+      EndTransactionMarker.Outcome outcome,
+      long offset) {
+    try (Codecs codecs = KafkaCodecs.create()) {
+      RecordBatch marker =
+          new EndTransactionMarker(producerId, epoch, 0, outcome, TransactionProtocol.V1)
+              .batch(0, codecs);
+      marker.stampBaseOffset(offset);
+      marker.stampLeaderEpoch(log.epochAt(offset));
+      return marker;
     }
   }
 
-  /** The offsets that this restore replaces. */
+  /** The offsets that this attempt may replace. */
   public OffsetRange range() {
-    return new OffsetRange(from, to);
+    return new OffsetRange(
+        patches.get(0).range().start(), patches.get(patches.size() - 1).range().end());
   }
 
-  /** Whether the log has no valid batch from the start of the range on. */
-  public boolean isTail() {
-    return isTail;
-  }
-
-  /** Where to fetch from another replica. */
+  /** Where to fetch from the source. */
   public long fetchOffset() {
     return fetchOffset;
   }
 
   /**
-   * Takes the records of a fetch at {@link #fetchOffset}. A batch belongs in the range only if it
-   * has the leader epoch that this log has for its offsets, because an epoch and an offset identify
-   * a record. After any result but {@code MORE}, or an exception, close this restore.
+   * Takes the records of a fetch at {@link #fetchOffset}.
    *
+   * @param highWatermark the source's
+   * @return whether to fetch again; otherwise call {@link #end}
    * @throws io.tidelog.record.InvalidBatchException the first batch is invalid
-   * @throws LogChangedException the segment was deleted, compacted or truncated meanwhile
    */
-  public Result accept(ByteBuffer records) throws IOException {
+  public boolean accept(ByteBuffer records, long highWatermark) throws IOException {
+    long before = fetchOffset;
     for (RecordBatch batch : FetchedBatches.of(records, Integer.MAX_VALUE)) {
-      if (batch.nextOffset() <= fetchOffset) {
-        continue;
-      }
-      if (batch.baseOffset() > fetchOffset) {
-        around.host().replicaHost().orElseThrow().allowGaps(log);
-      }
-      if (batch.baseOffset() >= to) {
-        return complete(to);
-      }
-      if (!belongs(batch)) {
-        return Result.DIVERGED;
-      }
-      write(batch);
-      if (fetchOffset == to || isFull()) {
-        return complete(fetchOffset);
+      if (batch.nextOffset() > fetchOffset && !take(batch, highWatermark)) {
+        return false;
       }
     }
-    return Result.MORE;
+    return fetchOffset > before;
   }
 
   /**
-   * Puts the batches that were fetched so far in the log, for a caller that then truncates it at
-   * {@link #fetchOffset}. The rest of the segment is recorded as missing until then. Close this
-   * restore afterwards.
+   * Continues after offsets that the source has lost too.
+   *
+   * @return whether to fetch again; otherwise call {@link #end}
    */
-  public void completeBeforeTruncation() throws IOException {
-    if (draft != null) {
-      to = segmentEnd;
-      toByte = segment.sizeBytes();
-      complete(fetchOffset);
+  public boolean skipTo(long offset) {
+    if (offset <= fetchOffset || method == Method.IDENTICAL || method == Method.PREFIX) {
+      return false;
     }
+    fetchOffset = offset;
+    return offset < range().end();
   }
 
-  private boolean belongs(RecordBatch batch) {
-    return batch.baseOffset() >= writtenTo
-        && batch.nextOffset() <= to
-        && batch.lastOffset() - baseOffset <= Integer.MAX_VALUE
-        && batch.leaderEpoch() == log.epochAt(batch.lastOffset());
+  private boolean take(RecordBatch batch, long highWatermark) throws IOException {
+    long end = range().end();
+    boolean isCompacted = batch.baseOffset() > fetchOffset || !Filler.isComplete(batch);
+    if (method == Method.COMPLETE && isCompacted && mayHaveGaps) {
+      restored.clear(); // Only another method can complete the range.
+      return false;
+    }
+    if (!isProven(batch, highWatermark)) {
+      return false;
+    }
+    // In a log that cannot have gaps, a gap means that the source has lost these offsets too.
+    advance(Math.min(batch.baseOffset(), end), mayHaveGaps);
+    while (fetchOffset < Math.min(batch.nextOffset(), end)) {
+      while (fetchOffset >= patches.get(current).range().end()) {
+        current++;
+      }
+      SegmentPatch patch = patches.get(current);
+      if (fetchOffset >= patch.limit()) {
+        return false;
+      }
+      RecordBatch next =
+          Filler.is(batch)
+              ? Filler.of(
+                  fetchOffset, Math.min(batch.nextOffset(), patch.limit()), batch.leaderEpoch())
+              : batch;
+      if (next.baseOffset() < patch.writtenTo()
+          || next.nextOffset() > patch.limit()
+          || (method == Method.COMPLETE && !Filler.isComplete(next))) {
+        return false;
+      }
+      if (method != Method.IDENTICAL || matchesRemains(patch, next)) {
+        write(patch, next);
+      }
+      advance(next.nextOffset(), true);
+    }
+    boolean isSplit = method == Method.COMPLETE && patches.get(0).isFull();
+    return fetchOffset < end && !isSplit;
   }
 
-  /** A range of several missing segments becomes several segments again. */
-  private boolean isFull() {
-    return toByte == segment.sizeBytes()
-        && draftBytes >= Math.min(log.settings().segmentBytes(), MAX_NEW_SEGMENT_BYTES);
-  }
-
-  /** A range behind the last byte of a segment gets a segment of its own, which saves a copy. */
-  private boolean isNewSegment() {
-    return fromByte > 0 && fromByte == segment.sizeBytes();
-  }
-
-  private void write(RecordBatch batch) throws IOException {
-    openDraft();
-    around.host().takeRoom(segment.directory(), batch.sizeBytes());
-    append(FetchedBatches.bytes(batch, batch));
-    writtenTo = batch.nextOffset();
-    fetchOffset = writtenTo;
-  }
-
-  private void openDraft() throws IOException {
-    if (draft != null) {
+  private void advance(long offset, boolean isRestored) {
+    if (offset <= fetchOffset) {
       return;
     }
-    draftPath = SegmentFiles.path(segment.directory(), baseOffset, SegmentFiles.LOG + ".tmp");
-    if (disk.exists(draftPath)) {
-      disk.delete(draftPath);
+    if (isRestored) {
+      int last = restored.size() - 1;
+      boolean isAdjacent = last >= 0 && restored.get(last).end() == fetchOffset;
+      restored.add(
+          new OffsetRange(isAdjacent ? restored.remove(last).start() : fetchOffset, offset));
     }
-    draft = disk.create(draftPath);
-    if (!isNewSegment()) {
-      copy(0, fromByte);
+    fetchOffset = offset;
+  }
+
+  /**
+   * A leader epoch and an offset identify a batch. But epochs that were rebuilt from the batches
+   * lack those that begin in a lost range. So a committed batch may also have a later epoch, up to
+   * the one that follows the range.
+   */
+  private boolean isProven(RecordBatch batch, long highWatermark) {
+    long offset = Math.max(batch.baseOffset(), fetchOffset);
+    int epoch = batch.leaderEpoch();
+    int expected = log.epochAt(Math.min(offset, range().end() - 1));
+    if (offset >= range().end()) {
+      return epoch >= expected; // It only shows that the source has a gap before it.
+    }
+    if (!epochs.isEmpty() && epoch < epochs.get(epochs.size() - 1).epoch()) {
+      return false;
+    }
+    boolean isFirst = lost.start() == log.view().start();
+    return epoch == expected
+        || (batch.nextOffset() <= highWatermark
+            && offset >= lost.start()
+            && (epoch > expected || isFirst)
+            && epoch <= log.epochAt(lost.end()));
+  }
+
+  /** The CRC covers the rest of a batch, so one of the two identifies it. */
+  private boolean matchesRemains(SegmentPatch patch, RecordBatch batch) throws IOException {
+    ByteBuffer old = patch.oldBytes(matchedBytes, batch.sizeBytes());
+    if (old == null) {
+      return false;
+    }
+    int covered = batch.sizeBytes() - RecordBatch.ATTRIBUTES_AT;
+    boolean matches =
+        old.getInt(RecordBatch.CRC_AT) == (int) batch.crc()
+            || old.slice(RecordBatch.ATTRIBUTES_AT, covered)
+                .equals(
+                    batch.buffer().slice(batch.position() + RecordBatch.ATTRIBUTES_AT, covered));
+    matchedBytes += matches ? batch.sizeBytes() : 0;
+    return matches;
+  }
+
+  private void write(SegmentPatch patch, RecordBatch batch) throws IOException {
+    patch.write(batch);
+    long offset = Math.max(batch.baseOffset(), range().start());
+    correctsEpochs |= batch.leaderEpoch() != log.epochAt(offset);
+    if (epochs.isEmpty() || epochs.get(epochs.size() - 1).epoch() != batch.leaderEpoch()) {
+      epochs.add(new EpochEntry(batch.leaderEpoch(), epochs.isEmpty() ? range().start() : offset));
     }
   }
 
-  private void copy(int first, int end) throws IOException {
-    ByteBuffer piece = ByteBuffer.allocate(Math.min(COPY_BYTES, end - first));
-    pin();
-    try {
-      for (int at = first; at < end; at += piece.limit()) {
-        piece.clear().limit(Math.min(piece.capacity(), end - at));
-        if (segment.read(piece, at) <= 0) {
-          throw new IOException(segment + " ends at byte " + at + ", expected " + end + " bytes");
-        }
-        around.host().takeRoom(segment.directory(), piece.position());
-        append(piece.flip().duplicate());
-      }
-    } finally {
-      segment.unpin();
+  /**
+   * Puts what the source has supplied in the log, if the method allows that.
+   *
+   * @return the offsets that are no longer lost
+   * @throws LogChangedException a segment was deleted, compacted or truncated meanwhile
+   */
+  public List<OffsetRange> end() throws IOException {
+    if (restored.isEmpty() || !isUsable()) {
+      return List.of();
     }
+    long end = restored.get(restored.size() - 1).end();
+    List<SegmentPatch> used = patches.stream().filter(p -> p.range().start() < end).toList();
+    OffsetRange replaced =
+        new OffsetRange(range().start(), used.get(used.size() - 1).range().end());
+    if (method != Method.PREFIX && !restored.equals(List.of(replaced))) {
+      used.get(0).keepOldBytes();
+    }
+    for (SegmentPatch patch : used) {
+      patch.finish();
+    }
+    log.completeRestore(
+        new Outcome(
+            used,
+            replaced,
+            restored,
+            correctsEpochs ? epochs : List.of(),
+            method != Method.PREFIX));
+    return List.copyOf(restored);
   }
 
-  private void append(ByteBuffer bytes) throws IOException {
-    long end = draftBytes + bytes.remaining();
-    if (end > Integer.MAX_VALUE) {
-      throw new IOException(draftPath + " would exceed 2147483647 bytes");
-    }
-    draft.write(bytes, draftBytes);
-    draftBytes = end;
+  /** A follower may have appended compacted batches since the attempt began. */
+  private boolean isUsable() throws IOException {
+    return switch (method) {
+      case IDENTICAL ->
+          fetchOffset == range().end() && matchedBytes == patches.get(0).replacedBytes();
+      case COMPLETE -> isUncompactedAfterRange();
+      // The rest of the planned range is then part of the lost one.
+      case PREFIX -> fetchOffset > lost.start() && isLostUpToPlannedEnd() && isPastCompacted();
+      case SPLICE -> true;
+    };
   }
 
-  private Result complete(long end) throws IOException {
-    OffsetRange restored = new OffsetRange(from, end);
-    if (draft == null && fromByte == toByte) {
-      log.completeRestore(segment, segmentEnd, restored, to, null);
-    } else {
-      openDraft();
-      copy(toByte, segment.sizeBytes());
-      draft.sync();
-      draft.close();
-      draft = null;
-      log.completeRestore(segment, segmentEnd, restored, to, this::install);
-    }
-    return Result.DONE;
+  private boolean isLostUpToPlannedEnd() {
+    return fetchOffset == range().end() || range().end() <= lost.end();
   }
 
-  /** Renames the draft and indexes it. Runs under the log's locks. */
-  private Segment install(Segment.Setting setting) throws IOException {
-    Path directory = segment.directory();
-    if (!isNewSegment()) {
-      segment.retire();
-    }
-    // The old indexes must be gone first: they have the positions of the old file.
-    for (String suffix : List.of(SegmentFiles.OFFSET_INDEX, SegmentFiles.TIME_INDEX)) {
-      Path index = SegmentFiles.path(directory, baseOffset, suffix);
-      if (disk.exists(index)) {
-        disk.delete(index);
-      }
-    }
-    disk.syncDirectory(directory);
-    disk.rename(draftPath, SegmentFiles.path(directory, baseOffset, SegmentFiles.LOG));
-    disk.syncDirectory(directory);
-    Segment fresh = Segment.open(setting, baseOffset);
-    try {
-      Rescanned scan = fresh.recover(segmentEnd, 0, batch -> {});
-      scan.damage().forEach(fresh.batches()::keep);
-      scan.tail().map(tail -> tail.endingAt(segmentEnd)).ifPresent(fresh.batches()::keep);
-      fresh.seal();
-      fresh.syncIndexes();
-      if (isNewSegment()) { // Recovery has put the aborts of the missing offsets there.
-        fresh
-            .aborted()
-            .addAll(
-                segment.aborted().all().stream()
-                    .filter(aborted -> aborted.lastOffset() >= baseOffset)
-                    .toList());
-        segment.aborted().truncateTo(baseOffset);
-      }
-      disk.syncDirectory(directory);
-      return fresh;
-    } catch (IOException e) {
-      fresh.unpin();
-      throw e;
-    }
+  private boolean isPastCompacted() throws IOException {
+    return fetchOffset >= log.healing().compactedTo();
   }
 
-  /** Deletes what was fetched and is not in the log yet. */
+  /** Deletes what was fetched and is not in the log. */
   @Override
   public void close() throws IOException {
-    if (isClosed) {
-      return;
-    }
-    isClosed = true;
-    try {
-      if (draft != null) {
-        draft.close();
-      }
-      if (draftPath != null && disk.exists(draftPath)) {
-        disk.delete(draftPath);
-      }
-    } finally {
-      log.endRestore();
+    for (SegmentPatch patch : patches) {
+      patch.close();
     }
   }
+
+  /**
+   * What an attempt changes.
+   *
+   * @param replaced the offsets whose old bytes are dropped
+   * @param restored the parts of them that can be read afterwards
+   * @param epochs those of the new batches, if the log has others; otherwise empty
+   * @param keepsAborts whether the transaction indexes of the segments still apply
+   */
+  record Outcome(
+      List<SegmentPatch> patches,
+      OffsetRange replaced,
+      List<OffsetRange> restored,
+      List<EpochEntry> epochs,
+      boolean keepsAborts) {}
 }

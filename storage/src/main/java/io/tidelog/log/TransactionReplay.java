@@ -100,6 +100,9 @@ public final class TransactionReplay {
 
   /** Applies the next batch. A control batch must include its records. */
   public void take(RecordBatch batch) {
+    if (Filler.is(batch)) {
+      return; // It stands for missing offsets.
+    }
     passTo(batch.baseOffset());
     next = batch.nextOffset();
     if (batch.hasProducerId()) {

@@ -53,6 +53,11 @@ final class EpochRecovery {
     }
   }
 
+  /** False if the epochs come only from the batches that are left. */
+  boolean wasRead() {
+    return state == State.READ;
+  }
+
   LeaderEpochs epochs() {
     return epochs;
   }

@@ -44,8 +44,10 @@ public final class LogOpener {
     }
     LostRanges lost = LostRanges.open(around.disk(), identity.directory(), listing.names());
     Segment.Setting setting = around.segmentSetting(identity.directory(), settings);
-    Listing whole = MissingRanges.keepStart(listing, known.ofReplica(), setting, lost);
-    return open(identity, around, settings, known, whole, lost);
+    // No crash removes all files, so everything that the checkpoints know of is missing.
+    KnownState state = listing.names().isEmpty() ? known.durableTo(known.reached()) : known;
+    Listing whole = MissingRanges.keepStart(listing, state.ofReplica(), setting, lost);
+    return open(identity, around, settings, state, whole, lost);
   }
 
   /**
@@ -108,6 +110,9 @@ public final class LogOpener {
           MissingRanges.findGaps(segments, start, losses);
         }
         lost.retain(offsets);
+        boolean commitsDurably = around.host().replicaHost().orElseThrow().forcesFsync();
+        MissingRanges.checkEnd(
+            lost, offsets, known, commitsDurably, epochRecovery.wasRead(), epochs);
       } else if (!settings.compacts()) {
         losses.watchForGaps(segments, partition);
       }

@@ -1,6 +1,8 @@
 package io.tidelog.recovery;
 
+import io.tidelog.log.LeaderEpochs;
 import io.tidelog.log.LostRanges;
+import io.tidelog.producer.OffsetRange;
 import io.tidelog.segment.CorruptLogException;
 import io.tidelog.segment.Extent;
 import io.tidelog.segment.Segment;
@@ -65,6 +67,30 @@ final class MissingRanges {
         }
         losses.hasGap(segment, Math.max(start, end), next);
       }
+    }
+  }
+
+  /**
+   * Records that the end of a log is unknown, if it has lost committed records there and a crash or
+   * a lost epoch file hides which.
+   */
+  static void checkEnd(
+      LostRanges lost,
+      OffsetRange log,
+      KnownState known,
+      boolean commitsDurably,
+      boolean hasEpochs,
+      LeaderEpochs epochs)
+      throws IOException {
+    OffsetRange last = log.start() < log.end() ? lost.missingAfter(log.end() - 1) : null;
+    boolean lacksTail = last != null && last.start() < log.end();
+    boolean hasCrashed = known.stop() != KnownState.Stop.CLEAN;
+    boolean isBelowCommitted = known.highWatermark() > log.end() && !commitsDurably;
+    if (hasCrashed ? lacksTail || isBelowCommitted : lacksTail && !hasEpochs) {
+      lost.addMissing(log.end(), Long.MAX_VALUE);
+    }
+    if (lacksTail && epochs.latest() < 0) {
+      epochs.note(0, log.start()); // The first entry is evidence of the log start offset.
     }
   }
 

@@ -199,7 +199,7 @@ public final class LogStore implements Closeable {
     boolean isWhole =
         !health.hasOfflineDirectory()
             && logs.values().stream()
-                .noneMatch(log -> log.isClosed() || log.firstLostOffset() >= 0);
+                .noneMatch(log -> log.isClosed() || !log.lostRanges().isEmpty());
     previousBrokerEpoch = isWhole && epochs.size() == 1 ? epochs.iterator().next() : -1;
     if (!isWhole) {
       for (DataDirectory directory : directories) {

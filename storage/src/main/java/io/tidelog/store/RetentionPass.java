@@ -64,10 +64,15 @@ final class RetentionPass {
     List<Verdict> condemned =
         Retention.deletable(
             segments, sizeBytes, view.offsets(), log.settings(), around.clock().millis());
-    if (condemned.isEmpty()) {
+    int count = condemned.size();
+    // A missing range at the end of a segment is newer than it, so it goes with the next one.
+    while (count > 0 && log.isMissing(condemned.get(count - 1).endOffset() - 1)) {
+      count--;
+    }
+    if (count == 0) {
       failures.clear(Task.RETENTION, log.topicPartition());
     } else {
-      group.put(log, condemned.get(condemned.size() - 1));
+      group.put(log, condemned.get(count - 1));
     }
   }
 

@@ -137,6 +137,11 @@ final class StoreHost implements LogHost {
     }
 
     @Override
+    public boolean allowsGaps(PartitionLog log) {
+      return cleanOffsets.of(log.topicPartition()).isPresent();
+    }
+
+    @Override
     public void saveHighWatermark(PartitionLog log) throws IOException {
       if (served.get(log.topicPartition()) == log) {
         placing.of(log).saveHighWatermarks();

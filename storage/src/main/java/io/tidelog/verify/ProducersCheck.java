@@ -2,6 +2,7 @@ package io.tidelog.verify;
 
 import io.tidelog.checkpoint.OffsetCheckpoint.Kind;
 import io.tidelog.disk.DiskFile;
+import io.tidelog.log.Filler;
 import io.tidelog.log.TransactionReplay;
 import io.tidelog.producer.ProducerState;
 import io.tidelog.producer.ProducerStates;
@@ -175,6 +176,7 @@ final class ProducersCheck {
     while (walk.next()) {
       RecordBatch batch = walk.batch();
       compareUpTo(batch.baseOffset());
+      areComparable &= !Filler.is(batch);
       replay.take(batch.isControl() && batch.hasProducerId() ? walk.soundBatch() : batch);
     }
   }

@@ -5,7 +5,9 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import io.tidelog.disk.DiskFile;
+import io.tidelog.log.LogSettings;
 import io.tidelog.log.RangeRestore;
+import io.tidelog.log.ReadUpTo;
 import io.tidelog.producer.EndTransactionMarker.Outcome;
 import io.tidelog.producer.OffsetRange;
 import io.tidelog.producer.TransactionProtocol;
@@ -14,11 +16,13 @@ import io.tidelog.segment.LostOffsetsException;
 import io.tidelog.segment.SegmentFiles;
 import io.tidelog.testkit.CrashSweep;
 import io.tidelog.testkit.SimDisk;
+import io.tidelog.verify.FindingKind;
 import io.tidelog.verify.Verifier;
 import io.tidelog.verify.VerifyOptions;
 import java.io.IOException;
 import java.nio.ByteBuffer;
 import java.nio.file.Path;
+import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
 import org.junit.jupiter.api.AfterEach;
@@ -145,7 +149,6 @@ class RangeRestoreTest {
       assertThat(replica.store.previousBrokerEpoch())
           .isEqualTo(loss == Loss.FLIPPED_BYTES ? 8 : -1);
       restoreAndCompare(replica);
-      assertThat(replica.events).anyMatch(event -> event.contains("restored offset"));
       replica.store.registeredAs(9);
     }
 
@@ -179,7 +182,7 @@ class RangeRestoreTest {
   }
 
   @Test
-  void missing_offsets_are_not_skipped_until_they_are_given_up() throws IOException {
+  void missing_offsets_are_skipped_only_while_there_is_no_other_replica() throws IOException {
     Map<String, String> compacted = Map.of("segment.bytes", "400", "cleanup.policy", "compact");
     SimDisk disk = damagedCopy(new SimDisk(1), Loss.LOG_FILE, compacted);
     Replica.open(disk, DATA, compacted).close(); // It deletes the index, the only evidence.
@@ -189,12 +192,89 @@ class RangeRestoreTest {
       assertThatThrownBy(() -> Lab.bytesAt(replica.log, lost.start(), 1))
           .isInstanceOf(LostOffsetsException.class);
 
-      replica.log.giveUpMissing();
+      replica.log.healing().setSole(true);
       assertThat(RecordBatch.at(Lab.bytesAt(replica.log, lost.start(), 1), 0).baseOffset())
           .isEqualTo(lost.end());
     }
     try (Replica replica = Replica.open(disk, DATA, SMALL)) {
       assertThat(replica.log.lostRanges()).isEmpty();
+      replica.log.healing().setSole(false);
+      assertThat(replica.log.lostRanges()).isEqualTo(replica.log.healing().accepted()).hasSize(1);
+      restoreAndCompare(replica);
+      assertThat(replica.log.healing().accepted()).isEmpty();
+    }
+  }
+
+  @ParameterizedTest
+  @EnumSource(names = {"FLIPPED_BYTES", "SHORTENED_SEGMENT", "LOG_FILE", "FIRST_SEGMENT"})
+  void giving_up_changes_the_outcome_of_no_other_record_here_or_on_a_follower(Loss loss)
+      throws IOException {
+    SimDisk disk = damagedCopy(new SimDisk(1), loss, SMALL);
+    try (Replica replica = Replica.open(disk, DATA, SMALL);
+        Replica follower = Replica.open(new SimDisk(2), DATA, SMALL)) {
+      Lab.values(replica.log);
+      List<OffsetRange> lost = replica.log.lostRanges();
+      assertThat(lost).isNotEmpty();
+      while (!replica.log.lostRanges().isEmpty()) {
+        RangeRestore.giveUp(replica.log, replica.log.lostRanges().get(0));
+      }
+      follower.log.becomeFollower(5);
+      follower.copy(replica, 5);
+
+      assertThat(follower.bytes()).isEqualTo(replica.bytes());
+      assertThat(CommittedReader.all(follower.log))
+          .isNotEmpty()
+          .isEqualTo(CommittedReader.all(replica.log));
+      Map<Long, String> kept = new HashMap<>(CommittedReader.all(healthy.log));
+      lost.forEach(range -> kept.keySet().removeIf(at -> at >= range.start() && at < range.end()));
+      assertThat(CommittedReader.all(follower.log)).isEqualTo(kept);
+    }
+    assertThat(Verifier.verify(disk, DATA, VerifyOptions.deep()).findings())
+        .allMatch(finding -> finding.kind() == FindingKind.CUT_COPY);
+  }
+
+  @Test
+  void a_committed_read_stops_at_a_transaction_whose_marker_may_be_lost() throws IOException {
+    SimDisk disk = damagedCopy(new SimDisk(1), Loss.TWO_WHOLE_SEGMENTS, SMALL);
+    try (Replica replica = Replica.open(disk, DATA, SMALL)) {
+      replica.log.healing().setSole(false);
+      long lostFrom = replica.log.lostRanges().get(0).start();
+
+      assertThat(Lab.bytesAt(replica.log, lostFrom - 1, 1).hasRemaining()).isTrue();
+      assertThatThrownBy(() -> replica.log.read(lostFrom - 1, 1, ReadUpTo.LAST_STABLE_OFFSET))
+          .isInstanceOf(LostOffsetsException.class);
+    }
+  }
+
+  @Test
+  void a_truncation_into_a_lost_range_keeps_the_offsets_below_it_on_record() throws IOException {
+    SimDisk disk = damagedCopy(new SimDisk(1), Loss.TWO_WHOLE_SEGMENTS, SMALL);
+    try (Replica replica = Replica.open(disk, DATA, SMALL)) {
+      OffsetRange lost = replica.log.lostRanges().get(0);
+      replica.log.becomeFollower(6);
+      replica.log.truncateAsFollower(6, lost.end() - 1);
+
+      assertThat(replica.log.view().end()).isEqualTo(lost.end() - 1);
+      assertThat(replica.log.lostRanges())
+          .containsExactly(new OffsetRange(lost.start(), lost.end() - 1));
+      assertThat(replica.log.epochAt(lost.end() - 2))
+          .isEqualTo(healthy.log.epochAt(lost.end() - 2));
+    }
+  }
+
+  @Test
+  void retention_deletes_a_missing_range_only_with_the_segment_after_it() throws IOException {
+    SimDisk disk = damagedCopy(new SimDisk(1), Loss.LOG_FILE, SMALL);
+    try (Replica replica = Replica.open(disk, DATA, SMALL)) {
+      List<OffsetRange> lost = replica.log.lostRanges();
+      long withoutFirst = replica.log.sizeBytes() - replica.log.segmentInfos().get(0).sizeBytes();
+      replica.log.apply(LogSettings.of(Map.of("retention.bytes", Long.toString(withoutFirst))));
+      replica.scheduler.advanceMs(600_000);
+      assertThat(replica.log.lostRanges()).isEqualTo(lost);
+
+      replica.log.apply(LogSettings.of(Map.of("retention.bytes", "400")));
+      replica.scheduler.advanceMs(600_000);
+      assertThat(replica.log.view().start()).isGreaterThan(lost.get(0).end());
     }
   }
 
@@ -203,11 +283,13 @@ class RangeRestoreTest {
     SimDisk disk = damagedCopy(new SimDisk(1), Loss.LOG_FILE, SMALL);
     try (Replica replica = Replica.open(disk, DATA, SMALL)) {
       List<OffsetRange> lost = replica.log.lostRanges();
-      try (RangeRestore restore = RangeRestore.begin(replica.log)) {
+      try (RangeRestore restore =
+          RangeRestore.begin(replica.log, lost.get(0), RangeRestore.Method.COMPLETE)) {
         ByteBuffer other = Lab.bytesAt(healthy.log, restore.fetchOffset(), 1);
         RecordBatch.at(other, 0).stampLeaderEpoch(4);
 
-        assertThat(restore.accept(other)).isEqualTo(RangeRestore.Result.DIVERGED);
+        assertThat(restore.accept(other, Long.MAX_VALUE)).isFalse();
+        assertThat(restore.end()).isEmpty();
       }
       assertThat(replica.log.lostRanges()).isEqualTo(lost);
     }

@@ -4,6 +4,7 @@ import io.tidelog.disk.Disk;
 import io.tidelog.log.LogSettings;
 import io.tidelog.log.PartitionLog;
 import io.tidelog.log.RangeRestore;
+import io.tidelog.producer.OffsetRange;
 import io.tidelog.testkit.SimClock;
 import java.io.IOException;
 import java.nio.ByteBuffer;
@@ -64,16 +65,30 @@ final class Replica implements AutoCloseable {
 
   /** Restores all lost ranges in small fetches. */
   void restoreFrom(Replica other) throws IOException {
-    while (log.firstLostOffset() >= 0) {
-      try (RangeRestore restore = RangeRestore.begin(log)) {
-        RangeRestore.Result result;
-        do {
-          result = restore.accept(Lab.bytesAt(other.log, restore.fetchOffset(), 200));
-        } while (result == RangeRestore.Result.MORE);
-        if (result != RangeRestore.Result.DONE) {
-          throw new AssertionError("restoring " + restore.range() + ": " + result);
-        }
+    while (!log.lostRanges().isEmpty()) {
+      OffsetRange lost = log.lostRanges().get(0);
+      if (!RangeRestore.keepValid(log, lost, false)
+          && !restoreFrom(other, lost, RangeRestore.Method.COMPLETE)) {
+        throw new AssertionError(lost + " was not restored");
       }
+    }
+  }
+
+  /** One attempt. Returns whether it has restored anything. */
+  boolean restoreFrom(Replica other, OffsetRange lost, RangeRestore.Method method)
+      throws IOException {
+    try (RangeRestore restore = RangeRestore.begin(log, lost, method)) {
+      if (restore == null) {
+        return false;
+      }
+      boolean wantsMore = true;
+      while (wantsMore) {
+        wantsMore =
+            restore.accept(
+                Lab.bytesAt(other.log, restore.fetchOffset(), 200),
+                other.log.view().highWatermark());
+      }
+      return !restore.end().isEmpty();
     }
   }
 

@@ -10,7 +10,6 @@ import io.tidelog.log.OffsetOutOfRangeException;
 import io.tidelog.producer.ProducerStateException;
 import io.tidelog.record.InvalidBatchException;
 import io.tidelog.replica.MetadataCache;
-import io.tidelog.replica.Partition;
 import io.tidelog.replica.Topic;
 import io.tidelog.segment.CorruptLogException;
 import io.tidelog.segment.LostOffsetsException;
@@ -85,12 +84,11 @@ public final class LogErrors {
 
   /**
    * Like {@link #of}, for a consumer's read. If another replica may have the lost offsets, the
-   * consumer retries until that one leads or this one is restored.
+   * consumer retries until they are restored.
    */
   public Errors ofConsumerRead(Exception thrown, PartitionLookup found) {
-    Partition partition = found.partition();
-    if (thrown instanceof LostOffsetsException
-        && !(partition.isLeader() && cache.isLastCopy(partition))) {
+    if (thrown instanceof LostOffsetsException lost
+        && !found.partition().isLostEverywhere(lost.stretch().part().firstOffset())) {
       return Errors.NOT_LEADER_OR_FOLLOWER;
     }
     return of(thrown, found);

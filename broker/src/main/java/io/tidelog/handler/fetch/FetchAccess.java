@@ -29,7 +29,11 @@ final class FetchAccess {
   FetchAccess(AccessControl access, Request request) {
     this.access = access;
     this.request = request;
-    this.isFromFollower = request.body(FetchRequest.class).isFromFollower();
+    FetchRequest fetch = request.body(FetchRequest.class);
+    this.isFromFollower =
+        fetch.isFromFollower()
+            || (fetch.replicaId() == FetchRequest.FUTURE_LOCAL_REPLICA_ID
+                && access.allowsQuietly(request, Permission.CLUSTER_ACTION));
   }
 
   /** NONE if the client may read the partition. */

@@ -43,7 +43,9 @@ record FetchParams(
   }
 
   ReadUpTo bound() {
-    return isFromFollower() ? ReadUpTo.LOG_END : Isolation.bound(request.data().isolationLevel());
+    return isFromFollower() || isHealing()
+        ? ReadUpTo.LOG_END
+        : Isolation.bound(request.data().isolationLevel());
   }
 
   /** NONE if the client may read the partition. */
@@ -53,6 +55,11 @@ record FetchParams(
 
   boolean isFromFollower() {
     return request.isFromFollower();
+  }
+
+  /** Whether another replica reads this one, in any role, to restore its own lost offsets. */
+  boolean isHealing() {
+    return request.replicaId() == FetchRequest.FUTURE_LOCAL_REPLICA_ID;
   }
 
   /** Whether a follower may serve this fetch (KIP-392). */

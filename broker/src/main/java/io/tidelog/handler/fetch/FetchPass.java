@@ -11,6 +11,7 @@ import io.tidelog.log.ReadUpTo;
 import io.tidelog.protocol.SliceRecords;
 import io.tidelog.record.RecordBatch;
 import io.tidelog.replica.Partition;
+import io.tidelog.replication.LostRangeTag;
 import java.io.IOException;
 import java.util.ArrayList;
 import java.util.List;
@@ -43,6 +44,7 @@ import org.apache.kafka.metadata.Replicas;
  */
 final class FetchPass {
   private static final short LAST_VERSION_WITHOUT_STORAGE_ERROR = 5;
+  private static final short FIRST_VERSION_WITH_TAGS = 12;
   private static final short FIRST_VERSION_WITH_LEADER_HINT = 16;
 
   /** The loop leaves further reads of a pass to a worker, even if their records are cached. */
@@ -243,7 +245,7 @@ final class FetchPass {
   }
 
   private Errors errorOf(Exception thrown, FetchedPartition partition) {
-    return params.isFromFollower()
+    return params.isFromFollower() || params.isHealing()
         ? errors.of(thrown, partition.found())
         : errors.ofConsumerRead(thrown, partition.found());
   }
@@ -262,8 +264,11 @@ final class FetchPass {
       return errors.ofClosedLog(found);
     }
     // A waiting consumer of a former leader gets the error too, so that it finds the new one.
+    Partition replica = found.partition();
+    boolean isElected =
+        replica.isLeader() || replica.state().leader == params.cache().node().nodeId();
     boolean mayRead =
-        found.partition().isLeader() ? found.partition().isStillLeader() : params.mayReadFollower();
+        params.isHealing() || (isElected ? replica.isStillLeader() : params.mayReadFollower());
     return mayRead ? Errors.NONE : Errors.NOT_LEADER_OR_FOLLOWER;
   }
 
@@ -303,7 +308,7 @@ final class FetchPass {
       if (reportsProgress) {
         reportProgress(source, requested);
         view = source.offsets();
-      } else if (params.mayReadFollower()) {
+      } else if (params.mayReadFollower() && !params.isHealing()) {
         preferred = params.replicas().preferredReplica(params.origin(), partition.found(), offset);
       }
     }
@@ -403,6 +408,9 @@ final class FetchPass {
     if (partition.found().partition() != null) {
       data.setAbortedTransactions(null); // Kafka sends null for a partition that exists.
     }
+    if (error == Errors.CORRUPT_MESSAGE || error == Errors.OFFSET_OUT_OF_RANGE) {
+      addLostRange(partition, data);
+    }
     boolean isLeaderError =
         error == Errors.NOT_LEADER_OR_FOLLOWER || error == Errors.FENCED_LEADER_EPOCH;
     if (isLeaderError
@@ -411,6 +419,22 @@ final class FetchPass {
       addLeaderHint(partition, data);
     }
     return new Included(partition, data);
+  }
+
+  private void addLostRange(FetchedPartition partition, PartitionData data) {
+    if ((params.isFromFollower() || params.isHealing())
+        && params.version() >= FIRST_VERSION_WITH_TAGS) {
+      Partition replica = partition.found().partition();
+      long offset = partition.requested().fetchOffset();
+      boolean isInLog = data.errorCode() == Errors.CORRUPT_MESSAGE.code();
+      LostRangeTag tag =
+          isInLog == (offset >= replica.offsets().start())
+              ? replica.lostRangeAt(offset, params.isFromFollower())
+              : null;
+      if (tag != null) {
+        tag.addTo(data);
+      }
+    }
   }
 
   private Errors forVersion(Errors error, PartitionLookup found) {

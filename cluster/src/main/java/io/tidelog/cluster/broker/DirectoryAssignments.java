@@ -1,6 +1,5 @@
 package io.tidelog.cluster.broker;
 
-import io.tidelog.checkpoint.TopicPartition;
 import io.tidelog.disk.Internal;
 import io.tidelog.log.PartitionLog;
 import io.tidelog.replica.MetadataCache;
@@ -16,7 +15,6 @@ import java.util.List;
 import java.util.Map;
 import java.util.Set;
 import java.util.concurrent.CompletableFuture;
-import java.util.concurrent.ConcurrentHashMap;
 import org.apache.kafka.common.DirectoryId;
 import org.apache.kafka.common.Uuid;
 import org.apache.kafka.common.message.AssignReplicasToDirsRequestData;
@@ -50,7 +48,6 @@ public final class DirectoryAssignments {
   private final int nodeId;
   private final FullReplicas full;
   private final CompletableFuture<Void> started = new CompletableFuture<>();
-  private final Set<TopicPartition> healing = ConcurrentHashMap.newKeySet();
 
   /** The replicas that this run has reported as offline, although they have lost no records. */
   private final Set<Key> withdrawn = new HashSet<>();
@@ -79,14 +76,6 @@ public final class DirectoryAssignments {
   public CompletableFuture<Void> start() {
     host.after(0, this::scan);
     return started;
-  }
-
-  void setOffline(TopicPartition partition, boolean isOffline) {
-    if (isOffline) {
-      healing.add(partition);
-    } else {
-      healing.remove(partition);
-    }
   }
 
   private void scan() {
@@ -130,7 +119,7 @@ public final class DirectoryAssignments {
     if (!isOnline && !withdrawn.contains(key) && mustStayOffline(brokers, state, log)) {
       return state.directory(nodeId);
     }
-    if (full.mustBeOffline(topic, partition, brokers) || healing.contains(log.topicPartition())) {
+    if (full.mustBeOffline(topic, partition, brokers)) {
       if (isOnline && withdrawn.add(key) && state.leader == nodeId) {
         LOG.warn(
             "{} is handed over to another replica, because its disk is full", log.topicPartition());

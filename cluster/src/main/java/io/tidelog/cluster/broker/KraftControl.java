@@ -175,15 +175,6 @@ public final class KraftControl implements ClusterControl {
     }
   }
 
-  /**
-   * Reports a local replica as offline, or as online again. The controller moves the leadership
-   * away from an offline replica, and removes it from the ISR unless it is the last member. This
-   * returns at once, and the metadata shows the result.
-   */
-  public void setOffline(TopicPartition partition, boolean isOffline) {
-    directories.setOffline(partition, isOffline);
-  }
-
   /** No change is applied after this returns. */
   public void stopPublishing() {
     feed.stop();

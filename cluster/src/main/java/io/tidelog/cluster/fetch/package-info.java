@@ -1,6 +1,5 @@
 /**
- * Job: copies the records of partitions that this broker follows from their leaders, and takes a
- * replica with a corrupt range out of service until it has fetched that range again.
+ * Job: copies the records of partitions that this broker follows from their leaders.
  *
  * <p>This package is internal and may change in any release.
  *
@@ -12,7 +11,7 @@
  * <p>Threads: {@code num.replica.fetchers} threads for each leader, while there is something to
  * fetch from it. Each owns its connection, session and partitions; the metadata thread passes it
  * changes through a queue. None is ever interrupted, because that would close the file that it
- * writes. The healer runs on the node's timer.
+ * writes.
  */
 @Internal
 package io.tidelog.cluster.fetch;

@@ -14,13 +14,16 @@ import java.util.ArrayList;
 import java.util.Arrays;
 import java.util.List;
 import java.util.Map;
+import java.util.Optional;
 import java.util.Set;
 import java.util.stream.IntStream;
 import java.util.stream.Stream;
+import org.apache.kafka.clients.admin.NewPartitionReassignment;
 import org.apache.kafka.clients.admin.NewTopic;
 import org.apache.kafka.clients.consumer.KafkaConsumer;
 import org.apache.kafka.clients.producer.KafkaProducer;
 import org.apache.kafka.clients.producer.ProducerRecord;
+import org.apache.kafka.common.DirectoryId;
 import org.apache.kafka.common.ElectionType;
 import org.apache.kafka.common.TopicPartition;
 import org.apache.kafka.common.serialization.StringDeserializer;
@@ -125,7 +128,7 @@ class SelfHealingTest {
           PartitionRegistration state = state(topic);
           assertThat(state.isr).containsExactlyInAnyOrder(state.replicas);
           assertThat(Arrays.stream(state.replicas))
-              .noneMatch(id -> HealingReplica.isOffline(state, id));
+              .noneMatch(id -> state.directory(id).equals(DirectoryId.LOST));
         });
   }
 
@@ -136,6 +139,19 @@ class SelfHealingTest {
         .electLeaders(ElectionType.PREFERRED, Set.of(new TopicPartition(topic, 0)))
         .partitions()
         .get();
+    eventually(() -> assertThat(state(topic).leader).isEqualTo(state(topic).replicas[0]));
+  }
+
+  private static void reassign(String topic, Integer... replicas) throws Exception {
+    cluster
+        .admin()
+        .alterPartitionReassignments(
+            Map.of(
+                new TopicPartition(topic, 0),
+                Optional.of(new NewPartitionReassignment(List.of(replicas)))))
+        .all()
+        .get();
+    eventually(() -> assertThat(state(topic).replicas).containsExactly(replicas));
   }
 
   private static void awaitBytes(String topic, int id, byte[] expected) {
@@ -180,9 +196,16 @@ class SelfHealingTest {
     electFirstReplica("corrupt");
     assertThat(hasRegisteredAsClean(3)).isTrue();
 
+    int leaderEpoch = state("corrupt").leaderEpoch;
     assertAllValues("corrupt");
-
     awaitBytes("corrupt", 2, original);
+    assertThat(state("corrupt").leaderEpoch)
+        .as("the leader has kept its role")
+        .isEqualTo(leaderEpoch);
+
+    reassign("corrupt", 3, 2);
+    electFirstReplica("corrupt");
+    assertAllValues("corrupt");
     awaitBytes("corrupt", 3, original);
     awaitAllInSyncAndOnline("corrupt");
   }

@@ -1,0 +1,15 @@
+package io.tidelog.replica;
+
+import io.tidelog.log.PartitionLog;
+import java.util.concurrent.atomic.AtomicBoolean;
+import org.apache.kafka.metadata.PartitionRegistration;
+
+/**
+ * The leader in the metadata, which serves no client yet, because it may have lost its last
+ * records.
+ *
+ * @param isSettled set by the {@link Healer} when it is known where the log ends
+ */
+record ElectedReplica(
+    int index, PartitionRegistration state, PartitionLog log, AtomicBoolean isSettled)
+    implements Partition {}

@@ -1,0 +1,423 @@
+package io.tidelog.replica;
+
+import io.tidelog.checkpoint.TopicPartition;
+import io.tidelog.config.ConfigLookup;
+import io.tidelog.controller.ClusterControl;
+import io.tidelog.log.LogChangedException;
+import io.tidelog.log.LogHealing;
+import io.tidelog.log.LostRanges;
+import io.tidelog.log.PartitionLog;
+import io.tidelog.producer.OffsetRange;
+import io.tidelog.replication.EndSearch;
+import io.tidelog.replication.HealingRound;
+import io.tidelog.replication.ReplicaReader;
+import io.tidelog.store.Scheduler;
+import java.io.IOException;
+import java.util.ArrayList;
+import java.util.Arrays;
+import java.util.Comparator;
+import java.util.LinkedHashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.CompletionException;
+import java.util.function.Consumer;
+import java.util.function.Function;
+import java.util.function.LongSupplier;
+import java.util.stream.Collectors;
+import org.apache.kafka.common.Uuid;
+import org.apache.kafka.common.errors.NotLeaderOrFollowerException;
+import org.apache.kafka.common.protocol.Errors;
+import org.apache.kafka.image.ConfigurationsImage;
+import org.apache.kafka.metadata.BrokerRegistration;
+import org.apache.kafka.metadata.PartitionRegistration;
+import org.apache.kafka.metadata.Replicas;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+
+/**
+ * Watches the local replicas for lost offsets, and runs a {@link HealingRound} for each until it
+ * has none. An elected replica that waits to lead gets an {@link EndSearch} instead. Thread-safe.
+ *
+ * <p>Time decides only when a round is repeated. Offsets are given up in three cases: an operator
+ * asks for it, the topic allows unclean elections, or they were accepted as lost before and every
+ * replica has said that it lacks them.
+ */
+public final class Healer {
+  private static final Logger LOG = LoggerFactory.getLogger(Healer.class);
+  static final long SCAN_MS = 250;
+  private static final long MAX_PAUSE_MS = 8000;
+
+  /** Each holds one response in the heap, and at times a background thread. */
+  private static final int MAX_ROUNDS = 2;
+
+  /**
+   * What a local replica lacks, and no replica that responds can supply.
+   *
+   * @param isLeader whether this broker is the leader in the metadata
+   * @param ranges by ascending offset; one without an end means that the replica does not lead yet,
+   *     because the silent replicas may have later records
+   * @param silent the other replicas that did not respond
+   */
+  public record Unavailable(
+      TopicPartition partition, boolean isLeader, List<OffsetRange> ranges, List<Integer> silent) {}
+
+  private record Order(OffsetRange range, CompletableFuture<List<OffsetRange>> givenUp) {}
+
+  /** A change of any of these is a reason to ask again at once. */
+  private record Situation(List<OffsetRange> lost, int leaderEpoch, List<Integer> up) {}
+
+  private static final class Task {
+    final List<Order> orders = new ArrayList<>();
+    boolean isRunning;
+    Situation tried;
+    long pauseMs;
+    long dueMs;
+    Object logged;
+  }
+
+  private final MetadataCache cache;
+  private final Scheduler scheduler;
+  private final LongSupplier nowMs;
+  private final ReplicaReaders readers;
+  private final Consumer<Uuid> giveRoles;
+  private final int nodeId;
+
+  /** Guarded by this, like the tasks and the count. */
+  private final Map<PartitionLog, Task> tasks = new LinkedHashMap<>();
+
+  private int rounds;
+
+  /**
+   * @param giveRoles lets the elected replicas of a topic lead
+   */
+  Healer(
+      MetadataCache cache,
+      ClusterControl control,
+      Scheduler scheduler,
+      LongSupplier nowMs,
+      Consumer<Uuid> giveRoles) {
+    this.cache = cache;
+    this.scheduler = scheduler;
+    this.nowMs = nowMs;
+    this.readers = new ReplicaReaders(control, scheduler::execute, this::isUp);
+    this.giveRoles = giveRoles;
+    this.nodeId = cache.node().nodeId();
+  }
+
+  /** The local replicas with offsets that no reachable replica has. */
+  public List<Unavailable> unavailable() {
+    List<Unavailable> all = new ArrayList<>();
+    for (Topic topic : cache.all()) {
+      for (Partition partition : topic.partitions()) {
+        if (needsHealing(partition)) {
+          LogHealing healing = partition.log().healing();
+          LogHealing.Search search = healing.search();
+          List<OffsetRange> ranges =
+              partition instanceof ElectedReplica || healing.isSole()
+                  ? lostOf(partition)
+                  : LostRanges.within(healing.ranges(), search.ranges());
+          if (!ranges.isEmpty()) {
+            boolean isLeader = partition.state().leader == nodeId;
+            all.add(new Unavailable(partition.topicPartition(), isLeader, ranges, search.silent()));
+          }
+        }
+      }
+    }
+    all.sort(Comparator.comparing(Unavailable::partition));
+    return all;
+  }
+
+  private static List<OffsetRange> lostOf(Partition partition) {
+    LogHealing healing = partition.log().healing();
+    if (!(partition instanceof ElectedReplica)) {
+      return healing.ranges();
+    }
+    return healing.isEndUnknown() && !healing.search().silent().isEmpty()
+        ? List.of(new OffsetRange(partition.offsets().end(), Long.MAX_VALUE))
+        : List.of();
+  }
+
+  /**
+   * Asks the other replicas once more, and gives up the offsets of a range that none supplies. A
+   * range without an end instead lets an elected replica lead without the silent ones.
+   *
+   * @return the offsets that were given up
+   */
+  public CompletableFuture<List<OffsetRange>> giveUp(TopicPartition name, OffsetRange range) {
+    Partition partition =
+        cache.find(name.topic()).flatMap(topic -> topic.partition(name.partition())).orElse(null);
+    if (partition == null || !partition.isLocal() || partition.isClosed()) {
+      return CompletableFuture.failedFuture(
+          new NotLeaderOrFollowerException("This broker has no usable replica of " + name + "."));
+    }
+    Order order = new Order(range, new CompletableFuture<>());
+    synchronized (this) {
+      tasks.computeIfAbsent(partition.log(), log -> new Task()).orders.add(order);
+    }
+    scheduler.execute(this::scan);
+    return order.givenUp;
+  }
+
+  private static boolean needsHealing(Partition partition) {
+    return partition.isLocal()
+        && !partition.isClosed()
+        && (partition instanceof ElectedReplica || !partition.log().lostRanges().isEmpty());
+  }
+
+  /** Starts the rounds that are due. */
+  void scan() {
+    readers.dropFenced();
+    synchronized (this) {
+      tasks.entrySet().removeIf(entry -> isObsolete(entry.getKey(), entry.getValue()));
+      for (Topic topic : cache.all()) {
+        for (Partition partition : topic.partitions()) {
+          if (needsHealing(partition)) {
+            tasks.computeIfAbsent(partition.log(), log -> new Task());
+          }
+          Task task = tasks.isEmpty() || !partition.isLocal() ? null : tasks.get(partition.log());
+          if (task != null && !task.isRunning) {
+            startIfDue(topic, partition, task);
+          }
+        }
+      }
+    }
+  }
+
+  private static boolean isObsolete(PartitionLog log, Task task) {
+    if (log.isClosed()) {
+      task.orders.forEach(
+          order -> order.givenUp.completeExceptionally(Errors.KAFKA_STORAGE_ERROR.exception()));
+    }
+    return log.isClosed();
+  }
+
+  private void startIfDue(Topic topic, Partition partition, Task task) {
+    boolean isElected = partition instanceof ElectedReplica;
+    LogHealing healing = partition.log().healing();
+    if (task.orders.isEmpty() && !needsHealing(partition)) {
+      healing.searched(LogHealing.Search.NONE);
+      tasks.remove(partition.log());
+      return;
+    }
+    boolean isDue = !situationOf(partition).equals(task.tried) || nowMs.getAsLong() >= task.dueMs;
+    // A follower truncates an unknown end, and without a leader nothing says what belongs there.
+    boolean isPossible = isElected || !healing.isEndUnknown();
+    if ((task.orders.isEmpty() && (!isDue || !isPossible || healing.isSole()))
+        || (!isElected && rounds == MAX_ROUNDS)) {
+      return;
+    }
+    task.isRunning = true;
+    rounds += isElected ? 0 : 1;
+    List<Order> orders = List.copyOf(task.orders);
+    task.orders.clear();
+    scheduler.execute(() -> run(topic, partition, task, orders));
+  }
+
+  @SuppressWarnings("FutureReturnValueIgnored") // the callback handles both outcomes
+  private void run(Topic topic, Partition partition, Task task, List<Order> orders) {
+    long startMs = nowMs.getAsLong();
+    Situation before = situationOf(partition);
+    List<OffsetRange> ordered = orders.stream().map(Order::range).toList();
+    ReplicaReader reader = readers.of(topic.id(), partition.index());
+    CompletableFuture.completedFuture(null)
+        .thenCompose(
+            step(
+                none ->
+                    partition instanceof ElectedReplica
+                        ? settleEnd(topic, partition, reader, ordered)
+                        : heal(topic, partition, reader, ordered)))
+        .whenComplete(
+            (givenUp, failure) -> {
+              Throwable cause = failure == null ? null : Errors.maybeUnwrapException(failure);
+              for (Order order : orders) {
+                if (cause == null) {
+                  order.givenUp.complete(LostRanges.within(givenUp, List.of(order.range)));
+                } else {
+                  order.givenUp.completeExceptionally(cause);
+                }
+              }
+              ended(partition, task, before, startMs, cause);
+              if (!(partition instanceof ElectedReplica)) {
+                scan();
+              }
+            });
+  }
+
+  private CompletableFuture<List<OffsetRange>> settleEnd(
+      Topic topic, Partition partition, ReplicaReader reader, List<OffsetRange> ordered) {
+    LogHealing healing = partition.log().healing();
+    EndSearch search = new EndSearch(partition.log(), reader, partition.leaderEpoch());
+    return search
+        .ask(sourcesOf(partition.state()))
+        .thenApply(
+            step(
+                silent -> {
+                  boolean mayLead =
+                      silent.isEmpty()
+                          || !healing.isEndUnknown()
+                          || allowsLoss(topic, silent)
+                          || ordered.stream().anyMatch(range -> range.end() == Long.MAX_VALUE);
+                  if (!mayLead) {
+                    healing.searched(new LogHealing.Search(List.of(), silent, -1));
+                    return List.of();
+                  }
+                  OffsetRange gained = search.settle();
+                  if (gained.end() > gained.start()) {
+                    LOG.warn(
+                        "{} was elected without {}, and restores them from another replica",
+                        partition.topicPartition(),
+                        gained.describe());
+                  }
+                  healing.searched(LogHealing.Search.NONE);
+                  ((ElectedReplica) partition).isSettled().set(true);
+                  giveRoles.accept(topic.id());
+                  return List.of();
+                }));
+  }
+
+  private CompletableFuture<List<OffsetRange>> heal(
+      Topic topic, Partition partition, ReplicaReader reader, List<OffsetRange> ordered)
+      throws IOException {
+    LogHealing healing = partition.log().healing();
+    int leader = partition.state().leader;
+    // A range that a read finds during the round may not be asked of every replica.
+    List<OffsetRange> asked = healing.ranges();
+    List<OffsetRange> doomed = new ArrayList<>();
+    HealingRound round = new HealingRound(partition.log(), reader, sourcesOf(partition.state()));
+    return round
+        .restore()
+        .thenCompose(
+            step(
+                restored -> {
+                  List<OffsetRange> allowed = new ArrayList<>(ordered);
+                  allowed.removeIf(range -> range.end() == Long.MAX_VALUE);
+                  if (partition.isLeader() && allowsLoss(topic, round.silent())) {
+                    allowed.addAll(asked);
+                  } else if (round.silent().isEmpty()) {
+                    allowed.addAll(healing.accepted());
+                  }
+                  doomed.addAll(LostRanges.within(asked, allowed));
+                  return round.splice(doomed);
+                }))
+        .thenApply(
+            step(
+                spliced -> {
+                  List<OffsetRange> givenUp = round.giveUp(doomed);
+                  boolean hasAskedLeader = leader >= 0 && !round.silent().contains(leader);
+                  healing.searched(
+                      new LogHealing.Search(
+                          LostRanges.within(healing.ranges(), asked),
+                          round.silent(),
+                          hasAskedLeader ? partition.leaderEpoch() : -1));
+                  return givenUp;
+                }));
+  }
+
+  /** As for an unclean election, replicas that are down are not waited for. */
+  private boolean allowsLoss(Topic topic, List<Integer> silent) {
+    ConfigurationsImage configs = cache.image().configs();
+    return silent.stream().noneMatch(this::isUp)
+        && cache
+            .configs()
+            .allowsUncleanElection(
+                configs, configs.configMapForResource(ConfigLookup.topic(topic.name())));
+  }
+
+  private synchronized void ended(
+      Partition partition, Task task, Situation before, long startMs, Throwable failure) {
+    task.isRunning = false;
+    rounds -= partition instanceof ElectedReplica ? 0 : 1;
+    long now = nowMs.getAsLong();
+    task.pauseMs = before.equals(task.tried) ? Math.min(MAX_PAUSE_MS, 2 * task.pauseMs) : SCAN_MS;
+    task.tried = before;
+    // A round may read much and restore nothing, and must then not take all of the disk's time.
+    task.dueMs = now + Math.max(task.pauseMs, now - startMs);
+    if (partition.isClosed() || failure instanceof LogChangedException) {
+      return;
+    }
+    LogHealing.Search search = partition.log().healing().search();
+    List<OffsetRange> lost =
+        partition instanceof ElectedReplica ? lostOf(partition) : search.ranges();
+    Object report = failure == null ? List.of(lost, search.silent()) : failure.getClass();
+    if (report.equals(task.logged)) {
+      return;
+    }
+    task.logged = report;
+    if (failure instanceof IOException) {
+      LOG.warn(
+          "Healing {} failed and is retried: {}", partition.topicPartition(), failure.getMessage());
+    } else if (failure != null) {
+      LOG.error("Healing {} failed with an internal error", partition.topicPartition(), failure);
+    } else if (!lost.isEmpty()) {
+      LOG.warn(
+          "{} cannot read {}. {}",
+          partition.topicPartition(),
+          describe(lost),
+          advice(partition.topicPartition(), search.silent()));
+    }
+  }
+
+  /** The first few ranges, for a message. */
+  public static String describe(List<OffsetRange> ranges) {
+    return ranges.stream()
+            .limit(3)
+            .map(
+                range ->
+                    range.end() == Long.MAX_VALUE
+                        ? "whatever followed from offset %d on, and does not lead yet"
+                            .formatted(range.start())
+                        : range.describe())
+            .collect(Collectors.joining(", "))
+        + (ranges.size() > 3 ? " and " + (ranges.size() - 3) + " more ranges" : "");
+  }
+
+  /** What an operator can do about offsets that no reachable replica has. */
+  public static String advice(TopicPartition partition, List<Integer> silent) {
+    return "%s, or accept the loss with `tidelog cluster give-up %s --partition %d`."
+        .formatted(
+            silent.isEmpty()
+                ? "No other replica has them. Restore the files"
+                : "The replicas on brokers %s do not respond and may have them. Start those"
+                    .formatted(silent),
+            partition.topic(),
+            partition.partition());
+  }
+
+  private Situation situationOf(Partition partition) {
+    return new Situation(
+        partition.log().lostRanges(),
+        partition instanceof ElectedReplica ? -partition.leaderEpoch() : partition.leaderEpoch(),
+        sourcesOf(partition.state()).stream().sorted().filter(this::isUp).toList());
+  }
+
+  /** The leader, then the rest of the ISR, then the others. */
+  private List<Integer> sourcesOf(PartitionRegistration state) {
+    return Arrays.stream(state.replicas)
+        .filter(id -> id != nodeId)
+        .boxed()
+        .sorted(
+            Comparator.comparing((Integer id) -> id != state.leader)
+                .thenComparing(id -> !Replicas.contains(state.isr, id)))
+        .toList();
+  }
+
+  private boolean isUp(int brokerId) {
+    BrokerRegistration broker = cache.image().cluster().broker(brokerId);
+    return broker != null && !broker.fenced();
+  }
+
+  private interface Step<T, R> {
+    R apply(T input) throws IOException;
+  }
+
+  private static <T, R> Function<T, R> step(Step<T, R> step) {
+    return input -> {
+      try {
+        return step.apply(input);
+      } catch (IOException e) {
+        throw new CompletionException(e);
+      }
+    };
+  }
+}

@@ -1,0 +1,212 @@
+package io.tidelog.replication;
+
+import io.tidelog.log.LogHealing;
+import io.tidelog.log.LogView;
+import io.tidelog.log.PartitionLog;
+import io.tidelog.log.RangeRestore;
+import io.tidelog.log.RangeRestore.Method;
+import io.tidelog.producer.OffsetRange;
+import io.tidelog.record.InvalidBatchException;
+import java.io.IOException;
+import java.util.ArrayDeque;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Queue;
+import java.util.concurrent.CompletableFuture;
+import org.apache.kafka.common.message.FetchResponseData.PartitionData;
+import org.apache.kafka.common.protocol.Errors;
+import org.apache.kafka.common.record.internal.MemoryRecords;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+
+/**
+ * Asks each other replica once for the lost ranges of a log, and restores what they have. The
+ * replica keeps its role meanwhile. A round has no clock, so no timer gives up records: only the
+ * ranges that the caller names are given up. One round at a time may run on a log.
+ */
+public final class HealingRound {
+  private static final Logger LOG = LoggerFactory.getLogger(HealingRound.class);
+  private static final OffsetRange ALL = new OffsetRange(0, Long.MAX_VALUE);
+
+  /** Tries one method with one source on the lost ranges within some offsets. */
+  private record Pass(Method method, int source, OffsetRange within) {}
+
+  private final PartitionLog log;
+  private final LogHealing healing;
+  private final ReplicaReader reader;
+  private final List<Integer> sources;
+  private final List<Integer> silent = new ArrayList<>();
+  private final Queue<Pass> passes = new ArrayDeque<>();
+
+  /** The current pass has dealt with the offsets below this one. */
+  private long cursor;
+
+  /** The highest log start offset of a source that has deleted lost offsets. */
+  private long deletedBelow;
+
+  private RangeRestore restore;
+  private CompletableFuture<Void> done;
+
+  /**
+   * @param sources the other replicas, in the order in which to ask them
+   */
+  public HealingRound(PartitionLog log, ReplicaReader reader, List<Integer> sources) {
+    this.log = log;
+    this.healing = log.healing();
+    this.reader = reader;
+    this.sources = sources;
+  }
+
+  /** The sources that did not respond. */
+  public List<Integer> silent() {
+    return List.copyOf(silent);
+  }
+
+  /** Restores what a source can prove to be the lost records. Call it first. */
+  public CompletableFuture<Void> restore() throws IOException {
+    keepValid(ALL, false);
+    return run(List.of(Method.IDENTICAL, Method.COMPLETE, Method.PREFIX), List.of(ALL));
+  }
+
+  /** Takes the records of a compacted log in any state. That loses less than giving them up. */
+  public CompletableFuture<Void> splice(List<OffsetRange> ranges) throws IOException {
+    for (OffsetRange range : ranges) {
+      keepValid(range, true);
+    }
+    return run(List.of(Method.SPLICE), ranges);
+  }
+
+  /** Gives up what is still lost within these ranges, and returns it. */
+  public List<OffsetRange> giveUp(List<OffsetRange> ranges) throws IOException {
+    List<OffsetRange> givenUp = new ArrayList<>();
+    for (OffsetRange within : ranges) {
+      for (OffsetRange lost = next(within, 0); lost != null; lost = next(within, 0)) {
+        OffsetRange range = RangeRestore.giveUp(log, lost);
+        LOG.warn(
+            "{}: gave up {}; consumers skip these records", log.topicPartition(), range.describe());
+        givenUp.add(range);
+      }
+    }
+    return givenUp;
+  }
+
+  private void keepValid(OffsetRange within, boolean splices) throws IOException {
+    long from = 0;
+    for (OffsetRange lost = next(within, from); lost != null; lost = next(within, from)) {
+      if (!healing.hasMissingIn(lost) || !RangeRestore.keepValid(log, lost, splices)) {
+        from = lost.end();
+      }
+    }
+  }
+
+  /** The first lost offsets within a range from an offset on, or null. */
+  private OffsetRange next(OffsetRange within, long from) {
+    long start = Math.max(within.start(), from);
+    OffsetRange lost = healing.rangeAfter(start);
+    return lost == null || Math.max(start, lost.start()) >= within.end()
+        ? null
+        : new OffsetRange(Math.max(start, lost.start()), Math.min(lost.end(), within.end()));
+  }
+
+  private CompletableFuture<Void> run(List<Method> methods, List<OffsetRange> ranges) {
+    for (Method method : methods) {
+      for (int source : sources) {
+        ranges.forEach(range -> passes.add(new Pass(method, source, range)));
+      }
+    }
+    done = new CompletableFuture<>();
+    proceed(null);
+    return done;
+  }
+
+  /** Applies a response, if a fetch is under way, and sends the next fetch. */
+  @SuppressWarnings("FutureReturnValueIgnored") // this method completes the round in any case
+  private void proceed(PartitionData response) {
+    try {
+      if (restore != null && !apply(response)) {
+        endAttempt();
+      }
+      while (restore == null && !passes.isEmpty()) {
+        beginAttempt(passes.peek());
+      }
+      if (restore == null) {
+        followDeletion();
+        done.complete(null);
+      } else {
+        reader.fetch(passes.element().source, restore.fetchOffset()).thenAccept(this::proceed);
+      }
+    } catch (IOException | RuntimeException e) {
+      try {
+        closeAttempt();
+      } catch (IOException alsoFailed) {
+        e.addSuppressed(alsoFailed);
+      }
+      done.completeExceptionally(e);
+    }
+  }
+
+  private void beginAttempt(Pass pass) throws IOException {
+    OffsetRange lost = silent.contains(pass.source) ? null : next(pass.within, cursor);
+    if (lost == null) {
+      passes.remove();
+      cursor = 0;
+    } else {
+      restore = RangeRestore.begin(log, lost, pass.method);
+      cursor = restore == null ? lost.end() : lost.start();
+    }
+  }
+
+  /** Returns whether to fetch again. */
+  private boolean apply(PartitionData response) throws IOException {
+    Errors error =
+        response == null ? Errors.NETWORK_EXCEPTION : Errors.forCode(response.errorCode());
+    if (error == Errors.CORRUPT_MESSAGE || error == Errors.OFFSET_OUT_OF_RANGE) {
+      LostRangeTag lacking = LostRangeTag.of(response);
+      if (lacking != null && error == Errors.OFFSET_OUT_OF_RANGE) {
+        deletedBelow = Math.max(deletedBelow, lacking.end());
+      }
+      return lacking != null && restore.skipTo(lacking.end());
+    }
+    if (error != Errors.NONE || response.preferredReadReplica() >= 0) {
+      silent.add(passes.element().source);
+      return false;
+    }
+    try {
+      return response.records() instanceof MemoryRecords records
+          && restore.accept(records.buffer(), response.highWatermark());
+    } catch (InvalidBatchException corruptThereToo) {
+      return false;
+    }
+  }
+
+  private void endAttempt() throws IOException {
+    List<OffsetRange> restored = restore.end();
+    for (OffsetRange range : restored) {
+      LOG.info(
+          "{}: restored {} from broker {}",
+          log.topicPartition(),
+          range.describe(),
+          passes.element().source);
+    }
+    OffsetRange last = restored.isEmpty() ? restore.range() : restored.get(restored.size() - 1);
+    cursor = Math.max(cursor + 1, last.end());
+    closeAttempt();
+  }
+
+  private void closeAttempt() throws IOException {
+    RangeRestore ended = restore;
+    restore = null;
+    if (ended != null) {
+      ended.close();
+    }
+  }
+
+  /** Retention has deleted these offsets elsewhere, and would have deleted them here. */
+  private void followDeletion() throws IOException {
+    LogView view = log.view();
+    OffsetRange first = healing.rangeAfter(view.start());
+    if (first != null && first.start() == view.start()) {
+      log.advanceStart(Math.min(Math.min(deletedBelow, first.end()), view.highWatermark()));
+    }
+  }
+}

@@ -1,0 +1,50 @@
+package io.tidelog.replication;
+
+import io.tidelog.log.PartitionLog;
+import io.tidelog.producer.OffsetRange;
+import java.nio.ByteBuffer;
+import org.apache.kafka.common.message.FetchResponseData.PartitionData;
+import org.apache.kafka.common.protocol.types.RawTaggedField;
+
+/**
+ * Tells another replica how far the offsets go that a fetch could not return. It is a tagged field
+ * of the partition in a Fetch response with an error, and Kafka ignores it.
+ *
+ * @param end the offset after them
+ * @param leaderEpoch the epoch of all of them; -1 if they are below the log start offset
+ */
+public record LostRangeTag(long end, int leaderEpoch) {
+  /** Far above the tags that Kafka assigns. */
+  private static final int TAG = 21_580;
+
+  private static final int BYTES = Long.BYTES + Integer.BYTES;
+
+  /** The tag for a read of a replica that failed at an offset; null if none applies. */
+  public static LostRangeTag at(PartitionLog log, long offset) {
+    if (offset < log.view().start()) {
+      return new LostRangeTag(log.view().start(), -1);
+    }
+    OffsetRange lost = log.healing() == null ? null : log.healing().rangeAfter(offset);
+    if (lost == null) {
+      return null;
+    }
+    // Any offsets before the range are a gap that compaction has left.
+    return new LostRangeTag(log.healing().endOfEpochAt(offset, lost.end()), log.epochAt(offset));
+  }
+
+  /** The tag of a response, or null. */
+  static LostRangeTag of(PartitionData response) {
+    for (RawTaggedField field : response.unknownTaggedFields()) {
+      if (field.tag() == TAG && field.size() == BYTES) {
+        ByteBuffer bytes = ByteBuffer.wrap(field.data());
+        return new LostRangeTag(bytes.getLong(), bytes.getInt());
+      }
+    }
+    return null;
+  }
+
+  public void addTo(PartitionData response) {
+    byte[] bytes = ByteBuffer.allocate(BYTES).putLong(end).putInt(leaderEpoch).array();
+    response.unknownTaggedFields().add(new RawTaggedField(TAG, bytes));
+  }
+}

@@ -1,0 +1,15 @@
+package io.tidelog.replication;
+
+import java.util.concurrent.CompletableFuture;
+import org.apache.kafka.common.message.FetchResponseData.PartitionData;
+
+/**
+ * Reads the other replicas of one partition, whatever their role, up to their log end offset. The
+ * futures complete on a thread that may wait for the disk, and with null if there is no response.
+ */
+public interface ReplicaReader {
+  CompletableFuture<PartitionData> fetch(int replicaId, long offset);
+
+  /** Gets the replica's last leader epoch up to the given one as the diverging epoch. */
+  CompletableFuture<PartitionData> endOfEpoch(int replicaId, int leaderEpoch);
+}

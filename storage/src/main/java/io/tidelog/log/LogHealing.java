@@ -1,0 +1,285 @@
+package io.tidelog.log;
+
+import io.tidelog.checkpoint.EpochEntry;
+import io.tidelog.disk.Internal;
+import io.tidelog.disk.NonBlocking;
+import io.tidelog.producer.OffsetRange;
+import io.tidelog.producer.ProducerState;
+import io.tidelog.record.RecordBatch;
+import io.tidelog.segment.DamagedStretch;
+import io.tidelog.segment.LogPart;
+import io.tidelog.segment.LostOffsetsException;
+import io.tidelog.segment.Segment;
+import io.tidelog.segment.SegmentFiles;
+import io.tidelog.segment.SoundWalk;
+import java.io.IOException;
+import java.util.Collection;
+import java.util.List;
+import java.util.Map;
+import java.util.concurrent.ConcurrentHashMap;
+
+/**
+ * The lost ranges of a replica's log: offsets that it should have, and that are corrupt or missing.
+ * Thread-safe.
+ *
+ * <p>Its invariant: <b>no read passes a lost range.</b> The only replica of a partition is the
+ * exception: as on a single node, reads skip what is missing.
+ */
+@Internal
+public final class LogHealing {
+  /**
+   * The result of asking the other replicas.
+   *
+   * @param ranges what none of those that responded has
+   * @param silent the replicas that did not respond
+   * @param leaderEpoch the epoch whose leader was asked or did the asking; -1 if there was none
+   */
+  public record Search(List<OffsetRange> ranges, List<Integer> silent, int leaderEpoch) {
+    public static final Search NONE = new Search(List.of(), List.of(), -1);
+
+    public boolean covers(OffsetRange range) {
+      return ranges.stream().anyMatch(r -> r.start() <= range.start() && range.end() <= r.end());
+    }
+  }
+
+  /** The offset after the last record that compaction has removed from a view, or 0. */
+  private record Compacted(LogView view, long to) {}
+
+  private final PartitionLog log;
+  private final LostRanges lost;
+  private final ReplicaHost host;
+
+  /** By the start of a lost range, the first offset of the transactions that are open there. */
+  private final Map<Long, Long> undecided = new ConcurrentHashMap<>();
+
+  private volatile Search search = Search.NONE;
+  private volatile Compacted compacted;
+
+  LogHealing(PartitionLog log, LostRanges lost, ReplicaHost host) {
+    this.log = log;
+    this.lost = lost;
+    this.host = host;
+  }
+
+  /** The missing and the known corrupt ranges, by ascending offset. Does not read the disk. */
+  public List<OffsetRange> ranges() {
+    return lost.all(log.view(), host.corruptionReports());
+  }
+
+  /** The first lost range that ends after an offset, or null. */
+  public OffsetRange rangeAfter(long offset) {
+    List<OffsetRange> ranges = ranges();
+    for (int i = 0; i < ranges.size(); i++) {
+      if (ranges.get(i).end() > offset) {
+        return ranges.get(i);
+      }
+    }
+    return null;
+  }
+
+  /** Whether some offsets of a range are missing, as opposed to corrupt. */
+  public boolean hasMissingIn(OffsetRange range) {
+    OffsetRange missing = lost.missingAfter(range.start());
+    return missing != null && missing.start() < range.end() && range.start() < range.end();
+  }
+
+  /** Whether the log may have been longer than it is, and nothing says by how much. */
+  public boolean isEndUnknown() {
+    return lost.isEndUnknown();
+  }
+
+  /** The lost offsets that an operator or a sole replica has already accepted as lost. */
+  public List<OffsetRange> accepted() {
+    return lost.accepted();
+  }
+
+  public boolean isSole() {
+    return lost.isSole();
+  }
+
+  /**
+   * Sets whether the partition has no other replica. Its missing offsets are then recorded as lost,
+   * and reads skip them until it has another replica.
+   */
+  public void setSole(boolean isSole) throws IOException {
+    for (OffsetRange range : lost.setSole(isSole, log.view().end())) {
+      log.surroundings()
+          .host()
+          .noticed(
+              "%s has no other replica that could supply %s; consumers skip these records"
+                  .formatted(log.topicPartition(), range.describe()));
+    }
+  }
+
+  /** The latest search; it may name ranges that have been restored since. */
+  public Search search() {
+    return search;
+  }
+
+  public void searched(Search result) {
+    search = result;
+  }
+
+  /** Where the leader epoch of an offset ends, or the limit if that is lower. */
+  public long endOfEpochAt(long offset, long limit) {
+    List<EpochEntry> epochs = log.epochsBetween(offset, limit);
+    return epochs.stream()
+        .mapToLong(EpochEntry::startOffset)
+        .filter(start -> start > offset)
+        .findFirst()
+        .orElse(limit);
+  }
+
+  // ---- Reads
+
+  /** Reads up to the next lost range. Returns null if the view is outdated. */
+  LogSlice read(LogReader reader, LogView view, LogReader.Request request) throws IOException {
+    long offset = request.offset();
+    // A corrupt range ends a read anyway, but it may hold the marker of an earlier record.
+    boolean needsOutcomes = request.upTo() == ReadUpTo.LAST_STABLE_OFFSET && !isSole();
+    OffsetRange next = needsOutcomes ? rangeAfter(offset) : lost.missingAfter(offset);
+    if (!view.hasSegmentsOf(log.view())) {
+      return null; // It may lack a segment that was restored.
+    }
+    long bound = view.bound(request.upTo());
+    if (next == null || offset < view.start() || offset >= bound) {
+      return reader.read(view, request);
+    }
+    long limit = needsOutcomes && offset < next.start() ? undecidedFrom(next) : next.start();
+    if (offset < limit) {
+      LogSlice slice = reader.read(view, request.below(limit));
+      if (slice == null || slice.sizeBytes() > 0 || bound <= limit) {
+        return slice;
+      }
+      slice.release(); // Compaction has removed the rest of the records before the limit.
+    }
+    Segment segment = view.segment(view.floor(next.start()));
+    int size = segment.sizeBytes();
+    throw new LostOffsetsException(
+        new DamagedStretch(
+            segment.path(SegmentFiles.LOG),
+            new LogPart(size, size, next.start(), Math.min(next.end(), view.end())),
+            "records are lost and have not been restored from another replica yet"));
+  }
+
+  /** The record that a search by time was looking for may be in a lost range before its result. */
+  OffsetAtTime notPastLost(OffsetAtTime found) {
+    OffsetRange before = isSole() ? null : rangeAfter(found.offset() - 1);
+    return before == null || before.end() != found.offset()
+        ? found
+        : new OffsetAtTime(before.start(), found.timestampMs(), log.epochAt(before.start()));
+  }
+
+  /** The markers of the transactions that are open at a lost range may be in it. */
+  private long undecidedFrom(OffsetRange range) throws IOException {
+    Long known = undecided.get(range.start());
+    if (known == null) {
+      NonBlocking.check();
+      known =
+          producersAt(range.start()).stream()
+              .flatMapToLong(producer -> producer.transactionStart().stream())
+              .min()
+              .orElse(range.start());
+      undecided.put(range.start(), known);
+    }
+    return known;
+  }
+
+  /** The state of the producers before an offset. Reads its segment. */
+  Collection<ProducerState> producersAt(long offset) throws IOException {
+    LogView view = log.view();
+    int index = view.floor(offset);
+    LogProducers producers = log.producersBefore(view, index);
+    walk(
+        view,
+        index,
+        view.segment(index).baseOffset(),
+        walk -> {
+          if (walk.batch().baseOffset() < offset) {
+            producers.apply(walk.batch().isControl() ? walk.soundBatch() : walk.batch());
+          }
+        });
+    return producers.states().all();
+  }
+
+  // ---- For restores
+
+  /** Whether compaction may have run on this log, or on one that it has copied. */
+  boolean mayHaveGaps() {
+    return log.settings().compacts() || host.allowsGaps(log);
+  }
+
+  /** A view in which the offsets below the given one are in sealed segments. */
+  LogView sealedTo(long offset) throws IOException {
+    if (log.view().active().baseOffset() < offset) {
+      log.rollIfNotEmpty();
+    }
+    return log.openView();
+  }
+
+  /**
+   * The offset from which the log has every record that is not in a lost range. The cleaner's
+   * checkpoint does not tell: it can be lost, and a follower copies compacted batches.
+   */
+  long compactedTo() throws IOException {
+    LogView view = log.openView();
+    Compacted known = compacted;
+    if (known != null && known.view.hasRetiredSegment()) {
+      known = null;
+    }
+    long from = known == null ? view.start() : Math.max(view.start(), known.view.end());
+    long[] next = {from};
+    long[] to = {known == null ? 0 : known.to};
+    for (int i = view.floor(from); i < view.segmentCount(); i++) {
+      walk(
+          view,
+          i,
+          from,
+          walk -> {
+            RecordBatch batch = walk.batch();
+            if (!Filler.isComplete(batch)) {
+              to[0] = batch.nextOffset();
+            } else if (batch.baseOffset() > next[0]) {
+              to[0] = Math.max(to[0], endOfGap(next[0], batch.baseOffset()));
+            }
+            next[0] = batch.nextOffset();
+          });
+    }
+    compacted = new Compacted(view, Math.max(to[0], endOfGap(next[0], view.end())));
+    return compacted.to;
+  }
+
+  /** The end of the last part of a gap that is not lost; 0 if there is none. */
+  private long endOfGap(long from, long to) {
+    List<OffsetRange> gaps = from < to ? List.of(new OffsetRange(from, to)) : List.of();
+    for (OffsetRange range : ranges()) {
+      gaps = LostRanges.without(gaps, range.start(), range.end());
+    }
+    return gaps.isEmpty() ? 0 : gaps.get(gaps.size() - 1).end();
+  }
+
+  private interface Visitor {
+    void visit(SoundWalk walk) throws IOException;
+  }
+
+  private void walk(LogView view, int index, long from, Visitor visitor) throws IOException {
+    Segment segment = view.segment(index);
+    if (!segment.pin()) {
+      throw SegmentPatch.changed(log);
+    }
+    try {
+      SoundWalk walk = segment.batches().walkFrom(from, view.extent(index));
+      while (walk.next()) {
+        visitor.visit(walk);
+      }
+    } finally {
+      segment.unpin();
+    }
+  }
+
+  /** Batches were restored or truncated. */
+  void changed() {
+    undecided.clear();
+    compacted = null;
+  }
+}
