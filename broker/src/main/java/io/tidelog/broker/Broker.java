@@ -161,7 +161,7 @@ public final class Broker implements AutoCloseable {
                 settings, hooks.opensSockets() ? settings.listeners() : List.of(), around.clock()));
     AccessControl access = Authorization.open(settings, parts);
     ServerSettings server = settings.server();
-    Limits limits = Limits.of(server);
+    Limits limits = Limits.of(server, around.platform());
     LOG.info(limits.describe());
     ClusterHost host =
         settings.cluster() == null

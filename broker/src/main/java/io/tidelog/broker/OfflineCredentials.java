@@ -15,6 +15,7 @@ import io.tidelog.metadata.MetadataLog;
 import io.tidelog.metadata.NodeIdentity;
 import io.tidelog.metadata.StartupValidator;
 import io.tidelog.store.LogStore;
+import io.tidelog.store.Platform;
 import io.tidelog.store.Scheduler;
 import io.tidelog.store.StoreSettings;
 import io.tidelog.store.Surroundings;
@@ -106,7 +107,8 @@ public final class OfflineCredentials {
                 server,
                 new SplittableRandom(),
                 new Unpublished(),
-                Limits.of(server)));
+                Limits.of(server, Platform.SYSTEM),
+                Platform.SYSTEM));
     controller.activate(store.wasStoppedCleanly(), partition -> Optional.empty());
     return controller;
   }

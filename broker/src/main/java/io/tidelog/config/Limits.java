@@ -1,10 +1,12 @@
 package io.tidelog.config;
 
 import io.tidelog.limit.Limit;
+import io.tidelog.store.Platform;
 import java.util.ArrayList;
 import java.util.Collections;
 import java.util.List;
 import java.util.Locale;
+import java.util.function.LongSupplier;
 import org.slf4j.LoggerFactory;
 
 /**
@@ -59,11 +61,11 @@ public final class Limits {
   private final Limit requestDecompressedBytes;
 
   /** The limits of a broker in this process, which log their rejections. */
-  public static Limits of(ServerSettings settings) {
+  public static Limits of(ServerSettings settings, Platform platform) {
     return new Limits(
         settings,
         SystemLimits.ofThisProcess(),
-        new Limit.Reporting(LoggerFactory.getLogger(Limits.class)::warn, System::nanoTime));
+        new Limit.Reporting(LoggerFactory.getLogger(Limits.class)::warn, platform::nanoTime));
   }
 
   public Limits(ServerSettings settings, SystemLimits system, Limit.Reporting reporting) {
@@ -254,6 +256,11 @@ public final class Limits {
     line.append(groups.max()).append(" groups, ");
     line.append(transactionalIds.max()).append(" transactional ids), ");
     return line.append(system.directBytes() >> 20).append(" MiB of direct memory").toString();
+  }
+
+  /** The clock by which repeated log lines are held back. */
+  public LongSupplier reportingClock() {
+    return reporting.nanoTime();
   }
 
   public SystemLimits system() {

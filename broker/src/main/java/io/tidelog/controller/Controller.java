@@ -11,6 +11,7 @@ import io.tidelog.limit.Limit;
 import io.tidelog.metadata.MetadataLog;
 import io.tidelog.metadata.MetadataRecords;
 import io.tidelog.metadata.NodeIdentity;
+import io.tidelog.store.Platform;
 import java.io.IOException;
 import java.time.InstantSource;
 import java.util.ArrayList;
@@ -87,12 +88,13 @@ public final class Controller implements ControlPlane {
       ServerSettings settings,
       RandomGenerator random,
       ChangePublisher publisher,
-      Limits limits) {
+      Limits limits,
+      Platform platform) {
     this.partitionLimit = limits.partitions();
     this.log = log;
     this.nodeId = node.nodeId();
     this.defaultPartitions = settings.partitions();
-    this.queue = new ControllerEventQueue(log, image, publisher, limits);
+    this.queue = new ControllerEventQueue(log, image, publisher, limits, platform);
     ConfigLookup configs = new ConfigLookup(settings.explicit(), nodeId);
     Placement placement = new Placement(node, defaultPartitions);
     this.topicCreation = new TopicCreation(placement, configs, random);

@@ -3,6 +3,7 @@ package io.tidelog.controller;
 import io.tidelog.config.Limits;
 import io.tidelog.log.LogClosedException;
 import io.tidelog.metadata.MetadataLog;
+import io.tidelog.store.Platform;
 import java.io.Closeable;
 import java.io.IOException;
 import java.util.ArrayDeque;
@@ -12,8 +13,6 @@ import java.util.List;
 import java.util.Queue;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ConcurrentLinkedQueue;
-import java.util.concurrent.ExecutorService;
-import java.util.concurrent.Executors;
 import java.util.concurrent.RejectedExecutionException;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicLong;
@@ -42,7 +41,7 @@ final class ControllerEventQueue implements Closeable {
   private final MetadataLog log;
   private final ChangePublisher publisher;
   private final Limits limits;
-  private final ExecutorService thread;
+  private final Platform.Pool thread;
   private final Queue<Event<?>> queue = new ConcurrentLinkedQueue<>();
   private final AtomicLong pendingPartitions = new AtomicLong();
 
@@ -53,19 +52,18 @@ final class ControllerEventQueue implements Closeable {
   private Throwable logFailure;
 
   ControllerEventQueue(
-      MetadataLog log, MetadataImage image, ChangePublisher publisher, Limits limits) {
+      MetadataLog log,
+      MetadataImage image,
+      ChangePublisher publisher,
+      Limits limits,
+      Platform platform) {
     this.limits = limits;
     count(MetadataSize.of(image), 1);
     this.log = log;
     this.latest = image;
     this.publisher = publisher;
-    this.thread =
-        Executors.newSingleThreadExecutor(
-            work -> {
-              Thread worker = new Thread(work, "tidelog-metadata");
-              worker.setDaemon(true);
-              return worker;
-            });
+    this.thread = platform.newPool("tidelog-metadata", 1);
+    thread.keepThreads();
   }
 
   /** Queues a change that creates and deletes no partitions. */

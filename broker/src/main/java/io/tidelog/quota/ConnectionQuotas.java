@@ -217,7 +217,7 @@ final class ConnectionQuotas {
 
   private void logRejection(Peer peer, String limit, int value) {
     if (rejections == null) {
-      rejections = new PeerFaults(LOG::info, System::nanoTime);
+      rejections = new PeerFaults(LOG::info, budgets.reportingClock());
     }
     rejections.log(
         peer,

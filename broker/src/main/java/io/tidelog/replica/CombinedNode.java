@@ -77,7 +77,8 @@ public final class CombinedNode implements Closeable {
   public static CombinedNode open(
       LogStore store, NodeIdentity node, ServerSettings settings, Surroundings around)
       throws IOException {
-    return open(store, node, settings, around, AccessControl.OPEN, Limits.of(settings));
+    return open(
+        store, node, settings, around, AccessControl.OPEN, Limits.of(settings, around.platform()));
   }
 
   /**
@@ -103,7 +104,8 @@ public final class CombinedNode implements Closeable {
     store.registeredAs(image.cluster().brokerEpoch(node.nodeId()));
     // The store uses the shared generator on other threads.
     RandomGenerator random = new SplittableRandom(around.random().nextLong());
-    Controller controller = new Controller(log, image, node, settings, random, publisher, limits);
+    Controller controller =
+        new Controller(log, image, node, settings, random, publisher, limits, around.platform());
     LogDirAssignments logDirs = new LogDirAssignments(store, controller, node);
     boolean cleanShutdown = store.wasStoppedCleanly();
     try {

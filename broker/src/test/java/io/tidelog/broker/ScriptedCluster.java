@@ -141,7 +141,7 @@ final class ScriptedCluster implements AutoCloseable {
     periodic.clear(); // The store's own tasks never run.
     ServerSettings values = new ServerSettings(settings);
     NodeIdentity identity = new NodeIdentity("cluster", 1, Map.of(DATA, new Uuid(2, 1)));
-    MetadataCache cache = new MetadataCache(identity, values, Limits.of(values));
+    MetadataCache cache = new MetadataCache(identity, values, Limits.of(values, Platform.SYSTEM));
     AccessControl access = access();
     node = parts.add(CombinedNode.inCluster(cache, store, around, access, control(), image));
     Workers workers = parts.add(new Workers(Platform.SYSTEM));

@@ -7,6 +7,7 @@ import io.tidelog.config.ServerSettings;
 import io.tidelog.net.ConnectionGate;
 import io.tidelog.net.ConnectionGate.Verdict;
 import io.tidelog.protocol.Peer;
+import io.tidelog.store.Platform;
 import io.tidelog.testkit.SimClock;
 import java.net.InetSocketAddress;
 import java.util.Map;
@@ -22,7 +23,7 @@ class ConnectionQuotasTest {
   private final SimClock clock = new SimClock();
   private final ServerSettings settings = new ServerSettings(Map.of("quota.window.num", "2"));
   private final ConnectionQuotas quotas =
-      new ConnectionQuotas(settings, Limits.of(settings), clock);
+      new ConnectionQuotas(settings, Limits.of(settings, Platform.SYSTEM), clock);
   private final ConnectionGate outside = quotas.addListener("OUTSIDE");
   private final ConnectionGate other = quotas.addListener("OTHER");
   private final ConnectionGate interBroker = quotas.addListener("PLAINTEXT");

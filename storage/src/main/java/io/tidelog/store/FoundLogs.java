@@ -45,7 +45,7 @@ final class FoundLogs {
   void open(List<DataDirectory> directories) throws IOException {
     InterruptedMoves.settle(around, directories);
     for (DataDirectory directory : directories) {
-      try (ParallelWork work = ParallelWork.start(settings.recoveryThreads())) {
+      try (ParallelWork work = ParallelWork.start(around.platform(), settings.recoveryThreads())) {
         for (String name : around.disk().list(directory.path())) {
           Optional<PartitionFolder> folder = PartitionFolder.parse(name);
           if (folder.isPresent()) {

@@ -359,7 +359,7 @@ public final class LogStore implements Closeable {
   }
 
   private SharedSync sharedSync() {
-    return new SharedSync(around.disk(), settings.recoveryThreads());
+    return new SharedSync(around.disk(), around.platform(), settings.recoveryThreads());
   }
 
   /** A single recovery thread gives tests a deterministic order of disk calls. */
@@ -506,7 +506,7 @@ public final class LogStore implements Closeable {
     }
     sharedSync().attempt(changed, FinalFlush.SAVED_SYNCS);
     Queue<IOException> failures = new ConcurrentLinkedQueue<>();
-    try (ParallelWork work = ParallelWork.start(waitingThreads(logs.size()))) {
+    try (ParallelWork work = ParallelWork.start(around.platform(), waitingThreads(logs.size()))) {
       for (PartitionLog log : partitions()) {
         work.add(
             () -> {

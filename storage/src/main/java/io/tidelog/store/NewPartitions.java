@@ -47,14 +47,15 @@ final class NewPartitions {
    */
   Collection<PartitionLog> create(List<Placed> places, int threads) throws IOException {
     try {
-      try (ParallelWork work = ParallelWork.start(Math.min(threads, sharedSync.threads()))) {
+      try (ParallelWork work =
+          ParallelWork.start(sharedSync.platform(), Math.min(threads, sharedSync.threads()))) {
         for (Placed place : places) {
           work.add(() -> made.add(create(place.wanted, place.dataDirectory)));
         }
       }
       List<IdFile> ids = made.stream().map(IdFile::new).toList();
       sharedSync.attempt(ids, SYNCS_PER_PARTITION);
-      try (ParallelWork work = ParallelWork.start(threads)) {
+      try (ParallelWork work = ParallelWork.start(sharedSync.platform(), threads)) {
         for (IdFile id : ids) {
           if (!id.isDurable) {
             work.add(id::writeDurably);

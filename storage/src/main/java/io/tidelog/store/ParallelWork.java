@@ -5,7 +5,6 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.concurrent.ExecutionException;
 import java.util.concurrent.ExecutorService;
-import java.util.concurrent.Executors;
 import java.util.concurrent.Future;
 
 /**
@@ -26,15 +25,8 @@ final class ParallelWork implements AutoCloseable {
     this.pool = pool;
   }
 
-  static ParallelWork start(int threads) {
-    return new ParallelWork(
-        threads <= 1 ? null : Executors.newFixedThreadPool(threads, ParallelWork::thread));
-  }
-
-  private static Thread thread(Runnable work) {
-    Thread thread = new Thread(work, "tidelog-open");
-    thread.setDaemon(true);
-    return thread;
+  static ParallelWork start(Platform platform, int threads) {
+    return new ParallelWork(threads <= 1 ? null : platform.newPool("tidelog-open", threads));
   }
 
   void add(Piece piece) throws IOException {

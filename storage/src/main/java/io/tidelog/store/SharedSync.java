@@ -21,7 +21,7 @@ import java.util.stream.Collectors;
  *
  * @param threads how many threads write
  */
-record SharedSync(Disk disk, int threads) {
+record SharedSync(Disk disk, Platform platform, int threads) {
 
   @FunctionalInterface
   private interface Step {
@@ -79,7 +79,7 @@ record SharedSync(Disk disk, int threads) {
   private Collection<StagedWrite> passing(Collection<StagedWrite> writes, Step step)
       throws IOException {
     Queue<StagedWrite> passed = new ConcurrentLinkedQueue<>();
-    try (ParallelWork work = ParallelWork.start(threads)) {
+    try (ParallelWork work = ParallelWork.start(platform, threads)) {
       for (StagedWrite write : writes) {
         work.add(
             () -> {

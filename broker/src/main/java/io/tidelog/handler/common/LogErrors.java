@@ -109,7 +109,7 @@ public final class LogErrors {
 
   /** Clients retry, so one line per partition and interval is enough. */
   private boolean shouldLog(TopicPartition key) {
-    long now = System.nanoTime();
+    long now = cache.limits().reportingClock().getAsLong();
     Long last = lastLoggedNanos.get(key);
     if (last != null && now - last < LOG_INTERVAL_NANOS) {
       return false;

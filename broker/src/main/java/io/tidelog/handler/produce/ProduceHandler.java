@@ -23,7 +23,7 @@ final class ProduceHandler implements RequestHandler {
   private final MetadataCache cache;
   private final Transactions transactions;
   private final LogErrors errors;
-  private final PeerFaults faults = new PeerFaults(LOG::info, System::nanoTime);
+  private final PeerFaults faults;
   private final Map<EventLoop, AppendQueue> queues = new ConcurrentHashMap<>();
   private final AccessControl access;
   private final Function<EventLoop, AppendQueue> newQueue;
@@ -31,6 +31,7 @@ final class ProduceHandler implements RequestHandler {
   ProduceHandler(
       MetadataCache cache, Transactions transactions, AccessControl access, Workers workers) {
     this.cache = cache;
+    this.faults = new PeerFaults(LOG::info, cache.limits().reportingClock());
     this.transactions = transactions;
     this.errors = new LogErrors(cache);
     this.access = access;

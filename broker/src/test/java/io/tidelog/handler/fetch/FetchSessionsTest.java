@@ -4,6 +4,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import io.tidelog.config.Limits;
 import io.tidelog.config.ServerSettings;
+import io.tidelog.store.Platform;
 import io.tidelog.testkit.SimClock;
 import java.util.List;
 import java.util.Map;
@@ -21,7 +22,9 @@ class FetchSessionsTest {
 
   private final SimClock clock = new SimClock();
   private final Limits limits =
-      Limits.of(new ServerSettings(Map.of("tidelog.max.fetch.session.partitions", "1000")));
+      Limits.of(
+          new ServerSettings(Map.of("tidelog.max.fetch.session.partitions", "1000")),
+          Platform.SYSTEM);
   private final FetchSessions sessions =
       new FetchSessions(2, limits, clock::millis, new SplittableRandom(1));
 

@@ -10,6 +10,7 @@ import io.tidelog.replica.MetadataCache;
 import io.tidelog.replica.Partition;
 import io.tidelog.security.acl.AccessControl;
 import io.tidelog.store.LogStore;
+import io.tidelog.store.Platform;
 import io.tidelog.store.ReplicaSettings;
 import io.tidelog.store.Scheduler;
 import io.tidelog.store.StoreEvents;
@@ -98,7 +99,8 @@ final class ScriptedBroker implements DirectoryHost, AutoCloseable {
     store = LogStore.open(directories, storeSettings, around);
     ServerSettings settings = new ServerSettings(Map.of("tidelog.cluster.enable", "true"));
     NodeIdentity identity = new NodeIdentity("cluster", 1, Map.of(DATA, directoryOf(1)));
-    MetadataCache cache = new MetadataCache(identity, settings, Limits.of(settings));
+    MetadataCache cache =
+        new MetadataCache(identity, settings, Limits.of(settings, Platform.SYSTEM));
     node = CombinedNode.inCluster(cache, store, around, AccessControl.OPEN, control(), image);
     new DirectoryAssignments(this, cache, store).start();
     nextScan = immediate.remove();

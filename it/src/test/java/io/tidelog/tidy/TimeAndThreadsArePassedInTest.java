@@ -1,0 +1,97 @@
+package io.tidelog.tidy;
+
+import static java.util.Map.entry;
+import static org.assertj.core.api.Assertions.assertThat;
+
+import java.io.IOException;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.util.List;
+import java.util.Map;
+import java.util.Set;
+import java.util.TreeSet;
+import java.util.regex.Pattern;
+import java.util.stream.Stream;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.ValueSource;
+
+/**
+ * A node gets its monotonic clock and its threads from {@code Platform}, so that the simulation can
+ * run it on one thread. {@link ArrowsTest} has the same rule for the wall clock.
+ */
+class TimeAndThreadsArePassedInTest {
+  private static final Pattern DIRECT_USE =
+      Pattern.compile(
+          String.join(
+              "|",
+              "\\bSystem(\\.|::)(nanoTime|currentTimeMillis)",
+              "\\b(Time|Platform)\\.SYSTEM\\b",
+              "\\b(new|extends) (Kafka)?(Thread|Timer|SystemTimer|MultiThreadedEventProcessor)\\b",
+              "\\b(new|extends) \\w*ThreadPoolExecutor\\b",
+              "\\b(Executors|ForkJoinPool)\\.",
+              "\\bThread(\\.sleep|::new)",
+              "\\.(orTimeout|completeOnTimeout|delayedExecutor|parallelStream)\\("));
+
+  private static final Pattern COMMENT = Pattern.compile("(?s)/\\*.*?\\*/|\\s//[^\\n]*");
+
+  private static final String SOURCE = "it is the real implementation, or chooses it";
+  private static final String SOCKETS = "it serves real sockets, which a simulation replaces";
+  private static final String NOT_A_NODE = "it runs in a tool or in the caller of the library";
+
+  /** The classes that may use the system directly, and why. */
+  private static final Map<String, String> EXEMPT =
+      Map.ofEntries(
+          entry("store/SystemPlatform", SOURCE),
+          entry("store/Scheduler", SOURCE),
+          entry("store/ThreadScheduler", SOURCE),
+          entry("cluster/KraftNode", SOURCE),
+          entry("net/Loop", SOCKETS),
+          entry("handler/SaslApis", SOCKETS),
+          entry("handler/ControllerDispatcher", SOCKETS),
+          entry("security/auth/Workers", SOCKETS),
+          entry("security/auth/SignedTokens", SOCKETS),
+          entry("cluster/net/RequestSender", SOCKETS),
+          entry("cluster/fetch/FetcherThread", SOCKETS),
+          entry("cluster/raft/RaftNode", SOCKETS),
+          entry("cluster/controller/BrokerSessions", SOCKETS),
+          entry("broker/Authorization", "it waits for a plugin, which has its own threads"),
+          entry("coordinator/group/GroupServices", "Kafka's group coordinator needs its own pool"),
+          entry("broker/OfflineCredentials", NOT_A_NODE),
+          entry("library/RecordReader", NOT_A_NODE));
+
+  @Test
+  void only_the_listed_classes_use_the_system_clock_or_create_threads() throws IOException {
+    Set<String> users = new TreeSet<>();
+    for (String module : List.of("storage", "broker", "cluster")) {
+      Path root = Path.of("..", module, "src/main/java/io/tidelog");
+      try (Stream<Path> files = Files.walk(root)) {
+        for (Path file : files.filter(each -> each.toString().endsWith(".java")).toList()) {
+          if (usesSystem(Files.readString(file))) {
+            users.add(root.relativize(file).toString().replace(".java", ""));
+          }
+        }
+      }
+    }
+
+    assertThat(users).containsExactlyInAnyOrderElementsOf(EXEMPT.keySet());
+  }
+
+  @ParameterizedTest
+  @ValueSource(
+      strings = {
+        "f(System::nanoTime)",
+        "new Thread(work)",
+        "Executors.newCachedThreadPool()",
+        "future.orTimeout(1, SECONDS)",
+        "Time.SYSTEM.milliseconds()"
+      })
+  void a_direct_use_is_noticed_in_code_but_not_in_a_comment(String code) {
+    assertThat(usesSystem(code)).isTrue();
+    assertThat(usesSystem("/** " + code + " */ int x; // " + code)).isFalse();
+  }
+
+  private static boolean usesSystem(String source) {
+    return DIRECT_USE.matcher(COMMENT.matcher(source).replaceAll("")).find();
+  }
+}
