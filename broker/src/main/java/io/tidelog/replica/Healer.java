@@ -46,6 +46,7 @@ import org.slf4j.LoggerFactory;
 public final class Healer {
   private static final Logger LOG = LoggerFactory.getLogger(Healer.class);
   static final long SCAN_MS = 250;
+  static final long TRUST_MS = 60_000;
   private static final long MAX_PAUSE_MS = 8000;
 
   /** Each holds one response in the heap, and at times a background thread. */
@@ -163,6 +164,17 @@ public final class Healer {
     return partition.isLocal()
         && !partition.isClosed()
         && (partition instanceof ElectedReplica || !partition.log().lostRanges().isEmpty());
+  }
+
+  /** Lets reads find corruption that is newer than their last check. */
+  void distrust() {
+    for (Topic topic : cache.all()) {
+      for (Partition partition : topic.localPartitions()) {
+        if (!partition.isClosed() && partition.state().replicas.length > 1) {
+          partition.log().healing().distrust();
+        }
+      }
+    }
   }
 
   /** Starts the rounds that are due. */

@@ -23,7 +23,7 @@ public record LeaderReplica(int index, PartitionRegistration state, PartitionLog
 
   @Override
   public boolean isStillLeader() {
-    return log.ledEpoch() == state.leaderEpoch;
+    return log.replica().ledEpoch() == state.leaderEpoch;
   }
 
   @Override

@@ -121,7 +121,7 @@ public final class EndSearch {
   /** Applies what the replicas that responded have, and returns the offsets that the log gained. */
   public OffsetRange settle() throws IOException {
     long end = Math.max(view.end(), best.endOffset());
-    log.settleEnd(view, history, end);
+    log.replica().settleEnd(view, history, end);
     return new OffsetRange(view.end(), end);
   }
 }

@@ -69,7 +69,7 @@ public final class Follower {
    * @throws FencedLogException the replica has led in this epoch or has seen a later one
    */
   public static Follower begin(PartitionLog log, int leaderEpoch) {
-    log.becomeFollower(leaderEpoch);
+    log.replica().becomeFollower(leaderEpoch);
     return new Follower(log, leaderEpoch);
   }
 
@@ -154,7 +154,7 @@ public final class Follower {
       if (tail != null) {
         truncate(tail.start(), "its last records are missing");
       }
-      log.settleEnd(log.view(), List.of(), 0);
+      log.replica().settleEnd(log.view(), List.of(), 0);
     }
     return Next.FETCH;
   }
@@ -199,7 +199,7 @@ public final class Follower {
       return backOff("it waits until its own lost offsets are restored");
     }
     if (records != null && records.hasRemaining()) {
-      if (log.compactedCopy().isStale(records, response.highWatermark())) {
+      if (log.replica().compactedCopy().isStale(records, response.highWatermark())) {
         return copyAgain(response.logStartOffset());
       }
       if (divergedBelow(response.logStartOffset(), records)) {
@@ -208,16 +208,16 @@ public final class Follower {
       if (isOutOfSpace) {
         followStart(response.logStartOffset()); // That may free the space.
       }
-      log.appendAsFollower(leaderEpoch, records);
+      log.replica().appendAsFollower(leaderEpoch, records);
       if (log.view().end() == fetchOffset) {
         return backOff("the leader sent no complete batch at offset " + fetchOffset);
       }
     }
     isOutOfSpace = false;
     if (log.view().end() >= response.highWatermark()) {
-      log.compactedCopy().caughtUp();
+      log.replica().compactedCopy().caughtUp();
     }
-    log.raiseHighWatermark(leaderEpoch, response.highWatermark());
+    log.replica().raiseHighWatermark(leaderEpoch, response.highWatermark());
     followStart(response.logStartOffset());
     return Next.FETCH;
   }
@@ -243,7 +243,7 @@ public final class Follower {
         leaderStart,
         log.view().end(),
         reason);
-    log.restartAt(leaderEpoch, leaderStart);
+    log.replica().restartAt(leaderEpoch, leaderStart);
     return Next.FETCH;
   }
 
@@ -252,7 +252,7 @@ public final class Follower {
         "{} ends at offset {}, and the leader may have removed later tombstones and markers (delete.retention.ms). The log is deleted and copied again.",
         log.topicPartition(),
         log.view().end());
-    log.restartAt(leaderEpoch, Math.max(0, leaderStart));
+    log.replica().restartAt(leaderEpoch, Math.max(0, leaderStart));
     return Next.FETCH;
   }
 
@@ -272,7 +272,7 @@ public final class Follower {
           "{}: the leader has lost {}. This replica continues after them, and records them as missing.",
           log.topicPartition(),
           new OffsetRange(end, lacking.end()).describe());
-      log.skipLostAsFollower(leaderEpoch, lacking.leaderEpoch(), lacking.end());
+      log.replica().skipLostAsFollower(leaderEpoch, lacking.leaderEpoch(), lacking.end());
       return Next.FETCH;
     }
     return backOff("the leader responded with " + error.name());
@@ -320,7 +320,7 @@ public final class Follower {
     } else if (leaderStart >= log.view().end() && leaderStart > position) {
       return restartAt(leaderStart, "the leader has deleted the next records");
     } else if (leaderStart > position) { // The leader has deleted the lost range.
-      log.raiseHighWatermark(leaderEpoch, leaderStart);
+      log.replica().raiseHighWatermark(leaderEpoch, leaderStart);
       followStart(leaderStart);
     } else {
       return backOff(
@@ -332,7 +332,7 @@ public final class Follower {
 
   private void truncate(long offset, String reason) throws IOException {
     LogView before = log.view();
-    log.truncateAsFollower(leaderEpoch, offset);
+    log.replica().truncateAsFollower(leaderEpoch, offset);
     String line =
         "%s: truncated from offset %d to %d (high watermark %d), because %s"
             .formatted(
@@ -400,6 +400,6 @@ public final class Follower {
   /** Ends the role. Responses that are still under way change nothing. */
   public void close() {
     isClosed = true;
-    log.resign(leaderEpoch);
+    log.replica().resign(leaderEpoch);
   }
 }

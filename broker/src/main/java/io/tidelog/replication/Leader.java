@@ -70,7 +70,7 @@ public final class Leader {
       int minIsr,
       LeaderHost host,
       Function<LeaderRules.Start, LeaderRules> rules) {
-    long startOffset = log.becomeLeader(state.leaderEpoch);
+    long startOffset = log.replica().becomeLeader(state.leaderEpoch);
     LeaderRules.Start start =
         new LeaderRules.Start(nodeId, state, minIsr, startOffset, log.view().highWatermark(), host);
     Leader leader = new Leader(log, start, rules.apply(start));
@@ -185,7 +185,7 @@ public final class Leader {
       after = rules.isr();
       reportedIsr = after;
     }
-    log.raiseHighWatermarkSoon(leaderEpoch, highWatermark);
+    log.replica().raiseHighWatermarkSoon(leaderEpoch, highWatermark);
     if (!Arrays.equals(before, after)) {
       host.isrChanged(log, before.clone(), after.clone());
     }
@@ -251,6 +251,6 @@ public final class Leader {
   public void close() {
     isClosed = true;
     log.removeListener(listener);
-    log.resign(leaderEpoch);
+    log.replica().resign(leaderEpoch);
   }
 }

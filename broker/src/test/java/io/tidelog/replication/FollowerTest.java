@@ -79,7 +79,7 @@ class FollowerTest {
 
   @Test
   void it_does_not_claim_a_lost_range_that_the_leader_may_have() throws IOException {
-    log.raiseHighWatermark(2, END);
+    log.replica().raiseHighWatermark(2, END);
     assertThat(follower.fetchOffset()).isEqualTo(1);
     assertThat(follower.onFetch(1, response(batch(1, 1)))).isEqualTo(Follower.Next.BACK_OFF);
 
@@ -93,7 +93,7 @@ class FollowerTest {
   void a_member_of_the_isr_stops_only_for_lost_offsets_that_are_not_committed() {
     follower.setInIsr(true);
     assertThat(follower.fetchOffset()).isEqualTo(1);
-    log.raiseHighWatermark(2, 4);
+    log.replica().raiseHighWatermark(2, 4);
     assertThat(follower.fetchOffset()).isEqualTo(END);
   }
 

@@ -88,6 +88,10 @@ public final class LogHealing {
     return lost.isEndUnknown();
   }
 
+  void endIsKnown() throws IOException {
+    lost.remove(log.view().end(), Long.MAX_VALUE);
+  }
+
   /** The lost offsets that an operator or a sole replica has already accepted as lost. */
   public List<OffsetRange> accepted() {
     return lost.accepted();
@@ -120,9 +124,20 @@ public final class LogHealing {
     search = result;
   }
 
+  /**
+   * Makes reads check the CRCs of the present batches again. A disk can corrupt what this process
+   * has written or checked, and other replicas can restore only what is found.
+   */
+  public void distrust() {
+    LogView view = log.view();
+    for (int i = 0; i < view.segmentCount(); i++) {
+      view.segment(i).batches().distrust(view.publishedBytes(i));
+    }
+  }
+
   /** Where the leader epoch of an offset ends, or the limit if that is lower. */
   public long endOfEpochAt(long offset, long limit) {
-    List<EpochEntry> epochs = log.epochsBetween(offset, limit);
+    List<EpochEntry> epochs = log.epochs().between(offset, limit);
     return epochs.stream()
         .mapToLong(EpochEntry::startOffset)
         .filter(start -> start > offset)

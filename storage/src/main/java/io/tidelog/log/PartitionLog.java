@@ -33,7 +33,6 @@ import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 import java.util.concurrent.TimeUnit;
-import java.util.concurrent.atomic.AtomicReference;
 import java.util.concurrent.locks.ReentrantLock;
 import java.util.function.Function;
 import java.util.stream.Collectors;
@@ -46,8 +45,7 @@ import java.util.stream.Collectors;
  * rolls if necessary, assigns offsets, writes, and publishes the next view. Readers see nothing of
  * a batch before that, and the bytes of a failed write are truncated.
  *
- * <p>In a cluster the log is a replica. It then has a role in a leader epoch, every change names
- * that epoch and is checked against it under the lock, and the high watermark is set from outside.
+ * <p>In a cluster the log is a replica, and {@link LogReplica} says who may change it.
  *
  * <p>Lock order: {@code flushLock}, then {@code lock}. A flush holds only the first and an append
  * only the second, so appends continue during an fsync. Listeners are called after the change, with
@@ -85,19 +83,15 @@ public final class PartitionLog implements Appender {
   /** Null on a single node. */
   private final ReplicaHost replicaHost;
 
-  /** Null on a single node. */
-  private final CompactedCopy compactedCopy;
-
   /** Null on a single node, and for a log that could not be opened. */
   private final LostRanges lost;
 
   /** Null if {@link #lost} is. */
   private final LogHealing healing;
 
-  /** Null on a single node. Changed under the lock. */
-  private volatile ReplicaRole role;
+  /** Null on a single node. */
+  private final LogReplica replica;
 
-  private final AtomicReference<Raise> deferredRaise = new AtomicReference<>();
   private volatile LogSettings settings;
   private volatile LogView view;
   private volatile LogClosedException closed;
@@ -122,10 +116,9 @@ public final class PartitionLog implements Appender {
     this.around = around;
     this.host = around.host();
     this.replicaHost = host.replicaHost().orElse(null);
-    this.compactedCopy = replicaHost == null ? null : new CompactedCopy(this, around.clock());
     this.lost = contents.lost();
     this.healing = lost == null ? null : new LogHealing(this, lost, replicaHost);
-    this.role = replicaHost == null ? null : ReplicaRole.INITIAL;
+    this.replica = replicaHost == null ? null : new LogReplica(this, around, replicaHost);
     this.settings = effective(settings);
     this.epochs = contents.epochs();
     this.producers = contents.producers();
@@ -168,7 +161,7 @@ public final class PartitionLog implements Appender {
   /** Applies new settings to the next append, roll, retention run and flush. */
   public void apply(LogSettings next) {
     settings = effective(next);
-    if (ledEpoch() >= 0) {
+    if (replica != null && replica.ledEpoch() >= 0) {
       syncSoon();
     }
   }
@@ -268,12 +261,17 @@ public final class PartitionLog implements Appender {
   }
 
   private void publishTruncated(LogView next) {
-    BrokenInvariant.check(lock.isHeldByCurrentThread(), "a view is published under the log's lock");
     BrokenInvariant.check(
         view.start() <= next.start(),
         "old start offset <= new start offset",
         view.start(),
         next.start());
+    publishRestarted(next);
+  }
+
+  /** Every view passes here. Only a log that starts over may lower its start offset. */
+  private void publishRestarted(LogView next) {
+    BrokenInvariant.check(lock.isHeldByCurrentThread(), "a view is published under the log's lock");
     if (next.segmentCount() != view.segmentCount()) {
       segmentBudget.recount(next);
     }
@@ -293,7 +291,7 @@ public final class PartitionLog implements Appender {
 
   /** Work on files that runs under a lock. */
   @FunctionalInterface
-  private interface Change {
+  interface Change {
     void run() throws IOException;
   }
 
@@ -307,7 +305,7 @@ public final class PartitionLog implements Appender {
   }
 
   /** Runs a change while no other thread appends to, flushes or closes the log. */
-  private void exclusively(Change change) throws IOException {
+  void exclusively(Change change) throws IOException {
     flushLock.lock();
     lock.lock();
     try {
@@ -530,8 +528,8 @@ public final class PartitionLog implements Appender {
   /** Checks producer state and free space. Returns false for a duplicate, which it accepts. */
   private boolean admit(Offer offer) throws IOException {
     requireOpen();
-    if (role != null) {
-      requireRole(Kind.LEADER, offer.leaderEpoch());
+    if (replica != null) {
+      replica.requireRole(Kind.LEADER, offer.leaderEpoch());
     }
     Optional<WrittenBatch> duplicate = offer.checkAgainst(producers);
     if (duplicate.isPresent()) {
@@ -546,7 +544,7 @@ public final class PartitionLog implements Appender {
 
   /** Any doubt ends a run, so that shared writes produce the same files as single appends. */
   private boolean canJoin(BatchRun run, Offer offer) throws IOException {
-    return (role == null || role.is(Kind.LEADER, offer.leaderEpoch()))
+    return (replica == null || replica.role().is(Kind.LEADER, offer.leaderEpoch()))
         && rollRule.allowsAfter(run, view.active(), offer.batch(), settings)
         && isNextInSequence(run, offer)
         && host.takeKnownRoom(view.directory(), offer.batch().sizeBytes());
@@ -585,12 +583,16 @@ public final class PartitionLog implements Appender {
         }
       }
     } catch (IOException | RuntimeException e) {
-      try {
-        active.cutExcess();
-      } catch (IOException alsoFailed) {
-        e.addSuppressed(alsoFailed); // The segment truncates again before its next write.
-      }
+      dropUnpublished(active, e);
       throw e;
+    }
+  }
+
+  private static void dropUnpublished(Segment active, Exception failure) {
+    try {
+      active.cutExcess();
+    } catch (IOException alsoFailed) {
+      failure.addSuppressed(alsoFailed); // The segment truncates again before its next write.
     }
   }
 
@@ -599,7 +601,9 @@ public final class PartitionLog implements Appender {
     LogView before = view;
     BrokenInvariant.check(
         batch.baseOffset() == before.end()
-            || (batch.baseOffset() > before.end() && role != null && role.kind() == Kind.FOLLOWER),
+            || (batch.baseOffset() > before.end()
+                && replica != null
+                && replica.role().kind() == Kind.FOLLOWER),
         "base offset of an appended batch == end offset",
         batch.baseOffset(),
         before.end());
@@ -615,7 +619,7 @@ public final class PartitionLog implements Appender {
     }
     long end = batch.nextOffset();
     long highWatermark =
-        role == null
+        replica == null
             ? commitment().highWatermarkAfter(before.highWatermark(), end)
             : before.highWatermark();
     long stable = lastStableOffset(before.start(), highWatermark);
@@ -1032,7 +1036,7 @@ public final class PartitionLog implements Appender {
     }
   }
 
-  private void truncate(long offset) throws IOException {
+  void truncate(long offset) throws IOException {
     LogView before = view;
     if (offset < before.start()) {
       throw outOfRange(offset, before.end());
@@ -1104,7 +1108,7 @@ public final class PartitionLog implements Appender {
     }
   }
 
-  // ---- Replica roles
+  // ---- Replica
 
   /** Whether the log belongs to a node of a cluster. */
   @Internal
@@ -1112,11 +1116,10 @@ public final class PartitionLog implements Appender {
     return replicaHost != null;
   }
 
-  /** The leader epoch in which this replica leads now, or -1. */
+  /** Its role and the changes that only a replica has; null on a single node. */
   @Internal
-  public int ledEpoch() {
-    ReplicaRole now = role;
-    return now != null && now.kind() == Kind.LEADER ? now.epoch() : -1;
+  public LogReplica replica() {
+    return replica;
   }
 
   /**
@@ -1128,232 +1131,55 @@ public final class PartitionLog implements Appender {
   @Internal
   public CommitStatus commitStatus(int leaderEpoch, long endOffset) {
     long highWatermark = view.highWatermark();
-    ReplicaRole now = role;
-    if (now == null) {
+    if (replica == null) {
       return highWatermark >= endOffset ? CommitStatus.COMMITTED : CommitStatus.PENDING;
     }
-    CommitStatus status = now.commitStatus(leaderEpoch, endOffset, highWatermark);
+    CommitStatus status = replica.role().commitStatus(leaderEpoch, endOffset, highWatermark);
     return status == CommitStatus.PENDING && isClosed() ? CommitStatus.FENCED : status;
   }
 
-  /** How far this replica counts as a copy: its end offset, or with fsync what it has synced. */
+  /** How far this log counts as a copy: its end offset, or with fsync what it has synced. */
   @Internal
   public long durableEnd() {
     return settings.durability() == Durability.FSYNC ? flusher.syncedEnd() : view.end();
   }
 
-  /**
-   * Accepts appends of this leader epoch from now on, and of no other.
-   *
-   * @return the offset at which the epoch begins
-   * @throws FencedLogException the replica has followed in this epoch or has seen a later one
-   */
-  @Internal
-  public long becomeLeader(int leaderEpoch) {
-    long start;
-    lock.lock();
-    try {
-      changeRole(Kind.LEADER, leaderEpoch);
-      start = view.end();
-      if (closed == null) {
-        epochs.note(leaderEpoch, start);
-      }
-    } finally {
-      lock.unlock();
-    }
-    syncSoon();
-    notifyListeners();
-    return start;
-  }
-
-  private void syncSoon() {
+  void syncSoon() {
     if (closed == null && durableEnd() < view.end()) {
       commitment().written(this, 1);
     }
   }
 
   /**
-   * Accepts only the batches of this epoch's leader from now on.
+   * Runs a step while no other thread appends or publishes.
    *
-   * @throws FencedLogException the replica has led in this epoch or has seen a later one
+   * @return false if it did not run, because it may not wait and the lock is held for long
    */
-  @Internal
-  public void becomeFollower(int leaderEpoch) {
-    lock.lock();
+  boolean betweenAppends(boolean mayWait, Runnable step) {
+    if (mayWait) {
+      lock.lock();
+    } else if (!tryLock()) {
+      return false;
+    }
     try {
-      changeRole(Kind.FOLLOWER, leaderEpoch);
-      if (closed == null) {
-        epochs.truncateTo(view.end(), view.start()); // Drops an epoch in which it wrote nothing.
-      }
+      step.run();
+      return true;
     } finally {
       lock.unlock();
     }
-    notifyListeners();
   }
 
-  private void changeRole(Kind kind, int leaderEpoch) {
-    if (role == null) {
-      throw new IllegalStateException(topicPartition() + " is not a replica");
-    }
-    if (!role.mayBecome(kind, leaderEpoch)) {
-      throw new FencedLogException(
-          "%s cannot %s in leader epoch %d: it has had another role in epoch %d"
-              .formatted(
-                  topicPartition(),
-                  kind == Kind.LEADER ? "lead" : "follow",
-                  leaderEpoch,
-                  role.epoch()));
-    }
-    role = role.become(kind, leaderEpoch, view.highWatermark());
-  }
-
-  /** Ends the current role: no append is accepted until the next one. */
-  @Internal
-  public void resign() {
-    resign(Integer.MAX_VALUE);
-  }
-
-  /** Ends the role in a leader epoch. Has no effect if the replica is in a later one. */
-  @Internal
-  public void resign(int leaderEpoch) {
-    lock.lock();
-    try {
-      if (role == null || role.kind() == Kind.NONE || role.epoch() > leaderEpoch) {
-        return;
-      }
-      role = role.become(Kind.NONE, role.epoch(), view.highWatermark());
-    } finally {
-      lock.unlock();
-    }
-    notifyListeners();
-  }
-
-  private void requireRole(Kind kind, int leaderEpoch) {
-    if (role == null || !role.is(kind, leaderEpoch)) {
-      throw new FencedLogException(
-          "%s: rejected a change in leader epoch %d, because this replica is %s"
-              .formatted(topicPartition(), leaderEpoch, role));
-    }
-  }
-
-  /**
-   * Raises the high watermark to an offset, or to the end offset if that is lower. Has no effect
-   * unless the replica has a role in this leader epoch.
-   */
-  @Internal
-  public void raiseHighWatermark(int leaderEpoch, long offset) {
-    LogView seen = view;
-    if (Math.min(offset, seen.end()) <= seen.highWatermark()) {
-      return;
-    }
-    lock.lock();
-    raiseAndUnlock(leaderEpoch, offset);
-  }
-
-  private void raiseAndUnlock(int leaderEpoch, long offset) {
-    try {
-      if (closed != null || role.kind() == Kind.NONE || role.epoch() != leaderEpoch) {
-        return;
-      }
-      advanceHighWatermark(offset);
-    } finally {
-      lock.unlock();
-    }
-    notifyListeners();
-  }
-
-  /**
-   * Like {@link #raiseHighWatermark}, but never waits long for the lock. If a roll or a restore
-   * holds it, a background thread raises the high watermark afterwards.
-   */
-  @Internal
-  public void raiseHighWatermarkSoon(int leaderEpoch, long offset) {
-    if (offset <= view.highWatermark()) {
-      return;
-    }
-    if (deferredRaise.get() == null && tryLock()) {
-      raiseAndUnlock(leaderEpoch, offset);
-    } else if (deferredRaise.getAndAccumulate(new Raise(leaderEpoch, offset), Raise::later)
-        == null) {
-      host.later(0, this::raiseDeferred);
-    }
-  }
-
-  /** A high watermark that waits for the lock. */
-  private record Raise(int leaderEpoch, long offset) {
-    static Raise later(Raise old, Raise next) {
-      boolean isOldLater =
-          old != null
-              && (old.leaderEpoch == next.leaderEpoch
-                  ? old.offset > next.offset
-                  : old.leaderEpoch > next.leaderEpoch);
-      return isOldLater ? old : next;
-    }
-  }
-
-  private void raiseDeferred() {
-    lock.lock();
-    Raise raise = deferredRaise.getAndSet(null);
-    raiseAndUnlock(raise.leaderEpoch, raise.offset);
-  }
-
-  // ---- Follower
-
-  /**
-   * Appends the records of a fetch at the end offset, with their offsets and leader epochs,
-   * straight from the buffer. An incomplete last batch is ignored. After an exception the log may
-   * have some of the batches.
-   *
-   * @throws FencedLogException the replica does not follow in this epoch
-   * @throws io.tidelog.record.InvalidBatchException the first batch is invalid
-   * @throws NoRoomException the batches would use the disk reserve
-   */
-  @Internal
-  public void appendAsFollower(int leaderEpoch, ByteBuffer records) throws IOException {
-    List<RecordBatch> batches = FetchedBatches.of(records, leaderEpoch);
-    if (batches.isEmpty()) {
-      return;
-    }
-    RecordBatch first = batches.get(0);
-    LogView before = view;
-    if (Filler.is(first)
-        && first.baseOffset() < before.end()
-        && before.end() < first.nextOffset()) {
-      // This replica has some of the records that the leader has given up.
-      batches = List.of(Filler.of(before.end(), first.nextOffset(), first.leaderEpoch()));
-    } else if (first.baseOffset() < before.end()) {
-      if (before.start() < before.end() || first.nextOffset() <= before.end()) {
-        throw FetchedBatches.invalid(first, "the log already ends at offset " + before.end());
-      }
-      restartAt(leaderEpoch, first.baseOffset()); // The log start offset is inside this batch.
-    }
-    try {
-      for (int next = 0; next < batches.size(); ) {
-        next = appendFetched(leaderEpoch, batches, next);
-      }
-      flushIfDue();
-    } finally {
-      notifyListeners();
-    }
-  }
-
-  /** Decides whether a follower has missed tombstones or markers. */
-  @Internal
-  public CompactedCopy compactedCopy() {
-    return compactedCopy;
+  LeaderEpochs epochs() {
+    return epochs;
   }
 
   /** Appends the batches from an index on that share one write, and returns the next index. */
-  private int appendFetched(int leaderEpoch, List<RecordBatch> batches, int first)
-      throws IOException {
+  int appendFetched(int leaderEpoch, List<RecordBatch> batches, int first) throws IOException {
     RecordBatch head = batches.get(first);
-    if (head.lastOffset() - view.end() > Integer.MAX_VALUE) {
-      skipTo(leaderEpoch, head.baseOffset());
-    }
     lock.lock();
     try {
       requireOpen();
-      requireRole(Kind.FOLLOWER, leaderEpoch);
+      replica.requireRole(Kind.FOLLOWER, leaderEpoch);
       if (rollRule.isDueForFetched(view, head, settings)) {
         roll();
       }
@@ -1394,78 +1220,19 @@ public final class PartitionLog implements Appender {
         publishBatch(batch);
       }
     } catch (IOException | RuntimeException e) {
-      try {
-        active.cutExcess();
-      } catch (IOException alsoFailed) {
-        e.addSuppressed(alsoFailed); // The segment truncates again before its next write.
-      }
+      dropUnpublished(active, e);
       throw e;
     }
   }
 
-  /** Starts a segment after a gap that is too wide for the offsets of one segment. */
-  private void skipTo(int leaderEpoch, long offset) throws IOException {
-    exclusively(
-        () -> {
-          requireRole(Kind.FOLLOWER, leaderEpoch);
-          replicaHost.allowGaps(this);
-          continueAt(offset);
-        });
-  }
-
-  private void continueAt(long offset) throws IOException {
+  /** Starts a segment after a gap. Call it {@link #exclusively}. */
+  void continueAt(long offset) throws IOException {
     view.active().seal();
     producers.takeSnapshot(offset);
     LogView next = view.withActive(Segment.create(segmentSetting(directory()), offset));
     publish(next.withEnd(offset, 0, next.highWatermark(), next.stable()));
     sync();
     host.saveRecoveryPoint(this); // Otherwise recovery takes the gap for a lost write.
-  }
-
-  /**
-   * Like {@link #truncateTo}, but an offset below the log start offset restarts the log there.
-   *
-   * @throws FencedLogException the replica does not follow in this epoch
-   */
-  @Internal
-  public void truncateAsFollower(int leaderEpoch, long offset) throws IOException {
-    try {
-      exclusively(
-          () -> {
-            requireRole(Kind.FOLLOWER, leaderEpoch);
-            OffsetRange range = healing.rangeAfter(offset - 1);
-            if (offset < view.start()) {
-              restart(offset);
-            } else if (range == null || range.start() >= offset) {
-              truncate(offset);
-            } else { // The lost offsets below it may be committed, so they stay on record.
-              List<EpochEntry> history = epochs.between(range.start(), offset);
-              truncate(range.start());
-              extend(history, offset);
-            }
-          });
-    } finally {
-      notifyListeners();
-    }
-  }
-
-  /**
-   * Durably deletes all records and continues at an offset, which may be below the log start
-   * offset.
-   *
-   * @throws FencedLogException the replica does not follow in this epoch
-   */
-  @Internal
-  public void restartAt(int leaderEpoch, long offset) throws IOException {
-    try {
-      exclusively(
-          () -> {
-            requireRole(Kind.FOLLOWER, leaderEpoch);
-            restart(offset);
-          });
-    } finally {
-      notifyListeners();
-    }
   }
 
   /** A truncation that fails halfway closes the log, so on a full disk it does not begin. */
@@ -1476,7 +1243,7 @@ public final class PartitionLog implements Appender {
   }
 
   /** A crash leaves a prefix of the old log, or an empty log at the old or the new start offset. */
-  private void restart(long offset) throws IOException {
+  void restart(long offset) throws IOException {
     LogView before = view;
     requireSpaceToFinish();
     flusher.truncateTo(before.start(), 0);
@@ -1496,8 +1263,7 @@ public final class PartitionLog implements Appender {
       pendingStart = offset;
       host.saveStart(this);
       Segment empty = Segment.create(segmentSetting(before.directory()), offset);
-      view = viewOf(new Segment[] {empty}, offset, offset, offset);
-      segmentBudget.recount(view);
+      publishRestarted(viewOf(new Segment[] {empty}, offset, offset, offset));
       empty.syncLog();
       around.disk().syncDirectory(before.directory());
       flusher.restarted(view);
@@ -1543,47 +1309,9 @@ public final class PartitionLog implements Appender {
   }
 
   /**
-   * Continues a follower's log after offsets that its leader has lost. They are missing here too.
-   *
-   * @param epochOfRange the leader epoch of those offsets
-   * @throws FencedLogException the replica does not follow in this epoch
+   * Sets the leader epochs from the first entry on, and records the offsets up to one as missing.
    */
-  @Internal
-  public void skipLostAsFollower(int leaderEpoch, int epochOfRange, long to) throws IOException {
-    try {
-      exclusively(
-          () -> {
-            requireRole(Kind.FOLLOWER, leaderEpoch);
-            extend(List.of(new EpochEntry(epochOfRange, view.end())), to);
-          });
-    } finally {
-      notifyListeners();
-    }
-  }
-
-  /**
-   * Settles where a log ends. It takes over the leader epochs of another replica for offsets of
-   * which it has no batch, and those up to that replica's end become missing.
-   *
-   * @param seen the view that the caller has compared with the other replica
-   * @param history empty to keep the log as it is
-   * @throws LogChangedException the replica has had a role since
-   */
-  @Internal
-  public void settleEnd(LogView seen, List<EpochEntry> history, long end) throws IOException {
-    exclusively(
-        () -> {
-          if (view.end() != seen.end()
-              || view.active() != seen.active()
-              || (role.kind() != Kind.NONE && !history.isEmpty())) {
-            throw new LogChangedException(topicPartition() + " changed while its end was settled");
-          }
-          extend(history, end);
-          lost.remove(view.end(), Long.MAX_VALUE);
-        });
-  }
-
-  private void extend(List<EpochEntry> history, long to) throws IOException {
+  void extend(List<EpochEntry> history, long to) throws IOException {
     if (to > view.end()) {
       lost.willMiss(view.end(), to);
     }
@@ -1595,11 +1323,6 @@ public final class PartitionLog implements Appender {
     if (to > view.end()) {
       continueAt(to);
     }
-  }
-
-  /** The leader epochs of the offsets in {@code [from, to)}. */
-  List<EpochEntry> epochsBetween(long from, long to) {
-    return epochs.between(from, to);
   }
 
   LogSurroundings surroundings() {
@@ -1897,12 +1620,12 @@ public final class PartitionLog implements Appender {
 
   /** On a single node, what is durable is committed. */
   private void commitSynced(long offset) {
-    if (role == null) {
+    if (replica == null) {
       advanceHighWatermark(offset);
     }
   }
 
-  private void advanceHighWatermark(long offset) {
+  void advanceHighWatermark(long offset) {
     lock.lock();
     try {
       LogView before = view;

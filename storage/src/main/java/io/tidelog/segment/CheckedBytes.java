@@ -156,6 +156,12 @@ final class CheckedBytes implements SoundWalk.Trust {
     return one.from() < other.to() && other.from() < one.to();
   }
 
+  /** The bytes below a position count as found on disk, and as not checked yet. */
+  synchronized void distrust(int position) {
+    runs = NONE;
+    foundBytes = Math.max(foundBytes, position);
+  }
+
   /** The log was cut: what is written from here on is ours. */
   synchronized void cutTo(int position) {
     foundBytes = Math.min(foundBytes, position);

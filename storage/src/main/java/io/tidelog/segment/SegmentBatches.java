@@ -198,6 +198,12 @@ public final class SegmentBatches {
     return walk.next() ? walk.batch().maxTimestamp() : RecordBatch.NO_TIMESTAMP;
   }
 
+  /** Forgets that the batches below a position were written or checked by this process. */
+  @Internal
+  public void distrust(int position) {
+    checked.distrust(position);
+  }
+
   /** Remembers damage that somebody else has found, and tells of it. */
   public void keep(DamagedStretch stretch) {
     met(stretch);

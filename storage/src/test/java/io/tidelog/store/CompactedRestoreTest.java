@@ -46,7 +46,7 @@ class CompactedRestoreTest {
   @BeforeEach
   void writeTheSource() throws IOException {
     source = Replica.open(new SimDisk(0), DATA, COMPACTED);
-    source.log.becomeLeader(1);
+    source.log.replica().becomeLeader(1);
     for (String[] record : RECORDS) {
       SimpleRecord simple = new SimpleRecord(1, bytes(record[0]), bytes(record[1]));
       source.log.append(
@@ -76,7 +76,7 @@ class CompactedRestoreTest {
 
   private void copy(SimDisk disk, boolean compacts) throws IOException {
     try (Replica copy = Replica.open(disk, DATA, COMPACTED)) {
-      copy.log.becomeFollower(1);
+      copy.log.replica().becomeFollower(1);
       copy.copy(source, 1);
       if (compacts) {
         compact(copy);
@@ -174,8 +174,8 @@ class CompactedRestoreTest {
         .startingWith(
             disk -> {
               try (Replica copy = Replica.open(disk, DATA, COMPACTED)) {
-                copy.log.becomeFollower(1);
-                copy.log.appendAsFollower(1, ByteBuffer.wrap(uncompacted));
+                copy.log.replica().becomeFollower(1);
+                copy.log.replica().appendAsFollower(1, ByteBuffer.wrap(uncompacted));
               }
               corrupt(disk, 3);
             })

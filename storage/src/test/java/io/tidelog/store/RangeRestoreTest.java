@@ -103,7 +103,7 @@ class RangeRestoreTest {
     Writers writers = new Writers();
     for (int i = 0; i < 9; i++) {
       int epoch = 1 + i / 2;
-      healthy.log.becomeLeader(epoch);
+      healthy.log.replica().becomeLeader(epoch);
       writers.transactional(i % 2, 2, START_MS).to(healthy.log, epoch);
       writers.idempotent(10 + i, 1, START_MS).to(healthy.log, epoch);
       if (i > 0) {
@@ -122,7 +122,7 @@ class RangeRestoreTest {
   private SimDisk damagedCopy(SimDisk disk, Loss loss, Map<String, String> configs)
       throws IOException {
     try (Replica copy = Replica.open(disk, DATA, configs)) {
-      copy.log.becomeFollower(5);
+      copy.log.replica().becomeFollower(5);
       copy.copy(healthy, 5);
       copy.store.registeredAs(8);
     }
@@ -218,7 +218,7 @@ class RangeRestoreTest {
       while (!replica.log.lostRanges().isEmpty()) {
         RangeRestore.giveUp(replica.log, replica.log.lostRanges().get(0));
       }
-      follower.log.becomeFollower(5);
+      follower.log.replica().becomeFollower(5);
       follower.copy(replica, 5);
 
       assertThat(follower.bytes()).isEqualTo(replica.bytes());
@@ -251,8 +251,8 @@ class RangeRestoreTest {
     SimDisk disk = damagedCopy(new SimDisk(1), Loss.TWO_WHOLE_SEGMENTS, SMALL);
     try (Replica replica = Replica.open(disk, DATA, SMALL)) {
       OffsetRange lost = replica.log.lostRanges().get(0);
-      replica.log.becomeFollower(6);
-      replica.log.truncateAsFollower(6, lost.end() - 1);
+      replica.log.replica().becomeFollower(6);
+      replica.log.replica().truncateAsFollower(6, lost.end() - 1);
 
       assertThat(replica.log.view().end()).isEqualTo(lost.end() - 1);
       assertThat(replica.log.lostRanges())

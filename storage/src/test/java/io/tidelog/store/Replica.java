@@ -58,9 +58,9 @@ final class Replica implements AutoCloseable {
   /** Fetches to the end of the leader's log, and takes its high watermark. */
   void copy(Replica leader, int leaderEpoch) throws IOException {
     while (log.view().end() < leader.log.view().end()) {
-      log.appendAsFollower(leaderEpoch, Lab.bytesAt(leader.log, log.view().end(), 1_000));
+      log.replica().appendAsFollower(leaderEpoch, Lab.bytesAt(leader.log, log.view().end(), 1_000));
     }
-    log.raiseHighWatermark(leaderEpoch, leader.log.view().highWatermark());
+    log.replica().raiseHighWatermark(leaderEpoch, leader.log.view().highWatermark());
   }
 
   /** Restores all lost ranges in small fetches. */
@@ -93,7 +93,7 @@ final class Replica implements AutoCloseable {
   }
 
   void commitAll(int leaderEpoch) {
-    log.raiseHighWatermark(leaderEpoch, log.view().end());
+    log.replica().raiseHighWatermark(leaderEpoch, log.view().end());
   }
 
   /** All batches, joined. */

@@ -42,7 +42,7 @@ class ReplicaLogTest {
 
   private Replica leader(Map<String, String> configs, int batches) throws IOException {
     Replica leader = Replica.open(disk, ONE, configs);
-    leader.log.becomeLeader(1);
+    leader.log.replica().becomeLeader(1);
     for (int i = 0; i < batches; i++) {
       Lab.append(leader.log, START_MS, "k" + i % 3 + ":a" + i, "k" + i % 5 + ":b" + i);
     }
@@ -52,7 +52,7 @@ class ReplicaLogTest {
 
   private Replica follower(Map<String, String> configs) throws IOException {
     Replica follower = Replica.open(disk, TWO, configs);
-    follower.log.becomeFollower(1);
+    follower.log.replica().becomeFollower(1);
     return follower;
   }
 
@@ -76,36 +76,37 @@ class ReplicaLogTest {
     try (Replica replica = Replica.open(disk, ONE, Map.of())) {
       assertThatThrownBy(() -> replica.log.append(batch(0, 0), 1, AppendSource.CLIENT))
           .isInstanceOf(FencedLogException.class);
-      replica.log.becomeLeader(1);
+      replica.log.replica().becomeLeader(1);
       List<Offer> offers =
           List.of(new Offer(batch(0, 0), 1), new Offer(batch(0, 0), 1), new Offer(batch(0, 0), 0));
       replica.log.appendAll(offers);
       assertThatThrownBy(offers.get(2)::outcome).isInstanceOf(FencedLogException.class);
-      replica.log.raiseHighWatermark(1, 1);
+      replica.log.replica().raiseHighWatermark(1, 1);
       assertThat(replica.log.commitStatus(1, 2)).isEqualTo(CommitStatus.PENDING);
 
-      replica.log.becomeFollower(2);
-      replica.log.truncateAsFollower(2, 1);
-      replica.log.appendAsFollower(2, batch(1, 2));
-      replica.log.raiseHighWatermark(1, 2);
+      replica.log.replica().becomeFollower(2);
+      replica.log.replica().truncateAsFollower(2, 1);
+      replica.log.replica().appendAsFollower(2, batch(1, 2));
+      replica.log.replica().raiseHighWatermark(1, 2);
       assertThat(replica.log.view().highWatermark()).isEqualTo(1);
       replica.commitAll(2);
 
       assertThat(replica.log.commitStatus(1, 1)).isEqualTo(CommitStatus.COMMITTED);
       assertThat(replica.log.commitStatus(1, 2)).isEqualTo(CommitStatus.FENCED);
-      assertThatThrownBy(() -> replica.log.appendAsFollower(1, batch(2, 1)))
+      assertThatThrownBy(() -> replica.log.replica().appendAsFollower(1, batch(2, 1)))
           .isInstanceOf(FencedLogException.class);
-      assertThatThrownBy(() -> replica.log.becomeLeader(2)).isInstanceOf(FencedLogException.class);
+      assertThatThrownBy(() -> replica.log.replica().becomeLeader(2))
+          .isInstanceOf(FencedLogException.class);
     }
   }
 
   @Test
   void an_epoch_is_known_from_its_start_and_dropped_if_nothing_was_written() throws IOException {
     try (Replica replica = leader(Map.of(), 2)) {
-      assertThat(replica.log.becomeLeader(5)).isEqualTo(4);
+      assertThat(replica.log.replica().becomeLeader(5)).isEqualTo(4);
       assertThat(replica.log.endOfEpoch(3)).isEqualTo(new EpochEnd(1, 4));
 
-      replica.log.becomeFollower(6);
+      replica.log.replica().becomeFollower(6);
       assertThat(replica.log.latestEpoch()).isEqualTo(1);
     }
   }
@@ -114,11 +115,11 @@ class ReplicaLogTest {
   void a_fetch_of_many_batches_is_one_write_without_its_incomplete_end() throws IOException {
     try (Replica leader = leader(Map.of(), 20);
         Replica follower = follower(Map.of())) {
-      follower.log.appendAsFollower(1, Lab.bytesAt(leader.log, 0, 1));
+      follower.log.replica().appendAsFollower(1, Lab.bytesAt(leader.log, 0, 1));
       ByteBuffer rest = Lab.bytesAt(leader.log, 2, 1 << 20);
       long changes = disk.changes();
 
-      follower.log.appendAsFollower(1, rest.limit(rest.limit() - 1));
+      follower.log.replica().appendAsFollower(1, rest.limit(rest.limit() - 1));
 
       assertThat(disk.changes() - changes).isEqualTo(1);
       assertThat(follower.log.view().end()).isEqualTo(38);
@@ -129,12 +130,12 @@ class ReplicaLogTest {
   @Test
   void a_follower_rejects_a_bad_crc_an_overlap_and_a_later_epoch() throws IOException {
     try (Replica follower = follower(Map.of())) {
-      follower.log.appendAsFollower(1, batch(0, 1));
+      follower.log.replica().appendAsFollower(1, batch(0, 1));
       ByteBuffer corrupt = batch(1, 1);
       corrupt.put(corrupt.limit() - 2, (byte) '?');
 
       for (ByteBuffer bad : List.of(corrupt, batch(0, 1), batch(1, 2))) {
-        assertThatThrownBy(() -> follower.log.appendAsFollower(1, bad))
+        assertThatThrownBy(() -> follower.log.replica().appendAsFollower(1, bad))
             .isInstanceOf(InvalidBatchException.class);
       }
       assertThat(Lab.values(follower.log)).containsExactly("v0");
@@ -161,7 +162,7 @@ class ReplicaLogTest {
       assertThat(CommittedReader.all(follower.log))
           .hasSize(11)
           .isEqualTo(CommittedReader.all(leader.log));
-      follower.log.becomeLeader(2);
+      follower.log.replica().becomeLeader(2);
       assertThat(last.to(follower.log, 2).duplicate()).isTrue();
     }
     requireNoFinding(ONE, TWO);
@@ -201,9 +202,9 @@ class ReplicaLogTest {
       follower.scheduler.runNext();
       assertThat(follower.store.compactor().isRunning(follower.log)).isTrue();
 
-      follower.log.restartAt(1, 0);
+      follower.log.replica().restartAt(1, 0);
       for (long offset = 100; offset < 120; offset++) {
-        follower.log.appendAsFollower(1, batch(offset, 1));
+        follower.log.replica().appendAsFollower(1, batch(offset, 1));
       }
       follower.scheduler.runDue();
 
@@ -222,7 +223,7 @@ class ReplicaLogTest {
       leader.store.compactor().compact(Lab.ORDERS);
       leader.scheduler.runDue();
       Lab.append(leader.log, START_MS, "k:mine");
-      follower.log.appendAsFollower(1, batch(60, 1));
+      follower.log.replica().appendAsFollower(1, batch(60, 1));
     }
     ReplicaComparison equal = ReplicaComparison.of(disk, List.of(ONE, TWO));
     assertThat(equal.findings()).isEmpty();
@@ -230,7 +231,7 @@ class ReplicaLogTest {
 
     try (Replica leader = Replica.open(disk, ONE, compacted);
         Replica follower = follower(compacted)) {
-      leader.log.becomeLeader(1);
+      leader.log.replica().becomeLeader(1);
       leader.commitAll(1);
       follower.commitAll(1);
     }
@@ -244,8 +245,8 @@ class ReplicaLogTest {
   void a_gap_wider_than_a_segment_can_hold_starts_a_new_segment() throws IOException {
     long far = 5_000_000_000L;
     Replica follower = follower(Map.of());
-    follower.log.appendAsFollower(1, batch(0, 1));
-    follower.log.appendAsFollower(1, batch(far, 1));
+    follower.log.replica().appendAsFollower(1, batch(0, 1));
+    follower.log.replica().appendAsFollower(1, batch(far, 1));
     follower.log.flush();
 
     try (Replica again = Replica.open(disk.crash(1), TWO, Map.of())) {
@@ -259,7 +260,7 @@ class ReplicaLogTest {
     try (Replica leader = leader(SMALL, 10);
         Replica follower = follower(SMALL)) {
       leader.log.advanceStart(7);
-      follower.log.restartAt(1, 7);
+      follower.log.replica().restartAt(1, 7);
       follower.copy(leader, 1);
       assertThat(follower.log.view().start()).isEqualTo(6);
       follower.log.advanceStart(7);
@@ -276,15 +277,15 @@ class ReplicaLogTest {
       follower.copy(leader, 1);
       for (int freeBytes = 0; freeBytes < 100; freeBytes++) {
         disk.limitSpace(freeBytes);
-        assertThatThrownBy(() -> follower.log.restartAt(1, 1_000_000))
+        assertThatThrownBy(() -> follower.log.replica().restartAt(1, 1_000_000))
             .isInstanceOf(DiskFullException.class);
-        assertThatThrownBy(() -> follower.log.truncateAsFollower(1, 3))
+        assertThatThrownBy(() -> follower.log.replica().truncateAsFollower(1, 3))
             .isInstanceOf(DiskFullException.class);
         assertThat(follower.log.isClosed()).isFalse();
       }
 
       disk.limitSpace(1 << 30);
-      follower.log.restartAt(1, 1_000_000);
+      follower.log.replica().restartAt(1, 1_000_000);
       assertThat(follower.log.view().start()).isEqualTo(1_000_000);
     }
   }
@@ -328,9 +329,9 @@ class ReplicaLogTest {
       assertThat(leader.log.view().highWatermark()).isEqualTo(6);
     }
     Replica replica = Replica.open(disk, ONE, Map.of());
-    replica.log.becomeFollower(2);
-    replica.log.truncateAsFollower(2, 2);
-    replica.log.appendAsFollower(2, batch(2, 2));
+    replica.log.replica().becomeFollower(2);
+    replica.log.replica().truncateAsFollower(2, 2);
+    replica.log.replica().appendAsFollower(2, batch(2, 2));
 
     try (Replica again = Replica.open(disk.restart(1), ONE, Map.of())) {
       assertThat(again.log.view().end()).isEqualTo(3);
@@ -344,7 +345,7 @@ class ReplicaLogTest {
     Replica synced = Replica.inFsyncMode(disk, TWO);
     cached.store.registeredAs(11);
     synced.store.registeredAs(12);
-    synced.log.becomeLeader(1);
+    synced.log.replica().becomeLeader(1);
     Lab.append(synced.log, START_MS, "a");
     assertThat(synced.log.durableEnd()).isZero();
     synced.scheduler.runDue();
@@ -370,18 +371,18 @@ class ReplicaLogTest {
     CrashSweep.<Long>of(
             (cut, acknowledge) -> {
               try (Replica replica = Replica.open(cut, ONE, SMALL)) {
-                replica.log.becomeFollower(2);
-                replica.log.restartAt(2, offset);
+                replica.log.replica().becomeFollower(2);
+                replica.log.replica().restartAt(2, offset);
                 acknowledge.accept(offset);
-                replica.log.appendAsFollower(2, batch(offset, 2));
+                replica.log.replica().appendAsFollower(2, batch(offset, 2));
               }
             })
         .startingWith(
             empty -> {
               try (Replica replica = Replica.open(empty, ONE, SMALL)) {
-                replica.log.becomeFollower(1);
+                replica.log.replica().becomeFollower(1);
                 for (int i = 0; i < 14; i++) {
-                  replica.log.appendAsFollower(1, batch(i, 1));
+                  replica.log.replica().appendAsFollower(1, batch(i, 1));
                 }
                 replica.commitAll(1);
                 replica.log.advanceStart(3);

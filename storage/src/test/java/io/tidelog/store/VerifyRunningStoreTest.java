@@ -21,7 +21,7 @@ class VerifyRunningStoreTest {
   void no_finding_speaks_of_a_crash() throws IOException {
     SimDisk disk = new SimDisk(0);
     try (Replica replica = Replica.open(disk, DATA, Map.of())) {
-      replica.log.becomeLeader(0);
+      replica.log.replica().becomeLeader(0);
       new Writers().idempotent(1, 1, START_MS).to(replica.log, 0);
 
       assertThat(Verifier.verify(disk, DATA, VerifyOptions.batches()).atLeast(Severity.NOTE))

@@ -1,0 +1,309 @@
+package io.tidelog.log;
+
+import io.tidelog.checkpoint.EpochEntry;
+import io.tidelog.disk.Internal;
+import io.tidelog.log.ReplicaRole.Kind;
+import io.tidelog.producer.OffsetRange;
+import io.tidelog.record.RecordBatch;
+import java.io.IOException;
+import java.nio.ByteBuffer;
+import java.util.List;
+import java.util.concurrent.atomic.AtomicReference;
+
+/**
+ * A log as a replica. It has a role in a leader epoch, every change names that epoch and is checked
+ * against it under the log's lock, and the high watermark is set from outside. Thread-safe.
+ *
+ * <p>The methods of a follower throw {@link FencedLogException} unless the replica follows in the
+ * given epoch.
+ */
+@Internal
+public final class LogReplica {
+  private final PartitionLog log;
+  private final LogSurroundings around;
+  private final ReplicaHost host;
+  private final CompactedCopy compactedCopy;
+  private final AtomicReference<Raise> deferredRaise = new AtomicReference<>();
+
+  /** Changed under the log's lock. */
+  private volatile ReplicaRole role = ReplicaRole.INITIAL;
+
+  LogReplica(PartitionLog log, LogSurroundings around, ReplicaHost host) {
+    this.log = log;
+    this.around = around;
+    this.host = host;
+    this.compactedCopy = new CompactedCopy(log, around.clock());
+  }
+
+  // ---- Roles
+
+  ReplicaRole role() {
+    return role;
+  }
+
+  /** The leader epoch in which this replica leads now, or -1. */
+  public int ledEpoch() {
+    ReplicaRole now = role;
+    return now.kind() == Kind.LEADER ? now.epoch() : -1;
+  }
+
+  /**
+   * Accepts appends of this leader epoch from now on, and of no other.
+   *
+   * @return the offset at which the epoch begins
+   * @throws FencedLogException the replica has followed in this epoch or has seen a later one
+   */
+  public long becomeLeader(int leaderEpoch) {
+    long[] start = new long[1];
+    log.betweenAppends(
+        true,
+        () -> {
+          changeRole(Kind.LEADER, leaderEpoch);
+          start[0] = log.view().end();
+          if (!log.isClosed()) {
+            log.epochs().note(leaderEpoch, start[0]);
+          }
+        });
+    log.syncSoon();
+    log.notifyListeners();
+    return start[0];
+  }
+
+  /**
+   * Accepts only the batches of this epoch's leader from now on.
+   *
+   * @throws FencedLogException the replica has led in this epoch or has seen a later one
+   */
+  public void becomeFollower(int leaderEpoch) {
+    log.betweenAppends(
+        true,
+        () -> {
+          changeRole(Kind.FOLLOWER, leaderEpoch);
+          if (!log.isClosed()) { // Drops an epoch in which it wrote nothing.
+            log.epochs().truncateTo(log.view().end(), log.view().start());
+          }
+        });
+    log.notifyListeners();
+  }
+
+  private void changeRole(Kind kind, int leaderEpoch) {
+    if (!role.mayBecome(kind, leaderEpoch)) {
+      throw new FencedLogException(
+          "%s cannot %s in leader epoch %d: it has had another role in epoch %d"
+              .formatted(
+                  log.topicPartition(),
+                  kind == Kind.LEADER ? "lead" : "follow",
+                  leaderEpoch,
+                  role.epoch()));
+    }
+    role = role.become(kind, leaderEpoch, log.view().highWatermark());
+  }
+
+  /** Ends the current role: no append is accepted until the next one. */
+  public void resign() {
+    resign(Integer.MAX_VALUE);
+  }
+
+  /** Ends the role in a leader epoch. Has no effect if the replica is in a later one. */
+  public void resign(int leaderEpoch) {
+    log.betweenAppends(
+        true,
+        () -> {
+          if (role.kind() != Kind.NONE && role.epoch() <= leaderEpoch) {
+            role = role.become(Kind.NONE, role.epoch(), log.view().highWatermark());
+          }
+        });
+    log.notifyListeners();
+  }
+
+  void requireRole(Kind kind, int leaderEpoch) {
+    if (!role.is(kind, leaderEpoch)) {
+      throw new FencedLogException(
+          "%s: rejected a change in leader epoch %d, because this replica is %s"
+              .formatted(log.topicPartition(), leaderEpoch, role));
+    }
+  }
+
+  // ---- High watermark
+
+  /**
+   * Raises the high watermark to an offset, or to the end offset if that is lower. Has no effect
+   * unless the replica has a role in this leader epoch.
+   */
+  public void raiseHighWatermark(int leaderEpoch, long offset) {
+    LogView seen = log.view();
+    if (Math.min(offset, seen.end()) > seen.highWatermark()) {
+      log.betweenAppends(true, () -> raise(leaderEpoch, offset));
+      log.notifyListeners();
+    }
+  }
+
+  /**
+   * Like {@link #raiseHighWatermark}, but never waits long for the lock. If a roll or a restore
+   * holds it, a background thread raises the high watermark afterwards.
+   */
+  public void raiseHighWatermarkSoon(int leaderEpoch, long offset) {
+    if (offset <= log.view().highWatermark()) {
+      return;
+    }
+    if (deferredRaise.get() == null
+        && log.betweenAppends(false, () -> raise(leaderEpoch, offset))) {
+      log.notifyListeners();
+    } else if (deferredRaise.getAndAccumulate(new Raise(leaderEpoch, offset), Raise::later)
+        == null) {
+      around.host().later(0, this::raiseDeferred);
+    }
+  }
+
+  private void raise(int leaderEpoch, long offset) {
+    if (!log.isClosed() && role.kind() != Kind.NONE && role.epoch() == leaderEpoch) {
+      log.advanceHighWatermark(offset);
+    }
+  }
+
+  /** A high watermark that waits for the lock. */
+  private record Raise(int leaderEpoch, long offset) {
+    static Raise later(Raise old, Raise next) {
+      boolean isOldLater =
+          old != null
+              && (old.leaderEpoch == next.leaderEpoch
+                  ? old.offset > next.offset
+                  : old.leaderEpoch > next.leaderEpoch);
+      return isOldLater ? old : next;
+    }
+  }
+
+  private void raiseDeferred() {
+    log.betweenAppends(
+        true,
+        () -> {
+          Raise raise = deferredRaise.getAndSet(null);
+          raise(raise.leaderEpoch, raise.offset);
+        });
+    log.notifyListeners();
+  }
+
+  // ---- Follower
+
+  /**
+   * Appends the records of a fetch at the end offset, with their offsets and leader epochs,
+   * straight from the buffer. An incomplete last batch is ignored. After an exception the log may
+   * have some of the batches.
+   *
+   * @throws io.tidelog.record.InvalidBatchException the first batch is invalid
+   * @throws NoRoomException the batches would use the disk reserve
+   */
+  public void appendAsFollower(int leaderEpoch, ByteBuffer records) throws IOException {
+    List<RecordBatch> batches = FetchedBatches.of(records, leaderEpoch);
+    if (batches.isEmpty()) {
+      return;
+    }
+    RecordBatch first = batches.get(0);
+    LogView before = log.view();
+    if (first.baseOffset() < before.end()) {
+      if (first.nextOffset() <= before.end()
+          || (before.start() < before.end() && !Filler.is(first))) {
+        throw FetchedBatches.invalid(first, "the log already ends at offset " + before.end());
+      }
+      if (Filler.is(first)) { // This replica has some of the records that the leader has given up.
+        batches = List.of(Filler.of(before.end(), first.nextOffset(), first.leaderEpoch()));
+      } else {
+        restartAt(leaderEpoch, first.baseOffset()); // The log start offset is inside this batch.
+      }
+    }
+    try {
+      for (int next = 0; next < batches.size(); ) {
+        RecordBatch head = batches.get(next);
+        if (head.lastOffset() - log.view().end() > Integer.MAX_VALUE) {
+          skipWideGap(leaderEpoch, head.baseOffset());
+        }
+        next = log.appendFetched(leaderEpoch, batches, next);
+      }
+      log.flushIfDue();
+    } finally {
+      log.notifyListeners();
+    }
+  }
+
+  /** The offsets of one segment cannot span it. */
+  private void skipWideGap(int leaderEpoch, long offset) throws IOException {
+    asFollower(
+        leaderEpoch,
+        () -> {
+          host.allowGaps(log);
+          log.continueAt(offset);
+        });
+  }
+
+  /** Decides whether a follower has missed tombstones or markers. */
+  public CompactedCopy compactedCopy() {
+    return compactedCopy;
+  }
+
+  /** Like {@link PartitionLog#truncateTo}, but an offset below the start restarts the log there. */
+  public void truncateAsFollower(int leaderEpoch, long offset) throws IOException {
+    asFollower(
+        leaderEpoch,
+        () -> {
+          OffsetRange lost = log.healing().rangeAfter(offset - 1);
+          if (offset < log.view().start()) {
+            log.restart(offset);
+          } else if (lost == null || lost.start() >= offset) {
+            log.truncate(offset);
+          } else { // The lost offsets below it may be committed, so they stay on record.
+            List<EpochEntry> history = log.epochs().between(lost.start(), offset);
+            log.truncate(lost.start());
+            log.extend(history, offset);
+          }
+        });
+  }
+
+  /** Durably deletes all records and continues at an offset, which may be below the start. */
+  public void restartAt(int leaderEpoch, long offset) throws IOException {
+    asFollower(leaderEpoch, () -> log.restart(offset));
+  }
+
+  /**
+   * Continues the log after offsets that its leader has lost. They are missing here too.
+   *
+   * @param epochOfRange the leader epoch of those offsets
+   */
+  public void skipLostAsFollower(int leaderEpoch, int epochOfRange, long to) throws IOException {
+    asFollower(
+        leaderEpoch, () -> log.extend(List.of(new EpochEntry(epochOfRange, log.view().end())), to));
+  }
+
+  private void asFollower(int leaderEpoch, PartitionLog.Change change) throws IOException {
+    try {
+      log.exclusively(
+          () -> {
+            requireRole(Kind.FOLLOWER, leaderEpoch);
+            change.run();
+          });
+    } finally {
+      log.notifyListeners();
+    }
+  }
+
+  /**
+   * Settles where a log ends. It takes over the leader epochs of another replica for offsets of
+   * which it has no batch, and those up to that replica's end become missing.
+   *
+   * @param seen the view that the caller has compared with the other replica
+   * @param history empty to keep the log as it is
+   * @throws LogChangedException the replica has had a role since
+   */
+  public void settleEnd(LogView seen, List<EpochEntry> history, long end) throws IOException {
+    log.exclusively(
+        () -> {
+          if (log.view().end() != seen.end()
+              || log.view().active() != seen.active()
+              || (role.kind() != Kind.NONE && !history.isEmpty())) {
+            throw new LogChangedException(
+                log.topicPartition() + " changed while its end was settled");
+          }
+          log.extend(history, end);
+          log.healing().endIsKnown();
+        });
+  }
+}
