@@ -159,20 +159,38 @@ final class ClientView {
           "%s %s from %d to %d".formatted(partition, isolation, consumer.position(partition), end));
       while (consumer.position(partition) < end) {
         for (ConsumerRecord<String, String> record : consumer.poll(Duration.ofMillis(20))) {
-          StringBuilder line =
-              new StringBuilder(
-                  "  %d %d %s %s"
-                      .formatted(
-                          record.offset(), record.timestamp(), record.key(), record.value()));
-          for (Header header : record.headers()) {
-            line.append(' ')
-                .append(header.key())
-                .append('=')
-                .append(new String(header.value(), UTF_8));
-          }
-          lines.add(line.toString());
+          lines.add(line(record));
         }
       }
     }
+  }
+
+  /** This many records from an offset on, as {@link #data} lists them; fewer if no more arrive. */
+  static List<String> records(
+      Map<String, Object> client, TopicPartition partition, long offset, int count) {
+    Map<String, Object> configs = new HashMap<>(client);
+    configs.put("fetch.max.wait.ms", "10");
+    configs.put("max.poll.records", "1");
+    List<String> lines = new ArrayList<>();
+    try (var consumer =
+        new KafkaConsumer<>(configs, new StringDeserializer(), new StringDeserializer())) {
+      consumer.assign(List.of(partition));
+      consumer.seek(partition, offset);
+      for (int i = 0; i < count && lines.size() == i; i++) {
+        consumer.poll(Duration.ofSeconds(2)).forEach(record -> lines.add(line(record)));
+      }
+    }
+    return lines;
+  }
+
+  private static String line(ConsumerRecord<String, String> record) {
+    StringBuilder line =
+        new StringBuilder(
+            "  %d %d %s %s"
+                .formatted(record.offset(), record.timestamp(), record.key(), record.value()));
+    for (Header header : record.headers()) {
+      line.append(' ').append(header.key()).append('=').append(new String(header.value(), UTF_8));
+    }
+    return line.toString();
   }
 }

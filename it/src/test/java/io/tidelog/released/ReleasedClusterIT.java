@@ -5,10 +5,11 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import java.nio.file.Path;
 import java.util.List;
+import org.apache.kafka.common.TopicPartition;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
-/** A cluster that the release left in the middle of healing ends with all its records. */
+/** A cluster that the release left with missing records gets back all that any replica has. */
 class ReleasedClusterIT {
   private static final Release RELEASE = Release.E6884C6C;
 
@@ -31,6 +32,34 @@ class ReleasedClusterIT {
     Path data = directory.resolve("data");
     for (String node : List.of("node-1", "node-2", "node-3")) {
       Cli.run("verify", data.resolve(node).toString());
+    }
+  }
+
+  /** {@link RecordCluster#givenUp} says which node has which offsets. */
+  @Test
+  void a_range_that_the_release_gave_up_is_fetched_from_the_replica_that_has_it() throws Exception {
+    List<String> givenUp =
+        RELEASE.lines("given-up-served.txt").stream()
+            .filter(line -> line.startsWith("  "))
+            .distinct()
+            .toList();
+    assertThat(givenUp).hasSize(12);
+    TopicPartition orders = new TopicPartition("orders", 0);
+    try (ThreeNodes nodes = new ThreeNodes(RELEASE.extract("given-up.zip", directory))) {
+      nodes.electFirstReplica("orders");
+      eventually()
+          .untilAsserted(
+              () ->
+                  assertThat(ClientView.records(nodes.client(), orders, 0, 12)).isEqualTo(givenUp));
+
+      // Node 1 must have them itself now.
+      nodes.stop(2);
+      eventually()
+          .untilAsserted(
+              () -> {
+                assertThat(ClientView.records(nodes.client(), orders, 0, 12)).isEqualTo(givenUp);
+                assertThat(ClientView.records(nodes.client(), orders, 15, 3)).hasSize(3);
+              });
     }
   }
 }
