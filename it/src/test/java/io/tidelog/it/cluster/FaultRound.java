@@ -6,6 +6,7 @@ import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.EnumSet;
+import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
@@ -44,6 +45,7 @@ final class FaultRound {
   private final Set<Integer> down = new TreeSet<>();
   private final Set<Integer> paused = new TreeSet<>();
   private final Set<Integer> withFailedDirectory = new TreeSet<>();
+  private final Map<Integer, Integer> logLengthAtStart = new HashMap<>();
   private final Set<LoadTopic> reassigned = EnumSet.noneOf(LoadTopic.class);
   private final List<CompletableFuture<?>> requests = new ArrayList<>();
 
@@ -127,6 +129,7 @@ final class FaultRound {
     } else {
       note(id, "start");
       down.remove(id);
+      logLengthAtStart.put(id, cluster.log(id).length());
       launch(cluster, id);
     }
   }
@@ -186,7 +189,10 @@ final class FaultRound {
   }
 
   /** A file takes the directory's place, which stops even root. Open files stay writable. */
-  private void failDirectory(int id) throws IOException {
+  private void failDirectory(int id) throws IOException, InterruptedException {
+    if (cluster.log(id).indexOf("Tidelog is ready", logLengthAtStart.getOrDefault(id, 0)) < 0) {
+      takeDown(id, false); // A node exits if a directory fails in the middle of its startup.
+    }
     Path directory = dataDirectories(cluster, id).get(1);
     if (withFailedDirectory.add(id)) {
       note(id, "directory b fails");
