@@ -5,6 +5,8 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import static org.awaitility.Awaitility.await;
 
 import io.tidelog.cluster.TestCluster;
+import io.tidelog.producer.OffsetRange;
+import io.tidelog.replica.Healer;
 import java.io.ByteArrayOutputStream;
 import java.io.IOException;
 import java.nio.file.Files;
@@ -18,6 +20,8 @@ import java.util.Optional;
 import java.util.Set;
 import java.util.stream.IntStream;
 import java.util.stream.Stream;
+import org.apache.kafka.clients.admin.AlterConfigOp;
+import org.apache.kafka.clients.admin.ConfigEntry;
 import org.apache.kafka.clients.admin.NewPartitionReassignment;
 import org.apache.kafka.clients.admin.NewTopic;
 import org.apache.kafka.clients.consumer.KafkaConsumer;
@@ -26,17 +30,17 @@ import org.apache.kafka.clients.producer.ProducerRecord;
 import org.apache.kafka.common.DirectoryId;
 import org.apache.kafka.common.ElectionType;
 import org.apache.kafka.common.TopicPartition;
+import org.apache.kafka.common.config.ConfigResource;
 import org.apache.kafka.common.serialization.StringDeserializer;
 import org.apache.kafka.common.serialization.StringSerializer;
 import org.apache.kafka.metadata.PartitionRegistration;
 import org.awaitility.core.ThrowingRunnable;
 import org.junit.jupiter.api.AfterAll;
 import org.junit.jupiter.api.BeforeAll;
-import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
-/** Node 1 is the controller and stays up. Nodes 2 and 3 are stopped, damaged and started. */
+/** Node 1 is the controller and stays up. Nodes 2 to 4 are stopped, damaged and started. */
 class SelfHealingTest {
   private static final Duration PATIENCE = Duration.ofSeconds(90);
   private static final List<String> VALUES =
@@ -47,13 +51,9 @@ class SelfHealingTest {
 
   @BeforeAll
   static void start() throws IOException {
-    cluster =
-        TestCluster.start(
-            root,
-            1,
-            Map.of("replica.lag.time.max.ms", "8000", "auto.leader.rebalance.enable", "false"));
+    cluster = TestCluster.start(root, 1, Map.of("auto.leader.rebalance.enable", "false"));
     cluster.admin();
-    cluster.start(2, 3);
+    cluster.start(2, 3, 4);
   }
 
   @AfterAll
@@ -71,17 +71,45 @@ class SelfHealingTest {
         new NewTopic(topic, Map.of(0, List.of(replicas)))
             .configs(Map.of("segment.bytes", "1048576"));
     cluster.admin().createTopics(List.of(wanted)).all().get();
+    produce(topic, VALUES);
+    assertThat(segments(topic, replicas[0])).hasSize(3);
+    return bytes(topic, replicas[0]);
+  }
+
+  private static void produce(String topic, List<String> values) throws Exception {
     try (KafkaProducer<String, String> producer =
         new KafkaProducer<>(
             Map.of("bootstrap.servers", cluster.bootstrap()),
             new StringSerializer(),
             new StringSerializer())) {
-      for (String value : VALUES) {
+      for (String value : values) {
         producer.send(new ProducerRecord<>(topic, value)).get();
       }
     }
-    assertThat(segments(topic, replicas[0])).hasSize(3);
-    return bytes(topic, replicas[0]);
+  }
+
+  private static void configure(String topic, String name, String value) throws Exception {
+    AlterConfigOp set = new AlterConfigOp(new ConfigEntry(name, value), AlterConfigOp.OpType.SET);
+    cluster
+        .admin()
+        .incrementalAlterConfigs(
+            Map.of(new ConfigResource(ConfigResource.Type.TOPIC, topic), List.of(set)))
+        .all()
+        .get();
+  }
+
+  private static Healer healer(int id) {
+    return cluster.broker(id).internals().node().replicas().orElseThrow().healer();
+  }
+
+  private static void awaitUnavailable(String topic, int id, OffsetRange range, Integer... silent) {
+    Healer.Unavailable expected =
+        new Healer.Unavailable(name(topic), true, List.of(range), List.of(silent));
+    eventually(() -> assertThat(healer(id).unavailable()).contains(expected));
+  }
+
+  private static io.tidelog.checkpoint.TopicPartition name(String topic) {
+    return new io.tidelog.checkpoint.TopicPartition(topic, 0);
   }
 
   private static List<Path> segments(String topic, int id) throws IOException {
@@ -160,6 +188,10 @@ class SelfHealingTest {
 
   /** Reads to the end. The consumer's exception is not caught. */
   private static List<String> consume(String topic) {
+    return consume(topic, VALUES.size());
+  }
+
+  private static List<String> consume(String topic, int end) {
     Map<String, Object> settings =
         Map.of("bootstrap.servers", cluster.bootstrap(), "auto.offset.reset", "none");
     KafkaConsumer<String, String> consumer =
@@ -170,7 +202,7 @@ class SelfHealingTest {
       consumer.seek(partition, 0);
       List<String> values = new ArrayList<>();
       long deadline = System.nanoTime() + PATIENCE.toNanos();
-      while (consumer.position(partition) < VALUES.size() && System.nanoTime() < deadline) {
+      while (consumer.position(partition) < end && System.nanoTime() < deadline) {
         consumer.poll(Duration.ofMillis(100)).forEach(record -> values.add(record.value()));
       }
       return values;
@@ -246,9 +278,91 @@ class SelfHealingTest {
   }
 
   @Test
-  @Tag("long")
-  void a_batch_that_no_replica_has_is_reported_and_the_partition_stays_available()
+  void a_batch_that_only_a_stopped_replica_has_is_awaited_while_writes_go_on() throws Exception {
+    byte[] original = create("late", 2, 3, 4);
+    configure("late", "min.insync.replicas", "2");
+    for (int id : List.of(4, 3, 2)) {
+      cluster.stop(id);
+    }
+    corrupt("late", 2, 1);
+    Files.delete(segments("late", 3).get(1));
+    cluster.start(2, 3);
+
+    awaitUnavailable("late", 2, new OffsetRange(12, 13), 4);
+    eventually(() -> assertThat(state("late").isr).containsExactlyInAnyOrder(2, 3));
+    produce("late", List.of("meanwhile"));
+    cluster.start(4);
+
+    assertThat(consume("late", 31)).hasSize(31).endsWith("meanwhile");
+    for (int id : List.of(2, 3)) {
+      eventually(
+          () ->
+              assertThat(Arrays.mismatch(bytes("late", id), original)).isEqualTo(original.length));
+    }
+  }
+
+  @Test
+  void a_leader_without_its_directory_skips_only_the_record_that_nobody_has_and_only_on_request()
       throws Exception {
+    create("behind", 2, 3);
+    cluster.stop(3);
+    produce("behind", List.of("only on the leader"));
+    cluster.stop(2);
+    Files.move(cluster.directory(2).resolve("behind-0"), root.resolve("behind-0"));
+    cluster.start(2, 3);
+
+    OffsetRange last = new OffsetRange(30, 31);
+    awaitUnavailable("behind", 2, last);
+    awaitAllInSyncAndOnline("behind");
+    produce("behind", List.of("next"));
+    assertAllValues("behind");
+    assertThatThrownBy(() -> consume("behind", 32))
+        .hasMessageContaining("corrupt message when fetching offset 30");
+
+    assertThat(healer(2).giveUp(name("behind"), new OffsetRange(0, 32)).get())
+        .containsExactly(last);
+    assertThat(consume("behind", 32)).hasSize(31).endsWith("next");
+    awaitBytes("behind", 3, bytes("behind", 2));
+  }
+
+  @Test
+  void a_leader_that_does_not_know_its_end_waits_for_the_replica_that_does() throws Exception {
+    byte[] original = create("crashed", 2, 3);
+    cluster.stop(3);
+    cluster.stop(2);
+    Path data = cluster.directory(2);
+    Files.move(data.resolve("crashed-0"), root.resolve("crashed-0"));
+    Files.delete(data.resolve(".kafka_cleanshutdown"));
+    for (String name :
+        List.of("recovery-point-offset-checkpoint", "replication-offset-checkpoint")) {
+      Path file = data.resolve(name);
+      Files.writeString(file, Files.readString(file).replace("crashed 0 30", "crashed 0 10"));
+    }
+    cluster.start(2);
+    awaitUnavailable("crashed", 2, new OffsetRange(10, Long.MAX_VALUE), 3);
+    cluster.start(3);
+
+    assertAllValues("crashed");
+    awaitBytes("crashed", 2, original);
+    awaitBytes("crashed", 3, original);
+  }
+
+  @Test
+  void a_sole_replica_that_lost_its_last_records_can_get_a_follower() throws Exception {
+    create("sole", 2);
+    configure("sole", "min.insync.replicas", "2");
+    cluster.stop(2);
+    Files.delete(segments("sole", 2).get(2));
+    cluster.start(2);
+
+    reassign("sole", 2, 3);
+    awaitAllInSyncAndOnline("sole");
+    produce("sole", List.of("next"));
+    assertThat(consume("sole", 31)).hasSize(21).endsWith("next");
+  }
+
+  @Test
+  void a_batch_that_no_replica_has_is_an_error_until_the_topic_allows_its_loss() throws Exception {
     create("nowhere", 2, 3);
     for (int id : List.of(2, 3)) {
       cluster.stop(id);
@@ -262,6 +376,8 @@ class SelfHealingTest {
 
     awaitAllInSyncAndOnline("nowhere");
     assertThat(state("nowhere").leader).isPositive();
-    cluster.admin().deleteTopics(List.of("nowhere")).all().get();
+
+    configure("nowhere", "unclean.leader.election.enable", "true");
+    eventually(() -> assertThat(consume("nowhere")).hasSize(VALUES.size() - 1));
   }
 }
