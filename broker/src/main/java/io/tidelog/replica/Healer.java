@@ -52,6 +52,9 @@ public final class Healer {
   /** Each holds one response in the heap, and at times a background thread. */
   private static final int MAX_ROUNDS = 2;
 
+  /** Producers wait for these. */
+  private static final int MAX_URGENT_ROUNDS = 16;
+
   /**
    * What a local replica lacks, and no replica that responds can supply.
    *
@@ -166,6 +169,12 @@ public final class Healer {
         && (partition instanceof ElectedReplica || !partition.log().lostRanges().isEmpty());
   }
 
+  private static boolean holdsProducers(Partition partition) {
+    return partition.isLeader()
+        && !partition.isClosed()
+        && partition.log().healing().holdsProducers();
+  }
+
   /** Lets reads find corruption that is newer than their last check. */
   void distrust() {
     for (Topic topic : cache.all()) {
@@ -184,7 +193,7 @@ public final class Healer {
       tasks.entrySet().removeIf(entry -> isObsolete(entry.getKey(), entry.getValue()));
       for (Topic topic : cache.all()) {
         for (Partition partition : topic.partitions()) {
-          if (needsHealing(partition)) {
+          if (needsHealing(partition) || holdsProducers(partition)) {
             tasks.computeIfAbsent(partition.log(), log -> new Task());
           }
           Task task = tasks.isEmpty() || !partition.isLocal() ? null : tasks.get(partition.log());
@@ -207,6 +216,9 @@ public final class Healer {
   private void startIfDue(Topic topic, Partition partition, Task task) {
     boolean isElected = partition instanceof ElectedReplica;
     LogHealing healing = partition.log().healing();
+    if (holdsProducers(partition) && (healing.isSole() || !needsHealing(partition))) {
+      healing.admitProducers();
+    }
     if (task.orders.isEmpty() && !needsHealing(partition)) {
       healing.searched(LogHealing.Search.NONE);
       tasks.remove(partition.log());
@@ -216,7 +228,7 @@ public final class Healer {
     // A follower truncates an unknown end, and without a leader nothing says what belongs there.
     boolean isPossible = isElected || !healing.isEndUnknown();
     if ((task.orders.isEmpty() && (!isDue || !isPossible || healing.isSole()))
-        || (!isElected && rounds == MAX_ROUNDS)) {
+        || (!isElected && rounds >= (holdsProducers(partition) ? MAX_URGENT_ROUNDS : MAX_ROUNDS))) {
       return;
     }
     task.isRunning = true;
@@ -340,6 +352,9 @@ public final class Healer {
       Partition partition, Task task, Situation before, long startMs, Throwable failure) {
     task.isRunning = false;
     rounds -= partition instanceof ElectedReplica ? 0 : 1;
+    if (partition.isStillLeader() && !(failure instanceof LogChangedException)) {
+      partition.log().healing().admitProducers();
+    }
     long now = nowMs.getAsLong();
     task.pauseMs = before.equals(task.tried) ? Math.min(MAX_PAUSE_MS, 2 * task.pauseMs) : SCAN_MS;
     task.tried = before;

@@ -75,6 +75,12 @@ final class Roles implements LeaderHost {
     }
     try {
       if (state.leader == nodeId) {
+        if (!isSettled
+            && !log.isClosed()
+            && state.replicas.length > 1
+            && wasNeverInSync(old, state)) {
+          doubtEnd(log);
+        }
         if (!isSettled && mayLackLastRecords(old, state, log)) {
           return new ElectedReplica(index, state, log, new AtomicBoolean());
         }
@@ -95,6 +101,26 @@ final class Roles implements LeaderHost {
   private static void setSole(PartitionLog log, boolean isSole) {
     try {
       log.healing().setSole(isSole);
+    } catch (IOException e) {
+      LOG.warn("{}: could not record its lost offsets: {}", log.topicPartition(), e.getMessage());
+    }
+  }
+
+  /**
+   * Kafka's controller keeps a removed replica among the eligible leader replicas. If it is added
+   * again, it can be elected before it has copied anything.
+   */
+  private boolean wasNeverInSync(Partition old, PartitionRegistration state) {
+    return old != null
+        && state.isr.length == 1
+        && (!Replicas.contains(old.state().replicas, nodeId)
+            || (Replicas.contains(old.state().addingReplicas, nodeId)
+                && !Replicas.contains(old.state().isr, nodeId)));
+  }
+
+  private static void doubtEnd(PartitionLog log) {
+    try {
+      log.healing().doubtEnd();
     } catch (IOException e) {
       LOG.warn("{}: could not record its lost offsets: {}", log.topicPartition(), e.getMessage());
     }

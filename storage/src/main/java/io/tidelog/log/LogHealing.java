@@ -45,6 +45,9 @@ public final class LogHealing {
   /** The offset after the last record that compaction has removed from a view, or 0. */
   private record Compacted(LogView view, long to) {}
 
+  /** Restoring more would keep producers waiting for too long. */
+  private static final long MAX_AWAITED_OFFSETS = 1_000_000;
+
   private final PartitionLog log;
   private final LostRanges lost;
   private final ReplicaHost host;
@@ -54,6 +57,7 @@ public final class LogHealing {
 
   private volatile Search search = Search.NONE;
   private volatile Compacted compacted;
+  private volatile boolean holdsProducers;
 
   LogHealing(PartitionLog log, LostRanges lost, ReplicaHost host) {
     this.log = log;
@@ -88,6 +92,11 @@ public final class LogHealing {
     return lost.isEndUnknown();
   }
 
+  /** Records that the log may lack committed records after its end. */
+  public void doubtEnd() throws IOException {
+    lost.addMissing(log.view().end(), Long.MAX_VALUE);
+  }
+
   void endIsKnown() throws IOException {
     lost.remove(log.view().end(), Long.MAX_VALUE);
   }
@@ -113,6 +122,23 @@ public final class LogHealing {
               "%s has no other replica that could supply %s; consumers skip these records"
                   .formatted(log.topicPartition(), range.describe()));
     }
+  }
+
+  /**
+   * A lost range may hold a batch that its producer sends again, which the log could not recognize.
+   * So a new leader rejects idempotent producers until it has tried to restore its ranges.
+   */
+  void beginLeading() {
+    long offsets = ranges().stream().mapToLong(range -> range.end() - range.start()).sum();
+    holdsProducers = !isSole() && offsets > 0 && offsets <= MAX_AWAITED_OFFSETS;
+  }
+
+  public boolean holdsProducers() {
+    return holdsProducers;
+  }
+
+  public void admitProducers() {
+    holdsProducers = false;
   }
 
   /** The latest search; it may name ranges that have been restored since. */

@@ -62,6 +62,7 @@ public final class LogReplica {
           start[0] = log.view().end();
           if (!log.isClosed()) {
             log.epochs().note(leaderEpoch, start[0]);
+            log.healing().beginLeading();
           }
         });
     log.syncSoon();

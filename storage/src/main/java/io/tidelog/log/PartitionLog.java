@@ -531,6 +531,9 @@ public final class PartitionLog implements Appender {
     if (replica != null) {
       replica.requireRole(Kind.LEADER, offer.leaderEpoch());
     }
+    if (mustWaitForRestore(offer)) {
+      throw new FencedLogException(topicPartition() + " is restoring the state of its producers");
+    }
     Optional<WrittenBatch> duplicate = offer.checkAgainst(producers);
     if (duplicate.isPresent()) {
       offer.accept(Appended.again(duplicate.get(), view.start()));
@@ -542,9 +545,17 @@ public final class PartitionLog implements Appender {
     return true;
   }
 
+  private boolean mustWaitForRestore(Offer offer) {
+    return healing != null
+        && healing.holdsProducers()
+        && offer.isFromClient()
+        && offer.batch().hasProducerId();
+  }
+
   /** Any doubt ends a run, so that shared writes produce the same files as single appends. */
   private boolean canJoin(BatchRun run, Offer offer) throws IOException {
     return (replica == null || replica.role().is(Kind.LEADER, offer.leaderEpoch()))
+        && !mustWaitForRestore(offer)
         && rollRule.allowsAfter(run, view.active(), offer.batch(), settings)
         && isNextInSequence(run, offer)
         && host.takeKnownRoom(view.directory(), offer.batch().sizeBytes());
