@@ -2,6 +2,7 @@ package io.tidelog.net;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import io.tidelog.testkit.CapturedLog;
 import java.io.IOException;
 import java.nio.ByteBuffer;
 import java.nio.charset.StandardCharsets;
@@ -109,7 +110,7 @@ class BadInputTest {
     RawClient client = server.connect();
     client.close();
     server.goRound(3);
-    assertThat(log.linesAbout(client)).isEmpty();
+    assertThat(log.linesAbout(client.localPort())).isEmpty();
   }
 
   @Test
@@ -196,7 +197,7 @@ class BadInputTest {
             client.call(new ApiVersionsRequest.Builder().build(version), ApiVersionsResponse.class);
         assertThat(response.data().errorCode()).isZero();
       }
-      assertThat(log.linesAbout(client)).isEmpty();
+      assertThat(log.linesAbout(client.localPort())).isEmpty();
     }
   }
 
@@ -236,7 +237,10 @@ class BadInputTest {
   }
 
   private void assertOneLine(RawClient client, String holding) {
-    assertThat(log.linesAbout(client)).singleElement().asString().contains("WARN", holding);
+    assertThat(log.linesAbout(client.localPort()))
+        .singleElement()
+        .asString()
+        .contains("WARN", holding);
   }
 
   private static byte[] length(int length) {

@@ -5,6 +5,7 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import io.tidelog.net.HeldRequests.Held;
 import io.tidelog.protocol.RequestHandler;
+import io.tidelog.testkit.CapturedLog;
 import java.util.Map;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionException;

@@ -14,6 +14,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import io.tidelog.protocol.Peer;
+import io.tidelog.testkit.CapturedLog;
 import java.io.ByteArrayOutputStream;
 import java.io.IOException;
 import java.net.InetAddress;
@@ -64,7 +65,7 @@ class LoginGuardsTest {
           client.sendFrame(ByteBuffer.allocate(32).putShort(0, api.id).putShort(2, (short) 1));
 
           assertThat(client.isClosedByBroker()).as(api.name).isTrue();
-          assertThat(log.linesAbout(client))
+          assertThat(log.linesAbout(client.localPort()))
               .last()
               .asString()
               .contains(
@@ -112,7 +113,7 @@ class LoginGuardsTest {
           .containsOnlyKeys(Errors.SASL_AUTHENTICATION_FAILED);
       assertThat(client.isClosedByBroker()).isTrue();
       assertThat(server.served()).isEmpty();
-      assertThat(log.linesAbout(client))
+      assertThat(log.linesAbout(client.localPort()))
           .singleElement()
           .asString()
           .contains("PLAIN authentication failed");
@@ -218,7 +219,7 @@ class LoginGuardsTest {
       client.sendBytes(ByteBuffer.allocate(4).putInt(524_289).array());
 
       assertThat(client.isClosedByBroker()).isTrue();
-      assertThat(log.linesAbout(client))
+      assertThat(log.linesAbout(client.localPort()))
           .singleElement()
           .asString()
           .contains("524288", "sasl.server.max.receive.size");
@@ -242,7 +243,7 @@ class LoginGuardsTest {
 
       assertThat(silent.isClosedByBroker()).isTrue();
       assertThat(busy.isClosedByBroker()).isTrue();
-      assertThat(log.linesAbout(busy))
+      assertThat(log.linesAbout(busy.localPort()))
           .singleElement()
           .asString()
           .contains("tidelog.login.timeout.ms");
@@ -260,7 +261,7 @@ class LoginGuardsTest {
       client.call(handshake("PLAIN", 1));
       client.send(authenticate(plainToken("alice", "wrong")));
       logIn(other, "bob");
-      while (log.linesAbout(client).isEmpty()) {
+      while (log.linesAbout(client.localPort()).isEmpty()) {
         principalOf(other);
       }
       principalOf(other);
@@ -285,7 +286,7 @@ class LoginGuardsTest {
       assertThat(response.error()).isEqualTo(Errors.UNSUPPORTED_SASL_MECHANISM);
       assertThat(response.enabledMechanisms()).containsExactly("PLAIN");
       assertThat(client.isClosedByBroker()).isTrue();
-      assertThat(log.linesAbout(client))
+      assertThat(log.linesAbout(client.localPort()))
           .singleElement()
           .asString()
           .contains("GSS?API", "expects PLAIN");
@@ -399,7 +400,7 @@ class LoginGuardsTest {
       assertThatThrownBy(() -> client.startTls(SecureServer.AUTHORITY.clientContext(null)))
           .isInstanceOf(IOException.class);
 
-      assertThat(log.linesAbout(client))
+      assertThat(log.linesAbout(client.localPort()))
           .singleElement()
           .asString()
           .contains("received a TLS handshake", "SASL_PLAINTEXT");

@@ -8,6 +8,7 @@ import io.tidelog.net.HeldRequests.Held;
 import io.tidelog.protocol.Dispatcher;
 import io.tidelog.protocol.RequestHandler;
 import io.tidelog.protocol.Responder;
+import io.tidelog.testkit.CapturedLog;
 import java.io.IOException;
 import java.net.InetSocketAddress;
 import java.net.Socket;

@@ -3,6 +3,7 @@ package io.tidelog.net;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.tidelog.net.HeldRequests.Held;
+import io.tidelog.testkit.CapturedLog;
 import java.io.IOException;
 import java.nio.ByteBuffer;
 import java.nio.channels.FileChannel;

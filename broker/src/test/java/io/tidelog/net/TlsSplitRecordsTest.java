@@ -4,6 +4,7 @@ import static org.apache.kafka.common.security.auth.SecurityProtocol.SSL;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.tidelog.protocol.Request;
+import io.tidelog.testkit.CapturedLog;
 import java.io.IOException;
 import java.nio.ByteBuffer;
 import java.util.ArrayList;

@@ -11,6 +11,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import io.tidelog.protocol.RequestHandler;
+import io.tidelog.testkit.CapturedLog;
 import io.tidelog.testkit.security.TestAuthority;
 import io.tidelog.testkit.security.TestAuthority.Identity;
 import java.io.ByteArrayOutputStream;
@@ -178,7 +179,10 @@ class TlsTransportTest {
                 client.receiveFrame();
               })
           .isInstanceOf(IOException.class);
-      assertThat(log.linesAbout(client)).singleElement().asString().contains("does not read them");
+      assertThat(log.linesAbout(client.localPort()))
+          .singleElement()
+          .asString()
+          .contains("does not read them");
     }
   }
 
@@ -241,7 +245,7 @@ class TlsTransportTest {
           assertThatThrownBy(
                   () -> principalOf(client.startTls(AUTHORITY.clientContext(identity), version)))
               .isInstanceOf(IOException.class);
-          assertThat(log.linesAbout(client))
+          assertThat(log.linesAbout(client.localPort()))
               .singleElement()
               .asString()
               .contains("the TLS handshake failed");
@@ -348,7 +352,7 @@ class TlsTransportTest {
       client.send(ask("topic"));
 
       assertThat(client.isClosedByBroker()).isTrue();
-      assertThat(log.linesAbout(client))
+      assertThat(log.linesAbout(client.localPort()))
           .singleElement()
           .asString()
           .contains("received plaintext, but this listener expects a TLS handshake (SASL_SSL)");

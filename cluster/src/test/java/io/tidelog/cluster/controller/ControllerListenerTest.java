@@ -4,7 +4,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import io.tidelog.cluster.TestCluster;
-import io.tidelog.net.CapturedLog;
+import io.tidelog.testkit.CapturedLog;
 import io.tidelog.testkit.security.TestAuthority;
 import java.io.IOException;
 import java.nio.file.Path;

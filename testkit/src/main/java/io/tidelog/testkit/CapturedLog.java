@@ -1,4 +1,4 @@
-package io.tidelog.net;
+package io.tidelog.testkit;
 
 import java.io.ByteArrayOutputStream;
 import java.io.PrintStream;
@@ -27,9 +27,9 @@ public final class CapturedLog implements AutoCloseable {
         .toList();
   }
 
-  /** The lines logged so far about this client. */
-  public List<String> linesAbout(RawClient client) {
-    return linesWith("127.0.0.1:" + client.localPort());
+  /** The lines logged so far about the client at this port of the loopback address. */
+  public List<String> linesAbout(int port) {
+    return linesWith("127.0.0.1:" + port);
   }
 
   @Override
