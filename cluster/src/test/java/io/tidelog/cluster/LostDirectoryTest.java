@@ -84,6 +84,25 @@ class LostDirectoryTest {
   }
 
   @Test
+  void the_last_leader_with_an_empty_disk_restores_records_that_needed_two_replicas()
+      throws Exception {
+    try (TestCluster cluster = TestCluster.start(root, 1, Map.of())) {
+      cluster.admin();
+      cluster.start(2, 3);
+      fill(cluster, 2);
+      cluster.stop(3);
+      cluster.stop(2);
+      Files.delete(cluster.directory(3).resolve(".kafka_cleanshutdown")); // It is not eligible.
+      Files.move(cluster.directory(2), root.resolve("old-disk"));
+      cluster.start(3);
+      cluster.start(2);
+
+      assertBothHaveAllRecords(cluster);
+      await(cluster, 2, partition -> partition.log().lostRanges().isEmpty());
+    }
+  }
+
+  @Test
   void a_broker_without_one_of_its_directories_leaves_the_election_to_an_eligible_replica()
       throws Exception {
     try (TestCluster cluster = TestCluster.start(root, 1, Map.of())) {

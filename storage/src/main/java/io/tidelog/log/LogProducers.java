@@ -118,6 +118,7 @@ public final class LogProducers {
       throws IOException {
     List<Segment> segments = view.segmentList();
     LogProducers then = before(segments.get(first).baseOffset(), segments.subList(0, first));
+    then.transactions.distrustIndex();
     for (int i = first; i < segments.size(); i++) {
       Segment segment = segments.get(i);
       long end = view.endOf(i);

@@ -62,6 +62,7 @@ public final class TransactionReplay {
   private NavigableMap<Long, AbortedTransaction> indexed = new TreeMap<>();
   private Consumer<AbortedTransaction> sink = aborted -> {};
   private long next;
+  private boolean distrustsIndex;
 
   /**
    * @param states the producer state before the first batch, as far as it is known
@@ -108,7 +109,7 @@ public final class TransactionReplay {
     if (batch.hasProducerId()) {
       Optional<AbortedTransaction> told = apply(states, batch);
       if (batch.isControl()) {
-        tell(batch.baseOffset(), told);
+        tell(batch.baseOffset(), told, true);
       } else if (!withoutBatches.isEmpty()) {
         withoutBatches.remove(batch.producerId());
       }
@@ -241,9 +242,21 @@ public final class TransactionReplay {
     }
   }
 
+  /**
+   * Makes a marker that is in the log decide alone. An entry that was written while earlier offsets
+   * were missing can name the start of a transaction that had been committed in them.
+   */
+  void distrustIndex() {
+    distrustsIndex = true;
+  }
+
   private void tell(long marker, Optional<AbortedTransaction> told) {
+    tell(marker, told, false);
+  }
+
+  private void tell(long marker, Optional<AbortedTransaction> told, boolean isMarkerPresent) {
     AbortedTransaction known = indexed.get(marker);
-    if (known != null && mayBe(known, told)) {
+    if (known != null && !(isMarkerPresent && distrustsIndex) && mayBe(known, told)) {
       sink.accept(known);
     } else {
       told.filter(aborted -> !withoutBatches.contains(aborted.producerId())).ifPresent(sink);

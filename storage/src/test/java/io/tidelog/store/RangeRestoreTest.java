@@ -5,6 +5,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import io.tidelog.disk.DiskFile;
+import io.tidelog.log.LogReplica;
 import io.tidelog.log.LogSettings;
 import io.tidelog.log.RangeRestore;
 import io.tidelog.log.ReadUpTo;
@@ -243,6 +244,33 @@ class RangeRestoreTest {
       assertThat(Lab.bytesAt(replica.log, lostFrom - 1, 1).hasRemaining()).isTrue();
       assertThatThrownBy(() -> replica.log.read(lostFrom - 1, 1, ReadUpTo.LAST_STABLE_OFFSET))
           .isInstanceOf(LostOffsetsException.class);
+    }
+  }
+
+  @Test
+  void a_restored_commit_corrects_the_abort_that_was_indexed_without_it() throws IOException {
+    try (Replica leader = Replica.open(new SimDisk(1), DATA, SMALL);
+        Replica follower = Replica.open(new SimDisk(2), DATA, SMALL)) {
+      leader.log.replica().becomeLeader(1);
+      Writers writers = new Writers();
+      for (Outcome outcome : List.of(Outcome.COMMIT, Outcome.ABORT)) {
+        writers.transactional(0, 1, START_MS).to(leader.log, 1);
+        leader.log.appendMarker(writers.end(0, outcome, TransactionProtocol.V1), 1);
+      }
+      LogReplica replica = follower.log.replica();
+      replica.becomeFollower(1);
+      replica.appendAsFollower(1, Lab.bytesAt(leader.log, 0, 1));
+      replica.skipLostAsFollower(1, 1, 2);
+      replica.appendAsFollower(1, Lab.bytesAt(leader.log, 3, 1)); // Offset 2 was compacted away.
+      follower.commitAll(1);
+      leader.commitAll(1);
+
+      try (RangeRestore restore =
+          RangeRestore.begin(follower.log, new OffsetRange(1, 2), RangeRestore.Method.SPLICE)) {
+        restore.accept(Lab.bytesAt(leader.log, 1, 1), 4);
+        assertThat(restore.end()).hasSize(1);
+      }
+      assertThat(CommittedReader.all(follower.log)).containsOnlyKeys(0L);
     }
   }
 

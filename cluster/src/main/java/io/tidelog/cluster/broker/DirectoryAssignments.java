@@ -1,11 +1,13 @@
 package io.tidelog.cluster.broker;
 
+import io.tidelog.config.ConfigLookup;
 import io.tidelog.disk.Internal;
 import io.tidelog.log.PartitionLog;
 import io.tidelog.replica.MetadataCache;
 import io.tidelog.replica.Partition;
 import io.tidelog.replica.Topic;
 import io.tidelog.store.LogStore;
+import java.io.IOException;
 import java.util.ArrayList;
 import java.util.Arrays;
 import java.util.HashMap;
@@ -22,6 +24,7 @@ import org.apache.kafka.common.protocol.Errors;
 import org.apache.kafka.common.requests.AssignReplicasToDirsRequest;
 import org.apache.kafka.common.requests.AssignReplicasToDirsResponse;
 import org.apache.kafka.image.ClusterImage;
+import org.apache.kafka.image.ConfigurationsImage;
 import org.apache.kafka.image.MetadataImage;
 import org.apache.kafka.metadata.BrokerRegistration;
 import org.apache.kafka.metadata.LeaderConstants;
@@ -116,7 +119,7 @@ public final class DirectoryAssignments {
       return isOnline ? DirectoryId.LOST : state.directory(nodeId);
     }
     PartitionLog log = partition.log();
-    if (!isOnline && !withdrawn.contains(key) && mustStayOffline(brokers, state, log)) {
+    if (!isOnline && !withdrawn.contains(key) && mustStayOffline(topic, state, log)) {
       return state.directory(nodeId);
     }
     if (full.mustBeOffline(topic, partition, brokers)) {
@@ -134,21 +137,37 @@ public final class DirectoryAssignments {
 
   /**
    * A replica that was lost with its directory restarts empty. The controller would elect it if it
-   * was the last leader, and the others would then truncate their copies. So it keeps its old
-   * assignment until the partition has a leader.
+   * was the last leader, and it would then take over the log of another replica. That loses nothing
+   * if a record needs two replicas to be committed. Otherwise it is an operator's decision, and the
+   * replica keeps its old assignment until the partition has a leader.
    */
-  private boolean mustStayOffline(
-      ClusterImage brokers, PartitionRegistration state, PartitionLog log) {
+  private boolean mustStayOffline(Topic topic, PartitionRegistration state, PartitionLog log) {
+    MetadataImage image = cache.image();
     boolean mustWait =
         state.leader == LeaderConstants.NO_LEADER
             && log.view().end() == 0
-            && Arrays.stream(state.replicas).anyMatch(id -> isOnline(brokers, state, id));
+            && Arrays.stream(state.replicas).anyMatch(id -> isOnline(image.cluster(), state, id));
+    if (mustWait && minIsr(topic, image) > 1) {
+      try {
+        log.healing().doubtEnd();
+        return false;
+      } catch (IOException e) {
+        LOG.debug("Recording the loss in {} failed and is repeated", log.topicPartition(), e);
+      }
+    }
     if (mustWait && reportedEmpty.add(log)) {
       LOG.warn(
           "{} is empty because its directory was lost, and stays offline until another replica leads. If none is elected, restore the directory or run an unclean leader election.",
           log.topicPartition());
     }
     return mustWait;
+  }
+
+  private int minIsr(Topic topic, MetadataImage image) {
+    ConfigurationsImage configs = image.configs();
+    return cache
+        .configs()
+        .minInsyncReplicas(configs, configs.configMapForResource(ConfigLookup.topic(topic.name())));
   }
 
   /**
