@@ -71,12 +71,14 @@ public final class Healer {
   /** A change of any of these is a reason to ask again at once. */
   private record Situation(List<OffsetRange> lost, int leaderEpoch, List<Integer> up) {}
 
+  private record Idle(Topic topic, Partition partition, Task task) {}
+
   private static final class Task {
     final List<Order> orders = new ArrayList<>();
     boolean isRunning;
     Situation tried;
     long pauseMs;
-    long dueMs;
+    long dueMs = Long.MIN_VALUE;
     Object logged;
   }
 
@@ -137,7 +139,7 @@ public final class Healer {
     if (!(partition instanceof ElectedReplica)) {
       return healing.ranges();
     }
-    return healing.isEndUnknown() && !healing.search().silent().isEmpty()
+    return healing.search().ranges().isEmpty() && !healing.search().silent().isEmpty()
         ? List.of(new OffsetRange(partition.offsets().end(), Long.MAX_VALUE))
         : List.of();
   }
@@ -191,6 +193,7 @@ public final class Healer {
     readers.dropFenced();
     synchronized (this) {
       tasks.entrySet().removeIf(entry -> isObsolete(entry.getKey(), entry.getValue()));
+      List<Idle> idle = new ArrayList<>();
       for (Topic topic : cache.all()) {
         for (Partition partition : topic.partitions()) {
           if (needsHealing(partition) || holdsProducers(partition)) {
@@ -198,10 +201,12 @@ public final class Healer {
           }
           Task task = tasks.isEmpty() || !partition.isLocal() ? null : tasks.get(partition.log());
           if (task != null && !task.isRunning) {
-            startIfDue(topic, partition, task);
+            idle.add(new Idle(topic, partition, task));
           }
         }
       }
+      idle.sort(Comparator.comparingLong(each -> each.task.dueMs)); // So that none starves.
+      idle.forEach(each -> startIfDue(each.topic, each.partition, each.task));
     }
   }
 
@@ -279,7 +284,8 @@ public final class Healer {
                 silent -> {
                   boolean mayLead =
                       silent.isEmpty()
-                          || !healing.isEndUnknown()
+                          || (!healing.isEndUnknown()
+                              && search.unreachable().stream().noneMatch(this::isUp))
                           || allowsLoss(topic, silent)
                           || ordered.stream().anyMatch(range -> range.end() == Long.MAX_VALUE);
                   if (!mayLead) {
@@ -318,7 +324,7 @@ public final class Healer {
                   allowed.removeIf(range -> range.end() == Long.MAX_VALUE);
                   if (partition.isLeader() && allowsLoss(topic, round.silent())) {
                     allowed.addAll(asked);
-                  } else if (round.silent().isEmpty()) {
+                  } else if (round.undecided().isEmpty()) {
                     allowed.addAll(healing.accepted());
                   }
                   doomed.addAll(LostRanges.within(asked, allowed));
@@ -332,7 +338,7 @@ public final class Healer {
                   healing.searched(
                       new LogHealing.Search(
                           LostRanges.within(healing.ranges(), asked),
-                          round.silent(),
+                          round.undecided(),
                           hasAskedLeader ? partition.leaderEpoch() : -1));
                   return givenUp;
                 }));
@@ -405,7 +411,7 @@ public final class Healer {
         .formatted(
             silent.isEmpty()
                 ? "No other replica has them. Restore the files"
-                : "The replicas on brokers %s do not respond and may have them. Start those"
+                : "The replicas on brokers %s do not respond, or cannot prove that they have them. Start those that are down"
                     .formatted(silent),
             partition.topic(),
             partition.partition());

@@ -76,7 +76,7 @@ public record LeaderReplica(int index, PartitionRegistration state, PartitionLog
   @Override
   public EpochEnd divergence(int lastFetchedEpoch, long fetchOffset) {
     EpochEnd end = Partition.super.divergence(lastFetchedEpoch, fetchOffset);
-    if (end != null && end.epoch() < lastFetchedEpoch && fetchOffset <= end.endOffset()) {
+    if (end != null && end.epoch() < lastFetchedEpoch) {
       OffsetRange lost = log.healing().rangeAfter(end.endOffset() - 1);
       if (lost != null && lost.start() < fetchOffset && !isLostEverywhere(lost.start())) {
         throw Errors.REPLICA_NOT_AVAILABLE.exception();

@@ -35,6 +35,7 @@ public final class EndSearch {
   private final int baseEpoch;
 
   private final List<Integer> silent = new ArrayList<>();
+  private final List<Integer> unreachable = new ArrayList<>();
   private EpochEnd best;
   private List<EpochEntry> history = List.of();
 
@@ -62,6 +63,11 @@ public final class EndSearch {
     return asked.thenApply(done -> List.copyOf(silent));
   }
 
+  /** Those of the silent replicas that may respond the next time, unlike one with a failed disk. */
+  public List<Integer> unreachable() {
+    return unreachable;
+  }
+
   /**
    * Walks down a replica's leader epochs.
    *
@@ -84,6 +90,9 @@ public final class EndSearch {
     }
     if (error != Errors.NONE || response.divergingEpoch().epoch() < 0) {
       silent.add(id);
+      if (error == null || error == Errors.UNKNOWN_TOPIC_ID) {
+        unreachable.add(id);
+      }
       ends.clear();
       return -1;
     }

@@ -12,6 +12,8 @@ import java.util.ArrayDeque;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Queue;
+import java.util.Set;
+import java.util.TreeSet;
 import java.util.concurrent.CompletableFuture;
 import org.apache.kafka.common.message.FetchResponseData.PartitionData;
 import org.apache.kafka.common.protocol.Errors;
@@ -36,6 +38,7 @@ public final class HealingRound {
   private final ReplicaReader reader;
   private final List<Integer> sources;
   private final List<Integer> silent = new ArrayList<>();
+  private final Set<Integer> unproven = new TreeSet<>();
   private final Queue<Pass> passes = new ArrayDeque<>();
 
   /** The current pass has dealt with the offsets below this one. */
@@ -62,13 +65,21 @@ public final class HealingRound {
     return List.copyOf(silent);
   }
 
+  /** The sources that may still have lost records: the silent ones, and those without a proof. */
+  public List<Integer> undecided() {
+    return sources.stream().filter(id -> silent.contains(id) || unproven.contains(id)).toList();
+  }
+
   /** Restores what a source can prove to be the lost records. Call it first. */
   public CompletableFuture<Void> restore() throws IOException {
     keepValid(ALL, false);
     return run(List.of(Method.IDENTICAL, Method.COMPLETE, Method.PREFIX), List.of(ALL));
   }
 
-  /** Takes the records of a compacted log in any state. That loses less than giving them up. */
+  /**
+   * Takes records without a proof, and in any compaction state. That loses less than giving them
+   * up.
+   */
   public CompletableFuture<Void> splice(List<OffsetRange> ranges) throws IOException {
     for (OffsetRange range : ranges) {
       keepValid(range, true);
@@ -180,6 +191,9 @@ public final class HealingRound {
   }
 
   private void endAttempt() throws IOException {
+    if (restore.hasMetUnproven()) {
+      unproven.add(passes.element().source);
+    }
     List<OffsetRange> restored = restore.end();
     for (OffsetRange range : restored) {
       LOG.info(

@@ -13,6 +13,7 @@ import io.tidelog.log.PartitionLog;
 import io.tidelog.log.RangeRestore;
 import io.tidelog.log.ReadUpTo;
 import io.tidelog.producer.OffsetRange;
+import io.tidelog.segment.LostOffsetsException;
 import io.tidelog.segment.SegmentFiles;
 import io.tidelog.store.LogStore;
 import io.tidelog.store.StoreEvents;
@@ -113,6 +114,23 @@ class FollowerTest {
     assertThat(log.lostRanges()).containsExactly(new OffsetRange(END, END + 10));
     assertThat(log.epochAt(END)).isEqualTo(2);
     assertThat(log.healing().isEndUnknown()).isFalse();
+  }
+
+  @Test
+  void bytes_that_this_process_has_written_are_checked_again_once_they_are_distrusted()
+      throws IOException {
+    restore();
+    respond(END, 2);
+    try (DiskFile file = disk.open(SegmentFiles.path(log.directory(), END, SegmentFiles.LOG))) {
+      file.write(ByteBuffer.wrap(new byte[] {1}), 100);
+    }
+    read(END);
+    assertThat(log.lostRanges()).isEmpty();
+
+    log.healing().distrust();
+
+    assertThat(catchThrowable(() -> read(END))).isInstanceOf(LostOffsetsException.class);
+    assertThat(log.lostRanges()).containsExactly(new OffsetRange(END, END + 1));
   }
 
   @Test

@@ -118,15 +118,20 @@ public final class LogProducers {
       throws IOException {
     List<Segment> segments = view.segmentList();
     LogProducers then = before(segments.get(first).baseOffset(), segments.subList(0, first));
-    then.transactions.distrustIndex();
     for (int i = first; i < segments.size(); i++) {
       Segment segment = segments.get(i);
       long end = view.endOf(i);
+      List<OffsetRange> lostHere =
+          LostRanges.within(lost, List.of(new OffsetRange(segment.baseOffset(), end)));
+      then.transactions.distrustIndex(lostHere.isEmpty());
       segment.aborted().replace(sink -> then.replay(segment, end, end, sink));
       segment.aborted().checked();
-      if (end >= restoredTo
-          && lost.stream().anyMatch(r -> r.start() < end && r.end() > segment.baseOffset())) {
-        return;
+      if (!lostHere.isEmpty()) {
+        OffsetRange last = lostHere.get(lostHere.size() - 1);
+        if (end >= restoredTo && last.end() > restoredTo) {
+          return;
+        }
+        then.endTransactionsIn(last, end);
       }
       if (i + 1 < segments.size()) {
         then.states.removeExpired(cutoffMs);
@@ -146,6 +151,19 @@ public final class LogProducers {
     long synced = syncedTo;
     restore(segments, new OffsetRange(view.start(), view.end()), cutoffMs, repairs);
     syncedTo = synced;
+  }
+
+  /** Ends the transactions from before a lost range that a later snapshot does not list. */
+  private void endTransactionsIn(OffsetRange lost, long snapshotOffset) throws IOException {
+    Optional<List<ProducerState>> later = snapshots.at(snapshotOffset);
+    for (ProducerState producer : List.copyOf(states.inTransaction())) {
+      OptionalLong start = producer.transactionStart();
+      if (later.isPresent()
+          && start.orElseThrow() < lost.start()
+          && later.get().stream().noneMatch(other -> other.transactionStart().equals(start))) {
+        states.endWithoutMarker(producer.producerId(), lost.end() - 1);
+      }
+    }
   }
 
   private boolean isInTransactionBelow(long offset) {

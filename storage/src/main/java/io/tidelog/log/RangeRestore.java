@@ -47,7 +47,7 @@ public final class RangeRestore implements Closeable {
     COMPLETE,
     /** In a compacted log: everything up to the end of the range and of the compacted part. */
     PREFIX,
-    /** Whatever the source has, for a range that is being given up. */
+    /** For a range that is being given up: also what the other methods cannot prove. */
     SPLICE
   }
 
@@ -68,6 +68,7 @@ public final class RangeRestore implements Closeable {
   private final List<EpochEntry> epochs = new ArrayList<>();
 
   private boolean correctsEpochs;
+  private boolean hasMetUnproven;
   private int current;
   private long fetchOffset;
   private int matchedBytes;
@@ -101,7 +102,8 @@ public final class RangeRestore implements Closeable {
         switch (method) {
           case IDENTICAL -> mayHaveGaps && !healing.hasMissingIn(lost);
           case COMPLETE -> isUncompactedAfterRange();
-          case PREFIX, SPLICE -> mayHaveGaps;
+          case PREFIX -> mayHaveGaps;
+          case SPLICE -> true;
         };
     if (!applies) {
       return false;
@@ -335,7 +337,8 @@ public final class RangeRestore implements Closeable {
       }
       advance(next.nextOffset(), true);
     }
-    boolean isSplit = method == Method.COMPLETE && patches.get(0).isFull();
+    boolean isSplit =
+        (method == Method.COMPLETE || method == Method.SPLICE) && patches.get(0).isFull();
     return fetchOffset < end && !isSplit;
   }
 
@@ -368,11 +371,18 @@ public final class RangeRestore implements Closeable {
       return false;
     }
     boolean isFirst = lost.start() == log.view().start();
-    return epoch == expected
-        || (batch.nextOffset() <= highWatermark
-            && offset >= lost.start()
-            && (epoch > expected || isFirst)
-            && epoch <= log.epochAt(lost.end()));
+    boolean mayFit =
+        offset >= lost.start() && (epoch > expected || isFirst) && epoch <= log.epochAt(lost.end());
+    boolean isProven =
+        epoch == expected
+            || (mayFit && (batch.nextOffset() <= highWatermark || method == Method.SPLICE));
+    hasMetUnproven |= mayFit && !isProven;
+    return isProven;
+  }
+
+  /** Whether the source has a batch that may be the lost one, but is not known to be committed. */
+  public boolean hasMetUnproven() {
+    return hasMetUnproven;
   }
 
   /** The CRC covers the rest of a batch, so one of the two identifies it. */

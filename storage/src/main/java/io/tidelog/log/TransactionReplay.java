@@ -246,8 +246,8 @@ public final class TransactionReplay {
    * Makes a marker that is in the log decide alone. An entry that was written while earlier offsets
    * were missing can name the start of a transaction that had been committed in them.
    */
-  void distrustIndex() {
-    distrustsIndex = true;
+  void distrustIndex(boolean distrusts) {
+    distrustsIndex = distrusts;
   }
 
   private void tell(long marker, Optional<AbortedTransaction> told) {

@@ -275,6 +275,49 @@ class RangeRestoreTest {
   }
 
   @Test
+  void an_abort_is_indexed_when_its_records_are_restored_behind_offsets_that_stay_lost()
+      throws IOException {
+    try (Replica leader = Replica.open(new SimDisk(1), DATA, SMALL);
+        Replica follower = Replica.open(new SimDisk(2), DATA, SMALL)) {
+      leader.log.replica().becomeLeader(1);
+      Writers writers = new Writers();
+      writers.idempotent(10, 1, START_MS).to(leader.log, 1);
+      writers.transactional(0, 1, START_MS).to(leader.log, 1);
+      leader.log.appendMarker(writers.end(0, Outcome.ABORT, TransactionProtocol.V1), 1);
+      follower.log.replica().becomeFollower(1);
+      follower.log.replica().skipLostAsFollower(1, 1, 2);
+      follower.log.replica().appendAsFollower(1, Lab.bytesAt(leader.log, 2, 1));
+      follower.commitAll(1);
+
+      assertThat(follower.restoreFrom(leader, new OffsetRange(1, 2), RangeRestore.Method.COMPLETE))
+          .isTrue();
+      follower.log.advanceStart(1);
+
+      assertThat(follower.log.lostRanges()).isEmpty();
+      assertThat(CommittedReader.all(follower.log)).isEmpty();
+    }
+  }
+
+  @Test
+  void a_batch_of_an_epoch_that_the_log_has_forgotten_needs_to_be_committed() throws IOException {
+    SimDisk disk = damagedCopy(new SimDisk(1), Loss.TWO_WHOLE_SEGMENTS, SMALL);
+    disk.delete(FOLDER.resolve("leader-epoch-checkpoint"));
+    try (Replica replica = Replica.open(disk, DATA, SMALL)) {
+      OffsetRange lost = replica.log.lostRanges().get(0);
+      try (RangeRestore restore =
+          RangeRestore.begin(replica.log, lost, RangeRestore.Method.COMPLETE)) {
+        assertThat(restore.accept(healthy.bytes(), lost.start())).isFalse();
+        assertThat(restore.hasMetUnproven()).isTrue();
+      }
+
+      restoreAndCompare(replica);
+      for (long offset = 0; offset < healthy.log.view().end(); offset++) {
+        assertThat(replica.log.epochAt(offset)).isEqualTo(healthy.log.epochAt(offset));
+      }
+    }
+  }
+
+  @Test
   void a_truncation_into_a_lost_range_keeps_the_offsets_below_it_on_record() throws IOException {
     SimDisk disk = damagedCopy(new SimDisk(1), Loss.TWO_WHOLE_SEGMENTS, SMALL);
     try (Replica replica = Replica.open(disk, DATA, SMALL)) {
