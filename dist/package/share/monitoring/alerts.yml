@@ -42,6 +42,14 @@ groups:
         annotations:
           summary: "{{ $value }} partitions are offline."
           description: "They cannot be read or written. tidelog health names them; start a broker that holds them."
+      - alert: TidelogOffsetsUnavailable
+        # Only affected replicas have a sample. It is 0 if the number of offsets is unknown.
+        expr: tidelog_partition_unavailable_offsets{job="tidelog"} >= 0
+        for: 2m
+        labels: {severity: critical}
+        annotations:
+          summary: "No reachable replica has some offsets of {{ $labels.topic }}-{{ $labels.partition }}."
+          description: "Consumers fail there. Start the stopped brokers, or accept the loss with tidelog cluster give-up {{ $labels.topic }} --partition {{ $labels.partition }}."
       - alert: TidelogUnderMinIsr
         expr: kafka_server_replicamanager_underminisrpartitioncount{job="tidelog"} > 0
         for: 1m

@@ -71,3 +71,16 @@ tests:
           - {labels: '{alertname="TidelogUnderReplicated", instance="down"}', value: 1}
           - {labels: '{alertname="TidelogUnderMinIsr", instance="down"}', value: 1}
           - {labels: '{alertname="TidelogOfflinePartitions", instance="down"}', value: 1}
+
+  - name: unavailable offsets raise an alert even if their number is unknown, unless they are soon restored
+    interval: 1m
+    input_series:
+      - {series: 'tidelog_partition_unavailable_offsets{job="tidelog", topic="lost", partition="0"}', values: 10x30}
+      - {series: 'tidelog_partition_unavailable_offsets{job="tidelog", topic="waiting", partition="0"}', values: 0x30}
+      - {series: 'tidelog_partition_unavailable_offsets{job="tidelog", topic="restored", partition="0"}', values: _x24 10 stale}
+    promql_expr_test:
+      - expr: count by (alertname, topic) (ALERTS{alertstate="firing"})
+        eval_time: 25m
+        exp_samples:
+          - {labels: '{alertname="TidelogOffsetsUnavailable", topic="lost"}', value: 1}
+          - {labels: '{alertname="TidelogOffsetsUnavailable", topic="waiting"}', value: 1}

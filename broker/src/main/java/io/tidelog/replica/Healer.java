@@ -1,5 +1,7 @@
 package io.tidelog.replica;
 
+import java.util.Optional;
+import java.util.concurrent.atomic.LongAdder;
 import io.tidelog.checkpoint.TopicPartition;
 import io.tidelog.config.ConfigLookup;
 import io.tidelog.controller.ClusterControl;
@@ -64,7 +66,21 @@ public final class Healer {
    * @param silent the other replicas that did not respond
    */
   public record Unavailable(
-      TopicPartition partition, boolean isLeader, List<OffsetRange> ranges, List<Integer> silent) {}
+      TopicPartition partition, boolean isLeader, List<OffsetRange> ranges, List<Integer> silent) {
+    public boolean isEndUnknown() {
+      return ranges.stream().anyMatch(range -> range.end() == Long.MAX_VALUE);
+    }
+
+    /** The number of offsets; 0 if the end is unknown. */
+    public long count() {
+      return isEndUnknown() ? 0 : ranges.stream().mapToLong(r -> r.end() - r.start()).sum();
+    }
+
+    /** What is unavailable, and what an operator can do about it. */
+    public String message() {
+      return "%s cannot read %s. %s".formatted(partition, describe(ranges), advice(partition, silent));
+    }
+  }
 
   private record Order(OffsetRange range, CompletableFuture<List<OffsetRange>> givenUp) {}
 
@@ -88,6 +104,7 @@ public final class Healer {
   private final ReplicaReaders readers;
   private final Consumer<Uuid> giveRoles;
   private final int nodeId;
+  private final LongAdder givenUpOffsets = new LongAdder();
 
   /** Guarded by this, like the tasks and the count. */
   private final Map<PartitionLog, Task> tasks = new LinkedHashMap<>();
@@ -116,22 +133,34 @@ public final class Healer {
     List<Unavailable> all = new ArrayList<>();
     for (Topic topic : cache.all()) {
       for (Partition partition : topic.partitions()) {
-        if (needsHealing(partition)) {
-          LogHealing healing = partition.log().healing();
-          LogHealing.Search search = healing.search();
-          List<OffsetRange> ranges =
-              partition instanceof ElectedReplica || healing.isSole()
-                  ? lostOf(partition)
-                  : LostRanges.within(healing.ranges(), search.ranges());
-          if (!ranges.isEmpty()) {
-            boolean isLeader = partition.state().leader == nodeId;
-            all.add(new Unavailable(partition.topicPartition(), isLeader, ranges, search.silent()));
-          }
-        }
+        unavailableIn(partition).ifPresent(all::add);
       }
     }
     all.sort(Comparator.comparing(Unavailable::partition));
     return all;
+  }
+
+  /** The same for one partition. */
+  public static Optional<Unavailable> unavailableIn(Partition partition) {
+    if (!needsHealing(partition)) {
+      return Optional.empty();
+    }
+    LogHealing healing = partition.log().healing();
+    LogHealing.Search search = healing.search();
+    boolean isElected = partition instanceof ElectedReplica;
+    List<OffsetRange> ranges =
+        isElected || healing.isSole()
+            ? lostOf(partition)
+            : LostRanges.within(healing.ranges(), search.ranges());
+    boolean isLeader = isElected || partition.isLeader();
+    return ranges.isEmpty()
+        ? Optional.empty()
+        : Optional.of(new Unavailable(partition.topicPartition(), isLeader, ranges, search.silent()));
+  }
+
+  /** The offsets that were given up since startup. */
+  public long givenUpOffsets() {
+    return givenUpOffsets.sum();
   }
 
   private static List<OffsetRange> lostOf(Partition partition) {
@@ -334,6 +363,7 @@ public final class Healer {
             step(
                 spliced -> {
                   List<OffsetRange> givenUp = round.giveUp(doomed);
+ givenUp.forEach(range -> givenUpOffsets.add(range.end() - range.start()));
                   boolean hasAskedLeader = leader >= 0 && !round.silent().contains(leader);
                   healing.searched(
                       new LogHealing.Search(

@@ -1,5 +1,8 @@
 package io.tidelog.handler.config;
 
+import java.util.Optional;
+import io.tidelog.replica.Healer;
+import io.tidelog.replica.ReplicaManager;
 import io.tidelog.controller.Controller;
 import io.tidelog.coordinator.group.GroupConfigs;
 import io.tidelog.coordinator.group.GroupSettings;
@@ -31,14 +34,16 @@ public final class ConfigApis {
       CombinedNode node, GroupSettings groupSettings, Executor background) {
     MetadataCache cache = node.cache();
     Supplier<GroupConfigs> groups = () -> new GroupConfigs(groupSettings);
+    Optional<Healer> healer = node.replicas().map(ReplicaManager::healer);
     RequestHandler configs;
     RequestHandler quotas;
     RequestHandler credentials;
     if (node.cluster().isPresent()) {
+      RequestHandler alter =
+          new AlterConfigsHandler(new ForwardedConfigs(node.cluster().get()), groups, node.access());
       configs =
           offLoop(
-              new AlterConfigsHandler(
-                  new ForwardedConfigs(node.cluster().get()), groups, node.access()),
+              new GiveUpHandler(healer.orElseThrow(), cache.node().nodeId(), node.access(), alter),
               background);
       quotas = new ForwardingHandler(node.cluster().get());
       credentials = quotas;
@@ -58,7 +63,7 @@ public final class ConfigApis {
     }
     return Map.of(
         ApiKeys.DESCRIBE_CONFIGS,
-        new DescribeConfigsHandler(cache, node.access()),
+        new DescribeConfigsHandler(cache, node.access(), healer),
         ApiKeys.ALTER_CONFIGS,
         configs,
         ApiKeys.INCREMENTAL_ALTER_CONFIGS,
@@ -112,7 +117,7 @@ public final class ConfigApis {
     RequestHandler alter = offLoop(new AlterConfigsHandler(configs, groups, access), background);
     return Map.of(
         ApiKeys.DESCRIBE_CONFIGS,
-        offLoop(new DescribeConfigsHandler(cache, access), background),
+        offLoop(new DescribeConfigsHandler(cache, access, Optional.empty()), background),
         ApiKeys.ALTER_CONFIGS,
         alter,
         ApiKeys.INCREMENTAL_ALTER_CONFIGS,

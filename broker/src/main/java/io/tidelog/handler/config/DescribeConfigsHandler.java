@@ -1,5 +1,9 @@
 package io.tidelog.handler.config;
 
+import java.util.Optional;
+import io.tidelog.replica.Healer;
+import io.tidelog.replica.UnavailableConfigs;
+import io.tidelog.security.acl.Permission;
 import io.tidelog.config.ConfigDescriber;
 import io.tidelog.config.ConfigLookup;
 import io.tidelog.config.ConfigValue;
@@ -45,8 +49,10 @@ final class DescribeConfigsHandler implements RequestHandler {
   private final MetadataCache cache;
   private final ConfigDescriber describer;
   private final AccessControl access;
+  private final Optional<Healer> healer;
 
-  DescribeConfigsHandler(MetadataCache cache, AccessControl access) {
+  DescribeConfigsHandler(MetadataCache cache, AccessControl access, Optional<Healer> healer) {
+    this.healer = healer;
     this.cache = cache;
     this.describer = new ConfigDescriber(cache.configs());
     this.access = access;
@@ -93,7 +99,7 @@ final class DescribeConfigsHandler implements RequestHandler {
       new ConfigAccess(access, request).requireDescribe(key);
       List<DescribeConfigsResourceResult> all = described.get(key);
       if (all == null) {
-        all = configsOf(image, resource).stream().map(config -> config.toResult(query)).toList();
+        all = configsOf(request, image, resource).stream().map(config -> config.toResult(query)).toList();
         if (described.size() < MAX_REMEMBERED) {
           described.put(key, all);
         }
@@ -109,11 +115,11 @@ final class DescribeConfigsHandler implements RequestHandler {
     }
   }
 
-  private List<DescribedConfig> configsOf(MetadataImage image, DescribeConfigsResource resource) {
+  private List<DescribedConfig> configsOf(Request request, MetadataImage image, DescribeConfigsResource resource) {
     String name = resource.resourceName();
     return switch (ConfigResource.Type.forId(resource.resourceType())) {
       case TOPIC -> ofTopic(image, name);
-      case BROKER -> ofBroker(image, name);
+      case BROKER -> ofBroker(request, image, name);
       case GROUP -> ofGroup(image, name);
       case CLIENT_METRICS -> ofClientMetrics(image, name);
       case BROKER_LOGGER -> ofLoggers(name);
@@ -163,12 +169,27 @@ final class DescribeConfigsHandler implements RequestHandler {
     return describer.clientMetrics(image.configs(), name);
   }
 
-  private List<DescribedConfig> ofBroker(MetadataImage image, String name) {
+  private List<DescribedConfig> ofBroker(Request request, MetadataImage image, String name) {
     if (name.isEmpty()) {
       return describer.allBrokers(image.configs());
     }
     checkId(name, " or empty string");
-    return describer.thisBroker(image.configs());
+    List<DescribedConfig> all = new ArrayList<>(describer.thisBroker(image.configs()));
+    if (healer.isPresent()) {
+      List<Healer.Unavailable> replicas = healer.get().unavailable();
+      all.add(state(UnavailableConfigs.COUNT, Integer.toString(replicas.size())));
+      for (Healer.Unavailable one : replicas) {
+        if (access.allowsQuietly(request, Permission.DESCRIBE_TOPIC, one.partition().topic())) {
+          all.add(state(UnavailableConfigs.name(one.partition()), UnavailableConfigs.value(one)));
+        }
+      }
+    }
+    return all;
+  }
+
+  /** It has the source of a default, so that tools do not copy it to another broker. */
+  private static DescribedConfig state(String name, String value) {
+    return new DescribedConfig(name, ConfigDef.Type.STRING, null, value, List.of(), true);
   }
 
   private List<DescribedConfig> ofLoggers(String name) {

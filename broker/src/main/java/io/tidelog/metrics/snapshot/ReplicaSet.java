@@ -1,5 +1,6 @@
 package io.tidelog.metrics.snapshot;
 
+import io.tidelog.replica.Healer;
 import io.tidelog.config.ConfigLookup;
 import io.tidelog.replica.FollowerReplica;
 import io.tidelog.replica.MetadataCache;
@@ -20,6 +21,7 @@ import org.apache.kafka.metadata.Replicas;
  * @param removing those that a reassignment removes
  * @param minIsr min.insync.replicas, but at most the number of replicas
  * @param stallReason why this broker's replica cannot be fetched; null if it can or is no follower
+ * @param unavailable what this broker's replica lacks and cannot restore; null if nothing
  */
 public record ReplicaSet(
     int partition,
@@ -30,7 +32,7 @@ public record ReplicaSet(
     List<Integer> adding,
     List<Integer> removing,
     int minIsr,
-    String stallReason) {
+    String stallReason, Healer.Unavailable unavailable) {
 
   /** The partitions of a topic, by index; empty on a single node. */
   public static List<ReplicaSet> of(MetadataCache cache, Topic topic) {
@@ -59,7 +61,7 @@ public record ReplicaSet(
         Replicas.toList(state.addingReplicas),
         Replicas.toList(state.removingReplicas),
         Math.min(minIsr, state.replicas.length),
-        partition instanceof FollowerReplica following ? following.follower().stallReason() : null);
+        partition instanceof FollowerReplica following ? following.follower().stallReason() : null, Healer.unavailableIn(partition).orElse(null));
   }
 
   public boolean isOffline() {

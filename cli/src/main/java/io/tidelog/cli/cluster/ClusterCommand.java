@@ -18,6 +18,7 @@ public final class ClusterCommand {
     return new CommandLine(new ClusterCommand())
         .addSubcommand(new ClusterDescribeCommand(streams))
         .addSubcommand(new RebalanceCommand(streams))
-        .addSubcommand(new DrainCommand(streams));
+        .addSubcommand(new DrainCommand(streams))
+.addSubcommand(new GiveUpCommand(streams));
   }
 }

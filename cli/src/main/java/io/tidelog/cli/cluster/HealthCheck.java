@@ -1,5 +1,6 @@
 package io.tidelog.cli.cluster;
 
+import org.apache.kafka.clients.admin.Config;
 import io.tidelog.cli.terminal.Row;
 import java.util.ArrayList;
 import java.util.List;
@@ -47,6 +48,38 @@ record HealthCheck(String name, Status status, String detail) {
       checks.add(
           new HealthCheck(
               "disk", Status.SKIPPED, "not authorized to describe the data directories"));
+    }
+    return checks;
+  }
+
+  /**
+   * Checks for offsets that no reachable replica has. Only nodes of a cluster report those.
+   *
+   * @param configs of each broker that the user may describe
+   */
+  static List<HealthCheck> offsets(ClusterState cluster, Map<Integer, Config> configs) {
+    if (configs.isEmpty() && cluster.allBrokers().size() > 1) {
+      return List.of(
+          new HealthCheck("offsets", Status.SKIPPED, "not authorized to describe broker configs"));
+    }
+    List<HealthCheck> checks = new ArrayList<>();
+    configs.forEach(
+        (id, found) -> {
+          for (UnavailableReplica replica : UnavailableReplica.in(id, found)) {
+            // Consumers read from the leader.
+            Status status = replica.offsets().isLeader() ? Status.FAILED : Status.WARNING;
+            checks.add(
+                new HealthCheck("offsets", status, "broker " + id + ": " + replica.offsets().message()));
+          }
+        });
+    long reporting = configs.values().stream().filter(UnavailableReplica::areReportedIn).count();
+    if (checks.isEmpty() && reporting > 0) {
+      checks.add(
+          new HealthCheck(
+              "offsets",
+              Status.OK,
+              "none unavailable; %d of %d brokers report them"
+                  .formatted(reporting, cluster.brokers().size())));
     }
     return checks;
   }

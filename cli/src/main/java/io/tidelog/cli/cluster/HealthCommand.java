@@ -1,5 +1,8 @@
 package io.tidelog.cli.cluster;
 
+import java.util.TreeMap;
+import java.util.ArrayList;
+import org.apache.kafka.clients.admin.Config;
 import io.tidelog.cli.client.BrokerAdmin;
 import io.tidelog.cli.client.BrokerOptions;
 import io.tidelog.cli.client.OutputOptions;
@@ -24,7 +27,7 @@ import picocli.CommandLine.Mixin;
     description = {
       "Check that the broker responds, all partitions have a leader, and the disks have free space.",
       "",
-      "The exit code is 0 if no check failed, 1 if one did, and 3 if the broker cannot be reached. It writes no records.",
+      "In a cluster it also fails if a leader lacks offsets that no reachable replica has. The exit code is 0 if no check failed, 1 if one did, and 3 if the broker cannot be reached. It writes no records.",
       ""
     },
     footer = {"", "Example:", "  tidelog health --timeout 5"})
@@ -45,10 +48,13 @@ public final class HealthCommand implements Callable<Integer> {
     try (BrokerAdmin admin = BrokerAdmin.open(broker)) {
       ClusterState cluster = ClusterState.read(admin);
       Map<Integer, Long> reserves = new HashMap<>();
-      cluster
-          .brokers()
-          .forEach(node -> reserve(admin, node).ifPresent(bytes -> reserves.put(node.id(), bytes)));
-      checks = HealthCheck.of(cluster, reserves);
+      Map<Integer, Config> configs = new TreeMap<>();
+      for (Node node : cluster.brokers()) {
+        configs(admin, node).ifPresent(found -> configs.put(node.id(), found));
+      }
+      configs.forEach((id, found) -> reserve(found).ifPresent(bytes -> reserves.put(id, bytes)));
+      checks = new ArrayList<>(HealthCheck.of(cluster, reserves));
+      checks.addAll(HealthCheck.offsets(cluster, configs));
     } catch (CommandException failure) {
       // A monitor that parses the output gets a row in this case too.
       if (output.isJson() && failure.exitCode() != ExitCode.USAGE) {
@@ -64,14 +70,17 @@ public final class HealthCommand implements Callable<Integer> {
         : ExitCode.OK;
   }
 
-  /** The configured disk reserve. Kafka has none. */
-  private static Optional<Long> reserve(BrokerAdmin admin, Node node) {
+  private static Optional<Config> configs(BrokerAdmin admin, Node node) {
     ConfigResource resource = new ConfigResource(ConfigResource.Type.BROKER, node.idString());
     return admin
         .awaitIfAuthorized(
             "the configs of broker " + node.id() + " could not be described",
-            admin.admin().describeConfigs(List.of(resource)).values().get(resource))
-        .map(config -> config.get("tidelog.reserved.disk.bytes"))
+            admin.admin().describeConfigs(List.of(resource)).values().get(resource));
+  }
+
+  /** The configured disk reserve. Kafka has none. */
+  private static Optional<Long> reserve(Config configs) {
+    return Optional.ofNullable(configs.get("tidelog.reserved.disk.bytes"))
         .filter(entry -> !entry.isDefault())
         .map(ConfigEntry::value)
         .map(String::strip)

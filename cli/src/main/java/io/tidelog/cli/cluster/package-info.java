@@ -4,7 +4,7 @@
  *
  * <p>Start reading at: {@link io.tidelog.cli.cluster.HealthCommand}.
  *
- * <p>Uses: cli.client, cli.terminal, Kafka's clients, picocli.
+ * <p>Uses: cli.client, cli.terminal, replica, log, producer, checkpoint, Kafka's clients, picocli.
  *
  * <p>Threads: the main thread.
  */

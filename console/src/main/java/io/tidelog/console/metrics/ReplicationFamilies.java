@@ -1,5 +1,6 @@
 package io.tidelog.console.metrics;
 
+import io.tidelog.replica.Healer.Unavailable;
 import io.tidelog.console.metrics.Exposition.Row;
 import io.tidelog.metrics.snapshot.ReplicaSet;
 import io.tidelog.metrics.snapshot.ReplicationStats;
@@ -51,6 +52,21 @@ final class ReplicationFamilies {
         "kafka_server_replicafetchermanager_failedpartitionscount",
         "Followers on this broker whose fetches keep failing. The log and the console give the reason.",
         (double) stats.stalled());
+    out.gauge(
+        "tidelog_unavailable_replicas",
+        "Replicas on this broker with offsets that no reachable replica has.",
+        (double) stats.unavailable().size());
+    out.gauge(
+        "tidelog_partition_unavailable_offsets",
+        "Offsets that no reachable replica has; 0 if their number is unknown. Only affected replicas have a sample. `tidelog cluster give-up` accepts the loss.",
+        Exposition.rows(
+            stats.unavailable(),
+            one -> labels(one.partition().topic(), one.partition().partition())),
+        Unavailable::count);
+    out.counter(
+        "tidelog_given_up_offsets_total",
+        "Offsets that this broker gave up, without those that it copied from a leader as given up.",
+        (double) stats.givenUpOffsets());
   }
 
   private static void writePartitions(Exposition out, List<Row<ReplicaSet>> led)

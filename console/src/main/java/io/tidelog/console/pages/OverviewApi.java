@@ -28,7 +28,7 @@ final class OverviewApi {
       long sizeBytes,
       List<TopicRow> largestTopics,
       List<String> warnings,
-      boolean mayDescribeCluster) {}
+      boolean mayDescribeCluster, List<UnavailableOffsets> unavailable) {}
 
   /** Without a broker, a size costs far less than the offsets of a {@link TopicRow}. */
   private record Sized(TopicData topic, long bytes) {
@@ -75,6 +75,11 @@ final class OverviewApi {
             .map(sized -> TopicRow.of(sized.topic))
             .toList(),
         identity.warnings(),
-        call.user().may(Permission.DESCRIBE_CLUSTER));
+        call.user().may(Permission.DESCRIBE_CLUSTER),
+        all.stream()
+            .flatMap(sized -> sized.topic.replicaSets().stream())
+            .filter(set -> set.unavailable() != null)
+            .map(set -> UnavailableOffsets.of(set.unavailable()))
+            .toList());
   }
 }

@@ -12,6 +12,7 @@ import java.util.Map;
  * @param state the worst that applies: offline, under-min-isr, under-replicated, reassigning, ok
  * @param replicas the preferred leader first
  * @param stallReason why this broker's replica cannot be fetched, or null
+ * @param unavailable what this broker's replica lacks and cannot restore, or null
  */
 record Replication(
     Integer leader,
@@ -19,7 +20,7 @@ record Replication(
     int minIsr,
     String state,
     List<Replica> replicas,
-    String stallReason) {
+    String stallReason, UnavailableOffsets unavailable) {
   static final String OK = "ok";
 
   /**
@@ -53,7 +54,7 @@ record Replication(
                         ends.get(id),
                         lag(leaderEnd, ends.get(id))))
             .toList(),
-        set.stallReason());
+        set.stallReason(), set.unavailable() == null ? null : UnavailableOffsets.of(set.unavailable()));
   }
 
   /** The offsets are not read at the same moment, so a follower may seem to be ahead. */

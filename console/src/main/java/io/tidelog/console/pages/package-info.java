@@ -5,7 +5,7 @@
  * <p>Start reading at: {@link io.tidelog.console.pages.Pages}.
  *
  * <p>Uses: console.records, console.backend, console.http, broker, replica, store, metrics,
- * metrics.snapshot, security.acl, inspect, log, Kafka's records.
+ * metrics.snapshot, security.acl, inspect, log, producer, checkpoint, Kafka's records.
  *
  * <p>Threads: the console's request threads. One of the broker's background threads samples the
  * traffic.

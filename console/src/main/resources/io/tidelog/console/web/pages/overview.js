@@ -24,11 +24,12 @@ import {
 } from '../kit/index.js'
 import { TopicLink } from './links.js'
 import { usePolling } from './lists.js'
+import { UnavailableNotice } from './replicas.js'
 
 /**
  * @typedef {import('./types.js').TopicRow} TopicRow
  * @typedef {{clusterId: string | null, nodeId: number | null, topics: number, partitions: number, sizeBytes: number,
- *   largestTopics: TopicRow[], warnings: string[]}} Totals
+ *   largestTopics: TopicRow[], warnings: string[], unavailable: import('./types.js').Unavailable[]}} Totals
  * @typedef {{time: number, bytesIn: number, bytesOut: number, recordsIn: number, produceRequests: number,
  *   fetchRequests: number, otherRequests: number, produceP50: number | null, produceP99: number | null}} Sample
  * @typedef {{name: string, requests: number, errors: number, p50: number | null, p99: number | null}} ApiRow
@@ -76,6 +77,7 @@ export function Overview() {
     <${Async} of=${totals}>
       ${(/** @type {Totals & {mayDescribeCluster: boolean}} */ data) => html`<div class="stack">
         ${data.warnings.map((warning) => html`<${Notice} tone="warn">${warning}<//>`)}
+        ${data.unavailable.map((one) => html`<${UnavailableNotice} of=${one} />`)}
         ${state && !state.ready && html`<${Notice} tone="bad" title="The broker is not ready">${state.status}<//>`}
         <${Stats}>
           <${Stat} label="Topics" value=${formatCount(data.topics)} />

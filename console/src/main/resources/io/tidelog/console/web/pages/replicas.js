@@ -1,6 +1,6 @@
 // The replicas of a partition in a cluster.
 
-import { Badge, Card, formatCount, html, Table, useSession } from '../kit/index.js'
+import { Badge, Card, formatCount, html, Notice, Table, useSession } from '../kit/index.js'
 import { formatOffset } from './lists.js'
 
 /**
@@ -18,8 +18,15 @@ const STATES = {
 
 /** Nothing for a partition that is fine. @param {{of: Replication | null}} props */
 export function ReplicationBadge({ of }) {
+  if (of?.unavailable) return html`<${Badge} tone="bad">offsets unavailable<//>`
   const state = of && STATES[of.state]
   return state && html`<${Badge} tone=${state[0]}>${state[1]}<//>`
+}
+
+/** @param {{of: import('./types.js').Unavailable}} props */
+export function UnavailableNotice({ of }) {
+  const parts = of.message.split('`').map((part, index) => (index % 2 ? html`<code>${part}</code>` : part))
+  return html`<${Notice} tone="bad" title="Offsets are unavailable">${parts}<//>`
 }
 
 /** @param {Replica[]} replicas */
@@ -44,7 +51,7 @@ export const LAG_COLUMN = { title: 'Follower lag', numeric: true, wide: true, ce
 /** @param {{replication: Replication}} props */
 export function ReplicasCard({ replication }) {
   const { nodeId } = useSession()
-  const { leader, leaderEpoch, minIsr, replicas, stallReason } = replication
+  const { leader, leaderEpoch, minIsr, replicas, stallReason, unavailable } = replication
   /** @type {import('../kit/index.js').Column<Replica>[]} */
   const columns = [
     { title: 'Broker', cell: (row) => html`${row.broker} ${row.broker === nodeId && html`<span class="muted small">this node</span>`}` },
@@ -61,7 +68,8 @@ export function ReplicasCard({ replication }) {
     { title: 'Log end offset', numeric: true, wide: true, cell: (row) => formatOffset(row.logEndOffset) },
     { title: 'Lag', numeric: true, cell: (row) => (row.broker === leader ? '' : formatCount(row.lag)) }
   ]
-  return html`<${Card} title="Replicas" flush actions=${html`<${ReplicationBadge} of=${replication} />`}
+  return html`${unavailable && html`<${UnavailableNotice} of=${unavailable} />`}
+  <${Card} title="Replicas" flush actions=${html`<${ReplicationBadge} of=${replication} />`}
     subtitle=${`Leader epoch ${leaderEpoch}. Produce with acks=all needs ${minIsr} in sync. Lag counts offsets behind the leader's log.`}>
     <${Table} label="Replicas" rows=${replicas} rowKey="broker" columns=${columns} />
   <//>`

@@ -9,7 +9,8 @@
  * @typedef {{broker: number, inSync: boolean, fenced: boolean, move: string | null, logEndOffset: Long | null,
  *   lag: Long | null}} Replica
  * @typedef {{leader: number | null, leaderEpoch: number, minIsr: number, state: string, replicas: Replica[],
- *   stallReason: string | null}} Replication
+ *   stallReason: string | null, unavailable: Unavailable | null}} Replication
+ * @typedef {{topic: string, partition: number, message: string}} Unavailable
  * @typedef {{name: string, value: string | null, source: string, type: string, sensitive: boolean,
  *   documentation: string | null}} Config
  * @typedef {{topic: string, partitions: number[]}} TopicPartitions

@@ -1,0 +1,225 @@
+package io.tidelog.cli.cluster;
+
+import io.tidelog.cli.client.BrokerAdmin;
+import io.tidelog.cli.client.BrokerOptions;
+import io.tidelog.cli.client.ExecuteOption;
+import io.tidelog.cli.client.OutputOptions;
+import io.tidelog.cli.client.Partitions;
+import io.tidelog.cli.terminal.CommandException;
+import io.tidelog.cli.terminal.ExitCode;
+import io.tidelog.cli.terminal.Output;
+import io.tidelog.cli.terminal.Row;
+import io.tidelog.cli.terminal.Streams;
+import io.tidelog.log.LostRanges;
+import io.tidelog.producer.OffsetRange;
+import io.tidelog.replica.Healer.Unavailable;
+import io.tidelog.replica.UnavailableConfigs;
+import java.util.ArrayList;
+import java.util.Comparator;
+import java.util.List;
+import java.util.Map;
+import java.util.concurrent.Callable;
+import java.util.concurrent.ExecutionException;
+import org.apache.kafka.clients.admin.AlterConfigOp;
+import org.apache.kafka.clients.admin.Config;
+import org.apache.kafka.clients.admin.ConfigEntry;
+import org.apache.kafka.common.Node;
+import org.apache.kafka.common.TopicPartitionInfo;
+import org.apache.kafka.common.config.ConfigResource;
+import picocli.CommandLine.Command;
+import picocli.CommandLine.Mixin;
+import picocli.CommandLine.Option;
+import picocli.CommandLine.Parameters;
+
+/** {@code tidelog cluster give-up}. */
+@Command(
+    name = "give-up",
+    description = {
+      "Accept the loss of offsets that no reachable replica has.",
+      "",
+      "Consumers fail at such offsets until they are restored or given up. Giving up cannot be undone, so first start the brokers that may have them. Without --execute it only prints the offsets.",
+      "",
+      "It needs Describe on the topic and DescribeConfigs on the cluster, and --execute needs Alter on the cluster.",
+      ""
+    },
+    footer = {
+      "",
+      "Examples:",
+      "  tidelog cluster give-up orders --partition 0",
+      "  tidelog cluster give-up orders --partition 0 --execute"
+    })
+final class GiveUpCommand implements Callable<Integer> {
+  private final Streams streams;
+
+  @Parameters(paramLabel = "TOPIC", description = "The topic.")
+  private String topic;
+
+  @Option(names = "--partition", paramLabel = "N", required = true, description = "The partition.")
+  private int partition;
+
+  @Mixin private ExecuteOption execute;
+  @Mixin private OutputOptions format;
+  @Mixin private BrokerOptions broker;
+
+  GiveUpCommand(Streams streams) {
+    this.streams = streams;
+  }
+
+  @Override
+  public Integer call() throws InterruptedException {
+    Output output = format.open(streams);
+    try (BrokerAdmin admin = BrokerAdmin.open(broker)) {
+      List<UnavailableReplica> plan = plan(admin);
+      if (plan.isEmpty()) {
+        output.note(
+            "No running replica of %s reports unavailable offsets. Nothing was changed."
+                .formatted(name()));
+        return ExitCode.OK;
+      }
+      List<Row> rows = new ArrayList<>();
+      try {
+        for (UnavailableReplica replica : plan) {
+          List<OffsetRange> ranges = replica.offsets().ranges();
+          List<OffsetRange> givenUp = execute.isSet() ? giveUp(admin, replica) : ranges;
+          givenUp.forEach(range -> rows.add(row(replica, range, execute.status())));
+          without(ranges, givenUp).forEach(range -> rows.add(row(replica, range, "restored")));
+        }
+      } finally {
+        output.table(rows);
+      }
+      explain(output, plan);
+      execute.noteDryRun(output, "give up these offsets");
+    }
+    return ExitCode.OK;
+  }
+
+  /** The leader's ranges, which followers copy, and then those that only followers lack. */
+  private List<UnavailableReplica> plan(BrokerAdmin admin) {
+    List<UnavailableReplica> plan = new ArrayList<>();
+    List<OffsetRange> ofLeader = List.of();
+    for (UnavailableReplica replica : reported(admin)) {
+      Unavailable all = replica.offsets();
+      List<OffsetRange> own = without(all.ranges(), ofLeader);
+      if (!own.isEmpty()) {
+        plan.add(
+            new UnavailableReplica(
+                replica.broker(),
+                new Unavailable(all.partition(), all.isLeader(), own, all.silent())));
+      }
+      ofLeader = all.isLeader() ? all.ranges() : ofLeader;
+    }
+    return plan;
+  }
+
+  /** What the running replicas report, the leader first. */
+  private List<UnavailableReplica> reported(BrokerAdmin admin) {
+    Partitions lookup = new Partitions(admin);
+    int index = lookup.of(topic, List.of(partition)).get(0).partition();
+    TopicPartitionInfo info = lookup.describe(topic).partitions().get(index);
+    List<Integer> running =
+        admin
+            .await("the cluster could not be described", admin.admin().describeCluster().nodes())
+            .stream()
+            .map(Node::id)
+            .filter(id -> info.replicas().stream().anyMatch(replica -> replica.id() == id))
+            .sorted()
+            .toList();
+    if (running.isEmpty()) {
+      throw CommandException.failed("no broker with a replica of " + name() + " is running");
+    }
+    List<UnavailableReplica> found = new ArrayList<>();
+    for (int id : running) {
+      Config configs =
+          admin.await(
+              "the replicas of broker " + id + " could not be described",
+              admin.admin().describeConfigs(List.of(resource(id))).values().get(resource(id)));
+      boolean leads = info.leader() != null && info.leader().id() == id;
+      if (leads && !UnavailableReplica.areReportedIn(configs)) {
+        throw CommandException.failed(
+            "broker %d, the leader of %s, cannot give up offsets: it is a single node, Kafka or an earlier version of Tidelog. Nothing was changed. Stop a single node and run `tidelog repair`"
+                .formatted(id, name()));
+      }
+      UnavailableReplica.in(id, configs).stream()
+          .filter(replica -> replica.offsets().partition().toString().equals(name()))
+          .forEach(found::add);
+    }
+    found.sort(Comparator.comparing(replica -> !replica.offsets().isLeader()));
+    return found;
+  }
+
+  /** Returns what was given up; the rest was restored at the last attempt. */
+  private List<OffsetRange> giveUp(BrokerAdmin admin, UnavailableReplica replica)
+      throws InterruptedException {
+    Unavailable offsets = replica.offsets();
+    ConfigEntry entry =
+        new ConfigEntry(
+            UnavailableConfigs.name(offsets.partition()),
+            UnavailableConfigs.format(offsets.ranges()));
+    List<AlterConfigOp> subtract = List.of(new AlterConfigOp(entry, AlterConfigOp.OpType.SUBTRACT));
+    try {
+      admin.admin().incrementalAlterConfigs(Map.of(resource(replica.broker()), subtract)).all().get();
+      return offsets.ranges();
+    } catch (ExecutionException e) {
+      String message = String.valueOf(e.getCause().getMessage());
+      if (message.startsWith(UnavailableConfigs.PARTLY)) {
+        return UnavailableConfigs.parseRanges(
+            message.substring(UnavailableConfigs.PARTLY.length()));
+      }
+      throw broker.failure(
+          "broker %d did not confirm giving up offsets %s".formatted(replica.broker(), entry.value()),
+          e.getCause());
+    }
+  }
+
+  private Row row(UnavailableReplica replica, OffsetRange range, String status) {
+    Row row =
+        Row.of("range")
+            .with("topic", topic)
+            .with("partition", partition)
+            .with("broker", replica.broker())
+            .with("role", replica.offsets().isLeader() ? "leader" : "follower")
+            .with("firstOffset", range.start());
+    if (range.end() == Long.MAX_VALUE) {
+      row.with("endUnknown", true);
+    } else {
+      row.with("lastOffset", range.end() - 1).with("offsets", range.end() - range.start());
+    }
+    return row.with("silentBrokers", replica.offsets().silent()).with("status", status);
+  }
+
+  private void explain(Output output, List<UnavailableReplica> plan) {
+    List<Unavailable> all = plan.stream().map(UnavailableReplica::offsets).toList();
+    List<Integer> silent =
+        all.stream().flatMap(one -> one.silent().stream()).distinct().sorted().toList();
+    if (!execute.isSet()) {
+      output.note(
+          silent.isEmpty()
+              ? "No other replica can supply these offsets."
+              : "The brokers %s did not respond and may still have these offsets. Start them first if you can."
+                  .formatted(silent));
+    }
+    output.note(
+        all.stream().anyMatch(Unavailable::isEndUnknown)
+            ? "The elected replica then leads without the silent brokers. Any later records that they have are truncated when they return, and their offsets are reused. Run this command again afterwards, because earlier offsets may be unavailable too."
+            : "Consumers skip offsets that are given up. If those held a tombstone of a compacted topic, the deleted key can come back.");
+    if (all.stream().anyMatch(one -> one.ranges().size() == UnavailableConfigs.MAX_RANGES)) {
+      output.note("There may be more ranges. Run this command again afterwards.");
+    }
+  }
+
+  private static List<OffsetRange> without(List<OffsetRange> ranges, List<OffsetRange> others) {
+    List<OffsetRange> left = ranges;
+    for (OffsetRange other : others) {
+      left = LostRanges.without(left, other.start(), other.end());
+    }
+    return left;
+  }
+
+  private static ConfigResource resource(int brokerId) {
+    return new ConfigResource(ConfigResource.Type.BROKER, Integer.toString(brokerId));
+  }
+
+  private String name() {
+    return topic + "-" + partition;
+  }
+}
