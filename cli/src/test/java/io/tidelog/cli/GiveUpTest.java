@@ -63,10 +63,11 @@ class GiveUpTest {
   void a_range_that_all_replicas_lack_is_shown_until_an_operator_gives_it_up() throws Exception {
     port = Ports.firstOfFree(4);
     writeAndLoseTwoSegments();
+    offlineToolsSayThatThisIsAReplica();
     try (Broker leader = Broker.start(settings(1));
         Console console = Console.start(leader.internals(), new ConsoleSettings(settings(1)));
         Admin admin = Admin.create(client("admin"))) {
-      eventually(() -> assertThat(giveUp("admin").out()).contains(RANGE, "silentBrokers=2"));
+      eventually(() -> assertThat(giveUp("admin").out()).contains(RANGE, "silentBrokers=[2]"));
       try (Broker follower = Broker.start(settings(2))) {
         eventually(() -> assertThat(giveUp("admin").err()).contains("No other replica"));
         isShown(console);
@@ -88,6 +89,7 @@ class GiveUpTest {
         assertThat(giveUp("admin", "--execute").err()).contains("Nothing was changed");
       }
     }
+    offlineToolsNameWhatWasGivenUp();
   }
 
   @Test
@@ -117,11 +119,17 @@ class GiveUpTest {
             new KafkaProducer<>(client("admin"), new StringSerializer(), new StringSerializer())) {
       NewTopic topic =
           new NewTopic("orders", Map.of(0, List.of(1, 2)))
-              .configs(Map.of("internal.segment.bytes", "600", "min.insync.replicas", "2"));
+              .configs(Map.of("internal.segment.bytes", "600"));
       admin.createTopics(List.of(topic)).all().get();
       eventually(() -> assertThat(second.internals().node().cache().find("orders")).isPresent());
       for (int i = 0; i < 6; i++) {
         producer.send(new ProducerRecord<>("orders", "x".repeat(400))).get();
+      }
+    }
+    Files.createDirectories(intact());
+    try (Stream<Path> files = Files.list(data(1).resolve("orders-0"))) {
+      for (Path file : files.toList()) {
+        Files.copy(file, intact().resolve(file.getFileName()));
       }
     }
     for (int id : List.of(1, 2)) {
@@ -129,6 +137,42 @@ class GiveUpTest {
         Files.delete(SegmentFiles.path(data(id).resolve("orders-0"), base, SegmentFiles.LOG));
       }
     }
+  }
+
+  private Path intact() {
+    return directory.resolve("copy/orders-0");
+  }
+
+  private void offlineToolsSayThatThisIsAReplica() {
+    assertThat(CommandRun.of("verify", data(1).toString()).out())
+        .contains("this is a replica", "tidelog cluster give-up")
+        .doesNotContain("tidelog repair to accept");
+    assertThat(CommandRun.of("repair", data(1).toString()).err()).contains("this is a replica");
+    onlyNode1IsIncomplete();
+  }
+
+  private void offlineToolsNameWhatWasGivenUp() throws IOException {
+    Path replica = data(1).resolve("orders-0");
+    assertThat(CommandRun.of("explain", "offset", "orders-0", "3", "--dir", data(1).toString()).out())
+        .contains("givenUp", "was given up");
+    List<String> dump = new ArrayList<>(List.of("dump"));
+    try (Stream<Path> files = Files.list(replica)) {
+      files.map(Path::toString).filter(name -> name.endsWith(".log")).forEach(dump::add);
+    }
+    assertThat(CommandRun.of(dump.toArray(String[]::new)).lines())
+        .filteredOn(line -> line.contains("givenUp"))
+        .singleElement()
+        .asString()
+        .contains("baseOffset=2 lastOffset=3");
+    onlyNode1IsIncomplete();
+  }
+
+  private void onlyNode1IsIncomplete() {
+    assertThat(CommandRun.of("verify", "--replicas", data(1).toString(), intact().toString()).lines())
+        .filteredOn(line -> line.startsWith("DAMAGE replica"))
+        .singleElement()
+        .asString()
+        .startsWith("DAMAGE replica-incomplete " + data(1));
   }
 
   private void isShown(Console console) throws Exception {
@@ -217,7 +261,7 @@ class GiveUpTest {
   }
 
   private static void eventually(ThrowingRunnable assertion) {
-    await().atMost(Duration.ofMinutes(1)).untilAsserted(assertion);
+    await().atMost(Duration.ofSeconds(30)).untilAsserted(assertion);
   }
 
   private String address(int number) {

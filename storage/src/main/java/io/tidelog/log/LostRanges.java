@@ -78,7 +78,7 @@ public final class LostRanges {
   }
 
   /** Durably records a range as missing, before the log lacks it. */
-  synchronized void willMiss(long from, long to) throws IOException {
+  public synchronized void willMiss(long from, long to) throws IOException {
     List<OffsetRange> next = with(missing, List.of(new OffsetRange(from, to)));
     write(LostOffsets.missing(disk, directory), next);
     set(next, accepted);

@@ -167,17 +167,30 @@ final class DerivedFilesRepair {
         "create an empty segment at offset %d, so that lost offsets are not reused"
             .formatted(lost.end()),
         lost.start() < lost.end() ? List.of(lost) : List.of(),
-        quarantine -> {
-          target.disk().createDirectories(target.folder());
-          target.disk().syncDirectory(target.folder().getParent());
-          Segment segment = Segment.create(target.setting(), lost.end());
-          try {
-            segment.syncLog();
-            segment.syncIndexes();
-            target.disk().syncDirectory(target.folder());
-          } finally {
-            segment.unpin();
-          }
-        });
+        quarantine -> createEmpty(lost.end()));
+  }
+
+  /** Keeps the log start offset of a replica whose first segments are lost. */
+  RepairStep keepStart(OffsetRange lost) {
+    return new RepairStep(
+        Kind.SETTLE_START,
+        target.path(lost.start(), SegmentFiles.LOG),
+        "create an empty segment at offset %d, so that lost offsets do not count as deleted"
+            .formatted(lost.start()),
+        List.of(lost),
+        quarantine -> createEmpty(lost.start()));
+  }
+
+  private void createEmpty(long baseOffset) throws IOException {
+    target.disk().createDirectories(target.folder());
+    target.disk().syncDirectory(target.folder().getParent());
+    Segment segment = Segment.create(target.setting(), baseOffset);
+    try {
+      segment.syncLog();
+      segment.syncIndexes();
+      target.disk().syncDirectory(target.folder());
+    } finally {
+      segment.unpin();
+    }
   }
 }

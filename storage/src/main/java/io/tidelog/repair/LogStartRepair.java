@@ -1,5 +1,6 @@
 package io.tidelog.repair;
 
+import io.tidelog.checkpoint.TopicPartition;
 import io.tidelog.checkpoint.LeaderEpochCheckpoint;
 import io.tidelog.checkpoint.OffsetCheckpoint;
 import io.tidelog.checkpoint.OffsetCheckpoint.Kind;
@@ -28,6 +29,11 @@ final class LogStartRepair {
     HeardStart heard = checkpoints.logStart(target);
     if (heard.ruling() == Ruling.AGREED && !heard.lacksLogs()) {
       return Optional.empty();
+    }
+    if (heard.lacksLogs() && checkpoints.hasReplicas() && !target.partition().equals(TopicPartition.METADATA)) {
+      // A higher log start offset would make the other replicas delete their copies.
+      OffsetRange lost = new OffsetRange(heard.missingFrom(), heard.firstLog());
+      return Optional.of(new DerivedFilesRepair(target).keepStart(lost));
     }
     Work epochs = new DerivedFilesRepair(target).epochs(heard.start()).work();
     return Optional.of(

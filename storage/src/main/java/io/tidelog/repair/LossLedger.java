@@ -40,7 +40,7 @@ final class LossLedger {
     return lost;
   }
 
-  private static Path partitionOf(Path file) {
+  static Path partitionOf(Path file) {
     return PartitionFolder.parse(String.valueOf(file.getFileName())).isPresent()
         ? file
         : file.getParent();

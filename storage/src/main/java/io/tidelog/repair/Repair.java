@@ -1,5 +1,6 @@
 package io.tidelog.repair;
 
+import io.tidelog.checkpoint.MetaProperties;
 import io.tidelog.disk.Disk;
 import io.tidelog.disk.DiskLock;
 import io.tidelog.disk.DiskLockedException;
@@ -159,10 +160,14 @@ public final class Repair {
     try (lock) {
       Disk locked = new LockHolderDisk(disk, lockFile);
       Quarantine copies = Quarantine.next(locked, directory, quarantine);
+      boolean hasReplicas = MetaProperties.isInCluster(locked, directory);
       return runRounds(
           planner(locked),
           step -> {
             listener.accept(step);
+            if (hasReplicas) {
+              new ReplicaLosses(locked, directory).recordBefore(step);
+            }
             step.work().run(copies);
           });
     }

@@ -325,7 +325,11 @@ public enum FindingKind {
   REPLICAS_DIFFER(
       Severity.DAMAGE,
       "two replicas of a partition have different batches below their high watermarks",
-      "stop the broker with the wrong replica, move its partition directory away, and start it, so that it copies the leader");
+      "this finding does not say which one is wrong, so keep both; resolve their other findings first, then compare them with tidelog dump"),
+  REPLICA_INCOMPLETE(
+      Severity.DAMAGE,
+      "this replica lacks offsets that another replica has",
+      "keep the other replica, and start both nodes: this one fetches a missing range again. It does not fetch offsets that were given up; for those, move this partition directory away while its node is stopped, but only if the other replica leads and has no finding");
 
   private final Severity severity;
   private final String meaning;

@@ -1,5 +1,8 @@
 package io.tidelog.verify;
 
+import io.tidelog.log.Filler;
+import io.tidelog.checkpoint.LostOffsets;
+import io.tidelog.checkpoint.LostRange;
 import io.tidelog.checkpoint.MalformedFileException;
 import io.tidelog.checkpoint.OffsetCheckpoint.Kind;
 import io.tidelog.checkpoint.PartitionFolder;
@@ -32,7 +35,7 @@ import java.util.TreeMap;
  * <p>It compares batch headers with their CRCs. {@link Verifier} checks that the contents match
  * them.
  *
- * @param findings the first difference of each pair of replicas
+ * @param findings for each pair of replicas, the first batch that each lacks, and the first conflict
  * @param partitions how many partitions have more than one replica in the directories
  * @param batches how many pairs of batches were compared
  */
@@ -116,17 +119,20 @@ public record ReplicaComparison(List<Finding> findings, int partitions, long bat
         if (isLeftFirst || right.batch.nextOffset() <= left.batch.baseOffset()) {
           Batches having = isLeftFirst ? left : right;
           Batches lacking = isLeftFirst ? right : left;
-          if (!lacking.mayHaveGaps) {
-            findings.add(lacking.differsFrom(having));
-            break;
+          if (!lacking.mayHaveGaps || lacking.hasLost(having.batch)) {
+            lacking.reportLackOf(having, findings);
           }
           having.next();
+        } else if (Filler.is(left.batch) || Filler.is(right.batch)) {
+          left.reportLackIfFiller(right, findings);
+          right.reportLackIfFiller(left, findings);
+          (left.batch.nextOffset() <= right.batch.nextOffset() ? left : right).next();
         } else if (isSame(left.batch, right.batch, left.mayHaveGaps || right.mayHaveGaps)) {
           compared++;
           left.next();
           right.next();
         } else {
-          findings.add(right.differsFrom(left));
+          findings.add(right.finding(FindingKind.REPLICAS_DIFFER, left));
           break;
         }
       }
@@ -177,17 +183,47 @@ public record ReplicaComparison(List<Finding> findings, int partitions, long bat
     private final Iterator<Long> bases;
     private DiskFile file;
     private SoundWalk walk;
+    private final List<LostRange> lost = new ArrayList<>();
+    private boolean isIncomplete;
 
     /** Null at the end. */
     private RecordBatch batch;
 
-    Batches(PartitionContext replica, long from, long to) {
+    Batches(PartitionContext replica, long from, long to) throws IOException {
       Long first = replica.files().logs().floor(from);
       this.replica = replica;
       this.mayHaveGaps = replica.compaction() != PartitionContext.Compaction.NEVER;
       this.from = from;
       this.to = to;
       this.bases = replica.files().logs().tailSet(first == null ? from : first, true).iterator();
+      Path folder = replica.files().folder();
+      for (LostOffsets recorded :
+          List.of(new LostOffsets(replica.disk(), folder), LostOffsets.missing(replica.disk(), folder))) {
+        try {
+          lost.addAll(recorded.read());
+        } catch (MalformedFileException provesNothing) {
+          // Gaps are still found in a log that is not compacted.
+        }
+      }
+    }
+
+    /** Whether the replica has recorded that it lost a batch, which compaction did not remove. */
+    boolean hasLost(RecordBatch other) {
+      return lost.stream()
+          .anyMatch(range -> range.start() < other.nextOffset() && other.baseOffset() < range.end());
+    }
+
+    void reportLackIfFiller(Batches having, List<Finding> findings) {
+      if (Filler.is(batch)) {
+        reportLackOf(having, findings);
+      }
+    }
+
+    void reportLackOf(Batches having, List<Finding> findings) {
+      if (!isIncomplete && !Filler.is(having.batch)) {
+        isIncomplete = true;
+        findings.add(finding(FindingKind.REPLICA_INCOMPLETE, having));
+      }
     }
 
     void next() throws IOException {
@@ -215,9 +251,9 @@ public record ReplicaComparison(List<Finding> findings, int partitions, long bat
       return true;
     }
 
-    Finding differsFrom(Batches other) {
+    Finding finding(FindingKind kind, Batches other) {
       return Finding.of(
-              FindingKind.REPLICAS_DIFFER,
+              kind,
               file.path(),
               walk.position(),
               describe(),
@@ -227,6 +263,9 @@ public record ReplicaComparison(List<Finding> findings, int partitions, long bat
     }
 
     private String describe() {
+      if (Filler.is(batch)) {
+        return "offsets %d to %d as given up".formatted(batch.baseOffset(), batch.lastOffset());
+      }
       return "offsets %d to %d of leader epoch %d with CRC %d"
           .formatted(batch.baseOffset(), batch.lastOffset(), batch.leaderEpoch(), batch.crc());
     }

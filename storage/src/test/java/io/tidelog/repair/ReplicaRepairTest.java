@@ -2,6 +2,10 @@ package io.tidelog.repair;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import io.tidelog.verify.TopicCatalog;
+import java.util.List;
+import io.tidelog.checkpoint.LostRange;
+import io.tidelog.checkpoint.LostOffsets;
 import io.tidelog.checkpoint.CleanShutdownMarker;
 import io.tidelog.checkpoint.MetaProperties;
 import io.tidelog.checkpoint.OffsetCheckpoint;
@@ -24,6 +28,8 @@ class ReplicaRepairTest {
   private static final Path DATA = Path.of("/data");
   private static final Path LOG = SegmentFiles.path(DATA.resolve("orders-0"), 0, SegmentFiles.LOG);
 
+  private static final LostRange UNKNOWN_END = new LostRange(Long.MAX_VALUE - 1, Long.MAX_VALUE);
+
   private final SimDisk disk = new SimDisk(1);
   private final OffsetCheckpoint highWatermarks =
       new OffsetCheckpoint(disk, DATA, Kind.HIGH_WATERMARK);
@@ -44,7 +50,11 @@ class ReplicaRepairTest {
   }
 
   private Repair.Plan repair() throws IOException {
-    Repair repair = new Repair(disk, DATA, VerifyOptions.batches());
+    return repair(VerifyOptions.batches());
+  }
+
+  private Repair.Plan repair(VerifyOptions options) throws IOException {
+    Repair repair = new Repair(disk, DATA, options);
     Repair.Plan plan = repair.plan();
     assertThat(plan.steps()).isNotEmpty();
     assertThat(repair.apply(Path.of("/quarantine"), step -> {}).isSound()).isTrue();
@@ -90,5 +100,48 @@ class ReplicaRepairTest {
     assertThat(repair().lostOffsets()).isNotEmpty();
 
     assertThat(highWatermarks.read()).containsEntry(Lab.ORDERS, 2L);
+  }
+
+  @Test
+  void a_repaired_node_registers_as_unclean_and_knows_what_it_lacks() throws IOException {
+    CleanShutdownMarker marker = new CleanShutdownMarker(disk, DATA);
+    marker.write(7);
+    CleanShutdownMarker.ofFsyncMode(disk, DATA).write(7);
+    new Damage(disk).invert(LOG, (int) disk.sizeBytes(LOG) / 2 - 3);
+
+    repair();
+
+    assertThat(marker.brokerEpoch()).hasValue(-1);
+    assertThat(CleanShutdownMarker.ofFsyncMode(disk, DATA).exists()).isFalse();
+    assertThat(missing()).containsExactly(new LostRange(4, 5));
+  }
+
+  @Test
+  void a_truncated_tail_stays_on_record() throws IOException {
+    new Damage(disk).cut(LOG, disk.sizeBytes(LOG) / 2);
+
+    repair();
+
+    assertThat(missing()).containsExactly(new LostRange(5, 10), UNKNOWN_END);
+  }
+
+  @Test
+  void a_recreated_directory_keeps_its_log_start_offset_and_its_loss() throws IOException {
+    for (String name : disk.list(LOG.getParent())) {
+      disk.delete(LOG.resolveSibling(name));
+    }
+    disk.delete(LOG.getParent());
+    var orders = new TopicCatalog.TopicFacts(Lab.ORDERS_ID, 1, TopicCatalog.Cleanup.DELETE, 4096);
+
+    repair(VerifyOptions.batches().withTopics(topic -> Optional.of(orders)));
+
+    assertThat(missing()).containsExactly(new LostRange(0, 10), UNKNOWN_END);
+    assertThat(disk.exists(LOG)).isTrue();
+    assertThat(new OffsetCheckpoint(disk, DATA, Kind.LOG_START).read().getOrDefault(Lab.ORDERS, 0L))
+        .isZero();
+  }
+
+  private List<LostRange> missing() throws IOException {
+    return LostOffsets.missing(disk, LOG.getParent()).read();
   }
 }

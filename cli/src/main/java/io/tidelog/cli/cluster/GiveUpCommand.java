@@ -124,8 +124,9 @@ final class GiveUpCommand implements Callable<Integer> {
             .filter(id -> info.replicas().stream().anyMatch(replica -> replica.id() == id))
             .sorted()
             .toList();
-    if (running.isEmpty()) {
-      throw CommandException.failed("no broker with a replica of " + name() + " is running");
+    if (info.leader() == null || !running.contains(info.leader().id())) {
+      throw CommandException.failed(
+          name() + " has no leader, and its next leader may have all offsets. Nothing was changed. Start its brokers or elect a leader first");
     }
     List<UnavailableReplica> found = new ArrayList<>();
     for (int id : running) {
@@ -133,8 +134,7 @@ final class GiveUpCommand implements Callable<Integer> {
           admin.await(
               "the replicas of broker " + id + " could not be described",
               admin.admin().describeConfigs(List.of(resource(id))).values().get(resource(id)));
-      boolean leads = info.leader() != null && info.leader().id() == id;
-      if (leads && !UnavailableReplica.areReportedIn(configs)) {
+      if (info.leader().id() == id && !UnavailableReplica.areReportedIn(configs)) {
         throw CommandException.failed(
             "broker %d, the leader of %s, cannot give up offsets: it is a single node, Kafka or an earlier version of Tidelog. Nothing was changed. Stop a single node and run `tidelog repair`"
                 .formatted(id, name()));

@@ -1,5 +1,6 @@
 package io.tidelog.cli.dump;
 
+import io.tidelog.log.Filler;
 import io.tidelog.cli.decode.LegacyRecords;
 import io.tidelog.cli.terminal.Progress;
 import io.tidelog.cli.terminal.Row;
@@ -191,6 +192,7 @@ final class LogDump implements FileDump {
     }
     return row.with("transactional", batch.isTransactional())
         .with("control", batch.isControl())
+        .with("givenUp", Filler.is(batch))
         .with("crc", String.format("0x%08x", batch.crc()));
   }
 

@@ -4,7 +4,7 @@
  * <p>Start reading at: {@link io.tidelog.cli.dump.DumpCommand}, then {@link
  * io.tidelog.cli.dump.LogDump}.
  *
- * <p>Uses: cli.decode, cli.terminal, inspect, explain, segment, producer, checkpoint, record,
+ * <p>Uses: cli.decode, cli.terminal, inspect, explain, log, segment, producer, checkpoint, record,
  * record.compress, disk, picocli.
  *
  * <p>Threads: one.

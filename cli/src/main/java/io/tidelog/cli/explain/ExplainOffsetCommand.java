@@ -1,5 +1,6 @@
 package io.tidelog.cli.explain;
 
+import io.tidelog.log.Filler;
 import io.tidelog.cli.terminal.CommandException;
 import io.tidelog.cli.terminal.ExitCode;
 import io.tidelog.cli.terminal.Paragraph;
@@ -75,7 +76,7 @@ public final class ExplainOffsetCommand implements Callable<Integer> {
               .with("endOffset", log.end());
       found.leaderEpoch().ifPresent(epoch -> row.with("leaderEpoch", epoch));
       loss.ifPresent(known -> row.with("lost", true).with("lostAt", known.time()));
-      rows.row(row.with("why", why));
+      rows.row(row.with("givenUp", isGivenUp(found)).with("why", why));
       found.lookup().ifPresent(lookup -> showLookup(found, lookup, rows));
       found.record().ifPresent(record -> rows.row(recordRow(record)));
     }
@@ -97,7 +98,10 @@ public final class ExplainOffsetCommand implements Callable<Integer> {
               ? consumers(found)
               : "The record has message format 0 or 1, which Tidelog does not serve. `tidelog dump` prints it.";
       case CONTROL_RECORD -> "This is a control record. Consumers do not receive it.";
-      case REMOVED_FROM_BATCH -> "Compaction removed the record from its batch.";
+      case REMOVED_FROM_BATCH ->
+          isGivenUp(found)
+              ? "The record was lost: no replica could supply it, and the offset was given up. Consumers skip it."
+              : "Compaction removed the record from its batch.";
       case GAP -> "No batch has this offset. " + causeOfGap();
       case DAMAGED ->
           "The record is unreadable: %s. Restore the segment from a backup, or run `tidelog repair` to remove the corrupt range."
@@ -105,6 +109,11 @@ public final class ExplainOffsetCommand implements Callable<Integer> {
       case BELOW_START -> "The record was deleted: the offset is below the log start offset.";
       case PAST_END -> "No record has this offset yet.";
     };
+  }
+
+  private static boolean isGivenUp(OffsetExplanation found) {
+    return found.place() == Place.REMOVED_FROM_BATCH
+        && found.lookup().flatMap(OffsetLookup::batch).filter(Filler::is).isPresent();
   }
 
   private String causeOfGap() {

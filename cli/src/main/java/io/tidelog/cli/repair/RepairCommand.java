@@ -1,5 +1,7 @@
 package io.tidelog.cli.repair;
 
+import io.tidelog.checkpoint.MetaProperties;
+import io.tidelog.cli.verify.ReplicaAdvice;
 import io.tidelog.cli.terminal.CommandException;
 import io.tidelog.cli.terminal.ExitCode;
 import io.tidelog.cli.terminal.JsonRows;
@@ -116,6 +118,7 @@ public final class RepairCommand implements Callable<Integer> {
   private boolean plan(RepairOutput output) throws IOException {
     List<Repair.Plan> plans = Repair.planAll(directories.stream().map(this::repair).toList());
     for (int i = 0; i < plans.size(); i++) {
+      warnOfReplica(directories.get(i), plans.get(i).steps());
       output.planned(directories.get(i), plans.get(i), quarantine(directories.get(i)));
     }
     return plans.stream().allMatch(Repair.Plan::isSound);
@@ -148,10 +151,25 @@ public final class RepairCommand implements Callable<Integer> {
         output.interrupted(directory, done);
         throw e;
       }
+      warnOfReplica(directory, done);
       output.applied(directory, new Repair.Plan(done, List.of()), left, quarantine(directory));
       areValid &= left.isSound();
     }
     return areValid;
+  }
+
+  private void warnOfReplica(Path directory, List<RepairStep> steps) {
+    if (!steps.isEmpty() && MetaProperties.isInCluster(disk, directory)) {
+      streams.out().flush();
+      streams
+          .err()
+          .println(
+              directory
+                  + " belongs to a node of a cluster. "
+                  + (apply
+                      ? "Start the node: it registers as after an unclean shutdown, and fetches the lost offsets from another replica. If none has them, see tidelog health and tidelog cluster give-up."
+                      : "If records are lost: " + ReplicaAdvice.TEXT + "."));
+    }
   }
 
   private Path quarantine(Path directory) {

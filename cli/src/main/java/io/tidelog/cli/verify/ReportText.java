@@ -9,7 +9,7 @@ import io.tidelog.verify.ReplicaComparison;
 import io.tidelog.verify.Severity;
 import io.tidelog.verify.VerifyReport;
 import java.io.PrintStream;
-import java.util.EnumSet;
+import java.util.HashSet;
 import java.util.Locale;
 import java.util.Optional;
 import java.util.Set;
@@ -31,17 +31,18 @@ final class ReportText {
 
   /** As text: similar findings are grouped, and each kind is explained once. */
   void to(PrintStream out) {
-    Set<FindingKind> explained = EnumSet.noneOf(FindingKind.class);
+    Set<String> explained = new HashSet<>();
     for (Together alike : Together.of(report.findings())) {
       Finding finding = alike.first();
       out.println(alike.findings().size() == 1 ? headline(finding) : headline(alike));
       out.printf(Locale.ROOT, "  found %s, expected %s%n", finding.found(), finding.expected());
-      if (explained.add(finding.kind())) {
+      String advice = ReplicaAdvice.of(disk, finding);
+      if (explained.add(finding.kind().code() + advice)) {
         out.printf(
             Locale.ROOT,
             "  %s.%n  Action: %s.%n",
             capitalized(finding.kind().meaning()),
-            finding.kind().advice());
+            advice);
       }
     }
     if (comparison.isPresent()) {
@@ -152,7 +153,7 @@ final class ReportText {
           row.with("found", finding.found())
               .with("expected", finding.expected())
               .with("meaning", finding.kind().meaning())
-              .with("advice", finding.kind().advice()));
+              .with("advice", ReplicaAdvice.of(disk, finding)));
     }
     if (comparison.isPresent()) {
       rows.row(

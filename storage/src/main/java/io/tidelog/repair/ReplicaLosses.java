@@ -1,0 +1,87 @@
+package io.tidelog.repair;
+
+import io.tidelog.checkpoint.CleanShutdownMarker;
+import io.tidelog.checkpoint.MalformedFileException;
+import io.tidelog.checkpoint.OffsetCheckpoint;
+import io.tidelog.checkpoint.PartitionFolder;
+import io.tidelog.checkpoint.TopicPartition;
+import io.tidelog.disk.Disk;
+import io.tidelog.log.LogSettings;
+import io.tidelog.log.LostRanges;
+import io.tidelog.producer.OffsetRange;
+import java.io.IOException;
+import java.nio.file.Path;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Map;
+
+/**
+ * Keeps the evidence of what a node of a cluster has lost. A repair makes the files valid, and the
+ * node would then claim to have all records. So <b>each loss is on record before its step runs</b>,
+ * and the node fetches those offsets from another replica.
+ */
+record ReplicaLosses(Disk disk, Path directory) {
+  /** Startup moves the start of a range without an end to the log end offset. */
+  private static final OffsetRange UNKNOWN_END = new OffsetRange(Long.MAX_VALUE - 1, Long.MAX_VALUE);
+
+  void recordBefore(RepairStep step) throws IOException {
+    registerAsUnclean();
+    if (step.kind() == RepairStep.Kind.REWRITE_CHECKPOINT) {
+      keepHighWatermarks();
+    }
+    List<OffsetRange> lost = new ArrayList<>(step.lost());
+    if (step.hasUnknownLoss() || step.kind() == RepairStep.Kind.GO_ON_AT) {
+      lost.add(UNKNOWN_END);
+    }
+    if (!lost.isEmpty()) {
+      record(LossLedger.partitionOf(step.file()), lost);
+    }
+  }
+
+  /** Without its broker epoch, the controller no longer counts the node as eligible to lead. */
+  private void registerAsUnclean() throws IOException {
+    CleanShutdownMarker marker = new CleanShutdownMarker(disk, directory);
+    if (marker.brokerEpoch().orElse(-1) >= 0) {
+      marker.write(-1);
+    }
+    CleanShutdownMarker fsyncMarker = CleanShutdownMarker.ofFsyncMode(disk, directory);
+    if (fsyncMarker.exists()) {
+      fsyncMarker.remove();
+    }
+  }
+
+  /** After a crash, a high watermark past the log end shows that committed records are gone. */
+  private void keepHighWatermarks() throws IOException {
+    if (new CleanShutdownMarker(disk, directory).exists()) {
+      return;
+    }
+    Map<TopicPartition, Long> committed;
+    try {
+      committed = new OffsetCheckpoint(disk, directory, OffsetCheckpoint.Kind.HIGH_WATERMARK).read();
+    } catch (MalformedFileException provesNothing) {
+      return;
+    }
+    for (Map.Entry<TopicPartition, Path> live : PartitionFolder.live(disk, directory).entrySet()) {
+      Target target =
+          new Target(disk, live.getKey(), live.getValue(), LogSettings.DEFAULTS.indexIntervalBytes());
+      if (UnreadableFiles.in(target, List.of()).isEmpty()
+          && committed.getOrDefault(live.getKey(), 0L) > target.end()) {
+        record(live.getValue(), List.of(UNKNOWN_END));
+      }
+    }
+  }
+
+  private void record(Path partition, List<OffsetRange> ranges) throws IOException {
+    if (PartitionFolder.parse(String.valueOf(partition.getFileName()))
+        .filter(name -> !name.partition().equals(TopicPartition.METADATA))
+        .isEmpty()) {
+      return;
+    }
+    disk.createDirectories(partition);
+    disk.syncDirectory(directory);
+    LostRanges lost = LostRanges.open(disk, partition, disk.list(partition));
+    for (OffsetRange range : ranges) {
+      lost.willMiss(range.start(), range.end());
+    }
+  }
+}
