@@ -1,7 +1,5 @@
 package io.tidelog.replica;
 
-import java.util.Optional;
-import java.util.concurrent.atomic.LongAdder;
 import io.tidelog.checkpoint.TopicPartition;
 import io.tidelog.config.ConfigLookup;
 import io.tidelog.controller.ClusterControl;
@@ -21,8 +19,10 @@ import java.util.Comparator;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
+import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionException;
+import java.util.concurrent.atomic.LongAdder;
 import java.util.function.Consumer;
 import java.util.function.Function;
 import java.util.function.LongSupplier;
@@ -78,7 +78,8 @@ public final class Healer {
 
     /** What is unavailable, and what an operator can do about it. */
     public String message() {
-      return "%s cannot read %s. %s".formatted(partition, describe(ranges), advice(partition, silent));
+      return "%s cannot read %s. %s"
+          .formatted(partition, describe(ranges), advice(partition, silent));
     }
   }
 
@@ -155,7 +156,8 @@ public final class Healer {
     boolean isLeader = isElected || partition.isLeader();
     return ranges.isEmpty()
         ? Optional.empty()
-        : Optional.of(new Unavailable(partition.topicPartition(), isLeader, ranges, search.silent()));
+        : Optional.of(
+            new Unavailable(partition.topicPartition(), isLeader, ranges, search.silent()));
   }
 
   /** The offsets that were given up since startup. */
@@ -363,7 +365,7 @@ public final class Healer {
             step(
                 spliced -> {
                   List<OffsetRange> givenUp = round.giveUp(doomed);
- givenUp.forEach(range -> givenUpOffsets.add(range.end() - range.start()));
+                  givenUp.forEach(range -> givenUpOffsets.add(range.end() - range.start()));
                   boolean hasAskedLeader = leader >= 0 && !round.silent().contains(leader);
                   healing.searched(
                       new LogHealing.Search(

@@ -153,7 +153,8 @@ class GiveUpTest {
 
   private void offlineToolsNameWhatWasGivenUp() throws IOException {
     Path replica = data(1).resolve("orders-0");
-    assertThat(CommandRun.of("explain", "offset", "orders-0", "3", "--dir", data(1).toString()).out())
+    assertThat(
+            CommandRun.of("explain", "offset", "orders-0", "3", "--dir", data(1).toString()).out())
         .contains("givenUp", "was given up");
     List<String> dump = new ArrayList<>(List.of("dump"));
     try (Stream<Path> files = Files.list(replica)) {
@@ -168,7 +169,8 @@ class GiveUpTest {
   }
 
   private void onlyNode1IsIncomplete() {
-    assertThat(CommandRun.of("verify", "--replicas", data(1).toString(), intact().toString()).lines())
+    assertThat(
+            CommandRun.of("verify", "--replicas", data(1).toString(), intact().toString()).lines())
         .filteredOn(line -> line.startsWith("DAMAGE replica"))
         .singleElement()
         .asString()
@@ -179,7 +181,8 @@ class GiveUpTest {
     CommandRun health = run("admin", "health");
     assertThat(health.out()).contains("offsets status=failed", "offsets 2 to 3", COMMAND);
     assertThat(health.exitCode()).isEqualTo(ExitCode.FAILED);
-    JsonNode shown = new ObjectMapper().readTree(get(console, "/api/overview")).at("/unavailable/0");
+    JsonNode shown =
+        new ObjectMapper().readTree(get(console, "/api/overview")).at("/unavailable/0");
     assertThat(shown.get("ranges").toString()).isEqualTo("[{\"firstOffset\":2,\"lastOffset\":3}]");
     assertThat(shown.get("message").asText()).contains(COMMAND);
     assertThat(get(console, "/api/topics/orders/partitions/0")).contains(COMMAND);
@@ -191,7 +194,7 @@ class GiveUpTest {
     List<AclBinding> acls =
         List.of(
             allow(ResourceType.TOPIC, "orders", AclOperation.ALL),
- allow(ResourceType.CLUSTER, "kafka-cluster", AclOperation.DESCRIBE_CONFIGS),
+            allow(ResourceType.CLUSTER, "kafka-cluster", AclOperation.DESCRIBE_CONFIGS),
             allow(ResourceType.CLUSTER, "kafka-cluster", AclOperation.ALTER_CONFIGS));
     admin.createAcls(acls).all().get();
     for (Broker broker : brokers) {
@@ -279,10 +282,14 @@ class GiveUpTest {
 
   private Map<String, Object> client(String user) {
     return Map.of(
-        "bootstrap.servers", address(1),
-        "security.protocol", "SASL_PLAINTEXT",
-        "sasl.mechanism", "PLAIN",
-        "sasl.jaas.config", login(user, ""));
+        "bootstrap.servers",
+        address(1),
+        "security.protocol",
+        "SASL_PLAINTEXT",
+        "sasl.mechanism",
+        "PLAIN",
+        "sasl.jaas.config",
+        login(user, ""));
   }
 
   private BrokerSettings settings(int id) {

@@ -1,6 +1,8 @@
 package io.tidelog.repair;
 
 import io.tidelog.checkpoint.LeaderEpochCheckpoint;
+import io.tidelog.checkpoint.MetaProperties;
+import io.tidelog.checkpoint.TopicPartition;
 import io.tidelog.log.LeaderEpochs;
 import io.tidelog.log.LogProducers;
 import io.tidelog.producer.OffsetRange;
@@ -167,7 +169,18 @@ final class DerivedFilesRepair {
         "create an empty segment at offset %d, so that lost offsets are not reused"
             .formatted(lost.end()),
         lost.start() < lost.end() ? List.of(lost) : List.of(),
-        quarantine -> createEmpty(lost.end()));
+        quarantine -> {
+          if (lost.start() < lost.end() && isEmptyReplica()) {
+            createEmpty(lost.start()); // as in keepStart
+          }
+          createEmpty(lost.end());
+        });
+  }
+
+  private boolean isEmptyReplica() throws IOException {
+    return !target.partition().equals(TopicPartition.METADATA)
+        && MetaProperties.isInCluster(target.disk(), target.folder().getParent())
+        && (!target.disk().exists(target.folder()) || target.files().logs().isEmpty());
   }
 
   /** Keeps the log start offset of a replica whose first segments are lost. */

@@ -1,9 +1,9 @@
 package io.tidelog.repair;
 
-import io.tidelog.checkpoint.TopicPartition;
 import io.tidelog.checkpoint.LeaderEpochCheckpoint;
 import io.tidelog.checkpoint.OffsetCheckpoint;
 import io.tidelog.checkpoint.OffsetCheckpoint.Kind;
+import io.tidelog.checkpoint.TopicPartition;
 import io.tidelog.producer.OffsetRange;
 import io.tidelog.recovery.HeardStart;
 import io.tidelog.recovery.HeardStart.Ruling;
@@ -30,7 +30,9 @@ final class LogStartRepair {
     if (heard.ruling() == Ruling.AGREED && !heard.lacksLogs()) {
       return Optional.empty();
     }
-    if (heard.lacksLogs() && checkpoints.hasReplicas() && !target.partition().equals(TopicPartition.METADATA)) {
+    if (heard.lacksLogs()
+        && checkpoints.hasReplicas()
+        && !target.partition().equals(TopicPartition.METADATA)) {
       // A higher log start offset would make the other replicas delete their copies.
       OffsetRange lost = new OffsetRange(heard.missingFrom(), heard.firstLog());
       return Optional.of(new DerivedFilesRepair(target).keepStart(lost));

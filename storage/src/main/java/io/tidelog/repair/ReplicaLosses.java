@@ -22,7 +22,8 @@ import java.util.Map;
  */
 record ReplicaLosses(Disk disk, Path directory) {
   /** Startup moves the start of a range without an end to the log end offset. */
-  private static final OffsetRange UNKNOWN_END = new OffsetRange(Long.MAX_VALUE - 1, Long.MAX_VALUE);
+  private static final OffsetRange UNKNOWN_END =
+      new OffsetRange(Long.MAX_VALUE - 1, Long.MAX_VALUE);
 
   void recordBefore(RepairStep step) throws IOException {
     registerAsUnclean();
@@ -57,13 +58,15 @@ record ReplicaLosses(Disk disk, Path directory) {
     }
     Map<TopicPartition, Long> committed;
     try {
-      committed = new OffsetCheckpoint(disk, directory, OffsetCheckpoint.Kind.HIGH_WATERMARK).read();
+      committed =
+          new OffsetCheckpoint(disk, directory, OffsetCheckpoint.Kind.HIGH_WATERMARK).read();
     } catch (MalformedFileException provesNothing) {
       return;
     }
     for (Map.Entry<TopicPartition, Path> live : PartitionFolder.live(disk, directory).entrySet()) {
       Target target =
-          new Target(disk, live.getKey(), live.getValue(), LogSettings.DEFAULTS.indexIntervalBytes());
+          new Target(
+              disk, live.getKey(), live.getValue(), LogSettings.DEFAULTS.indexIntervalBytes());
       if (UnreadableFiles.in(target, List.of()).isEmpty()
           && committed.getOrDefault(live.getKey(), 0L) > target.end()) {
         record(live.getValue(), List.of(UNKNOWN_END));

@@ -1,6 +1,5 @@
 package io.tidelog.verify;
 
-import io.tidelog.log.Filler;
 import io.tidelog.checkpoint.LostOffsets;
 import io.tidelog.checkpoint.LostRange;
 import io.tidelog.checkpoint.MalformedFileException;
@@ -12,6 +11,7 @@ import io.tidelog.checkpoint.TopicPartition;
 import io.tidelog.disk.Disk;
 import io.tidelog.disk.DiskFile;
 import io.tidelog.disk.Internal;
+import io.tidelog.log.Filler;
 import io.tidelog.record.RecordBatch;
 import io.tidelog.recovery.PartitionDirectory;
 import io.tidelog.segment.LogPart;
@@ -35,7 +35,8 @@ import java.util.TreeMap;
  * <p>It compares batch headers with their CRCs. {@link Verifier} checks that the contents match
  * them.
  *
- * @param findings for each pair of replicas, the first batch that each lacks, and the first conflict
+ * @param findings for each pair of replicas, the first batch that each lacks, and the first
+ *     conflict
  * @param partitions how many partitions have more than one replica in the directories
  * @param batches how many pairs of batches were compared
  */
@@ -198,7 +199,9 @@ public record ReplicaComparison(List<Finding> findings, int partitions, long bat
       this.bases = replica.files().logs().tailSet(first == null ? from : first, true).iterator();
       Path folder = replica.files().folder();
       for (LostOffsets recorded :
-          List.of(new LostOffsets(replica.disk(), folder), LostOffsets.missing(replica.disk(), folder))) {
+          List.of(
+              new LostOffsets(replica.disk(), folder),
+              LostOffsets.missing(replica.disk(), folder))) {
         try {
           lost.addAll(recorded.read());
         } catch (MalformedFileException provesNothing) {
@@ -210,7 +213,8 @@ public record ReplicaComparison(List<Finding> findings, int partitions, long bat
     /** Whether the replica has recorded that it lost a batch, which compaction did not remove. */
     boolean hasLost(RecordBatch other) {
       return lost.stream()
-          .anyMatch(range -> range.start() < other.nextOffset() && other.baseOffset() < range.end());
+          .anyMatch(
+              range -> range.start() < other.nextOffset() && other.baseOffset() < range.end());
     }
 
     void reportLackIfFiller(Batches having, List<Finding> findings) {

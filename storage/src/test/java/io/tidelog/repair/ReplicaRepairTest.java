@@ -2,11 +2,9 @@ package io.tidelog.repair;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import io.tidelog.verify.TopicCatalog;
-import java.util.List;
-import io.tidelog.checkpoint.LostRange;
-import io.tidelog.checkpoint.LostOffsets;
 import io.tidelog.checkpoint.CleanShutdownMarker;
+import io.tidelog.checkpoint.LostOffsets;
+import io.tidelog.checkpoint.LostRange;
 import io.tidelog.checkpoint.MetaProperties;
 import io.tidelog.checkpoint.OffsetCheckpoint;
 import io.tidelog.checkpoint.OffsetCheckpoint.Kind;
@@ -15,9 +13,11 @@ import io.tidelog.store.Damage;
 import io.tidelog.store.Lab;
 import io.tidelog.testkit.SimClock;
 import io.tidelog.testkit.SimDisk;
+import io.tidelog.verify.TopicCatalog;
 import io.tidelog.verify.VerifyOptions;
 import java.io.IOException;
 import java.nio.file.Path;
+import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 import org.junit.jupiter.api.BeforeEach;

@@ -1,8 +1,5 @@
 package io.tidelog.handler.config;
 
-import java.util.Optional;
-import io.tidelog.replica.Healer;
-import io.tidelog.replica.ReplicaManager;
 import io.tidelog.controller.Controller;
 import io.tidelog.coordinator.group.GroupConfigs;
 import io.tidelog.coordinator.group.GroupSettings;
@@ -11,10 +8,13 @@ import io.tidelog.handler.common.Background;
 import io.tidelog.handler.common.ForwardingHandler;
 import io.tidelog.protocol.RequestHandler;
 import io.tidelog.replica.CombinedNode;
+import io.tidelog.replica.Healer;
 import io.tidelog.replica.MetadataCache;
+import io.tidelog.replica.ReplicaManager;
 import io.tidelog.security.acl.AccessControl;
 import java.util.LinkedHashMap;
 import java.util.Map;
+import java.util.Optional;
 import java.util.concurrent.Executor;
 import java.util.function.Supplier;
 import java.util.stream.Collectors;
@@ -40,7 +40,8 @@ public final class ConfigApis {
     RequestHandler credentials;
     if (node.cluster().isPresent()) {
       RequestHandler alter =
-          new AlterConfigsHandler(new ForwardedConfigs(node.cluster().get()), groups, node.access());
+          new AlterConfigsHandler(
+              new ForwardedConfigs(node.cluster().get()), groups, node.access());
       configs =
           offLoop(
               new GiveUpHandler(healer.orElseThrow(), cache.node().nodeId(), node.access(), alter),

@@ -1,9 +1,5 @@
 package io.tidelog.handler.config;
 
-import java.util.Optional;
-import io.tidelog.replica.Healer;
-import io.tidelog.replica.UnavailableConfigs;
-import io.tidelog.security.acl.Permission;
 import io.tidelog.config.ConfigDescriber;
 import io.tidelog.config.ConfigLookup;
 import io.tidelog.config.ConfigValue;
@@ -14,12 +10,16 @@ import io.tidelog.limit.Limit;
 import io.tidelog.protocol.Request;
 import io.tidelog.protocol.RequestHandler;
 import io.tidelog.protocol.Responder;
+import io.tidelog.replica.Healer;
 import io.tidelog.replica.MetadataCache;
+import io.tidelog.replica.UnavailableConfigs;
 import io.tidelog.security.acl.AccessControl;
+import io.tidelog.security.acl.Permission;
 import java.util.ArrayList;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
+import java.util.Optional;
 import org.apache.kafka.clients.admin.ConfigEntry.ConfigSource;
 import org.apache.kafka.common.config.ConfigDef;
 import org.apache.kafka.common.config.ConfigDef.ConfigKey;
@@ -99,7 +99,10 @@ final class DescribeConfigsHandler implements RequestHandler {
       new ConfigAccess(access, request).requireDescribe(key);
       List<DescribeConfigsResourceResult> all = described.get(key);
       if (all == null) {
-        all = configsOf(request, image, resource).stream().map(config -> config.toResult(query)).toList();
+        all =
+            configsOf(request, image, resource).stream()
+                .map(config -> config.toResult(query))
+                .toList();
         if (described.size() < MAX_REMEMBERED) {
           described.put(key, all);
         }
@@ -115,7 +118,8 @@ final class DescribeConfigsHandler implements RequestHandler {
     }
   }
 
-  private List<DescribedConfig> configsOf(Request request, MetadataImage image, DescribeConfigsResource resource) {
+  private List<DescribedConfig> configsOf(
+      Request request, MetadataImage image, DescribeConfigsResource resource) {
     String name = resource.resourceName();
     return switch (ConfigResource.Type.forId(resource.resourceType())) {
       case TOPIC -> ofTopic(image, name);

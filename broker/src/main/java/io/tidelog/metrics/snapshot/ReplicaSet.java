@@ -1,8 +1,8 @@
 package io.tidelog.metrics.snapshot;
 
-import io.tidelog.replica.Healer;
 import io.tidelog.config.ConfigLookup;
 import io.tidelog.replica.FollowerReplica;
+import io.tidelog.replica.Healer;
 import io.tidelog.replica.MetadataCache;
 import io.tidelog.replica.Partition;
 import io.tidelog.replica.SoleReplica;
@@ -32,7 +32,8 @@ public record ReplicaSet(
     List<Integer> adding,
     List<Integer> removing,
     int minIsr,
-    String stallReason, Healer.Unavailable unavailable) {
+    String stallReason,
+    Healer.Unavailable unavailable) {
 
   /** The partitions of a topic, by index; empty on a single node. */
   public static List<ReplicaSet> of(MetadataCache cache, Topic topic) {
@@ -61,7 +62,8 @@ public record ReplicaSet(
         Replicas.toList(state.addingReplicas),
         Replicas.toList(state.removingReplicas),
         Math.min(minIsr, state.replicas.length),
-        partition instanceof FollowerReplica following ? following.follower().stallReason() : null, Healer.unavailableIn(partition).orElse(null));
+        partition instanceof FollowerReplica following ? following.follower().stallReason() : null,
+        Healer.unavailableIn(partition).orElse(null));
   }
 
   public boolean isOffline() {

@@ -1,7 +1,7 @@
 package io.tidelog.metrics.snapshot;
 
-import io.tidelog.replica.Healer;
 import io.tidelog.replica.FollowerReplica;
+import io.tidelog.replica.Healer;
 import io.tidelog.replica.MetadataCache;
 import io.tidelog.replica.Partition;
 import io.tidelog.replica.ReplicaManager;
@@ -18,8 +18,15 @@ import java.util.List;
  * @param stalled how many followers keep failing to fetch
  */
 public record ReplicationStats(
-    List<Led> led, List<Followed> followed, int stalled, long isrShrinks, long isrExpands, List<Healer.Unavailable> unavailable, long givenUpOffsets) {
-  static final ReplicationStats SINGLE_NODE = new ReplicationStats(List.of(), List.of(), 0, 0, 0, List.of(), 0);
+    List<Led> led,
+    List<Followed> followed,
+    int stalled,
+    long isrShrinks,
+    long isrExpands,
+    List<Healer.Unavailable> unavailable,
+    long givenUpOffsets) {
+  static final ReplicationStats SINGLE_NODE =
+      new ReplicationStats(List.of(), List.of(), 0, 0, 0, List.of(), 0);
 
   public record Led(String topic, ReplicaSet replicas) {}
 
@@ -46,6 +53,13 @@ public record ReplicationStats(
         }
       }
     }
-    return new ReplicationStats(led, followed, stalled, manager.isrShrinks(), manager.isrExpands(), manager.healer().unavailable(), manager.healer().givenUpOffsets());
+    return new ReplicationStats(
+        led,
+        followed,
+        stalled,
+        manager.isrShrinks(),
+        manager.isrExpands(),
+        manager.healer().unavailable(),
+        manager.healer().givenUpOffsets());
   }
 }

@@ -19,6 +19,6 @@ public final class ClusterCommand {
         .addSubcommand(new ClusterDescribeCommand(streams))
         .addSubcommand(new RebalanceCommand(streams))
         .addSubcommand(new DrainCommand(streams))
-.addSubcommand(new GiveUpCommand(streams));
+        .addSubcommand(new GiveUpCommand(streams));
   }
 }

@@ -126,7 +126,8 @@ final class GiveUpCommand implements Callable<Integer> {
             .toList();
     if (info.leader() == null || !running.contains(info.leader().id())) {
       throw CommandException.failed(
-          name() + " has no leader, and its next leader may have all offsets. Nothing was changed. Start its brokers or elect a leader first");
+          name()
+              + " has no leader, and its next leader may have all offsets. Nothing was changed. Start its brokers or elect a leader first");
     }
     List<UnavailableReplica> found = new ArrayList<>();
     for (int id : running) {
@@ -157,7 +158,11 @@ final class GiveUpCommand implements Callable<Integer> {
             UnavailableConfigs.format(offsets.ranges()));
     List<AlterConfigOp> subtract = List.of(new AlterConfigOp(entry, AlterConfigOp.OpType.SUBTRACT));
     try {
-      admin.admin().incrementalAlterConfigs(Map.of(resource(replica.broker()), subtract)).all().get();
+      admin
+          .admin()
+          .incrementalAlterConfigs(Map.of(resource(replica.broker()), subtract))
+          .all()
+          .get();
       return offsets.ranges();
     } catch (ExecutionException e) {
       String message = String.valueOf(e.getCause().getMessage());
@@ -166,7 +171,8 @@ final class GiveUpCommand implements Callable<Integer> {
             message.substring(UnavailableConfigs.PARTLY.length()));
       }
       throw broker.failure(
-          "broker %d did not confirm giving up offsets %s".formatted(replica.broker(), entry.value()),
+          "broker %d did not confirm giving up offsets %s"
+              .formatted(replica.broker(), entry.value()),
           e.getCause());
     }
   }

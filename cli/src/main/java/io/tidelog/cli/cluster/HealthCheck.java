@@ -1,11 +1,11 @@
 package io.tidelog.cli.cluster;
 
-import org.apache.kafka.clients.admin.Config;
 import io.tidelog.cli.terminal.Row;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Locale;
 import java.util.Map;
+import org.apache.kafka.clients.admin.Config;
 import org.apache.kafka.clients.admin.LogDirDescription;
 
 /**
@@ -69,7 +69,8 @@ record HealthCheck(String name, Status status, String detail) {
             // Consumers read from the leader.
             Status status = replica.offsets().isLeader() ? Status.FAILED : Status.WARNING;
             checks.add(
-                new HealthCheck("offsets", status, "broker " + id + ": " + replica.offsets().message()));
+                new HealthCheck(
+                    "offsets", status, "broker " + id + ": " + replica.offsets().message()));
           }
         });
     long reporting = configs.values().stream().filter(UnavailableReplica::areReportedIn).count();

@@ -1,8 +1,5 @@
 package io.tidelog.cli.cluster;
 
-import java.util.TreeMap;
-import java.util.ArrayList;
-import org.apache.kafka.clients.admin.Config;
 import io.tidelog.cli.client.BrokerAdmin;
 import io.tidelog.cli.client.BrokerOptions;
 import io.tidelog.cli.client.OutputOptions;
@@ -10,11 +7,14 @@ import io.tidelog.cli.terminal.CommandException;
 import io.tidelog.cli.terminal.ExitCode;
 import io.tidelog.cli.terminal.Output;
 import io.tidelog.cli.terminal.Streams;
+import java.util.ArrayList;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
+import java.util.TreeMap;
 import java.util.concurrent.Callable;
+import org.apache.kafka.clients.admin.Config;
 import org.apache.kafka.clients.admin.ConfigEntry;
 import org.apache.kafka.common.Node;
 import org.apache.kafka.common.config.ConfigResource;
@@ -72,10 +72,9 @@ public final class HealthCommand implements Callable<Integer> {
 
   private static Optional<Config> configs(BrokerAdmin admin, Node node) {
     ConfigResource resource = new ConfigResource(ConfigResource.Type.BROKER, node.idString());
-    return admin
-        .awaitIfAuthorized(
-            "the configs of broker " + node.id() + " could not be described",
-            admin.admin().describeConfigs(List.of(resource)).values().get(resource));
+    return admin.awaitIfAuthorized(
+        "the configs of broker " + node.id() + " could not be described",
+        admin.admin().describeConfigs(List.of(resource)).values().get(resource));
   }
 
   /** The configured disk reserve. Kafka has none. */

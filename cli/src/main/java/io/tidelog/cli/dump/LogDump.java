@@ -1,6 +1,5 @@
 package io.tidelog.cli.dump;
 
-import io.tidelog.log.Filler;
 import io.tidelog.cli.decode.LegacyRecords;
 import io.tidelog.cli.terminal.Progress;
 import io.tidelog.cli.terminal.Row;
@@ -8,6 +7,7 @@ import io.tidelog.cli.terminal.Rows;
 import io.tidelog.disk.Disk;
 import io.tidelog.disk.DiskFile;
 import io.tidelog.inspect.InternalRecords;
+import io.tidelog.log.Filler;
 import io.tidelog.record.Compression;
 import io.tidelog.record.ControlType;
 import io.tidelog.record.EndTransaction;

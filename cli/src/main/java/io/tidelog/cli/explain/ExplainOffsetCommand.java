@@ -1,6 +1,5 @@
 package io.tidelog.cli.explain;
 
-import io.tidelog.log.Filler;
 import io.tidelog.cli.terminal.CommandException;
 import io.tidelog.cli.terminal.ExitCode;
 import io.tidelog.cli.terminal.Paragraph;
@@ -14,6 +13,7 @@ import io.tidelog.explain.OffsetExplanation.Place;
 import io.tidelog.explain.OffsetLookup;
 import io.tidelog.explain.PartitionOnDisk;
 import io.tidelog.explain.RecordedLoss;
+import io.tidelog.log.Filler;
 import io.tidelog.producer.OffsetRange;
 import io.tidelog.record.RecordBatch;
 import java.io.IOException;

@@ -1,7 +1,6 @@
 package io.tidelog.cli.repair;
 
 import io.tidelog.checkpoint.MetaProperties;
-import io.tidelog.cli.verify.ReplicaAdvice;
 import io.tidelog.cli.terminal.CommandException;
 import io.tidelog.cli.terminal.ExitCode;
 import io.tidelog.cli.terminal.JsonRows;
@@ -9,6 +8,7 @@ import io.tidelog.cli.terminal.Streams;
 import io.tidelog.cli.terminal.TextRows;
 import io.tidelog.cli.verify.Cluster;
 import io.tidelog.cli.verify.NamedDirectory;
+import io.tidelog.cli.verify.ReplicaAdvice;
 import io.tidelog.disk.Disk;
 import io.tidelog.disk.DiskLockedException;
 import io.tidelog.metadata.repair.MetadataRebuilder;

@@ -39,10 +39,7 @@ final class ReportText {
       String advice = ReplicaAdvice.of(disk, finding);
       if (explained.add(finding.kind().code() + advice)) {
         out.printf(
-            Locale.ROOT,
-            "  %s.%n  Action: %s.%n",
-            capitalized(finding.kind().meaning()),
-            advice);
+            Locale.ROOT, "  %s.%n  Action: %s.%n", capitalized(finding.kind().meaning()), advice);
       }
     }
     if (comparison.isPresent()) {

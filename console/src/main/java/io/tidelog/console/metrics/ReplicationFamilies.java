@@ -1,10 +1,10 @@
 package io.tidelog.console.metrics;
 
-import io.tidelog.replica.Healer.Unavailable;
 import io.tidelog.console.metrics.Exposition.Row;
 import io.tidelog.metrics.snapshot.ReplicaSet;
 import io.tidelog.metrics.snapshot.ReplicationStats;
 import io.tidelog.metrics.snapshot.ReplicationStats.Followed;
+import io.tidelog.replica.Healer.Unavailable;
 import java.io.IOException;
 import java.util.List;
 import java.util.function.Predicate;

@@ -28,7 +28,8 @@ final class OverviewApi {
       long sizeBytes,
       List<TopicRow> largestTopics,
       List<String> warnings,
-      boolean mayDescribeCluster, List<UnavailableOffsets> unavailable) {}
+      boolean mayDescribeCluster,
+      List<UnavailableOffsets> unavailable) {}
 
   /** Without a broker, a size costs far less than the offsets of a {@link TopicRow}. */
   private record Sized(TopicData topic, long bytes) {

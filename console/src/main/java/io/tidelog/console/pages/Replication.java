@@ -20,7 +20,8 @@ record Replication(
     int minIsr,
     String state,
     List<Replica> replicas,
-    String stallReason, UnavailableOffsets unavailable) {
+    String stallReason,
+    UnavailableOffsets unavailable) {
   static final String OK = "ok";
 
   /**
@@ -54,7 +55,8 @@ record Replication(
                         ends.get(id),
                         lag(leaderEnd, ends.get(id))))
             .toList(),
-        set.stallReason(), set.unavailable() == null ? null : UnavailableOffsets.of(set.unavailable()));
+        set.stallReason(),
+        set.unavailable() == null ? null : UnavailableOffsets.of(set.unavailable()));
   }
 
   /** The offsets are not read at the same moment, so a follower may seem to be ahead. */
