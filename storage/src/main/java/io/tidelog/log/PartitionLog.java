@@ -1332,7 +1332,16 @@ public final class PartitionLog implements Appender {
       epochs.save();
     }
     if (to > view.end()) {
+      Segment last = view.active();
+      boolean splitsRange = last.sizeBytes() == 0 && isMissing(last.baseOffset() - 1);
       continueAt(to);
+      if (splitsRange) { // A batch of another replica may span its base offset.
+        List<Segment> segments = new ArrayList<>(view.segmentList());
+        segments.remove(last);
+        publish(view.withSegments(segments.toArray(Segment[]::new)));
+        producers.dropSnapshotsAt(List.of(last.baseOffset()));
+        disposal.setAside(List.of(last), SegmentDisposal.Order.OLDEST_FIRST, 0);
+      }
     }
   }
 

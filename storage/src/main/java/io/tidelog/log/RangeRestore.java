@@ -385,10 +385,10 @@ public final class RangeRestore implements Closeable {
     return hasMetUnproven;
   }
 
-  /** The CRC covers the rest of a batch, so one of the two identifies it. */
+  /** The CRC covers the rest of a batch, so one of the two identifies its content. */
   private boolean matchesRemains(SegmentPatch patch, RecordBatch batch) throws IOException {
     ByteBuffer old = patch.oldBytes(matchedBytes, batch.sizeBytes());
-    if (old == null) {
+    if (old == null || old.getLong(RecordBatch.BASE_OFFSET_AT) != batch.baseOffset()) {
       return false;
     }
     int covered = batch.sizeBytes() - RecordBatch.ATTRIBUTES_AT;

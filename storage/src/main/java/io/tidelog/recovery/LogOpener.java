@@ -18,6 +18,7 @@ import java.io.IOException;
 import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.Map;
 import java.util.NavigableSet;
 import java.util.function.Consumer;
 
@@ -82,6 +83,10 @@ public final class LogOpener {
         aborted.found(base);
       }
     }
+    Map<Long, Long> indexed =
+        lost != null && listing.logs().size() > 1 && mayHaveGaps(identity, around, settings)
+            ? MissingRanges.lastIndexedOffsets(setting, listing.logs())
+            : null;
     List<Segment> segments = openSegments(setting, listing.logs());
     try {
       Leftovers.remove(listing, state, losses, new LostMarkers(producers, segments));
@@ -106,9 +111,7 @@ public final class LogOpener {
       producers.restore(
           segments, offsets, settings.producerCutoffMs(around.clock().millis()), warnings);
       if (lost != null) {
-        if (segments.size() > 1 && !mayHaveGaps(identity, around, settings)) {
-          MissingRanges.findGaps(segments, start, losses);
-        }
+        MissingRanges.findGaps(segments, start, indexed, losses);
         lost.retain(offsets);
         boolean commitsDurably = around.host().replicaHost().orElseThrow().forcesFsync();
         MissingRanges.checkEnd(

@@ -8,7 +8,10 @@ import io.tidelog.segment.Extent;
 import io.tidelog.segment.Segment;
 import io.tidelog.segment.SoundWalk;
 import java.io.IOException;
+import java.util.HashMap;
 import java.util.List;
+import java.util.Map;
+import java.util.NavigableSet;
 
 /**
  * Finds the offsets that a replica has lost with its files. A single node can only report them and
@@ -51,21 +54,38 @@ final class MissingRanges {
     return Listing.of(listing.disk(), listing.folder());
   }
 
+  /** By base offset. Call it before the segments are used, which rebuilds wrong indexes. */
+  static Map<Long, Long> lastIndexedOffsets(Segment.Setting setting, NavigableSet<Long> bases) {
+    Map<Long, Long> offsets = new HashMap<>();
+    for (long base : bases.headSet(bases.last())) {
+      offsets.put(base, Segment.lastIndexedOffset(setting, base));
+    }
+    return offsets;
+  }
+
   /**
-   * Records the gaps between the segments of a log that cannot have any. This reads the last batch
-   * headers of each segment, because a follower must not copy such a gap.
+   * Records the gaps between segments. This reads the last batch headers of each segment, because a
+   * follower must not copy such a gap.
+   *
+   * @param indexed null for a log that cannot have gaps. In other logs a gap counts only if the
+   *     indexes of the segment before it had an offset in it.
    */
-  static void findGaps(List<Segment> segments, long start, LossReport losses) throws IOException {
+  static void findGaps(
+      List<Segment> segments, long start, Map<Long, Long> indexed, LossReport losses)
+      throws IOException {
     for (int i = 0; i + 1 < segments.size(); i++) {
       Segment segment = segments.get(i);
       long next = segments.get(i + 1).baseOffset();
-      if (next > start && !endsAt(segment, next)) {
+      long witnessed = indexed == null ? next - 1 : indexed.getOrDefault(segment.baseOffset(), -1L);
+      if (next > start && witnessed < next && !reaches(segment, witnessed, next)) {
         long end = segment.baseOffset();
         SoundWalk walk = segment.batches().walkFrom(end, new Extent(segment.sizeBytes(), next));
         while (walk.next()) {
           end = walk.batch().nextOffset();
         }
-        losses.hasGap(segment, Math.max(start, end), next);
+        if (end <= witnessed) {
+          losses.hasGap(segment, Math.max(start, end), next);
+        }
       }
     }
   }
@@ -94,9 +114,10 @@ final class MissingRanges {
     }
   }
 
-  private static boolean endsAt(Segment segment, long offset) throws IOException {
+  private static boolean reaches(Segment segment, long offset, long next) throws IOException {
     try {
-      return segment.batches().endByHeaders(segment.sizeBytes()) == offset;
+      long end = segment.batches().endByHeaders(segment.sizeBytes());
+      return offset < end && end <= next;
     } catch (CorruptLogException foundAgainByTheWalk) {
       return false;
     }

@@ -53,6 +53,22 @@ final class LostTail {
         : new LostTail(endOffset, lastOffset, aside(disk, List.of(offsetPath, timePath), logBytes));
   }
 
+  /** The highest offset in a segment's indexes; -1 if they have none or cannot be read. */
+  static long lastIndexed(Segment.Setting setting, long baseOffset) {
+    Disk disk = setting.disk();
+    Path offsetPath = SegmentFiles.path(setting.directory(), baseOffset, SegmentFiles.OFFSET_INDEX);
+    Path timePath = SegmentFiles.path(setting.directory(), baseOffset, SegmentFiles.TIME_INDEX);
+    try {
+      OffsetIndex offsets = OffsetIndex.open(FileLocation.of(disk, offsetPath), baseOffset);
+      TimeIndex times = TimeIndex.open(FileLocation.of(disk, timePath), baseOffset);
+      return Math.max(
+          offsets.entries() == 0 ? -1 : offsets.offset(offsets.entries() - 1),
+          times.entries() == 0 ? -1 : times.offset(times.entries() - 1));
+    } catch (IOException unreadable) {
+      return -1;
+    }
+  }
+
   private static List<Path> aside(Disk disk, List<Path> indexes, int logBytes) throws IOException {
     List<Path> kept = new ArrayList<>();
     for (Path index : indexes) {

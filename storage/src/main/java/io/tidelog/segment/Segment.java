@@ -427,6 +427,12 @@ public final class Segment implements TimedSegment {
     return log;
   }
 
+  /** The highest offset in the index files of a segment that is not open yet, or -1. */
+  @Internal
+  public static long lastIndexedOffset(Setting setting, long baseOffset) {
+    return LostTail.lastIndexed(setting, baseOffset);
+  }
+
   private SegmentIndexes indexes() throws IOException {
     SegmentIndexes known = indexes;
     if (known != null) {

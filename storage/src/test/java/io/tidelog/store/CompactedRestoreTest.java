@@ -161,6 +161,19 @@ class CompactedRestoreTest {
   }
 
   @Test
+  void a_segment_that_ends_before_its_indexes_is_not_taken_for_a_compacted_one()
+      throws IOException {
+    SimDisk disk = new SimDisk(1);
+    copy(disk, false);
+    try (DiskFile file = disk.open(SegmentFiles.path(FOLDER, 2, SegmentFiles.LOG))) {
+      file.truncate(0);
+    }
+    try (Replica replica = Replica.open(disk, DATA, COMPACTED)) {
+      assertThat(replica.log.lostRanges()).containsExactly(new OffsetRange(2, 4));
+    }
+  }
+
+  @Test
   void a_cut_while_the_compacted_part_is_replaced_leaves_no_mixed_state_in_service()
       throws Exception {
     byte[] uncompacted = source.bytes().array();

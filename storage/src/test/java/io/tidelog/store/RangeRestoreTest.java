@@ -4,6 +4,7 @@ import static io.tidelog.testkit.SimClock.START_MS;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
+import io.tidelog.checkpoint.EpochEntry;
 import io.tidelog.disk.DiskFile;
 import io.tidelog.log.LogReplica;
 import io.tidelog.log.LogSettings;
@@ -314,6 +315,19 @@ class RangeRestoreTest {
       for (long offset = 0; offset < healthy.log.view().end(); offset++) {
         assertThat(replica.log.epochAt(offset)).isEqualTo(healthy.log.epochAt(offset));
       }
+    }
+  }
+
+  @Test
+  void a_batch_may_span_the_end_that_the_log_had_before_it_took_over_another() throws IOException {
+    try (Replica replica = Replica.open(new SimDisk(1), DATA, SMALL)) {
+      LogReplica role = replica.log.replica();
+      role.settleEnd(replica.log.view(), List.of(new EpochEntry(1, 0)), 1);
+      role.settleEnd(replica.log.view(), List.of(new EpochEntry(1, 0)), 2);
+
+      replica.restoreFrom(healthy);
+
+      assertThat(replica.bytes()).isEqualTo(Lab.bytesAt(healthy.log, 0, 1));
     }
   }
 
