@@ -45,7 +45,7 @@ class MetricsRoutesTest {
   private static final Map<String, String> SETTINGS = Map.of("offsets.topic.num.partitions", "1");
   private static final String ODD_GROUP = "a\"} 1\nfake_metric{b=\"\\ü<b>";
 
-  /** ClusterPagesTest scrapes these. */
+  /** ClusterPagesTest and GiveUpTest scrape these. */
   private static final List<String> ONLY_IN_A_CLUSTER =
       List.of(
           "kafka_cluster_partition_replicascount",
@@ -53,7 +53,8 @@ class MetricsRoutesTest {
           "kafka_cluster_partition_underreplicated",
           "kafka_cluster_partition_underminisr",
           "kafka_cluster_partition_atminisr",
-          "kafka_server_fetcherlagmetrics_consumerlag");
+          "kafka_server_fetcherlagmetrics_consumerlag",
+          "tidelog_partition_unavailable_offsets");
 
   @TempDir static Path data;
   private static TestConsole console;
