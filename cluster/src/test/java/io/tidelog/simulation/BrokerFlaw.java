@@ -1,7 +1,18 @@
 package io.tidelog.simulation;
 
+import io.tidelog.log.PartitionLog;
+import io.tidelog.log.RangeRestore;
+import io.tidelog.producer.OffsetRange;
+import io.tidelog.replica.FollowerReplica;
+import io.tidelog.replica.Healer;
+import io.tidelog.replica.Partition;
+import java.io.IOException;
+import java.io.UncheckedIOException;
+import java.nio.ByteBuffer;
 import java.util.EnumSet;
 import java.util.List;
+import java.util.Set;
+import java.util.function.Predicate;
 import org.apache.kafka.common.DirectoryId;
 import org.apache.kafka.common.message.AssignReplicasToDirsRequestData;
 import org.apache.kafka.common.message.BrokerHeartbeatRequestData;
@@ -36,6 +47,81 @@ enum BrokerFlaw implements Flaw {
     }
   },
 
+  /** A range that no reachable replica has is given up, although one that is down has it. */
+  GIVES_UP_WITHOUT_AN_OPERATOR(Fault.DAMAGE, Fault.ISOLATION) {
+    @Override
+    public void afterEvent(Simulation sim, Machine machine) {
+      giveUpReported(machine, range -> range.end() != Long.MAX_VALUE);
+    }
+  },
+
+  /** An elected replica that has lost its directory leads before a silent one has responded. */
+  LEADS_WITHOUT_ITS_LAST_RECORDS(Fault.DAMAGE, Fault.LAST_LEADER) {
+    @Override
+    public void afterEvent(Simulation sim, Machine machine) {
+      giveUpReported(machine, range -> range.end() == Long.MAX_VALUE);
+    }
+  },
+
+  /** A follower goes on as if it had the range that it lacks. */
+  FOLLOWER_ABANDONS_A_RANGE(Fault.DAMAGE) {
+    @Override
+    public void afterEvent(Simulation sim, Machine machine) {
+      for (Partition partition : machine.replicas()) {
+        if (partition instanceof FollowerReplica
+            && machine.isServing()
+            && !partition.log().lostRanges().isEmpty()) {
+          try {
+            RangeRestore.giveUp(partition.log(), partition.log().lostRanges().get(0));
+          } catch (IOException triedAgainAfterTheNextEvent) {
+            return;
+          }
+        }
+      }
+    }
+  },
+
+  /** A lost range of a compacted log is filled from a replica that has compacted further. */
+  SPLICES_COMPACTED_LOGS(Fault.DAMAGE) {
+    @Override
+    public void afterEvent(Simulation sim, Machine machine) {
+      for (Partition partition : machine.replicas()) {
+        History history = sim.partitions.get(sim.partitions.size() - 1);
+        PartitionLog log = machine.log(history);
+        if (partition instanceof FollowerReplica
+            && partition.log() == log
+            && !log.lostRanges().isEmpty()) {
+          Machine leader = sim.machine(partition.state().leader);
+          if (!sim.faults.isSuspect(leader)) {
+            splice(log, ReplicaFiles.of(leader.disks, history), history.end());
+          }
+        }
+      }
+    }
+
+    private void splice(PartitionLog log, ReplicaFiles source, long highWatermark) {
+      try (RangeRestore restore =
+          RangeRestore.begin(log, log.lostRanges().get(0), RangeRestore.Method.SPLICE)) {
+        if (restore != null) {
+          ByteBuffer bytes = ByteBuffer.allocate(1 << 16);
+          source.batches.stream()
+              .map(ReplicaFiles.Stored::batch)
+              .filter(batch -> batch.lastOffset() >= restore.fetchOffset())
+              .forEach(batch -> batch.writeTo(bytes));
+          restore.accept(bytes.flip(), highWatermark);
+          restore.end();
+        }
+      } catch (IOException e) {
+        throw new UncheckedIOException(e);
+      }
+    }
+
+    @Override
+    Scenario scenario(long seed) {
+      return new Scenario(seed, 3, false, 4000, true, false, -1, 4000, Set.of(Fault.DAMAGE));
+    }
+  },
+
   /** The controller never hears of a directory that has failed. */
   HIDES_A_FAILED_DIRECTORY(Fault.FAILING_DISK) {
     @Override
@@ -53,6 +139,22 @@ enum BrokerFlaw implements Flaw {
 
   BrokerFlaw(Fault first, Fault... more) {
     this.faults = EnumSet.of(first, more);
+  }
+
+  private static void giveUpReported(Machine machine, Predicate<OffsetRange> isChosen) {
+    for (Healer.Unavailable report : machine.healer().unavailable()) {
+      report.ranges().stream()
+          .filter(isChosen)
+          .forEach(range -> giveUp(machine, report.partition(), range));
+    }
+  }
+
+  /** The healer asks the replicas once more, then splices what they have, then skips the rest. */
+  private static void giveUp(
+      Machine machine, io.tidelog.checkpoint.TopicPartition name, OffsetRange range) {
+    if (machine.order.isDone()) {
+      machine.order = machine.healer().giveUp(name, range);
+    }
   }
 
   /** Has only the faults that show this flaw, so that few seeds are enough. */

@@ -23,12 +23,12 @@ final class Damage {
   private final History partition;
   private final ReplicaFiles files;
 
-  private Damage(Simulation sim, Machine machine, History partition) throws IOException {
+  private Damage(Simulation sim, Machine machine, History partition) {
     this.sim = sim;
     this.events = sim.events;
     this.machine = machine;
     this.partition = partition;
-    this.files = new ReplicaFiles(machine.disks, partition);
+    this.files = ReplicaFiles.of(machine.disks, partition);
   }
 
   /** Damages one replica, unless that would destroy more than the scenario allows. */
@@ -38,21 +38,48 @@ final class Damage {
     } catch (IOException e) {
       throw new UncheckedIOException(e);
     }
+    makeDurable(sim, machine);
+  }
+
+  static void loseDirectory(Simulation sim, Machine machine, History partition) {
+    try {
+      new Damage(sim, machine, partition).loseDirectory();
+    } catch (IOException e) {
+      throw new UncheckedIOException(e);
+    }
+    makeDurable(sim, machine);
+  }
+
+  private static void makeDurable(Simulation sim, Machine machine) {
+    machine.disks = machine.disks.next(disk -> disk.restart(sim.events.random.nextLong()));
+  }
+
+  private void loseDirectory() throws IOException {
+    if (!files.batches.isEmpty() && mayDestroy(stored -> true, "loses " + files.directory)) {
+      deleteAll(name -> true);
+      machine.disks.delete(files.directory);
+    }
   }
 
   private void attempt() throws IOException {
     if (files.batches.isEmpty()) {
       return;
     }
-    ReplicaFiles.Stored target = events.oneOf(files.batches);
+    // Damage at the same offsets of several replicas leaves few copies.
+    boolean isAtSamePlace = events.percent(50);
+    ReplicaFiles.Stored target =
+        files.batches.stream()
+            .filter(
+                stored ->
+                    isAtSamePlace
+                        && stored.batch().lastOffset() >= partition.damagedAt
+                        && partition.damagedAt >= 0)
+            .findFirst()
+            .orElseGet(() -> events.oneOf(files.batches));
+    partition.damagedAt = target.batch().baseOffset();
     Path segment = target.segment();
     switch (events.random.nextInt(8)) {
-      case 0 -> {
-        if (mayDestroy(stored -> true, "loses " + files.directory)) {
-          deleteAll(name -> true);
-          machine.disks.delete(files.directory);
-        }
-      }
+      case 0 -> loseDirectory();
       case 1, 2 -> {
         // Nothing tells a segment that is missing with its indexes from a gap of compaction.
         boolean isInner =
@@ -116,7 +143,7 @@ final class Damage {
    * A last copy is destroyed only where the outcome is defined: without a tombstone or a marker,
    * nobody could say which values and transactions are right.
    */
-  private boolean mayDestroy(Predicate<ReplicaFiles.Stored> isHit, String what) throws IOException {
+  private boolean mayDestroy(Predicate<ReplicaFiles.Stored> isHit, String what) {
     List<ReplicaFiles.Stored> hit = files.batches.stream().filter(isHit).toList();
     Set<History.Place> lastCopies = ReplicaFiles.placesOf(hit);
     lastCopies.removeIf(this::isDiverged);
@@ -126,7 +153,7 @@ final class Damage {
       if (other != machine
           && !Replicas.contains(state.removingReplicas, id)
           && !Replicas.contains(state.addingReplicas, id)) {
-        ReplicaFiles theirs = new ReplicaFiles(other.disks, partition);
+        ReplicaFiles theirs = ReplicaFiles.of(other.disks, partition);
         lastCopies.removeAll(ReplicaFiles.placesOf(theirs.batches));
         if (partition.topic.isCompacted() && !sim.faults.isSuspect(other)) {
           lastCopies.removeIf(
@@ -140,7 +167,8 @@ final class Damage {
             || sim.scenario.hasTransactions())) {
       return false;
     }
-    lastCopies.forEach(place -> partition.destroyed.add(place.offset()));
+    partition.destroyed.addAll(lastCopies);
+    partition.damagedOn.add(machine.id);
     events.count(lastCopies.isEmpty() ? "damage" : "damage to a last copy");
     machine.note(
         "FAULT: "
@@ -149,7 +177,10 @@ final class Damage {
             + hit.get(0).batch().baseOffset()
             + " to "
             + hit.get(hit.size() - 1).batch().lastOffset()
-            + (lastCopies.isEmpty() ? "" : "; no copy is left of " + partition.destroyed));
+            + (lastCopies.isEmpty()
+                ? ""
+                : "; no copy is left of "
+                    + lastCopies.stream().map(History.Place::offset).toList()));
     return true;
   }
 

@@ -11,6 +11,8 @@ import java.util.TreeMap;
 
 /** The time, the randomness, the trace and the one thread of a simulation. */
 final class Events {
+  private static final int MAX_EVENTS_AT_ONE_TIME = 100_000;
+
   final SimClock clock = new SimClock();
   final SplittableRandom random;
 
@@ -26,6 +28,7 @@ final class Events {
   private long scheduled;
   private long digest;
   private long nowMs;
+  private int eventsAtThisTime;
   private Violation violation;
 
   /** Work that waits for its time. */
@@ -81,6 +84,8 @@ final class Events {
     if (next.work == null || (next.owner != null && !next.owner.isAlive())) {
       return;
     }
+    eventsAtThisTime = next.dueMs == nowMs ? eventsAtThisTime + 1 : 0;
+    check(eventsAtThisTime < MAX_EVENTS_AT_ONE_TIME, "Tasks start each other without end");
     clock.advanceMs(next.dueMs - nowMs);
     nowMs = next.dueMs;
     if (next.owner != null && next.owner.pausedUntilMs > nowMs) {

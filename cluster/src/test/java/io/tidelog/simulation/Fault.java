@@ -6,6 +6,8 @@ enum Fault {
   LATE_MESSAGES,
   /** Delays an ISR proposal, and disturbs its new member meanwhile. */
   LATE_PROPOSAL,
+  /** A follower loses records, and a fetch that claimed them arrives when it rejoins the ISR. */
+  LATE_FETCH,
   /** The whole process stands still. */
   PAUSE,
   /** A broker's fetches do not arrive, but its heartbeats do. */
@@ -23,6 +25,11 @@ enum Fault {
   DAMAGE,
   /** Lets damage take the last valid copy of a record, so that an operator must give it up. */
   LAST_COPY_DAMAGE,
+  /**
+   * All replicas of a partition stop, the leader last. It alone comes back soon, with less than it
+   * had.
+   */
+  LAST_LEADER,
   EMPTY_DISK,
   FAILING_DISK,
   FULL_DISK

@@ -3,8 +3,6 @@ package io.tidelog.simulation;
 import io.tidelog.log.PartitionLog;
 import io.tidelog.testkit.DiskCall;
 import io.tidelog.testkit.SimDisk;
-import java.io.IOException;
-import java.io.UncheckedIOException;
 import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.EnumSet;
@@ -29,7 +27,7 @@ import org.apache.kafka.metadata.Replicas;
  * Injects the faults of a scenario. They overlap freely, with one limit, which is Kafka's with
  * min.insync.replicas=2: a broker may lose records <em>without a trace</em> only while every other
  * one is sound, because the controller then knows whom to elect. That is a power cut without fsync,
- * an empty disk, and damage after an unclean shutdown.
+ * an empty disk, and damage to segments after an unclean shutdown.
  */
 final class Faults {
   private final Simulation sim;
@@ -47,6 +45,11 @@ final class Faults {
 
   /** The victim, if its disk trouble outlasts the faults; otherwise null. */
   Machine broken;
+
+  /** The follower that loses power when it is next proposed for an ISR; there is one at most. */
+  private Machine ambushed;
+
+  private boolean isAmbushOver;
 
   private final Map<Machine, Long> stalledUntilMs = new HashMap<>();
 
@@ -111,14 +114,10 @@ final class Faults {
 
   /** The broker may not have found its damage yet. */
   private static boolean isWhole(Machine machine, History partition) {
-    try {
-      ReplicaFiles files = new ReplicaFiles(machine.disks, partition);
-      return !files.hasCorruption
-          && (partition.topic.isCompacted()
-              || files.isDenseFrom(machine.log(partition).view().start()));
-    } catch (IOException e) {
-      throw new UncheckedIOException(e);
-    }
+    ReplicaFiles files = ReplicaFiles.of(machine.disks, partition);
+    return !files.hasCorruption
+        && (partition.topic.isCompacted()
+            || files.isDenseFrom(machine.log(partition).view().start()));
   }
 
   private void inject(Fault fault, Machine machine) {
@@ -160,7 +159,9 @@ final class Faults {
               .forEach(this::cutPower);
       case REASSIGNMENT -> reassign(partition);
       case DELETE_RECORDS -> deleteRecords(partition);
-      case DAMAGE -> damage(machine);
+      case DAMAGE -> damageSome(machine, partition);
+      case LATE_FETCH -> prepareLateFetch(partition);
+      case LAST_LEADER -> stopAllWithLeaderLast(partition);
       case EMPTY_DISK -> emptyDisk(machine);
       case FAILING_DISK, FULL_DISK -> troubleDisk(machine, fault, 2 * forMs);
       case LOST_MESSAGES, LATE_MESSAGES, LATE_PROPOSAL, LAST_COPY_DAMAGE -> {}
@@ -221,16 +222,42 @@ final class Faults {
     SimDisk disk = disks.of(events.oneOf(NodeDisks.DATA));
     disk.cutPowerAtChange(events.random.nextInt(1, 15));
     machine.whenDown = ending -> {};
+    cutPowerSoon(machine, disks);
+  }
+
+  private void cutPowerSoon(Machine machine, NodeDisks disks) {
     events.after(
-        machine.process == null ? 4100 : 100,
+        100,
         () -> {
-          if (machine.disks == disks) {
+          if (machine.disks == disks && machine.process == null) {
+            cutPowerSoon(machine, disks);
+          } else if (machine.disks == disks) {
             machine.end(Machine.Ending.POWER_CUT);
           }
         });
   }
 
-  private void damage(Machine machine) {
+  /** Often damages a partition on several brokers, or on one while the others are down. */
+  private void damageSome(Machine first, History partition) {
+    damage(first, partition);
+    if (events.percent(50)) {
+      for (Machine other : sim.machines) {
+        Runnable fault =
+            events.percent(60)
+                ? () -> damage(other, partition)
+                : () -> inject(Fault.SHUTDOWN, other);
+        events.after(
+            events.random.nextInt(400),
+            () -> {
+              if (events.hasFaults) {
+                fault.run();
+              }
+            });
+      }
+    }
+  }
+
+  private void damage(Machine machine, History partition) {
     if (!machine.isServing() || machine.whenDown != null || machine.hadDiskTrouble()) {
       return;
     }
@@ -247,15 +274,56 @@ final class Faults {
               && !machine.hasDiskTrouble()) {
             damaged.add(machine);
             for (int left = events.random.nextInt(1, 4); left > 0; left--) {
-              Damage.attempt(sim, machine, events.oneOf(local));
+              Damage.attempt(
+                  sim,
+                  machine,
+                  local.contains(partition) && events.percent(70)
+                      ? partition
+                      : events.oneOf(local));
             }
-            machine.disks = machine.disks.next(disk -> disk.restart(events.random.nextLong()));
+
+            if (partition.topic.isCompacted() && events.percent(40)) {
+              // The others compact further and drop tombstones, although this replica misses no
+              // record.
+              machine.downUntilMs = events.nowMs() + 2 * Scenario.DELETE_RETENTION_MS;
+              sim.quietUntilMs = machine.downUntilMs;
+            }
           }
         };
     if (isAfterKill) {
       machine.end(Machine.Ending.KILL);
     } else {
       machine.shutDown();
+    }
+  }
+
+  private void stopAllWithLeaderLast(History partition) {
+    PartitionRegistration state = sim.controller.state(partition);
+    if (state.leader < 0) {
+      return;
+    }
+
+    for (int id : state.replicas) {
+      if (id != state.leader) {
+        sim.machine(id).downUntilMs = events.nowMs() + events.random.nextLong(1000, 5000);
+        events.after(events.random.nextInt(300), () -> inject(Fault.KILL, sim.machine(id)));
+      }
+    }
+    Machine leader = sim.machine(state.leader);
+    if (leader.isServing()
+        && leader.whenDown == null
+        && !leader.hadDiskTrouble()
+        && suspect(leader)) {
+      leader.whenDown =
+          ending -> {
+            if (!leader.hasDiskTrouble()) {
+              damaged.add(leader);
+              Damage.loseDirectory(sim, leader, partition);
+            }
+          };
+      events.after(
+          events.random.nextInt(300, 1200),
+          () -> inject(events.percent(40) ? Fault.SHUTDOWN : Fault.KILL, leader));
     }
   }
 
@@ -367,7 +435,7 @@ final class Faults {
       return Math.max(0, stalledUntilMs.getOrDefault(sender, 0L) - events.nowMs());
     }
     if (call.request instanceof AlterPartitionRequestData proposals
-        && sim.scenario.has(Fault.LATE_PROPOSAL)) {
+        && (sim.scenario.has(Fault.LATE_PROPOSAL) || ambushed != null)) {
       AlterPartitionRequestData.TopicData topic = proposals.topics().get(0);
       AlterPartitionRequestData.PartitionData proposal = topic.partitions().get(0);
       History partition = sim.partition(topic.topicId(), proposal.partitionIndex());
@@ -384,7 +452,37 @@ final class Faults {
     return 0;
   }
 
+  /**
+   * The high watermark stands still without both followers, so one can rejoin with less than it
+   * had.
+   */
+  private void prepareLateFetch(History partition) {
+    PartitionRegistration state = sim.controller.state(partition);
+    if (ambushed == null && !sim.scenario.isFsync() && state.isr.length == state.replicas.length) {
+      for (int id : Replicas.copyWithout(state.isr, state.leader)) {
+        stall(sim.machine(id), ambushed == null ? 2000 : 4500);
+        ambushed = ambushed == null ? sim.machine(id) : ambushed;
+      }
+    }
+  }
+
   private long disturbJoin(Network.Call proposal, History partition, Machine joining) {
+    if (joining == ambushed
+        && !isAmbushOver
+        && joining.isServing()
+        && joining.whenDown == null
+        && victimize(joining)) {
+      isAmbushOver = true;
+      joining.downUntilMs = events.nowMs() + 1000;
+      events.after(
+          0,
+          () -> {
+            if (joining.process != null) {
+              joining.end(Machine.Ending.POWER_CUT);
+            }
+          });
+      return 400;
+    }
     Claim old = oldClaims.getOrDefault(joining.id, Map.of()).get(partition);
     Claim last = claims.getOrDefault(joining.id, Map.of()).get(partition);
     if (old != null && last != null && old.position.fetchOffset() > last.position.fetchOffset()) {

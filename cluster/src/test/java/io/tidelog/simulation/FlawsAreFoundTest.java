@@ -18,10 +18,10 @@ import org.junit.jupiter.params.provider.EnumSource;
 
 /** The simulation can fail: it finds each rule that is taken out of the brokers. */
 class FlawsAreFoundTest {
-  private static final int MAX_SEEDS = 1000;
+  private static final int MAX_SEEDS = Integer.getInteger("sim.seeds", 1000);
 
   @ParameterizedTest
-  @EnumSource(names = "TRUSTS_FETCHES_OF_OLD_BROKER_EPOCHS", mode = EnumSource.Mode.EXCLUDE)
+  @EnumSource
   void a_leader_that_lacks_one_rule_breaks_an_invariant(LeaderFlaw rule) {
     Flaw flaw =
         new Flaw() {
@@ -44,7 +44,8 @@ class FlawsAreFoundTest {
       case COUNTS_ITS_UNSYNCED_RECORDS -> focused(seed, true, Fault.POWER_CUT);
       case ADMITS_BELOW_EPOCH_START ->
           focused(seed, false, Fault.STALLED_FETCHES, Fault.ELECTION, Fault.SHUTDOWN);
-      case PROPOSES_WITHOUT_BROKER_EPOCH, TRUSTS_FETCHES_OF_OLD_BROKER_EPOCHS ->
+      case TRUSTS_FETCHES_OF_OLD_BROKER_EPOCHS -> focused(seed, false, Fault.LATE_FETCH);
+      case PROPOSES_WITHOUT_BROKER_EPOCH ->
           focused(seed, false, Fault.POWER_CUT, Fault.LATE_PROPOSAL, Fault.STALLED_FETCHES);
       case ADOPTS_OLDER_METADATA ->
           focused(seed, false, Fault.STALLED_FETCHES, Fault.LATE_PROPOSAL, Fault.LATE_METADATA);
@@ -62,12 +63,15 @@ class FlawsAreFoundTest {
     requireFound(flaw, flaw, flaw::scenario);
   }
 
-  /** A failure counts only if the same seed passes without the flaw. */
+  /** A failure counts only if it is no exception, and if the same seed passes without the flaw. */
   private static void requireFound(Enum<?> name, Flaw flaw, LongFunction<Scenario> scenarios) {
     for (long seed = 0; seed < MAX_SEEDS; seed++) {
       Scenario scenario = scenarios.apply(seed);
-      if (Seeds.violationOf(new Simulation(scenario, flaw)) != null
+      Violation found = Seeds.violationOf(new Simulation(scenario, flaw));
+      if (found != null
+          && found.getCause() == null
           && Seeds.violationOf(new Simulation(scenario, Flaw.NONE)) == null) {
+        System.out.println(name + " is found by seed " + seed + ": " + found.getMessage());
         return;
       }
     }

@@ -1,14 +1,15 @@
 package io.tidelog.simulation;
 
 import io.tidelog.log.PartitionLog;
+import io.tidelog.producer.OffsetRange;
 import java.util.ArrayList;
 import java.util.HashMap;
+import java.util.HashSet;
 import java.util.List;
 import java.util.Map;
 import java.util.Objects;
 import java.util.Set;
 import java.util.TreeMap;
-import java.util.TreeSet;
 import org.apache.kafka.common.record.internal.ControlRecordType;
 import org.apache.kafka.common.record.internal.MemoryRecords;
 import org.apache.kafka.common.record.internal.RecordBatch;
@@ -25,14 +26,24 @@ final class History {
   /** The highest offset of a DeleteRecords request. */
   long deletedBelow;
 
-  /** The offsets whose last valid copy a fault has destroyed. */
-  final Set<Long> destroyed = new TreeSet<>();
+  /** The records whose last valid copy a fault has destroyed. */
+  final Set<Place> destroyed = new HashSet<>();
+
+  /** An offset of the last damage to any replica, or -1. */
+  long damagedAt = -1;
+
+  /** The brokers that Kafka's controller has left in the ELR when it removed their replicas. */
+  final Set<Integer> staleInElr = new HashSet<>();
+
+  /** The brokers whose replicas were ever damaged. */
+  final Set<Integer> damagedOn = new HashSet<>();
 
   /** Whether an operator has given up offsets. */
   boolean isGivenUp;
 
   private final Events events;
   private final Outcomes outcomes;
+  private final List<Machine> machines;
   private final long retentionMs;
   private final Map<Place, Entry> copied = new HashMap<>();
 
@@ -50,12 +61,18 @@ final class History {
 
   private final Map<String, Entry> idempotent = new HashMap<>();
 
+  /**
+   * The offsets that the leader of an epoch lacked and could not get. It takes writes all the same.
+   */
+  private final Set<Place> unavailable = new HashSet<>();
+
   /** An offset and a leader epoch identify a record. */
   record Place(long offset, int leaderEpoch) {}
 
   History(Simulation sim, Scenario.TopicPlan topic, int index) {
     this.events = sim.events;
     this.outcomes = sim.outcomes;
+    this.machines = sim.machines;
     this.topic = topic;
     this.index = index;
     this.name = new io.tidelog.checkpoint.TopicPartition(topic.name(), index);
@@ -72,18 +89,44 @@ final class History {
     return offset >= 0 && offset < end() ? committed.get((int) offset) : null;
   }
 
+  boolean hadUnavailableRange() {
+    return !unavailable.isEmpty();
+  }
+
   boolean hasOpenTransaction() {
     return !open.isEmpty();
   }
 
   /** A leader has sent these batches to another broker. */
   void sentToFollower(MemoryRecords records) {
-    for (RecordBatch batch : records.batches()) {
-      if (batch.lastOffset() >= end()
-          && !copied.containsKey(new Place(batch.lastOffset(), batch.partitionLeaderEpoch()))
-          && batch.isValid()) {
-        Entry.allOf(batch)
-            .forEach(entry -> copied.put(new Place(entry.offset(), entry.leaderEpoch()), entry));
+    records.batches().forEach(this::learn);
+  }
+
+  private void learn(RecordBatch batch) {
+    if (batch.lastOffset() >= end()
+        && !copied.containsKey(new Place(batch.lastOffset(), batch.partitionLeaderEpoch()))
+        && batch.isValid()) {
+      Entry.allOf(batch)
+          .forEach(entry -> copied.put(new Place(entry.offset(), entry.leaderEpoch()), entry));
+    }
+  }
+
+  /** A leader that has lost the end of its log may take over a follower's. */
+  private void readFromOthers(int leaderId) {
+    for (Machine machine : machines) {
+      if (machine.id != leaderId) {
+        ReplicaFiles.of(machine.disks, this).batches.forEach(stored -> learn(stored.batch()));
+      }
+    }
+  }
+
+  /** Such a leader cannot recognize the retry of a batch in the range. */
+  void observeSearch(PartitionLog log) {
+    for (OffsetRange range : log.healing().search().ranges()) {
+      for (long offset = range.start();
+          offset < Math.min(range.end(), log.view().end());
+          offset++) {
+        unavailable.add(new Place(offset, log.latestEpoch()));
       }
     }
   }
@@ -92,10 +135,14 @@ final class History {
   void observe(int brokerId, PartitionLog log) {
     long highWatermark = log.view().highWatermark();
     while (end() < highWatermark) {
-      Entry entry = copied.remove(new Place(end(), log.epochAt(end())));
+      Place place = new Place(end(), log.epochAt(end()));
+      if (!copied.containsKey(place)) {
+        readFromOthers(brokerId);
+      }
+      Entry entry = copied.remove(place);
       events.check(
-          entry != null || wasGivenUp(end()),
-          "Broker %d commits offset %d of %s, which no follower was sent",
+          entry != null || destroyed.stream().anyMatch(lost -> lost.offset == place.offset),
+          "Broker %d commits offset %d of %s, which no follower has",
           brokerId,
           end(),
           this);
@@ -125,7 +172,9 @@ final class History {
     if (entry.value() != null && entry.value().startsWith(Producer.IDEMPOTENT)) {
       Entry first = idempotent.put(entry.value(), entry);
       events.check(
-          first == null || mayBeDeleted(first) || !destroyed.isEmpty(),
+          first == null
+              || mayBeDeleted(first)
+              || unavailable.contains(new Place(first.offset(), entry.leaderEpoch())),
           "%s has a retried batch twice: %s and %s",
           this,
           first,
@@ -198,7 +247,13 @@ final class History {
   }
 
   private boolean wasGivenUp(long offset) {
-    return isGivenUp && destroyed.contains(offset);
+    Entry entry = at(offset);
+    return isGivenUp
+        && destroyed.stream()
+            .anyMatch(
+                place ->
+                    place.offset == offset
+                        && (entry == null || place.leaderEpoch == entry.leaderEpoch()));
   }
 
   private boolean mayBeDeleted(Entry entry) {

@@ -7,6 +7,7 @@ import io.tidelog.broker.ClusterMember;
 import io.tidelog.cluster.SimulatedMember;
 import io.tidelog.log.PartitionLog;
 import io.tidelog.protocol.Dispatcher;
+import io.tidelog.replica.Healer;
 import io.tidelog.replica.Partition;
 import io.tidelog.store.Surroundings;
 import io.tidelog.testkit.DiskCall;
@@ -42,6 +43,12 @@ final class Machine {
 
   /** No metadata arrives until then. */
   long deafUntilMs;
+
+  /** The last order to give up a range. */
+  CompletableFuture<?> order = CompletableFuture.completedFuture(null);
+
+  /** The next process starts no earlier. */
+  long downUntilMs;
 
   /** Runs once, while the broker is down. */
   Consumer<Ending> whenDown;
@@ -92,6 +99,10 @@ final class Machine {
     return components.node().cache().all().stream()
         .flatMap(topic -> topic.localPartitions().stream())
         .toList();
+  }
+
+  Healer healer() {
+    return components.node().replicas().orElseThrow().healer();
   }
 
   void start() {
@@ -207,6 +218,7 @@ final class Machine {
     components = null;
     dispatcher = null;
     isStopping = false;
+    order = CompletableFuture.completedFuture(null);
     disks =
         disks.next(
             disk ->
@@ -222,9 +234,9 @@ final class Machine {
     if (failing != null) {
       disks.of(failing).failWhen(failingCalls);
     }
-    events.after(
-        events.fault(15) ? events.random.nextInt(1000, 4000) : events.random.nextInt(10, 500),
-        this::start);
+    long downMs =
+        events.fault(20) ? events.random.nextInt(1000, 4000) : events.random.nextInt(10, 500);
+    events.after(Math.max(downMs, downUntilMs - events.nowMs()), this::start);
   }
 
   // ---- Disk trouble, which outlasts a process

@@ -1,10 +1,74 @@
 package io.tidelog.simulation;
 
-import java.util.List;
+import io.tidelog.producer.OffsetRange;
+import io.tidelog.replica.Healer;
+import java.util.Arrays;
+import org.apache.kafka.metadata.PartitionRegistration;
+import org.apache.kafka.metadata.Replicas;
 
-/** Gives up lost ranges. */
+/**
+ * Does what only a person may decide, after the faults have stopped. The {@link History} still
+ * checks which records are skipped.
+ */
 final class Operator {
-  Operator(Simulation sim, List<History> partitions) {}
+  private static final long INTERVAL_MS = 1000;
 
-  void start() {}
+  /** Whether all disks are repaired, so that no more copies can turn up. */
+  boolean mayGiveUp;
+
+  private final Simulation sim;
+
+  Operator(Simulation sim) {
+    this.sim = sim;
+  }
+
+  void run() {
+    for (History partition : sim.partitions) {
+      electIfStuck(partition);
+      if (needsDecision(partition)) {
+        sim.machines.stream()
+            .filter(Machine::isServing)
+            .forEach(
+                machine -> sim.events.after(machine.process, 0, () -> giveUp(machine, partition)));
+      }
+    }
+    sim.events.after(INTERVAL_MS, this::run);
+  }
+
+  /**
+   * Elsewhere the brokers must heal on their own. If no replica of a compacted log is whole, none
+   * can prove its state. Giving up then joins their records, and may skip none.
+   */
+  private boolean needsDecision(History partition) {
+    return (mayGiveUp && !partition.destroyed.isEmpty())
+        || (partition.topic.isCompacted()
+            && Arrays.stream(sim.controller.state(partition).replicas)
+                .allMatch(partition.damagedOn::contains));
+  }
+
+  /** Kafka's controller keeps a removed replica in the ELR, and then waits for it for ever. */
+  private void electIfStuck(History partition) {
+    PartitionRegistration state = sim.controller.state(partition);
+    if (state.leader < 0
+        && state.elr.length > 0
+        && Arrays.stream(state.elr).noneMatch(id -> Replicas.contains(state.replicas, id))
+        && Arrays.stream(state.replicas).allMatch(id -> sim.machine(id).isServing())) {
+      sim.events.note("The operator runs an unclean election for " + partition);
+      sim.events.count("unclean election");
+      sim.controller.electUncleanly(partition);
+    }
+  }
+
+  private void giveUp(Machine machine, History partition) {
+    for (Healer.Unavailable report : machine.healer().unavailable()) {
+      if (partition.name.equals(report.partition()) && report.silent().isEmpty()) {
+        for (OffsetRange range : report.ranges()) {
+          machine.note("is told to give up " + range.describe() + " of " + partition);
+          sim.events.count("given up");
+          partition.isGivenUp = true;
+          machine.order = machine.healer().giveUp(partition.name, range);
+        }
+      }
+    }
+  }
 }

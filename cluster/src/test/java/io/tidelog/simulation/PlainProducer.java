@@ -23,7 +23,9 @@ final class PlainProducer extends Producer {
   }
 
   void run() {
-    if (isActive) {
+    if (events.nowMs() < sim.quietUntilMs) {
+      events.after(sim.quietUntilMs - events.nowMs(), this::run);
+    } else if (isActive) {
       writeOne(() -> events.after(events.random.nextInt(acks == -1 ? 120 : 400), this::run));
     }
   }
@@ -42,7 +44,7 @@ final class PlainProducer extends Producer {
           }
           // A leader cannot know the sequence number of a batch that it has lost.
           boolean isExplained =
-              error == Errors.OUT_OF_ORDER_SEQUENCE_NUMBER && !partition.destroyed.isEmpty();
+              error == Errors.OUT_OF_ORDER_SEQUENCE_NUMBER && partition.hadUnavailableRange();
           events.check(isExplained, "A producer of %s got %s", partition, error);
           become(producerId, (short) (epoch + 1));
           writeOne(then);

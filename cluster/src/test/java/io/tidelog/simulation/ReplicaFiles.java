@@ -2,6 +2,7 @@ package io.tidelog.simulation;
 
 import io.tidelog.testkit.SimDisk;
 import java.io.IOException;
+import java.io.UncheckedIOException;
 import java.nio.ByteBuffer;
 import java.nio.file.Path;
 import java.util.ArrayList;
@@ -34,7 +35,15 @@ final class ReplicaFiles {
   }
 
   /** Reads a snapshot, so that a failing disk can be read and counts no call. */
-  ReplicaFiles(NodeDisks disks, History partition) throws IOException {
+  static ReplicaFiles of(NodeDisks disks, History partition) {
+    try {
+      return new ReplicaFiles(disks, partition);
+    } catch (IOException e) {
+      throw new UncheckedIOException(e);
+    }
+  }
+
+  private ReplicaFiles(NodeDisks disks, History partition) throws IOException {
     directory =
         NodeDisks.DATA.stream()
             .map(each -> each.resolve(partition.toString()))

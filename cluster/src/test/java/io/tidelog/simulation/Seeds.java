@@ -30,6 +30,7 @@ import org.apache.kafka.common.utils.Utils;
  */
 public final class Seeds {
   private static final int TRACE_LINES = 80;
+  private static final int PROGRESS_SEEDS = 500;
 
   private Seeds() {}
 
@@ -43,6 +44,7 @@ public final class Seeds {
     long startNanos = System.nanoTime();
     Map<String, Integer> counts = new TreeMap<>();
     AtomicLong failures = new AtomicLong();
+    AtomicLong done = new AtomicLong();
     run(
         first,
         count,
@@ -52,6 +54,13 @@ public final class Seeds {
             System.out.println(report(sim, violation, Integer.MAX_VALUE));
           } else if (violation != null) {
             System.out.println(save(sim, violation) + ": " + violation.getMessage());
+          }
+          if (done.incrementAndGet() % PROGRESS_SEEDS == 0) {
+            System.out.printf(
+                Locale.ROOT,
+                "%d seeds in %d s%n",
+                done.get(),
+                TimeUnit.NANOSECONDS.toSeconds(System.nanoTime() - startNanos));
           }
           if (violation != null) {
             failures.incrementAndGet();
@@ -81,7 +90,7 @@ public final class Seeds {
   static Scenario scenario(long seed) {
     Scenario all = Scenario.of(seed);
     Set<Fault> faults = EnumSet.noneOf(Fault.class);
-    List<String> without = List.of(System.getProperty("sim.without", "DAMAGE").split(",", -1));
+    List<String> without = List.of(System.getProperty("sim.without", "").split(",", -1));
     all.faults().stream().filter(fault -> !without.contains(fault.name())).forEach(faults::add);
     return all.withFaults(faults);
   }

@@ -10,12 +10,14 @@ import java.util.OptionalInt;
 import java.util.Queue;
 import java.util.TreeMap;
 import java.util.concurrent.TimeUnit;
+import org.apache.kafka.common.ElectionType;
 import org.apache.kafka.common.Node;
 import org.apache.kafka.common.config.ConfigResource;
 import org.apache.kafka.common.message.AlterPartitionReassignmentsRequestData;
 import org.apache.kafka.common.message.AlterPartitionReassignmentsRequestData.ReassignablePartition;
 import org.apache.kafka.common.message.AlterPartitionReassignmentsRequestData.ReassignableTopic;
 import org.apache.kafka.common.message.AlterPartitionResponseData;
+import org.apache.kafka.common.message.ElectLeadersRequestData;
 import org.apache.kafka.common.message.RequestHeaderData;
 import org.apache.kafka.common.metadata.ConfigRecord;
 import org.apache.kafka.common.metadata.FeatureLevelRecord;
@@ -169,6 +171,19 @@ final class SimController {
                   .setPartitionId(partition.index)
                   .setLeader(brokerId)));
     }
+  }
+
+  /** What {@code kafka-leader-election --election-type unclean} does. */
+  void electUncleanly(History partition) {
+    ElectLeadersRequestData request =
+        new ElectLeadersRequestData().setElectionType(ElectionType.UNCLEAN.value);
+    request
+        .topicPartitions()
+        .add(
+            new ElectLeadersRequestData.TopicPartitions()
+                .setTopic(partition.topic.name())
+                .setPartitions(List.of(partition.index)));
+    kafka.handle(new RequestHeaderData(), request);
   }
 
   /**

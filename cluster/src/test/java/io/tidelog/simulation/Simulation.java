@@ -3,6 +3,7 @@ package io.tidelog.simulation;
 import io.tidelog.log.LogView;
 import io.tidelog.log.PartitionLog;
 import java.util.ArrayList;
+import java.util.Arrays;
 import java.util.LinkedHashMap;
 import java.util.LinkedHashSet;
 import java.util.List;
@@ -50,9 +51,13 @@ final class Simulation {
   final List<Machine> machines = new ArrayList<>();
   final List<History> partitions = new ArrayList<>();
 
+  /** No producer begins a batch or a transaction until then. */
+  long quietUntilMs;
+
   private final List<PlainProducer> producers = new ArrayList<>();
   private final List<TransactionalProducer> transactional = new ArrayList<>();
   private final List<Reader> readers = new ArrayList<>();
+  private final Operator operator = new Operator(this);
   private long values;
 
   Simulation(Scenario scenario, Flaw flaw) {
@@ -79,6 +84,7 @@ final class Simulation {
       startCluster();
       startClients();
       runFaults();
+      operator.run();
       checkWrites();
       checkRecovery();
       for (int turn = 0; turn < REPLICAS; turn++) {
@@ -148,7 +154,7 @@ final class Simulation {
     }
   }
 
-  /** One broker may still have a failed or full disk, and no operator has acted yet. */
+  /** One broker may still have a failed or full disk, and nothing has been given up. */
   private void checkWrites() {
     await(
         "the brokers to start",
@@ -180,10 +186,8 @@ final class Simulation {
     await("the brokers to start", () -> machines.stream().allMatch(Machine::isServing));
     List<History> incomplete =
         partitions.stream().filter(partition -> !partition.destroyed.isEmpty()).toList();
-    if (!incomplete.isEmpty()) {
-      new Operator(this, incomplete).start();
-      writeTo(incomplete);
-    }
+    operator.mayGiveUp = true;
+    writeTo(incomplete);
     await(
         "the producers to get their responses",
         () ->
@@ -271,6 +275,11 @@ final class Simulation {
     boolean hasCommitted = false;
     for (History partition : partitions) {
       PartitionLog log = machine.anyLog(partition);
+      if (log != null
+          && !log.healing().search().ranges().isEmpty()
+          && controller.state(partition).leader == machine.id) {
+        partition.observeSearch(log);
+      }
       if (log != null && log.view().highWatermark() > partition.end()) {
         partition.observe(machine.id, log);
         hasCommitted = true;
@@ -282,6 +291,13 @@ final class Simulation {
   }
 
   void metadataChanged() {
+    for (History partition : partitions) {
+      PartitionRegistration state = controller.state(partition);
+      partition.staleInElr.removeIf(id -> id != state.leader && !Replicas.contains(state.elr, id));
+      Arrays.stream(state.elr)
+          .filter(id -> !Replicas.contains(state.replicas, id))
+          .forEach(partition.staleInElr::add);
+    }
     machines.forEach(this::checkElectable);
   }
 
@@ -294,8 +310,11 @@ final class Simulation {
       PartitionRegistration state = controller.state(partition);
       PartitionLog log = machine.log(partition);
       Entry last = partition.at(partition.end() - 1);
+      // One that may lack records must ask the others before it leads. The other checks cover that.
       if (log != null
           && last != null
+          && !log.healing().isEndUnknown()
+          && !partition.staleInElr.contains(machine.id)
           && (Replicas.contains(state.isr, machine.id)
               || Replicas.contains(state.elr, machine.id))) {
         LogView view = log.view();

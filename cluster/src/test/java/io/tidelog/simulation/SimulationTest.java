@@ -44,6 +44,8 @@ class SimulationTest {
             "POWER_CUT",
             "FAILING_DISK",
             "FULL_DISK",
+            "damage",
+            "given up",
             "empty disk",
             "lost request",
             "divergence",

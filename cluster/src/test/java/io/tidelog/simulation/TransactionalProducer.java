@@ -50,7 +50,9 @@ final class TransactionalProducer extends Producer {
 
   private void begin() {
     isDone = !isActive;
-    if (isActive) {
+    if (isActive && events.nowMs() < sim.quietUntilMs) {
+      events.after(sim.quietUntilMs - events.nowMs(), this::begin);
+    } else if (isActive) {
       writeMore(events.random.nextInt(1, 4));
     }
   }
