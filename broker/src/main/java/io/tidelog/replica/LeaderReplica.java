@@ -78,7 +78,9 @@ public record LeaderReplica(int index, PartitionRegistration state, PartitionLog
     EpochEnd end = Partition.super.divergence(lastFetchedEpoch, fetchOffset);
     if (end != null && end.epoch() < lastFetchedEpoch) {
       OffsetRange lost = log.healing().rangeAfter(end.endOffset() - 1);
-      if (lost != null && lost.start() < fetchOffset && !isLostEverywhere(lost.start())) {
+      if (lost != null
+          && lost.start() < Math.min(fetchOffset, end.endOffset())
+          && !isLostEverywhere(lost.start())) {
         throw Errors.REPLICA_NOT_AVAILABLE.exception();
       }
     }

@@ -113,9 +113,9 @@ final class Roles implements LeaderHost {
   private boolean wasNeverInSync(Partition old, PartitionRegistration state) {
     return old != null
         && state.isr.length == 1
+        && Replicas.contains(old.state().elr, nodeId)
         && (!Replicas.contains(old.state().replicas, nodeId)
-            || (Replicas.contains(old.state().addingReplicas, nodeId)
-                && !Replicas.contains(old.state().isr, nodeId)));
+            || Replicas.contains(old.state().addingReplicas, nodeId));
   }
 
   private static void doubtEnd(PartitionLog log) {

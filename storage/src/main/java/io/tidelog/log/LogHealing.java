@@ -130,7 +130,8 @@ public final class LogHealing {
    */
   void beginLeading() {
     long offsets = ranges().stream().mapToLong(range -> range.end() - range.start()).sum();
-    holdsProducers = !isSole() && offsets > 0 && offsets <= MAX_AWAITED_OFFSETS;
+    long mostToCopy = log.settings().compacts() ? log.view().end() - log.view().start() : offsets;
+    holdsProducers = !isSole() && offsets > 0 && mostToCopy <= MAX_AWAITED_OFFSETS;
   }
 
   public boolean holdsProducers() {

@@ -118,12 +118,14 @@ public final class LogProducers {
       throws IOException {
     List<Segment> segments = view.segmentList();
     LogProducers then = before(segments.get(first).baseOffset(), segments.subList(0, first));
+    boolean isExact = true;
     for (int i = first; i < segments.size(); i++) {
       Segment segment = segments.get(i);
       long end = view.endOf(i);
       List<OffsetRange> lostHere =
           LostRanges.within(lost, List.of(new OffsetRange(segment.baseOffset(), end)));
-      then.transactions.distrustIndex(lostHere.isEmpty());
+      isExact &= lostHere.isEmpty();
+      then.transactions.distrustIndex(isExact);
       segment.aborted().replace(sink -> then.replay(segment, end, end, sink));
       segment.aborted().checked();
       if (!lostHere.isEmpty()) {
@@ -153,14 +155,18 @@ public final class LogProducers {
     syncedTo = synced;
   }
 
-  /** Ends the transactions from before a lost range that a later snapshot does not list. */
+  /** Ends the transactions from before a lost range whose producer has none in a later snapshot. */
   private void endTransactionsIn(OffsetRange lost, long snapshotOffset) throws IOException {
     Optional<List<ProducerState>> later = snapshots.at(snapshotOffset);
     for (ProducerState producer : List.copyOf(states.inTransaction())) {
       OptionalLong start = producer.transactionStart();
       if (later.isPresent()
           && start.orElseThrow() < lost.start()
-          && later.get().stream().noneMatch(other -> other.transactionStart().equals(start))) {
+          && later.get().stream()
+              .noneMatch(
+                  other ->
+                      other.producerId() == producer.producerId()
+                          && other.transactionStart().isPresent())) {
         states.endWithoutMarker(producer.producerId(), lost.end() - 1);
       }
     }

@@ -332,6 +332,43 @@ class RangeRestoreTest {
   }
 
   @Test
+  void restoring_the_second_of_two_ranges_keeps_the_abort_of_a_transaction_between_them()
+      throws IOException {
+    try (Replica leader = Replica.open(new SimDisk(1), DATA, Map.of())) {
+      leader.log.replica().becomeLeader(1);
+      Writers writers = new Writers();
+      writers.transactional(0, 1, START_MS).to(leader.log, 1);
+      leader.log.appendMarker(writers.end(0, Outcome.COMMIT, TransactionProtocol.V1), 1);
+      writers.transactional(0, 1, START_MS).to(leader.log, 1);
+      writers.idempotent(10, 1, START_MS).to(leader.log, 1);
+      leader.log.appendMarker(writers.end(0, Outcome.ABORT, TransactionProtocol.V1), 1);
+      SimDisk disk = new SimDisk(2);
+      long[] ends = new long[5];
+      try (Replica copy = Replica.open(disk, DATA, Map.of())) {
+        copy.log.replica().becomeFollower(1);
+        for (int offset = 0; offset < ends.length; offset++) {
+          if (offset == 4) {
+            copy.log.rollIfNotEmpty();
+          }
+          copy.log.replica().appendAsFollower(1, Lab.bytesAt(leader.log, offset, 1));
+          ends[offset] = copy.log.sizeBytes();
+        }
+        copy.commitAll(1);
+      }
+      for (int offset : List.of(1, 3)) {
+        Loss.flip(disk, SegmentFiles.path(FOLDER, 0, SegmentFiles.LOG), ends[offset] - 2);
+      }
+
+      try (Replica replica = Replica.open(disk, DATA, Map.of())) {
+        Lab.values(replica.log);
+        assertThat(replica.restoreFrom(leader, new OffsetRange(3, 4), RangeRestore.Method.COMPLETE))
+            .isTrue();
+        assertThat(replica.log.transactionOutcome(0, 2)).contains(Outcome.ABORT);
+      }
+    }
+  }
+
+  @Test
   void a_truncation_into_a_lost_range_keeps_the_offsets_below_it_on_record() throws IOException {
     SimDisk disk = damagedCopy(new SimDisk(1), Loss.TWO_WHOLE_SEGMENTS, SMALL);
     try (Replica replica = Replica.open(disk, DATA, SMALL)) {

@@ -348,6 +348,19 @@ class SelfHealingTest {
   }
 
   @Test
+  void a_replica_that_a_reassignment_elects_does_not_wait_for_a_stopped_one() throws Exception {
+    create("moved", 2, 3);
+    cluster.stop(3);
+    try {
+      reassign("moved", 3, 4);
+      produce("moved", List.of("next"));
+      assertThat(consume("moved", 31)).hasSize(31);
+    } finally {
+      cluster.start(3);
+    }
+  }
+
+  @Test
   void a_sole_replica_that_lost_its_last_records_can_get_a_follower() throws Exception {
     create("sole", 2);
     configure("sole", "min.insync.replicas", "2");
