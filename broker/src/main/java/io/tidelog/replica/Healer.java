@@ -262,7 +262,7 @@ public final class Healer {
     }
     boolean isDue = !situationOf(partition).equals(task.tried) || nowMs.getAsLong() >= task.dueMs;
     // A follower truncates an unknown end, and without a leader nothing says what belongs there.
-    boolean isPossible = isElected || !healing.isEndUnknown();
+    boolean isPossible = isElected || !healing.hasOpenEnd();
     if ((task.orders.isEmpty() && (!isDue || !isPossible || healing.isSole()))
         || (!isElected && rounds >= (holdsProducers(partition) ? MAX_URGENT_ROUNDS : MAX_ROUNDS))) {
       return;
@@ -430,7 +430,7 @@ public final class Healer {
             .map(
                 range ->
                     range.end() == Long.MAX_VALUE
-                        ? "whatever followed from offset %d on, and does not lead yet"
+                        ? "any records from offset %d on, and does not lead yet"
                             .formatted(range.start())
                         : range.describe())
             .collect(Collectors.joining(", "))

@@ -19,6 +19,7 @@ import java.util.Map;
 import java.util.Objects;
 import java.util.Set;
 import java.util.concurrent.CopyOnWriteArrayList;
+import java.util.stream.Stream;
 import org.apache.kafka.common.Uuid;
 import org.apache.kafka.common.config.ConfigResource;
 import org.apache.kafka.image.MetadataDelta;
@@ -93,7 +94,17 @@ public final class ReplicaManager implements Closeable {
     cache.setImage(image);
     cleaner.follow(image.configs());
     followThrottles(image);
+    List<Runnable> doubts = new ArrayList<>();
+    for (TopicImage topic : image.topics().topicsById().values()) {
+      for (int index : topic.partitions().keySet()) {
+        if (isElectable(topic.partitions().get(index)) && logs.take(topic, index) == null) {
+          doubts.add(() -> Roles.doubtEnd(logs.take(topic, index)));
+        }
+      }
+    }
     apply(image.topics().topicsById().keySet(), image);
+    // The controller trusts these replicas, but they are new: no checkpoint listed the lost logs.
+    doubts.forEach(Runnable::run);
     scheduler.every(Math.max(1, Math.min(MAX_TICK_MS, roles.maxLagMs() / 4)), this::tick);
     scheduler.every(RETRY_MS, this::retry);
     scheduler.every(Healer.SCAN_MS, healer::scan);
@@ -192,6 +203,12 @@ public final class ReplicaManager implements Closeable {
         topic,
         configs.logSettings(image.configs(), own),
         configs.minInsyncReplicas(image.configs(), own));
+  }
+
+  private boolean isElectable(PartitionRegistration state) {
+    return state.replicas.length > 1
+        && Stream.of(state.isr, state.elr, state.lastKnownElr)
+            .anyMatch(ids -> Replicas.contains(ids, nodeId));
   }
 
   private boolean isAssigned(PartitionRegistration state) {

@@ -75,10 +75,7 @@ final class Roles implements LeaderHost {
     }
     try {
       if (state.leader == nodeId) {
-        if (!isSettled
-            && !log.isClosed()
-            && state.replicas.length > 1
-            && wasNeverInSync(old, state)) {
+        if (!isSettled && state.replicas.length > 1 && wasNeverInSync(old, state)) {
           doubtEnd(log);
         }
         if (!isSettled && mayLackLastRecords(old, state, log)) {
@@ -118,9 +115,14 @@ final class Roles implements LeaderHost {
             || Replicas.contains(old.state().addingReplicas, nodeId));
   }
 
-  private static void doubtEnd(PartitionLog log) {
+  /**
+   * @param log null if it could not be created
+   */
+  static void doubtEnd(PartitionLog log) {
     try {
-      log.healing().doubtEnd();
+      if (log != null && !log.isClosed()) {
+        log.healing().doubtEnd();
+      }
     } catch (IOException e) {
       LOG.warn("{}: could not record its lost offsets: {}", log.topicPartition(), e.getMessage());
     }

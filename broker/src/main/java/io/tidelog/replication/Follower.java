@@ -90,7 +90,7 @@ public final class Follower {
 
   /** The offset to fetch. It can change without a response, when a read finds a corrupt range. */
   public long fetchOffset() {
-    if (log.durableEnd() < log.view().end() || log.healing().isEndUnknown()) {
+    if (log.durableEnd() < log.view().end() || log.healing().hasOpenEnd()) {
       try {
         run(this::prepare);
       } catch (IOException thrownAgainWithTheResponse) {
@@ -148,13 +148,13 @@ public final class Follower {
     if (log.durableEnd() < log.view().end()) {
       log.flush();
     }
-    // Only startup finds this, and the broker has then left the ISR. The leader knows the end.
-    if (log.healing().isEndUnknown()) {
+    // The leader knows the end. If this replica is elected before it has caught up, it asks again.
+    if (log.healing().hasOpenEnd()) {
       OffsetRange tail = log.healing().rangeAfter(log.view().end() - 1);
       if (tail != null) {
         truncate(tail.start(), "its last records are missing");
       }
-      log.replica().settleEnd(log.view(), List.of(), 0);
+      log.healing().closeEnd();
     }
     return Next.FETCH;
   }
@@ -216,6 +216,9 @@ public final class Follower {
     isOutOfSpace = false;
     if (log.view().end() >= response.highWatermark()) {
       log.replica().compactedCopy().caughtUp();
+      if (log.healing().isEndUnknown()) {
+        log.healing().endIsKnown();
+      }
     }
     log.replica().raiseHighWatermark(leaderEpoch, response.highWatermark());
     followStart(response.logStartOffset());

@@ -8,7 +8,6 @@ import io.tidelog.log.OffsetOutOfRangeException;
 import io.tidelog.log.PartitionLog;
 import java.util.Arrays;
 import java.util.List;
-import java.util.function.Function;
 import java.util.function.IntPredicate;
 import org.apache.kafka.common.Uuid;
 import org.apache.kafka.common.message.AlterPartitionRequestData;
@@ -60,20 +59,10 @@ public final class Leader {
    */
   public static Leader begin(
       PartitionLog log, int nodeId, PartitionRegistration state, int minIsr, LeaderHost host) {
-    return begin(log, nodeId, state, minIsr, host, LeaderRules::new);
-  }
-
-  static Leader begin(
-      PartitionLog log,
-      int nodeId,
-      PartitionRegistration state,
-      int minIsr,
-      LeaderHost host,
-      Function<LeaderRules.Start, LeaderRules> rules) {
     long startOffset = log.replica().becomeLeader(state.leaderEpoch);
     LeaderRules.Start start =
         new LeaderRules.Start(nodeId, state, minIsr, startOffset, log.view().highWatermark(), host);
-    Leader leader = new Leader(log, start, rules.apply(start));
+    Leader leader = new Leader(log, start, new LeaderRules(start));
     log.addListener(leader.listener);
     leader.advance();
     return leader;

@@ -97,7 +97,18 @@ public final class LogHealing {
     lost.addMissing(log.view().end(), Long.MAX_VALUE);
   }
 
-  void endIsKnown() throws IOException {
+  /** Whether the end is unknown, and the log has not begun to copy a leader since. */
+  public boolean hasOpenEnd() {
+    long end = log.view().end();
+    return isEndUnknown() && hasMissingIn(new OffsetRange(end, end + 1));
+  }
+
+  /** Lets a follower append. Its end stays unknown until it has caught up. */
+  public void closeEnd() throws IOException {
+    lost.remove(log.view().end(), LostRanges.UNKNOWN_END);
+  }
+
+  public void endIsKnown() throws IOException {
     lost.remove(log.view().end(), Long.MAX_VALUE);
   }
 

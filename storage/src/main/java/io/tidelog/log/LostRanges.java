@@ -23,6 +23,9 @@ import java.util.List;
  */
 @Internal
 public final class LostRanges {
+  /** No log reaches this offset. A range that includes it says that the log's end is unknown. */
+  static final long UNKNOWN_END = Long.MAX_VALUE - 1;
+
   private final Disk disk;
   private volatile Path directory;
   private volatile List<OffsetRange> missing = List.of();

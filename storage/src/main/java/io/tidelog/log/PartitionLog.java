@@ -1071,7 +1071,7 @@ public final class PartitionLog implements Appender {
         roll(); // Offsets below the log start offset must not be assigned again.
       }
       if (lost != null) {
-        lost.remove(after.end(), Long.MAX_VALUE);
+        lost.remove(after.end(), LostRanges.UNKNOWN_END);
         healing.changed();
       }
       if (replicaHost != null && after.highWatermark() < before.highWatermark()) {
@@ -1266,7 +1266,7 @@ public final class PartitionLog implements Appender {
       producers.clear();
       epochs.truncateTo(0);
       epochs.save();
-      lost.remove(0, Long.MAX_VALUE);
+      lost.remove(0, LostRanges.UNKNOWN_END);
       healing.changed();
       around.disk().syncDirectory(before.directory());
       flusher.truncateTo(offset, 0);

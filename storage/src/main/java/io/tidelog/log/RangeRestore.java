@@ -69,6 +69,7 @@ public final class RangeRestore implements Closeable {
 
   private boolean correctsEpochs;
   private boolean hasMetUnproven;
+  private boolean hasCopiedFiller;
   private int current;
   private long fetchOffset;
   private int matchedBytes;
@@ -380,6 +381,11 @@ public final class RangeRestore implements Closeable {
     return isProven;
   }
 
+  /** Whether the source has given up some of the offsets that it supplied. */
+  public boolean hasCopiedFiller() {
+    return hasCopiedFiller;
+  }
+
   /** Whether the source has a batch that may be the lost one, but is not known to be committed. */
   public boolean hasMetUnproven() {
     return hasMetUnproven;
@@ -403,6 +409,7 @@ public final class RangeRestore implements Closeable {
 
   private void write(SegmentPatch patch, RecordBatch batch) throws IOException {
     patch.write(batch);
+    hasCopiedFiller |= Filler.is(batch);
     long offset = Math.max(batch.baseOffset(), range().start());
     correctsEpochs |= batch.leaderEpoch() != log.epochAt(offset);
     if (epochs.isEmpty() || epochs.get(epochs.size() - 1).epoch() != batch.leaderEpoch()) {

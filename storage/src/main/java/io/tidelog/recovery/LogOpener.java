@@ -48,6 +48,9 @@ public final class LogOpener {
     // No crash removes all files, so everything that the checkpoints know of is missing.
     KnownState state = listing.names().isEmpty() ? known.durableTo(known.reached()) : known;
     Listing whole = MissingRanges.keepStart(listing, state.ofReplica(), setting, lost);
+    if (listing.names().isEmpty() && known.stop() != KnownState.Stop.CLEAN) {
+      lost.addMissing(state.recoveryPoint(), Long.MAX_VALUE);
+    }
     return open(identity, around, settings, state, whole, lost);
   }
 
