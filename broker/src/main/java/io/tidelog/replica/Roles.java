@@ -63,7 +63,11 @@ final class Roles implements LeaderHost {
       if (old instanceof LeaderReplica led) {
         led.leader().update(state, minIsr);
       } else if (old instanceof FollowerReplica following) {
-        following.follower().setInIsr(Replicas.contains(state.isr, nodeId));
+        boolean isInIsr = Replicas.contains(state.isr, nodeId);
+        following.follower().setInIsr(isInIsr);
+        if (isInIsr && !Replicas.contains(old.state().isr, nodeId)) {
+          trustEnd(log);
+        }
       }
       return state.equals(old.state()) ? old : withState(old, state);
     }
@@ -122,6 +126,17 @@ final class Roles implements LeaderHost {
     try {
       if (log != null && !log.isClosed()) {
         log.healing().doubtEnd();
+      }
+    } catch (IOException e) {
+      LOG.warn("{}: could not record its lost offsets: {}", log.topicPartition(), e.getMessage());
+    }
+  }
+
+  /** The leader admits only a replica that has every committed record. */
+  private static void trustEnd(PartitionLog log) {
+    try {
+      if (!log.isClosed() && log.healing().isEndUnknown() && !log.healing().hasOpenEnd()) {
+        log.healing().endIsKnown();
       }
     } catch (IOException e) {
       LOG.warn("{}: could not record its lost offsets: {}", log.topicPartition(), e.getMessage());

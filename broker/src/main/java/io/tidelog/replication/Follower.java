@@ -90,7 +90,7 @@ public final class Follower {
 
   /** The offset to fetch. It can change without a response, when a read finds a corrupt range. */
   public long fetchOffset() {
-    if (log.durableEnd() < log.view().end() || log.healing().hasOpenEnd()) {
+    if (log.durableEnd() < log.view().end()) {
       try {
         run(this::prepare);
       } catch (IOException thrownAgainWithTheResponse) {
@@ -148,14 +148,6 @@ public final class Follower {
     if (log.durableEnd() < log.view().end()) {
       log.flush();
     }
-    // The leader knows the end. If this replica is elected before it has caught up, it asks again.
-    if (log.healing().hasOpenEnd()) {
-      OffsetRange tail = log.healing().rangeAfter(log.view().end() - 1);
-      if (tail != null) {
-        truncate(tail.start(), "its last records are missing");
-      }
-      log.healing().closeEnd();
-    }
     return Next.FETCH;
   }
 
@@ -186,6 +178,16 @@ public final class Follower {
       return Next.FETCH;
     }
     Errors error = Errors.forCode(response.errorCode());
+    boolean isFromLeader =
+        error == Errors.NONE
+            || error == Errors.CORRUPT_MESSAGE
+            || error == Errors.OFFSET_OUT_OF_RANGE;
+    if (isFromLeader && log.healing().hasOpenEnd()) {
+      dropOpenEnd();
+      if (fetchOffset != position()) {
+        return Next.FETCH;
+      }
+    }
     if (error != Errors.NONE) {
       return onError(error, LostRangeTag.of(response));
     }
@@ -216,13 +218,27 @@ public final class Follower {
     isOutOfSpace = false;
     if (log.view().end() >= response.highWatermark()) {
       log.replica().compactedCopy().caughtUp();
-      if (log.healing().isEndUnknown()) {
+      // A new leader's high watermark may be below records that are committed.
+      if (log.healing().isEndUnknown()
+          && (log.view().end() == fetchOffset || log.latestEpoch() == leaderEpoch)) {
         log.healing().endIsKnown();
       }
     }
     log.replica().raiseHighWatermark(leaderEpoch, response.highWatermark());
     followStart(response.logStartOffset());
     return Next.FETCH;
+  }
+
+  /**
+   * The leader knows where the log ends. Until it leads, it may need this replica's evidence for
+   * that. If this replica is elected before it has caught up, it asks the others again.
+   */
+  private void dropOpenEnd() throws IOException {
+    OffsetRange tail = log.healing().rangeAfter(log.view().end() - 1);
+    if (tail != null) {
+      truncate(tail.start(), "its last records are missing and are fetched again");
+    }
+    log.healing().closeEnd();
   }
 
   /**

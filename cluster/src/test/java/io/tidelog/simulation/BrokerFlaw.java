@@ -85,16 +85,18 @@ enum BrokerFlaw implements Flaw {
   SPLICES_COMPACTED_LOGS(Fault.DAMAGE) {
     @Override
     public void afterEvent(Simulation sim, Machine machine) {
-      for (Partition partition : machine.replicas()) {
-        History history = sim.partitions.get(sim.partitions.size() - 1);
-        PartitionLog log = machine.log(history);
-        if (partition instanceof FollowerReplica
-            && partition.log() == log
-            && !log.lostRanges().isEmpty()) {
-          Machine leader = sim.machine(partition.state().leader);
-          if (!sim.faults.isSuspect(leader)) {
-            splice(log, ReplicaFiles.of(leader.disks, history), history.end());
-          }
+      History history = sim.partitions.get(sim.partitions.size() - 1);
+      if (machine == sim.machines.get(0)) {
+        return;
+      }
+      machine.stopCleaner(); // So it keeps the values whose tombstones the first broker removes.
+      Machine source = sim.machines.get(0);
+      PartitionLog log = machine.log(history);
+      PartitionLog whole = source.log(history);
+      if (log != null && !log.lostRanges().isEmpty() && whole != null && whole.lostRanges().isEmpty()) {
+        ReplicaFiles files = ReplicaFiles.of(source.disks, history);
+        if (!files.hasCorruption) {
+          splice(log, files, history.end());
         }
       }
     }
@@ -118,7 +120,7 @@ enum BrokerFlaw implements Flaw {
 
     @Override
     Scenario scenario(long seed) {
-      return new Scenario(seed, 3, false, 4000, true, false, -1, 4000, Set.of(Fault.DAMAGE));
+      return new Scenario(seed, 3, false, 4000, true, false, -1, 2000, Set.of(Fault.DAMAGE));
     }
   },
 

@@ -120,7 +120,7 @@ final class History {
     }
   }
 
-  /** Such a leader cannot recognize the retry of a batch in the range. */
+  /** Such a leader cannot recognize the retry of a batch in the range, or of one restored before it. */
   void observeSearch(PartitionLog log) {
     for (OffsetRange range : log.healing().search().ranges()) {
       for (long offset = range.start();
@@ -174,7 +174,8 @@ final class History {
       events.check(
           first == null
               || mayBeDeleted(first)
-              || unavailable.contains(new Place(first.offset(), entry.leaderEpoch())),
+              || wasGivenUp(first.offset())
+              || unavailable.stream().anyMatch(lost -> lost.leaderEpoch == entry.leaderEpoch() && lost.offset >= first.offset()),
           "%s has a retried batch twice: %s and %s",
           this,
           first,
@@ -200,7 +201,9 @@ final class History {
   void acknowledged(long offset, String key, String value) {
     Entry entry = at(offset);
     events.check(
-        entry != null && entry.key().equals(key) && Objects.equals(entry.value(), value),
+        entry == null
+ ? wasGivenUp(offset)
+ : entry.key().equals(key) && Objects.equals(entry.value(), value),
         "%s acknowledged %s=%s at offset %d, but has committed %s there",
         this,
         key,
@@ -253,7 +256,16 @@ final class History {
             .anyMatch(
                 place ->
                     place.offset == offset
-                        && (entry == null || place.leaderEpoch == entry.leaderEpoch()));
+                        && (entry == null || place.leaderEpoch == entry.leaderEpoch() || !isOnAnyDisk(entry)));
+  }
+
+  /** An offset that was committed while it was missing may have got an older epoch's record. */
+  private boolean isOnAnyDisk(Entry entry) {
+    Place place = new Place(entry.offset(), entry.leaderEpoch());
+    return machines.stream()
+        .anyMatch(
+            machine ->
+                ReplicaFiles.placesOf(ReplicaFiles.of(machine.disks, this).batches).contains(place));
   }
 
   private boolean mayBeDeleted(Entry entry) {

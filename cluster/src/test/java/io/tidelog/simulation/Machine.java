@@ -1,5 +1,7 @@
 package io.tidelog.simulation;
 
+import io.tidelog.store.CleanerSettings;
+import io.tidelog.store.LogStore;
 import io.tidelog.broker.Broker;
 import io.tidelog.broker.BrokerHooks;
 import io.tidelog.broker.BrokerStartException;
@@ -34,6 +36,7 @@ final class Machine {
 
   /** Null until startup has opened the logs. */
   BrokerHooks.Components components;
+  private LogStore withoutCleaner;
 
   /** Null unless the broker takes requests. */
   Dispatcher dispatcher;
@@ -87,6 +90,16 @@ final class Machine {
   PartitionLog log(History partition) {
     PartitionLog log = anyLog(partition);
     return log == null || log.isClosed() ? null : log;
+  }
+
+  /** Until the next startup. */
+  void stopCleaner() {
+    if (components != null && components.store() != withoutCleaner) {
+      withoutCleaner = components.store();
+      withoutCleaner
+          .compactor()
+          .goBy(new CleanerSettings(CleanerSettings.Schedule.ON_REQUEST, 1, 16384, 0.9, 8192, 1, 60_000));
+    }
   }
 
   /** The log of a partition even if it is closed, or null. */

@@ -1,5 +1,6 @@
 package io.tidelog.log;
 
+import java.util.Objects;
 import io.tidelog.checkpoint.EpochEntry;
 import io.tidelog.disk.Internal;
 import io.tidelog.disk.NonBlocking;
@@ -79,6 +80,11 @@ public final class LogHealing {
       }
     }
     return null;
+  }
+
+  boolean isLost(long offset) {
+    OffsetRange range = rangeAfter(offset);
+    return range != null && range.start() <= offset;
   }
 
   /** Whether some offsets of a range are missing, as opposed to corrupt. */
@@ -191,6 +197,22 @@ public final class LogHealing {
     // A corrupt range ends a read anyway, but it may hold the marker of an earlier record.
     boolean needsOutcomes = request.upTo() == ReadUpTo.LAST_STABLE_OFFSET && !isSole();
     OffsetRange next = needsOutcomes ? rangeAfter(offset) : lost.missingAfter(offset);
+    LogSlice slice = readBefore(next, needsOutcomes, reader, view, request);
+    if (slice != null && needsOutcomes && !Objects.equals(next, rangeAfter(offset))) {
+      slice.release(); // Its own search for aborted transactions may have found a corrupt marker.
+      return null;
+    }
+    return slice;
+  }
+
+  private LogSlice readBefore(
+      OffsetRange next,
+      boolean needsOutcomes,
+      LogReader reader,
+      LogView view,
+      LogReader.Request request)
+      throws IOException {
+    long offset = request.offset();
     if (!view.hasSegmentsOf(log.view())) {
       return null; // It may lack a segment that was restored.
     }

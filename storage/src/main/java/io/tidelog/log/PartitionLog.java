@@ -536,6 +536,9 @@ public final class PartitionLog implements Appender {
     }
     Optional<WrittenBatch> duplicate = offer.checkAgainst(producers);
     if (duplicate.isPresent()) {
+      if (healing != null && !healing.isSole() && healing.isLost(duplicate.get().lastOffset())) {
+        throw new FencedLogException(topicPartition() + " has lost the first copy of this batch");
+      }
       offer.accept(Appended.again(duplicate.get(), view.start()));
       return false;
     }
@@ -1311,6 +1314,12 @@ public final class PartitionLog implements Appender {
     return healing != null && healing.hasMissingIn(new OffsetRange(now.start(), now.end()));
   }
 
+  /** Whether compaction must wait: a lost marker may make a committed transaction look aborted. */
+  @Internal
+  public boolean awaitsRestore() {
+    return hasMissingOffsets() || (healing != null && !healing.isSole() && !lostRanges().isEmpty());
+  }
+
   /** Whether an offset lies in a missing range. */
   @Internal
   public boolean isMissing(long offset) {
@@ -1439,8 +1448,8 @@ public final class PartitionLog implements Appender {
     flushLock.lock();
     try {
       indexOfRange(openView(), range);
-      if (hasMissingOffsets()) {
-        throw new LogChangedException(topicPartition() + " has missing offsets");
+      if (awaitsRestore()) {
+        throw new LogChangedException(topicPartition() + " has lost offsets");
       }
       // Open the old files before the new segment takes their names.
       for (Segment segment : old) {

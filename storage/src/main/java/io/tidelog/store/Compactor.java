@@ -187,7 +187,7 @@ public final class Compactor implements Closeable {
     return log.settings().compacts()
         && (settings.schedule() == CleanerSettings.Schedule.WHEN_DUE || isRequested(log))
         && !log.isClosed()
-        && !log.hasMissingOffsets()
+        && !log.awaitsRestore()
         && !running.containsKey(partition)
         && !isMoving.test(partition)
         && failures.isDue(Task.COMPACTION, log)

@@ -104,7 +104,7 @@ public final class ExplainOffsetCommand implements Callable<Integer> {
               : "Compaction removed the record from its batch.";
       case GAP -> "No batch has this offset. " + causeOfGap();
       case DAMAGED ->
-          "The record is unreadable: %s. Restore the segment from a backup, or run `tidelog repair` to remove the corrupt range."
+          "The record is unreadable: %s. Restore the segment from a backup, or run `tidelog repair` to remove the corrupt range. A node of a cluster restores it from another replica; if none has it, run `tidelog cluster give-up`."
               .formatted(found.damage().orElseThrow().getMessage());
       case BELOW_START -> "The record was deleted: the offset is below the log start offset.";
       case PAST_END -> "No record has this offset yet.";
