@@ -197,7 +197,9 @@ public final class HealingRound {
     List<OffsetRange> restored = restore.end();
     for (OffsetRange range : restored) {
       LOG.info(
-          restore.hasCopiedFiller() ? "{}: copied {} from broker {}, including offsets that were given up" : "{}: restored {} from broker {}",
+          restore.hasCopiedFiller()
+              ? "{}: copied {} from broker {}, including offsets that were given up"
+              : "{}: restored {} from broker {}",
           log.topicPartition(),
           range.describe(),
           passes.element().source);

@@ -85,15 +85,18 @@ enum BrokerFlaw implements Flaw {
   SPLICES_COMPACTED_LOGS(Fault.DAMAGE) {
     @Override
     public void afterEvent(Simulation sim, Machine machine) {
-      History history = sim.partitions.get(sim.partitions.size() - 1);
-      if (machine == sim.machines.get(0)) {
+      if (sim.partitions.isEmpty() || machine == sim.machines.get(0)) {
         return;
       }
+      History history = sim.partitions.get(sim.partitions.size() - 1);
       machine.stopCleaner(); // So it keeps the values whose tombstones the first broker removes.
       Machine source = sim.machines.get(0);
       PartitionLog log = machine.log(history);
       PartitionLog whole = source.log(history);
-      if (log != null && !log.lostRanges().isEmpty() && whole != null && whole.lostRanges().isEmpty()) {
+      if (log != null
+          && !log.lostRanges().isEmpty()
+          && whole != null
+          && whole.lostRanges().isEmpty()) {
         ReplicaFiles files = ReplicaFiles.of(source.disks, history);
         if (!files.hasCorruption) {
           splice(log, files, history.end());

@@ -12,11 +12,13 @@ import java.nio.file.Path;
 import java.util.Set;
 import java.util.function.LongFunction;
 import java.util.regex.Pattern;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.EnumSource;
 
 /** The simulation can fail: it finds each rule that is taken out of the brokers. */
+@Tag("long")
 class FlawsAreFoundTest {
   private static final int MAX_SEEDS = Integer.getInteger("sim.seeds", 1000);
 

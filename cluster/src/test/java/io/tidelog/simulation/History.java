@@ -120,7 +120,9 @@ final class History {
     }
   }
 
-  /** Such a leader cannot recognize the retry of a batch in the range, or of one restored before it. */
+  /**
+   * Such a leader cannot recognize the retry of a batch in the range, or of one restored before it.
+   */
   void observeSearch(PartitionLog log) {
     for (OffsetRange range : log.healing().search().ranges()) {
       for (long offset = range.start();
@@ -140,6 +142,11 @@ final class History {
         readFromOthers(brokerId);
       }
       Entry entry = copied.remove(place);
+      // A leader cannot know that offsets which all replicas have lost were never committed.
+      if ((log.isMissing(end()) || (isGivenUp && entry == null)) && !isOnAnyDisk(place)) {
+        destroyed.add(place);
+        entry = null;
+      }
       events.check(
           entry != null || destroyed.stream().anyMatch(lost -> lost.offset == place.offset),
           "Broker %d commits offset %d of %s, which no follower has",
@@ -175,7 +182,10 @@ final class History {
           first == null
               || mayBeDeleted(first)
               || wasGivenUp(first.offset())
-              || unavailable.stream().anyMatch(lost -> lost.leaderEpoch == entry.leaderEpoch() && lost.offset >= first.offset()),
+              || unavailable.stream()
+                  .anyMatch(
+                      lost ->
+                          lost.leaderEpoch == entry.leaderEpoch() && lost.offset >= first.offset()),
           "%s has a retried batch twice: %s and %s",
           this,
           first,
@@ -202,8 +212,8 @@ final class History {
     Entry entry = at(offset);
     events.check(
         entry == null
- ? wasGivenUp(offset)
- : entry.key().equals(key) && Objects.equals(entry.value(), value),
+            ? wasGivenUp(offset)
+            : entry.key().equals(key) && Objects.equals(entry.value(), value),
         "%s acknowledged %s=%s at offset %d, but has committed %s there",
         this,
         key,
@@ -256,16 +266,17 @@ final class History {
             .anyMatch(
                 place ->
                     place.offset == offset
-                        && (entry == null || place.leaderEpoch == entry.leaderEpoch() || !isOnAnyDisk(entry)));
+                        && (entry == null
+                            || place.leaderEpoch == entry.leaderEpoch()
+                            || !isOnAnyDisk(new Place(offset, entry.leaderEpoch()))));
   }
 
-  /** An offset that was committed while it was missing may have got an older epoch's record. */
-  private boolean isOnAnyDisk(Entry entry) {
-    Place place = new Place(entry.offset(), entry.leaderEpoch());
+  private boolean isOnAnyDisk(Place place) {
     return machines.stream()
         .anyMatch(
             machine ->
-                ReplicaFiles.placesOf(ReplicaFiles.of(machine.disks, this).batches).contains(place));
+                ReplicaFiles.placesOf(ReplicaFiles.of(machine.disks, this).batches)
+                    .contains(place));
   }
 
   private boolean mayBeDeleted(Entry entry) {

@@ -1,7 +1,5 @@
 package io.tidelog.simulation;
 
-import io.tidelog.store.CleanerSettings;
-import io.tidelog.store.LogStore;
 import io.tidelog.broker.Broker;
 import io.tidelog.broker.BrokerHooks;
 import io.tidelog.broker.BrokerStartException;
@@ -11,6 +9,8 @@ import io.tidelog.log.PartitionLog;
 import io.tidelog.protocol.Dispatcher;
 import io.tidelog.replica.Healer;
 import io.tidelog.replica.Partition;
+import io.tidelog.store.CleanerSettings;
+import io.tidelog.store.LogStore;
 import io.tidelog.store.Surroundings;
 import io.tidelog.testkit.DiskCall;
 import java.io.IOException;
@@ -36,6 +36,7 @@ final class Machine {
 
   /** Null until startup has opened the logs. */
   BrokerHooks.Components components;
+
   private LogStore withoutCleaner;
 
   /** Null unless the broker takes requests. */
@@ -98,7 +99,9 @@ final class Machine {
       withoutCleaner = components.store();
       withoutCleaner
           .compactor()
-          .goBy(new CleanerSettings(CleanerSettings.Schedule.ON_REQUEST, 1, 16384, 0.9, 8192, 1, 60_000));
+          .goBy(
+              new CleanerSettings(
+                  CleanerSettings.Schedule.ON_REQUEST, 1, 16384, 0.9, 8192, 1, 60_000));
     }
   }
 

@@ -1,6 +1,5 @@
 package io.tidelog.log;
 
-import java.util.Objects;
 import io.tidelog.checkpoint.EpochEntry;
 import io.tidelog.disk.Internal;
 import io.tidelog.disk.NonBlocking;
@@ -17,6 +16,7 @@ import java.io.IOException;
 import java.util.Collection;
 import java.util.List;
 import java.util.Map;
+import java.util.Objects;
 import java.util.concurrent.ConcurrentHashMap;
 
 /**

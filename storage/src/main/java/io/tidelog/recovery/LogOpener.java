@@ -46,9 +46,11 @@ public final class LogOpener {
     LostRanges lost = LostRanges.open(around.disk(), identity.directory(), listing.names());
     Segment.Setting setting = around.segmentSetting(identity.directory(), settings);
     // No crash removes all files, so everything that the checkpoints know of is missing.
-    KnownState state = listing.names().isEmpty() ? known.durableTo(known.reached()) : known;
+    boolean isGone =
+        listing.logs().isEmpty() && !listing.names().contains(LeaderEpochCheckpoint.FILE_NAME);
+    KnownState state = isGone ? known.durableTo(known.reached()) : known;
     Listing whole = MissingRanges.keepStart(listing, state.ofReplica(), setting, lost);
-    if (listing.names().isEmpty() && known.stop() != KnownState.Stop.CLEAN) {
+    if (isGone && known.stop() != KnownState.Stop.CLEAN) {
       lost.addMissing(state.recoveryPoint(), Long.MAX_VALUE);
     }
     return open(identity, around, settings, state, whole, lost);
