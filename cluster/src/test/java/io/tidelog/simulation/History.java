@@ -247,7 +247,10 @@ final class History {
     for (long offset = from; offset < to; offset++) {
       Entry entry = at(offset);
       boolean isAllowed =
-          wasGivenUp(offset) || (entry != null && (mayBeDeleted(entry) || mayBeCompacted(entry)));
+          wasGivenUp(offset)
+              || (entry == null
+                  ? offset < end() && (offset < deletedBelow || retentionMs >= 0)
+                  : mayBeDeleted(entry) || mayBeCompacted(entry));
       events.check(
           isAllowed,
           "Broker %d leads a consumer of %s from offset %d to %d, past %s",
