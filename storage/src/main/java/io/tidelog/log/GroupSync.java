@@ -1,5 +1,6 @@
 package io.tidelog.log;
 
+import java.util.List;
 import java.time.Duration;
 import java.time.Instant;
 import java.time.InstantSource;
@@ -69,7 +70,7 @@ public final class GroupSync implements Commitment {
   /** Must not end early: no log would be committed again. */
   private void run() {
     RuntimeException failure = null;
-    for (Set<PartitionLog> round = takeRound(); !round.isEmpty(); round = takeRound()) {
+    for (List<PartitionLog> round = takeRound(); !round.isEmpty(); round = takeRound()) {
       for (PartitionLog log : round) {
         try {
           Instant begun = clock.instant();
@@ -102,11 +103,11 @@ public final class GroupSync implements Commitment {
     }
   }
 
-  private Set<PartitionLog> takeRound() {
+  private List<PartitionLog> takeRound() {
     lock.lock();
     try {
       awaitOthers();
-      Set<PartitionLog> round = Set.copyOf(waiting);
+      List<PartitionLog> round = List.copyOf(waiting);
       waiting.clear();
       roundAppends = waitingAppends;
       waitingAppends = 0;
