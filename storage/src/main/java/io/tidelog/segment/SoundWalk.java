@@ -181,6 +181,7 @@ public final class SoundWalk {
     position = at;
     end = walk.end();
     if (!fits(batch, expected)) {
+      expected = expected == LogPart.AS_FOUND ? firstByIndexes() : expected;
       throw outOfOrder("%d or more".formatted(expected));
     }
     boolean isTrusted = trust.covers(at, batch);
@@ -197,6 +198,19 @@ public final class SoundWalk {
     if (!isTrusted) {
       trust.verified(at, end);
     }
+  }
+
+  /**
+   * The first offset of a corrupt batch at which a walk begins. Without it the range would seem to
+   * hold no offset, and a read would skip it.
+   */
+  private long firstByIndexes() throws IOException {
+    long last = trust.lastOffset(position, batch);
+    if (last == batch.lastOffset()) {
+      return LogPart.AS_FOUND;
+    }
+    boolean isBasePossible = 0 <= batch.baseOffset() && batch.baseOffset() <= last;
+    return isBasePossible ? batch.baseOffset() : last - batch.lastOffsetDelta();
   }
 
   private boolean fits(RecordBatch header, long first) {
