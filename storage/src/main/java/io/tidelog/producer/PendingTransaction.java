@@ -25,6 +25,10 @@ final class PendingTransaction {
     }
   }
 
+  short epoch() {
+    return epoch;
+  }
+
   long sinceMs() {
     return sinceMs;
   }

@@ -353,6 +353,9 @@ public final class ProducerStates {
       if (!isExpired(state, cutoffMs)) {
         producers.put(state.producerId(), state);
         state.transactionStart().ifPresent(unstable::begin);
+        // A restored batch may have begun the transaction that a guard was waiting for.
+        pending.computeIfPresent(
+            state.producerId(), (id, next) -> state.isInTransaction(next.epoch()) ? null : next);
       }
     }
     recount();

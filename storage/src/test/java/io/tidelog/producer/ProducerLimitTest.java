@@ -72,6 +72,21 @@ class ProducerLimitTest {
   }
 
   @Test
+  void a_guard_ends_when_a_snapshot_shows_that_its_transaction_has_begun() {
+    Sent batch = Sent.of(7, 0, 0, 1);
+    assertThat(first.guard(batch.first(TransactionProtocol.V2), 0)).isPresent();
+    ProducerStates restored = new ProducerStates(new TopicPartition("orders", 0));
+    restored.apply(ours(batch.inTransactionAt(0)));
+
+    first.remember(restored.all(), 0);
+
+    assertThat(limit.used()).isOne();
+    Sent next = Sent.of(7, 0, 1, 1);
+    assertThat(first.check(ours(next.inTransactionAt(0)), Origin.CLIENT, TransactionGuard.NONE))
+        .isEmpty();
+  }
+
+  @Test
   void producers_that_exist_above_the_limit_all_stay() {
     first.limitTo(null);
     for (int id = 0; id < 5; id++) {
