@@ -38,8 +38,9 @@ public final class CompactedCopy {
       return false;
     }
     LogView view = log.view();
-    if (view.start() == view.end() || view.end() >= leaderHighWatermark) {
-      isNew = view.start() == view.end();
+    boolean isEmpty = log.sizeBytes() == 0; // It may have begun with offsets that the leader lacks.
+    if (isEmpty || view.end() >= leaderHighWatermark) {
+      isNew = isEmpty;
       return false;
     }
     return !isNew

@@ -18,6 +18,7 @@ import java.util.List;
 import java.util.Map;
 import java.util.Objects;
 import java.util.concurrent.ConcurrentHashMap;
+import java.util.concurrent.atomic.AtomicLong;
 
 /**
  * The lost ranges of a replica's log: offsets that it should have, and that are corrupt or missing.
@@ -55,6 +56,8 @@ public final class LogHealing {
 
   /** By the start of a lost range, the first offset of the transactions that are open there. */
   private final Map<Long, Long> undecided = new ConcurrentHashMap<>();
+
+  private final AtomicLong restores = new AtomicLong();
 
   private volatile Search search = Search.NONE;
   private volatile Compacted compacted;
@@ -196,9 +199,12 @@ public final class LogHealing {
     long offset = request.offset();
     // A corrupt range ends a read anyway, but it may hold the marker of an earlier record.
     boolean needsOutcomes = request.upTo() == ReadUpTo.LAST_STABLE_OFFSET && !isSole();
+    long restoresBefore = restores();
     OffsetRange next = needsOutcomes ? rangeAfter(offset) : lost.missingAfter(offset);
     LogSlice slice = readBefore(next, needsOutcomes, reader, view, request);
-    if (slice != null && needsOutcomes && !Objects.equals(next, rangeAfter(offset))) {
+    if (slice != null
+        && needsOutcomes
+        && (!Objects.equals(next, rangeAfter(offset)) || restoresBefore != restores())) {
       slice.release(); // Its own search for aborted transactions may have found a corrupt marker.
       return null;
     }
@@ -350,6 +356,15 @@ public final class LogHealing {
     } finally {
       segment.unpin();
     }
+  }
+
+  long restores() {
+    return restores.get();
+  }
+
+  void restored() {
+    restores.incrementAndGet();
+    changed();
   }
 
   /** Batches were restored or truncated. */

@@ -18,11 +18,13 @@ public final class LogRewrite {
   private final PartitionLog log;
   private final LogSurroundings around;
   private final List<Segment> left;
+  private final long restores;
 
   private LogRewrite(PartitionLog log, LogSurroundings around, List<Segment> range) {
     this.log = log;
     this.around = around;
     this.left = new ArrayList<>(range);
+    this.restores = log.restores();
   }
 
   /**
@@ -88,7 +90,7 @@ public final class LogRewrite {
    * @throws IOException if nothing is replaced, or the log is closed
    */
   public void replaceFirst(int count, SegmentDraft draft) throws IOException {
-    log.replaceSegments(left, count, draft.swap());
+    log.replaceSegments(left, count, draft.swap(), restores);
     left.subList(0, count).clear();
   }
 

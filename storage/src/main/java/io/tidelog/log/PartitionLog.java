@@ -674,6 +674,9 @@ public final class PartitionLog implements Appender {
     NonBlocking.check();
     LogView before = view;
     Segment sealed = before.active();
+    if (replica != null && before.segmentCount() == 1) {
+      epochs.save(); // Nothing else would show that this segment is missing.
+    }
     sealed.seal();
     producers.takeSnapshot(before.end());
     publish(before.withActive(Segment.create(segmentSetting(directory()), before.end())));
@@ -1338,8 +1341,8 @@ public final class PartitionLog implements Appender {
     if (!history.isEmpty()) {
       epochs.truncateTo(history.get(0).startOffset());
       history.forEach(entry -> epochs.note(entry.epoch(), entry.startOffset()));
-      epochs.save();
     }
+    epochs.save(); // No batch shows the epochs of missing offsets.
     if (to > view.end()) {
       Segment last = view.active();
       boolean splitsRange = last.sizeBytes() == 0 && isMissing(last.baseOffset() - 1);
@@ -1418,6 +1421,7 @@ public final class PartitionLog implements Appender {
     OffsetRange replaced = outcome.replaced();
     if (!outcome.epochs().isEmpty()) {
       epochs.replace(outcome.epochs(), replaced.end());
+      epochs.advanceTo(view.start()); // It may have moved during the restore.
       epochs.save();
     }
     List<OffsetRange> left = lostRanges();
@@ -1428,10 +1432,15 @@ public final class PartitionLog implements Appender {
     producers.rebuildFrom(
         view, view.floor(replaced.start()), restoredTo, left, producerCutoffMs(), host::repaired);
     advanceHighWatermark(view.highWatermark()); // The last stable offset may have changed.
-    healing.changed();
+    healing.restored();
     for (OffsetRange range : outcome.restored()) {
       lost.remove(range.start(), range.end());
     }
+  }
+
+  /** How often lost offsets were restored or given up. */
+  long restores() {
+    return healing == null ? 0 : healing.restores();
   }
 
   // ---- Compaction
@@ -1439,16 +1448,20 @@ public final class PartitionLog implements Appender {
   /**
    * Durably replaces the first {@code count} sealed segments of a range with one new segment.
    *
+   * @param restores {@link #restores} before the range was read
    * @throws LogChangedException a segment of the range is no longer in the log; nothing is replaced
    * @throws IOException nothing is replaced, or the log is closed and recovery completes the swap
    */
-  void replaceSegments(List<Segment> range, int count, SegmentSwap swap) throws IOException {
+  void replaceSegments(List<Segment> range, int count, SegmentSwap swap, long restores)
+      throws IOException {
     List<Segment> old = List.copyOf(range.subList(0, count));
     List<Segment> pinned = new ArrayList<>();
     flushLock.lock();
     try {
       indexOfRange(openView(), range);
-      if (awaitsRestore()) {
+      // A transaction whose marker was lost has counted as aborted, even if that is restored by
+      // now.
+      if (awaitsRestore() || restores != restores()) {
         throw new LogChangedException(topicPartition() + " has lost offsets");
       }
       // Open the old files before the new segment takes their names.

@@ -178,9 +178,14 @@ final class SegmentPatch implements Closeable {
             || writtenTo >= baseOffset + Integer.MAX_VALUE);
   }
 
-  /** A range behind the last byte of a segment gets a segment of its own, which saves a copy. */
+  /**
+   * A range behind the last byte of a segment gets a segment of its own, which saves a copy. And an
+   * empty first segment stays empty until the batch at the log start offset is restored.
+   */
   private boolean isNewSegment() {
-    return fromByte > 0 && fromByte == segment.sizeBytes();
+    return isEmptyFirst
+        ? baseOffset > segment.baseOffset()
+        : fromByte > 0 && fromByte == segment.sizeBytes();
   }
 
   void write(RecordBatch batch) throws IOException {
@@ -189,7 +194,9 @@ final class SegmentPatch implements Closeable {
         "a restored batch lies in the replaced range",
         batch.baseOffset(),
         to);
-    baseOffset = Math.min(baseOffset, batch.baseOffset());
+    if (isEmptyFirst && draftPath == null) {
+      baseOffset = batch.baseOffset();
+    }
     openDraft();
     append(FetchedBatches.bytes(batch, batch));
     writtenTo = batch.nextOffset();

@@ -57,6 +57,9 @@ final class RetentionPass {
 
   /** Adds the verdict on the last segment to delete, if there is one. */
   private void choose(PartitionLog log, Map<PartitionLog, Verdict> group) throws IOException {
+    if (log.healing() != null && log.healing().holdsProducers()) {
+      return; // A new leader is restoring ranges, whose records may not have expired.
+    }
     LogView view = log.view();
     List<SegmentInfo> segments = log.segmentInfos();
     // Read after the segments, so that a concurrent deletion cannot make the log seem too large.

@@ -319,6 +319,79 @@ class RangeRestoreTest {
   }
 
   @Test
+  void a_batch_that_spans_the_log_start_offset_is_restored_after_later_ones() throws IOException {
+    try (Replica replica = Replica.open(new SimDisk(1), DATA, SMALL)) {
+      LogReplica role = replica.log.replica();
+      role.becomeFollower(5);
+      role.restartAt(5, 1);
+      role.skipLostAsFollower(5, 1, 3);
+      assertThat(replica.restoreFrom(healthy, new OffsetRange(2, 3), RangeRestore.Method.COMPLETE))
+          .isTrue();
+
+      replica.restoreFrom(healthy);
+
+      assertThat(Lab.bytesAt(replica.log, 1, 1)).isEqualTo(Lab.bytesAt(healthy.log, 0, 1));
+      assertThat(Lab.bytesAt(replica.log, 2, 1)).isEqualTo(Lab.bytesAt(healthy.log, 2, 1));
+    }
+  }
+
+  @Test
+  void the_epochs_of_a_lost_end_outlast_the_rereading_of_deleted_batches() throws IOException {
+    SimDisk disk = new SimDisk(1);
+    try (Replica copy = Replica.open(disk, DATA, Map.of())) {
+      copy.log.replica().becomeFollower(5);
+      copy.copy(healthy, 5);
+      copy.log.advanceStart(2);
+    }
+    try (DiskFile file = disk.open(SegmentFiles.path(FOLDER, 0, SegmentFiles.LOG))) {
+      file.truncate(400);
+    }
+
+    try (Replica replica = Replica.open(disk, DATA, Map.of())) {
+      assertThat(replica.log.latestEpoch()).isEqualTo(5);
+    }
+  }
+
+  @Test
+  void a_first_segment_that_is_lost_right_after_its_roll_does_not_move_the_start()
+      throws IOException {
+    SimDisk disk = new SimDisk(1);
+    Replica copy = Replica.open(disk, DATA, SMALL);
+    copy.log.replica().becomeFollower(5);
+    copy.copy(healthy, 5);
+    SimDisk crashed = disk.restart(1);
+    Loss.FIRST_SEGMENT.happen(crashed);
+
+    try (Replica replica = Replica.open(crashed, DATA, SMALL)) {
+      assertThat(replica.log.view().start()).isZero();
+    }
+  }
+
+  @Test
+  void an_indexed_batch_with_a_corrupt_offset_count_is_lost_and_not_skipped() throws IOException {
+    Map<String, String> indexed = Map.of("index.interval.bytes", "1");
+    SimDisk disk = new SimDisk(1);
+    int position;
+    try (Replica written = Replica.open(disk, DATA, indexed)) {
+      written.log.replica().becomeLeader(1);
+      Writers writers = new Writers();
+      for (int i = 0; i < 4; i++) {
+        writers.idempotent(10, 1, START_MS + i).to(written.log, 1);
+      }
+      position = (int) written.log.sizeBytes() / 2;
+      written.log.rollIfNotEmpty();
+      written.commitAll(1);
+    }
+    Loss.flip(disk, SegmentFiles.path(FOLDER, 0, SegmentFiles.LOG), position + 24);
+
+    try (Replica replica = Replica.open(disk, DATA, indexed)) {
+      assertThatThrownBy(() -> Lab.bytesAt(replica.log, 2, 1))
+          .isInstanceOf(LostOffsetsException.class);
+      assertThat(replica.log.lostRanges()).containsExactly(new OffsetRange(2, 3));
+    }
+  }
+
+  @Test
   void a_batch_may_span_the_end_that_the_log_had_before_it_took_over_another() throws IOException {
     try (Replica replica = Replica.open(new SimDisk(1), DATA, SMALL)) {
       LogReplica role = replica.log.replica();
