@@ -70,17 +70,17 @@ public record LeaderReplica(int index, PartitionRegistration state, PartitionLog
   }
 
   /**
-   * Epochs that were rebuilt from the batches lack one that lies wholly in a lost range. A follower
-   * that ends in such an epoch may have the last copy of the range, and must not truncate it.
+   * Epochs that were rebuilt from the batches lack one that lies wholly in a lost range, also at
+   * the start of the log. A follower that ends in such an epoch may have the last copy of the
+   * range, and must not truncate it.
    */
   @Override
   public EpochEnd divergence(int lastFetchedEpoch, long fetchOffset) {
     EpochEnd end = Partition.super.divergence(lastFetchedEpoch, fetchOffset);
-    if (end != null && end.epoch() < lastFetchedEpoch) {
-      OffsetRange lost = log.healing().rangeAfter(end.endOffset() - 1);
-      if (lost != null
-          && lost.start() < Math.min(fetchOffset, end.endOffset())
-          && !isLostEverywhere(lost.start())) {
+    OffsetRange lost = end == null ? null : log.healing().rangeAfter(end.endOffset() - 1);
+    if (lost != null && lost.start() < fetchOffset && !isLostEverywhere(lost.start())) {
+      boolean isAtStart = lost.start() == end.endOffset() && lost.start() == offsets().start();
+      if (isAtStart || (end.epoch() < lastFetchedEpoch && lost.start() < end.endOffset())) {
         throw Errors.REPLICA_NOT_AVAILABLE.exception();
       }
     }
@@ -112,6 +112,18 @@ public record LeaderReplica(int index, PartitionRegistration state, PartitionLog
                     ? isLostEverywhere(offset)
                     : isUnavailable(offset)));
     return maySkip ? LostRangeTag.at(log, offset) : null;
+  }
+
+  @Override
+  public LostRangeTag lostRangeWantedFrom(int replicaId, long end) {
+    List<OffsetRange> ranges = log.lostRanges();
+    for (int i = 0; i < ranges.size() && ranges.get(i).start() < end; i++) {
+      LogHealing.Search search = log.healing().search();
+      if (!search.covers(ranges.get(i)) || search.silent().contains(replicaId)) {
+        return LostRangeTag.at(log, ranges.get(i).start());
+      }
+    }
+    return null;
   }
 
   @Override

@@ -294,6 +294,16 @@ public sealed interface Partition
   }
 
   /**
+   * A lost range that a follower may have, and that this leader has not asked it for yet.
+   *
+   * @param end the follower's fetch offset
+   * @return null if there is none
+   */
+  default LostRangeTag lostRangeWantedFrom(int replicaId, long end) {
+    return null;
+  }
+
+  /**
    * Reads on an event loop.
    *
    * @throws WouldBlockException the read must complete later: a worker calls {@link #read}

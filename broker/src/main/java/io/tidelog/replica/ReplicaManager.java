@@ -4,6 +4,7 @@ import io.tidelog.config.ConfigLookup;
 import io.tidelog.controller.ClusterControl;
 import io.tidelog.log.LogSettings;
 import io.tidelog.log.PartitionLog;
+import io.tidelog.metadata.Ids;
 import io.tidelog.store.LogStore;
 import io.tidelog.store.NewPartition;
 import io.tidelog.store.Scheduler;
@@ -54,11 +55,12 @@ public final class ReplicaManager implements Closeable {
   private final List<ReplicaListener> listeners = new CopyOnWriteArrayList<>();
 
   /**
-   * The topics with a replica whose log could not be created. Guarded by this, like the next three.
+   * The topics with a replica whose log could not be created. Guarded by this, like the next four.
    */
   private final Set<Uuid> incomplete = new HashSet<>();
 
   private final Set<String> warnings = new HashSet<>();
+  private boolean isStarted;
   private boolean isClosed;
 
   /** The topics with an elected replica that may lead now. Guarded by itself. */
@@ -94,17 +96,8 @@ public final class ReplicaManager implements Closeable {
     cache.setImage(image);
     cleaner.follow(image.configs());
     followThrottles(image);
-    List<Runnable> doubts = new ArrayList<>();
-    for (TopicImage topic : image.topics().topicsById().values()) {
-      for (int index : topic.partitions().keySet()) {
-        if (isElectable(topic.partitions().get(index)) && logs.take(topic, index) == null) {
-          doubts.add(() -> Roles.doubtEnd(logs.take(topic, index)));
-        }
-      }
-    }
     apply(image.topics().topicsById().keySet(), image);
-    // The controller trusts these replicas, but they are new: no checkpoint listed the lost logs.
-    doubts.forEach(Runnable::run);
+    isStarted = true;
     scheduler.every(Math.max(1, Math.min(MAX_TICK_MS, roles.maxLagMs() / 4)), this::tick);
     scheduler.every(RETRY_MS, this::retry);
     scheduler.every(Healer.SCAN_MS, healer::scan);
@@ -223,6 +216,7 @@ public final class ReplicaManager implements Closeable {
             logs.missing(each.topic, each.settings, index -> withheld.needsLog(each.topic, index)));
       }
       logs.create(missing);
+      missing.forEach(this::doubtIfTrusted);
     } catch (IOException e) {
       if (topics.size() > 1) {
         // A creation is all or nothing, and one topic must not hold up the others.
@@ -235,6 +229,19 @@ public final class ReplicaManager implements Closeable {
           topic.name(),
           e.getMessage());
       incomplete.add(topic.id());
+    }
+  }
+
+  /**
+   * The controller may elect a replica whose log is new although its partition is not: no
+   * checkpoint has listed the lost log, or it has stayed eligible when a reassignment removed it.
+   */
+  private void doubtIfTrusted(NewPartition created) {
+    TopicImage topic = cache.image().topics().getTopic(Ids.uuid(created.topicId()));
+    int index = created.partition().partition();
+    boolean isNew = isStarted && partitionOf(cache.find(topic.id()).orElse(null), index) == null;
+    if (!isNew && isElectable(topic.partitions().get(index))) {
+      Roles.doubtEnd(logs.take(topic, index));
     }
   }
 

@@ -79,9 +79,6 @@ final class Roles implements LeaderHost {
     }
     try {
       if (state.leader == nodeId) {
-        if (!isSettled && state.replicas.length > 1 && wasNeverInSync(old, state)) {
-          doubtEnd(log);
-        }
         if (!isSettled && mayLackLastRecords(old, state, log)) {
           return new ElectedReplica(index, state, log, new AtomicBoolean());
         }
@@ -107,24 +104,9 @@ final class Roles implements LeaderHost {
     }
   }
 
-  /**
-   * Kafka's controller keeps a removed replica among the eligible leader replicas. If it is added
-   * again, it can be elected before it has copied anything.
-   */
-  private boolean wasNeverInSync(Partition old, PartitionRegistration state) {
-    return old != null
-        && state.isr.length == 1
-        && Replicas.contains(old.state().elr, nodeId)
-        && (!Replicas.contains(old.state().replicas, nodeId)
-            || Replicas.contains(old.state().addingReplicas, nodeId));
-  }
-
-  /**
-   * @param log null if it could not be created
-   */
   static void doubtEnd(PartitionLog log) {
     try {
-      if (log != null && !log.isClosed()) {
+      if (!log.isClosed()) {
         log.healing().doubtEnd();
       }
     } catch (IOException e) {

@@ -202,7 +202,9 @@ public final class Follower {
     }
     if (records != null && records.hasRemaining()) {
       if (log.replica().compactedCopy().isStale(records, response.highWatermark())) {
-        return copyAgain(response.logStartOffset());
+        return LostRangeTag.of(response) == null
+            ? copyAgain(response.logStartOffset())
+            : backOff("its log is stale, but may have offsets that the leader has lost");
       }
       if (divergedBelow(response.logStartOffset(), records)) {
         return restartAt(response.logStartOffset(), "the leader's first batch overlaps it");
@@ -219,8 +221,8 @@ public final class Follower {
     if (log.view().end() >= response.highWatermark()) {
       log.replica().compactedCopy().caughtUp();
       // A new leader's high watermark may be below records that are committed.
-      if (log.healing().isEndUnknown()
-          && (log.view().end() == fetchOffset || log.latestEpoch() == leaderEpoch)) {
+      if (log.healing().isEndUnknown() && (isInIsr || log.latestEpoch() == leaderEpoch)) {
+        prepare();
         log.healing().endIsKnown();
       }
     }
@@ -236,7 +238,8 @@ public final class Follower {
   private void dropOpenEnd() throws IOException {
     OffsetRange tail = log.healing().rangeAfter(log.view().end() - 1);
     if (tail != null) {
-      truncate(tail.start(), "its last records are missing and are fetched again");
+      LOG.info("{}: {} are missing, and are fetched again", log.topicPartition(), tail.describe());
+      log.replica().truncateAsFollower(leaderEpoch, tail.start());
     }
     log.healing().closeEnd();
   }

@@ -8,7 +8,8 @@ import org.apache.kafka.common.protocol.types.RawTaggedField;
 
 /**
  * Tells another replica how far the offsets go that a fetch could not return. It is a tagged field
- * of the partition in a Fetch response with an error, and Kafka ignores it.
+ * of the partition in a Fetch response with an error, and Kafka ignores it. Beside records, it
+ * tells a follower that the leader may still need its log.
  *
  * @param end the offset after them
  * @param leaderEpoch the epoch of all of them; -1 if they are below the log start offset
@@ -30,6 +31,13 @@ public record LostRangeTag(long end, int leaderEpoch) {
     }
     // Any offsets before the range are a gap that compaction has left.
     return new LostRangeTag(log.healing().endOfEpochAt(offset, lost.end()), log.epochAt(offset));
+  }
+
+  /** Says that the last leader epochs of a replica may be a guess; null if they are not. */
+  public static LostRangeTag ofOpenEnd(PartitionLog log) {
+    return log.healing() != null && log.healing().hasOpenEnd()
+        ? new LostRangeTag(Long.MAX_VALUE, -1)
+        : null;
   }
 
   /** The tag of a response, or null. */

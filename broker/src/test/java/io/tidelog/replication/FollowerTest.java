@@ -99,6 +99,18 @@ class FollowerTest {
   }
 
   @Test
+  void an_empty_response_does_not_show_that_it_has_all_committed_records() throws IOException {
+    restore();
+    log.healing().doubtEnd();
+
+    follower.onFetch(END, response(MemoryRecords.EMPTY));
+    assertThat(log.healing().isEndUnknown()).isTrue();
+
+    respond(END, 2);
+    assertThat(log.healing().isEndUnknown()).isFalse();
+  }
+
+  @Test
   void offsets_that_the_leader_has_lost_become_missing_here() throws IOException {
     restore();
     FetchResponseData.PartitionData lost =

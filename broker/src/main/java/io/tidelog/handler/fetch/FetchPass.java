@@ -330,6 +330,9 @@ final class FetchPass {
             .setAbortedTransactions(
                 params.bound() == ReadUpTo.LAST_STABLE_OFFSET ? List.of() : null)
             .setRecords(MemoryRecords.EMPTY);
+    if (isBehind && params.isFromFollower()) {
+      addTag(data, source.lostRangeWantedFrom(params.request().replicaId(), offset));
+    }
     if (isBehind && !isThrottled(partition)) {
       // The slice is empty if the last offsets of the log are lost. The fetch then waits for the
       // next append: an invented empty batch would make some clients loop.
@@ -347,6 +350,7 @@ final class FetchPass {
       if (diverging != null) {
         data.setDivergingEpoch(
             new EpochEndOffset().setEpoch(diverging.epoch()).setEndOffset(diverging.endOffset()));
+        addTag(data, params.isHealing() ? LostRangeTag.ofOpenEnd(source.log()) : null);
       }
     }
     if (hasLostLeadership(partition)) {
@@ -422,18 +426,19 @@ final class FetchPass {
   }
 
   private void addLostRange(FetchedPartition partition, PartitionData data) {
-    if ((params.isFromFollower() || params.isHealing())
-        && params.version() >= FIRST_VERSION_WITH_TAGS) {
+    if (params.isFromFollower() || params.isHealing()) {
       Partition replica = partition.found().partition();
       long offset = partition.requested().fetchOffset();
       boolean isInLog = data.errorCode() == Errors.CORRUPT_MESSAGE.code();
-      LostRangeTag tag =
-          isInLog == (offset >= replica.offsets().start())
-              ? replica.lostRangeAt(offset, params.isFromFollower())
-              : null;
-      if (tag != null) {
-        tag.addTo(data);
+      if (isInLog == (offset >= replica.offsets().start())) {
+        addTag(data, replica.lostRangeAt(offset, params.isFromFollower()));
       }
+    }
+  }
+
+  private void addTag(PartitionData data, LostRangeTag tag) {
+    if (tag != null && params.version() >= FIRST_VERSION_WITH_TAGS) {
+      tag.addTo(data);
     }
   }
 

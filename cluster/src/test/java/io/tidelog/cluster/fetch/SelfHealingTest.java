@@ -170,7 +170,7 @@ class SelfHealingTest {
     eventually(() -> assertThat(state(topic).leader).isEqualTo(state(topic).replicas[0]));
   }
 
-  private static void reassign(String topic, Integer... replicas) throws Exception {
+  private static void beginReassignment(String topic, Integer... replicas) throws Exception {
     cluster
         .admin()
         .alterPartitionReassignments(
@@ -179,6 +179,10 @@ class SelfHealingTest {
                 Optional.of(new NewPartitionReassignment(List.of(replicas)))))
         .all()
         .get();
+  }
+
+  private static void reassign(String topic, Integer... replicas) throws Exception {
+    beginReassignment(topic, replicas);
     eventually(() -> assertThat(state(topic).replicas).containsExactly(replicas));
   }
 
@@ -325,19 +329,40 @@ class SelfHealingTest {
     awaitBytes("behind", 3, bytes("behind", 2));
   }
 
+  /** The checkpoints of the stopped broker then say that the log had 10 records. */
+  private static void loseDirectoryInCrash(String topic, int id) throws IOException {
+    Path data = cluster.directory(id);
+    Files.move(data.resolve(topic + "-0"), root.resolve(topic + "-0-of-" + id));
+    Files.delete(data.resolve(".kafka_cleanshutdown"));
+    for (String name :
+        List.of("recovery-point-offset-checkpoint", "replication-offset-checkpoint")) {
+      Path file = data.resolve(name);
+      Files.writeString(file, Files.readString(file).replace(topic + " 0 30", topic + " 0 10"));
+    }
+  }
+
+  @Test
+  void offsets_that_only_the_checkpoint_of_another_replica_shows_are_not_reused() throws Exception {
+    create("both", 2, 3);
+    cluster.stop(3);
+    cluster.stop(2);
+    loseDirectoryInCrash("both", 2);
+    Files.move(cluster.directory(3).resolve("both-0"), root.resolve("both-0"));
+    cluster.start(2, 3);
+
+    awaitUnavailable("both", 2, new OffsetRange(0, 30));
+
+    healer(2).giveUp(name("both"), new OffsetRange(0, 30)).get();
+    awaitBytes("both", 3, bytes("both", 2));
+    awaitAllInSyncAndOnline("both");
+  }
+
   @Test
   void a_leader_that_does_not_know_its_end_waits_for_the_replica_that_does() throws Exception {
     byte[] original = create("crashed", 2, 3);
     cluster.stop(3);
     cluster.stop(2);
-    Path data = cluster.directory(2);
-    Files.move(data.resolve("crashed-0"), root.resolve("crashed-0"));
-    Files.delete(data.resolve(".kafka_cleanshutdown"));
-    for (String name :
-        List.of("recovery-point-offset-checkpoint", "replication-offset-checkpoint")) {
-      Path file = data.resolve(name);
-      Files.writeString(file, Files.readString(file).replace("crashed 0 30", "crashed 0 10"));
-    }
+    loseDirectoryInCrash("crashed", 2);
     cluster.start(2);
     awaitUnavailable("crashed", 2, new OffsetRange(10, Long.MAX_VALUE), 3);
     cluster.start(3);
@@ -357,6 +382,25 @@ class SelfHealingTest {
       assertThat(consume("moved", 31)).hasSize(31);
     } finally {
       cluster.start(3);
+    }
+  }
+
+  @Test
+  void a_replica_that_has_joined_in_a_stalled_reassignment_leads_after_a_restart()
+      throws Exception {
+    create("stalled", 2);
+    configure("stalled", "min.insync.replicas", "2");
+    cluster.stop(4);
+    try {
+      beginReassignment("stalled", 3, 4);
+      eventually(() -> assertThat(state("stalled").isr).containsExactlyInAnyOrder(2, 3));
+      cluster.stop(3);
+      cluster.stop(2);
+      cluster.start(3);
+
+      assertAllValues("stalled");
+    } finally {
+      cluster.start(2, 4);
     }
   }
 

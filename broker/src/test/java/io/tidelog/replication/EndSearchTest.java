@@ -1,0 +1,147 @@
+package io.tidelog.replication;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import io.tidelog.checkpoint.TopicId;
+import io.tidelog.checkpoint.TopicPartition;
+import io.tidelog.log.LogSettings;
+import io.tidelog.log.OffsetOutOfRangeException;
+import io.tidelog.log.PartitionLog;
+import io.tidelog.producer.OffsetRange;
+import io.tidelog.store.LogStore;
+import io.tidelog.store.StoreEvents;
+import io.tidelog.store.StoreSettings;
+import io.tidelog.store.Surroundings;
+import io.tidelog.store.ThreadScheduler;
+import io.tidelog.testkit.SimDisk;
+import java.io.IOException;
+import java.nio.file.Path;
+import java.time.Instant;
+import java.time.InstantSource;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.SplittableRandom;
+import java.util.concurrent.CompletableFuture;
+import java.util.stream.IntStream;
+import org.apache.kafka.common.compress.Compression;
+import org.apache.kafka.common.message.FetchResponseData.EpochEndOffset;
+import org.apache.kafka.common.message.FetchResponseData.PartitionData;
+import org.apache.kafka.common.protocol.Errors;
+import org.apache.kafka.common.record.internal.MemoryRecords;
+import org.apache.kafka.common.record.internal.SimpleRecord;
+import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Test;
+
+/** An empty replica is elected in epoch 5, and asks the others. */
+class EndSearchTest {
+  private static final int EPOCH = 5;
+
+  private final List<PartitionLog> others = new ArrayList<>();
+  private LogStore store;
+  private PartitionLog elected;
+
+  @BeforeEach
+  void open() throws IOException {
+    store =
+        LogStore.open(
+            List.of(Path.of("/data")),
+            StoreSettings.DEFAULTS.withReservedBytes(0).inCluster(),
+            new Surroundings(
+                new SimDisk(1),
+                InstantSource.fixed(Instant.EPOCH),
+                new SplittableRandom(1),
+                ThreadScheduler.start(1, (sentence, cause) -> {}),
+                StoreEvents.SILENT));
+    elected = create("elected");
+    elected.healing().doubtEnd();
+  }
+
+  @AfterEach
+  void close() throws IOException {
+    store.close();
+  }
+
+  private PartitionLog create(String topic) throws IOException {
+    return store.create(
+        new TopicPartition(topic, 0), new TopicId(7, topic.hashCode()), LogSettings.DEFAULTS);
+  }
+
+  /** Adds a replica with one record of each of these leader epochs. */
+  private PartitionLog other(long highWatermark, int... epochs) throws IOException {
+    PartitionLog log = create("other" + others.size());
+    log.replica().becomeFollower(EPOCH);
+    for (int offset = 0; offset < epochs.length; offset++) {
+      SimpleRecord record = new SimpleRecord(1, new byte[1]);
+      log.replica()
+          .appendAsFollower(
+              EPOCH,
+              MemoryRecords.withRecords(offset, Compression.NONE, epochs[offset], record).buffer());
+    }
+    log.replica().raiseHighWatermark(EPOCH, highWatermark);
+    others.add(log);
+    return log;
+  }
+
+  private static PartitionData probe(PartitionLog log, int epoch) {
+    PartitionData data = new PartitionData().setHighWatermark(log.view().highWatermark());
+    try {
+      var end = Leader.diverging(log, epoch, Long.MAX_VALUE);
+      data.setDivergingEpoch(
+          new EpochEndOffset().setEpoch(end.epoch()).setEndOffset(end.endOffset()));
+    } catch (OffsetOutOfRangeException e) {
+      return data.setErrorCode(Errors.OFFSET_OUT_OF_RANGE.code());
+    }
+    LostRangeTag tag = LostRangeTag.ofOpenEnd(log);
+    if (tag != null) {
+      tag.addTo(data);
+    }
+    return data;
+  }
+
+  /** The leader epoch of each offset afterwards. */
+  private List<Integer> settle() throws IOException {
+    ReplicaReader reader =
+        new ReplicaReader() {
+          @Override
+          public CompletableFuture<PartitionData> fetch(int replicaId, long offset) {
+            throw new AssertionError("The search needs no records");
+          }
+
+          @Override
+          public CompletableFuture<PartitionData> endOfEpoch(int replicaId, int leaderEpoch) {
+            return CompletableFuture.completedFuture(probe(others.get(replicaId), leaderEpoch));
+          }
+        };
+    EndSearch search = new EndSearch(elected, reader, EPOCH);
+    assertThat(search.ask(IntStream.range(0, others.size()).boxed().toList()).join()).isEmpty();
+    OffsetRange gained = search.settle();
+    assertThat(elected.lostRanges()).containsExactly(gained);
+    return IntStream.range(0, (int) gained.end()).mapToObj(elected::epochAt).toList();
+  }
+
+  @Test
+  void a_later_epoch_wins_over_a_longer_log() throws IOException {
+    other(1, 0, 0, 0, 0);
+    other(1, 0, 1);
+
+    assertThat(settle()).containsExactly(0, 1);
+  }
+
+  @Test
+  void a_high_watermark_wins_over_a_later_epoch() throws IOException {
+    other(1, 0, 1);
+    other(3, 0, 0, 0, 0);
+
+    assertThat(settle()).containsExactly(0, 0, 0, 0);
+  }
+
+  @Test
+  void a_replica_that_guesses_its_epochs_only_shows_how_many_offsets_were_committed()
+      throws IOException {
+    other(1, 0, 1);
+    other(3, 0, 0, 0, 0).healing().doubtEnd();
+
+    assertThat(settle()).containsExactly(0, 1, 1);
+  }
+}
