@@ -23,7 +23,11 @@ final class Damage {
   private final History partition;
   private final ReplicaFiles files;
 
-  private Damage(Simulation sim, Machine machine, History partition) {
+  /** Whether the broker's checkpoints say where its log ends. */
+  private final boolean isAfterShutdown;
+
+  private Damage(Simulation sim, Machine machine, History partition, Machine.Ending ending) {
+    this.isAfterShutdown = ending == Machine.Ending.SHUTDOWN;
     this.sim = sim;
     this.events = sim.events;
     this.machine = machine;
@@ -32,18 +36,19 @@ final class Damage {
   }
 
   /** Damages one replica, unless that would destroy more than the scenario allows. */
-  static void attempt(Simulation sim, Machine machine, History partition) {
+  static void attempt(Simulation sim, Machine machine, History partition, Machine.Ending ending) {
     try {
-      new Damage(sim, machine, partition).attempt();
+      new Damage(sim, machine, partition, ending).attempt();
     } catch (IOException e) {
       throw new UncheckedIOException(e);
     }
     makeDurable(sim, machine);
   }
 
-  static void loseDirectory(Simulation sim, Machine machine, History partition) {
+  static void loseDirectory(
+      Simulation sim, Machine machine, History partition, Machine.Ending ending) {
     try {
-      new Damage(sim, machine, partition).loseDirectory();
+      new Damage(sim, machine, partition, ending).loseDirectory();
     } catch (IOException e) {
       throw new UncheckedIOException(e);
     }
@@ -141,7 +146,8 @@ final class Damage {
 
   /**
    * A last copy is destroyed only where the outcome is defined: without a tombstone or a marker,
-   * nobody could say which values and transactions are right.
+   * nobody could say which values and transactions are right. And after a kill nothing may show
+   * that a committed record has existed.
    */
   private boolean mayDestroy(Predicate<ReplicaFiles.Stored> isHit, String what) {
     List<ReplicaFiles.Stored> hit = files.batches.stream().filter(isHit).toList();
@@ -150,7 +156,13 @@ final class Damage {
     PartitionRegistration state = sim.controller.state(partition);
     for (int id : state.replicas) {
       Machine other = sim.machine(id);
+      // A follower that has fallen behind may have to delete its compacted log.
+      boolean keepsLog =
+          !partition.topic.isCompacted()
+              || Replicas.contains(state.isr, id)
+              || Replicas.contains(state.elr, id);
       if (other != machine
+          && keepsLog
           && !Replicas.contains(state.removingReplicas, id)
           && !Replicas.contains(state.addingReplicas, id)) {
         ReplicaFiles theirs = ReplicaFiles.of(other.disks, partition);
@@ -164,7 +176,9 @@ final class Damage {
     if (!lastCopies.isEmpty()
         && (!sim.scenario.has(Fault.LAST_COPY_DAMAGE)
             || partition.topic.isCompacted()
-            || sim.scenario.hasTransactions())) {
+            || sim.scenario.hasTransactions()
+            || (!isAfterShutdown
+                && lastCopies.stream().anyMatch(place -> place.offset() < partition.end())))) {
       return false;
     }
     partition.destroyed.addAll(lastCopies);

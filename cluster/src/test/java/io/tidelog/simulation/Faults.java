@@ -277,9 +277,8 @@ final class Faults {
               Damage.attempt(
                   sim,
                   machine,
-                  local.contains(partition) && events.percent(70)
-                      ? partition
-                      : events.oneOf(local));
+                  local.contains(partition) && events.percent(70) ? partition : events.oneOf(local),
+                  ending);
             }
 
             if (partition.topic.isCompacted() && events.percent(40)) {
@@ -318,7 +317,7 @@ final class Faults {
           ending -> {
             if (!leader.hasDiskTrouble()) {
               damaged.add(leader);
-              Damage.loseDirectory(sim, leader, partition);
+              Damage.loseDirectory(sim, leader, partition, ending);
             }
           };
       events.after(

@@ -97,7 +97,7 @@ final class History {
     return !open.isEmpty();
   }
 
-  /** A leader has sent these batches to another broker. */
+  /** A broker has sent these batches to another one. */
   void sentToFollower(MemoryRecords records) {
     records.batches().forEach(this::learn);
   }
@@ -123,8 +123,8 @@ final class History {
   /**
    * Such a leader cannot recognize the retry of a batch in the range, or of one restored before it.
    */
-  void observeSearch(PartitionLog log) {
-    for (OffsetRange range : log.healing().search().ranges()) {
+  void observeUnavailable(PartitionLog log, List<OffsetRange> ranges) {
+    for (OffsetRange range : ranges) {
       for (long offset = range.start();
           offset < Math.min(range.end(), log.view().end());
           offset++) {
@@ -212,7 +212,7 @@ final class History {
     Entry entry = at(offset);
     events.check(
         entry == null
-            ? wasGivenUp(offset)
+            ? wasGivenUp(offset) || mayBeDeletedUnread(offset)
             : entry.key().equals(key) && Objects.equals(entry.value(), value),
         "%s acknowledged %s=%s at offset %d, but has committed %s there",
         this,
@@ -224,6 +224,10 @@ final class History {
 
   /** A consumer has got this record. */
   void served(int brokerId, Entry entry) {
+    // The leader has committed the offset without the record, and without knowing its epoch.
+    if (entry.offset() < end() && at(entry.offset()) == null && entry.transaction() == null) {
+      committed.set((int) entry.offset(), entry);
+    }
     events.check(
         entry.equals(at(entry.offset())),
         "Broker %d serves %s of %s, but the committed record is %s",
@@ -249,7 +253,7 @@ final class History {
       boolean isAllowed =
           wasGivenUp(offset)
               || (entry == null
-                  ? offset < end() && (offset < deletedBelow || retentionMs >= 0)
+                  ? mayBeDeletedUnread(offset)
                   : mayBeDeleted(entry) || mayBeCompacted(entry));
       events.check(
           isAllowed,
@@ -282,7 +286,12 @@ final class History {
                     .contains(place));
   }
 
-  private boolean mayBeDeleted(Entry entry) {
+  /** For an offset whose record was destroyed before it was committed. */
+  private boolean mayBeDeletedUnread(long offset) {
+    return offset < end() && (offset < deletedBelow || retentionMs >= 0);
+  }
+
+  boolean mayBeDeleted(Entry entry) {
     return entry.offset() < deletedBelow || (retentionMs >= 0 && ageMs(entry) >= retentionMs);
   }
 
@@ -293,11 +302,30 @@ final class History {
     if (entry.marker() != null) {
       return true;
     }
-    if (entry.transaction() != null && !ended.getOrDefault(entry.transaction(), false)) {
-      return ended.containsKey(entry.transaction());
+    Entry newest = latest.get(entry.key());
+    if ((newest != null && newest.offset() > entry.offset())
+        || (entry.value() == null && ageMs(entry) >= Scenario.DELETE_RETENTION_MS)) {
+      return true;
     }
-    return latest.get(entry.key()).offset() > entry.offset()
-        || (entry.value() == null && ageMs(entry) >= Scenario.DELETE_RETENTION_MS);
+    if (ended.containsKey(entry.transaction())) {
+      return !ended.get(entry.transaction()) || isSupersededByOpen(entry);
+    }
+    // After a restart the cleaner goes by a marker above the high watermark, as in Kafka.
+    if (entry.transaction() != null && !isSupersededByOpen(entry)) {
+      outcomes.marked(entry.transaction(), false, "the cleaner of " + this);
+      return true;
+    }
+    return isSupersededByOpen(entry);
+  }
+
+  private boolean isSupersededByOpen(Entry entry) {
+    return open.values().stream()
+        .flatMap(List::stream)
+        .anyMatch(
+            later ->
+                later.offset() > entry.offset()
+                    && later.key().equals(entry.key())
+                    && outcomes.mayBeCommitted(later.transaction()));
   }
 
   private long ageMs(Entry entry) {

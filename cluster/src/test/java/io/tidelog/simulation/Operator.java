@@ -1,5 +1,6 @@
 package io.tidelog.simulation;
 
+import io.tidelog.log.PartitionLog;
 import io.tidelog.producer.OffsetRange;
 import io.tidelog.replica.Healer;
 import java.util.Arrays;
@@ -13,8 +14,13 @@ import org.apache.kafka.metadata.Replicas;
 final class Operator {
   private static final long INTERVAL_MS = 1000;
 
+  /** How long it waits for a running broker that cannot prove that it has the offsets. */
+  private static final long PATIENCE_MS = 10_000;
+
   /** Whether all disks are repaired, so that no more copies can turn up. */
-  boolean mayGiveUp;
+  private boolean mayGiveUp;
+
+  private long patientUntilMs = Long.MAX_VALUE;
 
   private final Simulation sim;
 
@@ -22,10 +28,15 @@ final class Operator {
     this.sim = sim;
   }
 
+  void allowGivingUp() {
+    mayGiveUp = true;
+    patientUntilMs = sim.events.nowMs() + PATIENCE_MS;
+  }
+
   void run() {
     for (History partition : sim.partitions) {
       electIfStuck(partition);
-      if (needsDecision(partition)) {
+      if (needsDecision(partition) || (mayGiveUp && partition.deletedBelow > 0)) {
         sim.machines.stream()
             .filter(Machine::isServing)
             .forEach(
@@ -43,7 +54,12 @@ final class Operator {
     return (mayGiveUp && !partition.destroyed.isEmpty())
         || (partition.topic.isCompacted()
             && Arrays.stream(sim.controller.state(partition).replicas)
-                .allMatch(partition.damagedOn::contains));
+                .allMatch(id -> partition.damagedOn.contains(id) || hasLostRange(id, partition)));
+  }
+
+  private boolean hasLostRange(int brokerId, History partition) {
+    PartitionLog log = sim.machine(brokerId).log(partition);
+    return log != null && !log.lostRanges().isEmpty();
   }
 
   /** Kafka's controller keeps a removed replica in the ELR, and then waits for it for ever. */
@@ -55,14 +71,20 @@ final class Operator {
         && Arrays.stream(state.replicas).allMatch(id -> sim.machine(id).isServing())) {
       sim.events.note("The operator runs an unclean election for " + partition);
       sim.events.count("unclean election");
+      partition.staleInElr.addAll(Replicas.toList(state.replicas));
       sim.controller.electUncleanly(partition);
     }
   }
 
   private void giveUp(Machine machine, History partition) {
     for (Healer.Unavailable report : machine.healer().unavailable()) {
-      if (partition.name.equals(report.partition()) && report.silent().isEmpty()) {
+      if (partition.name.equals(report.partition())
+          && (report.silent().isEmpty() || sim.events.nowMs() > patientUntilMs)) {
         for (OffsetRange range : report.ranges()) {
+          // Only one replica may have applied a DeleteRecords request.
+          if (!needsDecision(partition) && range.end() > partition.deletedBelow) {
+            continue;
+          }
           machine.note("is told to give up " + range.describe() + " of " + partition);
           sim.events.count("given up");
           partition.isGivenUp = true;

@@ -19,6 +19,10 @@ final class Outcomes {
     commitRequested.add(transaction);
   }
 
+  boolean mayBeCommitted(Entry.Transaction transaction) {
+    return isCommitted.getOrDefault(transaction, commitRequested.contains(transaction));
+  }
+
   /**
    * Records an outcome.
    *

@@ -42,9 +42,12 @@ final class PlainProducer extends Producer {
             then.run();
             return;
           }
-          // A leader cannot know the sequence number of a batch that it has lost.
+          // A leader cannot know the sequence number of a batch that it has lost. And as in Kafka,
+          // a
+          // cleaner removes the last committed batch of a producer that has an uncommitted one.
           boolean isExplained =
-              error == Errors.OUT_OF_ORDER_SEQUENCE_NUMBER && partition.hadUnavailableRange();
+              error == Errors.OUT_OF_ORDER_SEQUENCE_NUMBER
+                  && (partition.hadUnavailableRange() || partition.topic.isCompacted());
           events.check(isExplained, "A producer of %s got %s", partition, error);
           become(producerId, (short) (epoch + 1));
           writeOne(then);

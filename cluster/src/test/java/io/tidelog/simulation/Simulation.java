@@ -2,6 +2,7 @@ package io.tidelog.simulation;
 
 import io.tidelog.log.LogView;
 import io.tidelog.log.PartitionLog;
+import io.tidelog.producer.OffsetRange;
 import java.util.ArrayList;
 import java.util.Arrays;
 import java.util.LinkedHashMap;
@@ -185,8 +186,8 @@ final class Simulation {
     events.note("---- All disks are repaired");
     await("the brokers to start", () -> machines.stream().allMatch(Machine::isServing));
     List<History> incomplete =
-        partitions.stream().filter(partition -> !partition.destroyed.isEmpty()).toList();
-    operator.mayGiveUp = true;
+        userPartitions().stream().filter(partition -> !partition.destroyed.isEmpty()).toList();
+    operator.allowGivingUp();
     writeTo(incomplete);
     await(
         "the producers to get their responses",
@@ -275,10 +276,9 @@ final class Simulation {
     boolean hasCommitted = false;
     for (History partition : partitions) {
       PartitionLog log = machine.anyLog(partition);
-      if (log != null
-          && !log.healing().search().ranges().isEmpty()
-          && controller.state(partition).leader == machine.id) {
-        partition.observeSearch(log);
+      List<OffsetRange> unavailable = log == null ? List.of() : unavailableIn(machine, log);
+      if (!unavailable.isEmpty() && controller.state(partition).leader == machine.id) {
+        partition.observeUnavailable(log, unavailable);
       }
       if (log != null && log.view().highWatermark() > partition.end()) {
         partition.observe(machine.id, log);
@@ -288,6 +288,14 @@ final class Simulation {
     if (hasCommitted) {
       machines.forEach(this::checkElectable);
     }
+  }
+
+  /** A broker whose disk is full cannot restore what the others have. */
+  private static List<OffsetRange> unavailableIn(Machine machine, PartitionLog log) {
+    if (log.isClosed()) {
+      return List.of();
+    }
+    return machine.hasDiskTrouble() ? log.lostRanges() : log.healing().search().ranges();
   }
 
   void metadataChanged() {
@@ -313,6 +321,7 @@ final class Simulation {
       // One that may lack records must ask the others before it leads. The other checks cover that.
       if (log != null
           && last != null
+          && !partition.mayBeDeleted(last)
           && !log.healing().isEndUnknown()
           && !partition.staleInElr.contains(machine.id)
           && (Replicas.contains(state.isr, machine.id)
@@ -334,7 +343,7 @@ final class Simulation {
 
   void responding(Network.Call call, ApiMessage body) {
     if (call.request instanceof FetchRequestData request
-        && FetchRequest.replicaId(request) >= 0
+        && FetchRequest.replicaId(request) != FetchRequest.CONSUMER_REPLICA_ID
         && body instanceof FetchResponseData response) {
       for (FetchableTopicResponse topic : response.responses()) {
         for (PartitionData data : topic.partitions()) {
