@@ -186,6 +186,9 @@ class GiveUpTest {
     assertThat(shown.get("ranges").toString()).isEqualTo("[{\"firstOffset\":2,\"lastOffset\":3}]");
     assertThat(shown.get("message").asText()).contains(COMMAND);
     assertThat(get(console, "/api/topics/orders/partitions/0")).contains(COMMAND);
+    assertThat(new ObjectMapper().readTree(get(console, "/api/cluster")).findValuesAsText("state"))
+        .contains("unavailable");
+    assertThat(run("admin", "consume", "orders").err()).contains("offset 2", "tidelog health");
     assertThat(get(console, "/metrics"))
         .contains("tidelog_partition_unavailable_offsets{topic=\"orders\",partition=\"0\"} 2");
   }

@@ -298,7 +298,7 @@ public enum FindingKind {
       "none; inspect a -stray directory before you delete it"),
   CUT_COPY(
       Severity.NOTE,
-      "a copy of bytes that recovery truncated",
+      "a copy of bytes that were truncated or given up",
       "delete it when you no longer need it"),
   NOT_CHECKED(
       Severity.NOTE,

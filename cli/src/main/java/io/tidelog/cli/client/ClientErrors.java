@@ -53,7 +53,12 @@ final class ClientErrors {
     if (thrown instanceof UnknownTopicOrPartitionException) {
       return CommandException.failed(what + ": the topic or partition does not exist");
     }
-    return CommandException.failed(what + ": " + message(thrown));
+    // The consumer has no exception of its own for CORRUPT_MESSAGE.
+    String advice =
+        message(thrown).startsWith("Encountered corrupt message")
+            ? "; `tidelog health` says which offsets are lost, and what to do"
+            : "";
+    return CommandException.failed(what + ": " + message(thrown) + advice);
   }
 
   private String handshakeFailure(Throwable thrown) {

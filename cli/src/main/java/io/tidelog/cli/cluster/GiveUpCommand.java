@@ -206,7 +206,7 @@ final class GiveUpCommand implements Callable<Integer> {
     }
     output.note(
         all.stream().anyMatch(Unavailable::isEndUnknown)
-            ? "The elected replica then leads without the silent brokers. Any later records that they have are truncated when they return, and their offsets are reused. Run this command again afterwards, because earlier offsets may be unavailable too."
+            ? "The elected replica then restores what the running replicas have, and leads without the silent brokers. Any later records that they have are truncated when they return, and their offsets are reused. Run this command again afterwards, because earlier offsets may be unavailable too."
             : "Consumers skip offsets that are given up. If those held a tombstone of a compacted topic, the deleted key can come back.");
     if (all.stream().anyMatch(one -> one.ranges().size() == UnavailableConfigs.MAX_RANGES)) {
       output.note("There may be more ranges. Run this command again afterwards.");

@@ -79,6 +79,7 @@ final class ClusterApi {
     }
     Comparator<ReplicaSet> worstFirst =
         Comparator.comparing(ReplicaSet::isOffline)
+            .thenComparing(set -> set.unavailable() != null)
             .thenComparing(ReplicaSet::isUnderMinIsr)
             .thenComparing(ReplicaSet::isUnderReplicated)
             .reversed();

@@ -9,7 +9,8 @@ import java.util.Map;
  * The leader and the replicas of a partition in a cluster.
  *
  * @param leader null if there is none
- * @param state the worst that applies: offline, under-min-isr, under-replicated, reassigning, ok
+ * @param state the worst that applies: offline, unavailable, under-min-isr, under-replicated,
+ *     reassigning, ok
  * @param replicas the preferred leader first
  * @param stallReason why this broker's replica cannot be fetched, or null
  * @param unavailable what this broker's replica lacks and cannot restore, or null
@@ -67,6 +68,9 @@ record Replication(
   static String stateOf(ReplicaSet set) {
     if (set.isOffline()) {
       return "offline";
+    }
+    if (set.unavailable() != null) {
+      return "unavailable";
     }
     if (set.isUnderMinIsr()) {
       return "under-min-isr";

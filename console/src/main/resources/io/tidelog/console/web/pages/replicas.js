@@ -11,6 +11,7 @@ import { formatOffset } from './lists.js'
 /** @type {Record<string, [import('../kit/index.js').Tone, string]>} */
 const STATES = {
   offline: ['bad', 'no leader'],
+  unavailable: ['bad', 'offsets unavailable'],
   'under-min-isr': ['bad', 'under min ISR'],
   'under-replicated': ['warn', 'under-replicated'],
   reassigning: ['info', 'reassigning']
@@ -18,7 +19,6 @@ const STATES = {
 
 /** Nothing for a partition that is fine. @param {{of: Replication | null}} props */
 export function ReplicationBadge({ of }) {
-  if (of?.unavailable) return html`<${Badge} tone="bad">offsets unavailable<//>`
   const state = of && STATES[of.state]
   return state && html`<${Badge} tone=${state[0]}>${state[1]}<//>`
 }
