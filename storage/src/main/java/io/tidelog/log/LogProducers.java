@@ -128,6 +128,9 @@ public final class LogProducers {
       then.transactions.distrustIndex(isExact);
       segment.aborted().replace(sink -> then.replay(segment, end, end, sink));
       segment.aborted().checked();
+      if (segment.baseOffset() < view.start()) { // Deleted markers are not restored.
+        then.endTransactionsBelow(view.start());
+      }
       if (!lostHere.isEmpty()) {
         OffsetRange last = lostHere.get(lostHere.size() - 1);
         if (end >= restoredTo && last.end() > restoredTo) {
@@ -158,16 +161,40 @@ public final class LogProducers {
   /** Ends the transactions from before a lost range whose producer has none in a later snapshot. */
   private void endTransactionsIn(OffsetRange lost, long snapshotOffset) throws IOException {
     Optional<List<ProducerState>> later = snapshots.at(snapshotOffset);
-    for (ProducerState producer : List.copyOf(states.inTransaction())) {
-      OptionalLong start = producer.transactionStart();
-      if (later.isPresent()
-          && start.orElseThrow() < lost.start()
-          && later.get().stream()
-              .noneMatch(
-                  other ->
-                      other.producerId() == producer.producerId()
-                          && other.transactionStart().isPresent())) {
+    for (ProducerState producer : states.inTransaction()) {
+      if (producer.transactionStart().orElseThrow() < lost.start()
+          && later
+              .flatMap(snapshot -> laterState(producer, snapshot))
+              .filter(state -> state.transactionStart().isEmpty())
+              .isPresent()) {
         states.endWithoutMarker(producer.producerId(), lost.end() - 1);
+      }
+    }
+  }
+
+  /** Whether the snapshot at an offset was taken while a producer's last batch was missing. */
+  boolean hasMissed(ProducerState producer, long snapshotOffset) throws IOException {
+    return snapshots
+        .at(snapshotOffset)
+        .filter(all -> laterState(producer, all).isEmpty())
+        .isPresent();
+  }
+
+  private static Optional<ProducerState> laterState(
+      ProducerState producer, List<ProducerState> snapshot) {
+    return snapshot.stream()
+        .filter(other -> other.producerId() == producer.producerId())
+        .filter(
+            other ->
+                other.epoch() > producer.epoch() || other.lastOffset() >= producer.lastOffset())
+        .findFirst();
+  }
+
+  /** Ends the transactions that have no record from an offset on. */
+  void endTransactionsBelow(long offset) {
+    for (ProducerState producer : states.inTransaction()) {
+      if (producer.lastOffset() < offset) {
+        states.endWithoutMarker(producer.producerId(), offset - 1);
       }
     }
   }

@@ -1025,8 +1025,14 @@ public final class PartitionLog implements Appender {
   private void publishStart(long start) {
     lock.lock();
     try {
+      OffsetRange lostRange = healing == null ? null : healing.rangeAfter(view.start());
       publish(view.withStart(start));
       epochs.advanceTo(start);
+      if (lostRange != null && lostRange.start() < start) {
+        // Their markers may be in the range, and will never be restored now.
+        producers.endTransactionsBelow(start);
+        advanceHighWatermark(view.highWatermark());
+      }
     } finally {
       lock.unlock();
     }
@@ -1366,6 +1372,16 @@ public final class PartitionLog implements Appender {
     lock.lock();
     try {
       return producers.before(at.segment(index).baseOffset(), at.segmentList().subList(0, index));
+    } finally {
+      lock.unlock();
+    }
+  }
+
+  /** Whether the producer state after a range was built without the last batch of a producer. */
+  boolean hasMissed(ProducerState producer, OffsetRange range) throws IOException {
+    lock.lock();
+    try {
+      return producers.hasMissed(producer, view.endOf(view.floor(range.end() - 1)));
     } finally {
       lock.unlock();
     }

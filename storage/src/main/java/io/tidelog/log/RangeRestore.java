@@ -231,6 +231,7 @@ public final class RangeRestore implements Closeable {
       }
       if (start.isPresent()
           && free < range.end()
+          && !log.hasMissed(producer, range)
           && log.transactionOutcome(producer.producerId(), start.getAsLong())
               .equals(Optional.of(EndTransactionMarker.Outcome.COMMIT))) {
         markers.put(
