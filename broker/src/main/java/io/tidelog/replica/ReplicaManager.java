@@ -1,5 +1,6 @@
 package io.tidelog.replica;
 
+import io.tidelog.checkpoint.TopicPartition;
 import io.tidelog.config.ConfigLookup;
 import io.tidelog.controller.ClusterControl;
 import io.tidelog.log.LogSettings;
@@ -55,9 +56,12 @@ public final class ReplicaManager implements Closeable {
   private final List<ReplicaListener> listeners = new CopyOnWriteArrayList<>();
 
   /**
-   * The topics with a replica whose log could not be created. Guarded by this, like the next four.
+   * The topics with a replica whose log could not be created. Guarded by this, like the next five.
    */
   private final Set<Uuid> incomplete = new HashSet<>();
+
+  /** The new partitions whose logs are not created yet. */
+  private final Set<TopicPartition> awaitedLogs = new HashSet<>();
 
   private final Set<String> warnings = new HashSet<>();
   private boolean isStarted;
@@ -215,6 +219,7 @@ public final class ReplicaManager implements Closeable {
         missing.addAll(
             logs.missing(each.topic, each.settings, index -> withheld.needsLog(each.topic, index)));
       }
+      missing.stream().filter(this::isNew).forEach(each -> awaitedLogs.add(each.partition()));
       logs.create(missing);
       missing.forEach(this::doubtIfTrusted);
     } catch (IOException e) {
@@ -239,10 +244,14 @@ public final class ReplicaManager implements Closeable {
   private void doubtIfTrusted(NewPartition created) {
     TopicImage topic = cache.image().topics().getTopic(Ids.uuid(created.topicId()));
     int index = created.partition().partition();
-    boolean isNew = isStarted && partitionOf(cache.find(topic.id()).orElse(null), index) == null;
-    if (!isNew && isElectable(topic.partitions().get(index))) {
+    if (!awaitedLogs.remove(created.partition()) && isElectable(topic.partitions().get(index))) {
       Roles.doubtEnd(logs.take(topic, index));
     }
+  }
+
+  private boolean isNew(NewPartition partition) {
+    Topic known = cache.find(Ids.uuid(partition.topicId())).orElse(null);
+    return isStarted && partitionOf(known, partition.partition().partition()) == null;
   }
 
   private Topic withRoles(Topic old, Configured configured) {
@@ -307,6 +316,9 @@ public final class ReplicaManager implements Closeable {
       List<Uuid> ids = List.copyOf(incomplete);
       incomplete.clear();
       apply(ids, cache.image());
+      if (incomplete.isEmpty()) {
+        awaitedLogs.clear(); // The rest were deleted or moved.
+      }
       cache.notifyListeners(new MetadataDelta.Builder().setImage(cache.image()).build(), List.of());
     }
   }

@@ -168,6 +168,12 @@ public final class EndSearch {
 
   /** Applies what the replicas that responded have, and returns the offsets that the log gained. */
   public OffsetRange settle() throws IOException {
+    // Epoch 0 may be a guess, as may one that no other replica has at that offset.
+    long highWatermark = view.highWatermark();
+    EpochEnd own = new EpochEnd(log.epochAt(highWatermark - 1), highWatermark);
+    if (own.epoch() > 0 && continuations.stream().anyMatch(c -> c.at(highWatermark).equals(own))) {
+      committed = BinaryOperator.maxBy(ORDER).apply(committed, own);
+    }
     long to = committed.endOffset();
     boolean hasCommitted =
         to == base || (to <= view.end() && log.epochAt(to - 1) == committed.epoch());

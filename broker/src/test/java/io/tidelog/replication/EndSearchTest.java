@@ -116,7 +116,7 @@ class EndSearchTest {
     EndSearch search = new EndSearch(elected, reader, EPOCH);
     assertThat(search.ask(IntStream.range(0, others.size()).boxed().toList()).join()).isEmpty();
     OffsetRange gained = search.settle();
-    assertThat(elected.lostRanges()).containsExactly(gained);
+    assertThat(elected.lostRanges()).containsExactly(new OffsetRange(0, gained.end()));
     return IntStream.range(0, (int) gained.end()).mapToObj(elected::epochAt).toList();
   }
 
@@ -134,6 +134,19 @@ class EndSearchTest {
     other(3, 0, 0, 0, 0);
 
     assertThat(settle()).containsExactly(0, 0, 0, 0);
+  }
+
+  @Test
+  void so_does_its_own_high_watermark() throws IOException {
+    elected.healing().endIsKnown();
+    elected.replica().becomeFollower(4);
+    elected.replica().skipLostAsFollower(4, 1, 3);
+    elected.replica().raiseHighWatermark(4, 3);
+    elected.replica().resign();
+    other(1, 1, 2);
+    other(1, 1, 1, 1);
+
+    assertThat(settle()).containsExactly(1, 1, 1);
   }
 
   @Test

@@ -224,8 +224,14 @@ final class History {
 
   /** A consumer has got this record. */
   void served(int brokerId, Entry entry) {
-    // The leader has committed the offset without the record, and without knowing its epoch.
-    if (entry.offset() < end() && at(entry.offset()) == null && entry.transaction() == null) {
+    // Nothing tells a follower's uncommitted record from one that all others have lost with its
+    // epoch.
+    Entry known = at(entry.offset());
+    if (entry.offset() < end()
+        && entry.transaction() == null
+        && (known == null
+            || (!known.equals(entry)
+                && destroyed.remove(new Place(known.offset(), known.leaderEpoch()))))) {
       committed.set((int) entry.offset(), entry);
     }
     events.check(

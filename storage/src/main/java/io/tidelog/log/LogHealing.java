@@ -155,7 +155,7 @@ public final class LogHealing {
   }
 
   public boolean holdsProducers() {
-    return holdsProducers;
+    return holdsProducers && log.replica().ledEpoch() >= 0;
   }
 
   public void admitProducers() {

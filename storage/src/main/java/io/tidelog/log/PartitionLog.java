@@ -675,7 +675,11 @@ public final class PartitionLog implements Appender {
     LogView before = view;
     Segment sealed = before.active();
     if (replica != null && before.segmentCount() == 1) {
-      epochs.save(); // Nothing else would show that this segment is missing.
+      try {
+        epochs.save(); // Nothing else would show that this segment is missing.
+      } catch (DiskFullException full) {
+        // Retention must be able to roll, and the next flush saves them.
+      }
     }
     sealed.seal();
     producers.takeSnapshot(before.end());
@@ -1348,7 +1352,9 @@ public final class PartitionLog implements Appender {
       epochs.truncateTo(history.get(0).startOffset());
       history.forEach(entry -> epochs.note(entry.epoch(), entry.startOffset()));
     }
-    epochs.save(); // No batch shows the epochs of missing offsets.
+    if (!history.isEmpty() || isMissing(to - 1)) {
+      epochs.save(); // No batch shows the epochs of missing offsets.
+    }
     if (to > view.end()) {
       Segment last = view.active();
       boolean splitsRange = last.sizeBytes() == 0 && isMissing(last.baseOffset() - 1);
