@@ -1481,8 +1481,7 @@ public final class PartitionLog implements Appender {
     flushLock.lock();
     try {
       indexOfRange(openView(), range);
-      // A transaction whose marker was lost has counted as aborted, even if that is restored by
-      // now.
+      // A lost marker has counted as an abort, even if it has been restored since.
       if (awaitsRestore() || restores != restores()) {
         throw new LogChangedException(topicPartition() + " has lost offsets");
       }

@@ -375,10 +375,10 @@ class RangeRestoreTest {
     try (Replica written = Replica.open(disk, DATA, indexed)) {
       written.log.replica().becomeLeader(1);
       Writers writers = new Writers();
-      for (int i = 0; i < 4; i++) {
+      for (int i = 0; i < 8; i++) {
         writers.idempotent(10, 1, START_MS + i).to(written.log, 1);
       }
-      position = (int) written.log.sizeBytes() / 2;
+      position = (int) written.log.sizeBytes() / 4;
       written.log.rollIfNotEmpty();
       written.commitAll(1);
     }
