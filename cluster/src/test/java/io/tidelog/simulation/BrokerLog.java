@@ -14,6 +14,10 @@ final class BrokerLog extends PrintStream {
   /** The broker logs these words for a bug that it survives. */
   private static final Pattern BUG = Pattern.compile("internal error|of a coordinator failed");
 
+  /** The frames of a stack trace outside the broker, which depend on who runs the simulation. */
+  private static final Pattern OTHER_FRAME =
+      Pattern.compile("\\s+at (?!io\\.tidelog\\.(?!simulation\\.)).*");
+
   private static PrintStream original;
   private static int users;
 
@@ -49,7 +53,7 @@ final class BrokerLog extends PrintStream {
       return;
     }
     BrokerProcess process = events.current;
-    if (process != null && process.isAlive()) {
+    if (process != null && process.isAlive() && !OTHER_FRAME.matcher(line).matches()) {
       String text = line.substring(line.startsWith("\t") ? 0 : line.indexOf("] ") + 1).strip();
       events.logged("broker " + process.machine.id + " " + text);
       if (text.startsWith("ERROR") && BUG.matcher(text).find()) {
