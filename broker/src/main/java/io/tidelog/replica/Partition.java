@@ -293,6 +293,11 @@ public sealed interface Partition
     return isForFollower ? null : LostRangeTag.at(log(), offset);
   }
 
+  /** Tells another replica that the last leader epochs may be a guess; null if they are not. */
+  default LostRangeTag openEnd() {
+    return LostRangeTag.ofOpenEnd(log());
+  }
+
   /**
    * A lost range that a follower may have, and that this leader has not asked it for yet.
    *

@@ -350,7 +350,7 @@ final class FetchPass {
       if (diverging != null) {
         data.setDivergingEpoch(
             new EpochEndOffset().setEpoch(diverging.epoch()).setEndOffset(diverging.endOffset()));
-        addTag(data, params.isHealing() ? LostRangeTag.ofOpenEnd(source.log()) : null);
+        addTag(data, params.isHealing() ? source.openEnd() : null);
       }
     }
     if (hasLostLeadership(partition)) {
