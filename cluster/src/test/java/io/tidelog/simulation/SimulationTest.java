@@ -25,7 +25,7 @@ class SimulationTest {
 
     Seeds.run(
         0,
-        Sample.isLongRun() ? 2000 : 50,
+        Sample.isLongRun() ? 2000 : 150,
         counts,
         (sim, violation) -> {
           if (violation != null) {
