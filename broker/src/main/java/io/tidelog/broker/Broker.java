@@ -215,10 +215,11 @@ public final class Broker implements AutoCloseable {
     RemovedConfigs.warnings(node.cache().image().configs()).forEach(LOG::warn);
     BrokerHooks.Components components =
         new BrokerHooks.Components(store, node, transactions, groups, metrics);
-    BrokerInternals internals =
-        new BrokerInternals(settings, around, components, apis.dispatcher(), listeners.byName());
-    Dispatcher dispatcher = hooks.beforeListening(components, internals.dispatcher());
+    Dispatcher routing = apis.dispatcher();
+    Dispatcher dispatcher = hooks.beforeListening(components, routing);
     Quotas quotas = Quotas.over(node.cache(), around.clock(), dispatcher);
+    BrokerInternals internals =
+        new BrokerInternals(settings, around, components, routing, quotas, listeners.byName());
     List<Closeable> waits = new ArrayList<>(List.of(metrics, apis, transactions, groups));
     if (member != null) {
       // No metadata change may reach a coordinator that is already closed.

@@ -5,6 +5,7 @@ import io.tidelog.coordinator.txn.Transactions;
 import io.tidelog.disk.Internal;
 import io.tidelog.net.ListenerSecurity;
 import io.tidelog.protocol.Dispatcher;
+import io.tidelog.quota.Quotas;
 import io.tidelog.replica.CombinedNode;
 import io.tidelog.store.LogStore;
 import io.tidelog.store.Surroundings;
@@ -26,6 +27,7 @@ public record BrokerInternals(
     Surroundings around,
     BrokerHooks.Components components,
     Dispatcher dispatcher,
+    Quotas quotas,
     Map<String, ListenerSecurity> secured) {
 
   public LogStore store() {

@@ -1,5 +1,7 @@
 package io.tidelog.config;
 
+import io.tidelog.text.Escape;
+
 /** Prepares a setting's name or value for a one-line message. */
 public final class Printable {
   private static final int MAX_CHARS = 500;
@@ -8,20 +10,12 @@ public final class Printable {
 
   /** The text with line breaks and invisible characters as escapes, shortened if it is long. */
   public static String of(String text) {
-    StringBuilder result = new StringBuilder();
-    for (int i = 0; i < Math.min(text.length(), MAX_CHARS); i++) {
-      char c = text.charAt(i);
-      if (isInvisible(c)) {
-        result.append("\\u%04x".formatted((int) c));
-      } else {
-        result.append(c);
-      }
-    }
-    return text.length() > MAX_CHARS ? result + "..." : result.toString();
+    return Escape.of(text, MAX_CHARS, at -> isInvisible(text.charAt(at)));
   }
 
+  /** In a setting, a joiner or a no-break space is a mistake too. */
   static boolean isInvisible(char c) {
-    return Character.isISOControl(c)
+    return Escape.isNeeded(c)
         || Character.getType(c) == Character.FORMAT
         || (c != ' ' && Character.isSpaceChar(c));
   }

@@ -33,7 +33,11 @@ final class ClientQuota {
 
   /** Null if the request's client has no such quota. */
   Account of(Request request) {
-    QuotaRules.Limit limit = rules.find(request.principal().getName(), request.clientId());
+    return of(request.principal().getName(), request.clientId());
+  }
+
+  Account of(String user, String clientId) {
+    QuotaRules.Limit limit = rules.find(user, clientId);
     return limit == null ? null : new Account(limit);
   }
 

@@ -6,6 +6,7 @@ import io.tidelog.protocol.Request;
 import io.tidelog.protocol.Responder;
 import java.time.InstantSource;
 import java.util.List;
+import org.apache.kafka.common.protocol.ApiKeys;
 import org.apache.kafka.common.requests.FetchRequest;
 import org.apache.kafka.image.ClientQuotasImage;
 
@@ -45,6 +46,15 @@ final class ClientQuotas {
   /** A default quota must not slow replication, which has its own throttle. */
   private static boolean isReplication(Request request) {
     return request.body() instanceof FetchRequest fetch && fetch.isFromFollower();
+  }
+
+  /** See {@link Quotas#record}. */
+  int record(String user, String clientId, ApiKeys api, long bytes, long nanos) {
+    ClientQuota.Account usage = (api == ApiKeys.PRODUCE ? produce : fetch).of(user, clientId);
+    ClientQuota.Account time = requestTime.of(user, clientId);
+    return Math.max(
+        usage == null ? 0 : usage.record((double) bytes),
+        time == null ? 0 : time.record(nanos / MeteredRequest.NANOS_PER_PERCENT));
   }
 
   /** Passes the request on, and meters it if a quota applies to it. */

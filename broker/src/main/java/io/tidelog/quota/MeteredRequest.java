@@ -24,7 +24,7 @@ import org.apache.kafka.common.requests.ProduceRequest;
  */
 final class MeteredRequest implements Responder, RequestQuota {
   /** request_percentage is a rate: 1 is a hundredth of a second per second. */
-  private static final double NANOS_PER_PERCENT = 1e7;
+  static final double NANOS_PER_PERCENT = 1e7;
 
   /** A muted connection is not read, so it would stay open long after its client has left. */
   private static final int MAX_MUTE_MS = 600_000;

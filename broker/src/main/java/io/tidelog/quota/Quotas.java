@@ -79,12 +79,28 @@ public final class Quotas implements Dispatcher, TopicsListener {
   }
 
   private void meter(Request request, Responder responder) {
+    meter(request, responder, next);
+  }
+
+  /** Passes a request to a dispatcher, under the quotas of its client. */
+  public void meter(Request request, Responder responder, Dispatcher target) {
     ClientQuotas current = clients;
     if (current == null) {
-      next.dispatch(request, responder);
+      target.dispatch(request, responder);
     } else {
-      current.dispatch(request, responder, next);
+      current.dispatch(request, responder, target);
     }
+  }
+
+  /**
+   * Records what a client has used without a Kafka request to this broker.
+   *
+   * @param api PRODUCE or FETCH, which selects the quota for the bytes
+   * @return the client's throttle time in ms
+   */
+  public int record(String user, String clientId, ApiKeys api, long bytes, long nanos) {
+    ClientQuotas current = clients;
+    return current == null ? 0 : current.record(user, clientId, api, bytes, nanos);
   }
 
   @Override

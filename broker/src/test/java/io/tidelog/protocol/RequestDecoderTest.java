@@ -134,7 +134,7 @@ class RequestDecoderTest {
     Request request = Frames.decode(everything, frame);
     assertThat(request.clientId()).isEqualTo(evil);
     assertThat(request.toString())
-        .contains("\"a?ERROR b?[31mxxx")
+        .contains("\"a\\u000aERROR b\\u001b[31mxxx")
         .hasSizeLessThan(450)
         .hasLineCount(1);
   }

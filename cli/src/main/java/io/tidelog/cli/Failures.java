@@ -2,7 +2,7 @@ package io.tidelog.cli;
 
 import io.tidelog.cli.terminal.CommandException;
 import io.tidelog.cli.terminal.ExitCode;
-import io.tidelog.cli.terminal.Printable;
+import io.tidelog.text.Escape;
 import java.io.PrintStream;
 
 /**
@@ -23,7 +23,7 @@ final class Failures {
    */
   int exitCode(String command, Throwable thrown) {
     if (thrown instanceof CommandException expected) {
-      err.println(command + ": " + Printable.of(expected.getMessage()));
+      err.println(command + ": " + Escape.of(expected.getMessage()));
       return expected.exitCode();
     }
     err.println(command + ": internal error. Please report it with this stack trace:");

@@ -1,7 +1,7 @@
 package io.tidelog.cli;
 
 import io.tidelog.cli.terminal.ExitCode;
-import io.tidelog.cli.terminal.Printable;
+import io.tidelog.text.Escape;
 import java.io.PrintWriter;
 import java.util.regex.Pattern;
 import picocli.CommandLine;
@@ -20,7 +20,7 @@ final class UsageErrors {
   static int report(ParameterException error) {
     CommandLine command = error.getCommandLine();
     PrintWriter err = command.getErr();
-    err.println(Printable.of(SECRET.matcher(error.getMessage()).replaceFirst("$1[hidden]")));
+    err.println(Escape.of(SECRET.matcher(error.getMessage()).replaceFirst("$1[hidden]")));
     if (!UnmatchedArgumentException.printSuggestions(error, err)) {
       if (command.getSubcommands().isEmpty()) {
         err.print(command.getHelp().fullSynopsis());

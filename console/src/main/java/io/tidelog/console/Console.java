@@ -133,7 +133,7 @@ public final class Console implements AutoCloseable {
         settings.usesTls() ? tls : null,
         settings.isWritable() ? Mode.WRITABLE : Mode.READ_ONLY,
         new SiteCheck(scope, settings.hostsOf(address)),
-        new Gate(settings.listener(), listener, broker.node().access(), sessions));
+        new Gate(settings.listener(), listener, broker.node().access(), broker.quotas(), sessions));
     LOG.info(
         "The console is at {} ({}{})",
         url,

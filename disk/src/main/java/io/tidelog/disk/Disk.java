@@ -38,6 +38,10 @@ public interface Disk {
   /** Creates a directory and those above it that are missing; no error if it is there. */
   void createDirectories(Path directory) throws IOException;
 
+  /** Lets only the owner use a directory. Does nothing on a file system without such modes. */
+  @Internal
+  default void makePrivate(Path directory) throws IOException {}
+
   /**
    * Creates an empty file, open for reading and writing.
    *

@@ -51,6 +51,12 @@ public abstract class ForwardingDisk implements Disk {
   }
 
   @Override
+  @Internal
+  public void makePrivate(Path directory) throws IOException {
+    disk.makePrivate(directory);
+  }
+
+  @Override
   public DiskFile create(Path file) throws IOException {
     return disk.create(file);
   }

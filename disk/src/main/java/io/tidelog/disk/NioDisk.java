@@ -7,6 +7,7 @@ import java.io.IOException;
 import java.nio.ByteBuffer;
 import java.nio.channels.AsynchronousFileChannel;
 import java.nio.file.FileStore;
+import java.nio.file.FileSystemException;
 import java.nio.file.Files;
 import java.nio.file.LinkOption;
 import java.nio.file.NoSuchFileException;
@@ -14,6 +15,7 @@ import java.nio.file.Path;
 import java.nio.file.StandardCopyOption;
 import java.nio.file.StandardOpenOption;
 import java.nio.file.attribute.FileTime;
+import java.nio.file.attribute.PosixFilePermissions;
 import java.util.Arrays;
 import java.util.List;
 import java.util.Optional;
@@ -77,6 +79,16 @@ public final class NioDisk implements Disk {
   @Override
   public void createDirectories(Path directory) throws IOException {
     Explained.call(directory, () -> Files.createDirectories(directory));
+  }
+
+  @Override
+  @Internal
+  public void makePrivate(Path directory) throws IOException {
+    try {
+      Files.setPosixFilePermissions(directory, PosixFilePermissions.fromString("rwx------"));
+    } catch (UnsupportedOperationException | FileSystemException noModes) {
+      // Some mounts, such as FAT and SMB, fix the modes of all files. A broker must run on them.
+    }
   }
 
   @Override

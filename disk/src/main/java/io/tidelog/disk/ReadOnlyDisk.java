@@ -21,6 +21,12 @@ public final class ReadOnlyDisk extends ForwardingDisk {
   }
 
   @Override
+  @Internal
+  public void makePrivate(Path directory) {
+    throw refusal(directory);
+  }
+
+  @Override
   public DiskFile create(Path file) {
     throw refusal(file);
   }

@@ -29,6 +29,7 @@ class ArrowsTest {
   /** The packages by level, the lowest first. A package may use those of lower levels. */
   private static final List<Set<String>> LEVELS =
       List.of(
+          Set.of("text"),
           Set.of("disk", "record", "limit", "embedded.bridge", "cli.terminal", "testkit.fuzz"),
           Set.of("record.compress", "checkpoint"),
           Set.of("segment", "producer", "testkit"),
@@ -71,6 +72,7 @@ class ArrowsTest {
           Set.of("cli"));
 
   private static final String[] WITHOUT_KAFKA = {
+    "io.tidelog.text..",
     "io.tidelog.disk..",
     "io.tidelog.record..",
     "io.tidelog.checkpoint..",

@@ -1,5 +1,6 @@
 package io.tidelog.checkpoint;
 
+import io.tidelog.text.Escape;
 import java.io.IOException;
 import java.nio.file.Path;
 
@@ -31,9 +32,7 @@ public final class MalformedFileException extends IOException {
 
   private static String shown(String found) {
     String cut = found.length() <= SHOWN_CHARS ? found : found.substring(0, SHOWN_CHARS) + "…";
-    StringBuilder quoted = new StringBuilder("\"");
-    cut.chars().forEach(each -> quoted.append(Character.isISOControl(each) ? '�' : (char) each));
-    return quoted.append('"').toString();
+    return '"' + Escape.of(cut) + '"';
   }
 
   public Path file() {

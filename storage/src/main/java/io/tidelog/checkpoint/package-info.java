@@ -6,7 +6,7 @@
  * <p>Start reading at: {@link io.tidelog.checkpoint.StateFile}, which says how a file is replaced,
  * then {@link io.tidelog.checkpoint.OffsetCheckpoint}.
  *
- * <p>Uses: disk.
+ * <p>Uses: text, disk.
  *
  * <p>Threads: the names are immutable. Of each file one object is used by one thread at a time.
  */

@@ -1,6 +1,7 @@
 package io.tidelog.repair;
 
 import io.tidelog.checkpoint.MetaProperties;
+import io.tidelog.checkpoint.PartitionFolder;
 import io.tidelog.checkpoint.TopicPartition;
 import io.tidelog.disk.Disk;
 import io.tidelog.repair.RepairStep.Kind;
@@ -69,7 +70,7 @@ final class MetadataRepair {
         "recreate the metadata log directory, to rebuild it from the partition directories; topic configs are lost",
         List.of(checkpoints.missing(TopicPartition.METADATA)),
         quarantine -> {
-          disk.createDirectories(missing);
+          PartitionFolder.create(disk, missing);
           disk.syncDirectory(missing.getParent());
         });
   }

@@ -1,5 +1,6 @@
 package io.tidelog.repair;
 
+import io.tidelog.checkpoint.PartitionFolder;
 import io.tidelog.disk.Disk;
 import io.tidelog.disk.DiskFile;
 import java.io.IOException;
@@ -55,7 +56,7 @@ public final class Quarantine {
   private Path place(Path file, String suffix) throws IOException {
     Path relative = directory.relativize(file);
     Path to = run.resolve(relative.resolveSibling(relative.getFileName() + suffix));
-    disk.createDirectories(to.getParent());
+    PartitionFolder.create(disk, to.getParent());
     Path above = run.getParent().getParent();
     for (Path made = to.getParent(); made != null; made = made.getParent()) {
       disk.syncDirectory(made);

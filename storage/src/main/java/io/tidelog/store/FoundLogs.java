@@ -68,7 +68,7 @@ final class FoundLogs {
       boolean isKnown = !settings.topicIds().apply(partition).equals(TopicId.ZERO);
       if (isKnown && !logs.containsKey(partition)) {
         Path folder = directory.path().resolve(partition.folderName());
-        around.disk().createDirectories(folder);
+        PartitionFolder.create(around.disk(), folder);
         around.disk().syncDirectory(directory.path());
         directory.found(new PartitionFolder(partition, PartitionFolder.State.LIVE));
         openLog(directory, folder, partition);

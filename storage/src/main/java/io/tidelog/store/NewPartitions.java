@@ -1,5 +1,6 @@
 package io.tidelog.store;
 
+import io.tidelog.checkpoint.PartitionFolder;
 import io.tidelog.checkpoint.PartitionMetadata;
 import io.tidelog.disk.Disk;
 import io.tidelog.log.LogSurroundings;
@@ -81,7 +82,7 @@ final class NewPartitions {
       throw new FileAlreadyExistsException(folder.toString());
     }
     try {
-      disk.createDirectories(folder);
+      PartitionFolder.create(disk, folder);
       return LogOpener.open(
           new PartitionLog.Identity(wanted.partition(), wanted.topicId(), folder),
           surroundings,

@@ -1,6 +1,7 @@
 package io.tidelog.security.acl;
 
 import io.tidelog.protocol.Request;
+import io.tidelog.text.Escape;
 import org.apache.kafka.common.resource.ResourceType;
 import org.apache.kafka.common.security.auth.KafkaPrincipal;
 import org.apache.kafka.server.authorizer.AuthorizableRequestContext;
@@ -57,24 +58,10 @@ final class AuditLog {
 
   /** Escapes what could end the line, control a terminal, or pass for another field of the line. */
   static String escape(String name) {
-    StringBuilder text = new StringBuilder();
-    for (int i = 0; i < Math.min(name.length(), MAX_NAME_CHARS); i++) {
-      char c = name.charAt(i);
-      boolean looksLikeField = c == '=' && (i == 0 || name.charAt(i - 1) == ' ');
-      if (c == '\\' || looksLikeField || isInvisible(c)) {
-        text.append("\\u%04x".formatted((int) c));
-      } else {
-        text.append(c);
-      }
-    }
-    return name.length() > MAX_NAME_CHARS ? text + "..." : text.toString();
+    return Escape.of(name, MAX_NAME_CHARS, at -> name.charAt(at) == '\\' || startsField(name, at));
   }
 
-  private static boolean isInvisible(char c) {
-    int type = Character.getType(c);
-    return type == Character.CONTROL
-        || type == Character.FORMAT
-        || type == Character.LINE_SEPARATOR
-        || type == Character.PARAGRAPH_SEPARATOR;
+  private static boolean startsField(String name, int at) {
+    return name.charAt(at) == '=' && (at == 0 || name.charAt(at - 1) == ' ');
   }
 }

@@ -276,7 +276,7 @@ class LoginFuzzTest implements FuzzTarget {
         assertThat(failure.reason()).hasLineCount(1).hasSizeLessThan(600).doesNotContain("\0");
         // A mechanism name is shown, whatever the client put there.
         if (!failure.reason().contains("asked for SASL mechanism")) {
-          assertThat(failure.reason()).doesNotContain("alice?alice-secret");
+          assertThat(failure.reason()).doesNotContain("alice\\u0000alice-secret");
         }
       } else if (step instanceof Success success) {
         String name = success.principal().getName();

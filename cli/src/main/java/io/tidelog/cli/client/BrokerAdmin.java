@@ -7,7 +7,9 @@ import java.util.Optional;
 import java.util.concurrent.ExecutionException;
 import org.apache.kafka.clients.admin.Admin;
 import org.apache.kafka.common.KafkaFuture;
+import org.apache.kafka.common.config.SaslConfigs;
 import org.apache.kafka.common.errors.AuthorizationException;
+import org.apache.kafka.common.security.scram.ScramLoginModule;
 
 /** Kafka's admin client, with its failures translated into one sentence. */
 public final class BrokerAdmin implements AutoCloseable {
@@ -22,6 +24,32 @@ public final class BrokerAdmin implements AutoCloseable {
   /** Connects to the broker. */
   public static BrokerAdmin open(BrokerOptions broker) {
     return new BrokerAdmin(broker.connect(Map.of(), Admin::create), broker);
+  }
+
+  /** Connects as a SCRAM user, in place of the login that the options give. */
+  public static BrokerAdmin openAs(
+      BrokerOptions broker, String mechanism, String user, String password) {
+    String jaas =
+        "%s required username=\"%s\" password=\"%s\";"
+            .formatted(ScramLoginModule.class.getName(), quoted(user), quoted(password));
+    broker.hideSecretsOf(Map.of(SaslConfigs.SASL_JAAS_CONFIG, jaas));
+    Admin admin =
+        broker.connect(
+            Map.of(),
+            settings -> {
+              settings.keySet().removeIf(name -> name.toString().startsWith("sasl."));
+              settings.put(SaslConfigs.SASL_MECHANISM, mechanism);
+              settings.put(SaslConfigs.SASL_JAAS_CONFIG, jaas);
+              return Admin.create(settings);
+            });
+    return new BrokerAdmin(admin, broker);
+  }
+
+  private static String quoted(String text) {
+    return text.replace("\\", "\\\\")
+        .replace("\"", "\\\"")
+        .replace("\n", "\\n")
+        .replace("\r", "\\r");
   }
 
   /** The client itself. */

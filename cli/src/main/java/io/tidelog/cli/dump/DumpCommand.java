@@ -78,6 +78,11 @@ public final class DumpCommand implements Callable<Integer> {
           "Decode segments as this internal topic (default: the topic in the directory name).")
   private String decodeAs;
 
+  @Option(
+      names = "--show-secrets",
+      description = "Print the passwords and SCRAM keys of metadata records (default: hide them).")
+  private boolean showsSecrets;
+
   public DumpCommand(Disk disk, Streams streams) {
     this.disk = disk;
     this.streams = streams;
@@ -130,9 +135,9 @@ public final class DumpCommand implements Callable<Integer> {
   private FileDump dumpOf(Path file, Progress progress) {
     long baseOffset = FileKind.baseOffset(file);
     return switch (FileKind.of(file)) {
-      case LOG -> new LogDump(disk, file, detail(), internalTopic(file), progress);
+      case LOG -> new LogDump(disk, file, detail(), internalTopic(file), showsSecrets, progress);
       case METADATA_SNAPSHOT ->
-          new LogDump(disk, file, detail(), InternalRecords.METADATA, progress);
+          new LogDump(disk, file, detail(), InternalRecords.METADATA, showsSecrets, progress);
       case OFFSET_INDEX -> new IndexDump(disk, file, baseOffset, IndexDump.Kind.OFFSETS);
       case TIME_INDEX -> new IndexDump(disk, file, baseOffset, IndexDump.Kind.TIMES);
       case PRODUCER_SNAPSHOT -> ProducerDump.ofSnapshot(disk, file);

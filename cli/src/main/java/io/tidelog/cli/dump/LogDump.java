@@ -51,16 +51,24 @@ final class LogDump implements FileDump {
   private final Path file;
   private final Detail detail;
   private final String internalTopic;
+  private final boolean showsSecrets;
   private final Progress progress;
 
   /**
    * @param internalTopic the topic whose schemas decode the records; null for an ordinary topic
    */
-  LogDump(Disk disk, Path file, Detail detail, String internalTopic, Progress progress) {
+  LogDump(
+      Disk disk,
+      Path file,
+      Detail detail,
+      String internalTopic,
+      boolean showsSecrets,
+      Progress progress) {
     this.disk = disk;
     this.file = file;
     this.detail = detail;
     this.internalTopic = internalTopic;
+    this.showsSecrets = showsSecrets;
     this.progress = progress;
   }
 
@@ -229,6 +237,9 @@ final class LogDump implements FileDump {
     row.with("key", key).with("value", value);
     if (internalTopic != null && InternalRecords.addData(row.fields(), internalTopic, key, value)) {
       hideRawBytes(row);
+    }
+    if (!showsSecrets && InternalRecords.METADATA.equals(internalTopic)) {
+      MetadataSecrets.hideIn(row.fields());
     }
     return row;
   }

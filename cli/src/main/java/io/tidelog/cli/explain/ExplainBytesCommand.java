@@ -1,17 +1,20 @@
 package io.tidelog.cli.explain;
 
+import io.tidelog.checkpoint.TopicPartition;
 import io.tidelog.cli.terminal.CommandException;
 import io.tidelog.cli.terminal.ExitCode;
 import io.tidelog.cli.terminal.Row;
 import io.tidelog.cli.terminal.Streams;
 import io.tidelog.disk.Disk;
 import io.tidelog.explain.ByteExplanation;
+import io.tidelog.explain.FileKind;
 import java.io.IOException;
 import java.io.PrintStream;
 import java.nio.file.Path;
 import java.util.concurrent.Callable;
 import picocli.CommandLine.Command;
 import picocli.CommandLine.Mixin;
+import picocli.CommandLine.Option;
 import picocli.CommandLine.Parameters;
 
 /** {@code tidelog explain bytes}. */
@@ -28,6 +31,11 @@ public final class ExplainBytesCommand implements Callable<Integer> {
       paramLabel = "FILE@POSITION",
       description = "A file in a data directory and a byte position, counted from 0.")
   private String place;
+
+  @Option(
+      names = "--show-secrets",
+      description = "Print the value of a metadata record, which may hold a password.")
+  private boolean showsSecrets;
 
   @Mixin private Presentation presentation;
 
@@ -86,12 +94,12 @@ public final class ExplainBytesCommand implements Callable<Integer> {
         "Field",
         "%s (bytes %d to %d)"
             .formatted(field.name(), field.at(), field.at() + field.sizeBytes() - 1));
-    Presentation.labelled(out, "Field value", field.value());
+    Presentation.labelled(out, "Field value", fieldValue(found));
     Presentation.labelled(out, "Summary", found.summary());
     found.damage().ifPresent(damage -> Presentation.labelled(out, "Corruption", damage));
   }
 
-  private static Row row(ByteExplanation found) {
+  private Row row(ByteExplanation found) {
     Row row =
         Row.of("byte")
             .with("position", found.position())
@@ -100,10 +108,19 @@ public final class ExplainBytesCommand implements Callable<Integer> {
             .with("field", found.field().name())
             .with("fieldAt", found.field().at())
             .with("fieldBytes", found.field().sizeBytes())
-            .with("fieldValue", found.field().value())
+            .with("fieldValue", fieldValue(found))
             .with("file", found.kind().meaning())
             .with("summary", found.summary());
     found.damage().ifPresent(damage -> row.with("damage", damage));
     return row;
+  }
+
+  private String fieldValue(ByteExplanation found) {
+    Path directory = found.file().toAbsolutePath().normalize().getParent();
+    boolean isMetadata =
+        found.kind() == FileKind.METADATA_SNAPSHOT
+            || directory.endsWith(TopicPartition.METADATA.folderName());
+    boolean isHidden = isMetadata && !showsSecrets && found.field().name().endsWith(", value");
+    return isHidden ? "[hidden]" : found.field().value();
   }
 }

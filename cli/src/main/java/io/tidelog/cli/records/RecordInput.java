@@ -1,6 +1,6 @@
 package io.tidelog.cli.records;
 
-import io.tidelog.cli.terminal.Printable;
+import io.tidelog.text.Escape;
 import java.io.IOException;
 import java.io.InputStream;
 import java.io.PrintStream;
@@ -108,7 +108,7 @@ final class RecordInput {
     if (!hasWarned) {
       err.println(
           "tidelog produce: warning: %s. These bytes are sent unchanged; add --text to convert them."
-              .formatted(Printable.of(finding)));
+              .formatted(Escape.of(finding)));
       hasWarned = true;
     }
   }

@@ -7,7 +7,7 @@ import static org.apache.kafka.common.acl.AclOperation.READ;
 import static org.apache.kafka.common.acl.AclOperation.WRITE;
 
 import io.tidelog.cli.terminal.CommandException;
-import io.tidelog.cli.terminal.Printable;
+import io.tidelog.text.Escape;
 import java.net.InetAddress;
 import java.net.UnknownHostException;
 import java.util.ArrayList;
@@ -265,7 +265,7 @@ final class AclOptions {
       }
     }
     throw CommandException.usage(
-        "--operation is \"%s\", expected one of %s".formatted(Printable.of(name), words(known)));
+        "--operation is \"%s\", expected one of %s".formatted(Escape.of(name), words(known)));
   }
 
   /** The broker compares addresses as text, so a host name or a short IPv6 form never matches. */
@@ -295,7 +295,7 @@ final class AclOptions {
 
   private static void require(boolean isValid, String message) {
     if (!isValid) {
-      throw CommandException.usage(Printable.of(message));
+      throw CommandException.usage(Escape.of(message));
     }
   }
 }

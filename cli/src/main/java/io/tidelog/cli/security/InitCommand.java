@@ -10,9 +10,9 @@ import io.tidelog.cli.client.OutputOptions;
 import io.tidelog.cli.terminal.CommandException;
 import io.tidelog.cli.terminal.ExitCode;
 import io.tidelog.cli.terminal.Output;
-import io.tidelog.cli.terminal.Printable;
 import io.tidelog.cli.terminal.Row;
 import io.tidelog.cli.terminal.Streams;
+import io.tidelog.text.Escape;
 import java.io.IOException;
 import java.nio.channels.FileChannel;
 import java.nio.file.AccessDeniedException;
@@ -133,7 +133,7 @@ public final class InitCommand implements Callable<Integer> {
       if (!host.matches(HOST) || host.equals("0.0.0.0")) {
         throw CommandException.usage(
             "--host is \"%s\", expected a host name or an IP address that clients can connect to, without a port"
-                .formatted(Printable.of(host)));
+                .formatted(Escape.of(host)));
       }
     }
     if (port < 1 || port > MAX_PORT) {
@@ -142,7 +142,7 @@ public final class InitCommand implements Callable<Integer> {
     // The name goes into a JAAS line and into super.users, which have their own separators.
     if (!admin.matches("[\\w.@-]{1,255}")) {
       throw CommandException.usage(
-          "--admin is \"" + Printable.of(admin) + "\", expected letters, digits and _.@-");
+          "--admin is \"" + Escape.of(admin) + "\", expected letters, digits and _.@-");
     }
     if (directory.toAbsolutePath().toString().contains(",")) {
       throw CommandException.usage(
@@ -225,7 +225,7 @@ public final class InitCommand implements Callable<Integer> {
         "Wrote " + String.join(", ", written));
     if (!out.isJson()) {
       streams.out().println("\nStart the broker, then connect from another terminal:");
-      streams.out().println("  " + Printable.of(serve) + "\n  " + Printable.of(use));
+      streams.out().println("  " + Escape.of(serve) + "\n  " + Escape.of(use));
     }
     if (!secure && !files.isLocal()) {
       out.note("Anyone who can reach this port can read and change everything. See --secure.");

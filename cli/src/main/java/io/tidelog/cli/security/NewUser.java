@@ -1,7 +1,7 @@
 package io.tidelog.cli.security;
 
 import io.tidelog.cli.terminal.CommandException;
-import io.tidelog.cli.terminal.Printable;
+import io.tidelog.text.Escape;
 import java.util.List;
 import org.apache.kafka.clients.admin.ScramMechanism;
 
@@ -14,7 +14,7 @@ record NewUser(String name, List<ScramMechanism> mechanisms, int iterations) {
   private static final int MAX_NAME_CHARS = 1024;
 
   NewUser {
-    if (name.isBlank() || name.length() > MAX_NAME_CHARS || !Printable.of(name).equals(name)) {
+    if (name.isBlank() || name.length() > MAX_NAME_CHARS || !Escape.of(name).equals(name)) {
       throw CommandException.usage(
           "the user name is invalid, expected 1 to 1024 characters without control characters");
     }

@@ -7,9 +7,9 @@ import io.tidelog.cli.client.OutputOptions;
 import io.tidelog.cli.terminal.CommandException;
 import io.tidelog.cli.terminal.ExitCode;
 import io.tidelog.cli.terminal.Output;
-import io.tidelog.cli.terminal.Printable;
 import io.tidelog.cli.terminal.Row;
 import io.tidelog.cli.terminal.Streams;
+import io.tidelog.text.Escape;
 import java.util.ArrayList;
 import java.util.Comparator;
 import java.util.List;
@@ -72,7 +72,7 @@ public final class QuotasCommand {
     if (!known.contains(name)) {
       throw CommandException.usage(
           "the quota is \"%s\", expected %s"
-              .formatted(Printable.of(name), String.join(" or ", known)));
+              .formatted(Escape.of(name), String.join(" or ", known)));
     }
   }
 
@@ -181,7 +181,7 @@ public final class QuotasCommand {
         if (pair.length < 2 || !pair[1].matches("(?=.*[1-9])[0-9]{1,19}(\\.[0-9]+)?")) {
           throw CommandException.usage(
               "\"%s\" is invalid, expected a number above 0 without a unit, such as %s=1000"
-                  .formatted(Printable.of(assignment), pair[0]));
+                  .formatted(Escape.of(assignment), pair[0]));
         }
         quotas.put(pair[0], Double.valueOf(pair[1]));
       }

@@ -7,9 +7,9 @@ import io.tidelog.cli.client.OutputOptions;
 import io.tidelog.cli.terminal.CommandException;
 import io.tidelog.cli.terminal.ExitCode;
 import io.tidelog.cli.terminal.Output;
-import io.tidelog.cli.terminal.Printable;
 import io.tidelog.cli.terminal.Row;
 import io.tidelog.cli.terminal.Streams;
+import io.tidelog.text.Escape;
 import java.nio.file.Path;
 import java.time.InstantSource;
 import java.util.ArrayList;
@@ -23,6 +23,7 @@ import org.apache.kafka.clients.admin.ScramMechanism;
 import org.apache.kafka.clients.admin.UserScramCredentialAlteration;
 import org.apache.kafka.clients.admin.UserScramCredentialDeletion;
 import org.apache.kafka.clients.admin.UserScramCredentialUpsertion;
+import org.apache.kafka.common.security.token.delegation.DelegationToken;
 import picocli.CommandLine;
 import picocli.CommandLine.Command;
 import picocli.CommandLine.Mixin;
@@ -62,7 +63,7 @@ public final class UsersCommand {
   }
 
   /** One request for each credential, because a request may name a user only once. */
-  private static void alter(BrokerAdmin admin, String what, UserScramCredentialAlteration change) {
+  static void alter(BrokerAdmin admin, String what, UserScramCredentialAlteration change) {
     admin.await(what, admin.admin().alterUserScramCredentials(List.of(change)).all());
   }
 
@@ -199,7 +200,7 @@ public final class UsersCommand {
       }
       throw CommandException.usage(
           "--mechanism is \"%s\", expected SCRAM-SHA-256 or SCRAM-SHA-512"
-              .formatted(Printable.of(mechanism)));
+              .formatted(Escape.of(mechanism)));
     }
   }
 
@@ -208,7 +209,8 @@ public final class UsersCommand {
       description = {
         "Delete a user's SCRAM credentials.",
         "",
-        "The user's ACLs and quotas stay, and so do connections that have already logged in.",
+        "The user's ACLs and quotas stay, and so do connections that have already logged in."
+            + " The user's delegation tokens stay valid unless you add --expire-tokens.",
         ""
       },
       footer = {"", "Example:", "  tidelog users delete alice --execute"})
@@ -217,6 +219,13 @@ public final class UsersCommand {
 
     @Parameters(paramLabel = "NAME", description = "The user name.")
     private String name;
+
+    @Option(
+        names = "--expire-tokens",
+        description =
+            "Also expire the user's delegation tokens. For that the command may log in as the"
+                + " user, with a temporary password.")
+    private boolean expiresTokens;
 
     @Mixin private ExecuteOption execute;
     @Mixin private OutputOptions format;
@@ -228,27 +237,45 @@ public final class UsersCommand {
 
     @Override
     public Integer call() {
-      List<Row> rows = new ArrayList<>();
+      Output out = format.open(streams);
       try (BrokerAdmin admin = BrokerAdmin.open(broker)) {
-        List<ScramCredentialInfo> found = credentials(admin).get(name);
-        if (found == null) {
+        List<ScramCredentialInfo> found = credentials(admin).getOrDefault(name, List.of());
+        OwnedTokens owned = new OwnedTokens(broker, admin, name);
+        List<DelegationToken> tokens = owned.list(expiresTokens);
+        if (found.isEmpty() && (!expiresTokens || tokens.isEmpty())) {
           throw CommandException.failed(
-              "user " + Printable.of(name) + " does not exist; see `tidelog users list`");
+              "user " + Escape.of(name) + " does not exist; see `tidelog users list`");
         }
-        for (ScramCredentialInfo credential : found) {
+        out.table(found.stream().map(credential -> delete(admin, credential)).toList());
+        if (expiresTokens) {
           if (execute.isSet()) {
-            alter(
-                admin,
-                "user " + Printable.of(name) + " could not be deleted",
-                new UserScramCredentialDeletion(name, credential.mechanism()));
+            owned.expire(tokens);
           }
-          rows.add(row(name, credential).with("status", execute.status()));
+          out.table(tokens.stream().map(this::tokenRow).toList());
+        } else if (!tokens.isEmpty()) {
+          out.note(
+              "%d delegation token(s) of this user stay valid. Add --expire-tokens to expire them."
+                  .formatted(tokens.size()));
         }
       }
-      Output out = format.open(streams);
-      out.table(rows);
       execute.noteDryRun(out, "delete this user");
       return ExitCode.OK;
+    }
+
+    private Row delete(BrokerAdmin admin, ScramCredentialInfo credential) {
+      if (execute.isSet()) {
+        alter(
+            admin,
+            "user " + Escape.of(name) + " could not be deleted",
+            new UserScramCredentialDeletion(name, credential.mechanism()));
+      }
+      return row(name, credential).with("status", execute.status());
+    }
+
+    private Row tokenRow(DelegationToken token) {
+      return Row.of("token")
+          .with("id", token.tokenInfo().tokenId())
+          .with("status", execute.status());
     }
   }
 }

@@ -1,5 +1,6 @@
 package io.tidelog.cli.terminal;
 
+import io.tidelog.text.Escape;
 import java.util.List;
 import java.util.Map;
 
@@ -76,8 +77,8 @@ public final class JsonLine {
                 && (at + 1 == text.length() || !Character.isLowSurrogate(text.charAt(at + 1)))
             || Character.isLowSurrogate(c)
                 && (at == 0 || !Character.isHighSurrogate(text.charAt(at - 1)));
-    if (Character.isISOControl(c) || isLone) {
-      line.append(String.format("\\u%04x", (int) c));
+    if (Escape.isNeeded(c) || isLone) {
+      line.append(Escape.of(c));
     } else {
       line.append(c);
     }

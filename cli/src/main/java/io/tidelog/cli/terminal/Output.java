@@ -1,5 +1,6 @@
 package io.tidelog.cli.terminal;
 
+import io.tidelog.text.Escape;
 import java.time.Instant;
 import java.time.temporal.ChronoUnit;
 import java.util.ArrayList;
@@ -72,7 +73,7 @@ public final class Output {
     if (isJson) {
       lines.row(row);
     } else {
-      streams.out().println(Printable.of(sentence));
+      streams.out().println(Escape.of(sentence));
     }
   }
 
@@ -83,7 +84,7 @@ public final class Output {
       Paragraph.print(streams.out(), text);
     } else {
       streams.out().flush();
-      streams.err().println(Printable.of(text));
+      streams.err().println(Escape.of(text));
     }
   }
 

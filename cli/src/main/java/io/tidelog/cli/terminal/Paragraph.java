@@ -1,5 +1,6 @@
 package io.tidelog.cli.terminal;
 
+import io.tidelog.text.Escape;
 import java.io.PrintStream;
 import java.util.ArrayList;
 import java.util.List;
@@ -19,7 +20,7 @@ public final class Paragraph {
   /** Prints wrapped text after a prefix, and indents the following lines to the same column. */
   public static void print(PrintStream out, String prefix, String text) {
     String start = prefix;
-    for (String line : wrap(Printable.of(text), WIDTH - prefix.length())) {
+    for (String line : wrap(Escape.of(text), WIDTH - prefix.length())) {
       out.println(start + line);
       start = " ".repeat(prefix.length());
     }

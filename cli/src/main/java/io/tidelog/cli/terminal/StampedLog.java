@@ -1,5 +1,6 @@
 package io.tidelog.cli.terminal;
 
+import io.tidelog.text.Escape;
 import java.io.OutputStream;
 import java.io.PrintStream;
 import java.nio.charset.StandardCharsets;
@@ -141,8 +142,8 @@ public final class StampedLog extends PrintStream {
       char c = text.charAt(i);
       if (c == '\n') {
         result.append("\\n");
-      } else if ((c != '\t' && Character.isISOControl(c)) || c == 0x2028 || c == 0x2029) {
-        result.append("\\u%04x".formatted((int) c));
+      } else if (c != '\t' && Escape.isNeeded(c)) {
+        result.append(Escape.of(c));
       } else {
         result.append(c);
       }

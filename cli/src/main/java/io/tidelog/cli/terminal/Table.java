@@ -1,5 +1,6 @@
 package io.tidelog.cli.terminal;
 
+import io.tidelog.text.Escape;
 import java.io.PrintStream;
 import java.util.ArrayList;
 import java.util.Arrays;
@@ -38,7 +39,7 @@ public final class Table {
         isNumeric[i] = true;
         row[i] = String.format(Locale.ROOT, "%,d", ((Number) cells[i]).longValue());
       } else {
-        row[i] = cells[i] == null ? "-" : Printable.of(cells[i].toString());
+        row[i] = cells[i] == null ? "-" : Escape.of(cells[i].toString());
       }
       widths[i] = Math.max(widths[i], row[i].length());
     }

@@ -1,5 +1,6 @@
 package io.tidelog.cli.terminal;
 
+import io.tidelog.text.Escape;
 import java.io.PrintStream;
 import java.nio.ByteBuffer;
 import java.util.List;
@@ -59,13 +60,13 @@ public final class TextRows implements Rows {
           .collect(Collectors.joining(", ", "[", "]"));
     }
     String text = value.toString();
-    return Printable.of(isQuoting && needsQuotes(text) ? JsonLine.of(text) : text);
+    return Escape.of(isQuoting && needsQuotes(text) ? JsonLine.of(text) : text);
   }
 
   private static boolean needsQuotes(String text) {
     return text.isEmpty()
         || text.equals("null")
-        || text.chars().anyMatch(c -> c == ' ' || c == '"' || Printable.isControl((char) c));
+        || text.chars().anyMatch(c -> c == ' ' || c == '"' || Escape.isNeeded((char) c));
   }
 
   private String fieldsOf(Row row) {

@@ -4,10 +4,10 @@ import io.tidelog.cli.client.BrokerAdmin;
 import io.tidelog.cli.client.BrokerOptions;
 import io.tidelog.cli.terminal.ExitCode;
 import io.tidelog.cli.terminal.JsonRows;
-import io.tidelog.cli.terminal.Printable;
 import io.tidelog.cli.terminal.Row;
 import io.tidelog.cli.terminal.Rows;
 import io.tidelog.cli.terminal.Streams;
+import io.tidelog.text.Escape;
 import java.util.Comparator;
 import java.util.List;
 import java.util.concurrent.Callable;
@@ -51,7 +51,7 @@ final class TopicsListCommand implements Callable<Integer> {
   }
 
   private void showName(Row topic) {
-    streams.out().println(Printable.of(topic.fields().get("name").toString()));
+    streams.out().println(Escape.of(topic.fields().get("name").toString()));
   }
 
   private List<TopicListing> topics() {

@@ -20,18 +20,7 @@ class TokensCommandTest {
 
   @Test
   void the_printed_login_works_until_the_token_is_expired() throws Exception {
-    BrokerSettings settings =
-        BrokerSettings.of(
-            Map.of(
-                "log.dirs", directory.resolve("data").toString(),
-                "listeners", "SASL_PLAINTEXT://127.0.0.1:0",
-                "sasl.enabled.mechanisms", "PLAIN,SCRAM-SHA-256",
-                "listener.name.sasl_plaintext.plain.sasl.jaas.config",
-                    "org.apache.kafka.common.security.plain.PlainLoginModule required user_alice=\"pw\";",
-                "listener.name.sasl_plaintext.scram-sha-256.sasl.jaas.config",
-                    "org.apache.kafka.common.security.scram.ScramLoginModule required;",
-                "delegation.token.secret.key", "secret"));
-    try (Broker broker = Broker.start(settings)) {
+    try (Broker broker = Broker.start(settings())) {
       Path alice =
           clientFile(
               broker,
@@ -61,6 +50,60 @@ class TokensCommandTest {
       assertThat(CommandRun.of(with(alice, "tokens", "expire", id)).err())
           .contains("does not exist");
     }
+  }
+
+  @Test
+  void deleting_a_user_offers_to_expire_the_tokens_that_only_that_user_could_expire()
+      throws Exception {
+    try (Broker broker = Broker.start(settings())) {
+      Path admin =
+          clientFile(
+              broker,
+              "PLAIN",
+              "sasl.jaas.config=org.apache.kafka.common.security.plain.PlainLoginModule required username=\"alice\" password=\"pw\";");
+      Path bob =
+          clientFile(
+              broker,
+              "SCRAM-SHA-256",
+              "sasl.jaas.config=org.apache.kafka.common.security.scram.ScramLoginModule required username=\"bob\" password=\"pw\";");
+      CommandRun.of(with(admin, "users", "add", "bob", "--password", "pw"));
+      assertThat(CommandRun.of(with(bob, "tokens", "create")).exitCode()).isZero();
+      assertThat(CommandRun.of(with(admin, "tokens", "create")).exitCode()).isZero();
+
+      assertThat(CommandRun.of(with(admin, "users", "delete", "bob", "--expire-tokens")).out())
+          .containsPattern("token id=\\S+ status=planned");
+      assertThat(CommandRun.of(with(admin, "users", "delete", "bob", "--execute")).err())
+          .contains("1 delegation token(s)", "--expire-tokens");
+      CommandRun expired =
+          CommandRun.of(with(admin, "users", "delete", "bob", "--expire-tokens", "--execute"));
+
+      assertThat(expired.out()).as(expired.err()).containsPattern("token id=\\S+ status=done");
+      assertThat(CommandRun.of(with(admin, "tokens", "list")).out())
+          .contains("owner=User:alice")
+          .doesNotContain("bob");
+      assertThat(CommandRun.of(with(admin, "users", "list")).out()).isEmpty();
+    }
+  }
+
+  private BrokerSettings settings() {
+    return BrokerSettings.of(
+        Map.of(
+            "log.dirs",
+            directory.resolve("data").toString(),
+            "listeners",
+            "SASL_PLAINTEXT://127.0.0.1:0",
+            "sasl.enabled.mechanisms",
+            "PLAIN,SCRAM-SHA-256",
+            "listener.name.sasl_plaintext.plain.sasl.jaas.config",
+            "org.apache.kafka.common.security.plain.PlainLoginModule required user_alice=\"pw\";",
+            "listener.name.sasl_plaintext.scram-sha-256.sasl.jaas.config",
+            "org.apache.kafka.common.security.scram.ScramLoginModule required;",
+            "authorizer.class.name",
+            "org.apache.kafka.metadata.authorizer.StandardAuthorizer",
+            "allow.everyone.if.no.acl.found",
+            "true",
+            "delegation.token.secret.key",
+            "secret"));
   }
 
   private Path clientFile(Broker broker, String mechanism, String login) throws Exception {

@@ -10,7 +10,7 @@ class JsonLineTest {
   @Test
   void texts_are_escaped_so_that_a_line_stays_a_line() {
     assertThat(JsonLine.of("a\"b\\c\nd\re\tf\u0000g\u2028"))
-        .isEqualTo("\"a\\\"b\\\\c\\nd\\re\\tf\\u0000g\u2028\"");
+        .isEqualTo("\"a\\\"b\\\\c\\nd\\re\\tf\\u0000g\\u2028\"");
   }
 
   @Test

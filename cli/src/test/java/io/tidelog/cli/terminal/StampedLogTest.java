@@ -33,12 +33,12 @@ class StampedLogTest {
 
   @Test
   void text_from_a_client_cannot_start_a_line_or_control_the_terminal() {
-    log.println("INFO a.B - group g\nERROR forged\r\u001b[2J");
+    log.println("INFO a.B - group g\nERROR forged\r\u001b[2J" + (char) 0x202e);
     log.println((Object) "java.lang.Exception: g\nERROR forged");
 
     assertThat(lines())
         .containsExactly(
-            "2026-01-02 13:04:00.007Z INFO group g\\nERROR forged\\u000d\\u001b[2J",
+            "2026-01-02 13:04:00.007Z INFO group g\\nERROR forged\\u000d\\u001b[2J\\u202e",
             "java.lang.Exception: g\\nERROR forged");
   }
 

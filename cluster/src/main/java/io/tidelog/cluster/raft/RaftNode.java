@@ -3,6 +3,7 @@ package io.tidelog.cluster.raft;
 import io.tidelog.broker.BrokerStartException;
 import io.tidelog.broker.Parts;
 import io.tidelog.broker.StartupError;
+import io.tidelog.checkpoint.PartitionFolder;
 import io.tidelog.cluster.net.NodeContext;
 import io.tidelog.cluster.net.Threads;
 import io.tidelog.config.BrokerConfigDef;
@@ -125,7 +126,7 @@ public final class RaftNode implements MetadataSource, Closeable {
 
   private KafkaRaftClient<ApiMessageAndVersion> openClient(Uuid directoryId) throws IOException {
     ClusterSettings cluster = context.cluster();
-    context.around().disk().createDirectories(logDirectory);
+    PartitionFolder.create(context.around().disk(), logDirectory);
     context.around().disk().syncDirectory(logDirectory.getParent());
     KafkaScheduler scheduler = new KafkaScheduler(1, true, context.threadPrefix() + "raft-log-");
     scheduler.startup();

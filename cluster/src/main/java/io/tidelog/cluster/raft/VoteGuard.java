@@ -1,5 +1,6 @@
 package io.tidelog.cluster.raft;
 
+import io.tidelog.checkpoint.PartitionFolder;
 import io.tidelog.disk.Disk;
 import io.tidelog.metadata.MetadataDirectory;
 import java.io.IOException;
@@ -78,7 +79,7 @@ public final class VoteGuard {
     this.disk = log.disk();
     this.marker = log.path().resolve(MetadataDirectory.CATCHING_UP);
     if (isEmpty && !disk.exists(marker)) {
-      disk.createDirectories(log.path());
+      PartitionFolder.create(disk, log.path());
       disk.create(marker).close();
       disk.syncDirectory(log.path());
     }

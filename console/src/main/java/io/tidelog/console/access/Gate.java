@@ -5,6 +5,7 @@ import io.tidelog.console.http.HttpException;
 import io.tidelog.console.http.User;
 import io.tidelog.net.ListenerSecurity;
 import io.tidelog.protocol.Peer;
+import io.tidelog.quota.Quotas;
 import io.tidelog.security.acl.AccessControl;
 import java.util.ArrayList;
 import java.util.List;
@@ -19,24 +20,31 @@ public final class Gate {
   private final String listenerName;
   private final ListenerSecurity listener;
   private final AccessControl access;
+  private final Quotas quotas;
   private final Sessions sessions;
 
   /**
    * @param listenerName the broker's listener whose clients the console's users count as
    * @param listener its security; null if it has none
+   * @param quotas null if none apply
    * @param sessions null if there is no login
    */
   public Gate(
-      String listenerName, ListenerSecurity listener, AccessControl access, Sessions sessions) {
+      String listenerName,
+      ListenerSecurity listener,
+      AccessControl access,
+      Quotas quotas,
+      Sessions sessions) {
     this.listenerName = listenerName;
     this.listener = listener;
     this.access = access;
+    this.quotas = quotas;
     this.sessions = sessions;
   }
 
   /** Lets everybody do everything. */
   public static Gate open() {
-    return new Gate("CONSOLE", null, AccessControl.OPEN, null);
+    return new Gate("CONSOLE", null, AccessControl.OPEN, null, null);
   }
 
   public boolean needsLogin() {
@@ -57,7 +65,7 @@ public final class Gate {
 
   /** The client as {@code User:ANONYMOUS}, for a route that needs no login. */
   public User anonymous(Client client) {
-    return new User(peerOf(client), access);
+    return new User(peerOf(client), access, quotas);
   }
 
   /**
@@ -71,7 +79,7 @@ public final class Gate {
         .map(
             principal -> {
               peer.setPrincipal(principal);
-              return new User(peer, access);
+              return new User(peer, access, quotas);
             });
   }
 

@@ -58,9 +58,15 @@ public final class Sessions {
   private final SecureRandom random = new SecureRandom();
   private final LongAdder failedLogins = new LongAdder();
 
-  /** Separate, so that a flood of wrong passwords does not affect users who are logged in. */
-  private final Lane logins = new Lane("logins", 2, 6);
+  private final LoginLimit limit;
 
+  /**
+   * Separate, so that a flood of wrong passwords affects neither the addresses without a recent
+   * failure nor the users who are logged in.
+   */
+  private final Lane logins = new Lane("logins", 2, 14);
+
+  private final Lane retries = new Lane("logins", 2, 14);
   private final Lane rechecks = new Lane("logins", 2, 10);
 
   /** By session id, or by the credential of a script. The least recently used comes first. */
@@ -73,6 +79,7 @@ public final class Sessions {
     this.login = login;
     this.clock = clock;
     this.storedUsers = storedUsers;
+    this.limit = new LoginLimit(clock, login.failureDelayMs());
   }
 
   /** Since startup. A session that ends because its credential has changed does not count. */
@@ -90,7 +97,10 @@ public final class Sessions {
    * @return the session id
    */
   String open(Credential credential, Peer peer, Client client) {
+    InetAddress address = client.remote().getAddress();
+    limit.begin(address);
     Session session = logIn(credential, peer, client);
+    limit.succeeded(address);
     byte[] bytes = new byte[ID_BYTES];
     random.nextBytes(bytes);
     String id = Base64.getUrlEncoder().withoutPadding().encodeToString(bytes);
@@ -101,15 +111,21 @@ public final class Sessions {
 
   /** Authenticates a script, which sends its credential with each request. */
   KafkaPrincipal authenticate(Credential credential, Peer peer, Client client) {
+    // Before the cache, which would tell a right password from a wrong one at any rate.
+    InetAddress address = client.remote().getAddress();
+    limit.begin(address);
     // A hash, so that the time of a lookup says nothing about the stored passwords.
     Object key = ScriptKey.of(credential, client);
-    return find(key, peer, client)
-        .orElseGet(
-            () -> {
-              Session session = logIn(credential, peer, client);
-              add(key, session);
-              return session.principal;
-            });
+    KafkaPrincipal principal =
+        find(key, peer, client)
+            .orElseGet(
+                () -> {
+                  Session session = logIn(credential, peer, client);
+                  add(key, session);
+                  return session.principal;
+                });
+    limit.succeeded(address);
+    return principal;
   }
 
   /** The user of a session; empty if it is unknown or has ended. */
@@ -147,7 +163,9 @@ public final class Sessions {
   }
 
   private Session logIn(Credential credential, Peer peer, Client client) {
-    logins.enter();
+    InetAddress address = client.remote().getAddress();
+    Lane lane = limit.isSuspect(address) ? retries : logins;
+    lane.enter();
     try {
       // From the start, so that an unknown user takes as long as a wrong password.
       long endNanos = System.nanoTime() + TimeUnit.MILLISECONDS.toNanos(login.failureDelayMs());
@@ -156,6 +174,7 @@ public final class Sessions {
         return session.get();
       }
       failedLogins.increment();
+      limit.failed(address);
       // Not the user name, which is often a password in the wrong field.
       LOG.warn("A login to the console from {} failed", peer);
       while (endNanos - System.nanoTime() > 0) {
@@ -167,7 +186,7 @@ public final class Sessions {
               ? "The token is invalid or has expired."
               : "The user name or the password is wrong.");
     } finally {
-      logins.leave();
+      lane.leave();
     }
   }
 
@@ -202,8 +221,7 @@ public final class Sessions {
 
   /**
    * The key of a script's session. Its type keeps a cookie from matching it. A principal builder
-   * sees the address and the certificate, so another client needs its own login. That also keeps it
-   * from guessing this password past the limit on logins.
+   * sees the address and the certificate, so another client needs its own login.
    */
   private record ScriptKey(String sha256, InetAddress address, List<Certificate> certificates) {
     static ScriptKey of(Credential credential, Client client) {

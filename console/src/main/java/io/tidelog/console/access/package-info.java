@@ -4,8 +4,8 @@
  *
  * <p>Start reading at: {@link io.tidelog.console.access.Gate}.
  *
- * <p>Uses: console.http, net, security.acl, protocol, Kafka's SASL messages and SCRAM client,
- * slf4j.
+ * <p>Uses: quota, console.http, net, security.acl, protocol, Kafka's SASL messages and SCRAM
+ * client, slf4j.
  *
  * <p>Threads: it starts none. Any console thread may call any class, and a login blocks it.
  */

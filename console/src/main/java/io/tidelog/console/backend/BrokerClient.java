@@ -7,6 +7,7 @@ import io.tidelog.protocol.Dispatcher;
 import io.tidelog.protocol.Request;
 import io.tidelog.protocol.RequestDecoder;
 import io.tidelog.protocol.Responder;
+import io.tidelog.quota.Quotas;
 import java.nio.ByteBuffer;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ExecutionException;
@@ -22,17 +23,17 @@ import org.apache.kafka.common.requests.RequestUtils;
 
 /**
  * Passes Kafka requests to the broker's dispatcher as a console user, without a socket. The
- * broker's own ACL checks, validation and audit log apply. Thread-safe.
+ * broker's own ACL checks, quotas, validation and audit log apply. Thread-safe.
  */
 final class BrokerClient implements AutoCloseable {
   static final int TIMEOUT_MS = 15_000;
 
-  private static final String CLIENT_ID = "tidelog-console";
-
   private final Dispatcher dispatcher;
+  private final Quotas quotas;
   private final ClientLoop loop = new ClientLoop();
 
-  BrokerClient(Dispatcher dispatcher) {
+  BrokerClient(Dispatcher dispatcher, Quotas quotas) {
+    this.quotas = quotas;
     this.dispatcher = dispatcher;
   }
 
@@ -49,7 +50,7 @@ final class BrokerClient implements AutoCloseable {
       loop.execute(
           () -> {
             try {
-              dispatcher.dispatch(request, response);
+              quotas.meter(request, response, dispatcher);
             } catch (RuntimeException e) {
               response.fail(e);
             }
@@ -73,7 +74,7 @@ final class BrokerClient implements AutoCloseable {
   }
 
   private Request request(User user, ApiKeys api, ApiMessage body, short version) {
-    RequestHeader header = new RequestHeader(api, version, CLIENT_ID, 0);
+    RequestHeader header = new RequestHeader(api, version, User.CLIENT_ID, 0);
     try {
       ByteBuffer frame = serialize(header, body);
       return new RequestDecoder(dispatcher.supportedApis())
@@ -127,6 +128,7 @@ final class BrokerClient implements AutoCloseable {
               REQUEST_TIMED_OUT,
               UNKNOWN_SERVER_ERROR ->
               503;
+          case THROTTLING_QUOTA_EXCEEDED -> 429;
           default -> 400;
         };
     String reason = detail == null || detail.isBlank() ? error.message() : detail.strip();

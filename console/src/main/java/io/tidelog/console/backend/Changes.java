@@ -26,6 +26,8 @@ import org.apache.kafka.common.message.OffsetCommitRequestData.OffsetCommitReque
 import org.apache.kafka.common.message.OffsetCommitResponseData;
 import org.apache.kafka.common.message.ProduceRequestData;
 import org.apache.kafka.common.message.ProduceResponseData;
+import org.apache.kafka.common.protocol.ApiKeys;
+import org.apache.kafka.common.protocol.ObjectSerializationCache;
 import org.apache.kafka.common.record.internal.MemoryRecords;
 import org.apache.kafka.common.record.internal.SimpleRecord;
 
@@ -151,14 +153,16 @@ public final class Changes {
     return result.baseOffset();
   }
 
-  /** Another broker sees this node as the client, so the user is authorized here. */
+  /** Another broker sees this node as the client, so the user is authorized and charged here. */
   private ProduceResponseData sendToLeader(
       String topic, int partition, ProduceRequestData request) {
+    user.requireQuota(ApiKeys.PRODUCE);
     Optional<Integer> leader = peers.flatMap(others -> others.otherLeader(topic, partition));
     if (leader.isEmpty()) {
       return client.send(user, request, PRODUCE_VERSION, ProduceResponseData.class);
     }
     user.require(Permission.WRITE_TOPIC, topic);
+    user.charge(ApiKeys.PRODUCE, request.size(new ObjectSerializationCache(), PRODUCE_VERSION), 0);
     return peers.orElseThrow().produce(leader.get(), request, PRODUCE_VERSION);
   }
 

@@ -21,7 +21,7 @@ public final class Clusters {
       return new Clusters(new DirectoryBackend(source), null);
     }
     BrokerInternals broker = source.live().get();
-    BrokerClient client = new BrokerClient(broker.dispatcher());
+    BrokerClient client = new BrokerClient(broker.dispatcher(), broker.quotas());
     routes.onClose(client);
     return new Clusters(new LiveBackend(broker.node(), source.disk(), client), client);
   }

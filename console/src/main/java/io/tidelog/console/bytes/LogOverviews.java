@@ -63,7 +63,8 @@ final class LogOverviews {
   /**
    * One segment.
    *
-   * @param deletedAtMs when retention may delete it; null if time alone never lets it go
+   * @param deletedAtMs when retention may delete it; null if time alone never lets it go, and
+   *     without DescribeConfigs on the topic, because it reveals retention.ms
    * @param why null without DescribeConfigs on the topic
    */
   record SegmentRow(
@@ -269,7 +270,7 @@ final class LogOverviews {
           segment.sizeBytes(),
           state(index),
           segment.maxTimestamp(),
-          answer.goesAtMs() == Verdict.NEVER ? null : answer.goesAtMs(),
+          rights.configs && answer.goesAtMs() != Verdict.NEVER ? answer.goesAtMs() : null,
           rights.configs ? answer.why() : null,
           files(segment));
     }

@@ -32,6 +32,7 @@ public final class Call {
   private final Map<String, List<String>> query = new LinkedHashMap<>();
   private final User user;
   private final BooleanSupplier isOverdue;
+  private long readBytes;
 
   public Call(Route route, Input input, User user, BooleanSupplier isOverdue) {
     this.input = input;
@@ -165,6 +166,15 @@ public final class Call {
 
   public User user() {
     return user;
+  }
+
+  /** Counts stored bytes that the handler has read. They are charged if the response is smaller. */
+  public void countRead(long bytes) {
+    readBytes += bytes;
+  }
+
+  public long readBytes() {
+    return readBytes;
   }
 
   /** Whether a long loop should return what it has: its time is up, or the console is stopping. */

@@ -5,10 +5,16 @@ public final class HttpException extends RuntimeException {
   private static final long serialVersionUID = 1L;
 
   private final int status;
+  private final long retryAfterMs;
 
   public HttpException(int status, String sentence) {
+    this(status, sentence, 0);
+  }
+
+  private HttpException(int status, String sentence, long retryAfterMs) {
     super(sentence, null, false, false);
     this.status = status;
+    this.retryAfterMs = retryAfterMs;
   }
 
   public static HttpException badRequest(String sentence) {
@@ -29,6 +35,18 @@ public final class HttpException extends RuntimeException {
 
   public static HttpException unavailable(String sentence) {
     return new HttpException(503, sentence);
+  }
+
+  public static HttpException tooMany(String sentence, long retryAfterMs) {
+    return new HttpException(429, sentence, retryAfterMs);
+  }
+
+  /** The error response. One that says to try again also says when. */
+  public Reply reply() {
+    Reply error = Reply.error(status, getMessage());
+    return status == 429 || status == 503
+        ? error.withHeader("Retry-After", Long.toString(Math.max(1, (retryAfterMs + 999) / 1000)))
+        : error;
   }
 
   public int status() {

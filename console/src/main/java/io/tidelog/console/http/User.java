@@ -2,6 +2,7 @@ package io.tidelog.console.http;
 
 import io.tidelog.protocol.OneLine;
 import io.tidelog.protocol.Peer;
+import io.tidelog.quota.Quotas;
 import io.tidelog.security.acl.AccessControl;
 import io.tidelog.security.acl.ConfiguredAuthorizer;
 import io.tidelog.security.acl.Permission;
@@ -19,13 +20,20 @@ import org.apache.kafka.server.authorizer.AuthorizableRequestContext;
  * Thread-safe.
  */
 public final class User {
+  /** The client id that authorizers and quotas see. */
+  public static final String CLIENT_ID = "tidelog-console";
+
   private final Peer peer;
+
+  /** Null without a broker. */
+  private final Quotas quotas;
 
   /** Null if everything is allowed. */
   private final ConfiguredAuthorizer authorizer;
 
-  public User(Peer peer, AccessControl access) {
+  public User(Peer peer, AccessControl access, Quotas quotas) {
     this.peer = peer;
+    this.quotas = quotas;
     this.authorizer = access.authorizer().orElse(null);
   }
 
@@ -73,6 +81,34 @@ public final class User {
     require(onCluster, Resource.CLUSTER_NAME);
   }
 
+  /**
+   * Requires that the user is within the quotas for PRODUCE or FETCH. HTTP cannot mute a client, so
+   * the request is rejected.
+   *
+   * @throws HttpException with status 429
+   */
+  public void requireQuota(ApiKeys api) {
+    int throttleMs = record(api, 0, 0);
+    if (throttleMs > 0) {
+      throw HttpException.tooMany(
+          "%s is over its quota for %s or request_percentage. Try again in %d ms."
+              .formatted(
+                  OneLine.of(principal().toString()),
+                  api == ApiKeys.PRODUCE ? "producer_byte_rate" : "consumer_byte_rate",
+                  throttleMs),
+          throttleMs);
+    }
+  }
+
+  /** Counts work that no Kafka request to this broker has counted. A later request pays for it. */
+  public void charge(ApiKeys api, long bytes, long nanos) {
+    record(api, bytes, nanos);
+  }
+
+  private int record(ApiKeys api, long bytes, long nanos) {
+    return quotas == null ? 0 : quotas.record(principal().getName(), CLIENT_ID, api, bytes, nanos);
+  }
+
   private boolean ask(Permission permission, String resource, boolean logsDenial) {
     if (authorizer == null) {
       return true;
@@ -115,7 +151,7 @@ public final class User {
 
     @Override
     public String clientId() {
-      return "tidelog-console";
+      return CLIENT_ID;
     }
 
     @Override

@@ -4,7 +4,8 @@
  *
  * <p>Start reading at: {@link io.tidelog.console.http.Routes}.
  *
- * <p>Uses: broker, security.acl, protocol, disk, Jackson, Kafka's principal and authorizer types.
+ * <p>Uses: quota, text, broker, security.acl, protocol, disk, Jackson, Kafka's principal and
+ * authorizer types.
  *
  * <p>Threads: one thread registers the routes. A {@link io.tidelog.console.http.Call} belongs to
  * the thread that runs its handler.

@@ -15,6 +15,7 @@ import java.util.ArrayList;
 import java.util.HexFormat;
 import java.util.List;
 import java.util.Optional;
+import java.util.function.Predicate;
 
 /** The metrics of groups, under the names of kafka_exporter, and of transactions. */
 final class CoordinatorFamilies {
@@ -25,11 +26,15 @@ final class CoordinatorFamilies {
 
   private CoordinatorFamilies() {}
 
-  static void writeGroups(Exposition out, GroupLags lags) throws IOException {
+  static void writeGroups(Exposition out, GroupLags lags, Predicate<String> showsGroup)
+      throws IOException {
     List<Row<GroupLag>> groups = new ArrayList<>();
     List<Row<TopicLag>> topics = new ArrayList<>();
     List<Row<PartitionLag>> partitions = new ArrayList<>();
     for (GroupLag group : lags.groups()) {
+      if (!showsGroup.test(group.groupId())) {
+        continue;
+      }
       Labels ofGroup = Labels.of("consumergroup", labelOf(group.groupId()));
       groups.add(new Row<>(ofGroup, group));
       for (TopicLag topic : group.topics()) {

@@ -8,6 +8,7 @@ import java.io.OutputStream;
 import java.math.BigDecimal;
 import java.util.List;
 import java.util.function.Function;
+import java.util.function.Predicate;
 import java.util.function.ToDoubleFunction;
 import java.util.stream.IntStream;
 
@@ -28,11 +29,16 @@ final class Exposition {
   record Row<T>(Labels labels, T value) {}
 
   private final OutputStream target;
+  private final Predicate<String> showsTopic;
   private final byte[] buffer = new byte[BUFFER_BYTES];
   private int length;
 
-  Exposition(OutputStream target) {
+  /**
+   * @param showsTopic the series of other topics are left out
+   */
+  Exposition(OutputStream target, Predicate<String> showsTopic) {
     this.target = target;
+    this.showsTopic = showsTopic;
   }
 
   static <T> List<Row<T>> rows(List<T> values, Function<T, Labels> labels) {
@@ -131,6 +137,9 @@ final class Exposition {
   }
 
   private void sample(byte[] name, Labels labels, double value) throws IOException {
+    if (labels.topic() != null && !showsTopic.test(labels.topic())) {
+      return;
+    }
     put(name);
     if (!labels.isEmpty()) {
       put('{');

@@ -60,13 +60,13 @@ public final class MetricsRoutes {
   private Reply scrape(Call call) {
     Scraper current = scraper();
     if (call.header("Accept-Encoding").filter(MetricsRoutes::acceptsGzip).isEmpty()) {
-      return Reply.stream(Exposition.CONTENT_TYPE, current::writeTo);
+      return Reply.stream(Exposition.CONTENT_TYPE, out -> current.writeTo(out, call.user()));
     }
     return Reply.stream(
             Exposition.CONTENT_TYPE,
             out -> {
               try (OutputStream gzip = new FastGzip(out)) {
-                current.writeTo(gzip);
+                current.writeTo(gzip, call.user());
               }
             })
         .withHeader("Content-Encoding", "gzip");

@@ -1,12 +1,16 @@
 package io.tidelog.console.metrics;
 
+import io.tidelog.console.http.User;
 import io.tidelog.disk.Disk;
 import io.tidelog.metrics.snapshot.BrokerMonitor;
 import io.tidelog.metrics.snapshot.TopicStats;
+import io.tidelog.security.acl.Permission;
 import java.io.IOException;
 import java.io.OutputStream;
 import java.time.Duration;
+import java.util.HashMap;
 import java.util.List;
+import java.util.Map;
 import java.util.function.LongSupplier;
 
 /** Writes all metrics of a broker. Thread-safe. */
@@ -27,8 +31,14 @@ final class Scraper {
     this.process = new ProcessFamilies(disk);
   }
 
-  void writeTo(OutputStream target) throws IOException {
-    Exposition out = new Exposition(target);
+  /** Leaves out the topics and groups that the user may not describe. Totals include them. */
+  void writeTo(OutputStream target, User user) throws IOException {
+    Map<String, Boolean> shown = new HashMap<>();
+    Exposition out =
+        new Exposition(
+            target,
+            topic ->
+                shown.computeIfAbsent(topic, name -> user.may(Permission.DESCRIBE_TOPIC, name)));
     List<TopicStats> topics = monitor.topics();
     TopicFamilies.write(out, monitor.totalTraffic(), topics, monitor.cluster());
     ReplicationFamilies.write(out, monitor.replication());
@@ -38,7 +48,8 @@ final class Scraper {
         "tidelog_console_failed_logins_total",
         "Failed logins to the console.",
         (double) failedLogins.getAsLong());
-    CoordinatorFamilies.writeGroups(out, monitor.groups(GROUPS_WAIT));
+    CoordinatorFamilies.writeGroups(
+        out, monitor.groups(GROUPS_WAIT), id -> user.may(Permission.DESCRIBE_GROUP, id));
     CoordinatorFamilies.writeTransactions(out, monitor.transactions(TRANSACTIONS_WAIT));
     StorageFamilies.write(out, monitor);
     BudgetFamilies.write(out, monitor);

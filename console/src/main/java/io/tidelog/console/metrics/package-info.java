@@ -4,8 +4,8 @@
  *
  * <p>Start reading at: {@link io.tidelog.console.metrics.MetricsRoutes}, then {@code Scraper}.
  *
- * <p>Uses: console.http, broker, metrics, metrics.snapshot, replica, store, checkpoint, disk, the
- * JDK's management beans.
+ * <p>Uses: security.acl, text, console.http, broker, metrics, metrics.snapshot, replica, store,
+ * checkpoint, disk, the JDK's management beans.
  *
  * <p>Threads: it runs none. A scrape runs on the console's thread that serves the request.
  */

@@ -11,9 +11,20 @@ final class Budget {
   private static final int DECODING_COST = 4096;
 
   private long spent;
+  private long batchBytes;
 
   void chargeRead(long bytes) {
     spent += READ_COST + bytes;
+  }
+
+  void chargeBatch(int sizeBytes) {
+    batchBytes += sizeBytes;
+    chargeRecord(sizeBytes);
+  }
+
+  /** The stored size of the batches that were scanned. */
+  long batchBytes() {
+    return batchBytes;
   }
 
   void chargeRecord(int sizeBytes) {

@@ -204,7 +204,7 @@ final class PartitionScan {
     private void scanRecords(RecordBatch batch) throws IOException {
       boolean isHidden = isHidden(batch);
       bytes += RecordBatch.HEADER_BYTES;
-      budget.chargeRecord(batch.sizeBytes());
+      budget.chargeBatch(batch.sizeBytes());
       records.open(batch, PartitionData.UNPACK_LIMITS);
       while (records.next() && records.offset() < to) {
         budget.chargeRecord(records.sizeBytes());

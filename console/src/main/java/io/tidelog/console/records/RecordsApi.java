@@ -73,6 +73,7 @@ public final class RecordsApi {
       TopicScan scan = new TopicScan(query, new RecordCursor(codecs), from, after);
       long before = scan.remaining();
       List<RecordView> records = scan.next(call::isOverdue);
+      call.countRead(scan.readBytes());
       return new Page(
           records,
           cursors.encode(scan.positions()),

@@ -52,6 +52,10 @@ final class TopicScan {
     }
   }
 
+  long readBytes() {
+    return budget.batchBytes();
+  }
+
   long[] ends() {
     return ends;
   }

@@ -19,6 +19,7 @@ import java.util.Set;
 import java.util.TreeSet;
 import java.util.concurrent.Semaphore;
 import java.util.concurrent.TimeUnit;
+import org.apache.kafka.common.protocol.ApiKeys;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
@@ -93,7 +94,7 @@ public final class Site {
       respond(exchange);
       return;
     } catch (HttpException e) {
-      error = Reply.error(e.status(), e.getMessage());
+      error = e.reply();
     } catch (Exception | AssertionError | LinkageError | StackOverflowError e) {
       if (e instanceof IOException lostClient && exchange.hasResponded()) {
         throw lostClient;
@@ -119,7 +120,7 @@ public final class Site {
       Set<String> methods = methodsOf(exchange.rawPath());
       return error.withHeader("Allow", methods.isEmpty() ? "GET" : String.join(", ", methods));
     }
-    return error.status() == 503 ? error.withHeader("Retry-After", "1") : error;
+    return error;
   }
 
   private void respond(Exchange exchange) throws Exception {
@@ -184,7 +185,7 @@ public final class Site {
     handlers.acquireUninterruptibly();
     try {
       requireRunning();
-      reply = run(match, exchange, user, body);
+      reply = kind == Kind.SCAN ? scan(match, exchange, user) : run(match, exchange, user, body);
       if (reply.writer() != null) {
         exchange.send(reply);
         return;
@@ -194,6 +195,17 @@ public final class Site {
       lane.leave();
     }
     exchange.send(reply); // Outside the lane, which a slow client must not hold.
+  }
+
+  /** Reads of records count as fetches. The check comes after the lane, where requests wait. */
+  private Reply scan(Match match, Exchange exchange, User user) throws Exception {
+    user.requireQuota(ApiKeys.FETCH);
+    long startNanos = System.nanoTime();
+    try {
+      return run(match, exchange, user, new byte[0]);
+    } finally {
+      user.charge(ApiKeys.FETCH, 0, System.nanoTime() - startNanos);
+    }
   }
 
   private Reply run(Match match, Exchange exchange, User user, byte[] body) throws Exception {
@@ -213,10 +225,15 @@ public final class Site {
           OneLine.of(user.principal().toString()),
           user.peer());
     }
-    if (result instanceof Reply reply) {
-      return reply;
+    Reply reply =
+        result instanceof Reply given
+            ? given
+            : result == null ? Reply.empty(204) : Reply.json(200, result);
+    if (route.kind() == Kind.SCAN) {
+      long sentBytes = reply.writer() == null ? reply.bytes().length : 0;
+      user.charge(ApiKeys.FETCH, Math.max(call.readBytes(), sentBytes), 0);
     }
-    return result == null ? Reply.empty(204) : Reply.json(200, result);
+    return reply;
   }
 
   private void requireRunning() {

@@ -4,6 +4,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import io.tidelog.console.http.Client;
+import io.tidelog.console.http.HttpException;
 import io.tidelog.console.testing.TestConsole;
 import io.tidelog.net.ListenerSecurity;
 import io.tidelog.protocol.Peer;
@@ -25,7 +26,7 @@ class SessionsTest {
   private static final InetSocketAddress ADDRESS = new InetSocketAddress("127.0.0.1", 1);
   private static final Client CLIENT = new Client(ADDRESS, ADDRESS, null, name -> null);
   private static final Peer PEER = new Peer("test", ADDRESS, ADDRESS, "SASL_PLAINTEXT");
-  private static final long DELAY_MS = 200;
+  private static final long DELAY_MS = 100;
   private static final Object USERS = new Object();
 
   private static TestConsole console;
@@ -105,6 +106,37 @@ class SessionsTest {
 
     sessions.authenticate(alice, PEER, from("127.0.0.2"));
     assertThat(checks).isEqualTo(2);
+  }
+
+  @Test
+  void an_address_that_guesses_is_limited_before_the_cache_and_others_still_log_in() {
+    Credential right = new Credential("alice", "alice-secret");
+    Credential wrong = new Credential("alice", "guess");
+    for (int i = 0; i < 3 * LoginLimit.BURST; i++) {
+      assertThat(statusOf(right, CLIENT)).as("successes cost nothing").isEqualTo(200);
+    }
+    for (int i = 0; i < LoginLimit.BURST; i++) {
+      assertThat(statusOf(wrong, CLIENT)).isEqualTo(401);
+    }
+
+    assertThat(statusOf(wrong, CLIENT)).isEqualTo(429);
+    assertThat(statusOf(right, CLIENT)).as("or the status would reveal it").isEqualTo(429);
+    assertThatThrownBy(() -> open("alice")).hasMessageContaining("Too many logins");
+    assertThat(statusOf(right, from("127.0.0.2"))).isEqualTo(200);
+
+    nowMs += DELAY_MS;
+    assertThat(statusOf(right, CLIENT)).isEqualTo(200);
+    assertThat(statusOf(wrong, CLIENT)).isEqualTo(401);
+    assertThat(statusOf(wrong, CLIENT)).isEqualTo(429);
+  }
+
+  private int statusOf(Credential credential, Client client) {
+    try {
+      sessions.authenticate(credential, PEER, client);
+      return 200;
+    } catch (HttpException e) {
+      return e.status();
+    }
   }
 
   private static Client from(String host) {

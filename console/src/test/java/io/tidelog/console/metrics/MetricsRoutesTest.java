@@ -185,7 +185,7 @@ class MetricsRoutesTest {
   void a_scrape_of_many_buffers_loses_no_byte() throws IOException {
     List<Integer> numbers = IntStream.range(0, 20_000).boxed().toList();
     ByteArrayOutputStream bytes = new ByteArrayOutputStream();
-    Exposition out = new Exposition(bytes);
+    Exposition out = new Exposition(bytes, topic -> true);
     out.gauge("m", "Help.", Exposition.rows(numbers, n -> Labels.of("n", "ü" + n)), n -> n / 2.0);
     out.flush();
     StringBuilder expected = new StringBuilder("# HELP m Help.\n# TYPE m gauge\n");

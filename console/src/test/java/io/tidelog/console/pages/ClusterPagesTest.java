@@ -10,7 +10,9 @@ import io.tidelog.console.testing.Response;
 import io.tidelog.console.testing.TestConsole;
 import io.tidelog.testkit.Ports;
 import java.io.IOException;
+import java.nio.file.Files;
 import java.nio.file.Path;
+import java.nio.file.attribute.PosixFilePermissions;
 import java.time.Duration;
 import java.util.HashMap;
 import java.util.List;
@@ -22,6 +24,8 @@ import org.apache.kafka.common.acl.AccessControlEntry;
 import org.apache.kafka.common.acl.AclBinding;
 import org.apache.kafka.common.acl.AclOperation;
 import org.apache.kafka.common.acl.AclPermissionType;
+import org.apache.kafka.common.quota.ClientQuotaAlteration;
+import org.apache.kafka.common.quota.ClientQuotaEntity;
 import org.apache.kafka.common.resource.PatternType;
 import org.apache.kafka.common.resource.ResourcePattern;
 import org.apache.kafka.common.resource.ResourceType;
@@ -200,6 +204,36 @@ class ClusterPagesTest {
     assertThat(produce(one, "remote", 1).status()).isEqualTo(503);
     assertThat(produce(one, "__consumer_offsets", 0).status()).isEqualTo(400);
     assertThat(produce(two, "__consumer_offsets", 0).status()).isEqualTo(400);
+  }
+
+  @Test
+  void a_record_that_goes_to_another_leader_counts_against_the_users_quota() throws Exception {
+    AclBinding write =
+        new AclBinding(
+            new ResourcePattern(ResourceType.TOPIC, "pair", PatternType.LITERAL),
+            new AccessControlEntry("User:bob", "*", AclOperation.WRITE, AclPermissionType.ALLOW));
+    ClientQuotaAlteration quota =
+        new ClientQuotaAlteration(
+            new ClientQuotaEntity(Map.of(ClientQuotaEntity.USER, "bob")),
+            List.of(new ClientQuotaAlteration.Op("producer_byte_rate", 1.0)));
+    one.admin().alterClientQuotas(List.of(quota)).all().get();
+    one.admin().createAcls(List.of(write)).all().get();
+    ApiClient bob = one.as("bob", "bob-secret");
+    eventually(() -> assertThat(bob.get("/api/topics/pair").status()).isEqualTo(200));
+    Map<String, Object> record = Map.of("partition", 0, "value", "v".repeat(1000));
+
+    assertThat(bob.send("POST", "/api/topics/pair/records", record).text())
+        .as("the leader's response")
+        .contains("NOT_ENOUGH_REPLICAS");
+    assertThat(bob.send("POST", "/api/topics/pair/records", record).status()).isEqualTo(429);
+  }
+
+  @Test
+  void the_metadata_directory_is_private_on_controllers_and_brokers() throws IOException {
+    for (String node : List.of("node-1", "node-2")) {
+      assertThat(Files.getPosixFilePermissions(directory.resolve(node + "/__cluster_metadata-0")))
+          .isEqualTo(PosixFilePermissions.fromString("rwx------"));
+    }
   }
 
   private static AclBinding forAlice(AclOperation operation) {

@@ -7,6 +7,7 @@ import static io.tidelog.console.pages.Clients.join;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.tidelog.console.testing.ApiClient;
+import io.tidelog.console.testing.Response;
 import io.tidelog.console.testing.TestConsole;
 import java.io.IOException;
 import java.nio.file.Path;
@@ -18,7 +19,10 @@ import org.apache.kafka.common.acl.AccessControlEntry;
 import org.apache.kafka.common.acl.AclBinding;
 import org.apache.kafka.common.acl.AclOperation;
 import org.apache.kafka.common.acl.AclPermissionType;
+import org.apache.kafka.common.quota.ClientQuotaAlteration;
+import org.apache.kafka.common.quota.ClientQuotaEntity;
 import org.apache.kafka.common.resource.PatternType;
+import org.apache.kafka.common.resource.Resource;
 import org.apache.kafka.common.resource.ResourcePattern;
 import org.apache.kafka.common.resource.ResourceType;
 import org.junit.jupiter.api.AfterAll;
@@ -41,7 +45,7 @@ class PagesAccessTest {
     console = TestConsole.secured(directory, Map.of("tidelog.console.writable", "true"));
     Clients clients = new Clients(console);
     for (String topic : List.of("readable", "described", "hidden")) {
-      clients.createTopic(topic, 1);
+      clients.createTopic(topic, 1, Map.of("retention.ms", "123456789"));
       clients.commit("billing", topic, 0, 0);
     }
     clients.commit("hidden-group", "readable", 0, 0);
@@ -71,6 +75,77 @@ class PagesAccessTest {
   static void stop() throws IOException {
     transactional.close(Duration.ZERO);
     console.close();
+  }
+
+  @Test
+  void metrics_leave_out_the_topics_and_groups_that_the_user_may_not_describe() {
+    AclBinding scrape = allow(AclOperation.DESCRIBE, ResourceType.CLUSTER, Resource.CLUSTER_NAME);
+    join(console.admin().createAcls(List.of(scrape)).all());
+    try {
+      assertThat(console.get("/metrics").text()).contains("topic=\"hidden\"", "hidden-group");
+      assertThat(alice.get("/metrics").text())
+          .contains("topic=\"described\"", "consumergroup=\"billing\"", "jvm_")
+          .doesNotContain("hidden");
+    } finally {
+      join(console.admin().deleteAcls(List.of(scrape.toFilter())).all());
+    }
+  }
+
+  @Test
+  void the_time_of_a_segments_deletion_needs_describe_configs() {
+    String log = "/api/topics/readable/partitions/0/log";
+    String time = "/segments/rows/0/deletedAtMs";
+
+    assertThat(console.get(log).json().at(time).isNumber()).isTrue();
+    assertThat(alice.get(log).json().at(time).isNull()).isTrue();
+  }
+
+  @Test
+  void a_user_over_a_quota_can_neither_read_nor_produce_and_others_can() {
+    String records = "/api/topics/metered/records";
+    Map<String, String> record = Map.of("value", "v".repeat(50_000));
+    new Clients(console).createTopic("metered", 1);
+    setByteRates("admin", 100.0);
+    try {
+      expect(201, console.send("POST", records, record));
+      assertError(console.send("POST", records, record), 429, "producer_byte_rate");
+
+      expect(200, console.get(records + "?q=absent"));
+      Response throttled = console.get("/api/topics/metered/raw?partition=0&offset=0");
+      assertError(throttled, 429, "consumer_byte_rate");
+      assertThat(Integer.parseInt(throttled.header("Retry-After"))).isBetween(100, 600);
+      expect(200, console.get("/api/topics/metered"));
+      expect(200, alice.get("/api/topics/readable/records"));
+    } finally {
+      setByteRates("admin", null);
+    }
+  }
+
+  private static void setByteRates(String user, Double rate) {
+    ClientQuotaAlteration change =
+        new ClientQuotaAlteration(
+            new ClientQuotaEntity(Map.of(ClientQuotaEntity.USER, user)),
+            List.of(
+                new ClientQuotaAlteration.Op("producer_byte_rate", rate),
+                new ClientQuotaAlteration.Op("consumer_byte_rate", rate)));
+    join(console.admin().alterClientQuotas(List.of(change)).all());
+  }
+
+  @Test
+  void control_characters_of_a_group_id_are_escaped_in_metrics_and_json() {
+    String raw = "odd\r" + (char) 0x1b + (char) 0x202e;
+    String escaped = "odd\\u000d\\u001b\\u202e";
+    Clients clients = new Clients(console);
+    clients.commit(raw, "readable", 0, 0);
+    clients.commit(escaped, "readable", 0, 0);
+
+    assertThat(console.get("/metrics").text().split("\n", -1))
+        .filteredOn(line -> line.startsWith("kafka_consumergroup_members{consumergroup=\"odd"))
+        .hasSize(2)
+        .doesNotHaveDuplicates()
+        .anyMatch(line -> line.contains(escaped.replace("\\", "\\\\")));
+    assertThat(console.get("/api/groups").text()).doesNotContain(raw.substring(5));
+    assertThat(column(console.get("/api/groups").json().get("groups"), "/id")).contains(raw);
   }
 
   @Test

@@ -31,9 +31,9 @@ const FILES = {
 }
 
 /** @param {Segment} segment @param {number} nowMs */
-function deletion({ deletedAtMs }, nowMs) {
+function deletion({ deletedAtMs, why }, nowMs) {
   if (deletedAtMs === null) {
-    return html`<span class="muted">not by time</span>`
+    return html`<span class="muted">${why === null ? 'needs DescribeConfigs' : 'not by time'}</span>`
   }
   return Number(deletedAtMs) <= nowMs ? 'at the next check' : `in ${formatDuration(Number(deletedAtMs) - nowMs)}`
 }

@@ -1,0 +1,13 @@
+/**
+ * Job: makes text from clients and files safe for logs, metrics and terminals.
+ *
+ * <p>Start reading at: {@link io.tidelog.text.Escape}.
+ *
+ * <p>Uses: nothing of ours.
+ *
+ * <p>Threads: any. It has no state.
+ */
+@Internal
+package io.tidelog.text;
+
+import io.tidelog.disk.Internal;
