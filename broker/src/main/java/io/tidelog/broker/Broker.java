@@ -15,6 +15,7 @@ import io.tidelog.metadata.StartupValidator;
 import io.tidelog.metrics.BrokerMetrics;
 import io.tidelog.net.Server;
 import io.tidelog.protocol.Dispatcher;
+import io.tidelog.quota.ConnectionQuotas;
 import io.tidelog.quota.Quotas;
 import io.tidelog.replica.CombinedNode;
 import io.tidelog.replica.MetadataCache;
@@ -155,13 +156,16 @@ public final class Broker implements AutoCloseable {
       throws IOException {
     BrokerMetrics metrics = new BrokerMetrics(given, given.platform()::nanoTime);
     Surroundings around = metrics.surroundings();
+    ServerSettings server = settings.server();
+    Limits limits = Limits.of(server, around.platform());
+    ConnectionQuotas connections = new ConnectionQuotas(server, limits, around.clock());
+    List<Listener> toOpen = hooks.opensSockets() ? settings.listeners() : List.of();
     Listeners listeners =
         parts.add(
             new Listeners(
-                settings, hooks.opensSockets() ? settings.listeners() : List.of(), around.clock()));
+                settings, toOpen, connections, ConnectionQuotas.Kind.BROKER, around.clock()));
     AccessControl access = Authorization.open(settings, parts);
-    ServerSettings server = settings.server();
-    Limits limits = Limits.of(server, around.platform());
+    hooks.gateOpened(connections);
     LOG.info(limits.describe());
     ClusterHost host =
         settings.cluster() == null
@@ -219,7 +223,8 @@ public final class Broker implements AutoCloseable {
     Dispatcher dispatcher = hooks.beforeListening(components, routing);
     Quotas quotas = Quotas.over(node.cache(), around.clock(), dispatcher);
     BrokerInternals internals =
-        new BrokerInternals(settings, around, components, routing, quotas, listeners.byName());
+        new BrokerInternals(
+            settings, around, components, routing, quotas, listeners.byName(), connections);
     List<Closeable> waits = new ArrayList<>(List.of(metrics, apis, transactions, groups));
     if (member != null) {
       // No metadata change may reach a coordinator that is already closed.
@@ -337,9 +342,7 @@ public final class Broker implements AutoCloseable {
       throws IOException {
     List<InetSocketAddress> addresses = new ArrayList<>();
     for (Map.Entry<String, Server> listener :
-        listeners
-            .open(quotas, quotas, metrics::newListener, metrics.nanoClock(), parts)
-            .entrySet()) {
+        listeners.open(quotas, metrics::newListener, metrics.nanoClock(), parts).entrySet()) {
       Server server = listener.getValue();
       metrics.listening(listener.getKey(), server);
       hooks.listening(server);

@@ -7,9 +7,11 @@ import io.tidelog.metrics.BrokerMetrics;
 import io.tidelog.metrics.snapshot.BrokerMonitor;
 import io.tidelog.net.Server;
 import io.tidelog.protocol.Dispatcher;
+import io.tidelog.quota.ConnectionQuotas;
 import io.tidelog.replica.CombinedNode;
 import io.tidelog.store.LogStore;
 import io.tidelog.store.StoreEvents;
+import java.io.IOException;
 import java.util.Optional;
 
 /** Gives the program that hosts a broker access to its components during startup. */
@@ -42,6 +44,9 @@ public interface BrokerHooks {
   default Dispatcher beforeListening(Components components, Dispatcher dispatcher) {
     return dispatcher;
   }
+
+  /** Called before startup waits for anything, with the gate that the host's listeners share. */
+  default void gateOpened(ConnectionQuotas connections) throws IOException {}
 
   /** Called while the startup of a node of a cluster waits for other nodes. */
   default void waiting(String reason) {}

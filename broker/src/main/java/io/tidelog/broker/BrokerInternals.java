@@ -5,6 +5,7 @@ import io.tidelog.coordinator.txn.Transactions;
 import io.tidelog.disk.Internal;
 import io.tidelog.net.ListenerSecurity;
 import io.tidelog.protocol.Dispatcher;
+import io.tidelog.quota.ConnectionQuotas;
 import io.tidelog.quota.Quotas;
 import io.tidelog.replica.CombinedNode;
 import io.tidelog.store.LogStore;
@@ -20,6 +21,7 @@ import java.util.Map;
  *
  * @param dispatcher checks ACLs, but applies no quotas and none of the host's hooks
  * @param secured the TLS and SASL of each listener that has any, by name
+ * @param connections the gate that all listeners of the node share
  */
 @Internal
 public record BrokerInternals(
@@ -28,7 +30,8 @@ public record BrokerInternals(
     BrokerHooks.Components components,
     Dispatcher dispatcher,
     Quotas quotas,
-    Map<String, ListenerSecurity> secured) {
+    Map<String, ListenerSecurity> secured,
+    ConnectionQuotas connections) {
 
   public LogStore store() {
     return components.store();

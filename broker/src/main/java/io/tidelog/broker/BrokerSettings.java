@@ -287,7 +287,6 @@ public final class BrokerSettings {
         new NetLimits(
             server.integer("socket.request.max.bytes"),
             receiveMemoryBytes < 0 ? defaultReceiveMemoryBytes(standard) : receiveMemoryBytes,
-            server.integer("max.connections"),
             idleMs < 0 ? NEVER_MS : Math.min(idleMs, NEVER_MS),
             standard.drainMs(),
             server.integer("tidelog.network.coalesce.max.us")),

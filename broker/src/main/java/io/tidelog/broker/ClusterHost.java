@@ -8,7 +8,7 @@ import io.tidelog.metadata.NodeIdentity;
 import io.tidelog.net.NetEvents;
 import io.tidelog.protocol.BrokerFacts;
 import io.tidelog.protocol.Dispatcher;
-import io.tidelog.quota.Quotas;
+import io.tidelog.quota.ConnectionQuotas;
 import io.tidelog.replica.MetadataCache;
 import io.tidelog.security.acl.AccessControl;
 import io.tidelog.security.auth.Authentication;
@@ -56,7 +56,13 @@ public final class ClusterHost {
     this.parts = parts.add(new Parts());
     this.ofBroker = ofBroker;
     this.ofController =
-        this.parts.add(new Listeners(settings, settings.controllerListeners(), around.clock()));
+        this.parts.add(
+            new Listeners(
+                settings,
+                settings.controllerListeners(),
+                ofBroker.connections(),
+                ConnectionQuotas.Kind.CONTROLLER,
+                around.clock()));
   }
 
   ClusterMember createMember() {
@@ -137,12 +143,12 @@ public final class ClusterHost {
    * @param credentials supplies SCRAM users, delegation tokens and dynamic TLS configs
    * @return closes the listeners
    */
-  public Closeable listenAsController(
-      Dispatcher dispatcher, Quotas quotas, MetadataCache credentials) throws IOException {
+  public Closeable listenAsController(Dispatcher dispatcher, MetadataCache credentials)
+      throws IOException {
     ofController.follow(credentials);
     Parts servers = parts.add(new Parts());
     ofController
-        .open(dispatcher, quotas, name -> NetEvents.NONE, around.platform()::nanoTime, servers)
+        .open(dispatcher, name -> NetEvents.NONE, around.platform()::nanoTime, servers)
         .forEach(
             (name, server) -> {
               hooks.listening(server);

@@ -5,7 +5,7 @@ import io.tidelog.net.NetEvents;
 import io.tidelog.net.NetSettings;
 import io.tidelog.net.Server;
 import io.tidelog.protocol.Dispatcher;
-import io.tidelog.quota.Quotas;
+import io.tidelog.quota.ConnectionQuotas;
 import io.tidelog.replica.MetadataCache;
 import io.tidelog.security.auth.Authentication;
 import java.io.Closeable;
@@ -30,6 +30,8 @@ final class Listeners implements Closeable {
 
   private final BrokerSettings settings;
   private final List<Listener> listeners;
+  private final ConnectionQuotas connections;
+  private final ConnectionQuotas.Kind kind;
   private final Map<String, SecurityProtocol> protocols;
 
   /** Null if all listeners are plain. */
@@ -39,8 +41,15 @@ final class Listeners implements Closeable {
    * Checks the ports, and loads the stores and JAAS configurations. Call it before any data
    * directory changes.
    */
-  Listeners(BrokerSettings settings, List<Listener> listeners, InstantSource clock)
+  Listeners(
+      BrokerSettings settings,
+      List<Listener> listeners,
+      ConnectionQuotas connections,
+      ConnectionQuotas.Kind kind,
+      InstantSource clock)
       throws IOException {
+    this.connections = connections;
+    this.kind = kind;
     this.settings = settings;
     this.listeners = listeners;
     protocols = new LinkedHashMap<>();
@@ -57,6 +66,7 @@ final class Listeners implements Closeable {
 
   /** Takes credentials and dynamic configs from the node's metadata. */
   void follow(MetadataCache cache) throws IOException {
+    connections.follow(cache);
     if (authentication != null) {
       authentication.follow(cache);
     }
@@ -72,13 +82,11 @@ final class Listeners implements Closeable {
   /**
    * Opens the listeners.
    *
-   * @param quotas limits the connections
    * @param events counts for the listener of this name
    * @param parts closes them
    */
   Map<String, Server> open(
       Dispatcher dispatcher,
-      Quotas quotas,
       Function<String, NetEvents> events,
       LongSupplier nanoClock,
       Parts parts)
@@ -92,11 +100,15 @@ final class Listeners implements Closeable {
               dispatcher,
               events.apply(name),
               nanoClock,
-              quotas.gate(name));
+              connections.gate(name, kind));
       parts.add(server::close);
       servers.put(name, server);
     }
     return servers;
+  }
+
+  ConnectionQuotas connections() {
+    return connections;
   }
 
   /** The security of each listener that has any. Call it after {@link #follow}. */

@@ -526,10 +526,17 @@ public final class BrokerConfigDef {
         100,
         "The most array elements, such as topics and partitions, in one request.");
     derived(
-        "tidelog.max.request.memory.bytes",
+        "tidelog.max.request.memory.bytes", LONG, 65_536, "The most heap for one decoded request.");
+    derived(
+        "tidelog.max.connection.memory.bytes",
         LONG,
         65_536,
-        "The most heap for one decoded request, and for all large requests in progress.");
+        "The most heap for the requests in progress and the unsent responses of all connections.");
+    derived(
+        "tidelog.max.login.memory.bytes",
+        LONG,
+        1_048_576,
+        "The most heap for all connections that have not logged in.");
     number(
         "tidelog.max.request.decompressed.bytes",
         LONG,

@@ -125,6 +125,17 @@ public final class ConnectionLimits {
     return numbers.getOrDefault(prefix(listener) + MAX, max());
   }
 
+  /** The highest limit that is set for the broker or a listener; 0 if none is set. */
+  public int largestMax() {
+    int largest = 0;
+    for (Map.Entry<String, Integer> number : numbers.entrySet()) {
+      if (number.getKey().endsWith(MAX) && number.getValue() != UNLIMITED) {
+        largest = Math.max(largest, number.getValue());
+      }
+    }
+    return largest;
+  }
+
   /** New connections per second of the broker. */
   public int rate() {
     return numbers.getOrDefault(RATE, UNLIMITED);

@@ -33,6 +33,9 @@ public final class Limits {
   private static final int DESCRIPTORS_PER_DIRECTORY = 2;
   private static final int LEAST_DESCRIPTORS = 16;
 
+  /** Connections to the controller and HTTP listeners, beside those of {@code max.connections}. */
+  private static final int OTHER_CONNECTIONS = 64;
+
   private final ServerSettings settings;
   private final SystemLimits system;
   private final Limit.Reporting reporting;
@@ -59,6 +62,8 @@ public final class Limits {
   private final Limit requestElements;
   private final Limit requestMemoryBytes;
   private final Limit requestDecompressedBytes;
+  private final Limit connectionMemoryBytes;
+  private final Limit loginMemoryBytes;
 
   /** The limits of a broker in this process, which log their rejections. */
   public static Limits of(ServerSettings settings, Platform platform) {
@@ -155,6 +160,19 @@ public final class Limits {
             "tidelog.max.request.decompressed.bytes",
             0,
             "Send smaller requests, or raise the setting.");
+    long oneRequest = Math.min(requestMemoryBytes.max(), Long.MAX_VALUE / 2);
+    connectionMemoryBytes =
+        define(
+            "connection_memory_bytes",
+            "tidelog.max.connection.memory.bytes",
+            Math.max(heap / 6, oneRequest + oneRequest / 4),
+            "Send fewer or smaller requests, or " + RAISE);
+    loginMemoryBytes =
+        define(
+            "login_memory_bytes",
+            "tidelog.max.login.memory.bytes",
+            Math.min(heap / 8, 128L << 20),
+            "");
   }
 
   private Limit define(String name, String setting, long derived, String advice) {
@@ -193,7 +211,7 @@ public final class Limits {
     long forConnections =
         wanted == ConnectionLimits.UNLIMITED
             ? Math.min(available / 2, connectionsInHeap)
-            : Math.min(wanted, available - available / 10);
+            : Math.min(wanted + OTHER_CONNECTIONS, available - available / 10);
     long inHeap = heap / (8 * KIB);
     return Math.max(LEAST_DESCRIPTORS, Math.min(available - forConnections, inHeap));
   }
@@ -222,6 +240,16 @@ public final class Limits {
    */
   public int connectionsWith(int maxConnections) {
     long wanted = maxConnections == ConnectionLimits.UNLIMITED ? connectionsInHeap : maxConnections;
+    return (int) Math.min(connectionDescriptors, wanted);
+  }
+
+  /**
+   * The most open connections of all listeners together.
+   *
+   * @param largestMax the highest {@code max.connections} that is set, or 0
+   */
+  public int connectionCapacity(int largestMax) {
+    long wanted = Math.max(connectionsInHeap, (long) largestMax + OTHER_CONNECTIONS);
     return (int) Math.min(connectionDescriptors, wanted);
   }
 
@@ -326,6 +354,14 @@ public final class Limits {
 
   public Limit requestMemoryBytes() {
     return requestMemoryBytes;
+  }
+
+  public Limit connectionMemoryBytes() {
+    return connectionMemoryBytes;
+  }
+
+  public Limit loginMemoryBytes() {
+    return loginMemoryBytes;
   }
 
   public Limit requestDecompressedBytes() {

@@ -14,7 +14,6 @@ import org.apache.kafka.common.message.ApiVersionsResponseData.FinalizedFeatureK
 import org.apache.kafka.common.message.ApiVersionsResponseData.FinalizedFeatureKeyCollection;
 import org.apache.kafka.common.message.ApiVersionsResponseData.SupportedFeatureKey;
 import org.apache.kafka.common.message.ApiVersionsResponseData.SupportedFeatureKeyCollection;
-import org.apache.kafka.common.network.ClientInformation;
 import org.apache.kafka.common.protocol.Errors;
 import org.apache.kafka.common.requests.ApiVersionsRequest;
 
@@ -41,11 +40,7 @@ final class ApiVersionsHandler implements RequestHandler {
     ApiVersionsRequest requested = request.body(ApiVersionsRequest.class);
     Errors error = check(requested);
     if (error == Errors.NONE) {
-      ApiVersionsRequestData client = requested.data();
-      request
-          .peer()
-          .setSoftware(
-              new ClientInformation(client.clientSoftwareName(), client.clientSoftwareVersion()));
+      request.peer().setKnowsApiVersions();
       responder.complete(describeBroker(request.version()));
     } else {
       responder.complete(requested.getErrorResponse(0, error.exception()));

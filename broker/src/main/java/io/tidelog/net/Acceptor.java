@@ -11,7 +11,6 @@ import java.nio.channels.SocketChannel;
 import java.util.Set;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.RejectedExecutionException;
-import java.util.concurrent.atomic.AtomicInteger;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
@@ -25,6 +24,9 @@ final class Acceptor implements Loop.Selectable {
   /** How long to wait when the system cannot accept, most often for want of file descriptors. */
   private static final long RETRY_MS = 1_000;
 
+  /** A flood of new connections must not keep this loop from its own. */
+  private static final int ACCEPTS_PER_TURN = 64;
+
   private final NetSettings settings;
   private final ServerSocketChannel channel;
   private final LoopGroup group;
@@ -33,6 +35,7 @@ final class Acceptor implements Loop.Selectable {
   private SelectionKey key;
   private boolean isPaused;
   private volatile boolean isFull;
+  private boolean awaitsRecheck;
   private long accepted;
 
   Acceptor(
@@ -51,7 +54,10 @@ final class Acceptor implements Loop.Selectable {
 
   @Override
   public void selected() {
-    while (gate.hasSlot()) {
+    for (int count = 0; gate.hasSlot(); count++) {
+      if (count == ACCEPTS_PER_TURN) {
+        return;
+      }
       SocketChannel client;
       try {
         client = channel.accept();
@@ -65,13 +71,12 @@ final class Acceptor implements Loop.Selectable {
       if (client == null) {
         return;
       }
-      Peer peer = peer(client);
-      ConnectionGate.Verdict verdict = gate.admit(peer);
+      ConnectionGate.Verdict verdict = gate.admit(peer(client));
       if (!verdict.isAdmitted()) {
         reject(client, verdict.delayMs());
         return; // A client that reconnects at once must not keep this loop from its connections.
       }
-      welcome(client, peer);
+      welcome(client, verdict.account());
       if (verdict.delayMs() > 0) {
         pauseFor(verdict.delayMs());
         return;
@@ -80,7 +85,7 @@ final class Acceptor implements Loop.Selectable {
     gate.reportFull();
     isFull = true;
     pause();
-    resume(); // one may have closed in between
+    recheck(); // one may have closed in between
   }
 
   @Override
@@ -88,14 +93,10 @@ final class Acceptor implements Loop.Selectable {
     LOG.error("Failed to accept a connection; the listener continues", cause);
   }
 
-  /** A connection has closed; called on its loop. */
-  void connectionClosed(Peer peer) {
-    gate.closed(peer);
-  }
-
   /** Closes the connections that wait for their rejection. Call it after the loops have ended. */
   void close() {
     delayedRejections.forEach(Acceptor::close);
+    gate.close();
   }
 
   /** Any thread may call this. */
@@ -113,6 +114,21 @@ final class Acceptor implements Loop.Selectable {
     if (key.isValid() && !isPaused && gate.hasSlot()) {
       isFull = false;
       key.interestOps(SelectionKey.OP_ACCEPT);
+    }
+  }
+
+  private void recheck() {
+    resume();
+    if (isFull && !awaitsRecheck && key.isValid()) {
+      awaitsRecheck = true;
+      group
+          .first()
+          .schedule(
+              () -> {
+                awaitsRecheck = false;
+                recheck();
+              },
+              ConnectionGate.RECHECK_MS);
     }
   }
 
@@ -154,33 +170,34 @@ final class Acceptor implements Loop.Selectable {
             delayMs);
   }
 
-  private void welcome(SocketChannel client, Peer peer) {
+  private void welcome(SocketChannel client, Account account) {
     group.connectionOpened();
     Loop loop = group.next();
     try {
       setUp(client);
       if (loop.isCurrent()) {
-        loop.adopt(client, peer);
+        loop.adopt(client, account);
       } else {
-        loop.execute(() -> adopt(loop, client, peer));
+        loop.execute(() -> adopt(loop, client, account));
       }
     } catch (IOException | RejectedExecutionException e) {
-      turnAway(client, peer, e);
+      turnAway(client, account, e);
     }
   }
 
-  private void adopt(Loop loop, SocketChannel client, Peer peer) {
+  private void adopt(Loop loop, SocketChannel client, Account account) {
     try {
-      loop.adopt(client, peer);
+      loop.adopt(client, account);
     } catch (IOException e) {
-      turnAway(client, peer, e);
+      turnAway(client, account, e);
     }
   }
 
-  private void turnAway(SocketChannel client, Peer peer, Exception cause) {
+  private void turnAway(SocketChannel client, Account account, Exception cause) {
     LOG.debug("Failed to set up a new connection", cause);
     close(client);
-    group.connectionClosed(peer);
+    account.close();
+    group.connectionClosed();
   }
 
   private static void close(SocketChannel client) {
@@ -209,45 +226,5 @@ final class Acceptor implements Loop.Selectable {
 
   private static String show(InetSocketAddress address) {
     return address.getAddress().getHostAddress() + ":" + address.getPort();
-  }
-
-  /** The gate of a listener that shares no limits with others: a maximum of open connections. */
-  static final class FixedLimit implements ConnectionGate {
-    private final int maxConnections;
-    private final AtomicInteger freeSlots;
-    private volatile Runnable slotFreed;
-
-    FixedLimit(int maxConnections) {
-      this.maxConnections = maxConnections;
-      this.freeSlots = new AtomicInteger(maxConnections);
-    }
-
-    @Override
-    public boolean hasSlot() {
-      return freeSlots.get() > 0;
-    }
-
-    @Override
-    public void reportFull() {
-      LOG.warn(
-          "Reached max.connections ({}). New connections wait until one closes.", maxConnections);
-    }
-
-    @Override
-    public void whenSlotFrees(Runnable action) {
-      slotFreed = action;
-    }
-
-    @Override
-    public Verdict admit(Peer peer) {
-      freeSlots.decrementAndGet();
-      return new Verdict(true, 0);
-    }
-
-    @Override
-    public void closed(Peer peer) {
-      freeSlots.incrementAndGet();
-      slotFreed.run();
-    }
   }
 }

@@ -3,10 +3,13 @@ package io.tidelog.net;
 import java.nio.ByteBuffer;
 import java.util.ArrayDeque;
 import java.util.ArrayList;
+import java.util.Collections;
 import java.util.Deque;
+import java.util.IdentityHashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.NavigableMap;
+import java.util.Set;
 import java.util.TreeMap;
 import java.util.function.IntFunction;
 
@@ -16,7 +19,8 @@ import java.util.function.IntFunction;
  * and little is wasted.
  *
  * <p>An eighth of the memory is for small buffers alone, so that clients with short requests are
- * served while long frames hold all the rest.
+ * served while long frames hold all the rest. Beyond that eighth, a client gets nothing while it
+ * holds more than twice what is free, so that some is always left for the others.
  *
  * <p>Buffers given back are kept for the next taker. They count towards the limit and go when their
  * room is needed for another size; their memory then returns to the system with the next garbage
@@ -27,7 +31,7 @@ import java.util.function.IntFunction;
 final class BufferPool {
   static final int SMALLEST_BYTES = 4096;
 
-  private static final int LARGEST_SMALL_BYTES = 16 << 10;
+  static final int LARGEST_SMALL_BYTES = 16 << 10;
 
   /** All loops together keep at most this part of the limit for themselves. */
   private static final int LOOPS_SHARE_DIVISOR = 16;
@@ -43,11 +47,17 @@ final class BufferPool {
   private long usedSmallBytes;
   private long idleBytes;
   private Object overdrawnBy;
+
+  /** The buffers that passed the limit. They take no room from the others. */
+  private final Set<ByteBuffer> overdrafts = Collections.newSetFromMap(new IdentityHashMap<>());
+
+  private long overdraftBytes;
   private final ThreadLocal<LoopBuffers> ofLoop = new ThreadLocal<>();
   private final List<LoopBuffers> ofLoops = new ArrayList<>();
 
   /**
-   * Whether half of the memory is taken or a loop waits. Every release must then reach the pool.
+   * Whether half of the memory is taken, it is overdrawn or a loop waits. Every release must then
+   * reach the pool.
    */
   private volatile boolean isScarce;
 
@@ -69,33 +79,48 @@ final class BufferPool {
     ofLoops.add(own);
   }
 
-  /** A cleared buffer of this size or more, or null if the limit would be passed. */
-  ByteBuffer acquire(int sizeBytes) throws NoMemoryException {
+  /**
+   * A cleared buffer of this size or more, or null if the limit would be passed.
+   *
+   * @param clientBytes what the caller's client holds already
+   */
+  ByteBuffer acquire(int sizeBytes, long clientBytes) throws NoMemoryException {
     int capacity = roundUp(sizeBytes);
     LoopBuffers own = ofLoop.get();
     ByteBuffer kept = own == null || isScarce ? null : own.take(capacity);
-    return kept != null ? kept : acquireShared(capacity);
+    return kept != null ? kept : acquireShared(capacity, clientBytes);
   }
 
-  private synchronized ByteBuffer acquireShared(int capacity) throws NoMemoryException {
-    return hasRoomFor(capacity) ? take(capacity) : null;
+  private synchronized ByteBuffer acquireShared(int capacity, long clientBytes)
+      throws NoMemoryException {
+    if (!hasRoomFor(capacity, clientBytes)) {
+      return null;
+    }
+    ByteBuffer buffer = take(capacity, clientBytes);
+    count(buffer, 1);
+    return buffer;
   }
 
   /**
    * As {@link #acquire}, for a frame that has begun to arrive: one owner at a time may pass the
    * limit, so that frames which fill the memory between them cannot wait for each other for ever.
    */
-  ByteBuffer acquireToFinish(int sizeBytes, Object owner) throws NoMemoryException {
-    ByteBuffer within = acquire(sizeBytes);
+  ByteBuffer acquireToFinish(int sizeBytes, long clientBytes, Object owner)
+      throws NoMemoryException {
+    ByteBuffer within = acquire(sizeBytes, clientBytes);
     return within != null ? within : overdraw(sizeBytes, owner);
   }
 
   private synchronized ByteBuffer overdraw(int sizeBytes, Object owner) throws NoMemoryException {
-    if (isOverdrawn() && overdrawnBy != owner) {
+    if (!overdrafts.isEmpty() && overdrawnBy != owner) {
       return null;
     }
+    ByteBuffer buffer = take(roundUp(sizeBytes), Long.MAX_VALUE);
     overdrawnBy = owner;
-    return take(roundUp(sizeBytes));
+    overdrafts.add(buffer);
+    overdraftBytes += buffer.capacity();
+    updateScarcity();
+    return buffer;
   }
 
   /** Takes a buffer back and tells those who wait. */
@@ -114,9 +139,12 @@ final class BufferPool {
   private void releaseShared(ByteBuffer buffer) {
     List<Runnable> toTell;
     synchronized (this) {
-      count(buffer, -1);
-      if (!isOverdrawn()) {
-        overdrawnBy = null;
+      if (!overdrafts.isEmpty() && overdrafts.remove(buffer)) {
+        overdraftBytes -= buffer.capacity();
+        overdrawnBy = overdrafts.isEmpty() ? null : overdrawnBy;
+        updateScarcity();
+      } else {
+        count(buffer, -1);
       }
       if (usedBytes + idleBytes + buffer.capacity() <= limitBytes) {
         idle.computeIfAbsent(buffer.capacity(), capacity -> new ArrayDeque<>()).push(buffer);
@@ -140,36 +168,31 @@ final class BufferPool {
 
   /** Bytes in buffers that connections and requests hold. */
   synchronized long usedBytes() {
-    long inUse = usedBytes;
+    long inUse = usedBytes + overdraftBytes;
     for (LoopBuffers kept : ofLoops) {
       inUse -= kept.sizeBytes();
     }
     return Math.max(0, inUse);
   }
 
-  private ByteBuffer take(int capacity) throws NoMemoryException {
+  private ByteBuffer take(int capacity, long clientBytes) throws NoMemoryException {
     Map.Entry<Integer, Deque<ByteBuffer>> fitting = idle.ceilingEntry(capacity);
-    ByteBuffer buffer;
-    if (fitting != null && fitting.getKey() <= 2L * capacity && hasRoomFor(fitting.getKey())) {
-      buffer = remove(fitting).clear();
-    } else {
-      makeRoom(capacity);
-      buffer = allocate(capacity);
+    if (fitting != null
+        && fitting.getKey() <= 2L * capacity
+        && (fitting.getKey() == capacity || hasRoomFor(fitting.getKey(), clientBytes))) {
+      return remove(fitting).clear();
     }
-    count(buffer, 1);
-    return buffer;
+    makeRoom(capacity);
+    return allocate(capacity);
   }
 
-  private boolean hasRoomFor(int capacity) {
-    boolean isWithinAll = usedBytes + capacity <= limitBytes;
+  private boolean hasRoomFor(int capacity, long clientBytes) {
+    long freeBytes = limitBytes - usedBytes;
+    boolean isWithinShare = capacity <= freeBytes && clientBytes / 2 <= freeBytes;
     if (capacity <= LARGEST_SMALL_BYTES) {
-      return isWithinAll || usedSmallBytes + capacity <= keptForSmallBytes;
+      return isWithinShare || usedSmallBytes + capacity <= keptForSmallBytes;
     }
-    return isWithinAll && usedLargeBytes() + capacity <= limitBytes - keptForSmallBytes;
-  }
-
-  private boolean isOverdrawn() {
-    return usedBytes > limitBytes || usedLargeBytes() > limitBytes - keptForSmallBytes;
+    return isWithinShare && usedLargeBytes() + capacity <= limitBytes - keptForSmallBytes;
   }
 
   private long usedLargeBytes() {
@@ -185,7 +208,7 @@ final class BufferPool {
   }
 
   private void updateScarcity() {
-    isScarce = usedBytes > limitBytes / 2 || !waiters.isEmpty();
+    isScarce = usedBytes > limitBytes / 2 || !waiters.isEmpty() || !overdrafts.isEmpty();
   }
 
   private void makeRoom(int capacity) {

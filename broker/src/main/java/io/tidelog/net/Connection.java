@@ -11,6 +11,7 @@ import java.nio.ByteBuffer;
 import java.nio.channels.SelectionKey;
 import java.nio.channels.SocketChannel;
 import java.util.List;
+import java.util.concurrent.RejectedExecutionException;
 import java.util.concurrent.TimeUnit;
 import org.apache.kafka.common.security.auth.SecurityProtocol;
 import org.slf4j.Logger;
@@ -47,6 +48,7 @@ final class Connection implements Loop.Selectable {
   private final Transport transport;
   private final SelectionKey key;
   private final Peer peer;
+  private final Account account;
   private final FrameReader reader;
   private final Outbox outbox;
   private final ResponseQueue responses;
@@ -84,23 +86,52 @@ final class Connection implements Loop.Selectable {
 
   private boolean isOpen = true;
 
-  Connection(Loop loop, SocketChannel channel, SelectionKey key, Peer peer) {
+  Connection(Loop loop, SocketChannel channel, SelectionKey key, Account account) {
     this.loop = loop;
     this.service = loop.service();
     this.key = key;
-    this.peer = peer;
+    this.peer = account.peer();
+    this.account = account;
     ListenerSecurity security = service.security();
     SecurityProtocol protocol = security == null ? SecurityProtocol.PLAINTEXT : security.protocol();
-    this.reader = new FrameReader(service.pool(), service.limits().maxFrameBytes(), protocol);
+    this.reader =
+        new FrameReader(
+            service.pool(),
+            service.limits().maxFrameBytes(),
+            protocol,
+            account::clientReceiveBytes);
     this.login = security == null ? null : new Login(loop, this, reader, security);
     this.transport = login == null ? new SocketTransport(channel) : login.newTransport(channel);
     this.outbox = new Outbox(loop.scratch(), transport);
     this.responses = new ResponseQueue(loop, service.events(), outbox);
     this.lastMoveNanos = loop.nanoTime();
     this.pace = new FramePace(lastMoveNanos);
-    if (login != null) {
+  }
+
+  /** The loop knows the connection, so it may close from here on. */
+  void start() {
+    if (login == null) {
+      account.loggedIn(peer.principal());
+    } else {
       login.start();
     }
+    account.whenEvicted(this::evicted);
+  }
+
+  /** Called on any thread. The budget has logged the reason. */
+  private void evicted() {
+    if (!loop.isCurrent()) {
+      try {
+        loop.execute(this::evicted);
+      } catch (RejectedExecutionException e) {
+        LOG.debug("The connection from {} has closed with its listener", peer);
+      }
+      return;
+    }
+    if (isOpen && login != null) {
+      login.countFailure();
+    }
+    close();
   }
 
   /** The socket has bytes for us, or room for ours. */
@@ -170,6 +201,10 @@ final class Connection implements Loop.Selectable {
     return peer;
   }
 
+  Account account() {
+    return account;
+  }
+
   /** Tries again to get memory to read into; returns whether that is settled. */
   boolean feed() {
     try {
@@ -182,6 +217,7 @@ final class Connection implements Loop.Selectable {
     isStarved = false;
     pace.resume(loop.nanoTime());
     if (isOpen) {
+      account.holdsReceiveBuffer(reader.pooledBytes());
       declareInterest();
     }
     return true;
@@ -193,22 +229,30 @@ final class Connection implements Loop.Selectable {
     queueTurn();
   }
 
-  /**
-   * Whether nothing has moved for so long, and it is not this side that keeps the other waiting.
-   */
+  /** Whether the node has waited so long for the client. */
   boolean isIdle(long nowNanos, long idleNanos) {
+    return waitsForClient() && nowNanos - lastMoveNanos > idleNanos;
+  }
+
+  private boolean waitsForClient() {
     return responses.isPeersTurn()
         && !isStarved
         && !isMuted()
-        && nowNanos - lastMoveNanos > idleNanos;
+        && (login == null || !login.isBusy());
   }
 
   /**
-   * Whether a part of a frame holds memory and hardly any more of it comes, or came before it had
-   * to wait for memory.
+   * Whether a frame holds pooled memory and hardly any more of it comes, or came before it had to
+   * wait for memory. A long frame that is whole stalls while it cannot start.
    */
   boolean isStalled(long nowNanos) {
-    return isInsideFrame() && !isMuted() && pace.isTooSlow(nowNanos, reader.frameBytes());
+    if (reader.pooledBytes() == 0 || isMuted()) {
+      return false;
+    }
+    return reader.hasNext()
+        ? reader.frameBytes() > BufferPool.LARGEST_SMALL_BYTES
+            && nowNanos - lastMoveNanos > FramePace.PERIOD_NANOS
+        : reader.isInsideFrame() && pace.isTooSlow(nowNanos, reader.frameBytes());
   }
 
   /** Closes a connection from which no more is expected. */
@@ -250,6 +294,7 @@ final class Connection implements Loop.Selectable {
     }
     reader.close();
     responses.discard();
+    account.leave();
     loop.forget(this);
   }
 
@@ -273,6 +318,7 @@ final class Connection implements Loop.Selectable {
       if (isOpen) {
         reader.rest();
         declareInterest();
+        settleAccount();
       }
     } catch (IOException e) {
       lost(e);
@@ -280,6 +326,22 @@ final class Connection implements Loop.Selectable {
       inTurn = false;
       turnNanosLeft = turnEndNanos - nowNanos;
     }
+  }
+
+  /** May close this connection or others. */
+  private void settleAccount() {
+    if (waitsForClient()) {
+      account.waitsForClientSince(lastMoveNanos);
+    } else {
+      account.waitsForNode();
+    }
+    account.holdsReceiveBuffer(reader.pooledBytes());
+    account.holds(heapBytes());
+  }
+
+  private long heapBytes() {
+    long bytes = responses.heapBytes() + reader.heapBytes() + transport.heapBytes();
+    return login == null ? bytes : bytes + login.heapBytes();
   }
 
   private boolean isTurnOver() {
@@ -377,6 +439,13 @@ final class Connection implements Loop.Selectable {
 
   private void start(Request request) {
     InFlightRequest inFlight = new InFlightRequest(request, this, nowNanos);
+    account.waitsForNode();
+    if (!account.admits(heapBytes() + inFlight.heapBytes())) {
+      request.releaseBuffer();
+      isClosing = true;
+      return;
+    }
+    inFlight.limitWait();
     responses.add(inFlight);
     try {
       service.dispatcher().dispatch(request, inFlight);

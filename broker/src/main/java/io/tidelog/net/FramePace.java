@@ -9,7 +9,7 @@ package io.tidelog.net;
  */
 final class FramePace {
   private static final long SECOND_NANOS = 1_000_000_000L;
-  private static final long PERIOD_NANOS = 10 * SECOND_NANOS;
+  static final long PERIOD_NANOS = 10 * SECOND_NANOS;
   private static final long WHOLE_FRAME_NANOS = 30 * SECOND_NANOS;
 
   /** So long a frame has to show how fast it is. */

@@ -4,6 +4,7 @@ import io.tidelog.protocol.FrameBuffer;
 import java.io.IOException;
 import java.nio.ByteBuffer;
 import java.nio.channels.ReadableByteChannel;
+import java.util.function.LongSupplier;
 import org.apache.kafka.common.security.auth.SecurityProtocol;
 
 /**
@@ -12,11 +13,13 @@ import org.apache.kafka.common.security.auth.SecurityProtocol;
  *
  * <p>A length reserves nothing: the buffer is at most twice what has come of the frame, or as large
  * as this connection has lately sent at once (at most {@value #MAX_USUAL_BYTES}), so that a steady
- * stream is received without a copy.
+ * stream is received without a copy. During a login the buffers are on the heap instead, so that
+ * clients who have not logged in take none of the pool.
  */
 final class FrameReader {
   private static final int LENGTH_BYTES = Integer.BYTES;
   private static final int MAX_USUAL_BYTES = 4 << 20;
+  private static final int LOGIN_BUFFER_BYTES = 1 << 10;
 
   /**
    * Up to here a buffer that a read has filled makes the next one larger, for peers that send many
@@ -36,7 +39,8 @@ final class FrameReader {
   private final BufferPool pool;
   private final int maxRequestBytes;
   private final SecurityProtocol protocol;
-  private int minFrameBytes = 1;
+  private final LongSupplier clientBytes;
+  private boolean isInLogin;
   private int maxFrameBytes;
   private ReceiveBuffer buffer;
   private int frameStart;
@@ -45,13 +49,16 @@ final class FrameReader {
   private boolean filled;
 
   FrameReader(BufferPool pool, int maxFrameBytes) {
-    this(pool, maxFrameBytes, SecurityProtocol.PLAINTEXT);
+    this(pool, maxFrameBytes, SecurityProtocol.PLAINTEXT, () -> 0);
   }
 
   /**
    * @param protocol the listener's, for messages
+   * @param clientBytes the pooled bytes that all connections of this client hold
    */
-  FrameReader(BufferPool pool, int maxFrameBytes, SecurityProtocol protocol) {
+  FrameReader(
+      BufferPool pool, int maxFrameBytes, SecurityProtocol protocol, LongSupplier clientBytes) {
+    this.clientBytes = clientBytes;
     this.pool = pool;
     this.maxRequestBytes = maxFrameBytes;
     this.maxFrameBytes = maxFrameBytes;
@@ -60,12 +67,12 @@ final class FrameReader {
 
   /** Allows only small frames, and also empty ones, since a SASL token may be empty. */
   void beginLogin(int maxBytes) {
-    minFrameBytes = 0;
+    isInLogin = true;
     maxFrameBytes = Math.min(maxBytes, maxRequestBytes);
   }
 
   void endLogin() {
-    minFrameBytes = 1;
+    isInLogin = false;
     maxFrameBytes = maxRequestBytes;
   }
 
@@ -162,6 +169,16 @@ final class FrameReader {
     return unread() + " of " + frameBytes() + " bytes";
   }
 
+  /** The size of its buffer if that is pooled; otherwise 0. */
+  int pooledBytes() {
+    return buffer != null && buffer.isPooled() ? buffer.bytes().capacity() : 0;
+  }
+
+  /** The size of its buffer if that is not pooled; otherwise 0. */
+  int heapBytes() {
+    return buffer != null && !buffer.isPooled() ? buffer.bytes().capacity() : 0;
+  }
+
   /** Gives the buffer back unless a part of a frame is in it. */
   void rest() {
     if (unread() == 0) {
@@ -192,7 +209,7 @@ final class FrameReader {
   }
 
   private boolean isAllowed(int length) {
-    return length >= minFrameBytes && length <= maxFrameBytes;
+    return length >= (isInLogin ? 0 : 1) && length <= maxFrameBytes;
   }
 
   /**
@@ -204,9 +221,12 @@ final class FrameReader {
   }
 
   private boolean begin() throws NoMemoryException {
-    ByteBuffer bytes = pool.acquire(usualBytes);
+    if (isInLogin) {
+      return use(ByteBuffer.allocate(LOGIN_BUFFER_BYTES));
+    }
+    ByteBuffer bytes = pool.acquire(usualBytes, clientBytes.getAsLong());
     if (bytes == null) {
-      bytes = pool.acquire(BufferPool.SMALLEST_BYTES);
+      bytes = pool.acquire(BufferPool.SMALLEST_BYTES, clientBytes.getAsLong());
     }
     return bytes != null && use(bytes);
   }
@@ -235,10 +255,7 @@ final class FrameReader {
       frameStart = 0;
       return true;
     }
-    ByteBuffer larger = usualBytes > wanted ? pool.acquire(usualBytes) : null;
-    if (larger == null) {
-      larger = pool.acquireToFinish(wanted, this);
-    }
+    ByteBuffer larger = isInLogin ? ByteBuffer.allocate(wanted) : acquireToFinish(wanted);
     if (larger == null) {
       old.limit(old.capacity()).position(frameStart + have);
       return false;
@@ -248,8 +265,14 @@ final class FrameReader {
     return use(larger);
   }
 
+  private ByteBuffer acquireToFinish(int sizeBytes) throws NoMemoryException {
+    long held = clientBytes.getAsLong();
+    ByteBuffer usual = usualBytes > sizeBytes ? pool.acquire(usualBytes, held) : null;
+    return usual != null ? usual : pool.acquireToFinish(sizeBytes, held, this);
+  }
+
   private boolean use(ByteBuffer bytes) {
-    buffer = new ReceiveBuffer(bytes, pool);
+    buffer = new ReceiveBuffer(bytes, isInLogin ? null : pool);
     frameStart = 0;
     return true;
   }

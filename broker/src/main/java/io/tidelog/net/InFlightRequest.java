@@ -1,5 +1,6 @@
 package io.tidelog.net;
 
+import io.tidelog.protocol.EventLoop.Timeout;
 import io.tidelog.protocol.Request;
 import io.tidelog.protocol.Responder;
 import io.tidelog.protocol.ResponseEncoder;
@@ -23,6 +24,15 @@ import org.slf4j.LoggerFactory;
 final class InFlightRequest implements Responder, Runnable {
   private static final Logger LOG = LoggerFactory.getLogger(InFlightRequest.class);
 
+  /** The objects of a request without fields. */
+  private static final int LEAST_BYTES = 512;
+
+  /** The objects of a response take several times its encoded size. */
+  private static final int HEAP_PER_RESPONSE_BYTE = 8;
+
+  /** Some handlers never respond to a request that a later one has replaced. */
+  private static final long MAX_LEFT_BEHIND_MS = 30_000;
+
   /** What the connection does when this request is first in line. */
   enum Outcome {
     SEND,
@@ -31,21 +41,50 @@ final class InFlightRequest implements Responder, Runnable {
   }
 
   private final Request request;
-  private final Connection connection;
+  private final Account account;
   private final long startedNanos;
   private final AtomicBoolean hasResponded = new AtomicBoolean();
+  private final long heapBytes;
+  private long responseBytes = -1;
+  private int pauseMs;
   private Outcome outcome;
   private ApiMessage body;
   private long throttleMs;
   private ByteBuffer encoded;
   private boolean completed;
-  private boolean abandoned;
+
+  /** Null once it has closed, so that a handler which keeps this does not keep its buffers. */
+  private Connection connection;
+
+  /** Not null while the request counts although its connection has closed. */
+  private Timeout leftBehind;
+
   private Runnable abandonAction;
 
   InFlightRequest(Request request, Connection connection, long startedNanos) {
     this.request = request;
     this.connection = connection;
+    this.account = connection.account();
     this.startedNanos = startedNanos;
+    this.heapBytes = LEAST_BYTES + request.heapBytes() + 2L * request.clientId().length();
+  }
+
+  /** An estimate for the request and for the part of the response that grows with it. */
+  long heapBytes() {
+    return heapBytes;
+  }
+
+  /** An estimate for a response that waits to be encoded; 0 until there is one. */
+  long responseBytes() {
+    if (responseBytes < 0 && completed && body != null) {
+      responseBytes = (long) HEAP_PER_RESPONSE_BYTE * ResponseEncoder.fieldBytes(request, body);
+    }
+    return Math.max(0, responseBytes);
+  }
+
+  /** Call it before the request is dispatched. */
+  void limitWait() {
+    pauseMs = UnwaitingFetch.limitWait(request, account);
   }
 
   Request request() {
@@ -90,6 +129,9 @@ final class InFlightRequest implements Responder, Runnable {
 
   @Override
   public void complete(ApiMessage response) {
+    if (pauseMs > 0 && UnwaitingFetch.isEmpty(response)) {
+      mute(pauseMs);
+    }
     if (!respond(Outcome.SEND, response)) {
       ResponseEncoder.discard(response);
     }
@@ -123,21 +165,27 @@ final class InFlightRequest implements Responder, Runnable {
     }
     throttleMs = Math.max(throttleMs, millis);
     if (request.loop().isCurrent()) {
-      connection.mute(millis);
+      muteOnLoop(millis);
       return;
     }
     try {
       // Tasks of one thread keep their order, so this runs before the response arrives.
-      request.loop().execute(() -> connection.mute(millis));
+      request.loop().execute(() -> muteOnLoop(millis));
     } catch (RejectedExecutionException e) {
       LOG.debug("{} is not throttled because its listener has stopped", request);
+    }
+  }
+
+  private void muteOnLoop(long millis) {
+    if (connection != null) {
+      connection.mute(millis);
     }
   }
 
   @Override
   public void whenAbandoned(Runnable action) {
     abandonAction = action;
-    if (abandoned) {
+    if (connection == null) {
       abandon();
     }
   }
@@ -155,8 +203,9 @@ final class InFlightRequest implements Responder, Runnable {
   @Override
   public void run() {
     completed = true;
-    if (abandoned) {
+    if (connection == null) {
       ResponseEncoder.discard(body);
+      stopCounting();
     } else {
       connection.completed(this);
     }
@@ -173,12 +222,24 @@ final class InFlightRequest implements Responder, Runnable {
 
   /** The connection closed: drops the response, or notifies the handler that still works on it. */
   void abandon() {
-    abandoned = true;
+    connection = null;
     if (completed) {
       ResponseEncoder.discard(body);
     } else if (abandonAction != null) {
       runAbandonAction();
       request.releaseBuffer();
+      stopCounting();
+    } else {
+      leftBehind = request.loop().schedule(this::stopCounting, MAX_LEFT_BEHIND_MS);
+      account.addLeftBehind(heapBytes);
+    }
+  }
+
+  private void stopCounting() {
+    if (leftBehind != null) {
+      leftBehind.cancel();
+      leftBehind = null;
+      account.addLeftBehind(-heapBytes);
     }
   }
 

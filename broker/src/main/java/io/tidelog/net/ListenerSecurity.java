@@ -18,12 +18,12 @@ public interface ListenerSecurity {
    */
   record Limits(int maxFrameBytes, long timeoutMs, long failureDelayMs) {}
 
+  /** A task that should go before those that start a login, so that few logins are half done. */
+  interface Continued extends Runnable {}
+
   SecurityProtocol protocol();
 
   Limits limits();
-
-  /** Shared by all listeners of the broker. */
-  PendingLogins pendingLogins();
 
   /** Shared by all listeners of the broker. */
   RejectedLogins rejectedLogins();

@@ -27,11 +27,14 @@ import org.slf4j.LoggerFactory;
  * the time limits and hands all slow work to worker threads, one task at a time. Only the loop's
  * thread calls it.
  */
-final class Login implements PendingLogins.Pending {
+final class Login {
   private static final Logger LOG = LoggerFactory.getLogger(Login.class);
 
   /** As in Kafka. */
   private static final long MIN_REAUTHENTICATION_INTERVAL_NANOS = TimeUnit.SECONDS.toNanos(1);
+
+  /** The objects of a SASL exchange, without its messages. */
+  private static final int EXCHANGE_BYTES = 4 << 10;
 
   private enum State {
     /** No frame starts: TLS or a worker is busy, or the login has failed. */
@@ -71,8 +74,13 @@ final class Login implements PendingLogins.Pending {
   private long reauthenticatedAtNanos;
   private boolean isClosed;
 
+  /** What the SASL exchange may keep of its messages, and after it the principal's name. */
+  private long heapBytes;
+
   /** Whether a login has started and has neither succeeded nor failed. */
   private boolean isPending;
+
+  private boolean isOnWorker;
 
   Login(Loop loop, Connection connection, FrameReader reader, ListenerSecurity security) {
     this.loop = loop;
@@ -146,13 +154,29 @@ final class Login implements PendingLogins.Pending {
   }
 
   /** Runs a step of the TLS handshake on a worker. */
-  <T> void runHandshake(Callable<T> step, Continuation<T> then) {
-    offload(security.handshakeWorkers(), step, then);
+  <T> void runHandshake(boolean isFirst, Callable<T> step, Continuation<T> then) {
+    Executor workers = security.handshakeWorkers();
+    Executor first = next -> workers.execute((ListenerSecurity.Continued) next::run);
+    offload(isFirst ? workers : first, step, then);
   }
 
   /** Called on a handshake worker, since it may reload the certificates. */
   TlsSession newTlsSession() throws IOException {
     return new TlsSession(security.newEngine(peer), peer);
+  }
+
+  long heapBytes() {
+    return heapBytes;
+  }
+
+  /** Whether the client waits for a worker. */
+  boolean isBusy() {
+    return isOnWorker;
+  }
+
+  /** Stays true while the client re-authenticates. */
+  boolean hasLoggedIn() {
+    return connection.account().isLoggedIn();
   }
 
   /** Whether an error now means that the login has failed. */
@@ -172,15 +196,10 @@ final class Login implements PendingLogins.Pending {
     isClosed = true;
     task.set(null);
     cancelTimer();
-    security.pendingLogins().remove(this);
   }
 
-  @Override
-  public void evict(String reason) {
-    failLater(reason);
-  }
-
-  private void countFailure() {
+  /** Counts a login that has started as failed. */
+  void countFailure() {
     if (isPending) {
       isPending = false;
       loop.service().events().loginFailed(hasReauthenticated);
@@ -217,7 +236,6 @@ final class Login implements PendingLogins.Pending {
   private void imposeLimits() {
     long timeoutMs = security.limits().timeoutMs();
     isPending = true;
-    security.pendingLogins().add(this);
     reader.beginLogin(security.limits().maxFrameBytes());
     timer =
         loop.schedule(
@@ -230,7 +248,7 @@ final class Login implements PendingLogins.Pending {
   }
 
   private void evaluate(ByteBuffer frame) {
-    security.pendingLogins().received(this, frame.remaining());
+    heapBytes = Math.max(heapBytes, EXCHANGE_BYTES) + 2L * frame.remaining();
     // The receive buffer is reused before the worker runs.
     ByteBuffer copy = ByteBuffer.allocate(frame.remaining()).put(frame).flip();
     state = State.WAITING;
@@ -273,9 +291,10 @@ final class Login implements PendingLogins.Pending {
 
   private void authenticated(KafkaPrincipal principal, long sessionMs) {
     cancelTimer();
-    security.pendingLogins().remove(this);
     reader.endLogin();
     peer.setPrincipal(principal);
+    heapBytes = 2L * principal.getName().length();
+    connection.account().loggedIn(principal);
     sessionNanos = TimeUnit.MILLISECONDS.toNanos(sessionMs);
     authenticatedAtNanos = loop.nanoTime();
     state = State.AUTHENTICATED;
@@ -292,6 +311,7 @@ final class Login implements PendingLogins.Pending {
 
   private <T> void offload(Executor workers, Callable<T> work, Continuation<T> then) {
     try {
+      isOnWorker = true;
       task.set(() -> runOnWorker(work, then));
       workers.execute(unlessCleared(task));
     } catch (RejectedExecutionException e) {
@@ -332,6 +352,7 @@ final class Login implements PendingLogins.Pending {
             if (isClosed) {
               return;
             }
+            isOnWorker = false;
             try {
               then.accept(result);
               connection.queueTurn();

@@ -1,7 +1,6 @@
 package io.tidelog.net;
 
 import io.tidelog.protocol.EventLoop;
-import io.tidelog.protocol.Peer;
 import java.io.IOException;
 import java.nio.ByteBuffer;
 import java.nio.channels.SelectionKey;
@@ -54,7 +53,7 @@ final class Loop implements EventLoop, Runnable {
   private final AtomicBoolean isAsleep = new AtomicBoolean();
   private final Set<Connection> connections = new HashSet<>();
   private final Deque<Connection> queued = new ArrayDeque<>();
-  private final Deque<Peer> closedPeers = new ArrayDeque<>();
+  private final Deque<Account> closed = new ArrayDeque<>();
   private final StarvedConnections starved;
   private final Coalescing coalescing;
   private TlsBuffers tlsBuffers;
@@ -169,12 +168,13 @@ final class Loop implements EventLoop, Runnable {
   }
 
   /** Takes a new connection on. */
-  void adopt(SocketChannel channel, Peer peer) throws IOException {
+  void adopt(SocketChannel channel, Account account) throws IOException {
     SelectionKey key = channel.register(selector, SelectionKey.OP_READ);
-    Connection connection = new Connection(this, channel, key, peer);
+    Connection connection = new Connection(this, channel, key, account);
     key.attach(connection);
     connections.add(connection);
     service.events().connectionOpened();
+    connection.start();
     if (isDraining) {
       connection.close();
     }
@@ -184,7 +184,7 @@ final class Loop implements EventLoop, Runnable {
   void forget(Connection connection) {
     connections.remove(connection);
     service.events().connectionClosed();
-    closedPeers.add(connection.peer());
+    closed.add(connection.account());
     endIfDrained();
   }
 
@@ -277,8 +277,9 @@ final class Loop implements EventLoop, Runnable {
 
   /** A closed socket keeps its file descriptor until the next select, and so it keeps its slot. */
   private void reportClosed() {
-    for (Peer peer = closedPeers.poll(); peer != null; peer = closedPeers.poll()) {
-      group.connectionClosed(peer);
+    for (Account account = closed.poll(); account != null; account = closed.poll()) {
+      group.connectionClosed();
+      account.releaseDescriptor();
     }
   }
 

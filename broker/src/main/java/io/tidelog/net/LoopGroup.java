@@ -1,6 +1,5 @@
 package io.tidelog.net;
 
-import io.tidelog.protocol.Peer;
 import java.io.IOException;
 import java.util.ArrayList;
 import java.util.List;
@@ -22,7 +21,6 @@ final class LoopGroup {
   private final Service service;
   private final List<Loop> loops = new ArrayList<>();
   private final AtomicInteger openConnections = new AtomicInteger();
-  private Consumer<Peer> whenOneCloses = peer -> {};
   private int nextLoop;
 
   private LoopGroup(Service service) {
@@ -63,12 +61,8 @@ final class LoopGroup {
     return loops.get(nextLoop);
   }
 
-  /**
-   * Starts the threads; from then on, {@code whenOneCloses} runs on a loop whenever a connection
-   * has closed.
-   */
-  void start(Consumer<Peer> whenOneCloses) {
-    this.whenOneCloses = whenOneCloses;
+  /** Starts the threads. */
+  void start() {
     loops.forEach(Loop::start);
   }
 
@@ -81,9 +75,8 @@ final class LoopGroup {
   }
 
   /** Called exactly once for each call of {@link #connectionOpened}. */
-  void connectionClosed(Peer peer) {
+  void connectionClosed() {
     openConnections.decrementAndGet();
-    whenOneCloses.accept(peer);
   }
 
   /** Has every loop close the connections that hold memory with a frame that does not go on. */

@@ -8,7 +8,6 @@ import io.tidelog.protocol.SliceRecords;
 import java.io.IOException;
 import java.nio.ByteBuffer;
 import java.util.ArrayList;
-import java.util.List;
 import org.apache.kafka.common.protocol.ApiMessage;
 
 /**
@@ -31,13 +30,23 @@ final class Outbox implements ResponseSink {
    */
   private static final int MIN_GATHERED_BYTES = 8 << 10;
 
+  /** A part with its slice. */
+  private static final int PART_BYTES = 256;
+
+  /** Lists that have held more entries than this are not kept for the next batch. */
+  private static final int MAX_KEPT_ENTRIES = 128;
+
   private final ByteBuffer scratch;
   private final Transport transport;
   private final PartQueue parts = new PartQueue();
 
   /** Slices of this batch that lie in the loop's buffer, in their order. */
-  private final List<Copy> copies = new ArrayList<>();
+  private final ArrayList<Copy> copies = new ArrayList<>();
 
+  /** The heap buffers of this batch. Parts are views of them, so they count until all is sent. */
+  private long bufferBytes;
+
+  private boolean isLongBatch;
   private ByteBuffer target;
   private int cutFrom;
 
@@ -55,6 +64,11 @@ final class Outbox implements ResponseSink {
 
   boolean isEmpty() {
     return parts.isEmpty() && !transport.hasUnsent();
+  }
+
+  /** The heap of what is not sent yet. */
+  long heapBytes() {
+    return bufferBytes + (long) PART_BYTES * parts.size();
   }
 
   /** Starts a batch of responses; everything before must have been sent. */
@@ -94,20 +108,21 @@ final class Outbox implements ResponseSink {
   /** Adds a frame that is already encoded, outside of a batch. */
   void addFrame(ByteBuffer frame) {
     int length = frame.remaining();
-    parts.add(
-        Part.of(ByteBuffer.allocate(Integer.BYTES + length).putInt(length).put(frame).flip()));
+    parts.add(Part.of(allocate(Integer.BYTES + length).putInt(length).put(frame).flip()));
   }
 
   /** Ends the batch: it is ready to be sent. */
   void end() {
     cut();
+    target = null; // An idle connection must not keep the buffer of its last response.
+    isLongBatch = parts.size() + copies.size() > MAX_KEPT_ENTRIES;
   }
 
   @Override
   public ByteBuffer reserve(int sizeBytes) {
     if (target.remaining() < sizeBytes) {
       cut();
-      retarget(ByteBuffer.allocate(sizeBytes));
+      retarget(allocate(sizeBytes));
     }
     reservedEnd = target.position() + sizeBytes;
     return target;
@@ -117,6 +132,7 @@ final class Outbox implements ResponseSink {
   public void append(ByteBuffer bytes) {
     cut();
     if (bytes.hasRemaining()) {
+      bufferBytes += bytes.remaining();
       parts.add(Part.of(bytes));
     }
   }
@@ -150,6 +166,12 @@ final class Outbox implements ResponseSink {
     Progress progress = transport.send(parts);
     if (progress == Progress.DONE) {
       releaseCopies(copies.size());
+      bufferBytes = 0;
+      if (isLongBatch) {
+        isLongBatch = false;
+        parts.shrink();
+        copies.trimToSize();
+      }
     }
     return progress;
   }
@@ -181,6 +203,11 @@ final class Outbox implements ResponseSink {
   /** The loop's buffer is direct; what a long response gets of its own is not. */
   private boolean isOnScratch() {
     return target.isDirect();
+  }
+
+  private ByteBuffer allocate(int sizeBytes) {
+    bufferBytes += sizeBytes;
+    return ByteBuffer.allocate(sizeBytes);
   }
 
   private void retarget(ByteBuffer buffer) {
@@ -229,7 +256,7 @@ final class Outbox implements ResponseSink {
   private void keepFields(int start, int end) {
     if (start < end) {
       ByteBuffer fields = scratch.duplicate().limit(end).position(start);
-      parts.add(Part.of(ByteBuffer.allocate(end - start).put(fields).flip()));
+      parts.add(Part.of(allocate(end - start).put(fields).flip()));
     }
   }
 

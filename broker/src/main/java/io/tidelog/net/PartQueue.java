@@ -29,7 +29,7 @@ final class PartQueue {
     TURN_OVER
   }
 
-  private final Deque<Part> parts = new ArrayDeque<>();
+  private Deque<Part> parts = new ArrayDeque<>();
   private long sentBytes;
 
   boolean isEmpty() {
@@ -54,6 +54,11 @@ final class PartQueue {
     while (parts.size() > size) {
       parts.removeLast();
     }
+  }
+
+  /** Frees the array of an empty queue, which has grown with its largest response. */
+  void shrink() {
+    parts = new ArrayDeque<>();
   }
 
   /** Drops all of them. */

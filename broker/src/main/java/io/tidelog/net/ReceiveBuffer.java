@@ -13,6 +13,9 @@ final class ReceiveBuffer implements FrameBuffer {
   private final BufferPool pool;
   private final AtomicInteger claims = new AtomicInteger(1);
 
+  /**
+   * @param pool null for a buffer that is not pooled
+   */
   ReceiveBuffer(ByteBuffer bytes, BufferPool pool) {
     this.bytes = bytes;
     this.pool = pool;
@@ -20,6 +23,10 @@ final class ReceiveBuffer implements FrameBuffer {
 
   ByteBuffer bytes() {
     return bytes;
+  }
+
+  boolean isPooled() {
+    return pool != null;
   }
 
   /** Adds a claim, to be given up by {@link #release}. */
@@ -36,7 +43,7 @@ final class ReceiveBuffer implements FrameBuffer {
   @Override
   public void release() {
     int left = claims.decrementAndGet();
-    if (left == 0) {
+    if (left == 0 && pool != null) {
       pool.release(bytes);
     } else if (left < 0) {
       throw new IllegalStateException("A receive buffer was released more often than claimed");

@@ -17,6 +17,7 @@ final class ResponseQueue {
   private final NetEvents events;
   private final Outbox outbox;
   private final Deque<InFlightRequest> requests = new ArrayDeque<>();
+  private long requestBytes;
   private int incomplete;
   private int incompleteProduces;
   private Progress progress = Progress.DONE;
@@ -42,6 +43,7 @@ final class ResponseQueue {
 
   void add(InFlightRequest inFlight) {
     requests.add(inFlight);
+    requestBytes += inFlight.heapBytes();
     incomplete++;
     incompleteProduces += inFlight.isProduce() ? 1 : 0;
   }
@@ -76,6 +78,18 @@ final class ResponseQueue {
   /** Whether no request is in flight and nothing is left to send. */
   boolean isEmpty() {
     return requests.isEmpty() && outbox.isEmpty();
+  }
+
+  /** The heap of the requests in flight and of the responses that are not sent. */
+  long heapBytes() {
+    if (outbox.isEmpty()) {
+      return requestBytes;
+    }
+    long bytes = requestBytes + outbox.heapBytes();
+    for (InFlightRequest inFlight : requests) {
+      bytes += inFlight.responseBytes();
+    }
+    return bytes;
   }
 
   /** How the last attempt to send ended. */
@@ -123,6 +137,7 @@ final class ResponseQueue {
   }
 
   private void write(InFlightRequest inFlight) {
+    requestBytes -= inFlight.heapBytes();
     if (inFlight.outcome() == Outcome.SEND) {
       writeBody(inFlight);
     }
@@ -162,5 +177,6 @@ final class ResponseQueue {
   private void abandonAll() {
     requests.forEach(InFlightRequest::abandon);
     requests.clear();
+    requestBytes = 0;
   }
 }

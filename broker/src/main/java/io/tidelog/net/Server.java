@@ -32,20 +32,9 @@ public final class Server implements AutoCloseable {
    * Listens and serves.
    *
    * @param nanoClock nanoseconds from an arbitrary origin, as {@link System#nanoTime}
+   * @param gate is closed with the server
    * @throws ListenException if the address cannot be listened on
    */
-  public static Server start(
-      NetSettings settings, Dispatcher dispatcher, NetEvents events, LongSupplier nanoClock)
-      throws IOException {
-    return start(
-        settings,
-        dispatcher,
-        events,
-        nanoClock,
-        new Acceptor.FixedLimit(settings.limits().maxConnections()));
-  }
-
-  /** The same with a gate, which replaces {@link NetLimits#maxConnections}. */
   public static Server start(
       NetSettings settings,
       Dispatcher dispatcher,
@@ -59,7 +48,7 @@ public final class Server implements AutoCloseable {
           LoopGroup.open(Service.of(dispatcher, settings, events), settings.loops(), nanoClock);
       Acceptor acceptor = new Acceptor(settings, channel, group, gate);
       acceptor.open();
-      group.start(acceptor::connectionClosed);
+      group.start();
       return new Server(channel, (InetSocketAddress) channel.getLocalAddress(), group, acceptor);
     } catch (IOException e) {
       channel.close();

@@ -7,9 +7,9 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * The connections of one loop that are not read because the receive memory is spent. They go on,
- * the longest waiting first, when some is released; while any wait, frames that hardly go on are
- * looked for on all loops.
+ * The connections of one loop that are not read because the receive memory is spent. They go on
+ * when some is released: first those whose client holds little, then the longest waiting; while any
+ * wait, frames that hardly go on are looked for on all loops.
  */
 final class StarvedConnections {
   private static final Logger LOG = LoggerFactory.getLogger(StarvedConnections.class);
@@ -61,6 +61,12 @@ final class StarvedConnections {
   }
 
   private void feed() {
+    long most = 0;
+    for (Connection connection : waiting) {
+      most = Math.max(most, connection.account().clientReceiveBytes());
+    }
+    long little = most / 2;
+    waiting.removeIf(each -> each.account().clientReceiveBytes() < little && each.feed());
     waiting.removeIf(Connection::feed);
   }
 

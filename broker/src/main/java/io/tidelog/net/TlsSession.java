@@ -21,6 +21,9 @@ final class TlsSession {
   /** Content type (1 byte), version (2) and length (2). */
   private static final int HEADER_BYTES = 5;
 
+  /** The JDK's packet size. It accepts records of twice that, with larger buffers. */
+  private static final int MAX_USUAL_RECORD_BYTES = 16_709;
+
   private static final int LENGTH_AT = 3;
   private static final byte HANDSHAKE_RECORD = 0x16;
 
@@ -43,6 +46,7 @@ final class TlsSession {
   private int queuedReplies;
   private boolean isEstablished;
   private boolean hasPlaintext;
+  private boolean hadOversizedRecord;
 
   TlsSession(SSLEngine engine, Peer peer) throws IOException {
     this.engine = engine;
@@ -54,6 +58,10 @@ final class TlsSession {
 
   boolean isEstablished() {
     return isEstablished;
+  }
+
+  boolean hadOversizedRecord() {
+    return hadOversizedRecord;
   }
 
   SSLSession session() {
@@ -181,6 +189,7 @@ final class TlsSession {
     int start = records.position();
     if (recordBytesLeft == 0) {
       recordBytesLeft = HEADER_BYTES + Short.toUnsignedInt(records.getShort(start + LENGTH_AT));
+      hadOversizedRecord |= recordBytesLeft > MAX_USUAL_RECORD_BYTES;
     }
     channel.readFrom(records.limit(Math.min(records.limit(), start + recordBytesLeft)));
     return start;

@@ -20,6 +20,12 @@ final class TlsTransport implements Transport {
 
   private static final int CHUNKS_PER_TURN = 16;
 
+  /** The most that an unfinished handshake holds, of which 50 KiB are Kafka's buffers. */
+  static final int HANDSHAKE_BYTES = 110 << 10;
+
+  /** Kafka's buffers grow by this much, for good, when a client announces an oversized record. */
+  private static final int OVERSIZED_BYTES = 50 << 10;
+
   private final SocketChannel socket;
   private final TlsBuffers buffers;
   private final Login login;
@@ -30,6 +36,9 @@ final class TlsTransport implements Transport {
   // Leftover records; each is null if there is none.
   private ByteBuffer unread;
   private ByteBuffer unsent;
+
+  /** The size of the records that a worker has or will get. */
+  private int handshakeBytes;
 
   private boolean isPaused;
   private boolean hasEnded;
@@ -86,6 +95,22 @@ final class TlsTransport implements Transport {
   @Override
   public boolean hasUnread() {
     return hasEnded || (!isPaused && (hasPlaintext() || isEnough(unread)));
+  }
+
+  @Override
+  public long heapBytes() {
+    long bytes = (long) handshakeBytes + heapOf(unread) + heapOf(unsent);
+    if (session == null) {
+      return bytes;
+    }
+    if (!login.hasLoggedIn()) {
+      return bytes + HANDSHAKE_BYTES;
+    }
+    return bytes + (session.hadOversizedRecord() ? OVERSIZED_BYTES : 0);
+  }
+
+  private static int heapOf(ByteBuffer records) {
+    return records == null || records.isDirect() ? 0 : records.capacity();
   }
 
   @Override
@@ -174,7 +199,9 @@ final class TlsTransport implements Transport {
               .formatted(guess == null ? "plaintext" : guess, login.protocol()));
     }
     isPaused = true;
+    handshakeBytes = records.capacity();
     login.runHandshake(
+        current == null,
         () -> stepOnWorker(current == null ? login.newTlsSession() : current, records),
         step -> resume(step, records));
   }
@@ -189,6 +216,7 @@ final class TlsTransport implements Transport {
 
   private void resume(HandshakeStep step, ByteBuffer records) throws IOException {
     isPaused = false;
+    handshakeBytes = 0;
     session = step.session();
     if (step.failure() instanceof EOFException) {
       hasEnded = true;

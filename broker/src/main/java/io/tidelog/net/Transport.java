@@ -19,6 +19,11 @@ interface Transport extends ReadableByteChannel {
     return false;
   }
 
+  /** The heap that it holds beyond that of an idle, logged-in connection. */
+  default long heapBytes() {
+    return 0;
+  }
+
   /** Whether it reads nothing now, because a worker thread is using it. */
   default boolean isPaused() {
     return false;

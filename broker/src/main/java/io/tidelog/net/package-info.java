@@ -6,8 +6,8 @@
  *
  * <p>Start reading at: {@link io.tidelog.net.Server}, then {@link io.tidelog.net.Connection}.
  *
- * <p>Uses: protocol, Kafka's {@code ApiMessage}, {@code ApiKeys} and {@code SslTransportLayer},
- * slf4j.
+ * <p>Uses: limit, protocol, Kafka's {@code ApiMessage}, {@code ApiKeys} and {@code
+ * SslTransportLayer}, slf4j.
  *
  * <p>Threads: each loop is one thread that owns its selector, connections and timers. It never
  * hands a request to another thread, and a connection stays on one loop. Any thread may respond or
@@ -35,6 +35,12 @@
  * A connection reads and starts requests for a millisecond per round at most. Handlers pass work
  * that can take longer to the {@link io.tidelog.protocol.Workers}. Between rounds a loop may pause
  * briefly to collect pipelined requests; see {@code Coalescing}.
+ *
+ * <h2>Accounts</h2>
+ *
+ * Before each request and after each turn, a connection reports what it holds to its {@link
+ * io.tidelog.net.Account}. The node's {@link io.tidelog.net.ConnectionBudget} may then close it or
+ * others. Whatever a connection keeps between turns must be part of that report.
  *
  * <h2>Backpressure</h2>
  *

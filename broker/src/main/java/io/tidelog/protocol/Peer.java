@@ -1,7 +1,6 @@
 package io.tidelog.protocol;
 
 import java.net.InetSocketAddress;
-import org.apache.kafka.common.network.ClientInformation;
 import org.apache.kafka.common.security.auth.KafkaPrincipal;
 import org.apache.kafka.common.security.auth.SecurityProtocol;
 
@@ -16,7 +15,7 @@ public final class Peer {
   private final String listenerName;
   private volatile SecurityProtocol securityProtocol = SecurityProtocol.PLAINTEXT;
   private volatile KafkaPrincipal principal = KafkaPrincipal.ANONYMOUS;
-  private volatile ClientInformation software;
+  private volatile boolean knowsApiVersions;
 
   /**
    * @param connectionId unique in this process while the connection lives
@@ -66,19 +65,13 @@ public final class Peer {
     this.principal = principal;
   }
 
-  /** Name and version of the client's software, once an ApiVersions request has reported them. */
-  public ClientInformation software() {
-    ClientInformation reported = software;
-    return reported == null ? ClientInformation.EMPTY : reported;
-  }
-
   /** Whether an ApiVersions request has succeeded. */
   public boolean knowsApiVersions() {
-    return software != null;
+    return knowsApiVersions;
   }
 
-  public void setSoftware(ClientInformation software) {
-    this.software = software;
+  public void setKnowsApiVersions() {
+    knowsApiVersions = true;
   }
 
   /** The client's address and port, as log lines show it. */

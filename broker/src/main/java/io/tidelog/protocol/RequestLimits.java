@@ -6,6 +6,6 @@ import io.tidelog.limit.Limit;
  * What decoded requests may take of the heap.
  *
  * @param elements the array elements and tagged fields of one request
- * @param memoryBytes the estimated heap of one request, and of all large requests in progress
+ * @param memoryBytes the estimated heap of one request
  */
 public record RequestLimits(Limit elements, Limit memoryBytes) {}

@@ -61,6 +61,17 @@ public final class ResponseEncoder {
     return frame.flip();
   }
 
+  /** The encoded size of a body without its records; 0 if it cannot be written. */
+  public static int fieldBytes(Request request, ApiMessage body) {
+    MessageSizeAccumulator size = new MessageSizeAccumulator();
+    try {
+      body.addSize(size, new ObjectSerializationCache(), request.version());
+    } catch (RuntimeException unwritable) {
+      return 0; // Encoding reports it.
+    }
+    return size.sizeExcludingZeroCopy();
+  }
+
   /** Releases the file slices of a response that will not be sent. */
   public static void discard(ApiMessage body) {
     if (body instanceof FetchResponseData fetch) {

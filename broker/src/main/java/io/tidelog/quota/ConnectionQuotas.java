@@ -6,50 +6,78 @@ import io.tidelog.config.ConnectionLimits;
 import io.tidelog.config.Limits;
 import io.tidelog.config.Printable;
 import io.tidelog.config.ServerSettings;
+import io.tidelog.net.Account;
+import io.tidelog.net.ConnectionBudget;
 import io.tidelog.net.ConnectionGate;
 import io.tidelog.protocol.Peer;
 import io.tidelog.protocol.PeerFaults;
+import io.tidelog.replica.MetadataCache;
+import io.tidelog.replica.TopicsListener;
 import java.net.InetAddress;
 import java.net.UnknownHostException;
 import java.time.InstantSource;
 import java.util.HashMap;
+import java.util.HashSet;
 import java.util.List;
 import java.util.Map;
+import java.util.Set;
 import java.util.concurrent.CopyOnWriteArrayList;
+import java.util.function.Predicate;
 import org.apache.kafka.common.quota.ClientQuotaEntity;
 import org.apache.kafka.image.ClientQuotaImage;
 import org.apache.kafka.image.ClientQuotasImage;
+import org.apache.kafka.image.MetadataDelta;
+import org.apache.kafka.image.MetadataImage;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Limits the number and rate of connections for the broker, each listener and each address. It
- * counts connections even without a limit, because one may be set while they are open. One lock
- * guards all state.
+ * The gate of every listener of a node. It applies the settings for the number and rate of
+ * connections, and opens their accounts in the node's {@link ConnectionBudget}. It counts
+ * connections even without a limit, because one may be set while they are open. One lock guards all
+ * state.
  */
-final class ConnectionQuotas {
+public final class ConnectionQuotas {
   private static final Logger LOG = LoggerFactory.getLogger(ConnectionQuotas.class);
   private static final String ADDRESS_RATE = "connection_creation_rate";
 
+  /** The settings count the connections of each kind separately. All kinds share the budget. */
+  public enum Kind {
+    BROKER,
+    CONTROLLER,
+    /** Only the limits for addresses apply, so that a health check never waits for a slot. */
+    HTTP
+  }
+
+  private record Source(Kind kind, InetAddress address) {}
+
   private final ServerSettings settings;
   private final Limits budgets;
+  private final ConnectionBudget budget;
   private final InstantSource clock;
   private final String interBrokerListener;
   private final List<Gate> gates = new CopyOnWriteArrayList<>();
-  private final Map<InetAddress, Integer> openByAddress = new HashMap<>();
-  private int open;
+  private final Map<Source, Integer> openBySource = new HashMap<>();
+  private final int[] openByKind = new int[Kind.values().length];
   private volatile ConnectionLimits limits = new ConnectionLimits(Map.of());
   private Map<InetAddress, Integer> maxByAddress = Map.of();
 
   /** The key null is the default address. */
   private Map<InetAddress, Double> rateByAddress = new HashMap<>();
 
-  /** Keyed by an address, a gate, or this for the broker. Null until a rate applies. */
+  /** Keyed by a source, a gate or a kind. Null until a rate applies. */
   private TokenBuckets<Object> buckets;
 
   private PeerFaults rejections;
 
-  ConnectionQuotas(ServerSettings settings, Limits budgets, InstantSource clock) {
+  /** Applies the static settings until {@link #follow} is called. */
+  public ConnectionQuotas(ServerSettings settings, Limits budgets, InstantSource clock) {
+    this.budget =
+        new ConnectionBudget(
+            budgets.connections(),
+            budgets.connectionMemoryBytes(),
+            budgets.loginMemoryBytes(),
+            budgets.reportingClock());
     this.budgets = budgets;
     this.settings = settings;
     this.clock = clock;
@@ -58,12 +86,36 @@ final class ConnectionQuotas {
         given.getOrDefault(
             "inter.broker.listener.name",
             given.getOrDefault("security.inter.broker.protocol", "PLAINTEXT"));
+    updateLimits(given);
   }
 
-  synchronized ConnectionGate addListener(String name) {
-    Gate gate = new Gate(name);
+  /** The gate of one listener. */
+  public synchronized ConnectionGate gate(String listenerName, Kind kind) {
+    Gate gate = new Gate(listenerName, kind);
     gates.add(gate);
     return gate;
+  }
+
+  /** Takes the dynamic configs and the quotas of addresses from the node's metadata. */
+  public void follow(MetadataCache cache) {
+    updateLimits(cache, cache.image());
+    updateAddressRates(cache.image().clientQuotas());
+    cache.addListener(
+        new TopicsListener() {
+          @Override
+          public void changed(MetadataDelta delta, MetadataImage image) {
+            if (delta.configsDelta() != null) {
+              updateLimits(cache, image);
+            }
+            if (delta.clientQuotasDelta() != null) {
+              updateAddressRates(image.clientQuotas());
+            }
+          }
+        });
+  }
+
+  private void updateLimits(MetadataCache cache, MetadataImage image) {
+    updateLimits(cache.configs().serverValues(cache.configs().altered(image.configs())));
   }
 
   /**
@@ -131,73 +183,111 @@ final class ConnectionQuotas {
     }
   }
 
-  private synchronized boolean hasSlot(Gate gate) {
-    return open < budget(gate) && isWithinSettings(gate);
+  /** At max.connections new connections wait, as in Kafka, unless a login has stalled. */
+  private boolean hasSlot(Gate gate) {
+    return budget.canOpen() && (isWithinSettings(gate) || budget.hasStalledLogin(rivalsOf(gate)));
   }
 
-  private boolean isWithinSettings(Gate gate) {
-    return gate.open < limits.max(gate.name) && (isExempt(gate) || open < limits.max());
+  private synchronized boolean isWithinSettings(Gate gate) {
+    return gate.kind == Kind.HTTP
+        || (gate.open < limits.max(gate.name)
+            && (isExempt(gate) || openByKind[gate.kind.ordinal()] < limits.max()));
   }
 
-  /** What the file descriptors allow, and the heap unless max.connections is set. */
-  private int budget(Gate gate) {
-    return limits.max(gate.name) == UNLIMITED
-        ? budgets.connectionsWith(UNLIMITED)
-        : budgets.connectionDescriptors();
-  }
-
-  private synchronized void reportFull(Gate gate) {
-    String reason;
-    if (!isWithinSettings(gate)) {
-      reason =
-          "Reached max.connections (%d).".formatted(Math.min(limits.max(), limits.max(gate.name)));
-    } else if (budget(gate) < budgets.connectionDescriptors()) {
-      reason =
-          "Reached the %d connections that the heap allows. Raise the heap, or set max.connections."
-              .formatted(budget(gate));
-    } else {
-      reason =
-          "Reached the %d connections that the file descriptors allow. Raise ulimit -n, or lower tidelog.max.open.segments."
-              .formatted(budget(gate));
+  /** The connections that count against the limit which this gate has reached. */
+  private synchronized Predicate<Peer> rivalsOf(Gate gate) {
+    Set<String> names = new HashSet<>();
+    for (Gate other : gate.open < limits.max(gate.name) ? gates : List.of(gate)) {
+      if (other.kind == gate.kind) {
+        names.add(other.name);
+      }
     }
-    budgets.connections().report(reason + " New connections wait until one closes.");
+    return peer -> names.contains(peer.listenerName());
+  }
+
+  private String reachedSetting(Gate gate) {
+    return "Reached max.connections (%d).".formatted(Math.min(limits.max(), limits.max(gate.name)));
+  }
+
+  /** What the file descriptors allow, and the heap unless max.connections asks for more. */
+  private int capacity() {
+    return budgets.connectionCapacity(limits.largestMax());
+  }
+
+  private String reachedCapacity() {
+    return capacity() < budgets.connectionDescriptors()
+        ? "Reached the %d connections that the heap allows. Raise the heap, or set max.connections."
+            .formatted(capacity())
+        : "Reached the %d connections that the file descriptors allow. Raise ulimit -n, or lower tidelog.max.open.segments."
+            .formatted(capacity());
+  }
+
+  private void reportFull(Gate gate) {
+    if (!isWithinSettings(gate)) {
+      budgets
+          .connections()
+          .report(reachedSetting(gate) + " New connections wait until one closes.");
+    }
   }
 
   /** Rejected connections may take a quarter of the descriptors that open ones leave. */
-  private synchronized int maxDelayedRejections() {
-    return Math.min(1_000, (budgets.connectionDescriptors() - open) / (4 * gates.size()));
+  private int maxDelayedRejections() {
+    long free = budgets.connectionDescriptors() - budgets.connections().used();
+    return (int) Math.min(1_000, free / (4L * Math.max(1, gates.size())));
   }
 
   /** As in Kafka, clients of other listeners cannot lock out the inter-broker listener. */
   private boolean isExempt(Gate gate) {
-    return gates.size() > 1 && gate.name.equalsIgnoreCase(interBrokerListener);
+    return gate.name.equalsIgnoreCase(interBrokerListener)
+        && gates.stream().filter(other -> other.kind == gate.kind).count() > 1;
   }
 
-  private synchronized ConnectionGate.Verdict admit(Gate gate, Peer peer) {
-    InetAddress address = peer.remote().getAddress();
-    int count = openByAddress.getOrDefault(address, 0);
-    int max = maxByAddress.getOrDefault(address, limits.maxPerAddress());
-    if (count >= max) {
-      logRejection(peer, "max.connections.per.ip", max);
-      return new ConnectionGate.Verdict(false, 0);
+  /** It holds no lock while the budget closes connections. */
+  private ConnectionGate.Verdict admit(Gate gate, Peer peer) {
+    Source source = new Source(gate.kind, peer.remote().getAddress());
+    ConnectionGate.Verdict rejection = checkAddress(source, peer);
+    if (rejection != null) {
+      return rejection;
     }
-    Double rate = rateByAddress.getOrDefault(address, rateByAddress.get(null));
+    if (!isWithinSettings(gate)) {
+      budget.evictStalledLogin(rivalsOf(gate), reachedSetting(gate));
+    }
+    int pauseMs = opened(gate);
+    Account account =
+        budget.open(peer, capacity(), this::reachedCapacity, () -> closed(gate, source));
+    return new ConnectionGate.Verdict(account, pauseMs);
+  }
+
+  /** Null if the address may open another connection. */
+  private synchronized ConnectionGate.Verdict checkAddress(Source source, Peer peer) {
+    int max = maxByAddress.getOrDefault(source.address(), limits.maxPerAddress());
+    if (openBySource.getOrDefault(source, 0) >= max) {
+      logRejection(peer, "max.connections.per.ip", max);
+      return new ConnectionGate.Verdict(null, 0);
+    }
+    Double rate = rateByAddress.getOrDefault(source.address(), rateByAddress.get(null));
     if (rate != null) {
-      TokenBucket bucket = bucket(address, rate);
+      TokenBucket bucket = bucket(source, rate);
       int waitMs = bucket.delayMs(1);
       if (waitMs > 0) {
         logRejection(peer, ADDRESS_RATE, rate.intValue());
-        return new ConnectionGate.Verdict(false, waitMs);
+        return new ConnectionGate.Verdict(null, waitMs);
       }
       bucket.take(1);
     }
-    openByAddress.put(address, count + 1);
-    open++;
+    openBySource.merge(source, 1, Integer::sum);
+    return null;
+  }
+
+  /** Counts a connection, and returns how long its listener pauses. */
+  private synchronized int opened(Gate gate) {
+    openByKind[gate.kind.ordinal()]++;
     gate.open++;
-    budgets.connections().add(1);
-    int brokerPauseMs = isExempt(gate) ? 0 : recordConnection(this, limits.rate());
-    return new ConnectionGate.Verdict(
-        true, Math.max(brokerPauseMs, recordConnection(gate, limits.rate(gate.name))));
+    if (gate.kind == Kind.HTTP) {
+      return 0;
+    }
+    int brokerPauseMs = isExempt(gate) ? 0 : recordConnection(gate.kind, limits.rate());
+    return Math.max(brokerPauseMs, recordConnection(gate, limits.rate(gate.name)));
   }
 
   private int recordConnection(Object key, int rate) {
@@ -227,26 +317,23 @@ final class ConnectionQuotas {
                 .formatted(peer, limit, value));
   }
 
-  private void closed(Gate gate, Peer peer) {
-    InetAddress address = peer.remote().getAddress();
+  private void closed(Gate gate, Source source) {
     synchronized (this) {
-      int count = openByAddress.remove(address);
-      if (count > 1) {
-        openByAddress.put(address, count - 1);
-      }
-      open--;
+      openBySource.computeIfPresent(source, (same, count) -> count > 1 ? count - 1 : null);
+      openByKind[gate.kind.ordinal()]--;
       gate.open--;
-      budgets.connections().add(-1);
     }
     slotFreed();
   }
 
   private final class Gate implements ConnectionGate {
     private final String name;
+    private final Kind kind;
     private int open;
     private volatile Runnable slotFreed;
 
-    Gate(String name) {
+    Gate(String name, Kind kind) {
+      this.kind = kind;
       this.name = name;
     }
 
@@ -276,8 +363,8 @@ final class ConnectionQuotas {
     }
 
     @Override
-    public void closed(Peer peer) {
-      ConnectionQuotas.this.closed(this, peer);
+    public void close() {
+      gates.remove(this);
     }
   }
 }

@@ -1,6 +1,5 @@
 package io.tidelog.quota;
 
-import io.tidelog.net.ConnectionGate;
 import io.tidelog.protocol.Dispatcher;
 import io.tidelog.protocol.Request;
 import io.tidelog.protocol.RequestLimits;
@@ -22,7 +21,6 @@ public final class Quotas implements Dispatcher, TopicsListener {
   private final MetadataCache cache;
   private final InstantSource clock;
   private final Dispatcher next;
-  private final ConnectionQuotas connections;
 
   /** Null while no quota is set. */
   private volatile ClientQuotas clients;
@@ -31,7 +29,6 @@ public final class Quotas implements Dispatcher, TopicsListener {
     this.cache = cache;
     this.clock = clock;
     this.next = next;
-    this.connections = new ConnectionQuotas(cache.settings(), cache.limits(), clock);
   }
 
   /**
@@ -40,15 +37,9 @@ public final class Quotas implements Dispatcher, TopicsListener {
    */
   public static Quotas over(MetadataCache cache, InstantSource clock, Dispatcher next) {
     Quotas quotas = new Quotas(cache, clock, next);
-    quotas.updateLimits(cache.image());
     quotas.updateQuotas(cache.image().clientQuotas());
     cache.addListener(quotas);
     return quotas;
-  }
-
-  /** The connection limits of a listener. Call it once for each. */
-  public ConnectionGate gate(String listenerName) {
-    return connections.addListener(listenerName);
   }
 
   @Override
@@ -63,22 +54,6 @@ public final class Quotas implements Dispatcher, TopicsListener {
 
   @Override
   public void dispatch(Request request, Responder responder) {
-    // A Produce keeps its receive buffer, so the receive memory limits those in progress.
-    if (request.heapBytes() < LargeRequest.LEAST_BYTES || request.apiKey() == ApiKeys.PRODUCE) {
-      meter(request, responder);
-      return;
-    }
-    Responder counted = LargeRequest.admit(request, responder, cache.limits().requestMemoryBytes());
-    if (counted != null) {
-      try {
-        meter(request, counted);
-      } catch (RuntimeException | Error e) {
-        counted.fail(e);
-      }
-    }
-  }
-
-  private void meter(Request request, Responder responder) {
     meter(request, responder, next);
   }
 
@@ -105,21 +80,12 @@ public final class Quotas implements Dispatcher, TopicsListener {
 
   @Override
   public void changed(MetadataDelta delta, MetadataImage image) {
-    if (delta.configsDelta() != null) {
-      updateLimits(image);
-    }
     if (delta.clientQuotasDelta() != null) {
       updateQuotas(image.clientQuotas());
     }
   }
 
-  private void updateLimits(MetadataImage image) {
-    connections.updateLimits(
-        cache.configs().serverValues(cache.configs().altered(image.configs())));
-  }
-
   private void updateQuotas(ClientQuotasImage image) {
-    connections.updateAddressRates(image);
     if (image.isEmpty()) {
       clients = null;
       return;

@@ -1,5 +1,6 @@
 package io.tidelog.broker;
 
+import static io.tidelog.net.Await.await;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.tidelog.replica.Topic;
@@ -10,10 +11,7 @@ import java.util.Map;
 import java.util.Random;
 import java.util.Set;
 import java.util.concurrent.FutureTask;
-import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicInteger;
-import java.util.concurrent.locks.LockSupport;
-import java.util.function.BooleanSupplier;
 import org.apache.kafka.common.compress.Compression;
 import org.apache.kafka.common.protocol.Errors;
 import org.apache.kafka.common.record.internal.MemoryRecords;
@@ -44,14 +42,6 @@ class DeferredAppendOrderTest extends WithHeldWork {
 
   private List<String> values(Topic topic) throws IOException {
     return Batches.values(connect().fetch(topic, 0, 0));
-  }
-
-  private static void await(BooleanSupplier condition) {
-    long endNanos = System.nanoTime() + TimeUnit.SECONDS.toNanos(20);
-    while (!condition.getAsBoolean()) {
-      assertThat(System.nanoTime() - endNanos).as("the time left to wait").isNegative();
-      LockSupport.parkNanos(100_000);
-    }
   }
 
   @Test

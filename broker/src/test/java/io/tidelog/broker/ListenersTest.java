@@ -5,6 +5,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import io.tidelog.net.RawClient;
 import io.tidelog.net.SaslRequests;
+import io.tidelog.quota.ConnectionQuotas;
 import io.tidelog.testkit.CapturedLog;
 import io.tidelog.testkit.ChildJvm;
 import io.tidelog.testkit.security.TestAuthority;
@@ -51,7 +52,12 @@ class ListenersTest {
                 "SCRAM-SHA-512"));
     try (CapturedLog log = CapturedLog.start();
         Listeners listeners =
-            new Listeners(settings, settings.listeners(), InstantSource.system())) {
+            new Listeners(
+                settings,
+                settings.listeners(),
+                null,
+                ConnectionQuotas.Kind.BROKER,
+                InstantSource.system())) {
       listeners.secure(settings.net(settings.listeners().get(0)));
 
       assertThat(log.linesWith("without authentication")).hasSize(warnings);

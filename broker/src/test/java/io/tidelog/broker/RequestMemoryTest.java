@@ -1,7 +1,7 @@
 package io.tidelog.broker;
 
+import static io.tidelog.net.Await.await;
 import static org.assertj.core.api.Assertions.assertThat;
-import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import io.tidelog.limit.Limit;
 import io.tidelog.replica.Topic;
@@ -36,14 +36,14 @@ class RequestMemoryTest extends WithHeldWork {
   @Override
   BrokerSettings settings() {
     return super.settings()
-        .with("tidelog.max.request.memory.bytes", "100000")
+        .with("tidelog.max.connection.memory.bytes", "100000")
         .with("offsets.topic.num.partitions", "1");
   }
 
   @Test
   void a_fetch_beyond_half_of_the_memory_is_served_without_waiting() throws IOException {
     Topic topic = broker.create("wide", PARTITIONS, Map.of());
-    Limit memory = broker.topics().limits().requestMemoryBytes();
+    Limit memory = broker.topics().limits().connectionMemoryBytes();
     DataClient first = connect().waiting(600_000, 1);
     first.wire().send(fetchAll(first, topic));
     requireBystanderIsServed();
@@ -53,25 +53,13 @@ class RequestMemoryTest extends WithHeldWork {
     DataClient second = connect().waiting(600_000, 1);
     second.wire().send(fetchAll(second, topic));
     assertThat(fetched(second)).allMatch(part -> Batches.values(part).isEmpty());
-    assertThat(memory.used()).isEqualTo(oneFetch);
+    await(() -> memory.used() == oneFetch);
 
     client.produce(topic, 0, Batches.of("value"));
     assertThat(Batches.values(fetched(first).get(0))).containsExactly("value");
     second.wire().send(fetchAll(second, topic));
     assertThat(Batches.values(fetched(second).get(0))).containsExactly("value");
-    assertThat(memory.used()).isZero();
-  }
-
-  @Test
-  void a_large_request_that_does_not_fit_beside_the_others_loses_its_connection()
-      throws IOException {
-    Topic topic = broker.create("wide", PARTITIONS, Map.of());
-    broker.topics().limits().requestMemoryBytes().add(90_000);
-
-    client.wire().send(fetchAll(client, topic));
-
-    assertThatThrownBy(() -> fetched(client)).isInstanceOf(IOException.class);
-    requireBystanderIsServed();
+    await(() -> memory.used() == 0);
   }
 
   private static FetchRequest fetchAll(DataClient from, Topic topic) {

@@ -16,6 +16,7 @@ import io.tidelog.net.NetEvents;
 import io.tidelog.net.NetSettings;
 import io.tidelog.net.RawClient;
 import io.tidelog.net.Server;
+import io.tidelog.net.TestGates;
 import io.tidelog.protocol.Frames;
 import io.tidelog.protocol.RequestHandler;
 import io.tidelog.protocol.Workers;
@@ -165,7 +166,8 @@ final class ScriptedCluster implements AutoCloseable {
             NetSettings.listeningOn(loopback).withLoops(2),
             new RequestDispatcher(facts, List.of(handlers)),
             NetEvents.NONE,
-            System::nanoTime);
+            System::nanoTime,
+            TestGates.open());
     parts.add(server::close);
     parts.add(fetch);
   }

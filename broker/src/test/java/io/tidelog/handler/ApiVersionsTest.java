@@ -66,13 +66,6 @@ class ApiVersionsTest {
   }
 
   @Test
-  void a_client_that_names_itself_well_is_known_from_then_on() throws Exception {
-    ask((short) 3, client("my-client.v2", "3.1-rc"));
-    assertThat(Frames.PEER.software().softwareName()).isEqualTo("my-client.v2");
-    assertThat(Frames.PEER.software().softwareVersion()).isEqualTo("3.1-rc");
-  }
-
-  @Test
   void a_client_that_looks_for_another_broker_is_told_to_start_again() throws Exception {
     assertThat(ask(LATEST, lookingFor("cluster", 1)).errorCode()).isZero();
     assertThat(ask(LATEST, lookingFor("cluster", 2)).errorCode())

@@ -11,6 +11,7 @@ import io.tidelog.net.NetEvents;
 import io.tidelog.net.NetSettings;
 import io.tidelog.net.RawClient;
 import io.tidelog.net.Server;
+import io.tidelog.net.TestGates;
 import io.tidelog.protocol.Dispatcher;
 import io.tidelog.protocol.Frames;
 import io.tidelog.replica.Topic;
@@ -65,7 +66,8 @@ final class TopicServer implements AutoCloseable {
             NetSettings.listeningOn(loopback).withLoops(1),
             dispatcher,
             NetEvents.NONE,
-            System::nanoTime));
+            System::nanoTime,
+            TestGates.open()));
   }
 
   TestTopics topics() {

@@ -151,8 +151,8 @@ class FrameReaderTest {
   @Test
   void a_spent_pool_stops_reading_and_nothing_that_came_is_lost() throws Exception {
     BufferPool small = new BufferPool(64 << 10);
-    ByteBuffer rest = small.acquire(56 << 10);
-    ByteBuffer lastButOne = small.acquire(4 << 10);
+    ByteBuffer rest = small.acquire(56 << 10, 0);
+    ByteBuffer lastButOne = small.acquire(4 << 10, 0);
     FrameReader first = new FrameReader(small, MAX_FRAME_BYTES);
     FrameReader second = new FrameReader(small, MAX_FRAME_BYTES);
     byte[] frame = new byte[20_000];

@@ -22,7 +22,6 @@ import java.net.InetSocketAddress;
 import java.nio.ByteBuffer;
 import java.security.Provider;
 import java.security.Security;
-import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
 import java.util.concurrent.Semaphore;
@@ -147,50 +146,6 @@ class LoginGuardsTest {
   }
 
   @Test
-  void too_many_unfinished_logins_close_the_oldest_and_no_finished_one() throws Exception {
-    List<RawClient> idle = new ArrayList<>();
-    try (SecureServer server =
-            new SecureServer(SASL_PLAINTEXT, Map.of("tidelog.login.timeout.ms", "600000"));
-        CapturedLog log = CapturedLog.start();
-        RawClient finished = server.connect();
-        RawClient oldest = server.connect()) {
-      assertThat(begin(finished, "PLAIN", plainToken("bob", "bob-secret")).error())
-          .isEqualTo(Errors.NONE);
-      assertThat(apiVersions(oldest)).isEqualTo(Errors.NONE);
-      while (idle.size() < PendingLogins.MAX_LOGINS) {
-        idle.add(server.connect());
-        assertThat(apiVersions(idle.get(idle.size() - 1))).isEqualTo(Errors.NONE);
-      }
-
-      assertThat(oldest.isClosedByBroker()).isTrue();
-      assertThat(log.linesWith("unfinished logins")).hasSize(1);
-      assertThat(TestServer.echoed(finished.call(ask("topic")))).isEqualTo("User:bob");
-      assertThat(begin(idle.get(0), "PLAIN", plainToken("bob", "bob-secret")).error())
-          .isEqualTo(Errors.NONE);
-    } finally {
-      for (RawClient client : idle) {
-        client.close();
-      }
-    }
-  }
-
-  @Test
-  void too_many_bytes_in_unfinished_logins_close_the_largest() {
-    PendingLogins logins = new PendingLogins();
-    List<String> evicted = new ArrayList<>();
-    PendingLogins.Pending small = reason -> evicted.add("small");
-    PendingLogins.Pending large = reason -> evicted.add("large");
-    logins.add(small);
-    logins.add(large);
-    logins.received(large, (int) PendingLogins.MAX_BYTES);
-    assertThat(evicted).isEmpty();
-
-    logins.received(small, 1);
-
-    assertThat(evicted).containsExactly("large");
-  }
-
-  @Test
   void a_huge_scram_nonce_fails_the_login() throws Exception {
     try (SecureServer server =
             new SecureServer(SASL_PLAINTEXT, Map.of("sasl.enabled.mechanisms", "SCRAM-SHA-512"));
@@ -289,7 +244,7 @@ class LoginGuardsTest {
       assertThat(log.linesAbout(client.localPort()))
           .singleElement()
           .asString()
-          .contains("GSS?API", "expects PLAIN");
+          .contains("GSS\\u000aAPI", "expects PLAIN");
     }
   }
 

@@ -28,13 +28,14 @@ class ReceiveMemoryTest {
     List<RawClient> holders = new ArrayList<>();
     try (TestServer server = start();
         RawClient waiting = server.connect()) {
-      for (int i = 0; i < 17; i++) {
+      // One client gets two thirds of the memory.
+      for (int i = 0; i < 12; i++) {
         RawClient holder = server.connect();
         holders.add(holder);
         holder.sendBytes(firstHalf(holder.frame(TestServer.ask("holder" + i))));
       }
       assertThat(server.events().awaitMemorySpent()).isTrue();
-      server.awaitReceiveMemory(MEMORY_BYTES);
+      server.awaitReceiveMemory(11 * BufferPool.SMALLEST_BYTES);
       waiting.send(TestServer.ask("waiting"));
 
       holders.get(0).close();
@@ -86,7 +87,8 @@ class ReceiveMemoryTest {
     try (TestServer server = start();
         CapturedLog log = CapturedLog.start();
         RawClient waiting = server.connect()) {
-      for (int i = 0; i < 17; i++) {
+      // One client gets two thirds of the memory.
+      for (int i = 0; i < 12; i++) {
         RawClient holder = server.connect();
         holders.add(holder);
         holder.sendBytes(firstHalf(holder.frame(TestServer.ask("holder"))));

@@ -79,8 +79,13 @@ public final class ScriptedConnection implements AutoCloseable {
             Service.of(dispatcher, settings, new Reads()),
             1,
             () -> TimeUnit.MILLISECONDS.toNanos(nowMs));
-    loops.start(closed -> {});
-    onLoop(() -> connection = new Connection(loops.first(), channel, key, peer));
+    loops.start();
+    Account account = TestGates.open().admit(peer).account();
+    onLoop(
+        () -> {
+          connection = new Connection(loops.first(), channel, key, account);
+          connection.start();
+        });
   }
 
   public long nowMs() {
@@ -168,11 +173,10 @@ public final class ScriptedConnection implements AutoCloseable {
       ListenerSecurity listener,
       UnaryOperator<Authenticator> observer,
       Executor loginWorkers,
-      PendingLogins pendingLogins,
       RejectedLogins rejectedLogins)
       implements ListenerSecurity {
     Security(ListenerSecurity listener, UnaryOperator<Authenticator> observer, Executor workers) {
-      this(listener, observer, workers, new PendingLogins(), new RejectedLogins());
+      this(listener, observer, workers, new RejectedLogins());
     }
 
     @Override

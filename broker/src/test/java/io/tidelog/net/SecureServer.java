@@ -60,16 +60,30 @@ final class SecureServer implements Closeable {
         Authentication.open(Map.of(LISTENER, protocol), settings, InstantSource.system());
     // A fixed send buffer, so that little data fills the socket.
     SocketTuning sockets = new SocketTuning(50, 64 << 10, SocketTuning.SYSTEM_DEFAULT);
+    long receiveMemoryBytes =
+        Long.parseLong(more.getOrDefault("queued.max.request.bytes", "67108864"));
     ListenerSecurity security = authentication.of(LISTENER);
     server =
         TestServer.start(
             handlers,
-            net -> new NetSettings(net.listen(), LISTENER, 1, net.limits(), sockets, security));
+            net ->
+                new NetSettings(
+                    net.listen(),
+                    LISTENER,
+                    1,
+                    net.limits().withReceiveMemoryBytes(receiveMemoryBytes),
+                    sockets,
+                    security),
+            more);
   }
 
   /** Connects, with TLS if the listener has it. */
   RawClient connect() throws IOException, GeneralSecurityException {
-    RawClient client = server.connect();
+    return connect(0);
+  }
+
+  RawClient connect(int receiveBufferBytes) throws IOException, GeneralSecurityException {
+    RawClient client = server.connect(receiveBufferBytes);
     return protocol.name.endsWith("SSL") ? client.startTls(AUTHORITY.clientContext(null)) : client;
   }
 

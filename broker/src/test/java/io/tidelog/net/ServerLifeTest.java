@@ -186,8 +186,7 @@ class ServerLifeTest {
 
   @Test
   void connections_beyond_the_limit_wait_until_one_closes() throws Exception {
-    try (TestServer server =
-            TestServer.start(ECHO, TestServer.limits(old -> old.withMaxConnections(2)));
+    try (TestServer server = TestServer.start(ECHO, same -> same, Map.of("max.connections", "2"));
         CapturedLog log = CapturedLog.start()) {
       RawClient first = server.connect();
       RawClient second = server.connect();
@@ -281,7 +280,13 @@ class ServerLifeTest {
 
   private static void listenOn(InetSocketAddress address) throws IOException {
     Dispatcher apis = new RequestDispatcher(TestServer.FACTS, List.of());
-    Server.start(NetSettings.listeningOn(address), apis, NetEvents.NONE, System::nanoTime).close();
+    Server.start(
+            NetSettings.listeningOn(address),
+            apis,
+            NetEvents.NONE,
+            System::nanoTime,
+            TestGates.open())
+        .close();
   }
 
   private static long loopThreads() {

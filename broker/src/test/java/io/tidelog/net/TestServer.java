@@ -2,6 +2,7 @@ package io.tidelog.net;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import io.tidelog.config.Limits;
 import io.tidelog.handler.RequestDispatcher;
 import io.tidelog.protocol.BrokerFacts;
 import io.tidelog.protocol.Dispatcher;
@@ -18,6 +19,7 @@ import java.util.Map;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.atomic.AtomicLong;
 import java.util.concurrent.locks.LockSupport;
+import java.util.function.LongSupplier;
 import java.util.function.UnaryOperator;
 import org.apache.kafka.common.message.DescribeClusterRequestData;
 import org.apache.kafka.common.message.DescribeClusterResponseData;
@@ -66,6 +68,7 @@ final class TestServer implements Closeable {
   private final CountingEvents events = new CountingEvents();
   private final AtomicLong aheadNanos = new AtomicLong();
   private Server server;
+  private Limits budgets;
   private volatile EventLoop anyLoop;
 
   private TestServer() {}
@@ -77,14 +80,24 @@ final class TestServer implements Closeable {
 
   static TestServer start(Map<ApiKeys, RequestHandler> handlers, UnaryOperator<NetSettings> change)
       throws IOException {
+    return start(handlers, change, Map.of());
+  }
+
+  /** A server whose gate has these broker settings. */
+  static TestServer start(
+      Map<ApiKeys, RequestHandler> handlers,
+      UnaryOperator<NetSettings> change,
+      Map<String, String> gate)
+      throws IOException {
     TestServer test = new TestServer();
     Dispatcher dispatcher =
         new RequestDispatcher(
             FACTS, List.of(Map.of(ApiKeys.DESCRIBE_CLUSTER, test::noteLoop), handlers));
     NetSettings settings = change.apply(NetSettings.listeningOn(LOOPBACK).withLoops(1));
+    LongSupplier clock = () -> System.nanoTime() + test.aheadNanos.get();
+    test.budgets = TestGates.limits(gate, clock);
     test.server =
-        Server.start(
-            settings, dispatcher, test.events, () -> System.nanoTime() + test.aheadNanos.get());
+        Server.start(settings, dispatcher, test.events, clock, TestGates.of(gate, test.budgets));
     return test;
   }
 
@@ -127,6 +140,10 @@ final class TestServer implements Closeable {
 
   Server server() {
     return server;
+  }
+
+  Limits budgets() {
+    return budgets;
   }
 
   CountingEvents events() {

@@ -81,7 +81,7 @@ class TurnTest {
           responder.complete(new MetadataResponseData());
         };
     // The first pause then lasts a minute.
-    NetLimits limits = new NetLimits(1 << 20, 1 << 20, 10, 600_000, 2_000, 2_000_000_000);
+    NetLimits limits = new NetLimits(1 << 20, 1 << 20, 600_000, 2_000, 2_000_000_000);
     MetadataRequest request = MetadataRequest.Builder.allTopics().build();
     try (Server server = start(handler, limits);
         RawClient client = RawClient.connect(server.address())) {
@@ -120,6 +120,7 @@ class TurnTest {
         NetSettings.listeningOn(loopback).withLoops(1).withLimits(limits),
         new RequestDispatcher(new Frames.NoFacts(), List.of(Map.of(ApiKeys.METADATA, handler))),
         NetEvents.NONE,
-        nanos::get);
+        nanos::get,
+        TestGates.open());
   }
 }

@@ -395,7 +395,8 @@ class LimitsIT {
         waiting.add(new Client());
         waiting.get(i).send(fetch("rest", 1_000, 600_000), 11);
       }
-      await().until(() -> log().contains("would exceed half of tidelog.max.request.memory.bytes"));
+      await()
+          .until(() -> log().contains("would exceed half of tidelog.max.connection.memory.bytes"));
       another_client_goes_on();
       await()
           .ignoreExceptions()

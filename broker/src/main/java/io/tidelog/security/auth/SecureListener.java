@@ -2,7 +2,6 @@ package io.tidelog.security.auth;
 
 import io.tidelog.net.Authenticator;
 import io.tidelog.net.ListenerSecurity;
-import io.tidelog.net.PendingLogins;
 import io.tidelog.net.RejectedLogins;
 import io.tidelog.protocol.Peer;
 import java.net.InetAddress;
@@ -161,11 +160,6 @@ final class SecureListener implements ListenerSecurity, AutoCloseable {
   @Override
   public Limits limits() {
     return limits;
-  }
-
-  @Override
-  public PendingLogins pendingLogins() {
-    return workers.pendingLogins();
   }
 
   @Override

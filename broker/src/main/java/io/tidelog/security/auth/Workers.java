@@ -1,9 +1,9 @@
 package io.tidelog.security.auth;
 
-import io.tidelog.net.PendingLogins;
+import io.tidelog.net.ListenerSecurity;
 import io.tidelog.net.RejectedLogins;
 import java.util.concurrent.Executor;
-import java.util.concurrent.LinkedBlockingQueue;
+import java.util.concurrent.LinkedBlockingDeque;
 import java.util.concurrent.ThreadPoolExecutor;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicInteger;
@@ -20,14 +20,23 @@ final class Workers implements AutoCloseable {
   private static final long IDLE_SECONDS = 60;
   private static final long SHUTDOWN_SECONDS = 2;
 
-  private final PendingLogins pendingLogins = new PendingLogins();
   private final RejectedLogins rejectedLogins = new RejectedLogins();
   private final ThreadPoolExecutor handshakes =
       pool("tidelog-tls-", Math.max(2, Runtime.getRuntime().availableProcessors() / 2));
   private final ThreadPoolExecutor logins = pool("tidelog-login-", LOGIN_THREADS);
 
-  PendingLogins pendingLogins() {
-    return pendingLogins;
+  /** A handshake that has begun holds heap, so it goes before those that have not. */
+  private static final class Tasks extends LinkedBlockingDeque<Runnable> {
+    private static final long serialVersionUID = 1L;
+
+    Tasks() {
+      super(MAX_QUEUED);
+    }
+
+    @Override
+    public boolean offer(Runnable task) {
+      return task instanceof ListenerSecurity.Continued ? offerFirst(task) : offerLast(task);
+    }
   }
 
   RejectedLogins rejectedLogins() {
@@ -64,7 +73,7 @@ final class Workers implements AutoCloseable {
             threads,
             IDLE_SECONDS,
             TimeUnit.SECONDS,
-            new LinkedBlockingQueue<>(MAX_QUEUED),
+            new Tasks(),
             task -> {
               Thread thread = new Thread(task, name + count.getAndIncrement());
               thread.setDaemon(true);

@@ -61,10 +61,6 @@ final class ControllerApis implements Dispatcher {
     metered = Quotas.over(image.cache(), context.around().clock(), direct);
   }
 
-  Quotas quotas() {
-    return metered;
-  }
-
   @Override
   public SupportedApis supportedApis() {
     return direct.supportedApis();

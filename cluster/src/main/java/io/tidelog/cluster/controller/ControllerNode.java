@@ -50,7 +50,7 @@ public final class ControllerNode {
     BrokerSessions sessions = parts.add(new BrokerSessions(context, controller, image, clock));
     image.cache().addListener(parts.add(new ControllerRegistrar(context, raft)));
     ControllerApis apis = new ControllerApis(context, raft, controller, image, sessions, access);
-    parts.add(context.host().listenAsController(apis, apis.quotas(), image.cache()));
+    parts.add(context.host().listenAsController(apis, image.cache()));
     // Last, so that every listener of the cache gets the first image.
     raft.loader().installPublishers(List.of(image));
     parts.add(image);
