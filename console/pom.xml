@@ -22,6 +22,7 @@
     <dependency><groupId>io.tidelog</groupId><artifactId>tidelog-record</artifactId></dependency>
     <dependency><groupId>org.apache.kafka</groupId><artifactId>kafka-clients</artifactId></dependency>
     <dependency><groupId>com.fasterxml.jackson.core</groupId><artifactId>jackson-databind</artifactId></dependency>
+    <dependency><groupId>org.apache.httpcomponents.core5</groupId><artifactId>httpcore5</artifactId></dependency>
     <dependency><groupId>org.slf4j</groupId><artifactId>slf4j-api</artifactId></dependency>
     <!-- StaticFiles and src/test/node/package.json name these three versions too. Preact 10.28.0 loses items of keyed lists. -->
     <dependency><groupId>org.webjars.npm</groupId><artifactId>preact</artifactId><version>10.27.2</version></dependency>

@@ -164,7 +164,7 @@ final class ClusterUpCommand implements Callable<Integer> {
   private static Broker start(
       BrokerSettings settings, CountDownLatch asked, CompletableFuture<String> failure) {
     try {
-      return Broker.start(settings, new Serving.StopHook(asked));
+      return Broker.start(settings, new Serving.Hooks(asked, null));
     } catch (BrokerStartException e) {
       if (asked.getCount() > 0) {
         failure.complete(ServeSettings.withCode(e.error(), e.getMessage()));

@@ -77,7 +77,6 @@ final class ConsoleCommand implements Callable<Integer> {
       for (Path directory : directories) {
         requireDataDirectory(directory);
       }
-      Console.tuneJdk();
       return Console.start(
           disk,
           clock,

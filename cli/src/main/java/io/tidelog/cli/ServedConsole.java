@@ -8,6 +8,7 @@ import io.tidelog.config.ClusterSettings;
 import io.tidelog.console.Console;
 import io.tidelog.console.ConsoleSettings;
 import io.tidelog.console.HealthOnly;
+import io.tidelog.quota.ConnectionQuotas;
 import java.io.IOException;
 import java.util.Optional;
 import java.util.concurrent.CountDownLatch;
@@ -19,6 +20,7 @@ final class ServedConsole implements AutoCloseable {
   private static final long START_DELAY_MS = 150;
 
   private final ConsoleSettings settings;
+  private final boolean isCluster;
   private Console console;
   private HealthOnly health;
 
@@ -34,13 +36,19 @@ final class ServedConsole implements AutoCloseable {
     try {
       settings = new ConsoleSettings(broker);
       settings.requireFreePorts();
-      Console.tuneJdk();
-      if (ClusterSettings.isCluster(broker.explicit())) {
-        health = new HealthOnly(settings, this::whyNotReady);
-      }
+      isCluster = ClusterSettings.isCluster(broker.explicit());
     } catch (IllegalArgumentException e) {
       throw CommandException.usage(
           ServeSettings.withCode(StartupError.INVALID_SETTING, e.getMessage()));
+    } catch (IOException e) {
+      throw cannotListen(e);
+    }
+  }
+
+  /** A node of a cluster serves health checks while it waits for the others. */
+  void gateOpened(ConnectionQuotas connections) {
+    try {
+      health = isCluster ? new HealthOnly(settings, connections, this::whyNotReady) : null;
     } catch (IOException e) {
       throw cannotListen(e);
     }

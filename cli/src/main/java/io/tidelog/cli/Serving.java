@@ -10,6 +10,7 @@ import io.tidelog.cli.terminal.ExitCode;
 import io.tidelog.cli.terminal.StopRequest;
 import io.tidelog.cli.terminal.Streams;
 import io.tidelog.console.ConsoleSettings;
+import io.tidelog.quota.ConnectionQuotas;
 import java.io.IOException;
 import java.net.InetSocketAddress;
 import java.util.Map;
@@ -57,7 +58,7 @@ final class Serving {
     // The console closes last, so that its health checks report the shutdown.
     try (ServedConsole console =
             wantsConsole(settings.explicit()) ? new ServedConsole(settings) : null;
-        Broker broker = Broker.start(settings, new StopHook(asked))) {
+        Broker broker = Broker.start(settings, new Hooks(asked, console))) {
       CompletableFuture<String> failure = broker.failure();
       failure.thenRun(asked::countDown);
       streams.out().println(ready(broker, settings));
@@ -83,8 +84,19 @@ final class Serving {
     return ExitCode.OK;
   }
 
-  /** Lets the stop signal end the wait for a quorum. */
-  record StopHook(CountDownLatch asked) implements BrokerHooks {
+  /**
+   * Lets the stop signal end the wait for a quorum, and health checks begin before it.
+   *
+   * @param console null if there is none
+   */
+  record Hooks(CountDownLatch asked, ServedConsole console) implements BrokerHooks {
+    @Override
+    public void gateOpened(ConnectionQuotas connections) {
+      if (console != null) {
+        console.gateOpened(connections);
+      }
+    }
+
     @Override
     public boolean isCancelled() {
       return asked.getCount() == 0;

@@ -4,7 +4,7 @@
  *
  * <p>Start reading at: {@link io.tidelog.cli.Tidelog}.
  *
- * <p>Uses: text, cli.client, cli.cluster, cli.configs, cli.dump, cli.explain, cli.groups,
+ * <p>Uses: quota, text, cli.client, cli.cluster, cli.configs, cli.dump, cli.explain, cli.groups,
  * cli.records, cli.repair, cli.security, cli.topics, cli.transactions, cli.terminal, cli.verify,
  * console, broker, checkpoint, config, disk, picocli, slf4j.
  *

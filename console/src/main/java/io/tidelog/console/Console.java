@@ -1,9 +1,9 @@
 package io.tidelog.console;
 
-import com.sun.net.httpserver.HttpsConfigurator;
 import io.tidelog.broker.BrokerInternals;
+import io.tidelog.config.Limits;
+import io.tidelog.config.ServerSettings;
 import io.tidelog.console.access.Gate;
-import io.tidelog.console.access.ListenerTls;
 import io.tidelog.console.access.SaslLogin;
 import io.tidelog.console.access.Sessions;
 import io.tidelog.console.access.SiteCheck;
@@ -14,16 +14,21 @@ import io.tidelog.console.http.Source;
 import io.tidelog.console.server.Site;
 import io.tidelog.console.server.Site.Mode;
 import io.tidelog.console.server.WebServer;
+import io.tidelog.console.server.WebServer.Endpoint;
 import io.tidelog.disk.Disk;
 import io.tidelog.disk.ReadOnlyDisk;
 import io.tidelog.net.ListenException;
 import io.tidelog.net.ListenerSecurity;
+import io.tidelog.protocol.Peer;
+import io.tidelog.quota.ConnectionQuotas;
+import io.tidelog.store.Platform;
 import java.io.IOException;
 import java.net.InetSocketAddress;
 import java.nio.file.Path;
 import java.time.InstantSource;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.Map;
 import java.util.Optional;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
@@ -32,7 +37,10 @@ import org.slf4j.LoggerFactory;
 public final class Console implements AutoCloseable {
   private static final Logger LOG = LoggerFactory.getLogger(Console.class);
 
+  private static final String CONSOLE = "console";
+
   private final Source source;
+  private final ConnectionQuotas connections;
   private final Routes routes = new Routes();
   private final List<Site> sites = new ArrayList<>();
   private final List<WebServer> servers = new ArrayList<>();
@@ -43,15 +51,11 @@ public final class Console implements AutoCloseable {
   /** Null without a login. */
   private volatile Sessions sessions;
 
-  private Console(Source source) {
+  private Console(Source source, ConnectionQuotas connections) {
+    this.connections = connections;
     this.source = source;
     Features.register(routes, source, () -> sessions == null ? 0 : sessions.failedLogins());
     ApiIndex.register(routes);
-  }
-
-  /** Applies limits that the JDK keeps for the whole JVM. Only for a program that owns the JVM. */
-  public static void tuneJdk() {
-    WebServer.tuneJdk();
   }
 
   /**
@@ -66,7 +70,8 @@ public final class Console implements AutoCloseable {
                 new ReadOnlyDisk(broker.around().disk()),
                 broker.around().clock(),
                 broker.store().directories(),
-                Optional.of(broker)));
+                Optional.of(broker)),
+            broker.connections());
     try {
       if (settings.console() != null) {
         console.serveBroker(broker, settings);
@@ -95,12 +100,14 @@ public final class Console implements AutoCloseable {
           "Without a broker the console has no login, so it listens only on loopback. To reach it"
               + " from another host, use an SSH tunnel.");
     }
+    ServerSettings defaults = new ServerSettings(Map.of());
     Console console =
         new Console(
-            new Source(new ReadOnlyDisk(disk), clock, List.copyOf(directories), Optional.empty()));
+            new Source(new ReadOnlyDisk(disk), clock, List.copyOf(directories), Optional.empty()),
+            new ConnectionQuotas(defaults, Limits.of(defaults, Platform.SYSTEM), clock));
     try {
       SiteCheck hosts = new SiteCheck(Scope.LOOPBACK, List.of(address.getHostString()));
-      console.servePages(address, null, Mode.READ_ONLY, hosts, Gate.open());
+      console.servePages(new Endpoint(CONSOLE, address, null), Mode.READ_ONLY, hosts, Gate.open());
       return console;
     } catch (IOException | RuntimeException e) {
       console.close();
@@ -111,10 +118,11 @@ public final class Console implements AutoCloseable {
   private void serveBroker(BrokerInternals broker, ConsoleSettings settings) throws IOException {
     InetSocketAddress address = settings.console();
     ListenerSecurity listener = broker.secured().get(settings.listener());
-    ListenerTls tls =
-        settings.listenerHasTls() ? new ListenerTls(settings.listener(), listener) : null;
+    Peer nobody = new Peer(CONSOLE, address, address, settings.listener());
     // The settings do not show what a stored dynamic config asks of clients.
-    if (tls != null && !settings.usesTls() && tls.requiresClientCertificate()) {
+    if (settings.listenerHasTls()
+        && !settings.usesTls()
+        && listener.newEngine(nobody).getNeedClientAuth()) {
       throw new IOException(
           ("The console cannot be served: a dynamic config makes listener %s require client"
                   + " certificates. Set its ssl.client.auth in the settings file too.")
@@ -129,8 +137,7 @@ public final class Console implements AutoCloseable {
             : null;
     Scope scope = ConsoleSettings.isLoopback(address) ? Scope.LOOPBACK : Scope.ANY_ADDRESS;
     servePages(
-        address,
-        settings.usesTls() ? tls : null,
+        new Endpoint(CONSOLE, address, settings.usesTls() ? listener::newEngine : null),
         settings.isWritable() ? Mode.WRITABLE : Mode.READ_ONLY,
         new SiteCheck(scope, settings.hostsOf(address)),
         new Gate(settings.listener(), listener, broker.node().access(), broker.quotas(), sessions));
@@ -141,11 +148,10 @@ public final class Console implements AutoCloseable {
         settings.needsLogin() ? ", with the login of listener " + settings.listener() : "");
   }
 
-  private void servePages(
-      InetSocketAddress address, HttpsConfigurator tls, Mode mode, SiteCheck hosts, Gate gate)
+  private void servePages(Endpoint endpoint, Mode mode, SiteCheck hosts, Gate gate)
       throws IOException {
     new SessionRoutes(gate, source, mode == Mode.WRITABLE).register(routes);
-    url = serve("console", address, tls, new Site(mode, routes.all(), hosts, gate));
+    url = serve("console", endpoint, new Site(mode, routes.all(), hosts, gate));
   }
 
   private void serveMetrics(ConsoleSettings settings) throws IOException {
@@ -154,22 +160,22 @@ public final class Console implements AutoCloseable {
     Scope scope = ConsoleSettings.isLoopback(address) ? Scope.LOOPBACK : Scope.ANY_NAME;
     SiteCheck hosts = new SiteCheck(scope, settings.hostsOf(address));
     Site site = new Site(Mode.METRICS_ONLY, routes.all(), hosts, Gate.open());
-    metricsUrl = serve("metrics address", address, null, site);
+    metricsUrl = serve("metrics address", new Endpoint("metrics", address, null), site);
     LOG.info("Metrics and health checks are at {}/metrics, /healthz and /readyz", metricsUrl);
   }
 
-  private String serve(String what, InetSocketAddress address, HttpsConfigurator tls, Site site)
-      throws IOException {
+  private String serve(String what, Endpoint endpoint, Site site) throws IOException {
     WebServer server;
     try {
-      server = WebServer.start(address, tls, site, System::nanoTime);
+      server = WebServer.start(endpoint, connections, site, System::nanoTime);
     } catch (ListenException e) {
       throw ConsoleSettings.cannotStart(what, e);
     }
     sites.add(site);
     servers.add(server);
+    InetSocketAddress address = endpoint.address();
     String host = address.getAddress().isAnyLocalAddress() ? "localhost" : address.getHostString();
-    return (tls == null ? "http://" : "https://")
+    return (endpoint.tls() == null ? "http://" : "https://")
         + (host.indexOf(':') < 0 ? host : "[" + host + "]")
         + ":"
         + server.port();

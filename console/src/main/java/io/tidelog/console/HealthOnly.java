@@ -8,7 +8,9 @@ import io.tidelog.console.http.Routes;
 import io.tidelog.console.server.Site;
 import io.tidelog.console.server.Site.Mode;
 import io.tidelog.console.server.WebServer;
+import io.tidelog.console.server.WebServer.Endpoint;
 import io.tidelog.net.ListenException;
+import io.tidelog.quota.ConnectionQuotas;
 import java.io.IOException;
 import java.net.InetSocketAddress;
 import java.util.ArrayList;
@@ -23,6 +25,7 @@ import java.util.function.Supplier;
 public final class HealthOnly implements AutoCloseable {
   private static final String TEXT = "text/plain; charset=utf-8";
 
+  private final ConnectionQuotas connections;
   private final List<WebServer> servers = new ArrayList<>();
 
   /**
@@ -30,8 +33,12 @@ public final class HealthOnly implements AutoCloseable {
    *
    * @param whyNotReady a sentence that anybody may read; empty if the node is ready
    */
-  public HealthOnly(ConsoleSettings settings, Supplier<Optional<String>> whyNotReady)
+  public HealthOnly(
+      ConsoleSettings settings,
+      ConnectionQuotas connections,
+      Supplier<Optional<String>> whyNotReady)
       throws IOException {
+    this.connections = connections;
     Routes routes = new Routes();
     routes.health(
         "/healthz", "Returns 200.", call -> Reply.text(200, TEXT, "The node is running.\n"));
@@ -65,7 +72,9 @@ public final class HealthOnly implements AutoCloseable {
             routes.all(),
             new SiteCheck(scope, settings.hostsOf(address)),
             Gate.open());
-    servers.add(WebServer.start(address, null, site, System::nanoTime));
+    servers.add(
+        WebServer.start(
+            new Endpoint("health", address, null), connections, site, System::nanoTime));
   }
 
   @Override

@@ -1,26 +1,35 @@
 package io.tidelog.console.access;
 
 import io.tidelog.console.http.HttpException;
+import java.util.HashMap;
+import java.util.Map;
 import java.util.concurrent.Semaphore;
 import java.util.concurrent.TimeUnit;
 
 /**
- * Limits how many requests of one kind run and wait, so that they cannot take all threads.
- * Thread-safe.
+ * Limits how many requests of one kind run and wait, so that they cannot take all threads. A few
+ * more may wait if they are the only request of their client, so that one client cannot lock the
+ * others out. Thread-safe.
  */
 public final class Lane {
   private static final long MAX_WAIT_S = 15;
 
+  private static final int RESERVED_PLACES = 4;
+
   private final String what;
-  private final Semaphore admitted;
+  private final int places;
   private final Semaphore running;
+
+  // Guarded by this.
+  private final Map<Object, Integer> admittedByClient = new HashMap<>();
+  private int admitted;
 
   /**
    * @param what a plural noun for the error message
    */
   public Lane(String what, int maxRunning, int maxWaiting) {
     this.what = what;
-    this.admitted = new Semaphore(maxRunning + maxWaiting);
+    this.places = maxRunning + maxWaiting;
     this.running = new Semaphore(maxRunning, true);
   }
 
@@ -29,8 +38,8 @@ public final class Lane {
    *
    * @throws HttpException with status 503 if too many wait, or the wait takes too long
    */
-  public void enter() {
-    if (admitted.tryAcquire()) {
+  public void enter(Object client) {
+    if (admit(client)) {
       try {
         if (running.tryAcquire(MAX_WAIT_S, TimeUnit.SECONDS)) {
           return;
@@ -38,13 +47,27 @@ public final class Lane {
       } catch (InterruptedException e) {
         Thread.currentThread().interrupt();
       }
-      admitted.release();
+      release(client);
     }
     throw HttpException.unavailable("The console is busy with other " + what + ". Try again.");
   }
 
-  public void leave() {
+  public void leave(Object client) {
     running.release();
-    admitted.release();
+    release(client);
+  }
+
+  private synchronized boolean admit(Object client) {
+    if (admitted >= places + (admittedByClient.containsKey(client) ? 0 : RESERVED_PLACES)) {
+      return false;
+    }
+    admitted++;
+    admittedByClient.merge(client, 1, Integer::sum);
+    return true;
+  }
+
+  private synchronized void release(Object client) {
+    admitted--;
+    admittedByClient.computeIfPresent(client, (same, count) -> count > 1 ? count - 1 : null);
   }
 }

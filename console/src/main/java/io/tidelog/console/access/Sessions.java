@@ -5,6 +5,7 @@ import io.tidelog.console.http.HttpException;
 import io.tidelog.net.Authenticator.Success;
 import io.tidelog.protocol.OneLine;
 import io.tidelog.protocol.Peer;
+import io.tidelog.protocol.PeerFaults;
 import java.net.InetAddress;
 import java.nio.charset.StandardCharsets;
 import java.security.MessageDigest;
@@ -20,6 +21,7 @@ import java.util.Optional;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.LongAdder;
 import java.util.concurrent.locks.LockSupport;
+import java.util.function.LongSupplier;
 import java.util.function.Supplier;
 import javax.net.ssl.SSLPeerUnverifiedException;
 import javax.net.ssl.SSLSession;
@@ -59,14 +61,16 @@ public final class Sessions {
   private final LongAdder failedLogins = new LongAdder();
 
   private final LoginLimit limit;
+  private final PeerFaults failures;
+  private final PeerFaults successes;
 
   /**
    * Separate, so that a flood of wrong passwords affects neither the addresses without a recent
    * failure nor the users who are logged in.
    */
-  private final Lane logins = new Lane("logins", 2, 14);
+  private final Lane logins = new Lane("logins", 2, 10);
 
-  private final Lane retries = new Lane("logins", 2, 14);
+  private final Lane retries = new Lane("logins", 2, 10);
   private final Lane rechecks = new Lane("logins", 2, 10);
 
   /** By session id, or by the credential of a script. The least recently used comes first. */
@@ -80,6 +84,9 @@ public final class Sessions {
     this.clock = clock;
     this.storedUsers = storedUsers;
     this.limit = new LoginLimit(clock, login.failureDelayMs());
+    LongSupplier nanoTime = () -> TimeUnit.MILLISECONDS.toNanos(clock.millis());
+    this.failures = new PeerFaults(LOG::warn, nanoTime);
+    this.successes = new PeerFaults(LOG::info, nanoTime);
   }
 
   /** Since startup. A session that ends because its credential has changed does not count. */
@@ -105,7 +112,8 @@ public final class Sessions {
     random.nextBytes(bytes);
     String id = Base64.getUrlEncoder().withoutPadding().encodeToString(bytes);
     add(id, session);
-    LOG.info("{} logged in to the console from {}", OneLine.of(session.principal.toString()), peer);
+    String user = OneLine.of(session.principal.toString());
+    successes.log(peer, user, () -> user + " logged in to the console from " + peer);
     return id;
   }
 
@@ -146,7 +154,7 @@ public final class Sessions {
         && session.users == storedUsers.get()) {
       return Optional.of(session.principal);
     }
-    rechecks.enter();
+    rechecks.enter(session.principal);
     try {
       Optional<Session> renewed = check(session.credential, peer, client, session.openedMs);
       synchronized (this) {
@@ -154,7 +162,7 @@ public final class Sessions {
       }
       return renewed.map(Session::principal);
     } finally {
-      rechecks.leave();
+      rechecks.leave(session.principal);
     }
   }
 
@@ -165,7 +173,7 @@ public final class Sessions {
   private Session logIn(Credential credential, Peer peer, Client client) {
     InetAddress address = client.remote().getAddress();
     Lane lane = limit.isSuspect(address) ? retries : logins;
-    lane.enter();
+    lane.enter(address);
     try {
       // From the start, so that an unknown user takes as long as a wrong password.
       long endNanos = System.nanoTime() + TimeUnit.MILLISECONDS.toNanos(login.failureDelayMs());
@@ -176,7 +184,7 @@ public final class Sessions {
       failedLogins.increment();
       limit.failed(address);
       // Not the user name, which is often a password in the wrong field.
-      LOG.warn("A login to the console from {} failed", peer);
+      failures.log(peer, "failed logins", () -> "A login to the console from " + peer + " failed");
       while (endNanos - System.nanoTime() > 0) {
         LockSupport.parkNanos(endNanos - System.nanoTime());
       }
@@ -186,7 +194,7 @@ public final class Sessions {
               ? "The token is invalid or has expired."
               : "The user name or the password is wrong.");
     } finally {
-      lane.leave();
+      lane.leave(address);
     }
   }
 

@@ -1,6 +1,6 @@
 /**
  * Job: decides who may use the console. It checks Host and Origin, logs users in with the SASL
- * mechanisms of a broker's listener, keeps their sessions, and lends that listener's TLS.
+ * mechanisms of a broker's listener, and keeps their sessions.
  *
  * <p>Start reading at: {@link io.tidelog.console.access.Gate}.
  *

@@ -50,6 +50,9 @@ final class LiveBackend implements Backend {
   /** The most groups or transactional ids in one request. */
   private static final int IDS_PER_REQUEST = 500;
 
+  /** Long ids end a request earlier, because it and its response each copy them. */
+  private static final int CHARS_PER_REQUEST = 128 << 10;
+
   private final CombinedNode node;
   private final MetadataCache cache;
   private final Disk disk;
@@ -334,8 +337,15 @@ final class LiveBackend implements Backend {
 
   private static List<List<String>> slices(List<String> ids) {
     List<List<String>> slices = new ArrayList<>();
-    for (int from = 0; from < ids.size(); from += IDS_PER_REQUEST) {
-      slices.add(ids.subList(from, Math.min(ids.size(), from + IDS_PER_REQUEST)));
+    int from = 0;
+    long chars = 0;
+    for (int to = 1; to <= ids.size(); to++) {
+      chars += ids.get(to - 1).length();
+      if (to == ids.size() || to - from == IDS_PER_REQUEST || chars >= CHARS_PER_REQUEST) {
+        slices.add(ids.subList(from, to));
+        from = to;
+        chars = 0;
+      }
     }
     return slices;
   }

@@ -16,6 +16,7 @@ import java.io.IOException;
 import java.nio.channels.ClosedChannelException;
 import java.nio.file.NoSuchFileException;
 import java.util.OptionalLong;
+import org.apache.kafka.common.protocol.ApiKeys;
 
 /** The API of the playground and of a partition's log. */
 public final class BytesRoutes {
@@ -93,9 +94,7 @@ public final class BytesRoutes {
         .example(EXAMPLE + "/verify");
     routes
         .post(
-            PARTITION + "/verify",
-            "Starts to verify the partition. Changes no data.",
-            call -> inspect(call, readable(call), verifications::start))
+            PARTITION + "/verify", "Starts to verify the partition. Changes no data.", this::verify)
         .example(EXAMPLE + "/verify");
     routes
         .post(
@@ -113,6 +112,15 @@ public final class BytesRoutes {
             call.user().may(Permission.READ_TOPIC, topic.name()),
             call.user().may(Permission.DESCRIBE_TOPIC_CONFIGS, topic.name()));
     return inspect(call, topic, log -> overviews.of(log, selected, rights));
+  }
+
+  /** It reads the whole partition, which counts as a fetch. */
+  private Object verify(Call call) throws IOException {
+    TopicData topic = readable(call);
+    call.user().requireQuota(ApiKeys.FETCH);
+    Object status = inspect(call, topic, verifications::start);
+    call.user().charge(ApiKeys.FETCH, partition(call, topic).sizeBytes(), 0);
+    return status;
   }
 
   private Object batches(Call call) throws IOException {

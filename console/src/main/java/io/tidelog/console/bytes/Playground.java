@@ -83,7 +83,8 @@ final class Playground {
 
   private Playground() {}
 
-  static Result run(Draft draft, long nowMs) {
+  /** One at a time, because flipped bits can make a small batch decompress to 16 MiB. */
+  static synchronized Result run(Draft draft, long nowMs) {
     try (KafkaCodecs codecs = KafkaCodecs.create()) {
       ByteBuffer bytes = copyOf(build(draft, new RecordBatchWriter(new ProducerCodecs())));
       List<Integer> flips = flip(bytes, draft);

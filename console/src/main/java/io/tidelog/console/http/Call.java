@@ -182,6 +182,17 @@ public final class Call {
     return isOverdue.getAsBoolean();
   }
 
+  /**
+   * For a long loop that cannot return a part of its result.
+   *
+   * @throws HttpException with status 503 if the request is overdue
+   */
+  public void requireTime() {
+    if (isOverdue()) {
+      throw HttpException.unavailable("The request takes too long. Select fewer partitions.");
+    }
+  }
+
   private static long parse(String name, String value, long min, long max) {
     String expected = "a whole number from " + min + (max == Long.MAX_VALUE ? "" : " to " + max);
     long number;

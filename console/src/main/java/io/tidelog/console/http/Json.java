@@ -22,6 +22,7 @@ import com.fasterxml.jackson.databind.json.JsonMapper;
 import com.fasterxml.jackson.databind.module.SimpleModule;
 import io.tidelog.protocol.OneLine;
 import io.tidelog.text.Escape;
+import java.io.ByteArrayOutputStream;
 import java.io.IOException;
 import java.io.UncheckedIOException;
 import java.nio.file.Path;
@@ -40,6 +41,10 @@ public final class Json {
   /** Bounds the objects that one request body can turn into. */
   private static final int MAX_TOKENS = 200_000;
 
+  /** A page limits the rows, but clients choose ids of up to 32 KiB, which escapes make longer. */
+  static final int MAX_BYTES =
+      (int) Math.max(8 << 20, Math.min(32 << 20, Runtime.getRuntime().maxMemory() / 64));
+
   private static final int MAX_DEPTH = 64;
   private static final ObjectMapper MAPPER = newMapper();
 
@@ -49,10 +54,20 @@ public final class Json {
     return MAPPER;
   }
 
+  /**
+   * The JSON of a value.
+   *
+   * @throws HttpException if it exceeds {@link #MAX_BYTES}
+   */
   public static byte[] write(Object value) {
     try {
-      return MAPPER.writeValueAsBytes(value);
-    } catch (JsonProcessingException e) {
+      ByteArrayOutputStream bytes = new LimitedBytes();
+      MAPPER.writeValue(bytes, value);
+      return bytes.toByteArray();
+    } catch (IOException e) {
+      if (e.getCause() instanceof HttpException tooLarge) {
+        throw tooLarge;
+      }
       throw new UncheckedIOException(e);
     }
   }
@@ -157,6 +172,21 @@ public final class Json {
         .enable(StreamReadFeature.STRICT_DUPLICATE_DETECTION)
         .disable(StreamWriteFeature.AUTO_CLOSE_TARGET)
         .build();
+  }
+
+  private static final class LimitedBytes extends ByteArrayOutputStream {
+    @Override
+    public synchronized void write(byte[] bytes, int offset, int length) {
+      if (length > MAX_BYTES - count) {
+        throw HttpException.badRequest(
+            "The response would exceed %d bytes. Ask for less with the parameter limit."
+                .formatted(MAX_BYTES));
+      }
+      if (length > buf.length - count) { // Plain doubling could allocate twice the limit.
+        buf = Arrays.copyOf(buf, Math.min(MAX_BYTES, 2 * (count + length)));
+      }
+      super.write(bytes, offset, length);
+    }
   }
 
   /** Writes a wrapper as the value that it stands for. */

@@ -89,6 +89,7 @@ final class GroupChangesApi {
     Map<TopicPartition, Long> committed = cluster.lags(List.of(group)).get(group.id()).committed();
     List<Planned> plan = new ArrayList<>();
     for (var selected : select(cluster, reset, committed).entrySet()) {
+      call.requireTime();
       TopicPartition partition = selected.getKey();
       PartitionData log = selected.getValue();
       long requested = requested(reset, partition, log, committed.get(partition));

@@ -2,17 +2,17 @@ package io.tidelog.console.pages;
 
 import io.tidelog.console.http.Call;
 import io.tidelog.console.http.Route;
+import io.tidelog.console.records.TextSearch;
 import java.util.Comparator;
 import java.util.List;
-import java.util.Locale;
+import java.util.function.Predicate;
 
 /**
  * The filter, the direction and the page that a request for a list asks for.
  *
- * @param text in lower case; empty matches everything
  * @param page from 1
  */
-record Listing(String text, boolean isDescending, int page, int limit) {
+record Listing(Predicate<String> filter, boolean isDescending, int page, int limit) {
   private static final int DEFAULT_LIMIT = 100;
   private static final int MAX_LIMIT = 1000;
 
@@ -32,14 +32,14 @@ record Listing(String text, boolean isDescending, int page, int limit) {
 
   static Listing of(Call call) {
     return new Listing(
-        call.text("q", "").toLowerCase(Locale.ROOT),
+        TextSearch.inNames(call.text("q", "")),
         call.flag("desc"),
         call.integer("page", 1, 1, Integer.MAX_VALUE),
         call.integer("limit", DEFAULT_LIMIT, 1, MAX_LIMIT));
   }
 
   boolean matches(String name) {
-    return text.isEmpty() || name.toLowerCase(Locale.ROOT).contains(text);
+    return filter.test(name);
   }
 
   /** The requested page. Rows that compare equal keep their order. */

@@ -70,7 +70,8 @@ public final class RecordsApi {
     long[] from = cursors.decode("cursor", call.text("cursor", ""), partitions.size());
     long[] after = cursors.decode("after", call.text("after", ""), partitions.size());
     try (KafkaCodecs codecs = KafkaCodecs.create()) {
-      TopicScan scan = new TopicScan(query, new RecordCursor(codecs), from, after);
+      TopicScan scan =
+          new TopicScan(query, new RecordCursor(codecs), from, after, call::requireTime);
       long before = scan.remaining();
       List<RecordView> records = scan.next(call::isOverdue);
       call.countRead(scan.readBytes());

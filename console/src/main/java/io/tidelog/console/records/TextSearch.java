@@ -8,9 +8,10 @@ import java.nio.charset.CharsetDecoder;
 import java.nio.charset.CodingErrorAction;
 import java.nio.charset.StandardCharsets;
 import java.util.Locale;
+import java.util.function.Predicate;
 
 /** Finds a text in the bytes of a record, in linear time (Knuth, Morris and Pratt). */
-final class TextSearch {
+public final class TextSearch {
   static final int PIECE_CHARS = 4096;
 
   private final Scope scope;
@@ -40,6 +41,15 @@ final class TextSearch {
     for (int i = 1; i < needle.length; i++) {
       fallback[i] = advance(fallback[i - 1], needle[i]);
     }
+  }
+
+  /** Whether a name contains the text, in any case. {@link String#contains} can be quadratic. */
+  public static Predicate<String> inNames(String text) {
+    if (text.isEmpty()) {
+      return name -> true;
+    }
+    TextSearch search = new TextSearch(text, Scope.ALL, false);
+    return name -> search.isIn(ByteBuffer.wrap(name.getBytes(StandardCharsets.UTF_8)));
   }
 
   /** Lower case has two sigmas, and picks one by the position in the word. */

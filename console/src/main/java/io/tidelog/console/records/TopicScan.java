@@ -35,13 +35,20 @@ final class TopicScan {
   /**
    * @param positions where each partition continues; null to start where the query says
    * @param floors the lowest offset to return of each partition; null for its log start offset
+   * @param requireTime throws if finding the starts, such as by time, has taken too long
    */
-  TopicScan(RecordQuery query, RecordCursor records, long[] positions, long[] floors)
+  TopicScan(
+      RecordQuery query,
+      RecordCursor records,
+      long[] positions,
+      long[] floors,
+      Runnable requireTime)
       throws IOException {
     this.query = query;
     this.records = records;
     this.ends = new long[query.partitions().size()];
     for (int i = 0; i < ends.length; i++) {
+      requireTime.run();
       PartitionData partition = query.partitions().get(i);
       long low = Math.max(partition.startOffset(), floors == null ? 0 : floors[i]);
       long position = positions == null ? query.startIn(partition) : positions[i];

@@ -1,80 +1,104 @@
 package io.tidelog.console.server;
 
-import com.sun.net.httpserver.HttpExchange;
-import com.sun.net.httpserver.HttpsExchange;
 import io.tidelog.console.http.Client;
 import io.tidelog.console.http.HttpException;
 import io.tidelog.console.http.Reply;
+import io.tidelog.protocol.Peer;
 import java.io.BufferedOutputStream;
 import java.io.IOException;
+import java.io.InputStream;
 import java.io.OutputStream;
 import java.util.List;
 import java.util.Locale;
 import java.util.concurrent.Semaphore;
+import org.apache.hc.core5.http.ClassicHttpResponse;
+import org.apache.hc.core5.http.impl.io.ChunkedInputStream;
+import org.apache.hc.core5.http.impl.io.ChunkedOutputStream;
+import org.apache.hc.core5.http.impl.io.ContentLengthInputStream;
+import org.apache.hc.core5.http.impl.io.DefaultHttpResponseWriter;
+import org.apache.hc.core5.http.impl.io.SessionOutputBufferImpl;
+import org.apache.hc.core5.http.message.BasicClassicHttpResponse;
+import org.apache.hc.core5.http.protocol.HttpDateGenerator;
+import org.apache.kafka.common.security.auth.KafkaPrincipal;
 
-/** The bytes of one request and its response. All waits for the client go through the workers. */
+/** The bytes of one request and its response. */
 final class Exchange implements AutoCloseable {
   /** For the large bodies that are on their way from and to all clients of one address. */
   static final int MEMORY_BYTES = (int) Math.min(64 << 20, Runtime.getRuntime().maxMemory() / 8);
 
-  /** A body of this size needs no reservation. It is also the most that one write sends. */
-  private static final int CHUNK_BYTES = 64 << 10;
+  private static final int BUFFER_BYTES = 8 << 10;
 
-  private static final int NO_BODY = -1;
-  private static final int CHUNKED = 0;
-
-  private final HttpExchange http;
-  private final Workers workers;
+  private final Connection connection;
+  private final RequestHead head;
   private final Semaphore memory;
+  private final SessionOutputBufferImpl buffer = new SessionOutputBufferImpl(BUFFER_BYTES);
+  private final OutputStream output;
   private int reservedBytes;
+  private boolean hasUnreadInput;
   private boolean hasResponded;
 
-  Exchange(HttpExchange http, Workers workers, Semaphore memory) {
-    this.http = http;
-    this.workers = workers;
+  Exchange(Connection connection, RequestHead head, Semaphore memory) {
+    this.connection = connection;
+    this.head = head;
     this.memory = memory;
+    this.output = connection.output();
+    this.hasUnreadInput = head.bodyBytes() != 0;
   }
 
   /** GET for a HEAD request, whose body is dropped on sending. */
   String method() {
-    return isHead() ? "GET" : http.getRequestMethod();
+    return isHead() ? "GET" : head.method();
   }
 
   String rawPath() {
-    return http.getRequestURI().getRawPath();
+    return head.target().getRawPath();
   }
 
   String rawQuery() {
-    return http.getRequestURI().getRawQuery();
+    return head.target().getRawQuery();
   }
 
   /** Null if it is missing. */
   String header(String name) {
-    return http.getRequestHeaders().getFirst(name);
+    return head.first(name);
   }
 
   /** Null if it is missing. */
   List<String> headers(String name) {
-    return http.getRequestHeaders().get(name);
+    return head.headers().get(name);
+  }
+
+  Peer peer() {
+    return connection.wire().peer();
   }
 
   Client client() {
-    return new Client(
-        http.getLocalAddress(),
-        http.getRemoteAddress(),
-        http instanceof HttpsExchange https ? https.getSSLSession() : null,
-        this::header);
+    Peer peer = peer();
+    return new Client(peer.local(), peer.remote(), connection.session(), this::header);
+  }
+
+  /** The client has shown who it is, or need not. */
+  void loggedIn(KafkaPrincipal principal) {
+    connection.wire().loggedIn(principal);
   }
 
   boolean hasResponded() {
     return hasResponded;
   }
 
+  boolean hasUnreadInput() {
+    return hasUnreadInput;
+  }
+
+  /** Whether the connection can carry another request. */
+  boolean keepsAlive() {
+    return head.keepsAlive() && !hasUnreadInput;
+  }
+
   /** Reads a JSON body, which may be empty. */
   byte[] readBody(int maxBytes) throws IOException {
-    boolean isChunked = header("Transfer-Encoding") != null;
-    String length = header("Content-Length");
-    long declaredBytes = isChunked ? maxBytes : length == null ? 0 : Long.parseLong(length.strip());
+    boolean isChunked = head.bodyBytes() == RequestHead.CHUNKED;
+    long declaredBytes = isChunked ? maxBytes : head.bodyBytes();
     if (declaredBytes == 0) {
       return new byte[0];
     }
@@ -87,10 +111,21 @@ final class Exchange implements AutoCloseable {
       throw new HttpException(415, "Send the body with Content-Type: application/json.");
     }
     reserve((int) declaredBytes);
-    byte[] body = workers.transfer(() -> http.getRequestBody().readNBytes(maxBytes + 1));
+    if (head.isHttp11() && "100-continue".equalsIgnoreCase(header("Expect"))) {
+      write(new BasicClassicHttpResponse(100));
+      buffer.flush(output);
+    }
+    // The extra bytes are for the framing of chunks.
+    connection.expect(declaredBytes + Connection.MAX_HEAD_BYTES, Connection.TRANSFER_TIMEOUT_S);
+    InputStream input =
+        isChunked
+            ? new ChunkedInputStream(connection.buffer(), connection.input())
+            : new ContentLengthInputStream(connection.buffer(), connection.input(), declaredBytes);
+    byte[] body = input.readNBytes(maxBytes + 1);
     if (body.length > maxBytes) {
       throw tooLarge(maxBytes);
     }
+    hasUnreadInput = false;
     return body;
   }
 
@@ -100,12 +135,13 @@ final class Exchange implements AutoCloseable {
 
   private void reserve(int bytes) {
     int wanted = Math.min(bytes, MEMORY_BYTES - reservedBytes);
-    if (bytes > CHUNK_BYTES) {
+    if (bytes > Connection.CHUNK_BYTES) {
       if (!memory.tryAcquire(wanted)) {
         throw HttpException.unavailable("The console is busy with large transfers. Try again.");
       }
       reservedBytes += wanted;
     }
+    connection.hold(bytes);
   }
 
   /** Sends the whole response. If it throws after the head, the connection must be closed. */
@@ -113,40 +149,50 @@ final class Exchange implements AutoCloseable {
     if (reply.writer() == null) {
       reserve(reply.bytes().length);
     }
-    boolean isEmpty = isHead() || (reply.writer() == null && reply.bytes().length == 0);
-    if (isEmpty) {
-      sendHead(reply, NO_BODY);
+    if (isHead()) {
+      sendHead(reply);
     } else if (reply.writer() == null) {
-      sendHead(reply, reply.bytes().length);
-      new Body(reply).write(reply.bytes());
+      sendHead(reply);
+      buffer.write(reply.bytes(), output);
     } else {
+      connection.hold(Connection.CHUNK_BYTES);
       Body body = new Body(reply);
-      OutputStream buffered = new BufferedOutputStream(body, CHUNK_BYTES);
+      OutputStream buffered = new BufferedOutputStream(body, Connection.CHUNK_BYTES);
       reply.writer().writeTo(buffered);
       buffered.flush();
-      body.start();
+      body.finish();
     }
-    workers.transfer(
-        () -> {
-          http.close();
-          return null;
-        });
+    buffer.flush(output);
   }
 
-  private void sendHead(Reply reply, long length) throws IOException {
+  private void sendHead(Reply reply) throws IOException {
     hasResponded = true;
-    http.getResponseHeaders().set("Cache-Control", "no-store");
-    SecurityHeaders.ALL.forEach(http.getResponseHeaders()::set);
-    reply.headers().forEach(http.getResponseHeaders()::set);
-    workers.transfer(
-        () -> {
-          http.sendResponseHeaders(reply.status(), length);
-          return null;
-        });
+    ClassicHttpResponse response = new BasicClassicHttpResponse(reply.status());
+    response.setHeader("Date", HttpDateGenerator.INSTANCE.getCurrentDate());
+    response.setHeader("Cache-Control", "no-store");
+    SecurityHeaders.ALL.forEach(response::setHeader);
+    reply.headers().forEach(response::setHeader);
+    if (reply.writer() != null && head.isHttp11()) {
+      response.setHeader("Transfer-Encoding", "chunked");
+    } else if (reply.writer() == null && reply.status() != 204 && reply.status() != 304) {
+      response.setHeader("Content-Length", reply.bytes().length);
+    }
+    if (!keepsAlive()) {
+      response.setHeader("Connection", "close");
+    }
+    write(response);
+  }
+
+  private void write(ClassicHttpResponse response) throws IOException {
+    try {
+      new DefaultHttpResponseWriter().write(response, buffer, output);
+    } catch (org.apache.hc.core5.http.HttpException e) {
+      throw new IOException("The head of the response is invalid", e);
+    }
   }
 
   private boolean isHead() {
-    return http.getRequestMethod().equals("HEAD");
+    return head.method().equals("HEAD");
   }
 
   @Override
@@ -160,13 +206,17 @@ final class Exchange implements AutoCloseable {
   private final class Body extends OutputStream {
     private final Reply reply;
 
+    /** Null for HTTP/1.0, where the body ends with the connection. */
+    private final ChunkedOutputStream chunks =
+        head.isHttp11() ? new ChunkedOutputStream(buffer, output, BUFFER_BYTES) : null;
+
     Body(Reply reply) {
       this.reply = reply;
     }
 
-    void start() throws IOException {
+    private void start() throws IOException {
       if (!hasResponded) {
-        sendHead(reply, CHUNKED);
+        sendHead(reply);
       }
     }
 
@@ -178,14 +228,17 @@ final class Exchange implements AutoCloseable {
     @Override
     public void write(byte[] bytes, int offset, int length) throws IOException {
       start();
-      for (int done = 0; done < length; done += CHUNK_BYTES) {
-        int from = offset + done;
-        int count = Math.min(CHUNK_BYTES, length - done);
-        workers.transfer(
-            () -> {
-              http.getResponseBody().write(bytes, from, count);
-              return null;
-            });
+      if (chunks == null) {
+        buffer.write(bytes, offset, length, output);
+      } else {
+        chunks.write(bytes, offset, length);
+      }
+    }
+
+    void finish() throws IOException {
+      start();
+      if (chunks != null) {
+        chunks.finish();
       }
     }
   }

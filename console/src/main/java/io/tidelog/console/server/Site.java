@@ -11,6 +11,7 @@ import io.tidelog.console.http.Route;
 import io.tidelog.console.http.Route.Kind;
 import io.tidelog.console.http.User;
 import io.tidelog.protocol.OneLine;
+import io.tidelog.protocol.PeerFaults;
 import io.tidelog.security.acl.Permission;
 import java.io.IOException;
 import java.util.List;
@@ -20,6 +21,7 @@ import java.util.TreeSet;
 import java.util.concurrent.Semaphore;
 import java.util.concurrent.TimeUnit;
 import org.apache.kafka.common.protocol.ApiKeys;
+import org.apache.kafka.common.utils.Utils;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
@@ -52,6 +54,8 @@ public final class Site {
 
   /** Each running handler holds a permit, so that {@link #drain} can wait for them. */
   private final Semaphore handlers = new Semaphore(ALL_HANDLERS);
+
+  private final PeerFaults failures = new PeerFaults(LOG::error, System::nanoTime);
 
   private volatile boolean isDraining;
 
@@ -99,7 +103,10 @@ public final class Site {
       if (e instanceof IOException lostClient && exchange.hasResponded()) {
         throw lostClient;
       }
-      LOG.error("The console failed to serve {}", describe(exchange), e);
+      failures.log(
+          exchange.peer(),
+          e.getClass().getName(),
+          () -> "The console failed to serve " + describe(exchange) + ": " + Utils.stackTrace(e));
       error = Reply.error(500, "The request failed. The broker's log has the cause.");
     }
     if (exchange.hasResponded()) {
@@ -138,6 +145,9 @@ public final class Site {
         SiteCheck.checkFetchSite(exchange.header("Sec-Fetch-Site"));
       }
       User user = admit(match.route, client);
+      if (match.route.kind() != Kind.SESSION) {
+        exchange.loggedIn(user.principal());
+      }
       byte[] body = exchange.method().equals("GET") ? new byte[0] : read(exchange, match.route);
       runInLane(match, exchange, user, body);
     }
@@ -181,7 +191,8 @@ public final class Site {
     }
     Lane lane = kind == Kind.SCAN ? scans : kind == Kind.METRICS ? scrapes : requests;
     Reply reply;
-    lane.enter();
+    String owner = user.principal() + " " + user.peer().remote().getHostString();
+    lane.enter(owner);
     handlers.acquireUninterruptibly();
     try {
       requireRunning();
@@ -192,7 +203,7 @@ public final class Site {
       }
     } finally {
       handlers.release();
-      lane.leave();
+      lane.leave(owner);
     }
     exchange.send(reply); // Outside the lane, which a slow client must not hold.
   }

@@ -1,14 +1,15 @@
 /**
- * Job: serves routes and static files on the JDK's HTTP server, within limits on threads, memory
- * and time.
+ * Job: serves routes and static files over HTTP/1.1, through the node's gate for connections and
+ * within limits on threads, memory and time.
  *
- * <p>Start reading at: {@link io.tidelog.console.server.Site}.
+ * <p>Start reading at: {@link io.tidelog.console.server.Site} for requests, and {@link
+ * io.tidelog.console.server.WebServer} for connections.
  *
- * <p>Uses: console.access, console.http, security.acl, net, protocol, slf4j.
+ * <p>Uses: console.access, console.http, quota, security.acl, net, protocol, HttpCore's parser and
+ * codings, slf4j.
  *
- * <p>Threads: each address has the JDK's dispatcher and timer threads, a watchdog, and up to 96
- * {@code tidelog-http-N} threads that end when idle. One thread serves a request from its first
- * byte to its last.
+ * <p>Threads: each address has a selector thread, and up to 144 {@code tidelog-http-N} threads that
+ * end when idle. One thread serves a request from its first byte to its last.
  */
 @Internal
 package io.tidelog.console.server;

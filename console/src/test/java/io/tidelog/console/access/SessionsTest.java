@@ -8,6 +8,7 @@ import io.tidelog.console.http.HttpException;
 import io.tidelog.console.testing.TestConsole;
 import io.tidelog.net.ListenerSecurity;
 import io.tidelog.protocol.Peer;
+import io.tidelog.testkit.CapturedLog;
 import java.io.IOException;
 import java.lang.reflect.Proxy;
 import java.net.InetSocketAddress;
@@ -128,6 +129,25 @@ class SessionsTest {
     assertThat(statusOf(right, CLIENT)).isEqualTo(200);
     assertThat(statusOf(wrong, CLIENT)).isEqualTo(401);
     assertThat(statusOf(wrong, CLIENT)).isEqualTo(429);
+  }
+
+  @Test
+  void failed_logins_of_an_address_log_one_line_and_the_next_line_counts_the_others() {
+    Credential wrong = new Credential("alice", "guess");
+    try (CapturedLog log = CapturedLog.start()) {
+      for (int i = 0; i < 3; i++) {
+        assertThat(statusOf(wrong, CLIENT)).isEqualTo(401);
+      }
+      assertThat(log.linesWith("A login to the console")).hasSize(1);
+
+      nowMs += 10_000;
+      assertThat(statusOf(wrong, CLIENT)).isEqualTo(401);
+      assertThat(log.linesWith("A login to the console"))
+          .hasSize(2)
+          .last()
+          .asString()
+          .contains("(2 ");
+    }
   }
 
   private int statusOf(Credential credential, Client client) {

@@ -4,6 +4,8 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import static org.awaitility.Awaitility.await;
 
+import io.tidelog.config.Limits;
+import io.tidelog.config.ServerSettings;
 import io.tidelog.console.access.Gate;
 import io.tidelog.console.access.SiteCheck;
 import io.tidelog.console.http.HttpException;
@@ -12,13 +14,17 @@ import io.tidelog.console.http.Routes;
 import io.tidelog.console.testing.ApiClient;
 import io.tidelog.console.testing.RawHttp;
 import io.tidelog.console.testing.Response;
+import io.tidelog.quota.ConnectionQuotas;
+import io.tidelog.store.Platform;
 import java.io.IOException;
 import java.io.UncheckedIOException;
 import java.net.InetSocketAddress;
 import java.net.Socket;
 import java.nio.charset.StandardCharsets;
 import java.time.Duration;
+import java.time.InstantSource;
 import java.util.ArrayList;
+import java.util.Collections;
 import java.util.List;
 import java.util.Map;
 import java.util.concurrent.Callable;
@@ -47,7 +53,6 @@ class SiteTest {
 
   @BeforeEach
   void start() throws IOException {
-    WebServer.tuneJdk();
     start(Site.Mode.WRITABLE);
   }
 
@@ -65,6 +70,8 @@ class SiteTest {
         .param("limit", "");
     routes.post("/api/echo", "", call -> call.body(Item.class)).maxBodyBytes(1000);
     routes.write("POST", "/api/write", "", call -> Map.of("writes", writes.incrementAndGet()));
+    routes.get("/api/huge", "", call -> Collections.nCopies(100_000, "x".repeat(32_000)));
+    routes.get("/api/stream", "", call -> Reply.stream("text/plain", out -> out.write('s')));
     routes.get("/api/block", "", call -> block());
     routes.scan("/api/scan", "", call -> block());
     routes.get("/api/endless", "", call -> endless());
@@ -73,7 +80,14 @@ class SiteTest {
     routes.health("/healthz", "", call -> Reply.text(200, "text/plain", "ok"));
     SiteCheck hosts = new SiteCheck(SiteCheck.Scope.LOOPBACK, List.of("Console.Example"));
     site = new Site(mode, routes.all(), hosts, Gate.open());
-    server = WebServer.start(new InetSocketAddress("127.0.0.1", 0), null, site, nanos::get);
+    ServerSettings defaults = new ServerSettings(Map.of());
+    server =
+        WebServer.start(
+            new WebServer.Endpoint("console", new InetSocketAddress("127.0.0.1", 0), null),
+            new ConnectionQuotas(
+                defaults, Limits.of(defaults, Platform.SYSTEM), InstantSource.system()),
+            site,
+            nanos::get);
     client = new ApiClient("http://127.0.0.1:" + server.port());
   }
 
@@ -240,6 +254,85 @@ class SiteTest {
   }
 
   @Test
+  void a_response_that_would_fill_the_heap_is_an_error() {
+    assertError(client.get("/api/huge"), 400, "The response would exceed");
+  }
+
+  private String responsesTo(String text) throws IOException {
+    return new String(open(text).getInputStream().readAllBytes(), StandardCharsets.UTF_8);
+  }
+
+  @Test
+  void pipelined_chunked_and_old_requests_are_served_in_order() throws IOException {
+    String host = " HTTP/1.1\r\nHost: localhost\r\n";
+
+    assertThat(
+            responsesTo(
+                "HEAD /metrics"
+                    + host
+                    + "\r\nPOST /api/echo"
+                    + host
+                    + "Content-Type: application/json\r\nExpect: 100-continue\r\n"
+                    + "Transfer-Encoding: chunked\r\n\r\n9\r\n{\"count\":\r\n2\r\n7}\r\n0\r\n\r\n"
+                    + "GET /api/stream"
+                    + host
+                    + "\r\nGET /api/stream HTTP/1.0\r\nHost: localhost\r\n\r\n"))
+        .containsSubsequence(
+            "Content-Length: 4\r\n\r\nHTTP/1.1 100 Continue\r\n\r\nHTTP/1.1 200",
+            "\"count\":7",
+            "chunked\r\n\r\n1\r\ns\r\n0\r\n\r\nHTTP/1.1 200")
+        .endsWith("Connection: close\r\n\r\ns");
+  }
+
+  @Test
+  void a_request_whose_end_is_unclear_gets_one_error_and_hides_no_other_request()
+      throws IOException {
+    String hidden = "\r\n\r\n0\r\n\r\nPOST /api/write HTTP/1.1\r\nHost: localhost\r\n\r\n";
+    String post = "POST /api/echo HTTP/1.1\r\nHost: localhost\r\n";
+    Map<String, Integer> statuses =
+        Map.of(
+            post + "Content-Length: 5\r\nTransfer-Encoding: chunked",
+            400,
+            post + "Content-Length: 5\r\nContent-Length: 0",
+            400,
+            post + "Content-Length: +5",
+            400,
+            post + "Content-Length : 5",
+            400,
+            post + "Transfer-Encoding: gzip",
+            400,
+            post + "Content-Length: 5",
+            415,
+            post + "a: b\r\n".repeat(199) + "a: b",
+            431,
+            post + ("a: " + "b".repeat(40_000) + "\r\n").repeat(2),
+            431,
+            "GET /%zz HTTP/1.1\r\nHost: localhost",
+            400,
+            "hello",
+            400);
+    for (Map.Entry<String, Integer> request : statuses.entrySet()) {
+      assertThat(responsesTo(request.getKey() + hidden))
+          .as(request.getKey())
+          .startsWith("HTTP/1.1 " + request.getValue())
+          .containsOnlyOnce("\r\nDate: ");
+    }
+    assertThat(writes).hasValue(0);
+  }
+
+  @Test
+  void an_idle_connection_has_no_thread_and_is_closed_in_the_end() throws IOException {
+    Socket silent = open("");
+    assertThat(client.get("/healthz").status()).isEqualTo(200);
+    assertThat(server.workers().waitingCount()).isZero();
+
+    nanos.addAndGet(TimeUnit.SECONDS.toNanos(WebServer.IDLE_TIMEOUT_S));
+    server.closeOverdue();
+
+    assertThat(silent.getInputStream().read()).isEqualTo(-1);
+  }
+
+  @Test
   void a_failed_download_is_an_error_and_never_a_short_file() {
     assertError(client.get("/api/fails/10"), 409, "deleted");
     assertThatThrownBy(() -> client.get("/api/fails/200000"))
@@ -263,8 +356,8 @@ class SiteTest {
 
     until(
         () -> {
-          nanos.addAndGet(TimeUnit.SECONDS.toNanos(Workers.TRANSFER_TIMEOUT_S));
-          server.workers().dropOverdue();
+          nanos.addAndGet(TimeUnit.SECONDS.toNanos(Connection.TRANSFER_TIMEOUT_S));
+          server.closeOverdue();
           return server.workers().waitingCount() == 0;
         });
     assertThat(sockets.get(sockets.size() - 1).getInputStream().read()).isEqualTo(-1);
@@ -279,8 +372,8 @@ class SiteTest {
         .isEqualTo("200");
     until(
         () -> {
-          nanos.addAndGet(TimeUnit.SECONDS.toNanos(Workers.TRANSFER_TIMEOUT_S));
-          server.workers().dropOverdue();
+          nanos.addAndGet(TimeUnit.SECONDS.toNanos(Connection.TRANSFER_TIMEOUT_S));
+          server.closeOverdue();
           return endlessWasInterrupted.isDone();
         });
     assertThat(endlessWasInterrupted).isCompletedWithValue(false);

@@ -23,10 +23,6 @@ public final class TestConsole implements AutoCloseable {
   private static final String PLAIN_MODULE =
       "org.apache.kafka.common.security.plain.PlainLoginModule required ";
 
-  static {
-    Console.tuneJdk();
-  }
-
   private final Broker broker;
   private final Console console;
   private final boolean isSecured;
