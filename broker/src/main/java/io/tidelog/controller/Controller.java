@@ -334,6 +334,11 @@ public final class Controller implements ControlPlane {
     return queue.submit(image -> AclChanges.delete(image, filters));
   }
 
+  /** For the handlers that change configs, to say whose they are. */
+  public MetadataShares shares() {
+    return queue.shares();
+  }
+
   /** The operations on delegation tokens. */
   public DelegationTokens delegationTokens(ServerSettings settings, InstantSource clock) {
     return new DelegationTokens(queue, settings, clock);

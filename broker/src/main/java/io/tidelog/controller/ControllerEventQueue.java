@@ -1,5 +1,7 @@
 package io.tidelog.controller;
 
+import org.apache.kafka.common.config.ConfigResource;
+import java.util.Set;
 import io.tidelog.config.Limits;
 import io.tidelog.log.LogClosedException;
 import io.tidelog.metadata.MetadataLog;
@@ -19,7 +21,6 @@ import java.util.concurrent.atomic.AtomicLong;
 import java.util.function.Function;
 import org.apache.kafka.common.errors.ApiException;
 import org.apache.kafka.common.errors.KafkaStorageException;
-import org.apache.kafka.common.errors.PolicyViolationException;
 import org.apache.kafka.common.internals.Topic;
 import org.apache.kafka.image.MetadataDelta;
 import org.apache.kafka.image.MetadataImage;
@@ -41,6 +42,7 @@ final class ControllerEventQueue implements Closeable {
   private final MetadataLog log;
   private final ChangePublisher publisher;
   private final Limits limits;
+  private final MetadataShares shares;
   private final Platform.Pool thread;
   private final Queue<Event<?>> queue = new ConcurrentLinkedQueue<>();
   private final AtomicLong pendingPartitions = new AtomicLong();
@@ -58,7 +60,8 @@ final class ControllerEventQueue implements Closeable {
       Limits limits,
       Platform platform) {
     this.limits = limits;
-    count(MetadataSize.of(image), 1);
+    this.shares = new MetadataShares(limits.metadataBytes());
+    count(MetadataSize.of(image), 1, image.configs().resourceData().keySet(), image);
     this.log = log;
     this.latest = image;
     this.publisher = publisher;
@@ -102,6 +105,10 @@ final class ControllerEventQueue implements Closeable {
   /** Whether the pending changes create or delete more than a few partitions. */
   boolean isBusy() {
     return pendingPartitions.get() > FEW_PARTITIONS;
+  }
+
+  MetadataShares shares() {
+    return shares;
   }
 
   MetadataImage latestImage() {
@@ -167,10 +174,10 @@ final class ControllerEventQueue implements Closeable {
           checkRoom(delta, growth);
         }
         Runnable rollback = publisher.prepare(delta, next);
-        count(growth, 1);
+        count(growth, 1, MetadataSize.configuredBy(delta), next);
         event.rollback =
             () -> {
-              count(growth, -1);
+              count(growth, -1, Set.of(), next);
               rollback.run();
             };
         event.delta = delta;
@@ -184,10 +191,15 @@ final class ControllerEventQueue implements Closeable {
     return true;
   }
 
+  /** A change is of one kind. {@link TokenShares} has checked a new token. */
   private void checkRoom(MetadataDelta delta, MetadataSize growth) {
-    if (!limits.metadataBytes().hasRoomFor(growth.bytes()) && !createsOnlyInternalTopics(delta)) {
-      throw new PolicyViolationException(
-          limits.metadataBytes().reject(growth.bytes() + " more bytes of metadata"));
+    Set<ConfigResource> configured = MetadataSize.configuredBy(delta);
+    if (!configured.isEmpty()) {
+      if (!createsOnlyInternalTopics(delta)) {
+        shares.checkConfigs(growth.bytes(), shares.writerOf(configured.iterator().next()));
+      }
+    } else if (delta.delegationTokenDelta() == null) {
+      shares.checkSecurity(growth.bytes(), delta.image());
     }
   }
 
@@ -199,9 +211,9 @@ final class ControllerEventQueue implements Closeable {
             .allMatch(topic -> Topic.isInternal(topic.name()));
   }
 
-  private void count(MetadataSize size, int sign) {
+  private void count(MetadataSize size, int sign, Set<ConfigResource> configured, MetadataImage result) {
     limits.partitions().add(sign * size.partitions());
-    limits.metadataBytes().add(sign * size.bytes());
+    shares.count(sign * size.bytes(), configured, result);
   }
 
   /**
@@ -221,6 +233,8 @@ final class ControllerEventQueue implements Closeable {
     } catch (IOException | RuntimeException e) {
       latest = before;
       prepared.forEach(event -> event.rollback.run());
+      // The total is right again; this corrects who holds it.
+      prepared.forEach(event -> shares.count(0, MetadataSize.configuredBy(event.delta), before));
       RuntimeException error = toClientError(e);
       // Events without records fail too: they were decided on an image that is now rolled back.
       batch.forEach(event -> event.fail(error));

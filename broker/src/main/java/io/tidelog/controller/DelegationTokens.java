@@ -5,7 +5,6 @@ import io.tidelog.metadata.MetadataRecords;
 import java.nio.charset.StandardCharsets;
 import java.security.MessageDigest;
 import java.time.InstantSource;
-import java.util.ArrayList;
 import java.util.Collection;
 import java.util.List;
 import java.util.Map;
@@ -30,8 +29,6 @@ import org.apache.kafka.server.common.ApiMessageAndVersion;
  */
 public final class DelegationTokens {
   private static final String SECRET_KEY = "delegation.token.secret.key";
-  private static final int MAX_TOKENS = 100_000;
-
   private static final int REMOVALS_PER_BATCH = 1_000;
 
   private final ControllerEventQueue queue;
@@ -71,17 +68,12 @@ public final class DelegationTokens {
           requireSupported(image);
 
           long nowMs = clock.millis();
-          // At the limit, expired tokens are removed without waiting for the periodic check.
-          List<ApiMessageAndVersion> records =
-              new ArrayList<>(
-                  tokens(image).size() < MAX_TOKENS ? List.of() : removalsOfExpired(image, nowMs));
           long maxMs = plus(nowMs, atMost(lifetimeMs, maxLifetimeMs));
           long expiryMs = Math.min(maxMs, plus(nowMs, renewPeriodMs));
           TokenInformation token =
               new TokenInformation(
                   Uuid.randomUuid().toString(), owner, requester, renewers, nowMs, maxMs, expiryMs);
-          records.add(record(token, expiryMs));
-          return new ControllerResult<>(records, withHmac(token));
+          return new ControllerResult<>(List.of(record(token, expiryMs)), withHmac(token));
         });
   }
 
@@ -89,18 +81,6 @@ public final class DelegationTokens {
   public static boolean areEnabled(ServerSettings settings) {
     String secret = settings.text(SECRET_KEY);
     return secret != null && !secret.isEmpty();
-  }
-
-  /** Throws if the image has the most unexpired tokens that are allowed. */
-  public static void checkCapacity(MetadataImage image, long nowMs) {
-    if (tokens(image).size() >= MAX_TOKENS
-        && tokens(image).stream()
-                .filter(token -> !isExpired(token.tokenInformation(), nowMs))
-                .count()
-            >= MAX_TOKENS) {
-      throw Errors.POLICY_VIOLATION.exception(
-          "The broker has reached its limit of " + MAX_TOKENS + " delegation tokens.");
-    }
   }
 
   /**

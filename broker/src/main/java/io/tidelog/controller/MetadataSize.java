@@ -1,5 +1,7 @@
 package io.tidelog.controller;
 
+import java.util.Collection;
+import java.util.Set;
 import java.util.Map;
 import org.apache.kafka.common.Uuid;
 import org.apache.kafka.common.config.ConfigResource;
@@ -23,12 +25,14 @@ public record MetadataSize(long partitions, long bytes) {
   /** The objects of one entry, without its text. */
   private static final int ENTRY_BYTES = 160;
 
+  static final int TOKEN_BYTES = 4 * ENTRY_BYTES;
+
   static MetadataSize of(MetadataImage image) {
     long partitions = 0;
     for (TopicImage topic : image.topics().topicsById().values()) {
       partitions += topic.partitions().size();
     }
-    long bytes = acls(image) + quotas(image) + credentials(image) + tokens(image);
+    long bytes = security(image) + tokens(image);
     for (ConfigResource resource : image.configs().resourceData().keySet()) {
       bytes += configs(image, resource);
     }
@@ -48,10 +52,8 @@ public record MetadataSize(long partitions, long bytes) {
       }
     }
     long bytes = 0;
-    if (delta.configsDelta() != null) {
-      for (ConfigResource resource : delta.configsDelta().changes().keySet()) {
-        bytes += configs(next, resource) - configs(before, resource);
-      }
+    for (ConfigResource resource : configuredBy(delta)) {
+      bytes += configs(next, resource) - configs(before, resource);
     }
     bytes += delta.aclsDelta() == null ? 0 : acls(next) - acls(before);
     bytes += delta.clientQuotasDelta() == null ? 0 : quotas(next) - quotas(before);
@@ -65,7 +67,17 @@ public record MetadataSize(long partitions, long bytes) {
     return topic == null ? 0 : topic.partitions().size();
   }
 
-  private static long configs(MetadataImage image, ConfigResource resource) {
+  /** What only an administrator can add: ACLs, quotas and credentials. */
+  static long security(MetadataImage image) {
+    return acls(image) + quotas(image) + credentials(image);
+  }
+
+  /** The resources whose configs a change touches. */
+  public static Set<ConfigResource> configuredBy(MetadataDelta delta) {
+    return delta.configsDelta() == null ? Set.of() : delta.configsDelta().changes().keySet();
+  }
+
+  static long configs(MetadataImage image, ConfigResource resource) {
     ConfigurationImage configs = image.configs().resourceData().get(resource);
     if (configs == null || configs.isEmpty()) {
       return 0;
@@ -111,10 +123,15 @@ public record MetadataSize(long partitions, long bytes) {
     long bytes = 0;
     for (DelegationTokenData data : image.delegationTokens().tokens().values()) {
       TokenInformation token = data.tokenInformation();
-      bytes += 4 * ENTRY_BYTES + text(token.owner().getName());
-      for (KafkaPrincipal renewer : token.renewers()) {
-        bytes += ENTRY_BYTES + text(renewer.getName());
-      }
+      bytes += token(token.owner(), token.renewers());
+    }
+    return bytes;
+  }
+
+  static long token(KafkaPrincipal owner, Collection<KafkaPrincipal> renewers) {
+    long bytes = TOKEN_BYTES + text(owner.getName());
+    for (KafkaPrincipal renewer : renewers) {
+      bytes += ENTRY_BYTES + text(renewer.getName());
     }
     return bytes;
   }

@@ -69,7 +69,7 @@ public final class LedPartitions {
     return led != null && led.settled.isDone() && led.partition.canAppendAtOnce(maxBytes);
   }
 
-  Optional<Led> find(TopicPartition partition) {
+  public Optional<Led> find(TopicPartition partition) {
     return Optional.ofNullable(byIndex.get(partition.partition()));
   }
 

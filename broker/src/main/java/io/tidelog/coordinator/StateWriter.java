@@ -211,7 +211,7 @@ public final class StateWriter implements PartitionWriter {
         new FirstBatch(
             producerId, producerEpoch, io.tidelog.record.RecordBatch.NO_SEQUENCE, rule.protocol());
     try {
-      Optional<TransactionGuard> guard = led.require(partition).guardTransaction(first, true);
+      Optional<TransactionGuard> guard = led.require(partition).guardTransaction(first, null, true);
       if (guard.isEmpty()) {
         return CompletableFuture.completedFuture(VerificationGuard.SENTINEL);
       }

@@ -16,6 +16,7 @@ public final class Peer {
   private volatile SecurityProtocol securityProtocol = SecurityProtocol.PLAINTEXT;
   private volatile KafkaPrincipal principal = KafkaPrincipal.ANONYMOUS;
   private volatile boolean knowsApiVersions;
+  private volatile String clientName;
 
   /**
    * @param connectionId unique in this process while the connection lives
@@ -63,6 +64,17 @@ public final class Peer {
 
   public void setPrincipal(KafkaPrincipal principal) {
     this.principal = principal;
+    this.clientName = null;
+  }
+
+  /** See {@link ClientName}. It is kept, because every produce needs it. */
+  String clientName() {
+    String name = clientName;
+    if (name == null) {
+      name = ClientName.of(principal, remote.getAddress());
+      clientName = name;
+    }
+    return name;
   }
 
   /** Whether an ApiVersions request has succeeded. */

@@ -159,8 +159,13 @@ public sealed interface Partition
    *
    * @throws WouldBlockException another thread holds the log's lock, and this one may not wait
    */
-  default Optional<TransactionGuard> guardTransaction(FirstBatch batch, boolean mayWait) {
-    return mayWait ? log().guardTransaction(batch) : log().tryGuardTransaction(batch);
+  default Optional<TransactionGuard> guardTransaction(FirstBatch batch, String client, boolean mayWait) {
+    return log().guardTransactionOf(client, batch, mayWait);
+  }
+
+  /** Keeps room for the state of a transaction's producer, within a client's share. */
+  default void claimProducer(long producerId, String client) {
+    log().claimProducer(producerId, client);
   }
 
   default List<ActiveProducer> activeProducers() {

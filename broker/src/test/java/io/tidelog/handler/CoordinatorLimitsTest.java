@@ -108,6 +108,22 @@ class CoordinatorLimitsTest {
   }
 
   @Test
+  void a_large_assignment_must_fit_and_a_usual_one_is_never_rejected() {
+    String id = join("a", "").memberId();
+    assertThat(join("a", id).errorCode()).isZero();
+
+    assertThat(sync(id, 20_000)).isEqualTo(Errors.GROUP_MAX_SIZE_REACHED);
+    limits.groupMemberBytes().add(50_000);
+    assertThat(sync(id, 1_024)).isEqualTo(Errors.NONE);
+  }
+
+  private Errors sync(String id, int assignmentBytes) {
+    SyncGroupRequestData sync = new SyncGroupRequestData().setGroupId("a").setMemberId(id).setGenerationId(1);
+    sync.assignments().add(new SyncGroupRequestData.SyncGroupRequestAssignment().setMemberId(id).setAssignment(new byte[assignmentBytes]));
+    return server.ask(new SyncGroupRequest(sync, (short) 3), SyncGroupResponse.class).error();
+  }
+
+  @Test
   void a_member_that_heartbeats_stays_when_the_wall_clock_steps_a_day_forward() {
     String id = stableMember("a");
     for (int beat = 0; beat < 6; beat++) {
@@ -122,7 +138,7 @@ class CoordinatorLimitsTest {
     server.createTopic("t", 2);
     ProducerGrant grant =
         server.join(
-            server.transactions.start(new StartingProducer("id", 60_000, Optional.empty())));
+            server.transactions.start(new StartingProducer("id", 60_000, Optional.empty()), null));
     server.join(
         server.transactions.addPartitions(
             new ProducerClaim("id", grant.producerId(), grant.producerEpoch()),

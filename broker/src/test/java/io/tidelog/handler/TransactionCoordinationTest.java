@@ -316,7 +316,7 @@ class TransactionCoordinationTest {
 
   private Errors startWith(String id, int timeoutMs) {
     return server
-        .join(server.transactions.start(new StartingProducer(id, timeoutMs, Optional.empty())))
+        .join(server.transactions.start(new StartingProducer(id, timeoutMs, Optional.empty()), null))
         .error();
   }
 

@@ -4,6 +4,8 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import static org.awaitility.Awaitility.await;
 
+import org.junit.jupiter.api.Assumptions;
+import java.net.BindException;
 import java.io.BufferedReader;
 import java.io.DataInputStream;
 import java.io.IOException;
@@ -469,8 +471,45 @@ class LimitsIT {
     assertThat(log()).contains("would exceed tidelog.max.segments (" + MAX_SEGMENTS + ")");
   }
 
+  /** Eight further addresses take nine tenths of each reserve. */
   @Test
   @Order(15)
+  void the_reserves_for_other_clients_fit_in_the_heap_too() throws IOException {
+    for (int host = 2; host < 10; host++) {
+      try (Client other = new Client(InetAddress.getByName("127.0.0." + host))) {
+        String name = "other-" + host + "-";
+        long producerId = 2_000_000L * host;
+        assertThat(borrow(n -> other.commit(name + n, 1, ""))).as("groups").isPositive();
+        borrow(n -> other.commit(name + 0, n + 1, ""));
+        // This version responds at once, without a rebalance.
+        assertThat(borrow(n -> other.join(name + 0, 2_000, 5))).as("members").isPositive();
+        assertThat(borrow(n -> other.init(name + n).error())).as("ids").isPositive();
+        Attempt produce =
+            n -> {
+              other.produce("wide", 10, batch(producerId + n, 0));
+              return Errors.forCode(other.produce("wide", 10, batch(producerId + n, 1)).errorCode());
+            };
+        assertThat(borrow(produce)).as("producers").isPositive();
+      } catch (BindException e) {
+        Assumptions.abort("This machine has only one loopback address");
+      }
+    }
+  }
+
+  /** Like {@link #fill}, for a limit whose rejections are held back from the log. */
+  private static int borrow(Attempt attempt) throws IOException {
+    for (int n = 0; n < WIDE; n++) {
+      Errors error = attempt.number(n);
+      if (error != Errors.NONE) {
+        assertThat(error).isIn(Errors.POLICY_VIOLATION, Errors.GROUP_MAX_SIZE_REACHED);
+        return n;
+      }
+    }
+    return WIDE;
+  }
+
+  @Test
+  @Order(16)
   void after_a_kill_the_full_broker_starts_again_with_everything_and_the_same_limits()
       throws Exception {
     stop();
@@ -478,10 +517,11 @@ class LimitsIT {
     await().atMost(Duration.ofMinutes(1)).until(() -> client.commit("g1000", 1, "") == Errors.NONE);
     assertRetryIsDeduplicated();
     assertThat(client.create("one-more", 1)).isEqualTo(Errors.POLICY_VIOLATION);
-    assertThat(client.produce("wide", 1, batch(7, 0)).errorCode())
-        .isEqualTo(Errors.POLICY_VIOLATION.code());
-    assertThat(client.commit("new", 1, "")).isEqualTo(Errors.POLICY_VIOLATION);
-    assertThat(client.init("new").error()).isEqualTo(Errors.POLICY_VIOLATION);
+    // The logs do not name the holders, so the client gets one share of each reserve.
+    assertThat(borrow(n -> Errors.forCode(client.produce("wide", 10, batch(7 + n, 0)).errorCode())))
+        .isBetween(1, budget("producer states") / 32 / 10);
+    assertThat(borrow(n -> client.commit("new-" + n, 1, ""))).isBetween(1, budget("groups") / 32 + 1);
+    assertThat(borrow(n -> client.init("new-" + n).error())).isBetween(1, budget("transactional ids") / 32 + 1);
   }
 
   private static MemoryRecords batch(long producerId, int sequence) {
@@ -503,9 +543,17 @@ class LimitsIT {
 
   /** One connection. */
   private final class Client implements AutoCloseable {
-    private final Socket socket = new Socket(InetAddress.getLoopbackAddress(), port);
+    private final Socket socket;
 
     Client() throws IOException {
+      this(null);
+    }
+
+    /**
+     * @param source null for the usual address
+     */
+    Client(InetAddress source) throws IOException {
+      socket = new Socket(InetAddress.getLoopbackAddress(), port, source, 0);
       socket.setSoTimeout(60_000);
       socket.setTcpNoDelay(true);
     }
@@ -586,6 +634,10 @@ class LimitsIT {
     }
 
     Errors join(String group, int metadataBytes) throws IOException {
+      return join(group, metadataBytes, 3);
+    }
+
+    Errors join(String group, int metadataBytes, int version) throws IOException {
       JoinGroupRequestData request =
           new JoinGroupRequestData()
               .setGroupId(group)
@@ -595,7 +647,8 @@ class LimitsIT {
       request
           .protocols()
           .add(new JoinGroupRequestProtocol().setName("p").setMetadata(new byte[metadataBytes]));
-      return error(request, 3);
+      Errors error = error(request, version);
+      return error == Errors.MEMBER_ID_REQUIRED ? Errors.NONE : error;
     }
 
     InitProducerIdResponse init(String id) throws IOException {

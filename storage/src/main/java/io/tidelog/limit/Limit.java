@@ -9,6 +9,10 @@ import java.util.function.LongSupplier;
  * creates something for a client, and counts everything that exists with {@link #add}. The use can
  * therefore exceed the limit, for example in a directory that was written with a larger heap.
  *
+ * <p>State that outlives its connection is also {@link #charge charged} to a client, so that one
+ * client cannot take it all from the others: see {@link Shares}. A client is a short, printable
+ * name, or null if it is not known.
+ *
  * <p>Thread-safe.
  */
 public final class Limit {
@@ -18,6 +22,7 @@ public final class Limit {
   private final String setting;
   private final String advice;
   private final Reporting reporting;
+  private final Shares shares;
   private final AtomicLong used = new AtomicLong();
   private final AtomicLong rejections = new AtomicLong();
   private final AtomicLong nextLogNanos;
@@ -42,6 +47,7 @@ public final class Limit {
     this.max = max;
     this.advice = advice;
     this.reporting = reporting;
+    this.shares = new Shares(max);
     this.nextLogNanos = new AtomicLong(reporting.nanoTime().getAsLong());
   }
 
@@ -66,7 +72,7 @@ public final class Limit {
     return rejections.get();
   }
 
-  /** Follows a dynamic config. */
+  /** Follows a dynamic config. Only for a limit that is not charged to clients. */
   public void setMax(long max) {
     this.max = max;
   }
@@ -74,6 +80,26 @@ public final class Limit {
   /** Whether the use may grow by this amount. What does not grow it always fits. */
   public boolean hasRoomFor(long amount) {
     return amount <= 0 || amount <= max - used.get();
+  }
+
+  /** Like {@link #hasRoomFor(long)}, but a known client may also borrow from the reserve. */
+  public boolean hasRoomFor(long amount, String client) {
+    return hasRoomFor(amount) || (client != null && shares.mayBorrow(client, amount, used.get()));
+  }
+
+  /**
+   * Records whose state the last {@link #add} has counted.
+   *
+   * @param client for a negative delta, what an earlier call returned
+   * @return the holder, for the state to keep; null for an unknown client
+   */
+  public String charge(String client, long delta) {
+    return client == null || delta == 0 ? client : shares.add(client, delta, used.get(), true);
+  }
+
+  /** Like {@link #charge}, for state that existed without a known holder. It is no loan. */
+  public String adopt(String client, long amount) {
+    return client == null ? null : shares.add(client, amount, used.get(), false);
   }
 
   /** Changes the use, also beyond the limit. */
@@ -94,6 +120,11 @@ public final class Limit {
         "Rejected " + what + ": it would exceed " + setting + " (" + max + "). " + advice);
   }
 
+  /** Like {@link #reject(String)}, and names the client if it is known. */
+  public String reject(String what, String client) {
+    return reject(client == null ? what : what + " from " + client);
+  }
+
   /** Like {@link #reject}, with a message of the caller's that names the setting. */
   public String report(String message) {
     long count = rejections.incrementAndGet();
@@ -102,12 +133,9 @@ public final class Limit {
     if (now - due >= 0 && nextLogNanos.compareAndSet(due, now + LOG_INTERVAL_NANOS)) {
       long suppressed = count - loggedRejections - 1;
       loggedRejections = count;
-      reporting
-          .log()
-          .accept(
-              suppressed > 0
-                  ? message + " (" + suppressed + " similar messages were suppressed)"
-                  : message);
+      // Only the log names the largest holder: a client must not learn of other principals.
+      String line = message + shares.describe(used.get());
+      reporting.log().accept(suppressed > 0 ? line + " (" + suppressed + " similar messages were suppressed)" : line);
     }
     return message;
   }

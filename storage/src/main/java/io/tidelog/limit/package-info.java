@@ -1,11 +1,11 @@
 /**
- * Job: counts what clients can grow against its limit, and words and logs the rejections.
+ * Job: counts what clients can grow against its limit, divides it among clients, and words and logs the rejections.
  *
  * <p>Start reading at: {@link io.tidelog.limit.Limit}.
  *
  * <p>Uses: nothing of ours.
  *
- * <p>Threads: any thread may use a limit. None takes a lock.
+ * <p>Threads: any thread may use a limit. Only the shares of clients take a lock.
  */
 @Internal
 package io.tidelog.limit;

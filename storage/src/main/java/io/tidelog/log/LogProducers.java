@@ -342,14 +342,14 @@ public final class LogProducers {
    * @return where it already is, if it was sent again
    * @throws io.tidelog.producer.ProducerStateException if it may not
    */
-  Optional<WrittenBatch> check(RecordBatch batch, AppendSource source, TransactionGuard guard) {
+  Optional<WrittenBatch> check(RecordBatch batch, AppendSource source, TransactionGuard guard, String client) {
     if (!batch.hasProducerId()) {
       return Optional.empty();
     }
     if (batch.isControl()) {
       throw new IllegalArgumentException("Use appendMarker to append a transaction marker");
     }
-    return states.check(batch, origin(source), guard);
+    return states.check(batch, origin(source), guard, client);
   }
 
   /** Whether a transaction is open. */
@@ -370,7 +370,16 @@ public final class LogProducers {
    * @return the transaction that the batch aborted, if any
    */
   Optional<AbortedTransaction> apply(RecordBatch batch) {
-    return batch.hasProducerId() ? TransactionReplay.apply(states, batch) : Optional.empty();
+    return apply(batch, null);
+  }
+
+  /** Like {@link #apply(RecordBatch)}, for a batch of this client. */
+  Optional<AbortedTransaction> apply(RecordBatch batch, String client) {
+    if (batch.hasProducerId() && batch.isControl()) {
+      return TransactionReplay.apply(states, batch);
+    }
+    states.apply(batch, client);
+    return Optional.empty();
   }
 
   /**

@@ -23,6 +23,7 @@ public final class Offer {
   private WorkBudget budget;
   private DecompressionLimit decompressionLimit;
   private boolean isOverBudget;
+  private String client;
 
   /**
    * @param produced one batch of a client, from position to limit; offsets are assigned in place
@@ -67,6 +68,17 @@ public final class Offer {
   @Internal
   public void setBudget(WorkBudget budget) {
     this.budget = budget;
+  }
+
+  /** Names the client that the state of the batch's producer is charged to. */
+  @Internal
+  public void setClient(String client) {
+    this.client = client;
+  }
+
+  /** Null if it is not known. */
+  String client() {
+    return client;
   }
 
   /** Rejects the offer if it exceeds the limit. */
@@ -159,7 +171,7 @@ public final class Offer {
    */
   Optional<WrittenBatch> checkAgainst(LogProducers producers) {
     if (marker == null) {
-      return producers.check(batch, source, guard);
+      return producers.check(batch, source, guard, client);
     }
     producers.states().check(marker);
     return Optional.empty();

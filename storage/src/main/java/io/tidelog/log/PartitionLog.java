@@ -593,7 +593,7 @@ public final class PartitionLog implements Appender {
           } else {
             active.append(batch);
           }
-          offers[i].accept(publishBatch(batch));
+          offers[i].accept(publishBatch(batch, offers[i].client()));
         }
       }
     } catch (IOException | RuntimeException e) {
@@ -611,7 +611,7 @@ public final class PartitionLog implements Appender {
   }
 
   /** Applies the last batch of the active segment to epochs and producers, and publishes it. */
-  private Appended publishBatch(RecordBatch batch) throws IOException {
+  private Appended publishBatch(RecordBatch batch, String client) throws IOException {
     LogView before = view;
     BrokenInvariant.check(
         batch.baseOffset() == before.end()
@@ -622,7 +622,7 @@ public final class PartitionLog implements Appender {
         batch.baseOffset(),
         before.end());
     epochs.note(batch.leaderEpoch(), batch.baseOffset());
-    Optional<AbortedTransaction> aborted = producers.apply(batch);
+    Optional<AbortedTransaction> aborted = producers.apply(batch, client);
     if (aborted.isPresent()) {
       try {
         before.active().aborted().append(aborted.get());
@@ -803,20 +803,32 @@ public final class PartitionLog implements Appender {
   }
 
   /**
-   * Like {@link #guardTransaction}.
+   * Like {@link #guardTransaction}, and charges a new producer to a client.
    *
-   * @throws WouldBlockException another thread holds the lock for long
+   * @throws WouldBlockException another thread holds the lock for long, and this one may not wait
    */
   @Internal
-  public Optional<TransactionGuard> tryGuardTransaction(FirstBatch batch) {
-    if (!tryLock()) {
+  public Optional<TransactionGuard> guardTransactionOf(String client, FirstBatch batch, boolean mayWait) {
+    if (mayWait) {
+      lock.lock();
+    } else if (!tryLock()) {
       throw new WouldBlockException();
     }
     try {
-      return guardTransaction(batch);
+      return producers.states().guard(batch, client, around.clock().millis());
     } finally {
       lock.unlock();
     }
+  }
+
+  /** See {@link ProducerStates#claim}. */
+  @Internal
+  public void claimProducer(long producerId, String client) {
+    withProducers(
+        states -> {
+          states.claim(producerId, client, around.clock().millis());
+          return null;
+        });
   }
 
   /** A consistent snapshot of the state of all producers. */
@@ -1244,7 +1256,7 @@ public final class PartitionLog implements Appender {
       }
       for (RecordBatch batch : run) {
         active.note(batch);
-        publishBatch(batch);
+        publishBatch(batch, null);
       }
     } catch (IOException | RuntimeException e) {
       dropUnpublished(active, e);

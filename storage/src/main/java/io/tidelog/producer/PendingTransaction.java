@@ -1,5 +1,7 @@
 package io.tidelog.producer;
 
+import io.tidelog.record.RecordBatch;
+
 /** A transaction that a producer wants to begin here, until its first batch is written. */
 final class PendingTransaction {
   private final long sinceMs;
@@ -8,11 +10,24 @@ final class PendingTransaction {
   private short epoch;
   private int lowestSequence;
 
+  /** The client that the producer's future state is charged to, or null. */
+  String holder;
+
   PendingTransaction(FirstBatch first, long sinceMs) {
     this.sinceMs = sinceMs;
     this.protocol = first.protocol();
     this.epoch = first.epoch();
     this.lowestSequence = first.baseSequence();
+  }
+
+  /** A transaction that has sent no batch yet, and only keeps room for the producer's state. */
+  static PendingTransaction claim(long producerId, long sinceMs) {
+    return new PendingTransaction(
+        new FirstBatch(producerId, RecordBatch.NO_PRODUCER_EPOCH, RecordBatch.NO_SEQUENCE, null), sinceMs);
+  }
+
+  boolean isClaim() {
+    return protocol == null;
   }
 
   /** One more batch is on its way; several may be under way at once, and they may overtake. */

@@ -37,6 +37,9 @@ public final class ProducerState {
 
   private byte size;
 
+  /** The client that this state is charged to; null if it is not known. No file stores it. */
+  String holder;
+
   ProducerState(long producerId) {
     this.producerId = producerId;
   }

@@ -64,10 +64,10 @@ public final class ProducerStates {
    * Anybody may ask for guards and never come back: there is room for so many, and the oldest goes.
    */
   @SuppressWarnings("serial") // never written
-  private static final class Pending extends LinkedHashMap<Long, PendingTransaction> {
+  private final class Pending extends LinkedHashMap<Long, PendingTransaction> {
     @Override
     protected boolean removeEldestEntry(Map.Entry<Long, PendingTransaction> eldest) {
-      return size() > MOST_PENDING;
+      return size() > MOST_PENDING && release(eldest.getValue().holder);
     }
   }
 
@@ -89,6 +89,14 @@ public final class ProducerStates {
   public void limitTo(Limit shared) {
     if (limit != null) {
       limit.add(-counted);
+      for (ProducerState state : producers.values()) {
+        release(state.holder);
+        state.holder = null;
+      }
+      for (PendingTransaction transaction : pending.values()) {
+        release(transaction.holder);
+        transaction.holder = null;
+      }
     }
     counted = 0;
     limit = shared;
@@ -103,14 +111,40 @@ public final class ProducerStates {
     }
   }
 
-  private void requireRoom(long producerId) {
-    if (limit != null
-        && !limit.hasRoomFor(1)
-        && !producers.containsKey(producerId)
-        && !pending.containsKey(producerId)) {
+  /** Takes one state off its holder's account. Returns true, for use in a removal's condition. */
+  private boolean release(String holder) {
+    if (holder != null) {
+      limit.charge(holder, -1);
+    }
+    return true;
+  }
+
+  private boolean knows(long producerId) {
+    return producers.containsKey(producerId) || pending.containsKey(producerId);
+  }
+
+  private void requireRoom(long producerId, String client) {
+    if (limit != null && !limit.hasRoomFor(1) && !knows(producerId) && !limit.hasRoomFor(1, client)) {
       throw new ProducerStateException(
           ProducerStateException.Reason.TOO_MANY_PRODUCERS,
-          limit.reject("the new producer " + producerId + " of " + partition));
+          limit.reject("the new producer " + producerId + " of " + partition, client));
+    }
+  }
+
+  /**
+   * Keeps room for a producer whose transaction will write here, and charges it to a client. The
+   * transaction's marker creates a state even without a batch, and cannot be rejected.
+   *
+   * @throws ProducerStateException if the producer is new and there is no room
+   */
+  @Internal
+  public void claim(long producerId, String client, long nowMs) {
+    if (limit != null && !knows(producerId)) {
+      requireRoom(producerId, client);
+      PendingTransaction claim = PendingTransaction.claim(producerId, nowMs);
+      pending.put(producerId, claim);
+      recount();
+      claim.holder = limit.charge(client, 1);
     }
   }
 
@@ -128,10 +162,27 @@ public final class ProducerStates {
 
   private ProducerState stateToChange(long producerId) {
     if (replayCutoffMs != Long.MIN_VALUE && producers.size() > sweepAbove) {
-      producers.values().removeIf(state -> isExpired(state, replayCutoffMs));
+      producers.values().removeIf(state -> isExpired(state, replayCutoffMs) && release(state.holder));
       sweepAbove = producers.size() + Math.max(SMALLEST_REPLAY_SWEEP, producers.size() / 4);
     }
-    return producers.computeIfAbsent(producerId, ProducerState::new);
+    ProducerState state = producers.get(producerId);
+    if (state == null) {
+      state = new ProducerState(producerId);
+      producers.put(producerId, state);
+      PendingTransaction claim = pending.get(producerId);
+      if (claim != null) {
+        state.holder = claim.holder;
+        claim.holder = null;
+      }
+    }
+    return state;
+  }
+
+  private void endPending(long producerId) {
+    PendingTransaction ended = pending.remove(producerId);
+    if (ended != null) {
+      release(ended.holder);
+    }
   }
 
   private ProducerState stateOf(long producerId) {
@@ -146,15 +197,25 @@ public final class ProducerStates {
    * @throws ProducerStateException if the epoch is old
    */
   public Optional<TransactionGuard> guard(FirstBatch batch, long nowMs) {
+    return guard(batch, null, nowMs);
+  }
+
+  /** Like {@link #guard(FirstBatch, long)}, and charges a new producer to a client. */
+  @Internal
+  public Optional<TransactionGuard> guard(FirstBatch batch, String client, long nowMs) {
     ProducerState state = stateOf(batch.producerId());
     rules.requireEpoch(state, batch.producerId(), batch.epoch());
     if (state.isInTransaction(batch.epoch())) {
       return Optional.empty();
     }
-    requireRoom(batch.producerId());
-    PendingTransaction transaction =
-        pending.computeIfAbsent(
-            batch.producerId(), unknown -> new PendingTransaction(batch, nowMs));
+    claim(batch.producerId(), client, nowMs);
+    PendingTransaction transaction = pending.get(batch.producerId());
+    if (transaction == null || transaction.isClaim()) {
+      String holder = transaction == null ? null : transaction.holder;
+      transaction = new PendingTransaction(batch, nowMs);
+      transaction.holder = holder;
+      pending.put(batch.producerId(), transaction);
+    }
     transaction.note(batch);
     recount();
     return Optional.of(transaction.guard());
@@ -168,11 +229,20 @@ public final class ProducerStates {
    * @throws ProducerStateException if it may not
    */
   public Optional<WrittenBatch> check(RecordBatch batch, Origin origin, TransactionGuard guard) {
+    return check(batch, origin, guard, null);
+  }
+
+  /** Like {@link #check(RecordBatch, Origin, TransactionGuard)}, within a client's share. */
+  @Internal
+  public Optional<WrittenBatch> check(RecordBatch batch, Origin origin, TransactionGuard guard, String client) {
     if (!batch.hasProducerId()) {
       return Optional.empty();
     }
     ProducerState state = stateOf(batch.producerId());
     PendingTransaction transaction = pending.get(batch.producerId());
+    if (transaction != null && transaction.isClaim()) {
+      transaction = null;
+    }
     if (origin == Origin.CLIENT) {
       Optional<WrittenBatch> written = state.find(batch);
       if (written.isPresent()) {
@@ -185,7 +255,7 @@ public final class ProducerStates {
       rules.requireSequence(batch, state, transaction);
     }
     rules.requireInTransaction(batch, state);
-    requireRoom(batch.producerId());
+    requireRoom(batch.producerId(), client);
     return Optional.empty();
   }
 
@@ -211,6 +281,12 @@ public final class ProducerStates {
 
   /** Takes in a data batch that was written. */
   public void apply(RecordBatch batch) {
+    apply(batch, null);
+  }
+
+  /** Like {@link #apply(RecordBatch)}, and charges a state that has no holder to a client. */
+  @Internal
+  public void apply(RecordBatch batch, String client) {
     if (!batch.hasProducerId()) {
       return;
     }
@@ -220,6 +296,7 @@ public final class ProducerStates {
               + batch.baseOffset()
               + " must be passed to endTransaction");
     }
+    int known = producers.size();
     ProducerState state = stateToChange(batch.producerId());
     if (ActiveProducer.isCommittedByEpoch(
         mayHaveEnded(state), state.epoch(), batch.producerEpoch())) {
@@ -228,9 +305,12 @@ public final class ProducerStates {
     state.add(batch);
     if (batch.isTransactional()) {
       state.transactionStart().ifPresent(unstable::begin);
-      pending.remove(batch.producerId());
+      endPending(batch.producerId());
     }
     recount();
+    if (state.holder == null && limit != null) {
+      state.holder = producers.size() > known ? limit.charge(client, 1) : limit.adopt(client, 1);
+    }
   }
 
   /**
@@ -247,7 +327,7 @@ public final class ProducerStates {
     state.endTransaction(marker, coordinatorEpoch);
     PendingTransaction next = pending.get(producerId);
     if (next != null && !next.isAfter(marker.producerEpoch())) {
-      pending.remove(producerId);
+      endPending(producerId);
     }
     recount();
     if (start.isEmpty()) {
@@ -327,8 +407,8 @@ public final class ProducerStates {
    * @param cutoffMs now less {@code producer.id.expiration.ms}
    */
   public void removeExpired(long cutoffMs) {
-    producers.values().removeIf(state -> isExpired(state, cutoffMs));
-    pending.values().removeIf(transaction -> transaction.sinceMs() <= cutoffMs);
+    producers.values().removeIf(state -> isExpired(state, cutoffMs) && release(state.holder));
+    pending.values().removeIf(next -> next.sinceMs() <= cutoffMs && release(next.holder));
     recount();
   }
 
@@ -341,6 +421,7 @@ public final class ProducerStates {
    * log. Guards that were given out still stand.
    */
   void clear(long end) {
+    producers.values().forEach(state -> release(state.holder));
     producers.clear();
     lastGap = 0;
     unstable.startAgain(end);
@@ -351,11 +432,14 @@ public final class ProducerStates {
   public void remember(Collection<ProducerState> states, long cutoffMs) {
     for (ProducerState state : states) {
       if (!isExpired(state, cutoffMs)) {
-        producers.put(state.producerId(), state);
+        ProducerState replaced = producers.put(state.producerId(), state);
+        state.holder = replaced == null ? null : replaced.holder;
         state.transactionStart().ifPresent(unstable::begin);
         // A restored batch may have begun the transaction that a guard was waiting for.
-        pending.computeIfPresent(
-            state.producerId(), (id, next) -> state.isInTransaction(next.epoch()) ? null : next);
+        PendingTransaction next = pending.get(state.producerId());
+        if (next != null && state.isInTransaction(next.epoch())) {
+          endPending(state.producerId());
+        }
       }
     }
     recount();

@@ -87,6 +87,37 @@ class ProducerLimitTest {
   }
 
   @Test
+  void a_claim_pays_for_the_state_that_a_marker_creates_until_it_expires() {
+    first.apply(ours(Sent.of(1, 0, 0, 1).at(end++)), "hog");
+    first.apply(ours(Sent.of(2, 0, 0, 1).at(end++)), "hog");
+    assertRejected(() -> second.claim(3, "hog", 0));
+
+    second.claim(3, "other", 0);
+    second.endTransaction(ours(Batches.marker(3, (short) 1, 1, 0)), 0);
+    assertThat(limit.used()).isEqualTo(3);
+    assertRejected(() -> second.claim(4, "other", 0));
+
+    second.removeExpired(Long.MAX_VALUE);
+    second.claim(4, "other", 0);
+    assertThat(limit.used()).isEqualTo(3);
+  }
+
+  @Test
+  void a_loaded_state_is_charged_to_the_client_of_its_next_batch() {
+    append(first, Sent.of(1, 0, 0, 1));
+    append(first, Sent.of(2, 0, 0, 1));
+    assertThat(limit.hasRoomFor(1, "hog")).isTrue();
+
+    first.apply(ours(Sent.of(1, 0, 1, 1).at(end++)), "hog");
+    first.apply(ours(Sent.of(2, 0, 1, 1).at(end++)), "hog");
+    assertThat(limit.hasRoomFor(1, "hog")).isFalse();
+
+    first.limitTo(null);
+    limit.add(2);
+    assertThat(limit.hasRoomFor(1, "hog")).as("after its log has closed").isTrue();
+  }
+
+  @Test
   void producers_that_exist_above_the_limit_all_stay() {
     first.limitTo(null);
     for (int id = 0; id < 5; id++) {

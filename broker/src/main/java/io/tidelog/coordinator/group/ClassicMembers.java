@@ -1,5 +1,6 @@
 package io.tidelog.coordinator.group;
 
+import io.tidelog.limit.Holding;
 import io.tidelog.limit.Limit;
 import java.util.HashMap;
 import java.util.Iterator;
@@ -29,12 +30,11 @@ final class ClassicMembers {
   private record Key(String groupId, String memberId) {}
 
   private static final class Member {
-    private final long bytes;
+    private final Holding holding = new Holding();
     private final int sessionTimeoutMs;
     private long deadlineMs;
 
-    Member(long bytes, int sessionTimeoutMs, long deadlineMs) {
-      this.bytes = bytes;
+    Member(int sessionTimeoutMs, long deadlineMs) {
       this.sessionTimeoutMs = sessionTimeoutMs;
       this.deadlineMs = deadlineMs;
     }
@@ -65,21 +65,19 @@ final class ClassicMembers {
       return bytes;
     }
     Member known = members.get(new Key(join.groupId(), join.memberId()));
-    return known == null ? 0 : bytes - known.bytes;
+    return known == null ? 0 : bytes - known.holding.size();
   }
 
   /** Counts the member that a response names, if the coordinator keeps one. */
-  synchronized void joined(JoinGroupRequestData join, long bytes, JoinGroupResponseData response) {
+  synchronized void joined(JoinGroupRequestData join, long bytes, String client, JoinGroupResponseData response) {
     boolean isPending = response.errorCode() == Errors.MEMBER_ID_REQUIRED.code();
     if (isPending || response.errorCode() == Errors.NONE.code()) {
       // A member needs no heartbeat while it waits for its assignment.
       long waitMs = isPending ? 0 : Math.max(0, join.rebalanceTimeoutMs());
       long deadlineMs = elapsedMs.getAsLong() + join.sessionTimeoutMs() + waitMs;
-      memory.add(bytes);
-      release(
-          members.put(
-              new Key(join.groupId(), response.memberId()),
-              new Member(bytes, join.sessionTimeoutMs(), deadlineMs)));
+      Member member = new Member(join.sessionTimeoutMs(), deadlineMs);
+      member.holding.resize(memory, bytes, client);
+      release(members.put(new Key(join.groupId(), response.memberId()), member));
     }
   }
 
@@ -130,7 +128,7 @@ final class ClassicMembers {
 
   private void release(Member member) {
     if (member != null) {
-      memory.add(-member.bytes);
+      member.holding.resize(memory, 0, null);
     }
   }
 }

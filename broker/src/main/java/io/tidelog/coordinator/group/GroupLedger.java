@@ -1,12 +1,13 @@
 package io.tidelog.coordinator.group;
 
+import io.tidelog.limit.Holding;
+import java.util.LinkedHashMap;
+import java.util.HashMap;
 import io.tidelog.config.Limits;
 import io.tidelog.limit.Limit;
 import java.nio.ByteBuffer;
 import java.nio.charset.StandardCharsets;
 import java.util.Map;
-import java.util.Set;
-import java.util.concurrent.ConcurrentHashMap;
 import org.apache.kafka.common.protocol.ApiMessage;
 import org.apache.kafka.common.record.internal.MemoryRecords;
 import org.apache.kafka.common.record.internal.Record;
@@ -24,6 +25,9 @@ import org.apache.kafka.coordinator.group.generated.StreamsGroupMetadataKey;
  * Estimates the heap of one shard of Kafka's group coordinator, which reports none, from the
  * records that it loads and writes: the last record of each key stands for one piece of its state.
  * Every key starts with its type (2 bytes) and the group id (a length of 2 bytes, then UTF-8).
+ *
+ * <p>A record does not name its client, so it is charged to the one whose request for its group came
+ * last.
  *
  * <p>Keys are kept as 64-bit hashes. Thread-safe.
  */
@@ -44,14 +48,30 @@ final class GroupLedger {
   private static final short CONSUMER_GROUP = new ConsumerGroupMetadataKey().apiKey();
   private static final short STREAMS_GROUP = new StreamsGroupMetadataKey().apiKey();
   private static final int GROUP_ID_AT = 2 * Short.BYTES;
+  private static final int MAX_NEW_GROUPS = 256;
 
   private static final GroupCoordinatorRecordSerde SERDE = new GroupCoordinatorRecordSerde();
 
   private final Limits limits;
-  private final Set<Long> groups = ConcurrentHashMap.newKeySet();
-  private final Map<Long, Long> offsetBytes = new ConcurrentHashMap<>();
-  private final Map<Long, Long> memberBytes = new ConcurrentHashMap<>();
+  private final Map<Long, Group> groups = new HashMap<>();
+  private final Map<Long, Holding> offsetBytes = new HashMap<>();
+  private final Map<Long, Holding> memberBytes = new HashMap<>();
+
+  /** The clients of the latest requests for groups that have no record yet, oldest first. */
+  private final Map<Long, String> newGroups = new LinkedHashMap<>();
+
   private boolean isReleased;
+
+  private static final class Group {
+    private final Holding holding = new Holding();
+
+    /** The client of its latest request; null if there was none since it was loaded. */
+    private String client;
+
+    Group(String client) {
+      this.client = client;
+    }
+  }
 
   GroupLedger(Limits limits) {
     this.limits = limits;
@@ -77,43 +97,56 @@ final class GroupLedger {
     }
     int start = key.position();
     short type = key.getShort(start);
-    long group = hash(key, start + GROUP_ID_AT, key.getShort(start + Short.BYTES));
+    long id = hash(key, start + GROUP_ID_AT, key.getShort(start + Short.BYTES));
     boolean isGroup = type == CLASSIC_GROUP || type == CONSUMER_GROUP || type == STREAMS_GROUP;
-    if (value != null && groups.add(group)) {
-      limits.groups().add(1);
-    } else if (value == null && isGroup && groups.remove(group)) {
-      limits.groups().add(-1);
+    Group group = groups.get(id);
+    if (value != null) {
+      if (group == null) {
+        group = new Group(newGroups.remove(id));
+        groups.put(id, group);
+      }
+      group.holding.resize(limits.groups(), 1, group.client);
+    } else if (isGroup && group != null) {
+      groups.remove(id).holding.resize(limits.groups(), 0, null);
     }
+    String client = value == null ? null : group.client;
     if (type == OFFSET || type == LEGACY_OFFSET) {
       long bytes = value == null ? 0 : offsetBytes(key.remaining(), metadataOf(key, value));
-      replace(offsetBytes, hashOfOffset(key), bytes, limits.committedOffsetBytes());
+      replace(offsetBytes, hashOfOffset(key), bytes, limits.committedOffsetBytes(), client);
     } else {
       long bytes = 0;
       if (value != null) {
         int size = key.remaining() + value.remaining();
         bytes = isGroup ? 2L * size : memberRecordBytes(size);
       }
-      replace(memberBytes, hash(key, start, key.remaining()), bytes, limits.groupMemberBytes());
+      replace(memberBytes, hash(key, start, key.remaining()), bytes, limits.groupMemberBytes(), client);
     }
   }
 
   /** Subtracts the shard from the limits, and counts nothing more. */
   synchronized void release() {
     isReleased = true;
-    limits.groups().add(-groups.size());
+    groups.values().forEach(group -> group.holding.resize(limits.groups(), 0, null));
     groups.clear();
     release(offsetBytes, limits.committedOffsetBytes());
     release(memberBytes, limits.groupMemberBytes());
   }
 
-  private static void release(Map<Long, Long> counted, Limit limit) {
-    limit.add(-counted.values().stream().mapToLong(Long::longValue).sum());
+  private static void release(Map<Long, Holding> counted, Limit limit) {
+    counted.values().forEach(holding -> holding.resize(limit, 0, null));
     counted.clear();
   }
 
-  private static void replace(Map<Long, Long> counted, long key, long bytes, Limit limit) {
-    Long before = bytes == 0 ? counted.remove(key) : counted.put(key, bytes);
-    limit.add(bytes - (before == null ? 0 : before));
+  private static void replace(Map<Long, Holding> counted, Long key, long bytes, Limit limit, String client) {
+    counted.computeIfAbsent(key, fresh -> new Holding()).resize(limit, bytes, client);
+    if (bytes == 0) {
+      counted.remove(key);
+    }
+  }
+
+  private synchronized long bytesOf(Map<Long, Holding> counted, long key) {
+    Holding holding = counted.get(key);
+    return holding == null ? 0 : holding.size();
   }
 
   private static String metadataOf(ByteBuffer key, ByteBuffer value) {
@@ -135,23 +168,39 @@ final class GroupLedger {
     return MEMBER_RECORD_BYTES + MEMBER_RECORD_EXPANSION * recordBytes;
   }
 
-  boolean hasGroup(String groupId) {
-    byte[] id = groupId.getBytes(StandardCharsets.UTF_8);
-    return groups.contains(hash(ByteBuffer.wrap(id), 0, id.length));
+  synchronized boolean hasGroup(String groupId) {
+    return groups.containsKey(hash(groupId));
+  }
+
+  /** Charges the group's next records to this client. */
+  synchronized void writing(String groupId, String client) {
+    long id = hash(groupId);
+    Group group = groups.get(id);
+    if (group != null) {
+      group.client = client;
+    } else if (newGroups.put(id, client) == null && newGroups.size() > MAX_NEW_GROUPS) {
+      newGroups.remove(newGroups.keySet().iterator().next());
+    }
   }
 
   /** How much the commit of one offset would add to the estimate. */
   long growthOfOffset(String groupId, String topic, int partition, String metadata) {
     ByteBuffer key =
         serialize(new OffsetCommitKey().setGroup(groupId).setTopic(topic).setPartition(partition));
-    return offsetBytes(key.remaining(), metadata) - offsetBytes.getOrDefault(hashOfOffset(key), 0L);
+    return offsetBytes(key.remaining(), metadata) - bytesOf(offsetBytes, hashOfOffset(key));
   }
 
   /** The estimate for the subscription of a consumer group's member; 0 for an unknown member. */
   long subscriptionBytes(String groupId, String memberId) {
     ByteBuffer key =
         serialize(new ConsumerGroupMemberMetadataKey().setGroupId(groupId).setMemberId(memberId));
-    return memberBytes.getOrDefault(hash(key, 0, key.remaining()), 0L);
+    return bytesOf(memberBytes, hash(key, 0, key.remaining()));
+  }
+
+  /** The estimate for a classic group's record, which holds its last assignment. */
+  long classicGroupBytes(String groupId) {
+    ByteBuffer key = serialize(new GroupMetadataKey().setGroup(groupId));
+    return bytesOf(memberBytes, hash(key, 0, key.remaining()));
   }
 
   private static ByteBuffer serialize(ApiMessage key) {
@@ -161,6 +210,11 @@ final class GroupLedger {
   /** Without the type, because both types of key name the same offset. */
   private static long hashOfOffset(ByteBuffer key) {
     return hash(key, key.position() + Short.BYTES, key.remaining() - Short.BYTES);
+  }
+
+  private static long hash(String groupId) {
+    byte[] id = groupId.getBytes(StandardCharsets.UTF_8);
+    return hash(ByteBuffer.wrap(id), 0, id.length);
   }
 
   private static long hash(ByteBuffer bytes, int from, int length) {

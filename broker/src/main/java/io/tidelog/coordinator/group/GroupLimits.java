@@ -1,5 +1,11 @@
 package io.tidelog.coordinator.group;
 
+import io.tidelog.coordinator.TransactionErrors;
+import io.tidelog.producer.ProducerStateException;
+import org.apache.kafka.common.internals.Topic;
+import org.apache.kafka.common.TopicPartition;
+import org.apache.kafka.common.message.SyncGroupRequestData;
+import io.tidelog.limit.Holding;
 import io.tidelog.config.Limits;
 import io.tidelog.config.Printable;
 import io.tidelog.coordinator.LazyCoordinator;
@@ -37,6 +43,9 @@ final class GroupLimits {
    * The default size of a batch in {@code __consumer_offsets}, which holds a whole classic group.
    */
   private static final long USUAL_BATCH_BYTES = 1 << 20;
+
+  /** An assignment up to this size is never rejected: a member's estimate is at least as large. */
+  private static final int USUAL_ASSIGNMENT_BYTES = 1 << 10;
 
   private static final int JOIN_EPOCH = 0;
 
@@ -97,29 +106,44 @@ final class GroupLimits {
   CompletableFuture<JoinGroupResponseData> join(
       JoinGroupRequestData request,
       String clientId,
+      String client,
       Supplier<CompletableFuture<JoinGroupResponseData>> join) {
     Limit memory = limits.groupMemberBytes();
     long bytes = ClassicMembers.bytesOf(request, clientId);
     GroupLedger ledger = ledgerOf(request.groupId());
     if (ledger != null) {
-      checkGroup(ledger, request.groupId());
-      checkMember(request.groupId(), classicMembers.growthOf(request, bytes));
+      checkGroup(ledger, request.groupId(), client);
+      checkMember(request.groupId(), client, classicMembers.growthOf(request, bytes));
       if (bytes > USUAL_BATCH_BYTES) {
-        checkMember(request.groupId(), bytes * SUBSCRIPTION_EXPANSION);
+        checkMember(request.groupId(), client, bytes * SUBSCRIPTION_EXPANSION);
       }
     }
     CompletableFuture<JoinGroupResponseData> joining = join.get();
-    memory.add(bytes);
+    Holding waiting = new Holding();
+    waiting.resize(memory, bytes, client);
     return joining.whenComplete(
         (response, failure) -> {
           if (response != null) {
-            classicMembers.joined(request, bytes, response);
+            classicMembers.joined(request, bytes, client, response);
           }
-          memory.add(-bytes);
+          waiting.resize(memory, 0, null);
         });
   }
 
-  void check(ConsumerGroupHeartbeatRequestData request) {
+  /** The leader of a classic group chooses the size of the assignments. */
+  void check(SyncGroupRequestData request, String client) {
+    long bytes = 0;
+    for (var member : request.assignments()) {
+      bytes += 2L * Math.max(0, member.assignment().length - USUAL_ASSIGNMENT_BYTES);
+    }
+    GroupLedger ledger = bytes == 0 ? null : ledgerOf(request.groupId());
+    if (ledger != null) {
+      checkMember(request.groupId(), client, bytes - ledger.classicGroupBytes(request.groupId()));
+      ledger.writing(request.groupId(), client);
+    }
+  }
+
+  void check(ConsumerGroupHeartbeatRequestData request, String client) {
     List<String> topics = request.subscribedTopicNames();
     String regex = request.subscribedTopicRegex();
     boolean isJoin = request.memberEpoch() == JOIN_EPOCH;
@@ -134,48 +158,56 @@ final class GroupLimits {
     for (String topic : topics == null ? List.<String>of() : topics) {
       size += topic.length() + 1;
     }
-    checkGroup(ledger, request.groupId());
+    checkGroup(ledger, request.groupId(), client);
     checkMember(
-        request.groupId(),
+        request.groupId(), client,
         GroupLedger.memberRecordBytes(size)
             - ledger.subscriptionBytes(request.groupId(), request.memberId()));
   }
 
-  void check(StreamsGroupHeartbeatRequestData request, int version) {
+  void check(StreamsGroupHeartbeatRequestData request, int version, String client) {
     GroupLedger ledger = ledgerOf(request.groupId());
     if (ledger != null && request.memberEpoch() == JOIN_EPOCH) {
-      checkGroup(ledger, request.groupId());
+      checkGroup(ledger, request.groupId(), client);
       int size = request.size(new ObjectSerializationCache(), (short) version);
-      checkMember(request.groupId(), GroupLedger.memberRecordBytes(size));
+      checkMember(request.groupId(), client, GroupLedger.memberRecordBytes(size));
     }
   }
 
-  void check(OffsetCommitRequestData request) {
+  void check(OffsetCommitRequestData request, String client) {
     List<Offset> offsets = new ArrayList<>();
     for (var topic : request.topics()) {
       for (var p : topic.partitions()) {
         offsets.add(new Offset(topic.name(), p.partitionIndex(), p.committedMetadata()));
       }
     }
-    checkOffsets(request.groupId(), offsets);
+    checkOffsets(request.groupId(), offsets, client);
   }
 
-  void check(TxnOffsetCommitRequestData request) {
+  void check(TxnOffsetCommitRequestData request, String client) {
     List<Offset> offsets = new ArrayList<>();
     for (var topic : request.topics()) {
       for (var p : topic.partitions()) {
         offsets.add(new Offset(topic.name(), p.partitionIndex(), p.committedMetadata()));
       }
     }
-    checkOffsets(request.groupId(), offsets);
+    checkOffsets(request.groupId(), offsets, client);
+    int partition = LazyCoordinator.partitionFor(request.groupId(), partitionCount);
+    try {
+      // The coordinator takes the guard for this commit, but does not say for which client.
+      led.find(new TopicPartition(Topic.GROUP_METADATA_TOPIC_NAME, partition))
+          .ifPresent(own -> own.partition().claimProducer(request.producerId(), client));
+    } catch (ProducerStateException rejected) {
+      throw TransactionErrors.of(rejected);
+    }
   }
 
-  private void checkOffsets(String groupId, List<Offset> offsets) {
+  private void checkOffsets(String groupId, List<Offset> offsets, String client) {
     GroupLedger ledger = ledgerOf(groupId);
     if (ledger == null) {
       return;
     }
-    checkGroup(ledger, groupId);
+    checkGroup(ledger, groupId, client);
     Limit memory = limits.committedOffsetBytes();
     long ifAllAreNew = 0;
     for (Offset offset : offsets) {
@@ -191,22 +223,24 @@ final class GroupLimits {
           Math.max(
               0, ledger.growthOfOffset(groupId, offset.topic, offset.partition, offset.metadata));
     }
-    if (!memory.hasRoomFor(growth)) {
-      throw new PolicyViolationException(memory.reject("new offsets of " + name(groupId)));
+    if (!memory.hasRoomFor(growth, client)) {
+      throw new PolicyViolationException(memory.reject("new offsets of " + name(groupId), client));
     }
   }
 
-  private void checkGroup(GroupLedger ledger, String groupId) {
-    if (!limits.groups().hasRoomFor(1) && !ledger.hasGroup(groupId)) {
-      throw new PolicyViolationException(limits.groups().reject("the new " + name(groupId)));
+  private void checkGroup(GroupLedger ledger, String groupId, String client) {
+    Limit groups = limits.groups();
+    if (!groups.hasRoomFor(1) && !ledger.hasGroup(groupId) && !groups.hasRoomFor(1, client)) {
+      throw new PolicyViolationException(groups.reject("the new " + name(groupId), client));
     }
+    ledger.writing(groupId, client);
   }
 
-  private void checkMember(String groupId, long growthBytes) {
+  private void checkMember(String groupId, String client, long growthBytes) {
     classicMembers.expire();
     Limit memory = limits.groupMemberBytes();
-    if (!memory.hasRoomFor(growthBytes)) {
-      throw new GroupMaxSizeReachedException(memory.reject("a member of " + name(groupId)));
+    if (!memory.hasRoomFor(growthBytes, client)) {
+      throw new GroupMaxSizeReachedException(memory.reject("a member of " + name(groupId), client));
     }
   }
 

@@ -1,5 +1,6 @@
 package io.tidelog.coordinator.group;
 
+import io.tidelog.protocol.ClientName;
 import io.tidelog.coordinator.LazyCoordinator;
 import io.tidelog.coordinator.MarkerWriter;
 import io.tidelog.coordinator.PartitionVerificationMode;
@@ -133,18 +134,20 @@ public final class Groups implements TopicsListener, Closeable {
             limits.join(
                 request,
                 from.clientId(),
+ClientName.of(from),
                 () -> groups.joinGroup(from, request, BufferSupplier.NO_CACHING)));
   }
 
   public CompletableFuture<SyncGroupResponseData> sync(
       AuthorizableRequestContext from, SyncGroupRequestData request) {
     return limited(
-        (groups, limits) ->
-            groups
+        (groups, limits) -> {
+            limits.check(request, ClientName.of(from));
+            return groups
                 .syncGroup(from, request, BufferSupplier.NO_CACHING)
                 .whenComplete(
                     (response, failure) ->
-                        limits.classicMembers().seen(request.groupId(), request.memberId())));
+                        limits.classicMembers().seen(request.groupId(), request.memberId()));});
   }
 
   public CompletableFuture<HeartbeatResponseData> heartbeat(
@@ -169,7 +172,7 @@ public final class Groups implements TopicsListener, Closeable {
       AuthorizableRequestContext from, ConsumerGroupHeartbeatRequestData request) {
     return limited(
         (groups, limits) -> {
-          limits.check(request);
+          limits.check(request, ClientName.of(from));
           return groups.consumerGroupHeartbeat(from, request);
         });
   }
@@ -184,7 +187,7 @@ public final class Groups implements TopicsListener, Closeable {
       AuthorizableRequestContext from, StreamsGroupHeartbeatRequestData request) {
     return limited(
         (groups, limits) -> {
-          limits.check(request, from.requestVersion());
+          limits.check(request, from.requestVersion(), ClientName.of(from));
           return groups.streamsGroupHeartbeat(from, request).thenApply(StreamsHeartbeat::of);
         });
   }
@@ -226,7 +229,7 @@ public final class Groups implements TopicsListener, Closeable {
     return host.started()
         .thenCompose(
             groups -> {
-              groups.limits().check(request);
+              groups.limits().check(request, ClientName.of(from));
               GroupCoordinator coordinator = groups.coordinator();
               return groups
                   .commits()
@@ -251,7 +254,7 @@ public final class Groups implements TopicsListener, Closeable {
         ended ->
             limited(
                 (groups, limits) -> {
-                  limits.check(request);
+                  limits.check(request, ClientName.of(from));
                   return groups.commitTransactionalOffsets(
                       from, request, BufferSupplier.NO_CACHING);
                 }));

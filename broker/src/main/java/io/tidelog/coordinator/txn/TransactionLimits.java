@@ -1,5 +1,9 @@
 package io.tidelog.coordinator.txn;
 
+import io.tidelog.coordinator.TransactionErrors;
+import io.tidelog.producer.ProducerStateException;
+import io.tidelog.replica.Partition;
+import java.util.List;
 import io.tidelog.config.Limits;
 import io.tidelog.config.Printable;
 import io.tidelog.limit.Limit;
@@ -32,45 +36,40 @@ final class TransactionLimits {
   /**
    * @throws PolicyViolationException if there is no room for this new id
    */
-  void checkNewId(String transactionalId) {
+  void checkNewId(String transactionalId, String client) {
     Limit ids = limits.transactionalIds();
-    if (!ids.hasRoomFor(weightOf(transactionalId))) {
-      throw new PolicyViolationException(ids.reject("the new " + name(transactionalId)));
+    if (!ids.hasRoomFor(weightOf(transactionalId), client)) {
+      throw new PolicyViolationException(ids.reject("the new " + name(transactionalId), client));
     }
   }
 
   /**
    * @throws PolicyViolationException if there is no room to add these partitions
    */
-  void checkPartitions(TransactionMetadata state, Set<TopicPartition> partitions) {
+  void checkPartitions(TransactionMetadata state, Set<TopicPartition> partitions, String client) {
+    List<TopicPartition> added =
+        partitions.stream().filter(each -> !state.topicPartitions().contains(each)).toList();
     Limit open = limits.transactionPartitions();
-    Limit producers = limits.producerStates();
-    // Above the limit, not at it: the guard of this transaction's first batch may have filled it.
-    boolean isOverfull = producers.used() > producers.max();
-    int added = 0;
-    for (TopicPartition partition : partitions) {
-      if (!state.topicPartitions().contains(partition)) {
-        added++;
-        // The marker creates a producer state even without a batch, and cannot be rejected.
-        if (isOverfull && addsProducer(partition, state.producerId())) {
-          throw new PolicyViolationException(
-              producers.reject(partition + " for " + name(state.transactionalId())));
-        }
-      }
-    }
-    if (!open.hasRoomFor(added)) {
+    if (!open.hasRoomFor(added.size(), client)) {
       throw new PolicyViolationException(
-          open.reject(added + " more partition(s) for " + name(state.transactionalId())));
+          open.reject(added.size() + " more partition(s) for " + name(state.transactionalId()), client));
+    }
+    if (!limits.producerStates().hasRoomFor(1)) {
+      added.forEach(partition -> claimProducer(partition, state.producerId(), client));
     }
   }
 
   /** A partition that is on other brokers does not count against this broker's limit. */
-  private boolean addsProducer(TopicPartition name, long producerId) {
-    return topics
-        .find(name.topic())
-        .flatMap(topic -> topic.partition(name.partition()))
-        .map(partition -> partition.isLocal() && partition.activeProducer(producerId).isEmpty())
-        .orElse(true);
+  private void claimProducer(TopicPartition name, long producerId, String client) {
+    try {
+      topics
+          .find(name.topic())
+          .flatMap(topic -> topic.partition(name.partition()))
+          .filter(Partition::isLocal)
+          .ifPresent(partition -> partition.claimProducer(producerId, client));
+    } catch (ProducerStateException rejected) {
+      throw TransactionErrors.of(rejected);
+    }
   }
 
   private static String name(String transactionalId) {

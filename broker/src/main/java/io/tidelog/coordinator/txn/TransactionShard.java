@@ -1,7 +1,7 @@
 package io.tidelog.coordinator.txn;
 
 import io.tidelog.config.Limits;
-import io.tidelog.limit.Limit;
+import io.tidelog.limit.Holding;
 import java.util.ArrayList;
 import java.util.HashMap;
 import java.util.HashSet;
@@ -39,11 +39,13 @@ import org.apache.kafka.timeline.TimelineLong;
 final class TransactionShard implements CoordinatorShard<TransactionRecord> {
   private static final int FIRST_CAPACITY = 16;
 
+  /** Stands for the producers of loaded ids whose requests only other brokers have passed on. */
+  private static final String UNKNOWN_CLIENT = "an unknown client";
+
   private final TimelineHashMap<String, TransactionMetadata> states;
   private final Consumer<TransactionShard> whenLoaded;
   private final TransactionCompleter completer;
-  private final Use ids;
-  private final Use partitions;
+  private final Limits limits;
   private final LongSupplier elapsedMs;
 
   /** The monotonic start times of the open transactions that began since the shard was loaded. */
@@ -53,6 +55,24 @@ final class TransactionShard implements CoordinatorShard<TransactionRecord> {
   private Set<String> sure = new HashSet<>();
 
   private long nextOffset;
+
+  private final Map<String, Use> uses = new HashMap<>();
+
+  /** These two differ after a failed write, which reverts the states but not their uses. */
+  private final TimelineLong changes;
+
+  private long countedChanges;
+
+  /** The id that the latest request was about, and its client. */
+  private String writtenId;
+
+  private String writer;
+
+  /** What one transactional id takes of the limits. */
+  private static final class Use {
+    private final Holding id = new Holding();
+    private final Holding partitions = new Holding();
+  }
 
   /**
    * @param whenLoaded called after all records are replayed
@@ -65,8 +85,8 @@ final class TransactionShard implements CoordinatorShard<TransactionRecord> {
       TransactionCompleter completer,
       Consumer<TransactionShard> whenLoaded) {
     this.completer = completer;
-    this.ids = new Use(snapshots, limits.transactionalIds());
-    this.partitions = new Use(snapshots, limits.transactionPartitions());
+    this.limits = limits;
+    this.changes = new TimelineLong(snapshots);
     this.elapsedMs = elapsedMs;
     this.states = new TimelineHashMap<>(snapshots, FIRST_CAPACITY);
     this.whenLoaded = whenLoaded;
@@ -86,13 +106,52 @@ final class TransactionShard implements CoordinatorShard<TransactionRecord> {
    */
   private void replace(String id, TransactionMetadata state) {
     TransactionMetadata before = state == null ? states.remove(id) : states.put(id, state);
-    int weight = TransactionLimits.weightOf(id);
-    ids.add((state == null ? 0L : weight) - (before == null ? 0L : weight));
-    partitions.add(partitionCount(state) - partitionCount(before));
+    if (changes.get() != countedChanges) {
+      List.copyOf(uses.keySet()).forEach(each -> count(each, states.get(each)));
+      states.forEach(this::count);
+    }
+    count(id, state);
+    changes.set(++countedChanges);
     if (!isOpen(state)) {
       beganMs.remove(id);
     } else if (sure == null && !isOpen(before)) {
       beganMs.put(id, elapsedMs.getAsLong());
+    }
+  }
+
+  /**
+   * Charges the next change of an id to a client.
+   *
+   * @param client null for the id's holder
+   * @return whom the id's new partitions are charged to
+   */
+  String writing(String id, String client) {
+    writtenId = id;
+    writer = client;
+    return partitionWriterOf(id, uses.get(id));
+  }
+
+  private String writerOf(String id) {
+    return id.equals(writtenId) ? writer : null;
+  }
+
+  private String partitionWriterOf(String id, Use use) {
+    if (writerOf(id) != null) {
+      return writer;
+    }
+    return use == null || use.id.holder() == null ? UNKNOWN_CLIENT : use.id.holder();
+  }
+
+  private void count(String id, TransactionMetadata state) {
+    Use use = uses.computeIfAbsent(id, fresh -> new Use());
+    int weight = state == null ? 0 : TransactionLimits.weightOf(id);
+    use.id.resize(limits.transactionalIds(), weight, writerOf(id));
+    use.partitions.resize(
+        limits.transactionPartitions(),
+        partitionCount(state),
+        sure == null ? partitionWriterOf(id, use) : null);
+    if (state == null) {
+      uses.remove(id);
     }
   }
 
@@ -117,33 +176,7 @@ final class TransactionShard implements CoordinatorShard<TransactionRecord> {
   @Override
   public void onUnloaded() {
     completer.stop();
-    ids.release();
-    partitions.release();
-  }
-
-  /** This shard's part of a limit's use. After a failed write, the next change corrects it. */
-  private static final class Use {
-    private final TimelineLong current;
-    private final Limit limit;
-    private long counted;
-
-    Use(SnapshotRegistry snapshots, Limit limit) {
-      this.current = new TimelineLong(snapshots);
-      this.limit = limit;
-    }
-
-    void add(long delta) {
-      if (delta != 0) {
-        current.set(current.get() + delta);
-      }
-      limit.add(current.get() - counted);
-      counted = current.get();
-    }
-
-    void release() {
-      limit.add(-counted);
-      counted = 0;
-    }
+    List.copyOf(uses.keySet()).forEach(id -> count(id, null));
   }
 
   @Override

@@ -147,8 +147,8 @@ public final class Transactions implements TransactionAdmission, TopicsListener,
         .exceptionally(TransactionErrors::of);
   }
 
-  /** InitProducerId: returns the id and the next epoch of a transactional id. */
-  public CompletableFuture<ProducerGrant> start(StartingProducer producer) {
+  /** InitProducerId: returns the id and the next epoch of a transactional id, which this client then holds. */
+  public CompletableFuture<ProducerGrant> start(StartingProducer producer, String client) {
     if (producer.transactionalId().isEmpty()) {
       return CompletableFuture.completedFuture(ProducerGrant.of(Errors.INVALID_REQUEST));
     }
@@ -166,8 +166,9 @@ public final class Transactions implements TransactionAdmission, TopicsListener,
                     shard -> {
                       Optional<TransactionMetadata> known = shard.find(producer.transactionalId());
                       if (known.isEmpty()) {
-                        limits.checkNewId(producer.transactionalId());
+                        limits.checkNewId(producer.transactionalId(), client);
                       }
+shard.writing(producer.transactionalId(), client);
                       return new InitProducerId(
                               producer, ids::take, running.transactionVersion(), running.nowMs())
                           .decide(known);
@@ -190,7 +191,8 @@ public final class Transactions implements TransactionAdmission, TopicsListener,
                     shard -> {
                       TransactionMetadata state = shard.require(producer.transactionalId());
                       Decision<Errors> decision = members.add(state, version, running.nowMs());
-                      limits.checkPartitions(state, partitions);
+String client = shard.writing(producer.transactionalId(), producer.client());
+                      limits.checkPartitions(state, partitions, client);
                       return decision;
                     }))
         .exceptionally(TransactionErrors::of);

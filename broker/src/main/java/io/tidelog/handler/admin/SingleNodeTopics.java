@@ -34,9 +34,8 @@ record SingleNodeTopics(MetadataCache cache, Controller controller) implements T
   public CompletableFuture<CreateTopicsResponseData> create(
       Request request, CreateTopicsRequestData accepted, Set<String> describable) {
     List<NewTopic> topics = accepted.topics().stream().map(SingleNodeTopics::toNewTopic).toList();
-    return controller
-        .createTopics(
-            topics, Controller.Mode.of(accepted.validateOnly()), RequestQuota.mutationsOf(request))
+    Controller.Mode mode = Controller.Mode.of(accepted.validateOnly());
+    return controller.shares().creating(request, accepted, () -> controller.createTopics(topics, mode, RequestQuota.mutationsOf(request)))
         .thenApply(
             outcomes -> {
               CreateTopicsResponseData body = new CreateTopicsResponseData();

@@ -43,6 +43,7 @@ final class PartitionAppend {
   private final PartitionLookup found;
   private final SentBatch batch;
   private final LogErrors errors;
+  private final String client;
   private DecompressionLimit decompressionLimit;
   private final PartitionProduceResponse response;
 
@@ -58,7 +59,8 @@ final class PartitionAppend {
   /** The last offset of the appended batch, if the response waits for its commit. */
   private long awaitedOffset = NOT_AWAITED;
 
-  PartitionAppend(PartitionLookup found, PartitionProduceData data, LogErrors errors) {
+  PartitionAppend(PartitionLookup found, PartitionProduceData data, LogErrors errors, String client) {
+    this.client = client;
     this.found = found;
     this.batch = SentBatch.of(data);
     this.errors = errors;
@@ -98,7 +100,7 @@ final class PartitionAppend {
                 header.producerEpoch(),
                 header.baseSequence(),
                 PartitionVerificationMode.ofProduce(version).protocol());
-        guard = partition().guardTransaction(first, mayWait).orElse(null);
+        guard = partition().guardTransaction(first, client, mayWait).orElse(null);
       }
       if (guard == null) {
         createOffer(TransactionGuard.NONE);
@@ -134,6 +136,7 @@ final class PartitionAppend {
   private void createOffer(TransactionGuard verifiedGuard) {
     offer = new Offer(batch.bytes(), partition().leaderEpoch(), verifiedGuard);
     offer.setDecompressionLimit(decompressionLimit);
+    offer.setClient(client);
   }
 
   /** Shares this limit with the other compressed batches of the request. */

@@ -1,5 +1,6 @@
 package io.tidelog.handler.produce;
 
+import io.tidelog.protocol.ClientName;
 import io.tidelog.coordinator.txn.Transactions;
 import io.tidelog.handler.common.Brokers;
 import io.tidelog.handler.common.LogErrors;
@@ -154,6 +155,7 @@ final class ProduceOperation implements AppendQueue.Entry {
   }
 
   private void lookUpPartitions(LogErrors errors) {
+    String client = ClientName.of(request);
     for (TopicProduceData topic : data.topicData()) {
       TopicProduceResponse topicResponse =
           new TopicProduceResponse()
@@ -175,7 +177,7 @@ final class ProduceOperation implements AppendQueue.Entry {
           }
           found = mayWrite ? found : found.withError(Errors.TOPIC_AUTHORIZATION_FAILED);
         }
-        PartitionAppend append = new PartitionAppend(found, partition, errors);
+        PartitionAppend append = new PartitionAppend(found, partition, errors, client);
         appends.add(append);
         topicResponse.partitionResponses().add(append.response());
       }

@@ -1,5 +1,6 @@
 package io.tidelog.handler.produce;
 
+import io.tidelog.protocol.ClientName;
 import io.tidelog.coordinator.PartitionVerificationMode;
 import io.tidelog.coordinator.ProducerClaim;
 import io.tidelog.coordinator.txn.Transactions;
@@ -59,7 +60,7 @@ final class TransactionVerification implements AppendQueue.Entry {
     this.mode = PartitionVerificationMode.ofProduce(request.version());
     RecordBatch header = pending.get(0).batch().header();
     this.producer =
-        new ProducerClaim(data.transactionalId(), header.producerId(), header.producerEpoch());
+        new ProducerClaim(data.transactionalId(), header.producerId(), header.producerEpoch(), ClientName.of(request));
     this.onDone = onDone;
     this.onFailure = onFailure;
     this.startNanos = request.loop().nanoTime();

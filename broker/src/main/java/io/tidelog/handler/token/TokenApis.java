@@ -1,5 +1,6 @@
 package io.tidelog.handler.token;
 
+import io.tidelog.controller.TokenShares;
 import io.tidelog.config.ServerSettings;
 import io.tidelog.controller.DelegationTokens;
 import io.tidelog.handler.common.Background;
@@ -11,7 +12,6 @@ import io.tidelog.replica.MetadataCache;
 import io.tidelog.security.acl.AccessControl;
 import io.tidelog.security.acl.Permission;
 import io.tidelog.store.Surroundings;
-import java.time.InstantSource;
 import java.util.Comparator;
 import java.util.EnumMap;
 import java.util.List;
@@ -55,7 +55,6 @@ public final class TokenApis {
 
   private final MetadataCache cache;
   private final AccessControl access;
-  private final InstantSource clock;
   private final TokenWriter writer;
   private final boolean isForwarded;
 
@@ -68,12 +67,10 @@ public final class TokenApis {
   public TokenApis(
       MetadataCache cache,
       AccessControl access,
-      InstantSource clock,
       TokenWriter writer,
       boolean isForwarded) {
     this.cache = cache;
     this.access = access;
-    this.clock = clock;
     this.writer = writer;
     this.isForwarded = isForwarded;
   }
@@ -100,9 +97,9 @@ public final class TokenApis {
             .every(
                 settings.number("delegation.token.expiry.check.interval.ms"), own::removeExpired);
       }
-      writer = own;
+      writer = withinShares(node.cache(), own);
     }
-    TokenApis apis = new TokenApis(node.cache(), node.access(), around.clock(), writer, false);
+    TokenApis apis = new TokenApis(node.cache(), node.access(), writer, false);
     Map<ApiKeys, RequestHandler> handlers = new EnumMap<>(apis.changes());
     handlers.put(
         ApiKeys.DESCRIBE_DELEGATION_TOKEN,
@@ -112,6 +109,15 @@ public final class TokenApis {
                 responder,
                 () -> responder.complete(apis.describe(request, tokens))));
     return handlers;
+  }
+
+  /** A writer that creates only the tokens that fit. For a node that writes the metadata. */
+  public static TokenWriter withinShares(MetadataCache cache, TokenWriter writer) {
+    TokenShares shares = new TokenShares(cache.limits(), cache::image);
+    return request ->
+        request.body().data() instanceof CreateDelegationTokenRequestData create
+            ? shares.create(caller(request), owner(request), renewers(create), () -> writer.write(request))
+            : writer.write(request);
   }
 
   /** The handlers that change tokens. */
@@ -187,13 +193,12 @@ public final class TokenApis {
           "A delegation token may have %d renewers, and a principal %d characters."
               .formatted(MAX_RENEWERS, MAX_PRINCIPAL_CHARS));
     }
-    DelegationTokens.checkCapacity(cache.image(), clock.millis());
   }
 
   /** The response has no field for a message, so the log names a limit that was reached. */
   private static ApiMessage notCreated(Request request, Throwable cause) {
     Errors error = Errors.forException(cause);
-    if (error == Errors.INVALID_REQUEST || error == Errors.POLICY_VIOLATION) {
+    if (error == Errors.INVALID_REQUEST) {
       LOG.info("Rejected {}: {}", request, cause.getMessage());
     }
     return CreateDelegationTokenResponse.prepareResponse(

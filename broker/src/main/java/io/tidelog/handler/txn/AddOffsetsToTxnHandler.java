@@ -1,5 +1,6 @@
 package io.tidelog.handler.txn;
 
+import io.tidelog.protocol.ClientName;
 import io.tidelog.coordinator.ProducerClaim;
 import io.tidelog.coordinator.group.Groups;
 import io.tidelog.coordinator.txn.Transactions;
@@ -27,7 +28,7 @@ final class AddOffsetsToTxnHandler implements RequestHandler {
     AddOffsetsToTxnRequestData requested = request.body(AddOffsetsToTxnRequest.class).data();
     ProducerClaim producer =
         new ProducerClaim(
-            requested.transactionalId(), requested.producerId(), requested.producerEpoch());
+            requested.transactionalId(), requested.producerId(), requested.producerEpoch(), ClientName.of(request));
     responder.completeWhenDone(
         groups
             .offsetsOf(requested.groupId())

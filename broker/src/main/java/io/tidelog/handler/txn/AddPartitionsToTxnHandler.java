@@ -1,5 +1,6 @@
 package io.tidelog.handler.txn;
 
+import io.tidelog.protocol.ClientName;
 import io.tidelog.coordinator.ProducerClaim;
 import io.tidelog.coordinator.txn.Transactions;
 import io.tidelog.protocol.Request;
@@ -86,8 +87,9 @@ final class AddPartitionsToTxnHandler implements RequestHandler {
       return CompletableFuture.completedFuture(
           AddPartitionsToTxnResponse.resultForTransaction(id, rejected));
     }
+    String client = request.version() < FIRST_VERSION_OF_BROKERS ? ClientName.of(request) : null;
     ProducerClaim producer =
-        new ProducerClaim(id, transaction.producerId(), transaction.producerEpoch());
+        new ProducerClaim(id, transaction.producerId(), transaction.producerEpoch(), client);
     if (transaction.verifyOnly()) {
       return transactions
           .verify(producer, Set.copyOf(partitions))

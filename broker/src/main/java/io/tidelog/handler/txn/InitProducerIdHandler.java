@@ -1,5 +1,6 @@
 package io.tidelog.handler.txn;
 
+import io.tidelog.protocol.ClientName;
 import io.tidelog.controller.ControlPlane;
 import io.tidelog.coordinator.ProducerClaim;
 import io.tidelog.coordinator.txn.ProducerGrant;
@@ -54,7 +55,7 @@ final class InitProducerIdHandler implements RequestHandler {
       responder.completeWhenDone(
           transactions.start(
               new StartingProducer(
-                  requested.transactionalId(), requested.transactionTimeoutMs(), known(requested))),
+                  requested.transactionalId(), requested.transactionTimeoutMs(), known(requested)), ClientName.of(request)),
           grant -> body(request, grant));
     }
   }

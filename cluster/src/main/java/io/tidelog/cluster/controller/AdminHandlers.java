@@ -1,5 +1,6 @@
 package io.tidelog.cluster.controller;
 
+import io.tidelog.controller.MetadataShares;
 import io.tidelog.cluster.net.NodeContext;
 import io.tidelog.cluster.raft.RaftNode;
 import io.tidelog.controller.QuotaEdit;
@@ -49,18 +50,23 @@ final class AdminHandlers {
   private final ControllerImage image;
   private final AccessControl access;
   private final PartitionBudget partitions;
+  private final MetadataShares shares;
+  private final TokenWriter tokens;
 
   AdminHandlers(
       NodeContext context,
       RaftNode raft,
       QuorumController controller,
       ControllerImage image,
-      AccessControl access) {
+      AccessControl access,
+      MetadataShares shares) {
     this.context = context;
     this.raft = raft;
     this.controller = controller;
     this.image = image;
     this.access = access;
+    this.shares = shares;
+    this.tokens = TokenApis.withinShares(image.cache(), request -> image.whenVisible(changeToken(request)));
     this.partitions =
         new PartitionBudget(context.host().limits().partitions(), () -> image.current().topics());
   }
@@ -68,7 +74,7 @@ final class AdminHandlers {
   /** A new map. */
   Map<ApiKeys, RequestHandler> handlers(boolean isForwarded) {
     Executor background = context.around().scheduler()::execute;
-    ConfigWriter configs = new QuorumConfigs(controller, image, context.host(), isForwarded);
+    ConfigWriter configs = new QuorumConfigs(controller, image, context.host(), shares, isForwarded);
     CredentialWriter credentials =
         (request, accepted) ->
             image.whenVisible(controller.alterUserScramCredentials(Contexts.of(request), accepted));
@@ -78,12 +84,11 @@ final class AdminHandlers {
                 image.cache(), access, configs, this::alterQuotas, credentials, background));
     handlers.putAll(AdminApis.acls(image.cache(), access, background));
     TopicWriter topics =
-        new QuorumTopics(controller, image, partitions, context.time(), isForwarded);
+        new QuorumTopics(controller, image, partitions, shares, context.time(), isForwarded);
     handlers.putAll(AdminApis.topics(image.cache(), topics, access));
     handlers.put(ApiKeys.DELETE_TOPICS, onCurrentImage(handlers.get(ApiKeys.DELETE_TOPICS)));
-    TokenWriter tokens = request -> image.whenVisible(changeToken(request));
     handlers.putAll(
-        new TokenApis(image.cache(), access, context.around().clock(), tokens, isForwarded)
+        new TokenApis(image.cache(), access, tokens, isForwarded)
             .changes());
     handlers.put(ApiKeys.DESCRIBE_CLUSTER, new DescribeControllers(context, raft, image, access));
     handlers.put(

@@ -32,9 +32,8 @@ final class ControllerApis implements Dispatcher {
     Map<ApiKeys, RequestHandler> raftHandlers = RaftHandlers.of(raft);
     Map<ApiKeys, RequestHandler> nodes = NodeHandlers.of(controller, sessions);
 
-    AdminHandlers admin = new AdminHandlers(context, raft, controller, image, access);
-
     MetadataBudget budget = new MetadataBudget(image.cache());
+    AdminHandlers admin = new AdminHandlers(context, raft, controller, image, access, budget.shares());
     image.cache().addListener(budget);
     Function<Boolean, Map<ApiKeys, RequestHandler>> forClients =
         isForwarded -> {

@@ -1,5 +1,9 @@
 package io.tidelog.cluster.controller;
 
+import org.apache.kafka.common.internals.Topic;
+import org.apache.kafka.common.requests.CreateTopicsRequest;
+import io.tidelog.protocol.ClientName;
+import io.tidelog.controller.MetadataShares;
 import io.tidelog.controller.MetadataSize;
 import io.tidelog.limit.Limit;
 import io.tidelog.protocol.RequestHandler;
@@ -7,7 +11,6 @@ import io.tidelog.replica.MetadataCache;
 import io.tidelog.replica.TopicsListener;
 import org.apache.kafka.clients.admin.AlterConfigOp.OpType;
 import org.apache.kafka.common.config.ConfigResource;
-import org.apache.kafka.common.errors.PolicyViolationException;
 import org.apache.kafka.common.protocol.ApiKeys;
 import org.apache.kafka.common.quota.ClientQuotaAlteration;
 import org.apache.kafka.common.requests.AbstractRequest;
@@ -20,33 +23,44 @@ import org.apache.kafka.image.MetadataImage;
 
 /**
  * Applies tidelog.max.metadata.bytes. QuorumController does not show its records before it writes
- * them, so the limit rejects the requests that would add something once it has been reached.
+ * them, so requests are checked only once the limit has been reached, and by their own size.
  */
 final class MetadataBudget implements TopicsListener {
   private final MetadataCache cache;
   private final Limit limit;
+  private final MetadataShares shares;
 
   MetadataBudget(MetadataCache cache) {
     this.cache = cache;
     this.limit = cache.limits().metadataBytes();
+    this.shares = new MetadataShares(limit);
+  }
+
+  MetadataShares shares() {
+    return shares;
   }
 
   @Override
   public void changed(MetadataDelta delta, MetadataImage image) {
-    limit.add(MetadataSize.growth(delta, image).bytes());
+    shares.count(MetadataSize.growth(delta, image).bytes(), MetadataSize.configuredBy(delta), image);
   }
 
   /** A handler that runs the given one unless the request would add to full metadata. */
   RequestHandler before(RequestHandler handler) {
     return (request, responder) -> {
-      if (!limit.hasRoomFor(1) && adds(request.body(), cache.image())) {
-        throw new PolicyViolationException(limit.reject("a " + request.apiKey().name + " request"));
+      if (!limit.hasRoomFor(1)) {
+        MetadataImage image = cache.image();
+        if (addsConfigs(request.body(), image)) {
+          shares.checkConfigs(request.heapBytes(), ClientName.of(request));
+        } else if (addsSecurity(request.body(), image)) {
+          shares.checkSecurity(request.heapBytes(), image);
+        }
       }
       handler.handle(request, responder);
     };
   }
 
-  private static boolean adds(AbstractRequest request, MetadataImage image) {
+  private static boolean addsConfigs(AbstractRequest request, MetadataImage image) {
     if (request instanceof AlterConfigsRequest whole) {
       for (var part : whole.data().resources()) {
         ConfigResource resource = resource(part.resourceType(), part.resourceName());
@@ -67,7 +81,14 @@ final class MetadataBudget implements TopicsListener {
           }
         }
       }
-    } else if (request instanceof AlterClientQuotasRequest quotas) {
+    }
+    return request instanceof CreateTopicsRequest create
+        && create.data().topics().stream()
+            .anyMatch(topic -> !topic.configs().isEmpty() && !Topic.isInternal(topic.name()));
+  }
+
+  private static boolean addsSecurity(AbstractRequest request, MetadataImage image) {
+    if (request instanceof AlterClientQuotasRequest quotas) {
       for (ClientQuotaAlteration entry : quotas.entries()) {
         if (!image.clientQuotas().entities().containsKey(entry.entity())
             && entry.ops().stream().anyMatch(step -> step.value() != null)) {
@@ -81,8 +102,7 @@ final class MetadataBudget implements TopicsListener {
                   image.scram().mechanisms().values().stream()
                       .noneMatch(users -> users.containsKey(user.name())));
     }
-    return request.apiKey() == ApiKeys.CREATE_ACLS
-        || request.apiKey() == ApiKeys.CREATE_DELEGATION_TOKEN;
+    return request.apiKey() == ApiKeys.CREATE_ACLS;
   }
 
   private static ConfigResource resource(byte type, String name) {

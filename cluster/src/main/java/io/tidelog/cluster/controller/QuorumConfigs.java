@@ -1,5 +1,6 @@
 package io.tidelog.cluster.controller;
 
+import io.tidelog.controller.MetadataShares;
 import io.tidelog.broker.ClusterHost;
 import io.tidelog.config.ConfigLookup;
 import io.tidelog.config.ConfigRules;
@@ -24,7 +25,7 @@ import org.apache.kafka.image.MetadataImage;
  * @param isForwarded whether a broker has forwarded the requests
  */
 record QuorumConfigs(
-    QuorumController controller, ControllerImage image, ClusterHost host, boolean isForwarded)
+    QuorumController controller, ControllerImage image, ClusterHost host, MetadataShares shares, boolean isForwarded)
     implements ConfigWriter {
   /**
    * {@link ControllerConfigs} validates topics. A broker has validated its own configs, and it may
@@ -67,10 +68,10 @@ record QuorumConfigs(
                     new SimpleEntry<>(OpType.valueOf(step.verb().name()), step.value()));
           }
         });
-    return image.whenVisible(
+    return shares.changing(request, changes.keySet(), () -> image.whenVisible(
         request.apiKey() == ApiKeys.ALTER_CONFIGS
             ? controller.legacyAlterConfigs(Contexts.of(request), values, validateOnly, isForwarded)
             : controller.incrementalAlterConfigs(
-                Contexts.of(request), steps, validateOnly, isForwarded));
+                Contexts.of(request), steps, validateOnly, isForwarded)));
   }
 }

@@ -1,5 +1,6 @@
 package io.tidelog.cluster.controller;
 
+import io.tidelog.controller.MetadataShares;
 import io.tidelog.controller.Outcome;
 import io.tidelog.handler.admin.TopicWriter;
 import io.tidelog.protocol.Request;
@@ -33,6 +34,7 @@ record QuorumTopics(
     QuorumController controller,
     ControllerImage image,
     PartitionBudget budget,
+    MetadataShares shares,
     Time time,
     boolean isForwarded)
     implements TopicWriter {
@@ -41,11 +43,11 @@ record QuorumTopics(
       Request request, CreateTopicsRequestData accepted, Set<String> describable) {
     // As on a single node, a full cluster still gets the topics of its coordinators.
     boolean isLimited = !accepted.topics().stream().allMatch(each -> Topic.isInternal(each.name()));
-    return addPartitions(
+    return shares.creating(request, accepted, () -> addPartitions(
         request,
         request.body(CreateTopicsRequest.class).data().timeoutMs(),
         isLimited,
-        origin -> controller.createTopics(origin, accepted, describable, isForwarded));
+        origin -> controller.createTopics(origin, accepted, describable, isForwarded)));
   }
 
   @Override

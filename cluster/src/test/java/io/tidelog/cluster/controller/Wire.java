@@ -68,6 +68,14 @@ final class Wire implements Closeable {
     return AbstractResponse.parseResponse(ByteBuffer.wrap(in.readNBytes(in.readInt())), header);
   }
 
+  /** An error of the response, or NONE. */
+  Errors errorOf(ApiMessage body, int version) throws IOException {
+    return send(body, (short) version).errorCounts().keySet().stream()
+        .filter(error -> error != Errors.NONE)
+        .findFirst()
+        .orElse(Errors.NONE);
+  }
+
   @Override
   public void close() throws IOException {
     socket.close();
