@@ -1,7 +1,5 @@
 package io.tidelog.controller;
 
-import org.apache.kafka.common.config.ConfigResource;
-import java.util.Set;
 import io.tidelog.config.Limits;
 import io.tidelog.log.LogClosedException;
 import io.tidelog.metadata.MetadataLog;
@@ -13,12 +11,14 @@ import java.util.ArrayList;
 import java.util.Deque;
 import java.util.List;
 import java.util.Queue;
+import java.util.Set;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ConcurrentLinkedQueue;
 import java.util.concurrent.RejectedExecutionException;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicLong;
 import java.util.function.Function;
+import org.apache.kafka.common.config.ConfigResource;
 import org.apache.kafka.common.errors.ApiException;
 import org.apache.kafka.common.errors.KafkaStorageException;
 import org.apache.kafka.common.internals.Topic;
@@ -211,7 +211,8 @@ final class ControllerEventQueue implements Closeable {
             .allMatch(topic -> Topic.isInternal(topic.name()));
   }
 
-  private void count(MetadataSize size, int sign, Set<ConfigResource> configured, MetadataImage result) {
+  private void count(
+      MetadataSize size, int sign, Set<ConfigResource> configured, MetadataImage result) {
     limits.partitions().add(sign * size.partitions());
     shares.count(sign * size.bytes(), configured, result);
   }

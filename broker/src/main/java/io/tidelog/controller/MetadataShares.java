@@ -1,19 +1,19 @@
 package io.tidelog.controller;
 
-import org.apache.kafka.common.message.CreateTopicsRequestData;
-import java.util.List;
 import io.tidelog.limit.Holding;
 import io.tidelog.limit.Limit;
 import io.tidelog.protocol.ClientName;
 import io.tidelog.protocol.Request;
 import java.util.Collection;
 import java.util.HashMap;
+import java.util.List;
 import java.util.Map;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.function.Supplier;
 import org.apache.kafka.common.config.ConfigResource;
 import org.apache.kafka.common.errors.PolicyViolationException;
+import org.apache.kafka.common.message.CreateTopicsRequestData;
 import org.apache.kafka.image.MetadataImage;
 
 /**
@@ -52,15 +52,18 @@ public final class MetadataShares {
     resources.forEach(resource -> writers.put(resource, request));
     return CompletableFuture.completedFuture(null)
         .thenCompose(now -> change.get())
-        .whenComplete((result, failure) -> resources.forEach(each -> writers.remove(each, request)));
+        .whenComplete(
+            (result, failure) -> resources.forEach(each -> writers.remove(each, request)));
   }
 
   /** Like {@link #changing}, for the configs of new topics. */
   public <T> CompletableFuture<T> creating(
       Request request, CreateTopicsRequestData topics, Supplier<CompletableFuture<T>> change) {
     List<ConfigResource> resources =
-        topics.topics().stream().filter(topic -> !topic.configs().isEmpty())
-            .map(topic -> new ConfigResource(ConfigResource.Type.TOPIC, topic.name())).toList();
+        topics.topics().stream()
+            .filter(topic -> !topic.configs().isEmpty())
+            .map(topic -> new ConfigResource(ConfigResource.Type.TOPIC, topic.name()))
+            .toList();
     return changing(request, resources, change);
   }
 

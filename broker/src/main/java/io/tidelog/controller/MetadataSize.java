@@ -1,8 +1,8 @@
 package io.tidelog.controller;
 
 import java.util.Collection;
-import java.util.Set;
 import java.util.Map;
+import java.util.Set;
 import org.apache.kafka.common.Uuid;
 import org.apache.kafka.common.config.ConfigResource;
 import org.apache.kafka.common.quota.ClientQuotaEntity;

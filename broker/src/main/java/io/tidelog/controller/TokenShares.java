@@ -69,7 +69,13 @@ public final class TokenShares {
       throw new PolicyViolationException(
           limit.report(
               "Rejected a delegation token from %s: it would exceed the requester's part of %s (%d). Its tokens take %d bytes, those of others %d, and all may take %d. Expire tokens, or raise the setting and the heap."
-                  .formatted(Printable.of(requester.toString()), limit.setting(), limit.max(), own, others, forAll)));
+                  .formatted(
+                      Printable.of(requester.toString()),
+                      limit.setting(),
+                      limit.max(),
+                      own,
+                      others,
+                      forAll)));
     }
     pending.merge(requester, bytes, Long::sum);
   }
@@ -86,7 +92,8 @@ public final class TokenShares {
       stored.clear();
       for (DelegationTokenData data : now.tokens().values()) {
         TokenInformation token = data.tokenInformation();
-        stored.merge(token.tokenRequester(), MetadataSize.token(token.owner(), token.renewers()), Long::sum);
+        stored.merge(
+            token.tokenRequester(), MetadataSize.token(token.owner(), token.renewers()), Long::sum);
       }
     }
   }

@@ -8,7 +8,8 @@ package io.tidelog.coordinator;
  * @param producerEpoch its producer epoch
  * @param client whom new state is charged to; null if the request does not say, as a broker's
  */
-public record ProducerClaim(String transactionalId, long producerId, short producerEpoch, String client) {
+public record ProducerClaim(
+    String transactionalId, long producerId, short producerEpoch, String client) {
 
   public ProducerClaim(String transactionalId, long producerId, short producerEpoch) {
     this(transactionalId, producerId, producerEpoch, null);

@@ -159,7 +159,8 @@ public sealed interface Partition
    *
    * @throws WouldBlockException another thread holds the log's lock, and this one may not wait
    */
-  default Optional<TransactionGuard> guardTransaction(FirstBatch batch, String client, boolean mayWait) {
+  default Optional<TransactionGuard> guardTransaction(
+      FirstBatch batch, String client, boolean mayWait) {
     return log().guardTransactionOf(client, batch, mayWait);
   }
 

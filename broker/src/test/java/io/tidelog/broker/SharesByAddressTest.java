@@ -68,8 +68,10 @@ class SharesByAddressTest {
             .setRebalanceTimeoutMs(600_000);
     join.protocols().add(new JoinGroupRequestProtocol().setName("p").setMetadata(new byte[25_000]));
     RequestHeader header = new RequestHeader(ApiKeys.JOIN_GROUP, (short) 5, "test", 1);
-    ByteBuffer frame = RequestUtils.serialize(header.data(), header.headerVersion(), join, header.apiVersion());
-    try (Socket socket = new Socket(InetAddress.getByName("127.0.0.1"), port, InetAddress.getByName(source), 0)) {
+    ByteBuffer frame =
+        RequestUtils.serialize(header.data(), header.headerVersion(), join, header.apiVersion());
+    try (Socket socket =
+        new Socket(InetAddress.getByName("127.0.0.1"), port, InetAddress.getByName(source), 0)) {
       ByteBuffer whole = ByteBuffer.allocate(Integer.BYTES + frame.remaining());
       socket.getOutputStream().write(whole.putInt(frame.remaining()).put(frame).array());
       DataInputStream in = new DataInputStream(socket.getInputStream());

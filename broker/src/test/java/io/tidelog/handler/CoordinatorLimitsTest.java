@@ -118,8 +118,13 @@ class CoordinatorLimitsTest {
   }
 
   private Errors sync(String id, int assignmentBytes) {
-    SyncGroupRequestData sync = new SyncGroupRequestData().setGroupId("a").setMemberId(id).setGenerationId(1);
-    sync.assignments().add(new SyncGroupRequestData.SyncGroupRequestAssignment().setMemberId(id).setAssignment(new byte[assignmentBytes]));
+    SyncGroupRequestData sync =
+        new SyncGroupRequestData().setGroupId("a").setMemberId(id).setGenerationId(1);
+    sync.assignments()
+        .add(
+            new SyncGroupRequestData.SyncGroupRequestAssignment()
+                .setMemberId(id)
+                .setAssignment(new byte[assignmentBytes]));
     return server.ask(new SyncGroupRequest(sync, (short) 3), SyncGroupResponse.class).error();
   }
 

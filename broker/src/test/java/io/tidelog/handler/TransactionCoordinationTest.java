@@ -316,7 +316,8 @@ class TransactionCoordinationTest {
 
   private Errors startWith(String id, int timeoutMs) {
     return server
-        .join(server.transactions.start(new StartingProducer(id, timeoutMs, Optional.empty()), null))
+        .join(
+            server.transactions.start(new StartingProducer(id, timeoutMs, Optional.empty()), null))
         .error();
   }
 

@@ -49,7 +49,8 @@ final class TransactionalProducer {
   ProducerGrant start() {
     ProducerGrant next =
         server.join(
-            server.transactions.start(new StartingProducer(id, TIMEOUT_MS, Optional.empty()), null));
+            server.transactions.start(
+                new StartingProducer(id, TIMEOUT_MS, Optional.empty()), null));
     if (next.error() == Errors.NONE) {
       goOnWith(next);
     }

@@ -4,12 +4,11 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import static org.awaitility.Awaitility.await;
 
-import org.junit.jupiter.api.Assumptions;
-import java.net.BindException;
 import java.io.BufferedReader;
 import java.io.DataInputStream;
 import java.io.IOException;
 import java.io.InputStreamReader;
+import java.net.BindException;
 import java.net.InetAddress;
 import java.net.Socket;
 import java.nio.ByteBuffer;
@@ -66,6 +65,7 @@ import org.apache.kafka.common.requests.RequestHeader;
 import org.apache.kafka.common.requests.RequestUtils;
 import org.junit.jupiter.api.AfterAll;
 import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.Assumptions;
 import org.junit.jupiter.api.BeforeAll;
 import org.junit.jupiter.api.MethodOrderer;
 import org.junit.jupiter.api.Order;
@@ -487,7 +487,8 @@ class LimitsIT {
         Attempt produce =
             n -> {
               other.produce("wide", 10, batch(producerId + n, 0));
-              return Errors.forCode(other.produce("wide", 10, batch(producerId + n, 1)).errorCode());
+              return Errors.forCode(
+                  other.produce("wide", 10, batch(producerId + n, 1)).errorCode());
             };
         assertThat(borrow(produce)).as("producers").isPositive();
       } catch (BindException e) {
@@ -520,8 +521,10 @@ class LimitsIT {
     // The logs do not name the holders, so the client gets one share of each reserve.
     assertThat(borrow(n -> Errors.forCode(client.produce("wide", 10, batch(7 + n, 0)).errorCode())))
         .isBetween(1, budget("producer states") / 32 / 10);
-    assertThat(borrow(n -> client.commit("new-" + n, 1, ""))).isBetween(1, budget("groups") / 32 + 1);
-    assertThat(borrow(n -> client.init("new-" + n).error())).isBetween(1, budget("transactional ids") / 32 + 1);
+    assertThat(borrow(n -> client.commit("new-" + n, 1, "")))
+        .isBetween(1, budget("groups") / 32 + 1);
+    assertThat(borrow(n -> client.init("new-" + n).error()))
+        .isBetween(1, budget("transactional ids") / 32 + 1);
   }
 
   private static MemoryRecords batch(long producerId, int sequence) {

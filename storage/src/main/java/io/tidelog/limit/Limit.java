@@ -135,7 +135,12 @@ public final class Limit {
       loggedRejections = count;
       // Only the log names the largest holder: a client must not learn of other principals.
       String line = message + shares.describe(used.get());
-      reporting.log().accept(suppressed > 0 ? line + " (" + suppressed + " similar messages were suppressed)" : line);
+      reporting
+          .log()
+          .accept(
+              suppressed > 0
+                  ? line + " (" + suppressed + " similar messages were suppressed)"
+                  : line);
     }
     return message;
   }

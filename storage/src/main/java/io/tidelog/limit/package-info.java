@@ -1,5 +1,6 @@
 /**
- * Job: counts what clients can grow against its limit, divides it among clients, and words and logs the rejections.
+ * Job: counts what clients can grow against its limit, divides it among clients, and words and logs
+ * the rejections.
  *
  * <p>Start reading at: {@link io.tidelog.limit.Limit}.
  *

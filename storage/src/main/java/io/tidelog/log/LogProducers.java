@@ -342,7 +342,8 @@ public final class LogProducers {
    * @return where it already is, if it was sent again
    * @throws io.tidelog.producer.ProducerStateException if it may not
    */
-  Optional<WrittenBatch> check(RecordBatch batch, AppendSource source, TransactionGuard guard, String client) {
+  Optional<WrittenBatch> check(
+      RecordBatch batch, AppendSource source, TransactionGuard guard, String client) {
     if (!batch.hasProducerId()) {
       return Optional.empty();
     }

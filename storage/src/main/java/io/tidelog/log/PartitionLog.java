@@ -808,7 +808,8 @@ public final class PartitionLog implements Appender {
    * @throws WouldBlockException another thread holds the lock for long, and this one may not wait
    */
   @Internal
-  public Optional<TransactionGuard> guardTransactionOf(String client, FirstBatch batch, boolean mayWait) {
+  public Optional<TransactionGuard> guardTransactionOf(
+      String client, FirstBatch batch, boolean mayWait) {
     if (mayWait) {
       lock.lock();
     } else if (!tryLock()) {

@@ -23,7 +23,8 @@ final class PendingTransaction {
   /** A transaction that has sent no batch yet, and only keeps room for the producer's state. */
   static PendingTransaction claim(long producerId, long sinceMs) {
     return new PendingTransaction(
-        new FirstBatch(producerId, RecordBatch.NO_PRODUCER_EPOCH, RecordBatch.NO_SEQUENCE, null), sinceMs);
+        new FirstBatch(producerId, RecordBatch.NO_PRODUCER_EPOCH, RecordBatch.NO_SEQUENCE, null),
+        sinceMs);
   }
 
   boolean isClaim() {

@@ -124,7 +124,10 @@ public final class ProducerStates {
   }
 
   private void requireRoom(long producerId, String client) {
-    if (limit != null && !limit.hasRoomFor(1) && !knows(producerId) && !limit.hasRoomFor(1, client)) {
+    if (limit != null
+        && !limit.hasRoomFor(1)
+        && !knows(producerId)
+        && !limit.hasRoomFor(1, client)) {
       throw new ProducerStateException(
           ProducerStateException.Reason.TOO_MANY_PRODUCERS,
           limit.reject("the new producer " + producerId + " of " + partition, client));
@@ -162,7 +165,9 @@ public final class ProducerStates {
 
   private ProducerState stateToChange(long producerId) {
     if (replayCutoffMs != Long.MIN_VALUE && producers.size() > sweepAbove) {
-      producers.values().removeIf(state -> isExpired(state, replayCutoffMs) && release(state.holder));
+      producers
+          .values()
+          .removeIf(state -> isExpired(state, replayCutoffMs) && release(state.holder));
       sweepAbove = producers.size() + Math.max(SMALLEST_REPLAY_SWEEP, producers.size() / 4);
     }
     ProducerState state = producers.get(producerId);
@@ -234,7 +239,8 @@ public final class ProducerStates {
 
   /** Like {@link #check(RecordBatch, Origin, TransactionGuard)}, within a client's share. */
   @Internal
-  public Optional<WrittenBatch> check(RecordBatch batch, Origin origin, TransactionGuard guard, String client) {
+  public Optional<WrittenBatch> check(
+      RecordBatch batch, Origin origin, TransactionGuard guard, String client) {
     if (!batch.hasProducerId()) {
       return Optional.empty();
     }

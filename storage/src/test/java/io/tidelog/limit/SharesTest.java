@@ -10,7 +10,8 @@ import org.junit.jupiter.api.Test;
 class SharesTest {
   private final List<String> lines = new ArrayList<>();
   private final Limit limit =
-      new Limit("things", "max.things", 3_200, "Use fewer.", new Limit.Reporting(lines::add, () -> 0));
+      new Limit(
+          "things", "max.things", 3_200, "Use fewer.", new Limit.Reporting(lines::add, () -> 0));
 
   private String add(String client, long amount) {
     limit.add(amount);
@@ -126,7 +127,11 @@ class SharesTest {
 
     String message = limit.reject("a thing", "User:a");
 
-    assertThat(message).isEqualTo("Rejected a thing from User:a: it would exceed max.things (3200). Use fewer.");
-    assertThat(lines).containsExactly(message + " The largest holder is User:hog with 2999 of 3200; 200 have no known holder.");
+    assertThat(message)
+        .isEqualTo("Rejected a thing from User:a: it would exceed max.things (3200). Use fewer.");
+    assertThat(lines)
+        .containsExactly(
+            message
+                + " The largest holder is User:hog with 2999 of 3200; 200 have no known holder.");
   }
 }

@@ -69,7 +69,8 @@ final class ClassicMembers {
   }
 
   /** Counts the member that a response names, if the coordinator keeps one. */
-  synchronized void joined(JoinGroupRequestData join, long bytes, String client, JoinGroupResponseData response) {
+  synchronized void joined(
+      JoinGroupRequestData join, long bytes, String client, JoinGroupResponseData response) {
     boolean isPending = response.errorCode() == Errors.MEMBER_ID_REQUIRED.code();
     if (isPending || response.errorCode() == Errors.NONE.code()) {
       // A member needs no heartbeat while it waits for its assignment.

@@ -1,12 +1,12 @@
 package io.tidelog.coordinator.group;
 
-import io.tidelog.limit.Holding;
-import java.util.LinkedHashMap;
-import java.util.HashMap;
 import io.tidelog.config.Limits;
+import io.tidelog.limit.Holding;
 import io.tidelog.limit.Limit;
 import java.nio.ByteBuffer;
 import java.nio.charset.StandardCharsets;
+import java.util.HashMap;
+import java.util.LinkedHashMap;
 import java.util.Map;
 import org.apache.kafka.common.protocol.ApiMessage;
 import org.apache.kafka.common.record.internal.MemoryRecords;
@@ -26,8 +26,8 @@ import org.apache.kafka.coordinator.group.generated.StreamsGroupMetadataKey;
  * records that it loads and writes: the last record of each key stands for one piece of its state.
  * Every key starts with its type (2 bytes) and the group id (a length of 2 bytes, then UTF-8).
  *
- * <p>A record does not name its client, so it is charged to the one whose request for its group came
- * last.
+ * <p>A record does not name its client, so it is charged to the one whose request for its group
+ * came last.
  *
  * <p>Keys are kept as 64-bit hashes. Thread-safe.
  */
@@ -119,7 +119,8 @@ final class GroupLedger {
         int size = key.remaining() + value.remaining();
         bytes = isGroup ? 2L * size : memberRecordBytes(size);
       }
-      replace(memberBytes, hash(key, start, key.remaining()), bytes, limits.groupMemberBytes(), client);
+      replace(
+          memberBytes, hash(key, start, key.remaining()), bytes, limits.groupMemberBytes(), client);
     }
   }
 
@@ -137,7 +138,8 @@ final class GroupLedger {
     counted.clear();
   }
 
-  private static void replace(Map<Long, Holding> counted, Long key, long bytes, Limit limit, String client) {
+  private static void replace(
+      Map<Long, Holding> counted, Long key, long bytes, Limit limit, String client) {
     counted.computeIfAbsent(key, fresh -> new Holding()).resize(limit, bytes, client);
     if (bytes == 0) {
       counted.remove(key);

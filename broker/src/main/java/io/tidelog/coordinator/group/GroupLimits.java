@@ -1,16 +1,13 @@
 package io.tidelog.coordinator.group;
 
-import io.tidelog.coordinator.TransactionErrors;
-import io.tidelog.producer.ProducerStateException;
-import org.apache.kafka.common.internals.Topic;
-import org.apache.kafka.common.TopicPartition;
-import org.apache.kafka.common.message.SyncGroupRequestData;
-import io.tidelog.limit.Holding;
 import io.tidelog.config.Limits;
 import io.tidelog.config.Printable;
 import io.tidelog.coordinator.LazyCoordinator;
 import io.tidelog.coordinator.LedPartitions;
+import io.tidelog.coordinator.TransactionErrors;
+import io.tidelog.limit.Holding;
 import io.tidelog.limit.Limit;
+import io.tidelog.producer.ProducerStateException;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
@@ -18,13 +15,16 @@ import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.function.LongSupplier;
 import java.util.function.Supplier;
+import org.apache.kafka.common.TopicPartition;
 import org.apache.kafka.common.errors.GroupMaxSizeReachedException;
 import org.apache.kafka.common.errors.PolicyViolationException;
+import org.apache.kafka.common.internals.Topic;
 import org.apache.kafka.common.message.ConsumerGroupHeartbeatRequestData;
 import org.apache.kafka.common.message.JoinGroupRequestData;
 import org.apache.kafka.common.message.JoinGroupResponseData;
 import org.apache.kafka.common.message.OffsetCommitRequestData;
 import org.apache.kafka.common.message.StreamsGroupHeartbeatRequestData;
+import org.apache.kafka.common.message.SyncGroupRequestData;
 import org.apache.kafka.common.message.TxnOffsetCommitRequestData;
 import org.apache.kafka.common.protocol.ObjectSerializationCache;
 import org.apache.kafka.common.record.internal.MemoryRecords;
@@ -160,7 +160,8 @@ final class GroupLimits {
     }
     checkGroup(ledger, request.groupId(), client);
     checkMember(
-        request.groupId(), client,
+        request.groupId(),
+        client,
         GroupLedger.memberRecordBytes(size)
             - ledger.subscriptionBytes(request.groupId(), request.memberId()));
   }

@@ -1,6 +1,5 @@
 package io.tidelog.coordinator.group;
 
-import io.tidelog.protocol.ClientName;
 import io.tidelog.coordinator.LazyCoordinator;
 import io.tidelog.coordinator.MarkerWriter;
 import io.tidelog.coordinator.PartitionVerificationMode;
@@ -11,6 +10,7 @@ import io.tidelog.coordinator.txn.Transactions;
 import io.tidelog.producer.EndTransactionMarker;
 import io.tidelog.producer.EndTransactionMarker.Outcome;
 import io.tidelog.producer.TransactionProtocol;
+import io.tidelog.protocol.ClientName;
 import io.tidelog.replica.CombinedNode;
 import io.tidelog.replica.MetadataCache;
 import io.tidelog.replica.Topic;
@@ -134,7 +134,7 @@ public final class Groups implements TopicsListener, Closeable {
             limits.join(
                 request,
                 from.clientId(),
-ClientName.of(from),
+                ClientName.of(from),
                 () -> groups.joinGroup(from, request, BufferSupplier.NO_CACHING)));
   }
 
@@ -142,12 +142,13 @@ ClientName.of(from),
       AuthorizableRequestContext from, SyncGroupRequestData request) {
     return limited(
         (groups, limits) -> {
-            limits.check(request, ClientName.of(from));
-            return groups
-                .syncGroup(from, request, BufferSupplier.NO_CACHING)
-                .whenComplete(
-                    (response, failure) ->
-                        limits.classicMembers().seen(request.groupId(), request.memberId()));});
+          limits.check(request, ClientName.of(from));
+          return groups
+              .syncGroup(from, request, BufferSupplier.NO_CACHING)
+              .whenComplete(
+                  (response, failure) ->
+                      limits.classicMembers().seen(request.groupId(), request.memberId()));
+        });
   }
 
   public CompletableFuture<HeartbeatResponseData> heartbeat(

@@ -1,13 +1,13 @@
 package io.tidelog.coordinator.txn;
 
-import io.tidelog.coordinator.TransactionErrors;
-import io.tidelog.producer.ProducerStateException;
-import io.tidelog.replica.Partition;
-import java.util.List;
 import io.tidelog.config.Limits;
 import io.tidelog.config.Printable;
+import io.tidelog.coordinator.TransactionErrors;
 import io.tidelog.limit.Limit;
+import io.tidelog.producer.ProducerStateException;
 import io.tidelog.replica.MetadataCache;
+import io.tidelog.replica.Partition;
+import java.util.List;
 import java.util.Set;
 import org.apache.kafka.common.TopicPartition;
 import org.apache.kafka.common.errors.PolicyViolationException;
@@ -52,7 +52,8 @@ final class TransactionLimits {
     Limit open = limits.transactionPartitions();
     if (!open.hasRoomFor(added.size(), client)) {
       throw new PolicyViolationException(
-          open.reject(added.size() + " more partition(s) for " + name(state.transactionalId()), client));
+          open.reject(
+              added.size() + " more partition(s) for " + name(state.transactionalId()), client));
     }
     if (!limits.producerStates().hasRoomFor(1)) {
       added.forEach(partition -> claimProducer(partition, state.producerId(), client));

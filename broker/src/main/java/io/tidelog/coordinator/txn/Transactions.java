@@ -147,7 +147,10 @@ public final class Transactions implements TransactionAdmission, TopicsListener,
         .exceptionally(TransactionErrors::of);
   }
 
-  /** InitProducerId: returns the id and the next epoch of a transactional id, which this client then holds. */
+  /**
+   * InitProducerId: returns the id and the next epoch of a transactional id, which this client then
+   * holds.
+   */
   public CompletableFuture<ProducerGrant> start(StartingProducer producer, String client) {
     if (producer.transactionalId().isEmpty()) {
       return CompletableFuture.completedFuture(ProducerGrant.of(Errors.INVALID_REQUEST));
@@ -168,7 +171,7 @@ public final class Transactions implements TransactionAdmission, TopicsListener,
                       if (known.isEmpty()) {
                         limits.checkNewId(producer.transactionalId(), client);
                       }
-shard.writing(producer.transactionalId(), client);
+                      shard.writing(producer.transactionalId(), client);
                       return new InitProducerId(
                               producer, ids::take, running.transactionVersion(), running.nowMs())
                           .decide(known);
@@ -191,7 +194,7 @@ shard.writing(producer.transactionalId(), client);
                     shard -> {
                       TransactionMetadata state = shard.require(producer.transactionalId());
                       Decision<Errors> decision = members.add(state, version, running.nowMs());
-String client = shard.writing(producer.transactionalId(), producer.client());
+                      String client = shard.writing(producer.transactionalId(), producer.client());
                       limits.checkPartitions(state, partitions, client);
                       return decision;
                     }))

@@ -35,7 +35,12 @@ record SingleNodeTopics(MetadataCache cache, Controller controller) implements T
       Request request, CreateTopicsRequestData accepted, Set<String> describable) {
     List<NewTopic> topics = accepted.topics().stream().map(SingleNodeTopics::toNewTopic).toList();
     Controller.Mode mode = Controller.Mode.of(accepted.validateOnly());
-    return controller.shares().creating(request, accepted, () -> controller.createTopics(topics, mode, RequestQuota.mutationsOf(request)))
+    return controller
+        .shares()
+        .creating(
+            request,
+            accepted,
+            () -> controller.createTopics(topics, mode, RequestQuota.mutationsOf(request)))
         .thenApply(
             outcomes -> {
               CreateTopicsResponseData body = new CreateTopicsResponseData();

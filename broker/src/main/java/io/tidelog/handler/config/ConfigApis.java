@@ -95,7 +95,13 @@ public final class ConfigApis {
   private static ConfigWriter writerOf(Controller controller) {
     return (request, changes, validateOnly) ->
         controller
-            .shares().changing(request, changes.keySet(), () -> controller.alterConfigs(new LinkedHashMap<>(changes), Controller.Mode.of(validateOnly)))
+            .shares()
+            .changing(
+                request,
+                changes.keySet(),
+                () ->
+                    controller.alterConfigs(
+                        new LinkedHashMap<>(changes), Controller.Mode.of(validateOnly)))
             .thenApply(
                 outcomes ->
                     outcomes.entrySet().stream()

@@ -59,7 +59,8 @@ final class PartitionAppend {
   /** The last offset of the appended batch, if the response waits for its commit. */
   private long awaitedOffset = NOT_AWAITED;
 
-  PartitionAppend(PartitionLookup found, PartitionProduceData data, LogErrors errors, String client) {
+  PartitionAppend(
+      PartitionLookup found, PartitionProduceData data, LogErrors errors, String client) {
     this.client = client;
     this.found = found;
     this.batch = SentBatch.of(data);

@@ -1,12 +1,12 @@
 package io.tidelog.handler.produce;
 
-import io.tidelog.protocol.ClientName;
 import io.tidelog.coordinator.txn.Transactions;
 import io.tidelog.handler.common.Brokers;
 import io.tidelog.handler.common.LogErrors;
 import io.tidelog.handler.common.PartitionLookup;
 import io.tidelog.limit.Limit;
 import io.tidelog.log.DecompressionLimit;
+import io.tidelog.protocol.ClientName;
 import io.tidelog.protocol.PeerFaults;
 import io.tidelog.protocol.Request;
 import io.tidelog.protocol.Responder;

@@ -1,9 +1,9 @@
 package io.tidelog.handler.produce;
 
-import io.tidelog.protocol.ClientName;
 import io.tidelog.coordinator.PartitionVerificationMode;
 import io.tidelog.coordinator.ProducerClaim;
 import io.tidelog.coordinator.txn.Transactions;
+import io.tidelog.protocol.ClientName;
 import io.tidelog.protocol.Request;
 import io.tidelog.record.RecordBatch;
 import java.util.ArrayList;
@@ -60,7 +60,11 @@ final class TransactionVerification implements AppendQueue.Entry {
     this.mode = PartitionVerificationMode.ofProduce(request.version());
     RecordBatch header = pending.get(0).batch().header();
     this.producer =
-        new ProducerClaim(data.transactionalId(), header.producerId(), header.producerEpoch(), ClientName.of(request));
+        new ProducerClaim(
+            data.transactionalId(),
+            header.producerId(),
+            header.producerEpoch(),
+            ClientName.of(request));
     this.onDone = onDone;
     this.onFailure = onFailure;
     this.startNanos = request.loop().nanoTime();

@@ -1,8 +1,8 @@
 package io.tidelog.handler.token;
 
-import io.tidelog.controller.TokenShares;
 import io.tidelog.config.ServerSettings;
 import io.tidelog.controller.DelegationTokens;
+import io.tidelog.controller.TokenShares;
 import io.tidelog.handler.common.Background;
 import io.tidelog.protocol.Request;
 import io.tidelog.protocol.RequestHandler;
@@ -65,10 +65,7 @@ public final class TokenApis {
    * @param isForwarded whether a broker has forwarded the requests, after checking their listener
    */
   public TokenApis(
-      MetadataCache cache,
-      AccessControl access,
-      TokenWriter writer,
-      boolean isForwarded) {
+      MetadataCache cache, AccessControl access, TokenWriter writer, boolean isForwarded) {
     this.cache = cache;
     this.access = access;
     this.writer = writer;
@@ -116,7 +113,8 @@ public final class TokenApis {
     TokenShares shares = new TokenShares(cache.limits(), cache::image);
     return request ->
         request.body().data() instanceof CreateDelegationTokenRequestData create
-            ? shares.create(caller(request), owner(request), renewers(create), () -> writer.write(request))
+            ? shares.create(
+                caller(request), owner(request), renewers(create), () -> writer.write(request))
             : writer.write(request);
   }
 

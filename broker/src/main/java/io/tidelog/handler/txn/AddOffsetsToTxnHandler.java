@@ -1,9 +1,9 @@
 package io.tidelog.handler.txn;
 
-import io.tidelog.protocol.ClientName;
 import io.tidelog.coordinator.ProducerClaim;
 import io.tidelog.coordinator.group.Groups;
 import io.tidelog.coordinator.txn.Transactions;
+import io.tidelog.protocol.ClientName;
 import io.tidelog.protocol.Request;
 import io.tidelog.protocol.RequestHandler;
 import io.tidelog.protocol.Responder;
@@ -28,7 +28,10 @@ final class AddOffsetsToTxnHandler implements RequestHandler {
     AddOffsetsToTxnRequestData requested = request.body(AddOffsetsToTxnRequest.class).data();
     ProducerClaim producer =
         new ProducerClaim(
-            requested.transactionalId(), requested.producerId(), requested.producerEpoch(), ClientName.of(request));
+            requested.transactionalId(),
+            requested.producerId(),
+            requested.producerEpoch(),
+            ClientName.of(request));
     responder.completeWhenDone(
         groups
             .offsetsOf(requested.groupId())

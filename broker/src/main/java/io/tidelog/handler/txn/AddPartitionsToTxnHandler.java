@@ -1,8 +1,8 @@
 package io.tidelog.handler.txn;
 
-import io.tidelog.protocol.ClientName;
 import io.tidelog.coordinator.ProducerClaim;
 import io.tidelog.coordinator.txn.Transactions;
+import io.tidelog.protocol.ClientName;
 import io.tidelog.protocol.Request;
 import io.tidelog.protocol.RequestHandler;
 import io.tidelog.protocol.Responder;

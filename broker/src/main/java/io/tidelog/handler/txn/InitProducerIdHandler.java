@@ -1,11 +1,11 @@
 package io.tidelog.handler.txn;
 
-import io.tidelog.protocol.ClientName;
 import io.tidelog.controller.ControlPlane;
 import io.tidelog.coordinator.ProducerClaim;
 import io.tidelog.coordinator.txn.ProducerGrant;
 import io.tidelog.coordinator.txn.StartingProducer;
 import io.tidelog.coordinator.txn.Transactions;
+import io.tidelog.protocol.ClientName;
 import io.tidelog.protocol.Request;
 import io.tidelog.protocol.RequestHandler;
 import io.tidelog.protocol.Responder;
@@ -55,7 +55,8 @@ final class InitProducerIdHandler implements RequestHandler {
       responder.completeWhenDone(
           transactions.start(
               new StartingProducer(
-                  requested.transactionalId(), requested.transactionTimeoutMs(), known(requested)), ClientName.of(request)),
+                  requested.transactionalId(), requested.transactionTimeoutMs(), known(requested)),
+              ClientName.of(request)),
           grant -> body(request, grant));
     }
   }

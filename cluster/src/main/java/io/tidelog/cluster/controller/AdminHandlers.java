@@ -1,8 +1,8 @@
 package io.tidelog.cluster.controller;
 
-import io.tidelog.controller.MetadataShares;
 import io.tidelog.cluster.net.NodeContext;
 import io.tidelog.cluster.raft.RaftNode;
+import io.tidelog.controller.MetadataShares;
 import io.tidelog.controller.QuotaEdit;
 import io.tidelog.handler.admin.AdminApis;
 import io.tidelog.handler.admin.TopicWriter;
@@ -66,7 +66,8 @@ final class AdminHandlers {
     this.image = image;
     this.access = access;
     this.shares = shares;
-    this.tokens = TokenApis.withinShares(image.cache(), request -> image.whenVisible(changeToken(request)));
+    this.tokens =
+        TokenApis.withinShares(image.cache(), request -> image.whenVisible(changeToken(request)));
     this.partitions =
         new PartitionBudget(context.host().limits().partitions(), () -> image.current().topics());
   }
@@ -74,7 +75,8 @@ final class AdminHandlers {
   /** A new map. */
   Map<ApiKeys, RequestHandler> handlers(boolean isForwarded) {
     Executor background = context.around().scheduler()::execute;
-    ConfigWriter configs = new QuorumConfigs(controller, image, context.host(), shares, isForwarded);
+    ConfigWriter configs =
+        new QuorumConfigs(controller, image, context.host(), shares, isForwarded);
     CredentialWriter credentials =
         (request, accepted) ->
             image.whenVisible(controller.alterUserScramCredentials(Contexts.of(request), accepted));
@@ -87,9 +89,7 @@ final class AdminHandlers {
         new QuorumTopics(controller, image, partitions, shares, context.time(), isForwarded);
     handlers.putAll(AdminApis.topics(image.cache(), topics, access));
     handlers.put(ApiKeys.DELETE_TOPICS, onCurrentImage(handlers.get(ApiKeys.DELETE_TOPICS)));
-    handlers.putAll(
-        new TokenApis(image.cache(), access, tokens, isForwarded)
-            .changes());
+    handlers.putAll(new TokenApis(image.cache(), access, tokens, isForwarded).changes());
     handlers.put(ApiKeys.DESCRIBE_CLUSTER, new DescribeControllers(context, raft, image, access));
     handlers.put(
         ApiKeys.LIST_PARTITION_REASSIGNMENTS,

@@ -33,7 +33,8 @@ final class ControllerApis implements Dispatcher {
     Map<ApiKeys, RequestHandler> nodes = NodeHandlers.of(controller, sessions);
 
     MetadataBudget budget = new MetadataBudget(image.cache());
-    AdminHandlers admin = new AdminHandlers(context, raft, controller, image, access, budget.shares());
+    AdminHandlers admin =
+        new AdminHandlers(context, raft, controller, image, access, budget.shares());
     image.cache().addListener(budget);
     Function<Boolean, Map<ApiKeys, RequestHandler>> forClients =
         isForwarded -> {

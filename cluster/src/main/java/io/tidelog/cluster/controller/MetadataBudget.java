@@ -1,22 +1,22 @@
 package io.tidelog.cluster.controller;
 
-import org.apache.kafka.common.internals.Topic;
-import org.apache.kafka.common.requests.CreateTopicsRequest;
-import io.tidelog.protocol.ClientName;
 import io.tidelog.controller.MetadataShares;
 import io.tidelog.controller.MetadataSize;
 import io.tidelog.limit.Limit;
+import io.tidelog.protocol.ClientName;
 import io.tidelog.protocol.RequestHandler;
 import io.tidelog.replica.MetadataCache;
 import io.tidelog.replica.TopicsListener;
 import org.apache.kafka.clients.admin.AlterConfigOp.OpType;
 import org.apache.kafka.common.config.ConfigResource;
+import org.apache.kafka.common.internals.Topic;
 import org.apache.kafka.common.protocol.ApiKeys;
 import org.apache.kafka.common.quota.ClientQuotaAlteration;
 import org.apache.kafka.common.requests.AbstractRequest;
 import org.apache.kafka.common.requests.AlterClientQuotasRequest;
 import org.apache.kafka.common.requests.AlterConfigsRequest;
 import org.apache.kafka.common.requests.AlterUserScramCredentialsRequest;
+import org.apache.kafka.common.requests.CreateTopicsRequest;
 import org.apache.kafka.common.requests.IncrementalAlterConfigsRequest;
 import org.apache.kafka.image.MetadataDelta;
 import org.apache.kafka.image.MetadataImage;
@@ -42,7 +42,8 @@ final class MetadataBudget implements TopicsListener {
 
   @Override
   public void changed(MetadataDelta delta, MetadataImage image) {
-    shares.count(MetadataSize.growth(delta, image).bytes(), MetadataSize.configuredBy(delta), image);
+    shares.count(
+        MetadataSize.growth(delta, image).bytes(), MetadataSize.configuredBy(delta), image);
   }
 
   /** A handler that runs the given one unless the request would add to full metadata. */

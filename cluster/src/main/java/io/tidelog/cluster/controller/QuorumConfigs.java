@@ -1,10 +1,10 @@
 package io.tidelog.cluster.controller;
 
-import io.tidelog.controller.MetadataShares;
 import io.tidelog.broker.ClusterHost;
 import io.tidelog.config.ConfigLookup;
 import io.tidelog.config.ConfigRules;
 import io.tidelog.config.ConfigSteps;
+import io.tidelog.controller.MetadataShares;
 import io.tidelog.handler.config.ConfigChange;
 import io.tidelog.handler.config.ConfigWriter;
 import io.tidelog.protocol.Request;
@@ -25,7 +25,11 @@ import org.apache.kafka.image.MetadataImage;
  * @param isForwarded whether a broker has forwarded the requests
  */
 record QuorumConfigs(
-    QuorumController controller, ControllerImage image, ClusterHost host, MetadataShares shares, boolean isForwarded)
+    QuorumController controller,
+    ControllerImage image,
+    ClusterHost host,
+    MetadataShares shares,
+    boolean isForwarded)
     implements ConfigWriter {
   /**
    * {@link ControllerConfigs} validates topics. A broker has validated its own configs, and it may
@@ -68,10 +72,15 @@ record QuorumConfigs(
                     new SimpleEntry<>(OpType.valueOf(step.verb().name()), step.value()));
           }
         });
-    return shares.changing(request, changes.keySet(), () -> image.whenVisible(
-        request.apiKey() == ApiKeys.ALTER_CONFIGS
-            ? controller.legacyAlterConfigs(Contexts.of(request), values, validateOnly, isForwarded)
-            : controller.incrementalAlterConfigs(
-                Contexts.of(request), steps, validateOnly, isForwarded)));
+    return shares.changing(
+        request,
+        changes.keySet(),
+        () ->
+            image.whenVisible(
+                request.apiKey() == ApiKeys.ALTER_CONFIGS
+                    ? controller.legacyAlterConfigs(
+                        Contexts.of(request), values, validateOnly, isForwarded)
+                    : controller.incrementalAlterConfigs(
+                        Contexts.of(request), steps, validateOnly, isForwarded)));
   }
 }

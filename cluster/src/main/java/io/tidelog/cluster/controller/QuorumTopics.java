@@ -43,11 +43,15 @@ record QuorumTopics(
       Request request, CreateTopicsRequestData accepted, Set<String> describable) {
     // As on a single node, a full cluster still gets the topics of its coordinators.
     boolean isLimited = !accepted.topics().stream().allMatch(each -> Topic.isInternal(each.name()));
-    return shares.creating(request, accepted, () -> addPartitions(
+    return shares.creating(
         request,
-        request.body(CreateTopicsRequest.class).data().timeoutMs(),
-        isLimited,
-        origin -> controller.createTopics(origin, accepted, describable, isForwarded)));
+        accepted,
+        () ->
+            addPartitions(
+                request,
+                request.body(CreateTopicsRequest.class).data().timeoutMs(),
+                isLimited,
+                origin -> controller.createTopics(origin, accepted, describable, isForwarded)));
   }
 
   @Override

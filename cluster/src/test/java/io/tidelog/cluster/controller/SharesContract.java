@@ -123,7 +123,8 @@ abstract class SharesContract {
     settings.put("listener.security.protocol.map", "PLAINTEXT:SASL_PLAINTEXT,CONTROLLER:PLAINTEXT");
     settings.put("sasl.enabled.mechanisms", "PLAIN");
     settings.put("listener.name.plaintext.plain.sasl.jaas.config", LOGIN.formatted("admin"));
-    settings.put("authorizer.class.name", "org.apache.kafka.metadata.authorizer.StandardAuthorizer");
+    settings.put(
+        "authorizer.class.name", "org.apache.kafka.metadata.authorizer.StandardAuthorizer");
     settings.put("allow.everyone.if.no.acl.found", "true");
     settings.put("delegation.token.secret.key", "key");
     // A late assignment would be counted in the midst of another user's attempts.
@@ -131,7 +132,8 @@ abstract class SharesContract {
     settings.put("group.consumer.assignor.offload.enable", "false");
     settings.put("group.consumer.session.timeout.ms", Quorums.NEVER_MS);
     settings.put("group.consumer.max.session.timeout.ms", Quorums.NEVER_MS);
-    for (String name : List.of("producer.states", "groups", "transactional.ids", "transaction.partitions")) {
+    for (String name :
+        List.of("producer.states", "groups", "transactional.ids", "transaction.partitions")) {
       settings.put("tidelog.max." + name, Integer.toString(COUNT));
     }
     for (String name : List.of("metadata", "group.member", "committed.offset")) {
@@ -141,9 +143,12 @@ abstract class SharesContract {
 
     CreateTopicsRequestData create = new CreateTopicsRequestData().setTimeoutMs(60_000);
     for (String name : List.of("t", "__consumer_offsets", "__transaction_state")) {
-      CreatableTopic topic = new CreatableTopic().setName(name).setNumPartitions(-1).setReplicationFactor((short) -1);
+      CreatableTopic topic =
+          new CreatableTopic().setName(name).setNumPartitions(-1).setReplicationFactor((short) -1);
       for (int i = 0; i < (name.equals("t") ? PARTITIONS : 1); i++) {
-        topic.assignments().add(new CreatableReplicaAssignment().setPartitionIndex(i).setBrokerIds(replicas));
+        topic
+            .assignments()
+            .add(new CreatableReplicaAssignment().setPartitionIndex(i).setBrokerIds(replicas));
       }
       create.topics().add(topic);
     }
@@ -153,13 +158,22 @@ abstract class SharesContract {
 
   private void awaitLeader() {
     ApiMessage offsets = new OffsetFetchRequestData().setGroupId("none");
-    ApiMessage transaction = new DescribeTransactionsRequestData().setTransactionalIds(List.of("none"));
+    ApiMessage transaction =
+        new DescribeTransactionsRequestData().setTransactionalIds(List.of("none"));
     Quorums.await(
         "the coordinators are loaded",
         () ->
             send("admin", offsets, 7) == Errors.NONE
                 && send("admin", transaction, 0) == Errors.TRANSACTIONAL_ID_NOT_FOUND
-                && leader().internals().node().cache().find("t").orElseThrow().ledPartitions().size() == PARTITIONS);
+                && leader()
+                        .internals()
+                        .node()
+                        .cache()
+                        .find("t")
+                        .orElseThrow()
+                        .ledPartitions()
+                        .size()
+                    == PARTITIONS);
   }
 
   private void disconnect() throws IOException {
@@ -214,17 +228,39 @@ abstract class SharesContract {
   void full_metadata_takes_an_acl_a_user_a_quota_a_topic_config_and_a_token() throws IOException {
     CreateAclsRequestData acl = new CreateAclsRequestData();
     acl.creations()
-        .add(new CreateAclsRequestData.AclCreation().setResourceType((byte) 2).setResourceName("payroll")
-            .setResourcePatternType((byte) 3).setPrincipal("User:hog").setHost("*").setOperation((byte) 2).setPermissionType((byte) 2));
+        .add(
+            new CreateAclsRequestData.AclCreation()
+                .setResourceType((byte) 2)
+                .setResourceName("payroll")
+                .setResourcePatternType((byte) 3)
+                .setPrincipal("User:hog")
+                .setHost("*")
+                .setOperation((byte) 2)
+                .setPermissionType((byte) 2));
     AlterUserScramCredentialsRequestData user = new AlterUserScramCredentialsRequestData();
     user.upsertions()
-        .add(new ScramCredentialUpsertion().setName("new").setMechanism((byte) 1).setIterations(4096)
-            .setSalt(new byte[32]).setSaltedPassword(new byte[32]));
+        .add(
+            new ScramCredentialUpsertion()
+                .setName("new")
+                .setMechanism((byte) 1)
+                .setIterations(4096)
+                .setSalt(new byte[32])
+                .setSaltedPassword(new byte[32]));
     AlterClientQuotasRequestData quota = new AlterClientQuotasRequestData();
-    quota.entries()
-        .add(new AlterClientQuotasRequestData.EntryData()
-            .setEntity(List.of(new AlterClientQuotasRequestData.EntityData().setEntityType("user").setEntityName("new")))
-            .setOps(List.of(new AlterClientQuotasRequestData.OpData().setKey("producer_byte_rate").setValue(1_000))));
+    quota
+        .entries()
+        .add(
+            new AlterClientQuotasRequestData.EntryData()
+                .setEntity(
+                    List.of(
+                        new AlterClientQuotasRequestData.EntityData()
+                            .setEntityType("user")
+                            .setEntityName("new")))
+                .setOps(
+                    List.of(
+                        new AlterClientQuotasRequestData.OpData()
+                            .setKey("producer_byte_rate")
+                            .setValue(1_000))));
 
     assertThat(send("admin", acl, 3)).isEqualTo(Errors.NONE);
     assertThat(send("admin", user, 0)).isEqualTo(Errors.NONE);
@@ -236,9 +272,15 @@ abstract class SharesContract {
   @Test
   @Order(4)
   void the_configs_of_new_topics_count_against_the_share() throws IOException {
-    CreatableTopic topic = new CreatableTopic().setName("more").setNumPartitions(1).setReplicationFactor((short) 1);
+    CreatableTopic topic =
+        new CreatableTopic().setName("more").setNumPartitions(1).setReplicationFactor((short) 1);
     String replicas = String.join(",", Collections.nCopies(4_000, "0:1"));
-    topic.configs().add(new CreatableTopicConfig().setName("leader.replication.throttled.replicas").setValue(replicas));
+    topic
+        .configs()
+        .add(
+            new CreatableTopicConfig()
+                .setName("leader.replication.throttled.replicas")
+                .setValue(replicas));
     CreateTopicsRequestData create = new CreateTopicsRequestData().setTimeoutMs(60_000);
     create.topics().add(topic);
 
@@ -260,12 +302,14 @@ abstract class SharesContract {
     settings.put("retry.backoff.ms", 10);
     Limit states = leader().internals().node().cache().limits().producerStates();
     long before = states.used();
-    try (KafkaProducer<String, String> producer = new KafkaProducer<>(settings, new StringSerializer(), new StringSerializer())) {
+    try (KafkaProducer<String, String> producer =
+        new KafkaProducer<>(settings, new StringSerializer(), new StringSerializer())) {
       producer.initTransactions();
       producer.beginTransaction();
       var unused = producer.send(new ProducerRecord<>("t", 1, "key", "value"));
       producer.sendOffsetsToTransaction(
-          Map.of(new TopicPartition("t", 0), new OffsetAndMetadata(1)), new ConsumerGroupMetadata("carol"));
+          Map.of(new TopicPartition("t", 0), new OffsetAndMetadata(1)),
+          new ConsumerGroupMetadata("carol"));
       producer.commitTransaction();
     }
     assertThat(states.used()).isEqualTo(before + 2);
@@ -326,7 +370,12 @@ abstract class SharesContract {
   private Errors addToken(String user) throws IOException {
     CreateDelegationTokenRequestData create = new CreateDelegationTokenRequestData();
     for (int i = 0; i < 10; i++) {
-      create.renewers().add(new CreatableRenewers().setPrincipalType("User").setPrincipalName(Integer.toString(i).repeat(900)));
+      create
+          .renewers()
+          .add(
+              new CreatableRenewers()
+                  .setPrincipalType("User")
+                  .setPrincipalName(Integer.toString(i).repeat(900)));
     }
     return send(user, create, 3);
   }
@@ -342,9 +391,15 @@ abstract class SharesContract {
     return commit(user, user + "-" + n / PARTITIONS, n % PARTITIONS, "m".repeat(4_000));
   }
 
-  private Errors commit(String user, String group, int partition, String metadata) throws IOException {
+  private Errors commit(String user, String group, int partition, String metadata)
+      throws IOException {
     OffsetCommitRequestTopic topic = new OffsetCommitRequestTopic().setName("t");
-    topic.partitions().add(new OffsetCommitRequestPartition().setPartitionIndex(partition).setCommittedMetadata(metadata));
+    topic
+        .partitions()
+        .add(
+            new OffsetCommitRequestPartition()
+                .setPartitionIndex(partition)
+                .setCommittedMetadata(metadata));
     return send(user, new OffsetCommitRequestData().setGroupId(group).setTopics(List.of(topic)), 8);
   }
 
@@ -361,7 +416,8 @@ abstract class SharesContract {
   }
 
   private InitProducerIdResponseData init(String user, String id) throws IOException {
-    ApiMessage request = new InitProducerIdRequestData().setTransactionalId(id).setTransactionTimeoutMs(600_000);
+    ApiMessage request =
+        new InitProducerIdRequestData().setTransactionalId(id).setTransactionTimeoutMs(600_000);
     return (InitProducerIdResponseData) wireOf(user).send(request, (short) 4).data();
   }
 
@@ -381,7 +437,8 @@ abstract class SharesContract {
             .setV3AndBelowTransactionalId(id)
             .setV3AndBelowProducerId(grants.get(id).producerId())
             .setV3AndBelowProducerEpoch(grants.get(id).producerEpoch());
-    add.v3AndBelowTopics().add(new AddPartitionsToTxnTopic().setName("t").setPartitions(List.of(n % PARTITIONS)));
+    add.v3AndBelowTopics()
+        .add(new AddPartitionsToTxnTopic().setName("t").setPartitions(List.of(n % PARTITIONS)));
     return send(user, add, 3);
   }
 
@@ -389,15 +446,21 @@ abstract class SharesContract {
     return Errors.forCode(produce(user, ++producers).errorCode());
   }
 
-  private ProduceResponseData.PartitionProduceResponse produce(String user, int producer) throws IOException {
+  private ProduceResponseData.PartitionProduceResponse produce(String user, int producer)
+      throws IOException {
     MemoryRecords batch =
         MemoryRecords.withIdempotentRecords(
-            Compression.NONE, 1_000_000L + producer, (short) 0, 0, new SimpleRecord(System.currentTimeMillis(), new byte[1]));
+            Compression.NONE,
+            1_000_000L + producer,
+            (short) 0,
+            0,
+            new SimpleRecord(System.currentTimeMillis(), new byte[1]));
     TopicProduceData topic = new TopicProduceData().setName("t");
     topic.partitionData().add(new PartitionProduceData().setRecords(batch));
     ProduceRequestData request = new ProduceRequestData().setAcks((short) -1).setTimeoutMs(60_000);
     request.topicData().add(topic);
-    ProduceResponseData response = (ProduceResponseData) wireOf(user).send(request, (short) 9).data();
+    ProduceResponseData response =
+        (ProduceResponseData) wireOf(user).send(request, (short) 9).data();
     return response.responses().iterator().next().partitionResponses().get(0);
   }
 
@@ -405,8 +468,10 @@ abstract class SharesContract {
     return setConfig(user, 16, "subscription-" + serial++, "metrics", "m".repeat(10_000));
   }
 
-  private Errors setConfig(String user, int type, String name, String key, String value) throws IOException {
-    AlterConfigsResource resource = new AlterConfigsResource().setResourceType((byte) type).setResourceName(name);
+  private Errors setConfig(String user, int type, String name, String key, String value)
+      throws IOException {
+    AlterConfigsResource resource =
+        new AlterConfigsResource().setResourceType((byte) type).setResourceName(name);
     resource.configs().add(new AlterableConfig().setName(key).setValue(value));
     IncrementalAlterConfigsRequestData request = new IncrementalAlterConfigsRequestData();
     request.resources().add(resource);

@@ -6,8 +6,10 @@ import java.io.IOException;
 import java.nio.file.Path;
 import java.util.List;
 import java.util.Map;
+import org.junit.jupiter.api.Tag;
 
 /** Node 2 leads everything and forwards to the controller, node 1, until node 1 takes over. */
+@Tag("long")
 class SharesInClusterTest extends SharesContract {
   private TestCluster cluster;
   private int leader = 2;
