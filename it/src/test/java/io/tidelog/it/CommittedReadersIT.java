@@ -22,6 +22,7 @@ import org.apache.kafka.common.TopicPartition;
 import org.apache.kafka.common.serialization.StringSerializer;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
@@ -190,6 +191,7 @@ class CommittedReadersIT {
    * which it does not need to. What it hands out of Tidelog, it hands out of Kafka too.
    */
   @Test
+  @Tag("long")
   void platformatic_hands_out_what_was_aborted_when_fetches_are_small_from_kafka_too()
       throws Exception {
     List<String> told = platformaticAfterAbort(broker.bootstrap());

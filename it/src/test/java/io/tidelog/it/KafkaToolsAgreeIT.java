@@ -38,29 +38,23 @@ class KafkaToolsAgreeIT {
     List<Path> logs = filesEndingWith(data.resolve("mixed-0"), ".log");
     List<Path> indexes = filesEndingWith(data.resolve("mixed-0"), "index");
     assertThat(logs).hasSizeGreaterThan(2);
-    int batches = 0;
-    for (Path log : logs) {
-      batches +=
-          (int)
-              dump(List.of("--deep-iteration"), log)
-                  .lines()
-                  .filter(line -> line.startsWith("baseOffset: "))
-                  .count();
-    }
-    assertThat(batches).isGreaterThan(100);
-    for (Path index : indexes) {
-      assertThat(dump(List.of(), index))
-          .doesNotContainIgnoringCase("mismatch")
-          .doesNotContainIgnoringCase("out of order")
-          .doesNotContainIgnoringCase("not found")
-          .doesNotContainIgnoringCase("corrupt");
-    }
+    assertThat(dump(List.of("--deep-iteration"), logs).lines())
+        .filteredOn(line -> line.startsWith("baseOffset: "))
+        .hasSizeGreaterThan(100);
+    assertThat(dump(List.of(), indexes))
+        .contains(indexes.stream().map(Path::toString).toList())
+        .doesNotContainIgnoringCase("mismatch")
+        .doesNotContainIgnoringCase("out of order")
+        .doesNotContainIgnoringCase("not found")
+        .doesNotContainIgnoringCase("corrupt");
   }
 
-  private String dump(List<String> options, Path file) throws Exception {
-    Path output = directory.resolve(file.getFileName() + ".dump");
+  /** One JVM reads all the files. */
+  private String dump(List<String> options, List<Path> files) throws Exception {
+    Path output = directory.resolve(files.get(0).getFileName() + ".dump");
     List<String> arguments = new ArrayList<>(options);
-    arguments.addAll(List.of("--files", file.toString()));
+    arguments.addAll(
+        List.of("--files", String.join(",", files.stream().map(Path::toString).toList())));
     Command.java(output, DUMP, arguments.toArray(String[]::new));
     return Files.readString(output)
         + Files.readString(output.resolveSibling(output.getFileName() + ".stderr"));

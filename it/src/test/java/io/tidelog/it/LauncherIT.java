@@ -20,6 +20,7 @@ import java.util.concurrent.TimeUnit;
 import org.apache.kafka.clients.producer.KafkaProducer;
 import org.apache.kafka.clients.producer.ProducerRecord;
 import org.apache.kafka.common.serialization.StringSerializer;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
@@ -96,6 +97,7 @@ class LauncherIT {
 
   /** The first generated class costs startup about 15 ms; decision 0052 names the usual causes. */
   @Test
+  @Tag("long")
   void with_an_aot_cache_neither_startup_nor_a_restart_generates_a_class() throws Exception {
     String launcher = script("tidelog").toString();
     // Without JAVA_HOME, the launcher takes the newest Java.
