@@ -39,7 +39,8 @@ public final class Ports {
     for (int tries = 1; ; tries++) {
       try {
         if (next + count > rangeEnd) {
-          CLAIMS.add(listen(FIRST + RANGE * ThreadLocalRandom.current().nextInt((END - FIRST) / RANGE)));
+          CLAIMS.add(
+              listen(FIRST + RANGE * ThreadLocalRandom.current().nextInt((END - FIRST) / RANGE)));
           int claimed = CLAIMS.get(CLAIMS.size() - 1).getLocalPort();
           next = claimed + 1;
           rangeEnd = claimed + RANGE;
