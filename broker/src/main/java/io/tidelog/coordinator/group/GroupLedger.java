@@ -108,6 +108,7 @@ final class GroupLedger {
       group.holding.resize(limits.groups(), 1, group.client);
     } else if (isGroup && group != null) {
       groups.remove(id).holding.resize(limits.groups(), 0, null);
+      writing(id, group.client); // A group changes its type by a tombstone and a new record.
     }
     String client = value == null ? null : group.client;
     if (type == OFFSET || type == LEGACY_OFFSET) {
@@ -176,11 +177,16 @@ final class GroupLedger {
 
   /** Charges the group's next records to this client. */
   synchronized void writing(String groupId, String client) {
-    long id = hash(groupId);
+    writing(hash(groupId), client);
+  }
+
+  private void writing(long id, String client) {
     Group group = groups.get(id);
     if (group != null) {
       group.client = client;
-    } else if (newGroups.put(id, client) == null && newGroups.size() > MAX_NEW_GROUPS) {
+    } else if (client != null
+        && newGroups.put(id, client) == null
+        && newGroups.size() > MAX_NEW_GROUPS) {
       newGroups.remove(newGroups.keySet().iterator().next());
     }
   }
