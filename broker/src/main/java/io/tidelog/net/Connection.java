@@ -110,9 +110,7 @@ final class Connection implements Loop.Selectable {
 
   /** The loop knows the connection, so it may close from here on. */
   void start() {
-    if (login == null) {
-      account.loggedIn(peer.principal());
-    } else {
+    if (login != null) {
       login.start();
     }
     account.whenEvicted(this::evicted);
@@ -411,6 +409,9 @@ final class Connection implements Loop.Selectable {
       short apiKey = reader.nextApiKey();
       ByteBuffer frame = reader.next();
       loop.coalescing().started(depth, loop.round(), responses.size(), frame.remaining(), nowNanos);
+      if (login == null) {
+        account.loggedIn(peer.principal()); // So silent connections go before those that work.
+      }
       if (login == null || !login.intercept(apiKey, frame)) {
         start(decode(frame));
       }

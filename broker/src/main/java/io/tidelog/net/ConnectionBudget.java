@@ -1,7 +1,7 @@
 package io.tidelog.net;
 
 import io.tidelog.limit.Limit;
-import io.tidelog.protocol.OneLine;
+import io.tidelog.protocol.ClientName;
 import io.tidelog.protocol.Peer;
 import java.util.ArrayList;
 import java.util.Comparator;
@@ -188,10 +188,7 @@ public final class ConnectionBudget {
   }
 
   void logIn(Account account, KafkaPrincipal principal) {
-    String name =
-        principal.equals(KafkaPrincipal.ANONYMOUS)
-            ? addressOf(account.peer())
-            : principal.toString();
+    String name = ClientName.of(principal, account.peer().remote().getAddress());
     synchronized (this) {
       if (account.isLeaving()) {
         return;
@@ -227,7 +224,7 @@ public final class ConnectionBudget {
                     pool.memory.setting(),
                     pool.memory.max(),
                     victim.bytes(),
-                    OneLine.of(victim.client().name),
+                    victim.client().name,
                     openBytes(victim.client())));
         evictions.add(evict(victim));
       }
@@ -249,7 +246,7 @@ public final class ConnectionBudget {
     }
     memory.reject(
         "a request of %s from %s, because closed connections still have requests in progress"
-            .formatted(OneLine.of(client.name), account.peer()));
+            .formatted(client.name, account.peer()));
     return false;
   }
 
@@ -263,7 +260,7 @@ public final class ConnectionBudget {
     memory.report(
         "A fetch of %s from %s does not wait for records: waiting requests would exceed half of %s (%d). Raise the setting and the heap."
             .formatted(
-                OneLine.of(account.client().name), account.peer(), memory.setting(), memory.max()));
+                account.client().name, account.peer(), memory.setting(), memory.max()));
     return false;
   }
 
@@ -345,7 +342,7 @@ public final class ConnectionBudget {
                 victim.peer(),
                 client.open,
                 client.isLoggedIn() ? "connections" : "unfinished logins",
-                OneLine.of(client.name),
+                client.name,
                 limit));
     return evict(victim);
   }

@@ -19,7 +19,7 @@ public final class ClientName {
         : of(from.principal(), from.clientAddress());
   }
 
-  static String of(KafkaPrincipal principal, InetAddress address) {
+  public static String of(KafkaPrincipal principal, InetAddress address) {
     String name = principal.getPrincipalType() + ":" + principal.getName();
     if (name.equals(KafkaPrincipal.ANONYMOUS.toString())) {
       return address.getHostAddress();

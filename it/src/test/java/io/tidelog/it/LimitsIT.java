@@ -103,6 +103,7 @@ class LimitsIT {
     assertThat(client.create("bystander", 1, "tidelog.durability", "fsync")).isEqualTo(Errors.NONE);
     assertThat(client.create("rolling", 1, "segment.ms", "1")).isEqualTo(Errors.NONE);
     assertThat(client.create("large", 1, "max.message.bytes", "99999999")).isEqualTo(Errors.NONE);
+    another_client_goes_on(); // A connection that has sent nothing is the first to be closed.
   }
 
   private void start() throws Exception {
