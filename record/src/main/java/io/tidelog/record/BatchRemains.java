@@ -3,9 +3,9 @@ package io.tidelog.record;
 import java.nio.ByteBuffer;
 
 /**
- * What compaction leaves of a batch: the records that are kept, with their offsets, under a header
- * that still says where the batch began and ended, who wrote it and with which sequence numbers.
- * Used by one thread; what it returns ends with the next call.
+ * Builds what remains of a batch after compaction. The retained records keep their offsets, and the
+ * header keeps its offset range, producer and sequence numbers. Not thread-safe. A returned batch
+ * is valid until the next call.
  */
 public final class BatchRemains {
   private static final short NOT_IN_AN_EMPTY_BATCH =
@@ -15,12 +15,12 @@ public final class BatchRemains {
   private final ByteBuffer header = ByteBuffer.allocate(RecordBatch.HEADER_BYTES);
   private RecordBatch original;
 
-  /** Packs with these codecs, which it shares with nobody between {@link #begin} and the end. */
+  /** Compresses with these codecs, which it needs exclusively until the batch is finished. */
   public BatchRemains(Codecs codecs) {
     this.writer = new RecordBatchWriter(codecs);
   }
 
-  /** Begins with a batch whose records are then given one by one. */
+  /** Starts a copy of this batch. The caller then adds the retained records one by one. */
   public void begin(RecordBatch batch) {
     original = batch;
     writer
@@ -49,7 +49,7 @@ public final class BatchRemains {
     writer.deleteHorizon(horizonMs);
   }
 
-  /** Keeps the record that a cursor is at. */
+  /** Retains the cursor's current record. */
   public void keep(RecordCursor record) {
     writer.appendCopyAt(record.offset(), record);
   }
@@ -59,7 +59,7 @@ public final class BatchRemains {
     return writer.finishAt(original.lastOffset());
   }
 
-  /** A batch without records, where only its header is still needed. */
+  /** Returns a copy of the batch without records, for when only its header is still needed. */
   public RecordBatch headerOf(RecordBatch batch) {
     header.put(0, batch.buffer(), batch.position(), RecordBatch.HEADER_BYTES);
     header

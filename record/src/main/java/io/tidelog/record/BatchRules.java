@@ -3,13 +3,13 @@ package io.tidelog.record;
 import java.util.Optional;
 
 /**
- * What a topic demands of a batch that is to be appended.
+ * A topic's validation rules for appended batches.
  *
- * @param timestamps whose timestamps count, and which are allowed
- * @param sizes how large a batch may be
- * @param packing how batches are stored; empty: as their producers packed them
+ * @param timestamps the timestamp type and the allowed timestamps
+ * @param sizes the size limits
+ * @param packing the stored compression; empty keeps the producer's
  * @param keys whether a record needs a key
- * @param depth how much of a batch is read
+ * @param depth how much of a batch is validated
  */
 public record BatchRules(
     TimestampRule timestamps,
@@ -17,11 +17,11 @@ public record BatchRules(
     Optional<Packing> packing,
     KeyRule keys,
     Depth depth) {
-  /** The rules of a topic without settings. */
+  /** The rules of a topic with default configs. */
   public static final BatchRules DEFAULT =
       new BatchRules(TimestampRule.DEFAULT, SizeRule.DEFAULT, Optional.empty(), KeyRule.OPTIONAL);
 
-  /** Rules for which every record is read. */
+  /** Creates rules that validate every record. */
   public BatchRules(
       TimestampRule timestamps, SizeRule sizes, Optional<Packing> packing, KeyRule keys) {
     this(timestamps, sizes, packing, keys, Depth.FULL);
@@ -30,7 +30,7 @@ public record BatchRules(
   /** Whether a record needs a key. */
   public enum KeyRule {
     OPTIONAL,
-    /** Of a compacted topic. */
+    /** Compacted topics require keys. */
     REQUIRED
   }
 
@@ -38,20 +38,20 @@ public record BatchRules(
   public enum Depth {
     /** Every record. */
     FULL,
-    /** Header and CRC, unless another rule is about the records. */
+    /** Only the header and the CRC, unless another rule needs the records. */
     HEADER
   }
 
-  /** Whether the header says all that these rules ask, of a batch that stays packed as it is. */
+  /** Whether the header is enough to check these rules, if the batch is not recompressed. */
   boolean areMetByHeader() {
     return depth == Depth.HEADER && keys == KeyRule.OPTIONAL && !timestamps.boundsEarliest();
   }
 
   /**
-   * How large a batch may be.
+   * The size limits of a batch.
    *
-   * @param batchBytes as it is sent and as it is stored
-   * @param unpacked as it is unpacked
+   * @param batchBytes the limit on both the received and the stored size
+   * @param unpacked the limits on the decompressed size
    */
   public record SizeRule(int batchBytes, UnpackLimits unpacked) {
     /** 1 MiB and 12 bytes. */
@@ -59,22 +59,22 @@ public record BatchRules(
   }
 
   /**
-   * Whose timestamps count, and how far a producer's may be from the broker's clock.
+   * The timestamp type, and how far a producer's timestamps may be from the broker's clock.
    *
    * @param beforeMaxMs how far in the past
    * @param afterMaxMs how far in the future
    */
   public record TimestampRule(TimestampType type, long beforeMaxMs, long afterMaxMs) {
-    /** The producer's, any in the past, up to an hour in the future. */
+    /** Create time, with no limit in the past and one hour in the future. */
     public static final TimestampRule DEFAULT =
         new TimestampRule(TimestampType.CREATE_TIME, Long.MAX_VALUE, 3_600_000);
 
-    /** Whether there is a bound that the largest timestamp of a batch says nothing about. */
+    /** Whether old timestamps are limited, which the batch's largest timestamp cannot check. */
     boolean boundsEarliest() {
       return type == TimestampType.CREATE_TIME && beforeMaxMs != Long.MAX_VALUE;
     }
 
-    /** Whether a record may have this timestamp. One so early that its age overflows may not. */
+    /** Whether a record may have this timestamp. A timestamp whose age overflows is rejected. */
     boolean allows(long timestampMs, long nowMs) {
       if (type == TimestampType.LOG_APPEND_TIME || timestampMs == RecordBatch.NO_TIMESTAMP) {
         return true;

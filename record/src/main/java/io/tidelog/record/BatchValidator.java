@@ -7,17 +7,18 @@ import java.util.ArrayList;
 import java.util.List;
 
 /**
- * Checks a batch that is to be appended, whole: header, CRC, every record, and the rules of its
- * topic. What passes is sound for every reader. Where a topic trusts headers, the records are read
- * only if a rule is about them; what passes then is what its producer sent, no more.
+ * Validates a batch before it is appended: the header, the CRC, every record and the topic's rules.
+ * Every consumer can read a batch that passes. If the topic validates only headers, records are
+ * read only when a rule needs them, and passing proves only that the batch is what the producer
+ * sent.
  *
- * <p>Two things are put right instead of refused. A wrong {@code maxTimestamp} is corrected, or set
- * to the clock on a topic with append time. And a batch is rebuilt, with its records and producer
- * fields as they are, if the topic wants another compression. Neither base offset nor leader epoch
- * is touched: those are known only when the batch is written.
+ * <p>Two things are corrected instead of rejected. A wrong {@code maxTimestamp} is fixed, or set to
+ * the current time if the topic uses log append time. A batch is recompressed, with the same
+ * records and producer fields, if the topic requires another compression. The base offset and the
+ * leader epoch are left alone, because they are known only when the batch is written.
  *
- * <p>Changes what it is given only where it stamps timestamps. Keeps buffers from one batch to the
- * next; the batch it answers may lie in them. Used by one thread.
+ * <p>Modifies its input only to set timestamps. Reuses its buffers, and the returned batch may be
+ * in one of them. Not thread-safe.
  */
 public final class BatchValidator {
   private static final int MAX_RECORD_ERRORS = 1_000;
@@ -29,22 +30,19 @@ public final class BatchValidator {
   private boolean hasTimestampError;
   private long maxTimestamp;
 
-  /**
-   * A validator that packs and unpacks with these codecs, which it shares with nobody while it
-   * works.
-   */
+  /** Creates a validator that needs these codecs exclusively while it validates. */
   public BatchValidator(Codecs codecs) {
     this.records = new RecordCursor(codecs);
     this.rebuilt = new RecordBatchWriter(codecs);
   }
 
   /**
-   * Checks what was produced for one partition: the bytes between position and limit, which must be
-   * one batch. A second batch that is cut is passed over.
+   * Validates the produced data of one partition. The bytes between position and limit must be one
+   * batch. A truncated second batch is ignored.
    *
    * @param nowMs the broker's clock
-   * @throws InvalidBatchException if a rule is broken; of records that break rules of the topic it
-   *     lists the first 1,000
+   * @throws InvalidBatchException if a rule is broken; it lists the first 1,000 records that break
+   *     the topic's rules
    */
   public ValidBatch validate(ByteBuffer produced, Origin origin, BatchRules rules, long nowMs) {
     RecordBatch batch = ProducedBatch.only(produced);

@@ -1,27 +1,27 @@
 package io.tidelog.record;
 
 /**
- * The codecs of one caller, made when first asked for and then used again and again: codec states
- * are dear and hold native memory, so each thread that packs or unpacks keeps one of these. Used by
- * one thread.
+ * One caller's codecs, created on first use and then reused. Codec state is expensive and holds
+ * native memory, so each thread that compresses or decompresses keeps one instance. Not
+ * thread-safe.
  */
 public interface Codecs extends AutoCloseable {
 
   /**
-   * The unpacker of a compression. There is one: opening it again ends what it was doing.
+   * Returns the only decompressor of this type. Opening it again ends its current stream.
    *
    * @throws IllegalArgumentException for {@link Compression#NONE}
    */
   Unpacker unpacker(Compression compression);
 
   /**
-   * The packer of a compression and level.
+   * Returns the compressor for this type and level.
    *
    * @throws IllegalArgumentException for {@link Compression#NONE}
    */
   Packer packer(Packing packing);
 
-  /** Frees native memory. Unpackers and packers may not be used afterwards. */
+  /** Frees native memory. The compressors and decompressors must not be used afterwards. */
   @Override
   void close();
 }

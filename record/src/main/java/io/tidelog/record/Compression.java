@@ -1,8 +1,8 @@
 package io.tidelog.record;
 
 /**
- * How the records of a batch are compressed: attribute bits 0 to 2 hold the code. Codes 5 to 7 mean
- * nothing yet.
+ * How the records of a batch are compressed: attribute bits 0 to 2 hold the code. Codes 5 to 7 are
+ * unassigned.
  */
 public enum Compression {
   NONE(0),

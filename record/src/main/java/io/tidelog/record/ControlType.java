@@ -4,8 +4,8 @@ import io.tidelog.record.InvalidBatchException.Reason;
 import java.nio.ByteBuffer;
 
 /**
- * What a control record says. Its key is the same for all types; a reader takes a later version as
- * if it were 0, and passes over types that it does not know.
+ * The type of a control record. All types share one key format. A reader treats a later version as
+ * version 0 and skips unknown types.
  *
  * <pre>
  *  at  size  field    meaning
@@ -14,9 +14,9 @@ import java.nio.ByteBuffer;
  * </pre>
  */
 public enum ControlType {
-  /** The end of a transaction that is as if it had never been. Value: {@link EndTransaction}. */
+  /** Marks an aborted transaction. The value is an {@link EndTransaction}. */
   ABORT(0),
-  /** The end of a transaction that counts. Value: {@link EndTransaction}. */
+  /** Marks a committed transaction. The value is an {@link EndTransaction}. */
   COMMIT(1),
   LEADER_CHANGE(2),
   SNAPSHOT_HEADER(3),
@@ -39,7 +39,7 @@ public enum ControlType {
   /**
    * The type that a control record's key names.
    *
-   * @throws InvalidBatchException (INVALID_RECORD) if the key is null, cut or has a negative
+   * @throws InvalidBatchException (INVALID_RECORD) if the key is null, truncated or has a negative
    *     version
    */
   public static ControlType ofKey(ByteBuffer key) {

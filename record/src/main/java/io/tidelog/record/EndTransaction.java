@@ -19,7 +19,8 @@ public record EndTransaction(int coordinatorEpoch) {
   /**
    * Reads a value; a later version is read as 0.
    *
-   * @throws InvalidBatchException (INVALID_RECORD) if it is null, cut or has a negative version
+   * @throws InvalidBatchException (INVALID_RECORD) if it is null, truncated or has a negative
+   *     version
    */
   public static EndTransaction ofValue(ByteBuffer value) {
     if (value == null || value.remaining() < VALUE_BYTES) {

@@ -5,7 +5,7 @@ import java.nio.ByteBuffer;
 import java.nio.charset.StandardCharsets;
 
 /**
- * Walks the headers of one record, in their order; duplicates are kept.
+ * Iterates over the headers of one record in order, including duplicates.
  *
  * <pre>
  *   size     field        meaning
@@ -15,7 +15,7 @@ import java.nio.charset.StandardCharsets;
  *   …        value
  * </pre>
  *
- * <p>It belongs to a {@link RecordCursor} and ends when that moves on.
+ * <p>It belongs to a {@link RecordCursor} and is valid until that cursor moves.
  */
 public final class HeaderCursor {
   private ByteBuffer bytes;
@@ -50,7 +50,7 @@ public final class HeaderCursor {
     return true;
   }
 
-  /** The key as a view of its own. */
+  /** Returns a new view of the key. */
   public ByteBuffer key() {
     return bytes.slice(keyStart, keySize);
   }
@@ -60,7 +60,7 @@ public final class HeaderCursor {
     return StandardCharsets.UTF_8.decode(key()).toString();
   }
 
-  /** The value as a view of its own, or null. */
+  /** Returns a new view of the value, or null. */
   public ByteBuffer value() {
     return valueSize < 0 ? null : bytes.slice(valueStart, valueSize);
   }
@@ -75,7 +75,7 @@ public final class HeaderCursor {
     return length;
   }
 
-  /** Passes over so many bytes, none if the length is that of null; answers where they start. */
+  /** Skips this many bytes (none for the null length) and returns their start position. */
   static int skip(ByteBuffer bytes, int length, String what) {
     int start = bytes.position();
     if (length > bytes.remaining()) {

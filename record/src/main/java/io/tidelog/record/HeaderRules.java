@@ -2,17 +2,12 @@ package io.tidelog.record;
 
 import io.tidelog.record.InvalidBatchException.Reason;
 
-/**
- * What the header of a batch that is to be appended must say, as far as one can tell without its
- * records.
- */
+/** The checks on an appended batch that need only its header. */
 final class HeaderRules {
 
   private HeaderRules() {}
 
-  /**
-   * The base offset lies outside of the CRC and is told apart from damage before that is looked at.
-   */
+  /** The CRC does not cover the base offset, so this check runs before the CRC check. */
   static void checkBaseOffset(RecordBatch batch, Origin origin) {
     if (origin == Origin.CLIENT && batch.baseOffset() != 0) {
       throw invalid("base offset is " + batch.baseOffset() + ", expected 0 from a client");

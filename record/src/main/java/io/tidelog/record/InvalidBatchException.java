@@ -3,25 +3,25 @@ package io.tidelog.record;
 import java.util.List;
 
 /**
- * A batch breaks a rule of the format or of its topic. The message says what was found and what was
- * expected; {@link #reason} is for code that must choose an answer.
+ * Thrown when a batch breaks a rule of the format or of its topic. The message says what was found
+ * and what was expected. Callers choose an error code from {@link #reason}.
  */
 public final class InvalidBatchException extends RuntimeException {
   private static final long serialVersionUID = 1L;
 
-  /** The kinds of fault, as coarse as the answers that clients understand. */
+  /** The kinds of failure, at the granularity of the error codes that clients receive. */
   public enum Reason {
-    /** The bytes are not what the producer sent, or were cut: sending them again may help. */
+    /** The bytes were altered or truncated after the producer sent them. A retry may help. */
     CORRUPT,
-    /** The bytes arrived as sent but break a rule: sending them again cannot help. */
+    /** The bytes arrived as sent but break a rule. A retry cannot help. */
     INVALID_RECORD,
-    /** Another format version than 2. */
+    /** The format version is not 2. */
     UNSUPPORTED_MAGIC,
     /** An unknown compression code, or one that may not be used here. */
     UNSUPPORTED_COMPRESSION,
     /** A record's timestamp is outside of what the topic allows. */
     INVALID_TIMESTAMP,
-    /** The batch is larger than allowed, packed or unpacked. */
+    /** The batch exceeds its compressed or decompressed size limit. */
     TOO_LARGE
   }
 
@@ -32,7 +32,7 @@ public final class InvalidBatchException extends RuntimeException {
     this(reason, message, List.of());
   }
 
-  /** A fault of single records. */
+  /** Creates an exception that names the invalid records. */
   public InvalidBatchException(Reason reason, String message, List<RecordError> recordErrors) {
     super(message);
     this.reason = reason;
@@ -43,7 +43,7 @@ public final class InvalidBatchException extends RuntimeException {
     return reason;
   }
 
-  /** The records at fault, in order, as far as they are known; empty if it is the whole batch's. */
+  /** The known invalid records, in order; empty if the error concerns the whole batch. */
   public List<RecordError> recordErrors() {
     return recordErrors == null ? List.of() : recordErrors;
   }

@@ -5,10 +5,10 @@ import java.util.ArrayList;
 import java.util.List;
 
 /**
- * The fields of something of fixed size, one after the other, big-endian: for tools that explain
- * bytes. The class that owns a format has its layout.
+ * The consecutive big-endian fields of a fixed-size structure, for tools that explain bytes. The
+ * class that owns a format defines its layout.
  *
- * @param fields in their order, without gaps
+ * @param fields in order, without gaps
  */
 public record Layout(List<Field> fields) {
 
@@ -21,7 +21,7 @@ public record Layout(List<Field> fields) {
    */
   public record Field(String name, int at, int size) {
 
-    /** Its value, with a sign, in something that begins at a place of a buffer. */
+    /** Reads the field's signed value from a structure that begins at {@code start}. */
     public long valueIn(ByteBuffer buffer, int start) {
       return switch (size) {
         case Byte.BYTES -> buffer.get(start + at);
@@ -37,19 +37,19 @@ public record Layout(List<Field> fields) {
     fields = List.copyOf(fields);
   }
 
-  /** No fields yet; see {@link #then}. */
+  /** Returns a layout without fields; add them with {@link #then}. */
   public static Layout empty() {
     return new Layout(List.of());
   }
 
-  /** With one more field at the end. */
+  /** Returns a copy with one more field at the end. */
   public Layout then(String name, int size) {
     List<Field> more = new ArrayList<>(fields);
     more.add(new Field(name, sizeBytes(), size));
     return new Layout(more);
   }
 
-  /** Bytes of all fields. */
+  /** The total size of the fields. */
   public int sizeBytes() {
     return fields.isEmpty() ? 0 : last().at + last().size;
   }
@@ -58,7 +58,7 @@ public record Layout(List<Field> fields) {
     return fields.get(fields.size() - 1);
   }
 
-  /** The field that has a byte. */
+  /** Returns the field that contains this byte position. */
   public Field at(int position) {
     for (Field field : fields) {
       if (position < field.at + field.size) {

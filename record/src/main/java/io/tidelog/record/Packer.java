@@ -2,15 +2,16 @@ package io.tidelog.record;
 
 import java.nio.ByteBuffer;
 
-/** Packs the records of one batch after another. Used by one thread. */
+/** Compresses the records of one batch at a time. Not thread-safe. */
 public interface Packer {
 
-  /** Most bytes that {@link #pack} writes for so many bytes. */
+  /** The most bytes that {@link #pack} writes for an input of this size. */
   long maxPackedBytes(int unpackedBytes);
 
   /**
-   * Packs the bytes between the source's position and limit into the target, and moves both
-   * positions. Both buffers are direct; the target has room for {@link #maxPackedBytes}.
+   * Compresses the bytes between the source's position and limit into the target, and advances both
+   * positions. Both buffers must be direct, and the target must have space for {@link
+   * #maxPackedBytes}.
    */
   void pack(ByteBuffer source, ByteBuffer target);
 }

@@ -1,9 +1,9 @@
 package io.tidelog.record;
 
 /**
- * A compression and how hard it tries.
+ * A compression type and level.
  *
- * @param level what the codec calls its level; a codec without levels has the level 0
+ * @param level the codec's compression level; 0 if the codec has no levels
  */
 public record Packing(Compression compression, int level) {
   /** No compression. */

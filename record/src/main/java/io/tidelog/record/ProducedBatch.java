@@ -4,8 +4,8 @@ import io.tidelog.record.InvalidBatchException.Reason;
 import java.nio.ByteBuffer;
 
 /**
- * Finds the one batch in what was produced for a partition. A batch whose end is missing counts as
- * not there: as the first one that is an error, after the first it is passed over.
+ * Finds the single batch in a partition's produced data. A truncated batch counts as absent, which
+ * is an error for the first batch and is ignored after it.
  */
 final class ProducedBatch {
   private static final int SMALLEST_LENGTH =
@@ -40,7 +40,7 @@ final class ProducedBatch {
     return RecordBatch.at(produced, start);
   }
 
-  /** Size of the batch that starts there, 0 if it is cut. */
+  /** Returns the size of the batch at this position, or 0 if it is truncated. */
   private static int wholeBatchAt(ByteBuffer produced, int start) {
     int left = produced.limit() - start;
     if (left < RecordBatch.LOG_OVERHEAD_BYTES) {

@@ -6,8 +6,8 @@ import java.util.Objects;
 import java.util.zip.CRC32C;
 
 /**
- * A view of one record batch, format version 2: a fixed header, then the records, packed by the
- * batch's compression.
+ * A view of one record batch, format version 2: a fixed header, then the records, which may be
+ * compressed.
  *
  * <pre>
  *  at  size  field                 meaning
@@ -37,15 +37,14 @@ import java.util.zip.CRC32C;
  *  7-15           unused, 0
  * </pre>
  *
- * <p>Everything is big-endian. The base offset and the leader epoch lie outside of the CRC so that
- * a broker can set them without reading the records again ({@link #stampBaseOffset}, {@link
- * #stampLeaderEpoch}). The length lies outside too: a CRC over a wrong length fails anyway. Magic
- * lies outside because it says how to find the rest.
+ * <p>Everything is big-endian. The base offset and the leader epoch are outside the CRC so that a
+ * broker can set them without reading the records again ({@link #stampBaseOffset}, {@link
+ * #stampLeaderEpoch}). The length is outside it because a CRC over a wrong length fails anyway. The
+ * magic byte is outside it because it says how to find the rest.
  *
  * <p>The view holds a buffer and a position, reads by absolute index and never moves the buffer's
- * position. Accessors return what the bytes say and check nothing; {@link BatchValidator} does.
- * Methods that need the records (the CRC) require {@link #isComplete}. A view may be shared by
- * threads as far as the bytes may.
+ * position. Accessors do not validate; {@link BatchValidator} does. Methods that need the records
+ * (the CRC) require {@link #isComplete}. A view is as thread-safe as its bytes.
  */
 public final class RecordBatch {
   public static final int BASE_OFFSET_AT = 0;
@@ -101,19 +100,19 @@ public final class RecordBatch {
   /** The format version that this class reads. */
   public static final byte MAGIC = 2;
 
-  /** Stands for: no producer id. */
+  /** The producer id of a batch that has none. */
   public static final long NO_PRODUCER_ID = -1L;
 
-  /** Stands for: no producer epoch. */
+  /** The producer epoch of a batch that has none. */
   public static final short NO_PRODUCER_EPOCH = -1;
 
-  /** Stands for: no sequence number. */
+  /** The sequence number of a batch that has none. */
   public static final int NO_SEQUENCE = -1;
 
-  /** Stands for: no timestamp. */
+  /** The timestamp of a record or batch that has none. */
   public static final long NO_TIMESTAMP = -1L;
 
-  /** Stands for: leader epoch unknown. */
+  /** The leader epoch of a batch whose epoch is unknown. */
   public static final int NO_LEADER_EPOCH = -1;
 
   static final int COMPRESSION_MASK = 0x07;
@@ -156,12 +155,12 @@ public final class RecordBatch {
     return position;
   }
 
-  /** Bytes of the whole batch, header included, as the length field has it. */
+  /** The size of the whole batch including the header, according to the length field. */
   public int sizeBytes() {
     return LOG_OVERHEAD_BYTES + batchLength();
   }
 
-  /** Whether the length field is possible and the buffer holds that many bytes. */
+  /** Whether the length field is plausible and the buffer holds that many bytes. */
   public boolean isComplete() {
     int length = batchLength();
     return length >= HEADER_BYTES - LOG_OVERHEAD_BYTES
@@ -196,7 +195,7 @@ public final class RecordBatch {
     return buffer.get(position + MAGIC_AT);
   }
 
-  /** The CRC that the header claims, 0 to 2^32-1; compare with {@link #computeCrc}. */
+  /** The CRC stored in the header, 0 to 2^32-1; compare with {@link #computeCrc}. */
   public long crc() {
     return Integer.toUnsignedLong(buffer.getInt(position + CRC_AT));
   }
@@ -243,7 +242,7 @@ public final class RecordBatch {
     return buffer.getInt(position + LAST_OFFSET_DELTA_AT);
   }
 
-  /** What the timestamp deltas of the records count from, in milliseconds. */
+  /** The base of the records' timestamp deltas, in milliseconds. */
   public long baseTimestamp() {
     return buffer.getLong(position + BASE_TIMESTAMP_AT);
   }
@@ -272,7 +271,7 @@ public final class RecordBatch {
     return buffer.getInt(position + BASE_SEQUENCE_AT);
   }
 
-  /** Sequence number of the last record; sequence numbers go on at 0 after 2^31-1. */
+  /** Sequence number of the last record; sequence numbers wrap to 0 after 2^31-1. */
   public int lastSequence() {
     int base = baseSequence();
     return base == NO_SEQUENCE ? NO_SEQUENCE : addToSequence(base, lastOffsetDelta());
@@ -283,7 +282,7 @@ public final class RecordBatch {
     return (sequence + delta) & Integer.MAX_VALUE;
   }
 
-  /** Records that the header claims. */
+  /** The record count stored in the header. */
   public int recordCount() {
     return buffer.getInt(position + RECORD_COUNT_AT);
   }
@@ -300,7 +299,7 @@ public final class RecordBatch {
   }
 
   /**
-   * The packed records as a new view of the buffer.
+   * Returns a new view of the records as stored, possibly compressed.
    *
    * @throws InvalidBatchException (CORRUPT) if the batch is not {@link #isComplete}
    */
@@ -319,8 +318,8 @@ public final class RecordBatch {
   }
 
   /**
-   * Sets timestamp type and largest timestamp, in place. If that changes anything, the CRC is set
-   * too, and the attributes that have no meaning are cleared.
+   * Sets the timestamp type and the largest timestamp in place. If either changes, also updates the
+   * CRC and clears the unused attribute bits.
    */
   public void stampTimestamps(TimestampType type, long maxTimestamp) {
     if (type == timestampType() && maxTimestamp == maxTimestamp()) {

@@ -5,7 +5,7 @@ import java.nio.ByteBuffer;
 import java.util.List;
 
 /**
- * Builds one batch after another in buffers of its own, which grow as needed.
+ * Builds one batch at a time in its own buffers, which grow as needed.
  *
  * <pre>{@code
  * RecordBatch batch =
@@ -15,10 +15,9 @@ import java.util.List;
  *         .finish();
  * }</pre>
  *
- * <p>A batch begins with offset 0, no compression, producer's timestamps, no producer id and no
- * leader epoch; what is to be different is set between {@link #begin} and the first record. The
- * batch that {@link #finish} returns lies in the writer's buffer and ends with the next {@link
- * #begin}. Used by one thread.
+ * <p>A batch starts with offset 0, no compression, create time, no producer id and no leader epoch.
+ * Change these between {@link #begin} and the first record. The batch that {@link #finish} returns
+ * is in the writer's buffer and is valid until the next {@link #begin}. Not thread-safe.
  */
 public final class RecordBatchWriter {
   private final Codecs codecs;
@@ -39,15 +38,13 @@ public final class RecordBatchWriter {
   private int recordCount;
   private boolean isFinished;
 
-  /**
-   * A writer that packs with these codecs, which it shares with nobody while it finishes a batch.
-   */
+  /** Creates a writer that needs these codecs exclusively while it finishes a batch. */
   public RecordBatchWriter(Codecs codecs) {
     this.codecs = codecs;
     begin();
   }
 
-  /** Starts a batch anew. */
+  /** Starts a new batch. */
   public RecordBatchWriter begin() {
     records.clear();
     packing = Packing.NONE;
@@ -65,7 +62,7 @@ public final class RecordBatchWriter {
     return this;
   }
 
-  /** The offset of the first record, unless that gets a later one by {@link #appendAt}. */
+  /** Sets the base offset. The first record gets it, unless {@link #appendAt} gives a later one. */
   public RecordBatchWriter baseOffset(long offset) {
     baseOffset = offset;
     lastOffset = offset - 1;
@@ -89,33 +86,33 @@ public final class RecordBatchWriter {
     return this;
   }
 
-  /** The batch is part of its producer's transaction. */
+  /** Marks the batch as part of its producer's transaction. */
   public RecordBatchWriter transactional() {
     attributes |= RecordBatch.TRANSACTIONAL_BIT;
     return this;
   }
 
-  /** The batch holds control records. */
+  /** Marks the batch as a control batch. */
   public RecordBatchWriter control() {
     attributes |= RecordBatch.CONTROL_BIT;
     return this;
   }
 
-  /** All records have this time, whatever their own; theirs are kept in the bytes. */
+  /** Sets the log append time, which overrides the records' timestamps. Those are still stored. */
   public RecordBatchWriter logAppendTime(long timestampMs) {
     attributes |= RecordBatch.TIMESTAMP_TYPE_BIT;
     appendTime = timestampMs;
     return this;
   }
 
-  /** When compaction may drop the batch's tombstones; takes the place of the base timestamp. */
+  /** Sets the time when compaction may drop the tombstones. It replaces the base timestamp. */
   public RecordBatchWriter deleteHorizon(long timestampMs) {
     attributes |= RecordBatch.DELETE_HORIZON_BIT;
     baseTimestamp = timestampMs;
     return this;
   }
 
-  /** Adds a record without headers; key and value may be null. Positions of the buffers stay. */
+  /** Adds a record without headers; key and value may be null. Buffer positions are unchanged. */
   public RecordBatchWriter append(long timestampMs, ByteBuffer key, ByteBuffer value) {
     return append(timestampMs, key, value, List.of());
   }
@@ -139,9 +136,7 @@ public final class RecordBatchWriter {
     return added(offset, timestampMs);
   }
 
-  /**
-   * Adds the record that a cursor is at, at another offset: its timestamp, key, value and headers.
-   */
+  /** Copies the timestamp, key, value and headers of the cursor's record to the given offset. */
   public RecordBatchWriter appendCopyAt(long offset, RecordCursor record) {
     long timestampMs = record.timestamp();
     int offsetDelta = startRecord(offset, timestampMs);
@@ -157,12 +152,12 @@ public final class RecordBatchWriter {
     return append(timestampMs, type.key(), value);
   }
 
-  /** Records so far. */
+  /** The number of records added so far. */
   public int recordCount() {
     return recordCount;
   }
 
-  /** Bytes so far, unpacked, with the batch header. */
+  /** The uncompressed size so far, including the batch header. */
   public int unpackedBytes() {
     return records.buffer().position();
   }

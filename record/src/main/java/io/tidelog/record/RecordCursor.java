@@ -5,7 +5,8 @@ import java.nio.ByteBuffer;
 import java.util.List;
 
 /**
- * Walks the records of a batch, unpacking them as it goes, without an object per record.
+ * Iterates over the records of a batch and decompresses them as it goes, without allocating an
+ * object per record.
  *
  * <pre>
  *   size     field           meaning
@@ -21,9 +22,9 @@ import java.util.List;
  *   …        headers         as {@link HeaderCursor} has them
  * </pre>
  *
- * <p>Every length is checked against the bytes left before it is used, so that what comes out is
- * well formed and a lie costs nothing. Memory stays within the largest record, and a packed record
- * is refused before it grows past {@link UnpackLimits#memoryBytes}.
+ * <p>Every length is checked against the remaining bytes before use, so returned records are well
+ * formed and a false length allocates nothing. Memory use is bounded by the largest record. A
+ * compressed record is rejected before it grows past {@link UnpackLimits#memoryBytes}.
  *
  * <pre>{@code
  * cursor.open(batch, limits);
@@ -32,8 +33,8 @@ import java.util.List;
  * }
  * }</pre>
  *
- * <p>Buffers that it hands out are views that end with the next call of {@link #next} or {@link
- * #open}. Used by one thread, for one batch after another.
+ * <p>Returned buffers are views that are valid until the next call of {@link #next} or {@link
+ * #open}. A cursor can be reused for many batches. Not thread-safe.
  */
 public final class RecordCursor {
   private static final int SMALLEST_BODY_BYTES = 6;
@@ -64,17 +65,17 @@ public final class RecordCursor {
   private int headersStart;
   private int headerCount;
 
-  /** A cursor that unpacks with these codecs, which it shares with nobody while it walks. */
+  /** Creates a cursor that needs these codecs exclusively while it iterates. */
   public RecordCursor(Codecs codecs) {
     this.window = new RecordWindow(codecs);
   }
 
   /**
    * Starts before the first record of a batch. Only the length and the compression of the batch
-   * need to be right; the CRC is not looked at.
+   * need to be right; the CRC is not checked.
    *
-   * @throws InvalidBatchException if the batch is cut, its compression unknown or its record count
-   *     negative
+   * @throws InvalidBatchException if the batch is truncated, its compression unknown or its record
+   *     count negative
    */
   public void open(RecordBatch batch, UnpackLimits limits) {
     this.batch = batch;
@@ -96,11 +97,11 @@ public final class RecordCursor {
   }
 
   /**
-   * Moves to the next record; false after the last one that the batch claims.
+   * Moves to the next record; false once the batch's record count is reached.
    *
-   * @throws InvalidBatchException (INVALID_RECORD) if a record is malformed, or data are left after
-   *     the last one; (TOO_LARGE) if the batch unpacks to more than its limit. The cursor must then
-   *     be opened anew.
+   * @throws InvalidBatchException (INVALID_RECORD) if a record is malformed, or bytes remain after
+   *     the last one; (TOO_LARGE) if the batch decompresses to more than its limit. The cursor must
+   *     then be opened again.
    */
   public boolean next() {
     if (index + 1 >= recordCount) {
@@ -122,7 +123,7 @@ public final class RecordCursor {
     return index;
   }
 
-  /** Bytes of the record, unpacked, with its length field. */
+  /** The uncompressed size of the record, including its length field. */
   public int sizeBytes() {
     return sizeBytes;
   }
@@ -135,7 +136,7 @@ public final class RecordCursor {
     return baseOffset + offsetDelta;
   }
 
-  /** Milliseconds since the epoch: the producer's or, on a batch with append time, the broker's. */
+  /** The timestamp in epoch milliseconds: the create time, or the batch's log append time. */
   public long timestamp() {
     return hasAppendTime ? appendTime : baseTimestamp + timestampDelta;
   }
@@ -149,7 +150,7 @@ public final class RecordCursor {
     return keySize;
   }
 
-  /** The key as a view of its own, or null. */
+  /** Returns a new view of the key, or null. */
   public ByteBuffer key() {
     return keySize < 0 ? null : bytes.slice(keyStart, keySize);
   }
@@ -168,7 +169,7 @@ public final class RecordCursor {
     return valueSize;
   }
 
-  /** The value as a view of its own, or null. */
+  /** Returns a new view of the value, or null. */
   public ByteBuffer value() {
     return valueSize < 0 ? null : bytes.slice(valueStart, valueSize);
   }
@@ -177,13 +178,13 @@ public final class RecordCursor {
     return headerCount;
   }
 
-  /** The headers, from the first; always the same object. */
+  /** Returns a cursor before the first header. Every call returns the same object. */
   public HeaderCursor headers() {
     headers.open(bytes.slice(headersStart, bodyEnd - headersStart), headerCount);
     return headers;
   }
 
-  /** Key, value and headers as they lie in the record, from the key's length on. */
+  /** The encoded key, value and headers, starting at the key length. */
   ByteBuffer payload() {
     return bytes.slice(payloadStart, bodyEnd - payloadStart);
   }
@@ -241,7 +242,7 @@ public final class RecordCursor {
     }
     headers.open(bytes, headerCount);
     while (headers.next()) {
-      // The step itself checks the lengths.
+      // Advancing the cursor validates the lengths.
     }
   }
 

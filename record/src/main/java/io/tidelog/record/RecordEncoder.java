@@ -5,8 +5,8 @@ import java.nio.ByteBuffer;
 import java.util.List;
 
 /**
- * Writes records, as {@link RecordCursor} describes them, to a direct buffer that grows, behind
- * room for a header.
+ * Encodes records in the format that {@link RecordCursor} describes. Writes to a growing direct
+ * buffer, after space reserved for the batch header.
  */
 final class RecordEncoder {
   private static final int INITIAL_BYTES = 4 << 10;
@@ -16,15 +16,15 @@ final class RecordEncoder {
 
   private ByteBuffer buffer;
 
-  /** Forgets what was written. */
+  /** Discards the written records. */
   void clear() {
     buffer = cleared(buffer, INITIAL_BYTES);
     buffer.position(RecordBatch.HEADER_BYTES);
   }
 
   /**
-   * An empty direct buffer of at least so many bytes: the given one unless it is too small, or
-   * large without need.
+   * Returns an empty direct buffer of at least this size. Reuses the given one unless it is too
+   * small or needlessly large.
    */
   static ByteBuffer cleared(ByteBuffer reusable, int wantedBytes) {
     boolean fits =
@@ -34,7 +34,7 @@ final class RecordEncoder {
     return fits ? reusable.clear() : ByteBuffer.allocateDirect(wantedBytes);
   }
 
-  /** What was written, after {@link RecordBatch#HEADER_BYTES} of room, up to the position. */
+  /** The buffer, whose records run from {@link RecordBatch#HEADER_BYTES} to its position. */
   ByteBuffer buffer() {
     return buffer;
   }

@@ -6,9 +6,9 @@ import java.util.Optional;
 import java.util.function.Consumer;
 
 /**
- * Which field of which record lies at a byte of a batch, for tools that explain bytes. The records
- * must not be packed, and the batch must be {@link RecordBatch#isComplete complete}; {@link
- * RecordCursor} has the layout. For one question.
+ * Finds the record and field at a byte position of a batch, for tools that explain bytes. The batch
+ * must be uncompressed and {@link RecordBatch#isComplete complete}. {@link RecordCursor} documents
+ * the layout. An instance serves one query.
  */
 public final class RecordFields {
   private final ByteBuffer bytes;
@@ -133,7 +133,7 @@ public final class RecordFields {
     }
   }
 
-  /** A number was read: it ends here, and begins where the field before it ended. */
+  /** Handles a number just read, which spans from the previous field's end to the position. */
   private long number(String name, long value) {
     int end = bytes.position();
     if (isWanted(end)) {

@@ -4,9 +4,9 @@ import io.tidelog.record.InvalidBatchException.Reason;
 import java.nio.ByteBuffer;
 
 /**
- * The part of a batch's records that is in memory, unpacked. Of a plain batch that is all of them,
- * in place. Of a packed one it is a window that slides over the unpacked stream and grows only when
- * bytes that really came do not fit.
+ * The decompressed part of a batch's records that is in memory. For an uncompressed batch this is
+ * all records, in place. For a compressed batch it is a sliding window over the decompressed
+ * stream, which grows only when bytes that were actually decompressed do not fit.
  */
 final class RecordWindow {
   private static final int INITIAL_BYTES = 64 << 10;
@@ -45,12 +45,12 @@ final class RecordWindow {
     maxUnpackedBytes = limits.batchBytes();
   }
 
-  /** What is in memory, between position and limit. Replaced and moved by {@link #fill}. */
+  /** The bytes in memory, between position and limit. {@link #fill} may move or replace them. */
   ByteBuffer bytes() {
     return bytes;
   }
 
-  /** Tries to have so many bytes in memory; false if the records end before. */
+  /** Makes this many bytes available; returns false if the records end first. */
   boolean fill(int wantedBytes) {
     while (bytes.remaining() < wantedBytes && !ended) {
       makeRoom();
@@ -59,7 +59,7 @@ final class RecordWindow {
     return bytes.remaining() >= wantedBytes;
   }
 
-  /** Whether nothing is left, in memory or packed. */
+  /** Whether no bytes remain, in memory or still compressed. */
   boolean isAtEnd() {
     return !fill(1);
   }

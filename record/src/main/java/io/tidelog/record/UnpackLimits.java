@@ -1,11 +1,10 @@
 package io.tidelog.record;
 
 /**
- * How much a packed batch may unpack to. A batch without compression needs no such limit.
+ * Limits on the decompressed size of a batch. They do not apply to uncompressed batches.
  *
- * @param memoryBytes most memory: the largest record, and the largest batch that is to be packed
- *     anew
- * @param batchBytes all records together, which bounds the time that reading takes
+ * @param memoryBytes the memory limit: the largest record, and the largest batch to recompress
+ * @param batchBytes the limit on all records together, which bounds the time spent reading
  */
 public record UnpackLimits(int memoryBytes, long batchBytes) {
   /** Records up to 64 MiB, batches up to 1 GiB. */

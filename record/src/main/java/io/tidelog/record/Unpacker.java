@@ -3,24 +3,23 @@ package io.tidelog.record;
 import java.nio.ByteBuffer;
 
 /**
- * Unpacks the records of one batch after another, as a stream, so that memory does not depend on
- * what the packed bytes claim. Used by one thread.
+ * Decompresses the records of one batch at a time. It streams, so memory use does not depend on
+ * sizes declared in the compressed data. Not thread-safe.
  */
 public interface Unpacker {
 
   /**
-   * Begins with the bytes between position and limit of a buffer of any kind, whose position stays
-   * where it is. They must not change until the stream is read.
+   * Starts reading the bytes between position and limit of a heap or direct buffer, without moving
+   * its position. The bytes must not change until the stream has been read.
    *
-   * @throws InvalidBatchException (INVALID_RECORD) if the bytes do not start as this codec's data
-   *     do
+   * @throws InvalidBatchException (INVALID_RECORD) if the bytes do not start in this codec's format
    */
   void open(ByteBuffer packed);
 
   /**
-   * Fills the room of a direct buffer with unpacked bytes. Room is left only if the data ended.
+   * Fills a direct buffer with decompressed bytes. Space remains only if the data has ended.
    *
-   * @throws InvalidBatchException (INVALID_RECORD) if the packed bytes are damaged or cut
+   * @throws InvalidBatchException (INVALID_RECORD) if the compressed bytes are corrupt or truncated
    */
   void read(ByteBuffer target);
 }

@@ -1,10 +1,10 @@
 package io.tidelog.record;
 
 /**
- * A batch that may be appended: only base offset and leader epoch are still to be stamped.
+ * A validated batch, which only needs its base offset and leader epoch set.
  *
- * @param batch the batch, whose records, if they were read, have offset deltas 0, 1, 2 …; the one
- *     that was sent, or one rebuilt in the validator's buffer
+ * @param batch the received batch, or one rebuilt in the validator's buffer. If its records were
+ *     validated, their offset deltas are 0, 1, 2 …
  * @param maxTimestamp largest timestamp, in milliseconds, -1 if no record has one
  * @param recordCount records in the batch
  */

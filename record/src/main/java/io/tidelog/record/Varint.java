@@ -55,7 +55,7 @@ public final class Varint {
     throw new InvalidBatchException(Reason.INVALID_RECORD, "varlong has more than 10 bytes");
   }
 
-  /** Writes an int; the buffer must have room for {@link #sizeOfInt}. */
+  /** Writes an int; the buffer must have space for {@link #sizeOfInt}. */
   public static void writeInt(ByteBuffer target, int value) {
     int raw = (value << 1) ^ (value >> 31);
     while ((raw & ~0x7f) != 0) {
@@ -65,7 +65,7 @@ public final class Varint {
     target.put((byte) raw);
   }
 
-  /** Writes a long; the buffer must have room for {@link #sizeOfLong}. */
+  /** Writes a long; the buffer must have space for {@link #sizeOfLong}. */
   public static void writeLong(ByteBuffer target, long value) {
     long raw = (value << 1) ^ (value >> 63);
     while ((raw & ~0x7fL) != 0) {

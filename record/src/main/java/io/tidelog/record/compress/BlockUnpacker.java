@@ -3,18 +3,18 @@ package io.tidelog.record.compress;
 import io.tidelog.record.Unpacker;
 import java.nio.ByteBuffer;
 
-/** Unpacks data that come in blocks, each of which is unpacked at once. */
+/** Decompresses data that consists of blocks, one whole block at a time. */
 abstract class BlockUnpacker implements Unpacker {
   private ByteBuffer block;
 
-  /** Forgets the block of the data before. */
+  /** Discards the current block. */
   final void clear() {
     block = null;
   }
 
   /**
-   * The next block, unpacked, which may be empty; null after the last one. Valid until the next
-   * call.
+   * Returns the next decompressed block, which may be empty, or null after the last one. The block
+   * is valid until the next call.
    */
   abstract ByteBuffer nextBlock();
 

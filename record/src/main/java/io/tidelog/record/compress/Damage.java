@@ -3,7 +3,7 @@ package io.tidelog.record.compress;
 import io.tidelog.record.InvalidBatchException;
 import io.tidelog.record.InvalidBatchException.Reason;
 
-/** Makes the exception for packed bytes that cannot be unpacked. */
+/** Creates the exception for data that cannot be decompressed. */
 final class Damage {
 
   private Damage() {}

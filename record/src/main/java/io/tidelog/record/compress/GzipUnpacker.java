@@ -23,8 +23,8 @@ import java.util.zip.Inflater;
  *   …     4  size    length of the unpacked data, modulo 2^32
  * </pre>
  *
- * <p>Numbers are little-endian. Bytes after a member that do not start another one are not looked
- * at, as in Kafka.
+ * <p>Numbers are little-endian. Trailing bytes that do not start another member are ignored, as in
+ * Kafka.
  */
 final class GzipUnpacker implements Unpacker, NativeState {
   static final short MAGIC = (short) 0x8b1f;

@@ -8,7 +8,7 @@ import io.tidelog.record.Unpacker;
 import java.util.EnumMap;
 import java.util.Map;
 
-/** The codecs of Kafka. Native code is loaded when a codec is first asked for. */
+/** Kafka's compression codecs. Native code is loaded when a codec is first used. */
 public final class KafkaCodecs implements Codecs {
   private final Map<Compression, Unpacker> unpackers = new EnumMap<>(Compression.class);
   private final Map<Compression, LevelPacker> packers = new EnumMap<>(Compression.class);

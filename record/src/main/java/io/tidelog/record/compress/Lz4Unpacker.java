@@ -26,7 +26,7 @@ import net.jpountz.xxhash.XXHashFactory;
  *     4  contentChecksum  only if flagged; not looked at
  * </pre>
  *
- * <p>Numbers are little-endian. Bytes after the frame are not looked at, as in Kafka.
+ * <p>Numbers are little-endian. Bytes after the frame are ignored, as in Kafka.
  */
 final class Lz4Unpacker extends BlockUnpacker {
   static final int MAGIC = 0x184d2204;

@@ -2,9 +2,7 @@ package io.tidelog.record.compress;
 
 import java.nio.ByteBuffer;
 
-/**
- * A direct buffer that is reused, grows when it must and does not stay large for one large need.
- */
+/** A reusable direct buffer. It grows on demand and shrinks again after a large request. */
 final class Scratch {
   private static final int SMALLEST_BYTES = 64 << 10;
   private static final int RETAINED_BYTES = 4 << 20;
@@ -22,7 +20,9 @@ final class Scratch {
     return buffer.clear().limit(sizeBytes);
   }
 
-  /** The remaining bytes of a buffer in a direct buffer: a view if it is one, else a copy. */
+  /**
+   * Returns the remaining bytes in a direct buffer: a view if the source is direct, else a copy.
+   */
   ByteBuffer directViewOf(ByteBuffer source) {
     if (source.isDirect()) {
       return source.duplicate();

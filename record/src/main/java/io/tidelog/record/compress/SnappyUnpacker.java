@@ -5,7 +5,7 @@ import java.nio.ByteBuffer;
 import org.xerial.snappy.Snappy;
 
 /**
- * Reads snappy in the frames of snappy-java: a header, then blocks of their length and their bytes.
+ * Reads snappy-java's framing: a header, then length-prefixed blocks.
  *
  * <pre>
  *  at  size  field              meaning
@@ -17,9 +17,9 @@ import org.xerial.snappy.Snappy;
  *   …        …                  more blocks, or more headers with blocks
  * </pre>
  *
- * <p>Data without the magic are one block without length, as other clients send it. Numbers are
- * big-endian. A block says how long it is unpacked; as no block can unpack to more than 22 times
- * its size, a longer claim is refused unheard.
+ * <p>Data without the magic is a single block without a length, as other clients send it. Numbers
+ * are big-endian. A block declares its decompressed size. No block can grow more than 22 times, so
+ * a larger declared size is rejected before decompression.
  */
 final class SnappyUnpacker extends BlockUnpacker {
   static final long MAGIC = 0x82534e4150505900L;

@@ -7,8 +7,8 @@ import io.tidelog.record.Unpacker;
 import java.nio.ByteBuffer;
 
 /**
- * Reads zstd frames, one after another. Memory is the frame's window, of which zstd touches only
- * what the data fill, up to 128 MiB; a state that has seen a large frame is not kept.
+ * Reads consecutive zstd frames. Memory use is the frame's window, up to 128 MiB, of which zstd
+ * touches only the part that the data fills. The context is discarded after a large frame.
  */
 final class ZstdUnpacker implements Unpacker, NativeState {
   private static final long RETAINED_BYTES = 8 << 20;
@@ -19,7 +19,7 @@ final class ZstdUnpacker implements Unpacker, NativeState {
   private boolean isWithinFrame;
   private long unpackedBytes;
 
-  /** What the frame's header still promises, if it names a size. */
+  /** The bytes still expected, if the frame header declares a content size. */
   private long owedBytes;
 
   private boolean hasSize;
@@ -64,7 +64,7 @@ final class ZstdUnpacker implements Unpacker, NativeState {
     }
     isWithinFrame = !zstd.decompressDirectByteBufferStream(target, in);
     owedBytes -= target.position() - targetBefore;
-    // zstd does not compare after an empty last block, unless the target has room for all at once.
+    // zstd skips the size check after an empty last block, unless the whole output fits the target.
     if (!isWithinFrame && hasSize && owedBytes != 0) {
       throw Damage.of("zstd", "the frame size does not match its header");
     }

@@ -1,6 +1,6 @@
 /**
- * Job: gzip, snappy, lz4 and zstd as Kafka frames them, behind {@link io.tidelog.record.Codecs}, in
- * memory that does not depend on what packed bytes claim.
+ * Job: gzip, snappy, lz4 and zstd as Kafka frames them, behind {@link io.tidelog.record.Codecs},
+ * with memory use that does not depend on sizes declared in the compressed data.
  *
  * <p>Start reading at: {@link io.tidelog.record.compress.KafkaCodecs}.
  *
@@ -8,9 +8,7 @@
  *
  * <p>Threads: one {@code KafkaCodecs} per thread; nothing is shared.
  *
- * <h2>History</h2>
- *
- * The frames are those of record batch version 2, as Kafka 4.4.0 writes and reads them: no lz4
- * frame with the header checksum of older versions.
+ * <p>The frames are those of record batch version 2, as Kafka 4.4.0 writes and reads them. The lz4
+ * header checksum of older versions is not supported.
  */
 package io.tidelog.record.compress;
