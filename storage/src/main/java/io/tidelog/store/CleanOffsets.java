@@ -13,8 +13,8 @@ import java.util.OptionalLong;
 import java.util.TreeMap;
 
 /**
- * Up to where each log has been compacted, kept in each data directory's {@code
- * cleaner-offset-checkpoint}. If that is lost, compaction begins again: nothing else depends on it.
+ * Tracks how far each log has been compacted, in each data directory's {@code
+ * cleaner-offset-checkpoint}. If that file is lost, compaction starts over.
  */
 final class CleanOffsets {
   private final Surroundings around;
@@ -28,8 +28,8 @@ final class CleanOffsets {
   }
 
   /**
-   * Reads the checkpoints, once all logs are open. Those that lie past their log's end, as after
-   * damage, tell nothing.
+   * Reads the checkpoints after all logs are open. Ignores an entry beyond its log's end, which
+   * corruption can cause.
    */
   synchronized void read() throws IOException {
     Map<DataDirectory, Map<TopicPartition, Long>> found = new HashMap<>();
@@ -75,8 +75,8 @@ final class CleanOffsets {
   }
 
   /**
-   * A log is about to be compacted from an offset on. Durable when it returns, so that whoever
-   * finds offsets missing in it knows that compaction may have taken them, after a crash too.
+   * Durably records that compaction of a log starts at this offset. Even after a crash, the entry
+   * shows that gaps in the log may be due to compaction.
    */
   synchronized void begin(PartitionLog log, long offset) throws IOException {
     if (offsets.putIfAbsent(log.topicPartition(), offset) == null) {
@@ -89,7 +89,7 @@ final class CleanOffsets {
     }
   }
 
-  /** A log has been compacted up to an offset. Durable when it returns. */
+  /** Durably records that a log has been compacted up to this offset. */
   synchronized void advance(PartitionLog log, long offset) throws IOException {
     Long before = offsets.put(log.topicPartition(), offset);
     if (before == null || before != offset) {
@@ -97,7 +97,7 @@ final class CleanOffsets {
     }
   }
 
-  /** A log is about to be cut: what is appended there has not been compacted. */
+  /** Lowers the offset before a truncation, because later appends will not be compacted yet. */
   synchronized void cut(PartitionLog log, long end) throws IOException {
     Long before = offsets.get(log.topicPartition());
     if (before != null && before > end) {
@@ -107,8 +107,8 @@ final class CleanOffsets {
   }
 
   /**
-   * Partitions that are gone: another one of the name begins anew. Durable after {@link
-   * #saveIfStale}.
+   * Removes deleted partitions, so that new ones with their names start over. The change is durable
+   * after {@link #saveIfStale}.
    */
   synchronized void forget(Collection<TopicPartition> partitions) {
     isStale |= offsets.keySet().removeAll(partitions);

@@ -3,14 +3,14 @@ package io.tidelog.store;
 import io.tidelog.compaction.Workspace;
 
 /**
- * How a store compacts its logs.
+ * A store's compaction settings.
  *
- * @param schedule when
- * @param threads log.cleaner.threads: how many logs at the same time
- * @param keyBytes log.cleaner.dedupe.buffer.size: memory for keys, of all of them together
- * @param keyLoad log.cleaner.io.buffer.load.factor: the largest share of it that is used
- * @param writeBytes log.cleaner.io.buffer.size: memory for writes, of all of them together
- * @param maxBytesPerSecond log.cleaner.io.max.bytes.per.second: read and written together
+ * @param schedule when compaction runs
+ * @param threads log.cleaner.threads: how many logs are compacted concurrently
+ * @param keyBytes log.cleaner.dedupe.buffer.size: offset map memory, for all threads together
+ * @param keyLoad log.cleaner.io.buffer.load.factor: the offset map's maximum load factor
+ * @param writeBytes log.cleaner.io.buffer.size: write buffer memory, for all threads together
+ * @param maxBytesPerSecond log.cleaner.io.max.bytes.per.second: reads and writes together
  * @param backoffMs log.cleaner.backoff.ms: how long to wait when there is nothing to compact
  */
 public record CleanerSettings(
@@ -27,7 +27,7 @@ public record CleanerSettings(
   public enum Schedule {
     /** Whenever a log is due. */
     WHEN_DUE,
-    /** Only when it is asked for. */
+    /** Only on request. */
     ON_REQUEST
   }
 
@@ -35,7 +35,7 @@ public record CleanerSettings(
       new CleanerSettings(
           Schedule.WHEN_DUE, 1, 128L << 20, 0.9, 512 << 10, Double.MAX_VALUE, 15_000);
 
-  /** Refuses memory that not even a few keys have room in. */
+  /** Validates the settings. The offset map must have space for at least a few keys. */
   public CleanerSettings {
     if (threads < 1) {
       throw new IllegalArgumentException(

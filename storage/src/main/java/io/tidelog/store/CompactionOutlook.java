@@ -4,16 +4,16 @@ import io.tidelog.compaction.CompactionPlan;
 import java.util.Optional;
 
 /**
- * How it stands with the compaction of a partition.
+ * The compaction status of a partition.
  *
  * @param plan what the next run would do, and why
- * @param progress whether one is under way
- * @param uncleanable what stands in its way
+ * @param progress whether a run is requested or in progress
+ * @param uncleanable what blocks compaction, if anything
  */
 public record CompactionOutlook(
     CompactionPlan plan, Progress progress, Optional<Uncleanable> uncleanable) {
 
-  /** Whether a run is under way. */
+  /** Whether a run is requested or in progress. */
   public enum Progress {
     NONE,
     REQUESTED,

@@ -28,21 +28,21 @@ final class CompactionRun {
   private boolean isEnded;
 
   /**
-   * A log and what is to be done with it.
+   * A log and its compaction plan.
    *
    * @param view taken before the plan was made
    */
   record Candidate(PartitionLog log, LogView view, CompactionPlan plan) {}
 
-  /** Hears how a run ended. */
+  /** Receives the outcome of a run. */
   interface Ended {
-    /** All is done that was planned, or as much as the memory allows. */
+    /** The run completed its plan, or as much of it as memory allowed. */
     void compacted(CompactionRun run);
 
-    /** The log was closed, or is no longer what it was. */
+    /** The log was closed, or changed during the run. */
     void overtaken(CompactionRun run);
 
-    /** Nothing more can be done until something is repaired. */
+    /** Compaction cannot continue until the log is repaired. */
     void blocked(CompactionRun run, Exception why);
 
     /** The disk failed, or memory ran out. A later attempt may succeed. */
@@ -86,7 +86,7 @@ final class CompactionRun {
     return tools;
   }
 
-  /** Begins in the background. */
+  /** Starts the run in the background. */
   void start() {
     around.scheduler().execute(this::step);
   }
@@ -98,7 +98,7 @@ final class CompactionRun {
     }
   }
 
-  /** How it ended; null if it goes on or somebody has stopped it. */
+  /** Runs one step. Returns the outcome, or null if the run continues or was stopped. */
   private synchronized Report stepOrEnd() {
     if (isEnded) {
       return null;
@@ -123,7 +123,7 @@ final class CompactionRun {
     }
   }
 
-  /** How many bytes went over the disk. */
+  /** Returns the number of bytes read and written. */
   private long compactSome() throws IOException {
     if (compaction == null) {
       requireAsPlanned();
@@ -176,7 +176,7 @@ final class CompactionRun {
     return report;
   }
 
-  /** When this returns nothing of the run goes on, and nothing of it is left. */
+  /** Stops the run. On return, no step is running and the run has been cleaned up. */
   synchronized void stop() {
     if (!isEnded) {
       end(ended -> {});

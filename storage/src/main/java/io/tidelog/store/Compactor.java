@@ -25,8 +25,8 @@ import java.util.function.Consumer;
 import java.util.function.Predicate;
 
 /**
- * Compacts a store's logs in the background: of those that are due, the dirtiest first. What stands
- * in the way of one does not stop the others.
+ * Compacts a store's logs in the background, starting with the dirtiest log that is due. A log that
+ * cannot be compacted does not block the others.
  */
 public final class Compactor implements Closeable {
   private final Surroundings around;
@@ -69,8 +69,8 @@ public final class Compactor implements Closeable {
   }
 
   /**
-   * Looks for logs that are due, now and then, by these settings from now on. What runs goes on at
-   * the new rate, with the memory it has.
+   * Applies these settings and checks periodically for logs that are due. Runs in progress use the
+   * new rate but keep their buffers.
    */
   public synchronized void goBy(CleanerSettings with) {
     settings = with;
@@ -87,7 +87,7 @@ public final class Compactor implements Closeable {
 
   private synchronized void look(int round) {
     if (round != rounds) {
-      return; // other settings have come, and another round with them
+      return; // Newer settings have started their own round.
     }
     try {
       startDue();
@@ -97,9 +97,9 @@ public final class Compactor implements Closeable {
   }
 
   /**
-   * Asks for the compaction of a log as soon as possible, whatever its dirty ratio; what is too
-   * young, or still written to, stays as it is. No effect if there is no such log, or its
-   * cleanup.policy does not say compact.
+   * Requests compaction of a log as soon as possible, regardless of its dirty ratio. Segments that
+   * are too recent or still active are not compacted. Has no effect if the log does not exist or
+   * its cleanup.policy does not include compact.
    */
   public void compact(TopicPartition partition) {
     Optional<PartitionLog> log = Optional.ofNullable(logs.get(partition));
@@ -111,7 +111,7 @@ public final class Compactor implements Closeable {
     }
   }
 
-  /** How it stands with a partition; empty if there is no such. */
+  /** Returns a partition's compaction status; empty if the partition does not exist. */
   public Optional<CompactionOutlook> outlook(TopicPartition partition) throws IOException {
     Optional<PartitionLog> log = Optional.ofNullable(logs.get(partition));
     if (log.isEmpty()) {
@@ -133,7 +133,7 @@ public final class Compactor implements Closeable {
     return uncleanable.all();
   }
 
-  /** Whether a run over this log is under way. */
+  /** Whether this log is being compacted. */
   boolean isRunning(PartitionLog log) {
     return running.containsKey(log.topicPartition());
   }
@@ -213,7 +213,7 @@ public final class Compactor implements Closeable {
     return Optional.empty();
   }
 
-  /** What is done after a run. */
+  /** Handles the outcome of each run. */
   private final class Endings implements CompactionRun.Ended {
     @Override
     public void compacted(CompactionRun run) {
@@ -260,7 +260,7 @@ public final class Compactor implements Closeable {
     }
   }
 
-  /** Ends a run over this partition; when this returns nothing of it goes on. */
+  /** Stops this partition's run and waits for its current step. */
   void stop(TopicPartition partition) {
     CompactionRun run = running.get(partition);
     if (run != null) {
@@ -269,7 +269,7 @@ public final class Compactor implements Closeable {
     }
   }
 
-  /** Logs that are about to go: others of their names begin anew. */
+  /** Drops the state of logs about to be removed, so that new logs with their names start over. */
   void forget(Collection<TopicPartition> partitions) {
     for (TopicPartition partition : partitions) {
       stop(partition);
@@ -279,7 +279,7 @@ public final class Compactor implements Closeable {
     offsets.forget(partitions);
   }
 
-  /** Ends all, when nothing runs in the background any more: what is not in service is removed. */
+  /** Stops all runs and deletes their unfinished output. Background work must have stopped. */
   @Override
   public void close() {
     List.copyOf(running.keySet()).forEach(this::stop);

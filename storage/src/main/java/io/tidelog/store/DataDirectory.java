@@ -96,7 +96,7 @@ final class DataDirectory implements Closeable {
    */
   private void tellDamaged(Kind kind, IOException damage) throws IOException {
     if (kind == Kind.CLEANER) {
-      return; // the cleaner reads it
+      return; // The cleaner reads this file itself.
     }
     if (!(damage instanceof MalformedFileException) || kind == Kind.LOG_START && marker.exists()) {
       throw damage;
@@ -128,7 +128,7 @@ final class DataDirectory implements Closeable {
     }
   }
 
-  /** Creates a directory and those above it that are missing, so that a power cut leaves them. */
+  /** Creates a directory and its missing parents, so that they survive a power failure. */
   private static void createDurably(Disk disk, Path path) throws IOException {
     List<Path> missing = new ArrayList<>();
     for (Path each = path.toAbsolutePath();
@@ -180,7 +180,7 @@ final class DataDirectory implements Closeable {
     return !health.isOffline(path);
   }
 
-  /** Those that can be written to now. */
+  /** The directories that are online now. */
   static List<DataDirectory> online(List<DataDirectory> directories) {
     return directories.stream().filter(DataDirectory::isOnline).toList();
   }
@@ -405,7 +405,7 @@ final class DataDirectory implements Closeable {
     return unsavedBytes >= MOST_UNSAVED_BYTES;
   }
 
-  /** Recovery points, starts and high watermarks. */
+  /** Writes the recovery points, log start offsets and high watermarks. */
   synchronized void saveCheckpoints() throws IOException {
     unsavedBytes = 0;
     saveRecoveryPoints();

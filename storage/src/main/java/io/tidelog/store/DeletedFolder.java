@@ -8,12 +8,17 @@ import java.nio.file.DirectoryNotEmptyException;
 import java.nio.file.Path;
 
 /**
- * The folder of a partition that is taken out of service: renamed, and if deleted removed later.
+ * Renames the directory of a partition that is taken out of service, and later removes it if the
+ * partition was deleted.
  */
 final class DeletedFolder {
   private DeletedFolder() {}
 
-  /** Renames a partition's folder. @return its new name */
+  /**
+   * Renames a partition's directory.
+   *
+   * @return its new name
+   */
   static Path setAside(Surroundings around, PartitionLog log, PartitionFolder.State state)
       throws IOException {
     String uniqueId =
@@ -43,7 +48,7 @@ final class DeletedFolder {
     for (String name : disk.list(folder)) {
       Path path = folder.resolve(name);
       try {
-        disk.delete(path); // of a link to a directory the link
+        disk.delete(path); // Deletes a symbolic link, not its target.
       } catch (DirectoryNotEmptyException ours) {
         remove(disk, path);
       }

@@ -42,9 +42,11 @@ final class DiskReserve {
   private volatile Shortage shortage;
 
   /**
-   * @param freeBytes found free
-   * @param reservedBytes of these are kept
-   * @param neededBytes have to be free before appends are taken again
+   * A shortage of free space.
+   *
+   * @param freeBytes the free space that was measured
+   * @param reservedBytes the reserve
+   * @param neededBytes the free space required before appends resume
    */
   private record Shortage(long freeBytes, long reservedBytes, long neededBytes) {
     @Override
@@ -114,7 +116,7 @@ final class DiskReserve {
       try {
         reservedBytes = reservedBytes();
       } catch (IOException asBefore) {
-        // The next time will do.
+        // Keep the previous value until the next query.
       }
       ask(0);
     }

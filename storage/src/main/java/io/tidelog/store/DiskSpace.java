@@ -9,8 +9,9 @@ import java.util.List;
 import java.util.concurrent.CopyOnWriteArrayList;
 
 /**
- * The room that a store's file systems have, and what could not be written for lack of it. Clients
- * append only where there is room and nothing is owed; both change by themselves.
+ * Tracks the free space of a store's file systems and the writes deferred by a full disk. Clients
+ * may append only if space is free and no deferred write is pending. Both are rechecked in the
+ * background.
  */
 public final class DiskSpace {
   private static final long LOOKS_EVERY_MS = 1_000;
@@ -24,7 +25,7 @@ public final class DiskSpace {
     this.reserves = reserves;
   }
 
-  /** Looks at the file systems now, and again in the background from then on. */
+  /** Checks the file systems now, and then periodically in the background. */
   static DiskSpace watch(Surroundings around, List<Path> directories, long reservedBytes) {
     DiskSpace space =
         new DiskSpace(
@@ -40,17 +41,17 @@ public final class DiskSpace {
     scheduler.every(LOOKS_EVERY_MS, this::look);
   }
 
-  /** Something that has to be on disk before clients may append. */
+  /** A write that must reach the disk before clients may append. */
   @FunctionalInterface
   public interface Debt {
-    /** Writes it, or fails as long as there is no room for it. */
+    /** Performs the write. Fails while the disk is full. */
     void pay() throws IOException;
   }
 
   /**
-   * Writes something now, or, if the disk is full, as soon as there is room.
+   * Performs a write now or, if the disk is full, as soon as space is free.
    *
-   * @throws IOException if anything but a full disk keeps it from being written
+   * @throws IOException if the write fails for any reason other than a full disk
    */
   public void payOrOwe(Debt debt) throws IOException {
     try {
@@ -72,10 +73,10 @@ public final class DiskSpace {
   }
 
   /**
-   * Takes room for a batch.
+   * Accounts for the space that a batch needs.
    *
-   * @param folder of a partition
-   * @throws NoRoomException if there is none in its data directory
+   * @param folder the partition's directory
+   * @throws NoRoomException if its data directory has no space for the batch
    */
   void take(Path folder, int batchBytes) throws NoRoomException {
     if (!debts.isEmpty()) {
@@ -90,7 +91,7 @@ public final class DiskSpace {
     }
   }
 
-  /** Takes room for a further batch if no file system has to be asked; whether it has. */
+  /** Accounts for a further batch without querying the file system; false if it may not fit. */
   boolean takeKnown(Path folder, int batchBytes) {
     for (int i = 0; i < reserves.size(); i++) {
       if (reserves.get(i).holds(folder) && !reserves.get(i).takeKnown(batchBytes)) {

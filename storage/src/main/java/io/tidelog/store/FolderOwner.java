@@ -10,8 +10,9 @@ import java.nio.file.Path;
 import java.util.Optional;
 
 /**
- * Which topic a partition's folder belongs to. Where its {@code partition.metadata} is damaged, the
- * one that the metadata have under its name; another sound id is that of another topic.
+ * Determines the topic id of a partition directory. If {@code partition.metadata} is corrupt, the
+ * id comes from the cluster metadata, by name. A different valid id means that the directory
+ * belongs to another topic.
  */
 final class FolderOwner {
   private final Surroundings around;
@@ -25,9 +26,9 @@ final class FolderOwner {
   }
 
   /**
-   * The topic's id, {@link TopicId#ZERO} if nobody knows it.
+   * Returns the topic id, or {@link TopicId#ZERO} if it is unknown.
    *
-   * @param expected what the metadata have, or {@link TopicId#ZERO}
+   * @param expected the id in the cluster metadata, or {@link TopicId#ZERO}
    */
   TopicId find(TopicId expected) throws IOException {
     String damage;
@@ -37,10 +38,10 @@ final class FolderOwner {
         return found.get();
       }
       if (found.isEmpty() && expected.equals(TopicId.ZERO)) {
-        return TopicId.ZERO; // nobody has ever named its topic
+        return TopicId.ZERO; // The directory never had a topic id.
       }
       if (found.isEmpty() && !hasRecords()) {
-        file.write(expected); // it was only just created
+        file.write(expected); // The directory was only just created.
         return expected;
       }
       damage =

@@ -20,7 +20,7 @@ import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 
-/** Opens the logs that lie in a store's data directories. */
+/** Opens the logs in a store's data directories. */
 final class FoundLogs {
   private final StoreSettings settings;
   private final Surroundings around;
@@ -28,7 +28,7 @@ final class FoundLogs {
   private final Map<TopicPartition, PartitionLog> logs;
 
   /**
-   * @param logs where the opened ones go
+   * @param logs receives the opened logs
    */
   FoundLogs(
       StoreSettings settings,
@@ -41,7 +41,7 @@ final class FoundLogs {
     this.logs = logs;
   }
 
-  /** Opens all; if one cannot be opened, others may have been. */
+  /** Opens all logs. If this throws, some logs may already be open. */
   void open(List<DataDirectory> directories) throws IOException {
     InterruptedMoves.settle(around, directories);
     for (DataDirectory directory : directories) {
@@ -60,8 +60,8 @@ final class FoundLogs {
   }
 
   /**
-   * A folder that is gone, though its topic is not, is one without files: its log goes on where it
-   * was, so that no offset is used again.
+   * Recreates the missing directories of topics that still exist. Each log continues at its
+   * checkpointed offset, so that no offset is reused.
    */
   private void openMissing(DataDirectory directory) throws IOException {
     for (TopicPartition partition : directory.missing()) {
@@ -103,7 +103,7 @@ final class FoundLogs {
     }
   }
 
-  /** A file is nobody's business, unless its name is that of a partition that should be here. */
+  /** Ignores a plain file, unless it has the name of a partition that should be here. */
   private void openFile(DataDirectory directory, Path path, PartitionFolder folder)
       throws IOException {
     TopicId expected = settings.topicIds().apply(folder.partition());

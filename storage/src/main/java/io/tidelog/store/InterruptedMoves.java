@@ -8,16 +8,16 @@ import java.util.List;
 import java.util.Optional;
 
 /**
- * Ends, at the start, the moves between data directories that the last stop has interrupted. Where
- * the partition is in service somewhere its copy is dropped. Where it is not, and the old folder
- * was put aside under the copy's own id, the copy is complete and takes its place; this comes
- * before folders that were put aside are removed. Any other copy is left as it is.
+ * At startup, resolves the moves between data directories that the last shutdown interrupted. If
+ * the partition is live in some directory, its copy is deleted. Otherwise, if the old directory was
+ * renamed with the copy's id, the copy is complete and replaces it. Any other copy is left alone.
+ * This must run before renamed directories are deleted.
  *
  * @param directories the data directories
  */
 record InterruptedMoves(Surroundings around, List<DataDirectory> directories) {
 
-  /** Settles all. */
+  /** Resolves all interrupted moves. */
   static void settle(Surroundings around, List<DataDirectory> directories) throws IOException {
     InterruptedMoves moves = new InterruptedMoves(around, directories);
     for (DataDirectory directory : directories) {

@@ -12,15 +12,15 @@ import java.util.function.Consumer;
 
 /**
  * Moves one partition to another data directory. Its copy grows step by step in the background; the
- * last step switches.
+ * last step switches the log to it.
  *
- * <p>The folders change names in this order, each durably before the next. So at most one is live,
- * and what a power cut leaves tells how far it was ({@link InterruptedMoves}):
+ * <p>The directories are renamed in this order, each durably before the next. So at most one is
+ * live, and after a power failure their names show how far the move got ({@link InterruptedMoves}):
  *
  * <ol>
  *   <li>The copy, {@code <partition>.<id>-future}, is complete, and the checkpoints of its
  *       directory name the partition.
- *   <li>The old folder becomes {@code <partition>.<id>-delete}, with the same id.
+ *   <li>The old directory becomes {@code <partition>.<id>-delete}, with the same id.
  *   <li>The copy becomes {@code <partition>}.
  * </ol>
  */
@@ -40,7 +40,7 @@ final class LogMove {
   private boolean isCopyNeeded;
 
   /**
-   * @param moved runs when the log has arrived
+   * @param moved runs when the log has moved
    * @param ended runs at the end, whatever the outcome
    */
   LogMove(
@@ -69,7 +69,7 @@ final class LogMove {
                     log.topicPartition(), PartitionFolder.State.FUTURE, uniqueId));
   }
 
-  /** Begins in the background. */
+  /** Starts the move in the background. */
   void start() {
     around.scheduler().execute(this::step);
   }
@@ -87,7 +87,7 @@ final class LogMove {
     return target == directory;
   }
 
-  /** How far it is. */
+  /** Returns the move's progress. */
   MovingLog progress() {
     Relocation copying = relocation;
     Relocation.Progress now =
@@ -100,8 +100,8 @@ final class LogMove {
   }
 
   /**
-   * When this returns the log has either arrived or stays where it is: one that is just about to
-   * arrive is waited for.
+   * Cancels the move. If the final switch is in progress, waits for it, so on return the log has
+   * either moved or will stay where it is.
    */
   synchronized void cancel() {
     isCancelled = true;
@@ -168,7 +168,7 @@ final class LogMove {
     return true;
   }
 
-  /** The folders' names; see the class. */
+  /** Renames the directories; see the class comment. */
   private final class Renames implements Relocation.Renaming {
     private final DataDirectory source;
     private final Path aside;
@@ -197,7 +197,7 @@ final class LogMove {
     }
   }
 
-  /** Lets go of everything; only while no step runs. */
+  /** Releases the move's resources. No step may be running. */
   void end() {
     ended.accept(this);
     try {

@@ -9,7 +9,7 @@ import java.util.Optional;
 import java.util.Set;
 import java.util.concurrent.ConcurrentHashMap;
 
-/** The moves of a store's partitions between its data directories, one at a time for each. */
+/** The moves of a store's partitions between its data directories, at most one per partition. */
 final class LogMoves implements Closeable {
   private final Surroundings around;
   private final LogSurroundings logs;
@@ -18,8 +18,8 @@ final class LogMoves implements Closeable {
   private final Set<LogMove> running = ConcurrentHashMap.newKeySet();
 
   /**
-   * @param logs what the logs take from outside
-   * @param offsets up to where logs have been compacted
+   * @param logs the logs' dependencies
+   * @param offsets how far each log has been compacted
    */
   LogMoves(Surroundings around, LogSurroundings logs, Placing placing, CleanOffsets offsets) {
     this.around = around;
@@ -29,10 +29,10 @@ final class LogMoves implements Closeable {
   }
 
   /**
-   * Begins a move, in place of another one of this partition, unless that has the same target or
-   * the log lies there.
+   * Starts a move and cancels the partition's current one. Does nothing if that has the same
+   * target, and only cancels if the log is already in the target.
    *
-   * @param moved runs when it has succeeded
+   * @param moved runs when the move has succeeded
    */
   synchronized void start(PartitionLog log, DataDirectory target, Runnable moved) {
     Optional<LogMove> other =
@@ -49,17 +49,17 @@ final class LogMoves implements Closeable {
     }
   }
 
-  /** Whether one of this partition is on its way. */
+  /** Whether this partition is being moved. */
   boolean isMoving(TopicPartition partition) {
     return running.stream().anyMatch(move -> move.isOf(partition));
   }
 
-  /** Those that are on their way, and not cancelled. */
+  /** The moves in progress that are not cancelled. */
   Collection<MovingLog> running() {
     return running.stream().filter(move -> !move.isCancelled()).map(LogMove::progress).toList();
   }
 
-  /** Ends all, when nothing runs in the background any more: what was copied is removed. */
+  /** Ends all moves and deletes their copies. Background work must have stopped. */
   @Override
   public void close() {
     running.forEach(LogMove::end);

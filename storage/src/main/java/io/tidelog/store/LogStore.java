@@ -138,7 +138,7 @@ public final class LogStore implements Closeable {
    * Opens several data directories (log.dirs) with everything passed in. The scheduler is closed
    * with the store.
    *
-   * @throws io.tidelog.disk.DiskLockedException if somebody has one of the directories open
+   * @throws io.tidelog.disk.DiskLockedException if one of the directories is already in use
    * @throws IOException naming the file that cannot be read or written
    */
   public static LogStore open(List<Path> paths, StoreSettings settings, Surroundings around)
@@ -451,7 +451,7 @@ public final class LogStore implements Closeable {
     try {
       cleanOffsets.saveIfStale();
     } catch (DiskFullException triedAgainWithTheCheckpoints) {
-      // Nothing that is deleted may wait for room.
+      // A deletion must not wait for free space.
     }
   }
 

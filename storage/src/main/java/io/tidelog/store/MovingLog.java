@@ -4,12 +4,12 @@ import io.tidelog.checkpoint.TopicPartition;
 import java.nio.file.Path;
 
 /**
- * A partition on its way to another data directory.
+ * A partition that is moving to another data directory.
  *
- * @param partition which one
- * @param directory the data directory that it goes to
- * @param copiedBytes bytes of its log that are there already
- * @param offsetLag how many offsets are not
+ * @param partition the partition
+ * @param directory the target data directory
+ * @param copiedBytes the log bytes copied so far
+ * @param offsetLag the number of offsets not yet copied
  */
 public record MovingLog(
     TopicPartition partition, Path directory, long copiedBytes, long offsetLag) {}

@@ -5,9 +5,9 @@ import io.tidelog.checkpoint.TopicPartition;
 import io.tidelog.log.LogSettings;
 
 /**
- * A partition that is to be created.
+ * A partition to create.
  *
- * @param topicId of its topic, which goes into its folder
- * @param settings of its log
+ * @param topicId the topic id, which is stored in the partition's directory
+ * @param settings the log's settings
  */
 public record NewPartition(TopicPartition partition, TopicId topicId, LogSettings settings) {}

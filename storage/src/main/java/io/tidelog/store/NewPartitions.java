@@ -23,7 +23,7 @@ import java.util.concurrent.ConcurrentLinkedQueue;
  * overlap them, and a data directory is synced once for all of its new directories.
  */
 final class NewPartitions {
-  /** Of {@code partition.metadata} and of its directory. */
+  /** One for {@code partition.metadata} and one for its directory. */
   private static final int SYNCS_PER_PARTITION = 2;
 
   private final Disk disk;
@@ -37,14 +37,14 @@ final class NewPartitions {
     this.surroundings = surroundings;
   }
 
-  /** A partition, and the data directory that it is to lie in. */
+  /** A partition and the data directory chosen for it. */
   record Placed(NewPartition wanted, Path dataDirectory) {}
 
   /**
-   * Creates each in its data directory.
+   * Creates each partition in its data directory.
    *
-   * @throws FileAlreadyExistsException if there is something of one's name
-   * @throws IOException if one cannot be created; what was made is removed as far as that goes
+   * @throws FileAlreadyExistsException if a partition's name is already taken
+   * @throws IOException if one cannot be created; the others are then removed, as far as possible
    */
   Collection<PartitionLog> create(List<Placed> places, int threads) throws IOException {
     try {

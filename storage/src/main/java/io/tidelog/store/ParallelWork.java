@@ -8,8 +8,8 @@ import java.util.concurrent.ExecutorService;
 import java.util.concurrent.Future;
 
 /**
- * Runs pieces of work on a few threads; closing waits for all of them and throws what the first one
- * that failed threw. One thread means the caller's.
+ * Runs tasks on a few threads. Closing waits for all tasks and rethrows the first failure. With one
+ * thread, tasks run on the caller's thread.
  */
 final class ParallelWork implements AutoCloseable {
   private final ExecutorService pool;

@@ -32,7 +32,7 @@ final class Placing {
     this.directories = directories;
   }
 
-  /** The directory that a log lies in. */
+  /** The data directory that holds a log. */
   DataDirectory of(PartitionLog log) {
     return at(log.directory().getParent());
   }
@@ -51,7 +51,7 @@ final class Placing {
     throw new IllegalArgumentException(path + " is not a data directory of this store");
   }
 
-  /** Remembers where a partition is to be created; the oldest wish goes when there are too many. */
+  /** Records the requested directory of a future partition. Evicts the oldest request if full. */
   void wish(TopicPartition partition, DataDirectory directory) {
     synchronized (wishes) {
       wishes.remove(partition);
@@ -65,7 +65,7 @@ final class Placing {
     }
   }
 
-  /** Places some partitions one after another. */
+  /** Starts placing a group of new partitions. */
   Round round(DiskSpace space) throws IOException {
     List<DataDirectory> online = DataDirectory.online(directories);
     if (online.isEmpty()) {
@@ -79,7 +79,7 @@ final class Placing {
     return new Round(free.isEmpty() ? online : free, counts);
   }
 
-  /** Knows how many partitions each directory holds, with those that it has placed. */
+  /** Counts the partitions of each directory, including those placed in this round. */
   final class Round {
     private final Map<DataDirectory, Integer> counts;
     private final List<DataDirectory> choices;
@@ -89,7 +89,7 @@ final class Placing {
       this.counts = counts;
     }
 
-    /** The data directory for the next one. */
+    /** Chooses the data directory for the next partition. */
     Path next(TopicPartition partition) {
       DataDirectory wished = takeWish(partition);
       DataDirectory chosen =

@@ -10,8 +10,8 @@ import java.util.List;
 import java.util.Map;
 
 /**
- * Takes partitions out of service: at once for their users, and their folders get another name.
- * Needs no room on the disk but what a file system takes for a name.
+ * Takes partitions out of service immediately and renames their directories. Needs no disk space
+ * except what the file system uses for the new name.
  */
 final class Removal {
   private static final long RETRY_MS = 10_000;
@@ -33,10 +33,10 @@ final class Removal {
   }
 
   /**
-   * Deletes partitions. Their files go after file.delete.delay.ms.
+   * Deletes partitions. Their files are removed after file.delete.delay.ms.
    *
-   * @throws IOException if a folder could not be renamed: then that is tried again, and all of them
-   *     are out of service nevertheless
+   * @throws IOException if a directory could not be renamed. The rename is retried, and all the
+   *     partitions are out of service regardless.
    */
   void delete(Collection<PartitionLog> deleted) throws IOException {
     for (PartitionLog log : deleted) {

@@ -5,8 +5,8 @@ import java.io.Closeable;
 import java.time.InstantSource;
 
 /**
- * Runs background work. In production a small pool of named daemon threads, in tests a queue that a
- * test runs by moving a clock. After close, work that is handed in is passed over.
+ * Runs background work. Production uses a small pool of named daemon threads; tests use a queue
+ * that they drive by advancing a clock. Work submitted after close is ignored.
  */
 public interface Scheduler extends Closeable {
 
@@ -16,7 +16,7 @@ public interface Scheduler extends Closeable {
   /** Runs once after a delay. */
   void after(long delayMs, Runnable work);
 
-  /** Runs again and again, the first time after one period, until closed. */
+  /** Runs periodically until closed, starting after one period. */
   void every(long periodMs, Runnable work);
 
   /**

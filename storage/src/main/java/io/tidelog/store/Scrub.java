@@ -10,9 +10,8 @@ import java.util.WeakHashMap;
 import java.util.function.Supplier;
 
 /**
- * Reads segments that nobody writes to any more, slowly, to find damage before a consumer does.
- * Each byte is read once after a start, and no more of them in a second than is allowed. What is
- * found is told as any other damage, once.
+ * Slowly reads sealed segments to find corruption before a consumer does. Reads each byte once
+ * after startup, within a rate limit. Each corrupt range is reported once, like any other.
  */
 final class Scrub {
   private static final long PERIOD_MS = 1000;
@@ -25,7 +24,7 @@ final class Scrub {
   private final Map<PartitionLog, ColdCheck> checks = new WeakHashMap<>();
 
   /**
-   * @param bytesPerSecond most bytes to read in a second; 0: none
+   * @param bytesPerSecond the read rate limit; 0 disables the scrub
    */
   Scrub(
       Surroundings around,
@@ -44,7 +43,7 @@ final class Scrub {
     }
   }
 
-  /** What may be read in one period. */
+  /** Reads one period's quota. */
   private synchronized void step() {
     leftBytes = bytesPerSecond * PERIOD_MS / 1000;
     for (PartitionLog log : logs.get()) {

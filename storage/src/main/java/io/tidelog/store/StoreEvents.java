@@ -1,13 +1,13 @@
 package io.tidelog.store;
 
 /**
- * Hears what happens in a store that a person may want to know; one sentence each. The broker turns
- * these into log lines and metrics.
+ * Receives the store's events that may interest an operator, one sentence each. The broker turns
+ * them into log lines and metrics.
  */
 public interface StoreEvents {
   StoreEvents SILENT = (kind, sentence) -> {};
 
-  /** Which kind of thing happened. */
+  /** The kind of event. */
   enum Kind {
     RECOVERED,
     REPAIRED,

@@ -15,7 +15,7 @@ import java.util.Map;
 import java.util.Optional;
 import java.util.concurrent.atomic.AtomicLong;
 
-/** What logs ask of the store. */
+/** The services that a store provides to its logs. */
 final class StoreHost implements LogHost {
   private final Surroundings around;
   private final Placing placing;
@@ -28,8 +28,8 @@ final class StoreHost implements LogHost {
   private final AtomicLong repairs = new AtomicLong();
 
   /**
-   * @param served the logs in service; the store changes it
-   * @param cleanOffsets up to where they have been compacted
+   * @param served the logs in service, which the store keeps up to date
+   * @param cleanOffsets how far each log has been compacted
    */
   StoreHost(
       Surroundings around,

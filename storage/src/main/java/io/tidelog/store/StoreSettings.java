@@ -18,9 +18,9 @@ import java.util.function.Function;
  * @param recoveryThreads num.recovery.threads.per.data.dir
  * @param reservedBytes tidelog.reserved.disk.bytes, or -1: a hundredth of the disk, but at most 64
  *     MiB
- * @param topicIds which topic a partition belongs to where its folder does not say; {@link
- *     TopicId#ZERO} if nobody knows
- * @param cleaner compaction
+ * @param topicIds the topic id of a partition whose directory has none; {@link TopicId#ZERO} if
+ *     unknown
+ * @param cleaner the compaction settings
  * @param replicas present if the store belongs to a node of a cluster, whose Raft client owns the
  *     metadata log.
  * @param files bounds on descriptors and index pages.
@@ -62,9 +62,7 @@ public record StoreSettings(
         Optional.empty());
   }
 
-  /**
-   * With the reserve that the disk's size decides, and folders that say themselves whose they are.
-   */
+  /** Derives the reserve from the disk's size, and reads topic ids only from the directories. */
   public StoreSettings(
       Function<TopicPartition, LogSettings> logSettings,
       long flushCheckIntervalMs,
@@ -82,7 +80,7 @@ public record StoreSettings(
         CleanerSettings.DEFAULTS);
   }
 
-  /** The same with another tidelog.reserved.disk.bytes. */
+  /** Returns a copy with another tidelog.reserved.disk.bytes. */
   public StoreSettings withReservedBytes(long bytes) {
     return new StoreSettings(
         logSettings,
@@ -97,7 +95,7 @@ public record StoreSettings(
         replicas);
   }
 
-  /** The same with somebody who knows the topics. */
+  /** Returns a copy with this topic id lookup. */
   public StoreSettings withTopicIds(Function<TopicPartition, TopicId> ids) {
     return new StoreSettings(
         logSettings,
@@ -112,7 +110,7 @@ public record StoreSettings(
         replicas);
   }
 
-  /** The same with other settings of compaction. */
+  /** Returns a copy with other compaction settings. */
   public StoreSettings withCleaner(CleanerSettings other) {
     return new StoreSettings(
         logSettings,
@@ -127,7 +125,7 @@ public record StoreSettings(
         replicas);
   }
 
-  /** The same with other file limits. */
+  /** Returns a copy with other file limits. */
   @Internal
   public StoreSettings withFileLimits(FileLimits limits) {
     return new StoreSettings(
@@ -143,13 +141,13 @@ public record StoreSettings(
         replicas);
   }
 
-  /** The same for a node of a cluster. */
+  /** Returns a copy for a node of a cluster. */
   @Internal
   public StoreSettings inCluster() {
     return inCluster(ReplicaSettings.DEFAULTS);
   }
 
-  /** The same for a node of a cluster. */
+  /** Returns a copy for a node of a cluster. */
   @Internal
   public StoreSettings inCluster(ReplicaSettings settings) {
     return new StoreSettings(

@@ -6,13 +6,13 @@ import java.time.InstantSource;
 import java.util.random.RandomGenerator;
 
 /**
- * What a store takes from outside: tests pass simulated ones.
+ * A store's injected dependencies. Tests pass simulated ones.
  *
- * @param disk the door to files
- * @param clock wall clock, for append time, retention, expiry
+ * @param disk all file access
+ * @param clock the wall clock, for log append time, retention and expiration
  * @param random for segment.jitter.ms
- * @param scheduler background work
- * @param events told what happens that a person may want to know
+ * @param scheduler runs background work
+ * @param events receives the events that may interest an operator
  */
 public record Surroundings(
     Disk disk,

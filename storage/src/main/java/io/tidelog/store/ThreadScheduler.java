@@ -20,10 +20,10 @@ public final class ThreadScheduler implements Scheduler {
   }
 
   /**
-   * Starts the pool; threads come up as work does.
+   * Starts the pool. Threads are created on demand.
    *
-   * @param threads most threads
-   * @param failures told when a piece of work ends with an exception
+   * @param threads the maximum number of threads
+   * @param failures called when a task throws
    */
   public static ThreadScheduler start(int threads, BiConsumer<String, Throwable> failures) {
     AtomicInteger number = new AtomicInteger();

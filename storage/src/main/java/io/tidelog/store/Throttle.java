@@ -2,7 +2,7 @@ package io.tidelog.store;
 
 import java.time.InstantSource;
 
-/** Spreads work over time so that it stays within a rate. Any number of threads. */
+/** Delays work to keep it within a byte rate. Thread-safe. */
 final class Throttle {
   private static final double MS_PER_SECOND = 1000;
 
@@ -15,20 +15,20 @@ final class Throttle {
     this.bytesPerSecond = bytesPerSecond;
   }
 
-  /** Another rate, for what is done from now on; what was done before is paid for. */
+  /** Sets a new rate and discards the delay accumulated so far. */
   synchronized void limitTo(double bytesPerSecond) {
     this.bytesPerSecond = bytesPerSecond;
     paidUntilMs = 0;
   }
 
-  /** Takes note of work that was done; how long to wait before the next. */
+  /** Records completed work and returns how long to wait before doing more. */
   synchronized long delayMs(long bytes) {
     double nowMs = clock.millis();
     paidUntilMs = Math.max(paidUntilMs, nowMs) + bytes * MS_PER_SECOND / bytesPerSecond;
     return (long) (paidUntilMs - nowMs);
   }
 
-  /** How much to do at once, at most so much. */
+  /** Returns the size of the next step: one second's quota, but at most {@code mostBytes}. */
   long piece(long mostBytes) {
     return (long) Math.max(1, Math.min((double) mostBytes, bytesPerSecond));
   }

@@ -4,14 +4,14 @@ import io.tidelog.checkpoint.TopicPartition;
 import java.nio.file.Path;
 
 /**
- * A partition that cannot be compacted until something is repaired. It is tried again when the file
- * or the partition's settings change, and when it is asked for.
+ * A partition that cannot be compacted until it is repaired. Compaction is retried when the file or
+ * the partition's settings change, or on request.
  *
- * @param partition which
- * @param file what stands in the way lies in it
- * @param position byte at which it does, -1 if that is not known
- * @param reason the whole sentence
- * @param sinceMs when it was found
+ * @param partition the partition
+ * @param file the file that blocks compaction
+ * @param position the byte position of the problem, or -1 if unknown
+ * @param reason the full message
+ * @param sinceMs when the problem was found
  */
 public record Uncleanable(
     TopicPartition partition, Path file, long position, String reason, long sinceMs) {}

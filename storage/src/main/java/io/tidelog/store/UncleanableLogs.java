@@ -12,8 +12,8 @@ import java.util.Optional;
 import java.util.concurrent.ConcurrentHashMap;
 
 /**
- * The logs that cannot be compacted, and what stands in the way. One is tried again once that may
- * have changed: another size or time of the file, another folder, other settings.
+ * The logs that cannot be compacted, and why. A log is retried when the file's size or modification
+ * time, the log's directory or its settings change.
  */
 final class UncleanableLogs {
   private static final long UNKNOWN = -1;
@@ -21,10 +21,10 @@ final class UncleanableLogs {
   private final Surroundings around;
   private final Map<TopicPartition, Entry> entries = new ConcurrentHashMap<>();
 
-  /** What stands in the way, and what was there at that time. */
+  /** The problem, and the state of the log when it was found. */
   private record Entry(Uncleanable what, PartitionLog log, LogSettings settings, State file) {}
 
-  /** What a change of a file shows in. */
+  /** The attributes that show whether a file has changed. */
   private record State(long sizeBytes, long modifiedMs) {}
 
   UncleanableLogs(Surroundings around) {
@@ -58,7 +58,7 @@ final class UncleanableLogs {
     }
   }
 
-  /** What stands in a log's way, if nothing about that has changed. */
+  /** Returns the problem that blocks a log, unless the log or the file has changed since. */
   Optional<Uncleanable> find(PartitionLog log) {
     Entry entry = entries.get(log.topicPartition());
     if (entry == null) {
