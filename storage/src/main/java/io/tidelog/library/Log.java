@@ -83,7 +83,7 @@ public final class Log {
 
   /**
    * Appends records at consecutive offsets. A crash keeps all or none of them. When this returns,
-   * readers see them and they are as durable as {@link LogDirectory#open} was told.
+   * readers see them and they are as durable as was requested in {@link LogDirectory#open}.
    *
    * @return the offset of the first record
    * @throws IllegalArgumentException if there is no record, the records exceed {@link

@@ -9,16 +9,16 @@ import java.util.ArrayList;
 import java.util.List;
 
 /**
- * Finds the aborted transactions that reach into a range of offsets. Each is told of by the segment
- * that holds its marker, which may come long after the range; the search ends where an entry shows
- * that everything below the end of the range had been decided. The last long run of segments
- * without aborts is remembered and skipped, so a log without aborts is searched in constant time.
+ * Finds the aborted transactions that overlap a range of offsets. Each is indexed in the segment
+ * that holds its marker, which may be far beyond the range. The search ends at an entry which shows
+ * that all transactions below the range's end were decided. The last long run of segments without
+ * aborts is cached and skipped, so a log without aborts is searched in constant time.
  */
 final class AbortedSearch {
-  /** A search that may visit more segments than this is not quick. */
+  /** A search that visits more segments than this counts as blocking. */
   private static final int MAX_QUICK_SEGMENTS = 256;
 
-  /** Nor is one that scans an index for more offsets than this. */
+  /** A search that scans an index for more offsets than this counts as blocking. */
   private static final int MAX_QUICK_OFFSETS = 20_000;
 
   /** A shorter run of segments without aborts is not worth remembering. */
@@ -44,10 +44,10 @@ final class AbortedSearch {
   }
 
   /**
-   * Finds those with a marker at or after {@code from} and a first record before {@code upTo}.
+   * Finds the aborts with a marker at or after {@code from} and a first record before {@code upTo}.
    *
    * @param index the segment that holds {@code from}
-   * @return null if a segment went out of service meanwhile
+   * @return null if a segment was retired during the search
    */
   List<AbortedTransaction> between(LogView view, int index, long from, long upTo)
       throws IOException {

@@ -1,12 +1,12 @@
 package io.tidelog.log;
 
-/** Who appends, which decides the rules for a batch. */
+/** The source of an append, which determines how its batch is validated. */
 public enum AppendSource {
-  /** A producer on the wire: exactly one batch, all rules, no control records. */
+  /** A producer: exactly one batch, all rules apply, and no control records. */
   CLIENT,
   /**
-   * A coordinator of this broker: exactly one batch, control records allowed, no topic rules about
-   * time or size.
+   * A coordinator of this broker: exactly one batch, which may hold control records. The topic's
+   * time and size limits do not apply.
    */
   COORDINATOR
 }

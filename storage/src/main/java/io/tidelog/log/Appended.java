@@ -4,15 +4,14 @@ import io.tidelog.producer.WrittenBatch;
 import io.tidelog.record.RecordBatch;
 
 /**
- * Where an append landed.
+ * The result of an append.
  *
  * @param baseOffset offset of the first record
  * @param lastOffset offset of the last record
- * @param logAppendTimeMs the timestamp given to all records if the log stamps append time, else -1;
- *     of a duplicate its largest timestamp, as Kafka answers it
- * @param logStartOffset the log's start offset at that moment
- * @param duplicate whether the batch was already there (an idempotent producer's retry): nothing
- *     was written
+ * @param logAppendTimeMs the log append time, or -1 if the log uses create time. For a duplicate it
+ *     is the batch's largest timestamp, as in Kafka.
+ * @param logStartOffset the log start offset at the time of the append
+ * @param duplicate whether the batch is an idempotent producer's retry, so that nothing was written
  */
 public record Appended(
     long baseOffset,
@@ -21,7 +20,7 @@ public record Appended(
     long logStartOffset,
     boolean duplicate) {
 
-  /** The answer to a batch that was written just now. */
+  /** The result for a newly written batch. */
   static Appended now(RecordBatch batch, long logStartOffset) {
     long appendTimeMs =
         switch (batch.timestampType()) {
@@ -32,7 +31,7 @@ public record Appended(
         batch.baseOffset(), batch.lastOffset(), appendTimeMs, logStartOffset, false);
   }
 
-  /** The answer to a batch that was sent again: where it already is. */
+  /** The result for a duplicate batch: the offsets of the original. */
   static Appended again(WrittenBatch there, long logStartOffset) {
     return new Appended(
         there.baseOffset(), there.lastOffset(), there.timestampMs(), logStartOffset, true);

@@ -3,7 +3,7 @@ package io.tidelog.log;
 import io.tidelog.disk.Internal;
 import java.util.List;
 
-/** Takes the offers for one log. Each offer carries its leader epoch and gets its own outcome. */
+/** Appends offered batches to one log. Each offer has its own leader epoch and outcome. */
 @Internal
 public interface Appender {
   /** Appends in order, and may wait for the disk. */

@@ -11,11 +11,11 @@ import io.tidelog.record.Varint;
 import java.nio.ByteBuffer;
 
 /**
- * Reads the times of the records of a batch. A topic that trusts headers may hold batches whose
- * records cannot be read: then the header speaks for them. For one thread.
+ * Reads the timestamps of a batch's records. A topic that validates only headers may hold
+ * unreadable records; the batch header's values are used for those. Not thread-safe.
  */
 final class BatchTimes {
-  /** A header, and the most that length, attributes, time and offset of a record take. */
+  /** A batch header plus the maximum size of a record's length, attributes and two deltas. */
   private static final int HEAD_BYTES = RecordBatch.HEADER_BYTES + 5 + 1 + 10 + 5;
 
   private final RecordCursor records;
@@ -25,8 +25,8 @@ final class BatchTimes {
   }
 
   /**
-   * The first record at or after an offset whose timestamp is at or after a time; none if no record
-   * is so late. Of records that cannot be read it is the first one that the header allows.
+   * Finds the first record at or after both an offset and a timestamp, or returns {@code NONE}. If
+   * the records are unreadable, returns the first offset that the header allows.
    */
   OffsetAtTime first(RecordBatch batch, long timestampMs, long from) {
     try {
@@ -43,10 +43,10 @@ final class BatchTimes {
   }
 
   /**
-   * The same, as far as the first bytes of a batch tell, whose header is right; null if more of it
-   * must be read.
+   * Like {@link #first}, using only the first bytes of a batch with a valid header. Returns null if
+   * more of the batch must be read.
    *
-   * @param head the header at the start of a buffer, perhaps with some bytes that follow it
+   * @param head a buffer that starts with the header, possibly followed by more bytes
    */
   static OffsetAtTime firstByHead(RecordBatch head, long timestampMs, long from) {
     if (head.baseOffset() < from || head.recordCount() != head.lastOffsetDelta() + 1) {
@@ -74,7 +74,7 @@ final class BatchTimes {
     }
   }
 
-  /** The same as far as the header tells: its largest timestamp, at the first offset. */
+  /** Estimates the result from the header: the first allowed offset and the largest timestamp. */
   static OffsetAtTime ofHeader(RecordBatch batch, long from) {
     return new OffsetAtTime(
         Math.max(from, batch.baseOffset()), batch.maxTimestamp(), batch.leaderEpoch());

@@ -115,7 +115,7 @@ final class CachedData {
     int start = slice.position();
     int end = start + slice.sizeBytes();
     int index = view.floor(Math.max(slice.segment().baseOffset(), view.segment(0).baseOffset()));
-    // A segment that has left the log is still sent, but nobody reads on in it.
+    // A segment that has left the log is still sent, but needs no read-ahead.
     boolean isInLog = view.segment(index) == slice.segment() && view.publishedBytes(index) >= end;
     Extent extent = isInLog ? view.extent(index) : new Extent(end, LogPart.OPEN);
     List<Range> kept = new ArrayList<>();

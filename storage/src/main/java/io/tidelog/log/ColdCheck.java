@@ -5,9 +5,8 @@ import io.tidelog.segment.SoundWalk;
 import java.io.IOException;
 
 /**
- * Goes through the closed segments of a log, a piece at a time, so that damage in records that
- * nobody reads is found too: whoever opened the segment hears of it. Each batch is looked at once.
- * For one thread.
+ * Checks a log's sealed segments in steps, to find corruption in records that nobody reads. The
+ * segment reports it to its owner. Each batch is checked once. Not thread-safe.
  */
 public final class ColdCheck {
   private final PartitionLog log;
@@ -18,10 +17,10 @@ public final class ColdCheck {
   }
 
   /**
-   * Checks the next piece.
+   * Checks the next range of batches.
    *
-   * @param maxBytes about how many bytes, at most; one batch may have more
-   * @return how many it was, 0 if nothing is left for now
+   * @param maxBytes the approximate limit, which the last batch may exceed
+   * @return the number of bytes checked, or 0 if nothing is left for now
    */
   public int step(int maxBytes) throws IOException {
     LogView view = log.view();

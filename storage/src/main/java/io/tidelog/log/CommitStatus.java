@@ -2,7 +2,7 @@ package io.tidelog.log;
 
 import io.tidelog.disk.Internal;
 
-/** What became of records that a leader appended. */
+/** The commit status of records that a leader appended. */
 @Internal
 public enum CommitStatus {
   /** The high watermark passed them in the leader epoch that wrote them. */

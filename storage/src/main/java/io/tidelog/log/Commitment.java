@@ -6,7 +6,7 @@ package io.tidelog.log;
  */
 public interface Commitment {
 
-  /** Commits at once: an acknowledgement means the page cache. */
+  /** Commits immediately, so an acknowledgement means that the batch is in the page cache. */
   Commitment AT_ONCE =
       new Commitment() {
         @Override
@@ -23,14 +23,13 @@ public interface Commitment {
   /**
    * The high watermark to publish together with a new end offset.
    *
-   * @param highWatermark the one before
+   * @param highWatermark the current high watermark
    * @param end the new end offset
    */
   long highWatermarkAfter(long highWatermark, long end);
 
   /**
-   * Told after so many batches were appended, outside of the log's lock, so that it can commit
-   * later.
+   * Called outside the log's lock after batches were appended, so that a later commit can follow.
    */
   void written(PartitionLog log, int batches);
 }

@@ -1,19 +1,19 @@
 package io.tidelog.log;
 
 /**
- * When and how a log is compacted.
+ * A log's compaction settings.
  *
- * @param minDirtyRatio min.cleanable.dirty.ratio: the share of bytes not compacted yet above which
- *     it is time
- * @param minLagMs min.compaction.lag.ms: how long records stay as they are
- * @param maxLagMs max.compaction.lag.ms: after how long they do not stay so, whatever the ratio
- * @param deleteRetentionMs delete.retention.ms: how long tombstones, and markers of transactions
- *     without records, outlive the first compaction
+ * @param minDirtyRatio min.cleanable.dirty.ratio: the share of uncompacted bytes above which
+ *     compaction is due
+ * @param minLagMs min.compaction.lag.ms: how long records stay uncompacted at least
+ * @param maxLagMs max.compaction.lag.ms: when compaction is due regardless of the ratio
+ * @param deleteRetentionMs delete.retention.ms: how long tombstones, and the markers of
+ *     transactions without records, are kept after their first compaction
  */
 public record CompactionSettings(
     double minDirtyRatio, long minLagMs, long maxLagMs, long deleteRetentionMs) {
 
-  /** Refuses lags that contradict each other. */
+  /** Rejects a minimum lag above the maximum lag. */
   public CompactionSettings {
     if (minLagMs > maxLagMs) {
       throw new IllegalArgumentException(

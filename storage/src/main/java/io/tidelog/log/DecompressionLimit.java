@@ -20,7 +20,7 @@ public final class DecompressionLimit {
     this.rejection = rejection;
   }
 
-  /** Rejects the current batch if the limit leaves no room for this many bytes of it. */
+  /** Rejects the current batch if this many bytes of it exceed the limit. */
   void check(long batchBytes) {
     if (batchBytes > bytesLeft) {
       throw new InvalidBatchException(InvalidBatchException.Reason.TOO_LARGE, rejection.get());

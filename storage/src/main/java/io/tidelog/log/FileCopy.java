@@ -6,11 +6,11 @@ import java.io.IOException;
 import java.nio.ByteBuffer;
 import java.nio.file.Path;
 
-/** Copies a file as it is. */
+/** Copies a file unchanged. */
 final class FileCopy {
   private FileCopy() {}
 
-  /** The contents are durable when this returns, the name after a sync of the folder. */
+  /** On return the contents are durable. The name is durable after a sync of the directory. */
   static void copy(Disk disk, Path from, Path to, ByteBuffer buffer) throws IOException {
     try (DiskFile source = disk.openReadOnly(from);
         DiskFile target = create(disk, to)) {
@@ -24,7 +24,7 @@ final class FileCopy {
     }
   }
 
-  /** An empty file, in the place of what may be there. */
+  /** Creates an empty file, replacing any existing one. */
   static DiskFile create(Disk disk, Path file) throws IOException {
     if (disk.exists(file)) {
       disk.delete(file);

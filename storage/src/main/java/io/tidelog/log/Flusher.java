@@ -30,7 +30,7 @@ final class Flusher {
   /** The indexes of segments with a lower base offset are durable. */
   private long indexesSyncedTo;
 
-  /** What kept the last flush from writing all; null if nothing did. */
+  /** The disk-full error that left the last flush incomplete; null if it was complete. */
   private DiskFullException missing;
 
   /** The base offset of the last segment whose name is durable. */
@@ -67,7 +67,7 @@ final class Flusher {
     return base;
   }
 
-  /** Offset below which all is durable. */
+  /** The offset below which everything is durable. */
   long recoveryPoint() {
     return recoveryPoint;
   }
@@ -76,12 +76,12 @@ final class Flusher {
     return syncedEnd;
   }
 
-  /** Whether flush.messages or flush.ms ask for a flush. */
+  /** Whether flush.messages or flush.ms requires a flush. */
   boolean isDue(LogView view, LogSettings settings) {
     return isDueAt(view.end(), settings);
   }
 
-  /** Whether they would if the log had this end offset. */
+  /** Whether a flush would be due if the log had this end offset. */
   boolean isDueAt(long end, LogSettings settings) {
     long unflushed = end - recoveryPoint;
     return unflushed >= settings.flushMessages()

@@ -12,14 +12,14 @@ import java.util.concurrent.locks.Condition;
 import java.util.concurrent.locks.ReentrantLock;
 
 /**
- * Commits after a sync that is shared by all appends that came while the one before it ran. One run
- * at a time, on the given executor; each log that was written since is synced once and its high
- * watermark moved to the end that it had when its sync began.
+ * Group commit: all appends that arrive during one fsync share the next. One round runs at a time,
+ * on the given executor. It syncs each written log once, and advances its high watermark to the end
+ * offset that the log had when the sync began.
  *
- * <p>Producers that wait for each acknowledgement would fall into two groups that take turns, each
- * waiting for the other's sync and then its own. So a round begins when as many appends have come
- * as were unacknowledged after the sync before it; but it waits for them no longer than that sync
- * took, and at most a millisecond. A lone producer of that kind never waits.
+ * <p>Producers that wait for each acknowledgement would split into two alternating groups, each
+ * waiting for the other's sync and then its own. To avoid that, a round waits for as many appends
+ * as were unacknowledged after the previous sync. It waits no longer than that sync took, and at
+ * most a millisecond. A single such producer never waits.
  */
 public final class GroupSync implements Commitment {
   private static final long MOST_PATIENCE_NS = 1_000_000;
@@ -36,7 +36,7 @@ public final class GroupSync implements Commitment {
   private long patienceNs;
 
   /**
-   * @param clock tells how long a sync takes
+   * @param clock measures how long a sync takes
    */
   public GroupSync(Executor executor, InstantSource clock) {
     this.executor = executor;
@@ -89,7 +89,7 @@ public final class GroupSync implements Commitment {
     }
   }
 
-  /** Counts once in a round, before anybody has been acknowledged and could come again. */
+  /** Counts once per round, before any producer is acknowledged and could append again. */
   private void expectOthers(Duration sync) {
     lock.lock();
     try {

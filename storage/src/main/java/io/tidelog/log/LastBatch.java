@@ -3,14 +3,14 @@ package io.tidelog.log;
 import io.tidelog.record.RecordBatch;
 
 /**
- * What has to stay of a producer so that a log without its other batches still knows it.
+ * The batch that compaction must keep so that the log retains a producer's state.
  *
- * @param lastOffset of its last data batch in its epoch, -1 if there is none
- * @param epoch of its last batch or marker
+ * @param lastOffset the last offset of the producer's last data batch in its epoch, or -1
+ * @param epoch the epoch of the producer's last batch or marker
  */
 public record LastBatch(long lastOffset, short epoch) {
 
-  /** Whether this is the batch, or a marker that has to stand in for it. */
+  /** Whether this is that batch or, if there is none, a marker of that epoch. */
   public boolean is(RecordBatch batch) {
     return lastOffset >= 0
         ? batch.lastOffset() == lastOffset

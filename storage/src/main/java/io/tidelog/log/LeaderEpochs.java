@@ -8,10 +8,9 @@ import java.util.ArrayList;
 import java.util.List;
 
 /**
- * Which leader epoch began at which offset, oldest first, both rising. The batches say it too, so
- * the file {@code leader-epoch-checkpoint} has to be right only up to the recovery point: {@link
- * #save} comes before that moves, and recovery notes the rest again. Readers take the immutable
- * list.
+ * The start offset of each leader epoch, in ascending order. Batches also carry their epoch, so
+ * {@code leader-epoch-checkpoint} must be correct only up to the recovery point: {@link #save} runs
+ * before that advances, and recovery rebuilds the rest. Readers use an immutable list.
  */
 public final class LeaderEpochs {
   private LeaderEpochCheckpoint file;
@@ -30,26 +29,26 @@ public final class LeaderEpochs {
     this.saved = saved;
   }
 
-  /** Takes up what the file holds; it may be missing. */
+  /** Loads the entries of the file, which may be missing. */
   public static LeaderEpochs open(LeaderEpochCheckpoint file) throws IOException {
     return of(file, file.read());
   }
 
-  /** The same with entries that were just read from it. */
+  /** Like {@link #open}, with entries that were just read from the file. */
   @Internal
   public static LeaderEpochs of(LeaderEpochCheckpoint file, List<EpochEntry> read) {
     List<EpochEntry> entries = List.copyOf(read);
     return new LeaderEpochs(file, entries, entries);
   }
 
-  /** Knows none yet; the file will be replaced whatever it holds. */
+  /** Starts without entries. The next save replaces the file, whatever it holds. */
   public static LeaderEpochs lost(LeaderEpochCheckpoint file) {
     return new LeaderEpochs(file, List.of(), null);
   }
 
   /**
-   * Notes that a batch of this epoch was written at this offset; no effect unless the epoch is
-   * another one than the latest. What is known of later epochs or offsets is then forgotten.
+   * Records that a batch of this epoch was written at this offset. Has no effect if that continues
+   * the latest epoch. Otherwise it removes the entries with later epochs or offsets.
    */
   public void note(int epoch, long offset) {
     List<EpochEntry> now = entries;
@@ -63,7 +62,7 @@ public final class LeaderEpochs {
     entries = List.copyOf(kept);
   }
 
-  /** Where the earliest began; past all offsets if none is known. */
+  /** The start offset of the earliest epoch; {@code Long.MAX_VALUE} if there is none. */
   public long begin() {
     List<EpochEntry> now = entries;
     return now.isEmpty() ? Long.MAX_VALUE : now.get(0).startOffset();
@@ -75,7 +74,7 @@ public final class LeaderEpochs {
     return now.isEmpty() ? -1 : now.get(now.size() - 1).epoch();
   }
 
-  /** The epoch that was in force at an offset, or -1. */
+  /** The epoch of an offset, or -1. */
   public int at(long offset) {
     int found = -1;
     for (EpochEntry entry : entries) {
@@ -126,7 +125,7 @@ public final class LeaderEpochs {
     entries = List.copyOf(all);
   }
 
-  /** Forgets what began at or after an offset. */
+  /** Removes the epochs that start at or after an offset. */
   public void truncateTo(long end) {
     List<EpochEntry> kept = new ArrayList<>(entries);
     kept.removeIf(entry -> entry.startOffset() >= end);
@@ -134,14 +133,14 @@ public final class LeaderEpochs {
   }
 
   /**
-   * The same for a log with a start. Where all records were deleted the epoch that begins at the
-   * start stays: it bears witness of it.
+   * Like {@link #truncateTo(long)}, but keeps the epoch that begins at a log start offset above 0.
+   * If all records were deleted, that entry is the evidence of the log start offset.
    */
   public void truncateTo(long end, long start) {
     truncateTo(start > 0 ? Math.max(end, start + 1) : end);
   }
 
-  /** Forgets epochs that ended before an offset; the one in force there now begins there. */
+  /** Removes the epochs that end before an offset, and moves the first remaining one up to it. */
   public void advanceTo(long start) {
     entries = from(start);
   }
@@ -163,17 +162,17 @@ public final class LeaderEpochs {
     return List.copyOf(kept);
   }
 
-  /** Writes another file that says the same, durably. */
+  /** Durably writes the entries to another file. */
   void copyTo(LeaderEpochCheckpoint other) throws IOException {
     other.write(entries);
   }
 
-  /** From here on they are kept in another file, which was made by {@link #copyTo}. */
+  /** Switches to another file, which {@link #copyTo} has written. */
   synchronized void moveTo(LeaderEpochCheckpoint other) {
     file = other;
   }
 
-  /** Takes the earliest epoch for that of an offset before it too, where batches are lost. */
+  /** Extends the earliest epoch back to an offset, to cover batches that are lost. */
   public void reachBackTo(long start) {
     if (!entries.isEmpty() && entries.get(0).startOffset() > start) {
       List<EpochEntry> all = new ArrayList<>(entries);
@@ -182,17 +181,17 @@ public final class LeaderEpochs {
     }
   }
 
-  /** Whether the file says what is in memory. */
+  /** Whether the file matches the entries in memory. */
   synchronized boolean isSaved() {
     return entries.equals(saved);
   }
 
-  /** Makes the file say what is in memory, durably. */
+  /** Durably writes the entries to the file. */
   public synchronized void save() throws IOException {
     save(entries);
   }
 
-  /** The first step of a {@link #save} whose syncs the caller makes, between the steps. */
+  /** The first step of a staged {@link #save}. The caller syncs between the steps. */
   synchronized void writeTemporary() throws IOException {
     List<EpochEntry> now = entries;
     if (!now.equals(saved)) {
@@ -217,14 +216,14 @@ public final class LeaderEpochs {
     }
   }
 
-  /** Makes the file say what {@link #advanceTo} will, durably, before anybody sees it. */
+  /** Durably writes the entries that {@link #advanceTo} will leave, before any reader sees them. */
   synchronized void saveFrom(long start) throws IOException {
     save(from(start));
   }
 
   private void save(List<EpochEntry> now) throws IOException {
     if (!now.equals(saved)) {
-      saved = null; // whatever becomes of the write
+      saved = null; // The contents are unknown if the write fails.
       file.write(now);
       saved = now;
     }

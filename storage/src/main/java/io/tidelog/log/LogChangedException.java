@@ -2,7 +2,7 @@ package io.tidelog.log;
 
 import java.io.IOException;
 
-/** A log was cut or lost segments while it was being rewritten: what was prepared is of no use. */
+/** A log was truncated or lost segments during a rewrite, so the prepared output is invalid. */
 public final class LogChangedException extends IOException {
   private static final long serialVersionUID = 1L;
 

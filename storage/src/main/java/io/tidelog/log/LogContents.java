@@ -5,16 +5,16 @@ import io.tidelog.segment.Segment;
 import java.util.List;
 
 /**
- * What recovery found of a log, sound.
+ * The valid state of a log after recovery.
  *
- * @param segments by rising base offset, at least one
+ * @param segments by ascending base offset, at least one
  * @param start log start offset
  * @param end log end offset
- * @param recoveryPoint offset below which all is durable
+ * @param recoveryPoint offset below which everything is durable
  * @param epochs leader epochs up to the end
  * @param producers producer state at the end
- * @param highWatermark the end offset, except in a replica.
- * @param lost what a replica has to fetch again; null on a single node.
+ * @param highWatermark the end offset, except in a replica
+ * @param lost what a replica has to fetch again; null on a single node
  */
 public record LogContents(
     List<Segment> segments,

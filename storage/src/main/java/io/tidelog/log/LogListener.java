@@ -1,9 +1,9 @@
 package io.tidelog.log;
 
 /**
- * Told after the high watermark, last stable offset or start offset of a log has moved, or the log
- * was closed or has failed. Called on the thread that moved it (an appender or the group sync),
- * outside of the log's lock: must be quick and must not throw.
+ * Notified after a log's high watermark, last stable offset or start offset has changed, or the log
+ * was closed or has failed. Called outside the log's lock, on the thread that made the change (an
+ * appender or the group sync). It must be quick and must not throw.
  */
 @FunctionalInterface
 public interface LogListener {

@@ -240,16 +240,16 @@ public final class LogProducers {
   }
 
   /**
-   * After a crash: removes snapshots that were not durable yet and are torn, old ones too.
+   * After a crash, deletes the torn snapshots among those that were not yet durable, even old ones.
    *
-   * @param from all before this offset were durable
-   * @param repairs told of each
+   * @param from all snapshots below this offset were durable
+   * @param repairs notified of each deleted snapshot
    */
   public void removeTorn(long from, Consumer<String> repairs) throws IOException {
     tell(snapshots.deleteTorn(from), repairs);
   }
 
-  /** The batches from the one that holds an offset on, of segments that end before another. */
+  /** Replays the segments from the batch that contains {@code from} up to {@code end}. */
   private void replay(List<Segment> segments, long from, long end) throws IOException {
     long start = segments.isEmpty() ? end : segments.get(0).baseOffset();
     transactions = new TransactionReplay(states, from, start);
@@ -264,10 +264,10 @@ public final class LogProducers {
   }
 
   /**
-   * The producers as they were before an offset, to look at what comes after it again. Changes no
+   * Rebuilds the producer state before an offset, so that later batches can be replayed. Changes no
    * file.
    *
-   * @param earlier the segments that lie before the offset
+   * @param earlier the segments before the offset
    */
   public LogProducers before(long offset, List<Segment> earlier) throws IOException {
     LogProducers then = new LogProducers(partition, snapshots);
@@ -336,11 +336,11 @@ public final class LogProducers {
   }
 
   /**
-   * Whether a batch may be written; changes nothing.
+   * Checks whether a batch may be appended. Changes nothing.
    *
-   * @param guard of a batch that begins a transaction
-   * @return where it already is, if it was sent again
-   * @throws io.tidelog.producer.ProducerStateException if it may not
+   * @param guard required for a batch that begins a transaction
+   * @return the original batch if this one is a duplicate
+   * @throws io.tidelog.producer.ProducerStateException if the batch is rejected
    */
   Optional<WrittenBatch> check(
       RecordBatch batch, AppendSource source, TransactionGuard guard, String client) {
@@ -400,7 +400,9 @@ public final class LogProducers {
     return then.isEmpty() || knowsEnded(then.get());
   }
 
-  /** When the snapshot before an offset was written, at the latest; empty if there is none. */
+  /**
+   * The latest time when the snapshot at an offset can have been written; empty if it is absent.
+   */
   OptionalLong snapshotTakenMs(long offset) throws IOException {
     return snapshots.writtenMs(offset);
   }
@@ -410,7 +412,7 @@ public final class LogProducers {
     return producers.stream().anyMatch(producer -> producer.coordinatorEpoch() >= 0);
   }
 
-  /** Whether {@link #before} has all that came before an offset. */
+  /** Whether the full state before an offset is known: it is 0 or has a snapshot. */
   boolean knowsBefore(long offset) {
     return offset == 0 || snapshots.has(offset);
   }
@@ -432,7 +434,7 @@ public final class LogProducers {
     syncSnapshots();
   }
 
-  /** Makes the snapshots durable that were written since the last time. */
+  /** Syncs the snapshots written since the last call. */
   void syncSnapshots() throws IOException {
     for (long offset : snapshots.offsetsAfter(syncedTo)) {
       snapshots.sync(offset);
@@ -445,7 +447,7 @@ public final class LogProducers {
     syncedTo = offset;
   }
 
-  /** The snapshots lie in another folder now, all durable. */
+  /** Switches to the snapshots in another directory, which are all durable. */
   void moveTo(ProducerSnapshots others) {
     snapshots = others;
   }

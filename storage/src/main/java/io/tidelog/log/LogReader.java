@@ -24,12 +24,12 @@ final class LogReader {
   private final AtomicReferenceArray<Mark> marks = new AtomicReferenceArray<>(1 << MARK_BITS);
 
   /**
-   * Where a read ended, or began.
+   * A cached position where a read ended or began.
    *
-   * @param offset the offset that a reader asks for next, or again
-   * @param first the offset that the batch there has at least, or {@link LogPart#AS_FOUND}
-   * @param segment where it starts
-   * @param position at which byte
+   * @param offset the offset that a reader will request next, or again
+   * @param first the lowest base offset that the batch there may have, or {@link LogPart#AS_FOUND}
+   * @param segment the segment that holds the batch
+   * @param position the batch's byte position
    */
   private record Mark(long offset, long first, Segment segment, int position) {}
 
@@ -65,8 +65,8 @@ final class LogReader {
   }
 
   /**
-   * Whole batches within {@code maxBytes}, or the first one alone if it is larger; null if the
-   * segment went away meanwhile.
+   * Reads whole batches within {@code maxBytes}, or only the first if it is larger. Returns null if
+   * the segment was retired meanwhile.
    */
   LogSlice read(LogView view, Request request) throws IOException {
     if (request.offset < view.start() || request.offset > view.end()) {
@@ -113,7 +113,7 @@ final class LogReader {
           throw lost;
         }
         marks.compareAndSet(slot(request.offset), from, null);
-        return readFrom(view, index, request); // as behind a batch that stands twice
+        return readFrom(view, index, request); // as after a duplicated batch
       }
       List<AbortedTransaction> aborted = aborted(view, index, request, end.nextOffset());
       if (aborted == null) {
@@ -141,7 +141,7 @@ final class LogReader {
     }
   }
 
-  /** The aborted transactions in what is read; null if a segment went away meanwhile. */
+  /** The aborted transactions in the range read; null if a segment was retired meanwhile. */
   private List<AbortedTransaction> aborted(LogView view, int index, Request request, long end)
       throws IOException {
     return request.upTo == ReadUpTo.LAST_STABLE_OFFSET
@@ -160,7 +160,7 @@ final class LogReader {
               + view.end());
     }
     if (view.publishedBytes(index) == 0) {
-      view.segment(index).maxTimestamp(); // its indexes may tell that it was longer
+      view.segment(index).maxTimestamp(); // Its indexes may show that it lost data.
     }
     long base = view.segment(index + 1).baseOffset();
     return base >= request.bound(view)
@@ -172,7 +172,7 @@ final class LogReader {
   }
 
   /**
-   * Where the batch with an offset starts. Who reads on knows which offset it begins with at least.
+   * Locates the batch with an offset. A sequential read also knows its lowest valid base offset.
    */
   private Mark start(Segment segment, long offset, Extent extent) throws IOException {
     Mark mark = marked(segment, offset, extent);
@@ -198,13 +198,13 @@ final class LogReader {
     return found;
   }
 
-  /** Spreads offsets that are multiples of a batch's records too. */
+  /** Hashes the offset, so that multiples of a batch's record count spread over the slots. */
   private static int slot(long offset) {
     return (int) (offset * 0x9E3779B97F4A7C15L >>> Long.SIZE - MARK_BITS);
   }
 
   /**
-   * Where a read from a batch on ends, before the first damage at the latest; and remembers it.
+   * Finds and caches where a read ends, which is at the first corrupt range at the latest.
    *
    * @param buffer null, or where to read the batches if their headers are needed
    */
@@ -232,7 +232,7 @@ final class LogReader {
     return new SegmentBatches.Boundary(to, bound);
   }
 
-  /** Where in a segment a read ends that takes all that it may. */
+  /** The position in a segment where a read without a size limit ends. */
   private int endPosition(LogView view, int index, long bound) throws IOException {
     Extent extent = view.extent(index);
     if (bound >= extent.endOffset()) {

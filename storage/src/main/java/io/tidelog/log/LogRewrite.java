@@ -9,10 +9,10 @@ import java.util.List;
 import java.util.Map;
 
 /**
- * Puts new closed segments in the place of old ones, from the oldest on, while the log is appended
- * to and read. What the new ones say may rest on any old one of the range, so none of these may
- * have been cut or dropped meanwhile: then nothing is replaced any more. Readers keep what they
- * have pinned. For one thread at a time.
+ * Replaces a range of sealed segments with new ones, oldest first, while appends and reads
+ * continue. The new segments may depend on any old segment of the range, so once one of those is
+ * truncated or deleted, nothing more is replaced. Readers keep the segments that they have pinned.
+ * For one thread at a time.
  */
 public final class LogRewrite {
   private final PartitionLog log;
@@ -28,8 +28,8 @@ public final class LogRewrite {
   }
 
   /**
-   * Begins with the closed segments that lie below an offset, and makes them durable: a record must
-   * not be given up for a later one that a power cut may take.
+   * Starts a rewrite of the sealed segments below an offset. Flushes them first, because a record
+   * must not be dropped in favor of a later one that a power failure could lose.
    *
    * @param upTo base offset of a segment
    * @throws LogClosedException the log is closed or has failed
@@ -52,13 +52,13 @@ public final class LogRewrite {
             .toList());
   }
 
-  /** The segments of the range that are not replaced yet, by rising base offset. */
+  /** The segments of the range that are not replaced yet, by ascending base offset. */
   public List<Segment> left() {
     return List.copyOf(left);
   }
 
   /**
-   * Whether there is still a point in it.
+   * Checks that the log is still open.
    *
    * @throws LogClosedException the log is closed or has failed
    */
@@ -66,27 +66,27 @@ public final class LogRewrite {
     log.openView();
   }
 
-  /** What a new segment takes from the log. */
+  /** The log's settings for a new segment. */
   public Segment.Setting setting() {
     return around.segmentSetting(log.directory(), log.settings());
   }
 
-  /** The aborted transactions that have records from one offset up to another. */
+  /** The aborted transactions that overlap a range of offsets. */
   public List<AbortedTransaction> aborted(long from, long upTo) throws IOException {
     return log.abortedBetween(from, upTo);
   }
 
-  /** The last batches of the producers that the log remembers now, by producer id. */
+  /** The last batch of each known producer, by producer id. */
   public Map<Long, LastBatch> lastBatches() {
     return log.lastBatches();
   }
 
   /**
-   * Puts one segment in the place of the first ones that are left. Durable when it returns. If the
-   * disk fails half-way the log is closed, and the next opener ends what was begun.
+   * Durably replaces the first remaining segments with one new segment. If the disk fails halfway,
+   * the log is closed and recovery completes the swap.
    *
-   * @param count how many it replaces
-   * @throws LogChangedException if the log is no longer what it was: nothing is replaced
+   * @param count the number of segments to replace
+   * @throws LogChangedException if the log has changed; nothing is replaced
    * @throws IOException if nothing is replaced, or the log is closed
    */
   public void replaceFirst(int count, SegmentDraft draft) throws IOException {
@@ -94,7 +94,7 @@ public final class LogRewrite {
     left.subList(0, count).clear();
   }
 
-  /** Takes a draft away that is not to be used; what a closed log left, its next opener ends. */
+  /** Deletes an unused draft. If the log is closed, recovery handles the draft instead. */
   public void giveUp(SegmentDraft draft) throws IOException {
     if (!log.isClosed()) {
       draft.swap().undo();

@@ -16,21 +16,22 @@ import java.util.function.Function;
 
 /**
  * The settings of one log, under Kafka's topic-level names and with Kafka's defaults. Immutable.
- * {@link #NAMES} lists what the engine heeds; three names are its own: {@code tidelog.durability}
- * ({@code page-cache} or {@code fsync}), {@code tidelog.retention.clock} ({@code record} or {@code
- * append}) and {@code tidelog.batch.validation} ({@code full} or {@code header}).
+ * {@link #NAMES} lists the supported settings. Three are specific to Tidelog: {@code
+ * tidelog.durability} ({@code page-cache} or {@code fsync}), {@code tidelog.retention.clock}
+ * ({@code record} or {@code append}) and {@code tidelog.batch.validation} ({@code full} or {@code
+ * header}).
  */
 public final class LogSettings {
   /**
-   * No record may take more memory than this to unpack, whatever is set: a compressed bomb must not
-   * take the process with it.
+   * Limits the memory for decompressing one record, regardless of settings, so that a decompression
+   * bomb cannot crash the process.
    */
   static final UnpackLimits MOST_UNPACKED =
       new UnpackLimits(
           (int) Math.min(UnpackLimits.DEFAULT.memoryBytes(), Runtime.getRuntime().maxMemory() / 8),
           UnpackLimits.DEFAULT.batchBytes());
 
-  /** Every name that {@link #of} takes, with its default. */
+  /** Every name that {@link #of} accepts, with its default. */
   public static final Map<String, String> NAMES = defaults();
 
   public static final LogSettings DEFAULTS = of(Map.of());
@@ -115,9 +116,10 @@ public final class LogSettings {
   }
 
   /**
-   * Settings with these values, the rest at their defaults.
+   * Creates settings with these values and defaults for the rest.
    *
-   * @throws IllegalArgumentException naming an unknown name, or a value and what is allowed
+   * @throws IllegalArgumentException for an unknown name or an invalid value; the message says what
+   *     is allowed
    */
   public static LogSettings of(Map<String, String> values) {
     for (String name : new TreeSet<>(values.keySet())) {
@@ -129,14 +131,14 @@ public final class LogSettings {
   }
 
   /**
-   * The same settings, of a log that ends at its first damage after a crash: for records that mean
-   * nothing without those before them.
+   * Returns a copy for a log that recovery truncates at its first corrupt range after a crash. This
+   * suits records that are meaningless without their predecessors.
    */
   public LogSettings endingAtDamage() {
     return new LogSettings(values, true);
   }
 
-  /** Whether the log ends at its first damage after a crash. */
+  /** Whether recovery after a crash truncates the log at its first corrupt range. */
   public boolean endsAtDamage() {
     return endsAtDamage;
   }
@@ -176,25 +178,25 @@ public final class LogSettings {
     return java.util.Collections.unmodifiableMap(values);
   }
 
-  /** A segment is closed before it would grow beyond this many bytes. */
+  /** The log rolls before a segment would exceed this size. */
   public int segmentBytes() {
     return segmentBytes;
   }
 
   /**
-   * A segment is closed when a record comes that is this much younger than its first batch: one
-   * that is open is not compacted, so max.compaction.lag.ms counts too.
+   * The log rolls when a record is this much newer than the active segment's first batch. In a
+   * compacted log max.compaction.lag.ms caps it, because the active segment is never compacted.
    */
   public long segmentMs() {
     return compacts ? Math.min(segmentMs, compaction.maxLagMs()) : segmentMs;
   }
 
-  /** Up to this much is taken off {@link #segmentMs}, at random for each segment. */
+  /** The most that is subtracted from {@link #segmentMs}, at random for each segment. */
   public long segmentJitterMs() {
     return segmentJitterMs;
   }
 
-  /** Most bytes of an index file. */
+  /** The maximum size of an index file. */
   public int segmentIndexBytes() {
     return segmentIndexBytes;
   }
@@ -204,7 +206,7 @@ public final class LogSettings {
     return indexIntervalBytes;
   }
 
-  /** Most bytes of log kept, or -1. */
+  /** The maximum size of the log that retention keeps, or -1. */
   public long retentionBytes() {
     return retentionBytes;
   }
@@ -214,17 +216,17 @@ public final class LogSettings {
     return retentionMs;
   }
 
-  /** After this many records the log is made durable. */
+  /** The log is flushed after this many records. */
   public long flushMessages() {
     return flushMessages;
   }
 
-  /** After this much time the log is made durable. */
+  /** The log is flushed after this much time. */
   public long flushMs() {
     return flushMs;
   }
 
-  /** How long the files of a dropped segment stay under another name. */
+  /** How long the renamed files of a deleted segment stay on disk. */
   public long fileDeleteDelayMs() {
     return fileDeleteDelayMs;
   }
@@ -234,7 +236,7 @@ public final class LogSettings {
     return maxMessageBytes;
   }
 
-  /** How far a record's timestamp may lie in the future. */
+  /** How far a record's timestamp may be in the future. */
   public long timestampAfterMaxMs() {
     return timestampAfterMaxMs;
   }
@@ -249,7 +251,7 @@ public final class LogSettings {
     return compacts;
   }
 
-  /** How it is compacted. */
+  /** The compaction settings. */
   public CompactionSettings compaction() {
     return compaction;
   }
@@ -272,17 +274,17 @@ public final class LogSettings {
     return retentionClock;
   }
 
-  /** Producers that were last heard of at or before this time are forgotten. */
+  /** Producers last seen at or before the returned time are expired. */
   public long producerCutoffMs(long nowMs) {
     return nowMs - producerIdExpirationMs;
   }
 
-  /** What a batch from a client must keep to. */
+  /** The validation rules for a client's batch. */
   BatchRules clientRules() {
     return clientRules;
   }
 
-  /** What a batch from a coordinator must keep to. */
+  /** The validation rules for a coordinator's batch. */
   BatchRules coordinatorRules() {
     return coordinatorRules;
   }
@@ -295,7 +297,7 @@ public final class LogSettings {
         return value;
       }
     } catch (NumberFormatException notANumber) {
-      // Falls through to the sentence below.
+      // Falls through to the exception below.
     }
     throw new IllegalArgumentException(
         name + " is \"" + text + "\", expected a whole number from " + least + " to " + most);
@@ -309,7 +311,7 @@ public final class LogSettings {
         return value;
       }
     } catch (NumberFormatException notANumber) {
-      // Falls through to the sentence below.
+      // Falls through to the exception below.
     }
     throw new IllegalArgumentException(
         name + " is \"" + text + "\", expected a number from 0 to 1");

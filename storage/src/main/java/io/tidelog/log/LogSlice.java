@@ -12,8 +12,8 @@ import java.util.List;
 import java.util.Objects;
 
 /**
- * Whole batches that lie one after the other in one segment file. The segment stays readable, even
- * if the log drops it, until the slice is released. For one thread at a time.
+ * Consecutive whole batches in one segment file. The segment stays readable until the slice is
+ * released, even if the log deletes it. For one thread at a time.
  */
 public final class LogSlice {
   /** No batches; needs no release. */
@@ -35,16 +35,16 @@ public final class LogSlice {
     this.aborted = aborted;
   }
 
-  /** A slice of a segment on which the caller has taken a pin, which passes to the slice. */
+  /** Creates a slice that takes over the caller's pin on the segment. */
   static LogSlice pinned(
       Segment segment, int position, int sizeBytes, List<AbortedTransaction> aborted) {
     return new LogSlice(segment, position, sizeBytes, aborted);
   }
 
   /**
-   * The transactions that a reader of committed records must pass over in this slice, by rising
-   * offset of their markers: those that were aborted and reach from before the slice's end to its
-   * first offset or beyond. Empty unless the slice was read up to the last stable offset.
+   * The aborted transactions that a read_committed consumer must skip in this slice, by ascending
+   * marker offset. Each begins before the slice's end and ends at or after its first offset. Empty
+   * unless the slice was read up to the last stable offset.
    */
   public List<AbortedTransaction> aborted() {
     return aborted;
@@ -61,7 +61,7 @@ public final class LogSlice {
     return segment;
   }
 
-  /** Where it starts in its segment. */
+  /** The slice's start position in its segment. */
   int position() {
     return position;
   }
@@ -119,7 +119,7 @@ public final class LogSlice {
     }
   }
 
-  /** Lets the segment go. Calling it again has no effect. */
+  /** Unpins the segment. Calling it again has no effect. */
   public void release() {
     releasePrefetched();
     Segment held = segment;

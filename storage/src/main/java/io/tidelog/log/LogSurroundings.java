@@ -8,18 +8,18 @@ import java.time.InstantSource;
 import java.util.random.RandomGenerator;
 
 /**
- * What a log takes from outside.
+ * A log's injected dependencies.
  *
- * @param disk the door to files
- * @param clock wall clock
+ * @param disk all file access
+ * @param clock the wall clock
  * @param random for segment.jitter.ms
- * @param validations validators that logs take in turn
- * @param host the store that the log lives in
+ * @param validations the pool of validators that logs share
+ * @param host the store that owns the log
  */
 public record LogSurroundings(
     Disk disk, InstantSource clock, RandomGenerator random, Validations validations, LogHost host) {
 
-  /** What a segment in this folder takes from its log. */
+  /** The settings and dependencies of a segment in this directory. */
   public Segment.Setting segmentSetting(Path directory, LogSettings settings) {
     return new Segment.Setting(
         disk,

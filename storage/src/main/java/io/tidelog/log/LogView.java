@@ -9,9 +9,9 @@ import java.util.Arrays;
 import java.util.List;
 
 /**
- * A partition at one moment: its segments and its offsets. A reader takes one view and looks at
- * nothing else; a writer publishes the next view through one volatile field. The constructor is the
- * only place that orders the offsets:
+ * An immutable snapshot of a partition's segments and offsets. A reader works on a single view; a
+ * writer publishes the next view through one volatile field. Only the constructor checks the order
+ * of the offsets:
  *
  * <pre>
  *  start &lt;= stable &lt;= highWatermark &lt;= end
@@ -26,7 +26,7 @@ public final class LogView {
   private final int endPosition;
 
   /**
-   * @param segments by rising base offset, at least one; the last one is active
+   * @param segments by ascending base offset, at least one; the last one is active
    * @param offsets the offsets, which are checked here
    * @param endPosition bytes of the active segment that are published
    */
@@ -82,7 +82,7 @@ public final class LogView {
     return end;
   }
 
-  /** All four. */
+  /** All four offsets. */
   public Offsets offsets() {
     return new Offsets(start, stable, highWatermark, end);
   }
@@ -121,7 +121,7 @@ public final class LogView {
     return new LogView(next, start, stable, highWatermark, end, next.active().sizeBytes());
   }
 
-  /** Without what follows a position in a segment, which becomes the active one. */
+  /** The view truncated at a position in a segment, which becomes the active one. */
   LogView cutAt(int index, int position, long newEnd) {
     return new LogView(
         SegmentList.of(Arrays.copyOf(segments.copy(), index + 1)),
@@ -137,7 +137,7 @@ public final class LogView {
         segments, newStart, Math.max(stable, newStart), highWatermark, end, endPosition);
   }
 
-  /** The folder that the files lie in. */
+  /** The directory that holds the segment files. */
   Path directory() {
     return active().directory();
   }
@@ -227,7 +227,7 @@ public final class LogView {
     return index == segments.size() - 1 ? endPosition : segments.get(index).sizeBytes();
   }
 
-  /** What of a segment belongs to this view. */
+  /** The part of a segment that belongs to this view. */
   Extent extent(int index) {
     return new Extent(publishedBytes(index), endOf(index));
   }

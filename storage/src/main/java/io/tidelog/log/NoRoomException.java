@@ -4,8 +4,8 @@ import java.io.IOException;
 import java.nio.file.Path;
 
 /**
- * A client's append was refused before anything was written, because what is free on the file
- * system is kept for work that frees some. It may be sent again.
+ * A client's append was rejected because the remaining disk space is reserved for work that frees
+ * space. Nothing was written, and the append may be retried.
  */
 public final class NoRoomException extends IOException {
   private static final long serialVersionUID = 1L;
@@ -14,7 +14,7 @@ public final class NoRoomException extends IOException {
     super("Not enough free disk space in " + directory + ": " + reason);
   }
 
-  /** It is thrown for each request that comes meanwhile, always from the same place. */
+  /** Omits the stack trace, which is the same for every request while the disk is full. */
   @Override
   public Throwable fillInStackTrace() {
     return this;

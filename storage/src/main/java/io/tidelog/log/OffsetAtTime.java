@@ -1,7 +1,7 @@
 package io.tidelog.log;
 
 /**
- * An answer to a search by time.
+ * The result of a search by timestamp.
  *
  * @param offset the record's offset, or -1 if there is none
  * @param timestampMs the record's timestamp, or -1 if there is none

@@ -2,7 +2,10 @@ package io.tidelog.log;
 
 import java.io.IOException;
 
-/** A log that could not be opened: closed from the start, for a reason that every user is told. */
+/**
+ * Creates the placeholder for a log that could not be opened. It is closed from the start, and
+ * every caller gets the reason.
+ */
 public final class OutOfService {
   private final PartitionLog.Identity identity;
   private final LogSurroundings around;
@@ -16,9 +19,9 @@ public final class OutOfService {
   }
 
   /**
-   * The log.
+   * Returns the closed log. Changes nothing on disk.
    *
-   * @param contents what is known of it; nothing is changed on disk
+   * @param contents what is known about the log
    */
   public PartitionLog because(IOException why, LogContents contents) throws IOException {
     PartitionLog log = new PartitionLog(identity, around, settings, contents);

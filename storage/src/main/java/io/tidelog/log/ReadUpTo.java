@@ -6,6 +6,6 @@ public enum ReadUpTo {
   HIGH_WATERMARK,
   /** read_committed clients. */
   LAST_STABLE_OFFSET,
-  /** The engine's own readers and coordinators that load. */
+  /** The engine's own readers, and coordinators that load their state. */
   LOG_END
 }

@@ -17,20 +17,20 @@ import java.util.stream.Collectors;
 import java.util.stream.Stream;
 
 /**
- * Takes a log to another folder while it is appended to and read.
+ * Moves a log to another directory while appends and reads continue.
  *
- * <p>Closed segments are copied piece by piece; the active one is closed for it as long as it is
- * large. Then appends wait while the rest is copied, the folders get their names, and the log goes
- * on in the new one: the same log to all who hold it, with the same producers, epochs and
- * listeners. Readers keep what they have pinned.
+ * <p>Sealed segments are copied in steps, and the log rolls whenever its active segment is large.
+ * Then appends block while the rest is copied and the directories are renamed. The same log object
+ * continues in the new directory, with the same producers, epochs and listeners. Readers keep the
+ * segments that they have pinned.
  *
- * <p>For one thread at a time, but for what tells how far it is.
+ * <p>For one thread at a time, except for {@link #progress()}.
  */
 public final class Relocation implements Closeable {
   private static final int PIECE_BYTES = 4 << 20;
   private static final int BUFFER_BYTES = 256 << 10;
 
-  /** With so little left, appends may wait for it. */
+  /** When no more than this remains, appends may block while it is copied. */
   private static final int HELD_BYTES = 1 << 20;
 
   private static final Set<String> NOT_AS_THEY_ARE =
@@ -52,29 +52,29 @@ public final class Relocation implements Closeable {
   private final Path copy;
   private final ByteBuffer buffer = ByteBuffer.allocateDirect(BUFFER_BYTES);
 
-  /** How many bytes of these segments are copied; a cut may have changed one since. */
+  /** The bytes copied of each segment. A truncation may have changed a segment since. */
   private final Map<Segment, Integer> copied = new HashMap<>();
 
   private SegmentCopy current;
   private volatile Progress progress;
 
   /**
-   * How far it is.
+   * The progress of the copy.
    *
-   * @param copiedBytes of the segments' logs
+   * @param copiedBytes the bytes of {@code .log} files copied so far
    * @param copiedTo all records below this offset are copied
    */
   public record Progress(long copiedBytes, long copiedTo) {}
 
-  /** Gives the folders their names, when the copy is complete and durable. */
+  /** Renames the directories once the copy is complete and durable. */
   public interface Renaming {
-    /** What comes first and may fail, whereupon the log goes on as it is. */
+    /** Runs before the renames. If it fails, the log stays where it is. */
     void prepare() throws IOException;
 
     /**
-     * Puts the old folder aside and the copy in service, durably.
+     * Durably renames the old directory and puts the copy in service.
      *
-     * @return the copy's name
+     * @return the copy's new path
      */
     Path carryOut() throws IOException;
   }
@@ -88,9 +88,9 @@ public final class Relocation implements Closeable {
   }
 
   /**
-   * Begins a copy in a folder that is not there yet.
+   * Starts a copy in a directory that does not exist yet.
    *
-   * @param copy the folder, with a name that says that it is not in service
+   * @param copy the directory, whose name must mark it as not in service
    */
   public static Relocation begin(PartitionLog log, LogSurroundings around, Path copy)
       throws IOException {
@@ -101,7 +101,7 @@ public final class Relocation implements Closeable {
     return relocation;
   }
 
-  /** The topic's id, and what recovery has kept for a person. */
+  /** Copies the topic id and the files that recovery has saved for the operator. */
   private void copyOtherFiles() throws IOException {
     for (String name : disk.list(log.directory())) {
       Path file = log.directory().resolve(name);
@@ -111,17 +111,17 @@ public final class Relocation implements Closeable {
     }
   }
 
-  /** May be asked from any thread. */
+  /** Returns the progress. Any thread may call this. */
   public Progress progress() {
     return progress;
   }
 
   /**
-   * Copies the next piece, a few MiB at most, durably.
+   * Durably copies the next few MiB at most.
    *
-   * @return whether so little is left that it is time for {@link #finish}
+   * @return whether little enough remains to call {@link #finish}
    * @throws LogClosedException the log is closed or has failed
-   * @throws IOException if it cannot be copied; the log goes on as it is
+   * @throws IOException if the copy fails; the log stays where it is
    */
   public boolean copyPiece() throws IOException {
     log.openView();
@@ -187,12 +187,12 @@ public final class Relocation implements Closeable {
   }
 
   /**
-   * Copies the rest and goes on in the new folder, while appends wait.
+   * Copies the rest and switches to the new directory, while appends block.
    *
-   * @param renaming if it cannot be carried out, the log is closed until the next start finds out
-   *     where it lies
-   * @throws IOException if the rest cannot be copied: the log goes on as it is; or if the renaming
-   *     failed
+   * @param renaming if the renames fail, the log is closed until the next startup determines its
+   *     directory
+   * @throws IOException if the rest cannot be copied, in which case the log stays where it is, or
+   *     if the renames fail
    */
   public void finish(Renaming renaming) throws IOException {
     log.moveTo(
@@ -232,7 +232,7 @@ public final class Relocation implements Closeable {
     disk.syncDirectory(copy);
   }
 
-  /** What was copied and has been dropped or cut since. */
+  /** Deletes the copies of segments that have since been deleted or truncated. */
   private void removeOthers(LogView view) throws IOException {
     Set<Long> bases =
         Arrays.stream(view.segments(), 0, view.segmentCount() - 1)
@@ -256,7 +256,7 @@ public final class Relocation implements Closeable {
     }
   }
 
-  /** Lets go of what is open. What was copied and is not in service stays where it is. */
+  /** Closes the open files. Does not delete an unfinished copy. */
   @Override
   public void close() throws IOException {
     closeCurrent();

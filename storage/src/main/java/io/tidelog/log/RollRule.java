@@ -6,7 +6,7 @@ import java.io.IOException;
 import java.time.InstantSource;
 import java.util.random.RandomGenerator;
 
-/** When the active segment is closed and a new one begun. Guarded by the log's lock. */
+/** Decides when a log rolls to a new segment. Guarded by the log's lock. */
 final class RollRule {
   private static final long MARGIN_MS = 60_000;
 
@@ -21,13 +21,13 @@ final class RollRule {
     this.random = random;
   }
 
-  /** Chooses what is taken off segment.ms for the segment that has become active. */
+  /** Draws the jitter that is subtracted from segment.ms for the new active segment. */
   void drawJitter(LogSettings settings) {
     long most = Math.min(settings.segmentJitterMs(), settings.segmentMs());
     jitterMs = most == 0 ? 0 : random.nextLong(most);
   }
 
-  /** Whether a batch must go to a new segment; it is not numbered yet. */
+  /** Whether a batch, which has no offsets yet, must go to a new segment. */
   boolean isDue(LogView view, RecordBatch batch, LogSettings settings) throws IOException {
     Segment active = view.active();
     return !active.canHold(view.end() + batch.lastOffsetDelta())

@@ -11,8 +11,8 @@ import java.nio.file.Path;
 import java.util.List;
 
 /**
- * Copies the files of one closed segment to another folder, durably, the log piece by piece. Holds
- * a pin meanwhile, so that the segment may be dropped.
+ * Durably copies one sealed segment's files to another directory, the {@code .log} in steps. It
+ * holds a pin, so the log may delete the segment meanwhile.
  */
 final class SegmentCopy implements Closeable {
   private static final List<String> SIDE_FILES =
@@ -35,7 +35,7 @@ final class SegmentCopy implements Closeable {
     this.copy = copy;
   }
 
-  /** Begins to copy a segment that is pinned already; the copy gives up the pin when closed. */
+  /** Starts to copy a segment that is already pinned. Closing the copy releases the pin. */
   static SegmentCopy begin(Disk disk, Segment segment, Path folder) throws IOException {
     try {
       Path log = SegmentFiles.path(folder, segment.baseOffset(), SegmentFiles.LOG);
@@ -50,16 +50,16 @@ final class SegmentCopy implements Closeable {
     return segment;
   }
 
-  /** Bytes of the log that are copied. */
+  /** The bytes of the {@code .log} copied so far. */
   int copiedBytes() {
     return position;
   }
 
   /**
-   * Copies the next piece of the log; after the last one the other files too.
+   * Copies the next part of the {@code .log}, and after the last part the other files.
    *
-   * @param maxBytes of the log, at most
-   * @return whether all of the segment is copied
+   * @param maxBytes the most bytes of the {@code .log} to copy
+   * @return whether the whole segment is copied
    */
   boolean next(ByteBuffer buffer, int maxBytes) throws IOException {
     int stop = (int) Math.min(segment.sizeBytes(), (long) position + maxBytes);

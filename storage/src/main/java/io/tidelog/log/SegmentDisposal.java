@@ -12,8 +12,8 @@ import java.util.function.BiConsumer;
 import java.util.function.Consumer;
 
 /**
- * Removes the files of segments that no view shows any more: first they get another name, after
- * file.delete.delay.ms they go.
+ * Deletes the files of segments that are no longer in any view. It renames them first, and removes
+ * them after file.delete.delay.ms.
  */
 final class SegmentDisposal {
   private final Disk disk;
@@ -29,19 +29,19 @@ final class SegmentDisposal {
     this.failures = failures;
   }
 
-  /** Which segment goes first. But for any order, each goes durably before the next. */
+  /** The order of the renames. Except with {@code ANY}, each is durable before the next. */
   enum Order {
-    /** Nothing depends on it. */
+    /** The order does not matter. */
     ANY,
-    /** What a crash leaves is a log without its beginning, never one with a hole. */
+    /** A crash may leave the log without its oldest segments, but never with a gap. */
     OLDEST_FIRST,
-    /** What a crash leaves is a log without its end, never one with a hole. */
+    /** A crash may leave the log without its newest segments, but never with a gap. */
     NEWEST_FIRST
   }
 
   /**
-   * Renames the files, lets go of the segments, and removes the files later. Readers that hold a
-   * pin are not disturbed.
+   * Renames the files, unpins the segments, and deletes the files later. Readers that hold a pin
+   * are unaffected.
    */
   void setAside(List<Segment> dropped, Order order, long delayMs) throws IOException {
     List<Segment> inOrder = new ArrayList<>(dropped);

@@ -3,8 +3,8 @@ package io.tidelog.log;
 import java.io.IOException;
 
 /**
- * A sync of a log failed. The system may have dropped what it could not write, and a later sync may
- * succeed all the same, so nobody knows what is on disk.
+ * An fsync of a log failed, so the state on disk is unknown. The kernel may have dropped the
+ * unwritten pages, and a later fsync may still succeed.
  */
 final class SyncFailedException extends IOException {
   private static final long serialVersionUID = 1L;

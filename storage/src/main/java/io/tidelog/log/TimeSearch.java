@@ -9,8 +9,8 @@ import java.io.IOException;
 import java.util.function.IntPredicate;
 
 /**
- * Finds records by time in a view, without a lock. An answer is null if a segment went away
- * meanwhile: then the question is for the next view. For one thread.
+ * Finds records by timestamp in a view, without a lock. A result is null if a segment was retired
+ * meanwhile; the caller then retries on the next view. Not thread-safe.
  */
 final class TimeSearch {
   private final LogView view;
@@ -23,13 +23,13 @@ final class TimeSearch {
     this.window = window;
   }
 
-  /** What is to be found. */
+  /** The search to run. */
   @FunctionalInterface
   interface Wanted {
     OffsetAtTime by(TimeSearch search) throws IOException;
   }
 
-  /** The answer to a search with borrowed tools. */
+  /** Runs a search with borrowed codecs and buffers. */
   static OffsetAtTime in(LogView view, Validations validations, Wanted wanted) throws IOException {
     try (Validation tools = validations.borrow();
         WalkWindow window = WalkWindow.borrow()) {
@@ -37,19 +37,19 @@ final class TimeSearch {
     }
   }
 
-  /** A question to a segment that stays open meanwhile. */
+  /** A query on a segment, which stays pinned while it runs. */
   @FunctionalInterface
   private interface Question<T> {
     T to(Segment segment) throws IOException;
   }
 
-  /** What is the answer in a batch that claims to have a time? */
+  /** Searches a batch whose header says that it has the timestamp. */
   @FunctionalInterface
   private interface Claim {
     OffsetAtTime in(SoundWalk walk) throws IOException;
   }
 
-  /** The answer, or null if the segment is out of service. */
+  /** Runs a query; returns null if the segment is retired. */
   private static <T> T ask(Segment segment, Question<T> question) throws IOException {
     if (!segment.pin()) {
       return null;
@@ -108,12 +108,12 @@ final class TimeSearch {
   OffsetAtTime latest() throws IOException {
     IntPredicate holdsStart = index -> view.segment(index).baseOffset() < view.start();
     OffsetAtTime found = latest(holdsStart);
-    // The active segment may know of a later time already, from a batch that the view lacks.
+    // The active segment's largest timestamp may come from a batch that is not in the view.
     found =
         OffsetAtTime.NONE.equals(found)
             ? latest(holdsStart.or(index -> index == view.segmentCount() - 1))
             : found;
-    // And any segment of one that was lost with damage, or whose record compaction took out.
+    // Any segment's may come from a record that is corrupt or that compaction removed.
     return OffsetAtTime.NONE.equals(found) ? latest(index -> true) : found;
   }
 
@@ -138,7 +138,7 @@ final class TimeSearch {
       return OffsetAtTime.NONE;
     }
     OffsetAtTime found = atOrAfter(largest, ReadUpTo.LOG_END);
-    // What remains is a header that was believed, though none of its records is so late.
+    // Otherwise an unvalidated header has a later timestamp than all of its records.
     return OffsetAtTime.NONE.equals(found) && isAllRead
         ? first(largest, walk -> ofHeader(walk.batch()))
         : found;
@@ -148,12 +148,12 @@ final class TimeSearch {
     return batch.recordCount() == 0 ? OffsetAtTime.NONE : BatchTimes.ofHeader(batch, view.start());
   }
 
-  /** The start offset may lie within a segment, and within a batch. */
+  /** The start offset may be inside a segment, and inside a batch. */
   private long largestFrom(long start, SoundWalk walk) throws IOException {
     long largest = RecordBatch.NO_TIMESTAMP;
     while (walk.next()) {
       if (walk.batch().recordCount() == 0) {
-        continue; // compaction left it for its producer, and it still has the time of its records
+        continue; // Compaction kept it for its producer, with its old timestamp.
       }
       largest =
           Math.max(

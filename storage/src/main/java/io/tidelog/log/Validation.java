@@ -11,8 +11,8 @@ import java.nio.ByteBuffer;
 import java.util.function.Consumer;
 
 /**
- * A borrowed validator, and a reader of times on the same codecs. The batch that it answers may lie
- * in its buffer, so it goes back only after the batch was written.
+ * A borrowed validator, with a timestamp reader that shares its codecs. A validated batch may be in
+ * the validator's buffer, so close this only after the batch is written.
  */
 final class Validation implements AutoCloseable {
   private static final int MAX_KEPT_BYTES = 4 << 20;
@@ -76,14 +76,14 @@ final class Validation implements AutoCloseable {
     return !isRecompressed && budget.takeBatch(header, produced.remaining());
   }
 
-  /** The batch of a marker, with the time that a topic's records have. */
+  /** Builds a marker's batch, with the topic's timestamp type. */
   RecordBatch batchOf(EndTransactionMarker marker, LogSettings settings, long nowMs) {
     RecordBatch batch = marker.batch(nowMs, codecs);
     batch.stampTimestamps(settings.clientRules().timestamps().type(), nowMs);
     return batch;
   }
 
-  /** Reads the times of batches. */
+  /** Reads the timestamps of batches. */
   BatchTimes times() {
     return times;
   }

@@ -6,8 +6,8 @@ import java.util.concurrent.ConcurrentLinkedDeque;
 import java.util.function.Supplier;
 
 /**
- * Batch validators to borrow. One keeps buffers and native codec states, so there are only as many
- * as appends ever ran at the same time, however many logs there are.
+ * A pool of batch validators. Each holds buffers and native codec state, so the pool grows only to
+ * the peak number of concurrent appends, regardless of the number of logs.
  */
 public final class Validations implements AutoCloseable {
   private final Supplier<Codecs> codecs;
@@ -20,7 +20,7 @@ public final class Validations implements AutoCloseable {
     this.codecs = codecs;
   }
 
-  /** A validator for one append; closing it gives it back. */
+  /** Borrows a validator for one append. Closing it returns it to the pool. */
   Validation borrow() {
     Validation validation = idle.pollLast();
     return validation != null ? validation : new Validation(this::giveBack, codecs.get());

@@ -465,7 +465,7 @@ final class DataDirectory implements Closeable {
   }
 
   private Set<PartitionLog> withExpected() {
-    Set<PartitionLog> all = new LinkedHashSet<>(expected); // Read first, or an arrival is missed.
+    Set<PartitionLog> all = new LinkedHashSet<>(expected); // Read first, or a move is missed.
     all.addAll(logs());
     return all;
   }
