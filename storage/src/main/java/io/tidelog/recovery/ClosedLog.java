@@ -15,22 +15,21 @@ import java.util.ArrayList;
 import java.util.List;
 
 /**
- * A log that is not written to any more, read as it lies in a partition directory, whatever its
- * ending.
+ * The scan of a sealed segment's {@code .log} file, which may have a suffix such as {@code .swap}.
  *
- * @param file the log
- * @param baseOffset in its name
- * @param sizeBytes its length
- * @param end the offset after its last valid batch, its base offset if it has none
- * @param damage what in it is no valid batch, and what is missing behind its end
+ * @param file the file
+ * @param baseOffset the offset in its name
+ * @param sizeBytes its size
+ * @param end the offset after its last valid batch, or its base offset if it has none
+ * @param damage its corrupt ranges, and any data that is missing at its end
  */
 public record ClosedLog(
     Path file, long baseOffset, int sizeBytes, long end, List<DamagedStretch> damage) {
 
   /**
-   * Reads one, with the CRC of every batch.
+   * Reads a segment and checks the CRC of every batch.
    *
-   * @param ending of its files, as {@link SegmentFiles#SWAP}; or nothing
+   * @param ending the suffix of its files, such as {@link SegmentFiles#SWAP}, or the empty string
    */
   public static ClosedLog read(Disk disk, Path directory, long baseOffset, String ending)
       throws IOException {
@@ -58,8 +57,8 @@ public record ClosedLog(
   }
 
   /**
-   * The offset after the last one that its indexes name. They were complete when it was closed, so
-   * without a time index nobody knows where it ended.
+   * The offset after the last one that the indexes list. They were complete when the segment was
+   * sealed. Without a time index, its end is unknown.
    */
   private static long namedEnd(Disk disk, Path directory, long baseOffset, String ending)
       throws IOException {
@@ -96,12 +95,12 @@ public record ClosedLog(
     return end;
   }
 
-  /** Whether nothing is missing in it, as far as it can be told. */
+  /** Whether the segment has no known corrupt or missing data. */
   public boolean isWhole() {
     return damage.isEmpty();
   }
 
-  /** Whether a valid batch has an offset. */
+  /** Whether a valid batch contains this offset. */
   boolean holds(Disk disk, long offset) throws IOException {
     try (DiskFile log = disk.openReadOnly(file)) {
       SoundWalk walk = PartitionDirectory.walk(log, baseOffset, SoundWalk.Trust.NONE);
@@ -113,7 +112,9 @@ public record ClosedLog(
     }
   }
 
-  /** Where the first valid batch at or after an offset starts; its length if there is none. */
+  /**
+   * The position of the first valid batch at or after an offset; the file size if there is none.
+   */
   int positionOf(Disk disk, long offset) throws IOException {
     try (DiskFile log = disk.openReadOnly(file)) {
       SoundWalk walk = PartitionDirectory.walk(log, baseOffset, SoundWalk.Trust.NONE);

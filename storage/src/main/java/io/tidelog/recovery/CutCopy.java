@@ -13,9 +13,8 @@ import java.util.ArrayList;
 import java.util.List;
 
 /**
- * Keeps a copy of what recovery cuts: {@code <base offset>.log.<position>.cut} in the partition's
- * folder. A torn last batch, as a crash leaves it, needs none, so an ordinary recovery leaves no
- * such file.
+ * Saves a copy of what recovery truncates, as {@code <base offset>.log.<position>.cut} in the
+ * partition directory. A torn last batch needs no copy, so ordinary crash recovery leaves none.
  */
 final class CutCopy {
   private static final String SUFFIX = ".cut";
@@ -44,7 +43,7 @@ final class CutCopy {
     return isTornAppend(segment, from) ? List.of() : ofRest(segment, from);
   }
 
-  /** Copies what follows a position of a log, whatever the ending of its name. */
+  /** Copies the bytes of a segment file from a position on, whatever its suffix. */
   Path of(Path file, int from) throws IOException {
     try (DiskFile log = disk.openReadOnly(file)) {
       return copy(log, from);
@@ -52,8 +51,8 @@ final class CutCopy {
   }
 
   /**
-   * Whether what follows a position is what a crash leaves of the last append: the beginning of a
-   * batch, and no whole one whose length alone is wrong; or zeros.
+   * Whether the bytes from a position on look like a torn last append: zeros, or the beginning of a
+   * batch. A complete batch with only a wrong length does not count.
    */
   private boolean isTornAppend(Segment segment, int from) throws IOException {
     try (DiskFile log = disk.openReadOnly(segment.path(SegmentFiles.LOG))) {
@@ -74,7 +73,7 @@ final class CutCopy {
     return true;
   }
 
-  /** Copies the logs of segments that are not empty. */
+  /** Copies the {@code .log} files of the segments that hold a valid batch. */
   List<Path> ofSegments(List<Segment> segments) throws IOException {
     List<Path> copies = new ArrayList<>();
     for (Segment segment : segments) {
@@ -85,7 +84,7 @@ final class CutCopy {
     return copies;
   }
 
-  /** Gives the logs of segments that are not empty the name of such a copy. */
+  /** Renames the {@code .log} files that hold a valid batch to {@code .cut} files. */
   List<Path> insteadOf(List<Segment> segments) throws IOException {
     List<Path> kept = new ArrayList<>();
     for (Segment segment : segments) {
@@ -96,7 +95,7 @@ final class CutCopy {
     return kept;
   }
 
-  /** Gives a log the name of such a copy. */
+  /** Renames a segment file to a {@code .cut} file. */
   Path insteadOf(Path log) throws IOException {
     Path to = freePath(log, 0);
     disk.rename(log, to);
@@ -113,7 +112,7 @@ final class CutCopy {
     Path path = log.resolveSibling(log.getFileName() + "." + from + SUFFIX);
     for (int other = 2;
         disk.exists(path);
-        other++) { // an earlier cut there may have kept other bytes
+        other++) { // An earlier copy may hold other bytes.
       path = log.resolveSibling(log.getFileName() + "." + from + "-" + other + SUFFIX);
     }
     return path;

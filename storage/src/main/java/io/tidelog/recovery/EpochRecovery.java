@@ -12,10 +12,7 @@ import java.nio.file.Path;
 import java.util.List;
 import java.util.function.Consumer;
 
-/**
- * Leader epochs whose file is missing or cannot be read are found again in the headers of the
- * batches.
- */
+/** Rebuilds the leader epochs from the batch headers if their file is missing or unreadable. */
 final class EpochRecovery {
   private final LeaderEpochs epochs;
   private final State state;
@@ -23,7 +20,7 @@ final class EpochRecovery {
   private final Path path;
   private final Consumer<String> repairs;
 
-  /** What became of the file. */
+  /** The result of reading the file. */
   private enum State {
     READ,
     MISSING,
@@ -38,7 +35,7 @@ final class EpochRecovery {
     this.repairs = repairs;
   }
 
-  /** Reads the file, and says so if that is damaged. */
+  /** Reads the file, and reports it if it is corrupt. */
   static EpochRecovery open(PartitionDirectory directory, Consumer<String> repairs)
       throws IOException {
     LeaderEpochCheckpoint file = new LeaderEpochCheckpoint(directory.disk(), directory.folder());
@@ -63,9 +60,9 @@ final class EpochRecovery {
   }
 
   /**
-   * Finds them if they were lost, in all batches that are sound. A file that is missing is no loss
-   * where nothing was durable, or no batch has an epoch. They begin where the log does, whether the
-   * first batch is sound or not: a start that contradicts them would be taken for damage.
+   * Rebuilds lost epochs from all valid batches. A missing file is no loss if nothing was durable
+   * or no batch has an epoch. The first epoch begins at the log start offset even if the first
+   * batch is corrupt, because a mismatch between the two would count as corruption.
    */
   void complete(List<Segment> segments, OffsetRange log) throws IOException {
     if (state == State.MISSING && log.end() == 0) {
@@ -73,7 +70,7 @@ final class EpochRecovery {
     }
     if (state == State.READ && !lacksFirst(segments.get(0), log)) {
       if (knownFrom <= log.start()) {
-        epochs.reachBackTo(log.start()); // a batch whose epoch is damaged hides those before it
+        epochs.reachBackTo(log.start()); // A corrupt batch epoch hides the earlier ones.
       }
       return;
     }

@@ -1,44 +1,44 @@
 package io.tidelog.recovery;
 
 /**
- * Where a log begins, and how sure that is.
+ * A resolved log start offset, and how certain it is.
  *
- * @param ruling what came out
+ * @param ruling how the sources compared
  * @param start the first offset that readers may see
- * @param deletedBelow what lies below this offset was deleted for sure; below the start it may be
- *     that one damaged number alone says so
- * @param saved what the data directory's checkpoint says, 0 if it says nothing of this log, {@link
- *     KnownState#UNKNOWN} if it is lost
- * @param epochs where the leader epochs begin, {@link KnownState#UNKNOWN} if there are none
- * @param firstLog the base offset in the name of the first log
+ * @param deletedBelow records below this offset were certainly deleted. Between it and {@code
+ *     start}, the only evidence is one checkpoint value, which may be corrupt.
+ * @param saved the offset in the data directory's checkpoint; 0 if this log has no entry, {@link
+ *     KnownState#UNKNOWN} if the checkpoint is lost
+ * @param epochs the start of the first leader epoch; {@link KnownState#UNKNOWN} if there is none
+ * @param firstLog the base offset in the name of the first segment
  */
 public record HeardStart(
     Ruling ruling, long start, long deletedBelow, long saved, long epochs, long firstLog) {
 
-  /** What came out of comparing what tells where a log begins. */
+  /** The result of comparing the sources of the log start offset. */
   public enum Ruling {
-    /** Nothing contradicts it. */
+    /** No source contradicts the offset. */
     AGREED,
-    /** One of two numbers is lost, or the log has not reached it: the other one is right. */
+    /** One of the two values is lost or was never reached by the log, so the other one is used. */
     DECIDED,
-    /** Two numbers differ, and the log has reached both. */
+    /** The two values differ, and the log has reached both. */
     CONTRADICTED,
-    /** Nothing that can be right tells it but the first log, though records may be deleted. */
+    /** Only the first segment's name is usable, so deleted records may become visible. */
     UNKNOWN
   }
 
-  /** The first offset that should be there; before the first log if that was not the first one. */
+  /** The first offset that should exist. It is below the first segment if earlier ones are lost. */
   public long missingFrom() {
     boolean isTold = saved > 0 || epochs >= 0;
     return isTold ? Math.min(Math.max(saved, epochs), firstLog) : firstLog;
   }
 
-  /** Whether nobody can tell if records from the start on were deleted. */
+  /** Whether records at or above the start offset may have been deleted on request. */
   public boolean mayShowDeleted() {
     return ruling == Ruling.UNKNOWN || (ruling == Ruling.CONTRADICTED && deletedBelow == start);
   }
 
-  /** Whether logs before the first one are gone. */
+  /** Whether segments before the first one are missing. */
   public boolean lacksLogs() {
     return missingFrom() < firstLog;
   }

@@ -15,12 +15,14 @@ import java.util.TreeSet;
 import java.util.stream.Stream;
 
 /**
- * Ends what a stop has interrupted in a partition directory: a swap of segments ({@link
- * SegmentSwap}), ours or Kafka's. Old logs count as long as they are there, and the new one for the
- * offsets that none of them holds. Only where something is missing in one of them does the other
- * count: a new log that is not whole gives way to what was set aside for it, old ones that are not
- * to a new one that is. What does not count leaves a copy, unless whole logs hold it. Each step can
- * be interrupted again.
+ * Completes or rolls back the segment swaps ({@link SegmentSwap}) that a shutdown of Tidelog or
+ * Kafka interrupted in a partition directory.
+ *
+ * <p>Old segments that still exist are kept, and the new segment supplies the offsets that none of
+ * them holds. There are two exceptions. If the new segment is incomplete, the old ones that were
+ * renamed for deletion are restored. If old segments are incomplete, a complete new one replaces
+ * them. Discarded data is saved as a {@code .cut} file, unless complete segments hold it. Every
+ * step may itself be interrupted.
  */
 public final class InterruptedSwaps {
   private final Segment.Setting setting;
@@ -36,9 +38,9 @@ public final class InterruptedSwaps {
   }
 
   /**
-   * Ends all that there are in a partition directory, before anybody else looks at its logs.
+   * Resolves all interrupted swaps. Must run before anything else reads the segments.
    *
-   * @return what lies there afterwards
+   * @return the directory's files afterwards
    */
   public static Listing settle(Segment.Setting setting) throws IOException {
     Listing found = Listing.of(setting.disk(), setting.directory());
@@ -58,7 +60,7 @@ public final class InterruptedSwaps {
     for (long base : begun) {
       SegmentSwap swap = new SegmentSwap(disk, directory, base);
       if (disk.exists(swap.ready(SegmentFiles.LOG))) {
-        swap.commit(); // its files were complete before the first of them got this ending
+        swap.commit(); // All files were complete before the first was renamed to .swap.
         settle(swap);
       } else if (logs().contains(base) && !drafts.contains(base)) {
         swap.finish();
@@ -69,7 +71,7 @@ public final class InterruptedSwaps {
     }
   }
 
-  /** Where an index is left of the old log and nothing else, a draft may hold its records. */
+  /** If only an index remains of the old segment, a draft may be the last copy of its records. */
   private void keepOnlyLog(long base) throws IOException {
     Path draft = SegmentFiles.path(directory, base, SegmentFiles.LOG + SegmentFiles.CLEANED);
     Path index = SegmentFiles.path(directory, base, SegmentFiles.OFFSET_INDEX);
@@ -114,7 +116,7 @@ public final class InterruptedSwaps {
     }
   }
 
-  /** The logs in place that hold some of the offsets from one up to another, or might. */
+  /** The live segments that hold, or may hold, offsets in {@code [from, to)}. */
   private List<ClosedLog> holders(long from, long to) throws IOException {
     Long before = logs().lower(from);
     List<ClosedLog> holders = new ArrayList<>();
@@ -135,8 +137,8 @@ public final class InterruptedSwaps {
   }
 
   /**
-   * Whether something is missing in old logs and nothing in the new one, or else less. None takes
-   * the place of the last log.
+   * Whether the old segments are incomplete, and the new one is complete or extends further. The
+   * last segment is never replaced.
    */
   private boolean areWorthLess(List<ClosedLog> old, ClosedLog fresh) throws IOException {
     return !old.isEmpty()
@@ -158,7 +160,7 @@ public final class InterruptedSwaps {
     report(fresh, old, "the compacted segment replaces the old ones", kept);
   }
 
-  /** Gives the new log its place, which ends where the next one in place begins. */
+  /** Swaps in the new segment, up to the base offset of the next live one. */
   private void takePlace(SegmentSwap swap, ClosedLog fresh, List<ClosedLog> old)
       throws IOException {
     Long next = logs().higher(swap.baseOffset());
@@ -173,7 +175,7 @@ public final class InterruptedSwaps {
     swap.finish();
   }
 
-  /** Copies what is not used of the new log, unless the old ones hold it for sure. */
+  /** Saves the unused part of the new segment, unless the old ones certainly hold it. */
   private void keepRest(ClosedLog fresh, int from, List<ClosedLog> old) throws IOException {
     if (fresh.isWhole() && areWhole(old, fresh.end())) {
       return;
@@ -197,8 +199,8 @@ public final class InterruptedSwaps {
   }
 
   /**
-   * Gives the logs that were set aside for a new one their names again, the first one last: it says
-   * that all are there.
+   * Restores the segments that were renamed for deletion in a swap. The first one is restored last,
+   * because its presence means that all of them are there.
    */
   private void putBack(long base) throws IOException {
     Long next = logs().ceiling(base);

@@ -3,62 +3,61 @@ package io.tidelog.recovery;
 import io.tidelog.segment.LogPart;
 
 /**
- * What the data directory's checkpoints say of a partition.
+ * A partition's state according to the data directory's checkpoints.
  *
- * @param stop how the store was stopped
- * @param recoveryPoint offset below which all is durable, 0 if unknown
- * @param highWatermark offset that the log had reached when it was last written down, {@link
- *     #UNKNOWN} if it never was
- * @param start log start offset, 0 if there is none but the first segment's, {@link #UNKNOWN} if
- *     nobody knows
- * @param deletedBelow what lies below this offset was deleted for sure; below the start it may be
- *     that one damaged number alone says so
+ * @param stop how the store was shut down
+ * @param recoveryPoint offset below which everything is durable, 0 if unknown
+ * @param highWatermark the last checkpointed high watermark, {@link #UNKNOWN} if there is none
+ * @param start the log start offset; 0 if only the first segment gives one, {@link #UNKNOWN} if the
+ *     checkpoint is lost
+ * @param deletedBelow records below this offset were certainly deleted. Between it and {@code
+ *     start}, the only evidence is one checkpoint value, which may be corrupt.
  */
 public record KnownState(
     Stop stop, long recoveryPoint, long highWatermark, long start, long deletedBelow) {
 
-  /** Nothing says it. */
+  /** An offset that no checkpoint records. */
   public static final long UNKNOWN = -1;
 
-  /** Of a folder that was just made. */
+  /** The state of a newly created partition directory. */
   public static final KnownState NEW = new KnownState(Stop.CLEAN, 0, UNKNOWN, 0);
 
   KnownState(Stop stop, long recoveryPoint, long highWatermark, long start) {
     this(stop, recoveryPoint, highWatermark, start, start);
   }
 
-  /** How the store was stopped. */
+  /** How the store was shut down. */
   public enum Stop {
-    /** All was made durable and the indexes are complete. */
+    /** Everything is durable, and the indexes are complete. */
     CLEAN,
-    /** Whatever lies past the recovery point may be torn. */
+    /** Data past the recovery point may be torn. */
     UNCLEAN
   }
 
-  /** Where the log ended when it was stopped, {@link LogPart#OPEN} if nobody noted it. */
+  /** The log end offset at shutdown; {@link LogPart#OPEN} if it was not recorded. */
   public long end() {
     return stop == Stop.CLEAN && recoveryPoint > 0 ? recoveryPoint : LogPart.OPEN;
   }
 
-  /** Whether what lay between two offsets was durable, and not all of it was deleted. */
+  /** Whether the records between two offsets were durable and not all deleted. */
   boolean shouldHave(long from, long to) {
     return (stop == Stop.CLEAN || from < recoveryPoint) && to > start;
   }
 
-  /** How far the log has come, by all that they say. */
+  /** The highest offset that any checkpoint shows the log to have reached. */
   public long reached() {
     return Math.max(start, Math.max(recoveryPoint, highWatermark));
   }
 
   /**
-   * Whether the recovery point alone says that the log has come so far: of a log that ends before
-   * it, and whose high watermark was never higher than that end, no records are lost.
+   * Whether the recovery point is beyond both the log's end and its known high watermark. Then the
+   * recovery point is wrong, and no records are lost.
    */
   public boolean isOverstated(long end) {
     return recoveryPoint > end && highWatermark != UNKNOWN && highWatermark <= end;
   }
 
-  /** Whether no checkpoint names the partition, as Kafka's do not name its metadata log. */
+  /** Whether no checkpoint lists the partition, as with Kafka's metadata log. */
   boolean isUnnamed() {
     return recoveryPoint == 0 && highWatermark == UNKNOWN && start <= 0;
   }
@@ -70,12 +69,12 @@ public record KnownState(
         : new KnownState(stop, recoveryPoint, recoveryPoint, start, deletedBelow);
   }
 
-  /** The same with another start. */
+  /** Returns a copy with a resolved log start offset. */
   KnownState startingAt(HeardStart heard) {
     return new KnownState(stop, recoveryPoint, highWatermark, heard.start(), heard.deletedBelow());
   }
 
-  /** The same with another recovery point. */
+  /** Returns a copy with another recovery point. */
   KnownState durableTo(long offset) {
     return new KnownState(stop, offset, highWatermark, start, deletedBelow);
   }

@@ -12,9 +12,9 @@ import java.util.OptionalLong;
 import java.util.TreeSet;
 
 /**
- * What an interrupted run left in a partition's folder and nobody needs: files set aside for
- * deletion, half-written ones, indexes without a log. An index that was made durable with its log
- * also tells that the log is missing, unless that was set aside.
+ * The useless files that an interrupted run left in a partition directory: files renamed for
+ * deletion, half-written files, and indexes without a {@code .log}. Such an index, if it was
+ * durable, also shows that its segment is missing, unless that was renamed for deletion.
  */
 final class Leftovers {
   private static final List<String> USELESS =
@@ -30,13 +30,15 @@ final class Leftovers {
     this.logs = logs;
   }
 
-  /** Removes them; that the last logs are missing is not told, since the log's end shows it. */
+  /**
+   * Deletes them. Does not report missing last segments, because the log end offset shows those.
+   */
   static void remove(Listing listing, KnownState known, LossReport losses, LostMarkers markers)
       throws IOException {
     Disk disk = listing.disk();
     Path directory = listing.folder();
     Leftovers leftovers = new Leftovers(listing.logs());
-    if (known.stop() != KnownState.Stop.CLEAN) { // it may have come between two changes of name
+    if (known.stop() != KnownState.Stop.CLEAN) { // The crash may have come between two renames.
       leftovers.setAside.addAll(
           SegmentFiles.baseOffsets(listing.names(), SegmentFiles.LOG + SegmentFiles.DELETED));
     }
@@ -49,7 +51,7 @@ final class Leftovers {
         markers.keep(TxnIndex.at(disk, index), base, end);
         Path aside = SegmentFiles.path(directory, base, SegmentFiles.LOG + SegmentFiles.DELETED);
         if (useless.remove(aside.getFileName().toString())) {
-          new CutCopy(disk).insteadOf(aside); // all that is left of these records
+          new CutCopy(disk).insteadOf(aside); // the only remaining copy of these records
         }
       }
     }

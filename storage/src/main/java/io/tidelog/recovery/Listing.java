@@ -8,14 +8,14 @@ import java.util.List;
 import java.util.NavigableSet;
 
 /**
- * What lay in a partition's folder before its log was opened. All steps of the opening share it.
+ * A partition directory's files before its log is opened. All steps of opening share it.
  *
- * @param names of all files
- * @param logs the base offsets in the names of the logs
+ * @param names the names of all files
+ * @param logs the base offsets of the {@code .log} files
  */
 public record Listing(Disk disk, Path folder, List<String> names, NavigableSet<Long> logs) {
 
-  /** Lists a folder. */
+  /** Lists a directory. */
   public static Listing of(Disk disk, Path folder) throws IOException {
     List<String> names = disk.list(folder);
     return new Listing(disk, folder, names, SegmentFiles.baseOffsets(names, SegmentFiles.LOG));

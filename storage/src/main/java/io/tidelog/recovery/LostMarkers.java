@@ -8,18 +8,18 @@ import java.io.IOException;
 import java.util.List;
 
 /**
- * Where a {@code .log} is gone, or was cut, its {@code .txnindex} may tell of markers that lie in
- * other segments now, or nowhere. Each goes into the index of the segment between whose offset and
- * the next one's it lies, so that no aborted record is shown. If the index of a log that is gone
- * cannot be read, all that was open counts as aborted.
+ * Preserves the aborts of a missing or truncated {@code .log}, whose {@code .txnindex} may list
+ * markers that are now in another segment, or in none. Each entry moves to the index of the segment
+ * whose offset range contains it, so that aborted records stay hidden. If a missing segment's index
+ * is unreadable, every open transaction counts as aborted.
  */
 public final class LostMarkers {
   private final LogProducers producers;
   private final List<Segment> segments;
 
   /**
-   * @param producers those of the log
-   * @param segments whose logs are there, by rising base offset
+   * @param producers the log's producer state
+   * @param segments the remaining segments, by ascending base offset
    */
   public LostMarkers(LogProducers producers, List<Segment> segments) {
     this.producers = producers;
@@ -27,10 +27,10 @@ public final class LostMarkers {
   }
 
   /**
-   * Keeps what an index says.
+   * Moves the entries of an index to the remaining segments.
    *
-   * @param baseOffset that in its name
-   * @param end up to where offsets were there, if no segment follows
+   * @param baseOffset the offset in the index's name
+   * @param end the former log end offset, used if no segment follows
    */
   public void keep(TxnIndex index, long baseOffset, long end) throws IOException {
     List<AbortedTransaction> aborts =

@@ -16,8 +16,8 @@ import java.util.Set;
 import java.util.TreeSet;
 
 /**
- * What the checkpoints of a data directory say, as far as they can be read: the same for a start, a
- * check and a repair.
+ * The readable offset checkpoints of a data directory. Startup, {@code verify} and {@code repair}
+ * share this view.
  */
 public final class SavedOffsets {
   private final Map<Kind, Map<TopicPartition, Long>> offsets = new EnumMap<>(Kind.class);
@@ -26,7 +26,7 @@ public final class SavedOffsets {
   private final boolean isClean;
   private final long unsaidStart;
 
-  /** Gets to know which checkpoint cannot be read. */
+  /** Notified of each unreadable checkpoint. */
   @FunctionalInterface
   public interface Damage {
     void met(Kind kind, IOException unreadable) throws IOException;
@@ -48,7 +48,7 @@ public final class SavedOffsets {
     this.unsaidStart = areStartsWhole(disk, directory) ? 0 : KnownState.UNKNOWN;
   }
 
-  /** Reads them. */
+  /** Reads the checkpoints of a data directory. */
   public static SavedOffsets read(Disk disk, Path directory, Damage damage) throws IOException {
     return new SavedOffsets(disk, directory, damage);
   }
@@ -103,7 +103,7 @@ public final class SavedOffsets {
     return Collections.unmodifiableSet(inferred);
   }
 
-  /** A young Kafka leaves them empty at a crash. */
+  /** Kafka leaves the files empty if it crashes soon after its first startup. */
   private Map<TopicPartition, Long> read(Kind kind, Disk disk, Path directory) throws IOException {
     OffsetCheckpoint checkpoint = new OffsetCheckpoint(disk, directory, kind);
     if (isClean && kind != Kind.CLEANER) {
@@ -112,7 +112,7 @@ public final class SavedOffsets {
     return checkpoint.read();
   }
 
-  /** A line of a partition that is not here may be a damaged one of a partition that is. */
+  /** An entry for an absent partition may be the corrupt entry of one that is present. */
   private boolean areStartsWhole(Disk disk, Path directory) throws IOException {
     Path file = directory.resolve(Kind.LOG_START.fileName());
     return has(Kind.LOG_START)
@@ -122,7 +122,7 @@ public final class SavedOffsets {
             .allMatch(partition -> disk.isDirectory(directory.resolve(partition.folderName())));
   }
 
-  /** Whether a clean stop wrote them, and they tell how far each log was on disk then. */
+  /** Whether a clean shutdown wrote the checkpoints, and the recovery points are readable. */
   public boolean isOfCleanStop() {
     return isClean && has(Kind.RECOVERY_POINT);
   }
@@ -137,14 +137,17 @@ public final class SavedOffsets {
     return offsets.getOrDefault(kind, Map.of());
   }
 
-  /** The partitions that have a recovery point or a start, which is saved sooner. */
+  /** The partitions that have a recovery point or a log start offset, which is saved sooner. */
   public Set<TopicPartition> partitions() {
     Set<TopicPartition> named = new TreeSet<>(of(Kind.RECOVERY_POINT).keySet());
     named.addAll(of(Kind.LOG_START).keySet());
     return named;
   }
 
-  /** What they say of a partition; an old high watermark may be that of one that was deleted. */
+  /**
+   * A partition's state. A high watermark without a recovery point is ignored, because it may
+   * belong to a deleted partition of the same name.
+   */
   public KnownState of(TopicPartition partition) {
     Map<TopicPartition, Long> recoveryPoints = of(Kind.RECOVERY_POINT);
     return new KnownState(

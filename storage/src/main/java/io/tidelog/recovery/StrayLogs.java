@@ -15,8 +15,8 @@ import java.util.NavigableSet;
 import java.util.function.Consumer;
 
 /**
- * Logs that nobody wrote where they lie: copied from elsewhere, or under a wrong name. Such a log
- * begins inside of the one before it and would hide the rest of that.
+ * Handles stray segments, which were copied from elsewhere or misnamed. Such a segment begins
+ * inside the previous one and would hide the rest of it.
  */
 public final class StrayLogs {
   private final Disk disk;
@@ -24,8 +24,8 @@ public final class StrayLogs {
   private final long knownEnd;
 
   /**
-   * @param folder the partition's
-   * @param knownEnd where the last log ended when it was stopped, {@link LogPart#OPEN} if unknown
+   * @param folder the partition directory
+   * @param knownEnd the log end offset at shutdown, {@link LogPart#OPEN} if unknown
    */
   public StrayLogs(Disk disk, Path folder, long knownEnd) {
     this.disk = disk;
@@ -34,8 +34,8 @@ public final class StrayLogs {
   }
 
   /**
-   * Whether nothing would be missing without a log: the one before it has all offsets up to the
-   * next one, or up to the end of this one.
+   * Whether a segment is redundant: the previous segment has all offsets up to the next segment, or
+   * up to the end of this one.
    */
   public boolean isNeedless(long base) throws IOException {
     List<String> names = disk.list(folder);
@@ -58,7 +58,7 @@ public final class StrayLogs {
     return damage.endOffset() > from && damage.firstOffset() < end;
   }
 
-  /** Those that have what each log gets that is written here. */
+  /** The segments with a time index, which every segment written in place has. */
   private static NavigableSet<Long> indexed(List<String> names) {
     NavigableSet<Long> indexed = logs(names);
     indexed.retainAll(SegmentFiles.baseOffsets(names, SegmentFiles.TIME_INDEX));
@@ -70,11 +70,11 @@ public final class StrayLogs {
   }
 
   /**
-   * Gives them their right names, or those of copies. Looks only at logs without a time index
-   * behind one that has it, so that a start reads nothing else.
+   * Renames stray segments to their correct names or to {@code .cut} files. To keep startup fast,
+   * it reads only segments without a time index that follow one with a time index.
    *
-   * @param found what lies in the folder
-   * @return what lies there afterwards
+   * @param found the directory's files
+   * @return the directory's files afterwards
    */
   public Listing putRight(Listing found, Consumer<String> repairs) throws IOException {
     NavigableSet<Long> logs = found.logs();
@@ -95,7 +95,7 @@ public final class StrayLogs {
   }
 
   /**
-   * @param free the offset at which the log before it ends, if none begins there
+   * @param free the end offset of the previous segment, if no segment begins there
    */
   private void putRight(long base, long free, Consumer<String> repairs) throws IOException {
     Path log = SegmentFiles.path(folder, base, SegmentFiles.LOG);
@@ -122,7 +122,7 @@ public final class StrayLogs {
     }
   }
 
-  /** The offset after the last batch, as the headers have it. */
+  /** The offset after the last batch, according to the batch headers. */
   private long endByHeaders(long base) throws IOException {
     long end = base;
     try (DiskFile log = disk.openReadOnly(SegmentFiles.path(folder, base, SegmentFiles.LOG))) {

@@ -12,8 +12,8 @@ import java.util.TreeSet;
 import java.util.function.Consumer;
 
 /**
- * Makes the {@code .txnindex} of segments that were read again anew, and checks those of the
- * others; a wrong one is rebuilt too. Nothing is read again where no transaction ever ended.
+ * Rebuilds the {@code .txnindex} of the segments that recovery reread. Checks those of the other
+ * segments, and rebuilds any that is wrong. Rereads nothing if no transaction ever ended.
  */
 final class TxnIndexRecovery {
   private final LogProducers producers;
@@ -22,8 +22,8 @@ final class TxnIndexRecovery {
   private boolean sawMarker;
 
   /**
-   * @param producers those of the log, which are not restored yet
-   * @param repairs told of wrong indexes
+   * @param producers the log's producer state, not restored yet
+   * @param repairs notified of wrong indexes
    */
   TxnIndexRecovery(LogProducers producers, Consumer<String> repairs) {
     this.producers = producers;
@@ -35,20 +35,21 @@ final class TxnIndexRecovery {
     unchecked.add(baseOffset);
   }
 
-  /** A batch of a segment that is read again. */
+  /** Notes a batch of a reread segment. */
   void seen(RecordBatch batch) {
     sawMarker |= batch.isControl() && batch.hasProducerId();
   }
 
-  /** Damage in such a segment, which may have been a marker. */
+  /** Notes a corrupt range in a reread segment, which may have held a marker. */
   void seenDamage() {
     sawMarker = true;
   }
 
   /**
-   * Makes the indexes of the segments from one on anew, after all their batches were seen.
+   * Rebuilds the indexes from segment {@code first} on, after all their batches were seen.
    *
-   * @param log up to where the indexes lack no abort, and its end
+   * @param log starts at the offset below which the indexes are complete, and ends at the log end
+   *     offset
    */
   void rebuild(List<Segment> segments, int first, OffsetRange log) throws IOException {
     long from = segments.get(first).baseOffset();
@@ -65,7 +66,7 @@ final class TxnIndexRecovery {
     stale.clear();
   }
 
-  /** Checks those that were not rebuilt. */
+  /** Checks the indexes that were not rebuilt. */
   void check(List<Segment> segments, long end) throws IOException {
     for (int i = 0; i < segments.size() && !unchecked.isEmpty(); i++) {
       Segment segment = segments.get(i);

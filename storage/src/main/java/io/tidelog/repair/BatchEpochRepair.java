@@ -23,7 +23,7 @@ final class BatchEpochRepair {
   private final Target target;
   private final List<Stamp> stamps = new ArrayList<>();
 
-  /** Batches side by side that have one epoch: the bytes from the first one to behind the last. */
+  /** Adjacent batches with the same epoch, and the byte range that they span. */
   private record Stamp(Path log, int from, int to, int epoch, long batches) {
     private Stamp and(int newTo) {
       return new Stamp(log, from, newTo, epoch, batches + 1);
@@ -34,7 +34,7 @@ final class BatchEpochRepair {
     this.target = target;
   }
 
-  /** What makes the epochs of a partition's batches rise. */
+  /** Returns the steps that put the epochs of a partition's batches in order. */
   static List<RepairStep> of(Target target) throws IOException {
     BatchEpochRepair repair = new BatchEpochRepair(target);
     PartitionDirectory files = target.files();
@@ -102,9 +102,9 @@ final class BatchEpochRepair {
   }
 
   /**
-   * The stamps of a subsequence that never falls and holds as many batches as one can.
+   * Finds the stamps of the non-decreasing subsequence that holds the most batches.
    *
-   * <p>For each epoch the best subsequence so far that ends with it is kept, if none with a lower
+   * <p>For each epoch it keeps the best subsequence so far that ends in it, unless one with a lower
    * epoch is as good.
    */
   private BitSet mostBatchesThatRise() {

@@ -60,10 +60,10 @@ final class Checkpoints {
   }
 
   /**
-   * Reads them, as far as they can be read.
+   * Reads the checkpoints, skipping what is unreadable.
    *
-   * @param partitions what lies in the directory
-   * @param readable those whose logs can be read; of the others the lines stay as they are
+   * @param partitions the partitions in the directory
+   * @param readable those whose logs can be read; the entries of the others stay unchanged
    */
   static Checkpoints read(
       Disk disk,
@@ -108,7 +108,7 @@ final class Checkpoints {
     return hasReplicas;
   }
 
-  /** What a checkpoint says of a partition; 0 if it says nothing. */
+  /** A partition's offset in a checkpoint; 0 if it has no entry. */
   long offset(Kind kind, TopicPartition partition) {
     return offsets.get(kind).getOrDefault(partition, 0L);
   }
@@ -139,14 +139,14 @@ final class Checkpoints {
     return saved.has(Kind.LOG_START);
   }
 
-  /** A step of the plan will save this one. */
+  /** Records a recovery point that a step of the plan will save. */
   void planRecoveryPoint(TopicPartition partition, long offset) {
     Map<TopicPartition, Long> lines = new TreeMap<>(offsets.get(Kind.RECOVERY_POINT));
     lines.put(partition, offset);
     offsets.put(Kind.RECOVERY_POINT, lines);
   }
 
-  /** Writes one line; all others that can be read stay. */
+  /** Writes one entry and keeps all other readable entries. */
   void save(Kind kind, TopicPartition partition, long offset, Quarantine quarantine)
       throws IOException {
     quarantine.keep(file(kind));

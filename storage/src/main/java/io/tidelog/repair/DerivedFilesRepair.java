@@ -28,7 +28,7 @@ final class DerivedFilesRepair {
     this.target = target;
   }
 
-  /** Both indexes of a segment. */
+  /** Rebuilds both indexes of a segment. */
   RepairStep indexes(long baseOffset) {
     return RepairStep.of(
         Kind.REBUILD_INDEXES,
@@ -63,7 +63,7 @@ final class DerivedFilesRepair {
     }
   }
 
-  /** The aborted transactions of a segment. */
+  /** Rebuilds the transaction index of a segment. */
   RepairStep aborted(long baseOffset) {
     Path index = target.path(baseOffset, SegmentFiles.TXN_INDEX);
     return RepairStep.of(
@@ -120,7 +120,7 @@ final class DerivedFilesRepair {
         });
   }
 
-  /** A snapshot of the producers at the log's end. */
+  /** Writes a producer snapshot at the log end offset. */
   RepairStep snapshotAtEnd() {
     return RepairStep.of(
         Kind.WRITE_SNAPSHOT,
@@ -136,7 +136,7 @@ final class DerivedFilesRepair {
   }
 
   /**
-   * The leader epochs, the first of which begins where the log does.
+   * Rebuilds the leader epochs. The first begins at the log start offset.
    *
    * @param savedStart the log start offset that the checkpoint has, 0 if none
    */

@@ -20,7 +20,7 @@ final class DuplicateBatches {
   private final NavigableSet<Long> bases;
 
   /**
-   * @param bases of the partition's logs
+   * @param bases the base offsets of the partition's segments
    */
   DuplicateBatches(Target target, NavigableSet<Long> bases) {
     this.target = target;
@@ -71,7 +71,7 @@ final class DuplicateBatches {
     return SoundWalk.over(log, new SoundWalk.Reading(part, SoundWalk.Trust.NONE, stretch -> {}));
   }
 
-  /** Goes through the later logs in step with batches of rising offsets. */
+  /** Walks the later segments in step with batches of ascending offsets. */
   private final class Later implements AutoCloseable {
     private DiskFile log;
     private long base = -1;

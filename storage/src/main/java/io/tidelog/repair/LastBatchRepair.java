@@ -31,7 +31,7 @@ final class LastBatchRepair {
   private long nextOffset;
 
   /**
-   * @param gaps where the check has found offsets missing
+   * @param gaps the findings about missing offsets
    */
   LastBatchRepair(Target target, Checkpoints checkpoints, List<Finding> gaps) {
     this.target = target;

@@ -24,7 +24,7 @@ final class LogStartRepair {
     this.checkpoints = checkpoints;
   }
 
-  /** The step that does it; empty if nothing is to be done. */
+  /** Returns the step; empty if nothing needs to change. */
   Optional<RepairStep> step() throws IOException {
     HeardStart heard = checkpoints.logStart(target);
     if (heard.ruling() == Ruling.AGREED && !heard.lacksLogs()) {

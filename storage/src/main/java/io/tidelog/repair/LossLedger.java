@@ -46,7 +46,7 @@ final class LossLedger {
         : file.getParent();
   }
 
-  /** The parts of a range that lie outside of sorted others. */
+  /** The parts of a range outside some other, sorted ranges. */
   static List<OffsetRange> subtract(OffsetRange range, List<OffsetRange> others) {
     List<OffsetRange> rest = new ArrayList<>();
     long from = range.start();

@@ -38,10 +38,10 @@ final class MetadataRepair {
   }
 
   /**
-   * The steps.
+   * Returns the steps for the metadata log.
    *
-   * @param usual what would be done to another partition
-   * @param findings all that the check of the directory has found
+   * @param usual the steps that an ordinary partition would get
+   * @param findings all findings in the data directory
    */
   List<RepairStep> steps(Target log, List<RepairStep> usual, List<Finding> findings)
       throws IOException {

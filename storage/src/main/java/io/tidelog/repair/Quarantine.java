@@ -28,7 +28,7 @@ public final class Quarantine {
   /**
    * The quarantine of the next run. Its directory is created with the first copy.
    *
-   * @param directory what is repaired
+   * @param directory the data directory being repaired
    * @param folder the parent of all runs; outside every data directory
    */
   static Quarantine next(Disk disk, Path directory, Path folder) throws IOException {

@@ -25,7 +25,7 @@ final class RecoveryPointRepair {
     this.findings = findings;
   }
 
-  /** The step, if one is needed; those that are planned after it go by the new recovery point. */
+  /** Returns the step, if one is needed. Later steps are planned with the new recovery point. */
   Optional<RepairStep> plan() {
     long torn =
         offsets(FindingKind.UNSYNCED_DAMAGE)
@@ -66,8 +66,8 @@ final class RecoveryPointRepair {
           }
         });
     target.disk().syncDirectory(target.folder());
-    // Startup believes a recovery point past the last valid batch only if this agrees.
-    // A replica's startup needs no such proof, and its records may not be committed.
+    // Startup trusts a recovery point past the last valid batch only if this agrees. A replica's
+    // startup needs no such proof, and its records may not be committed.
     if (!checkpoints.hasReplicas()
         && checkpoints.offset(Kind.HIGH_WATERMARK, target.partition()) < end) {
       checkpoints.save(Kind.HIGH_WATERMARK, target.partition(), end, quarantine);

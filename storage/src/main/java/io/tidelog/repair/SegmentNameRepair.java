@@ -38,11 +38,11 @@ final class SegmentNameRepair {
   }
 
   /**
-   * What its batches say.
+   * The offsets according to the segment's batches.
    *
-   * @param first the offset of the first one
-   * @param end the offset after the last one
-   * @param isWhole whether it holds only valid batches
+   * @param first the base offset of the first batch
+   * @param end the offset after the last batch
+   * @param isWhole whether the segment holds only valid batches
    */
   private record Found(long first, long end, boolean isWhole) {}
 

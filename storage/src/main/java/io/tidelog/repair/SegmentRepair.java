@@ -35,10 +35,10 @@ final class SegmentRepair {
   private final List<RepairStep> steps = new ArrayList<>();
 
   /**
-   * @param log what it holds
-   * @param copies what the other logs hold
-   * @param nextBase the base offset of the next log, {@link LogPart#OPEN} if there is none
-   * @param recoveryPoint up to where the partition was on disk once, 0 if unknown
+   * @param log the scan of the segment
+   * @param copies finds batches that other segments also hold
+   * @param nextBase the base offset of the next segment, {@link LogPart#OPEN} if there is none
+   * @param recoveryPoint the offset below which the partition was durable, 0 if unknown
    */
   SegmentRepair(
       Target target, SegmentScan log, DuplicateBatches copies, long nextBase, long recoveryPoint) {

@@ -26,7 +26,7 @@ final class StartupTruncation {
     this.checkpoints = checkpoints;
   }
 
-  /** The same steps, with all that is lost. */
+  /** Returns the steps with the offsets that startup will truncate added to their losses. */
   List<RepairStep> addTo(List<RepairStep> steps) throws IOException {
     List<RepairStep> all = new ArrayList<>();
     for (RepairStep step : steps) {

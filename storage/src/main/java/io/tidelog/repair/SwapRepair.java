@@ -21,13 +21,13 @@ final class SwapRepair {
     this.target = target;
   }
 
-  /** Whether there are any. */
+  /** Whether the partition has any {@code .swap} files. */
   boolean isNeeded() throws IOException {
     return target.disk().list(target.folder()).stream()
         .anyMatch(name -> name.endsWith(SegmentFiles.SWAP));
   }
 
-  /** What ends them. */
+  /** Returns the step that completes or rolls back the swaps. */
   RepairStep step() throws IOException {
     List<Path> files =
         target.disk().list(target.folder()).stream()

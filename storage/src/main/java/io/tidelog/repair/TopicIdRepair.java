@@ -23,7 +23,7 @@ final class TopicIdRepair {
 
   /**
    * @param all the partitions in the directory
-   * @param topics what the metadata say, if they are known
+   * @param topics the cluster metadata, if known
    */
   TopicIdRepair(Collection<Target> all, Optional<TopicCatalog> topics) {
     this.all = all;

@@ -22,8 +22,9 @@ import java.util.Set;
 import java.util.TreeMap;
 
 /**
- * Whether what was named together agrees: data directories on whose they are, folders on which
- * partition each has, partitions of one topic on its id, the metadata on which folders there are.
+ * Checks that the given directories are consistent: they belong to the same node, no partition is
+ * in two of them, a topic's partitions share its id, and no partition that the metadata lists is
+ * missing.
  */
 final class AgreementCheck {
   private final Disk disk;
@@ -36,18 +37,18 @@ final class AgreementCheck {
     this.findings = findings;
   }
 
-  /** One more data directory. */
+  /** Adds a data directory. */
   void addDirectory(Path directory, DirectoryState state) {
     states.put(directory, state);
     try {
       MetaProperties.read(disk, directory)
           .ifPresent(identity -> identities.put(directory, identity));
     } catch (IOException toldByDirectoryCheck) {
-      // It agrees with nothing, and is told already.
+      // DirectoryCheck has already reported the unreadable file.
     }
   }
 
-  /** Compares all of them, and these partitions. */
+  /** Compares all added directories, and these partitions. */
   void compare(List<PartitionContext> partitions) throws IOException {
     compareIdentities(partitions.stream().anyMatch(partition -> !partition.isMetadata()));
     reportDoubles(partitions);
@@ -55,7 +56,7 @@ final class AgreementCheck {
     reportMissing();
   }
 
-  /** Partitions that the metadata know, with a recovery point or a start but no folder anywhere. */
+  /** Reports partitions that are in the metadata and in a checkpoint, but have no directory. */
   private void reportMissing() throws IOException {
     Set<TopicPartition> here = new HashSet<>();
     for (Path directory : states.keySet()) {
@@ -123,7 +124,7 @@ final class AgreementCheck {
   private void compareWithMetadata(Path directory, int nodeId, boolean isBroker) {
     Set<Integer> brokers =
         states.get(directory).topics().map(TopicCatalog::brokers).orElse(Set.of());
-    // A controller-only node has no partitions, and the metadata do not list it as a broker.
+    // A controller-only node has no partitions, and the metadata does not list it as a broker.
     if (isBroker && !brokers.isEmpty() && !brokers.contains(nodeId)) {
       report(
           FindingKind.IDENTITY_WRONG,
@@ -159,7 +160,7 @@ final class AgreementCheck {
     }
   }
 
-  /** Where the metadata are known, each partition is compared with them instead. */
+  /** If the cluster metadata is known, each partition is compared with that instead. */
   private void compareTopicIds(List<PartitionContext> partitions) {
     Map<String, Map<TopicId, List<Path>>> topics = new TreeMap<>();
     for (PartitionContext context : partitions) {
@@ -185,7 +186,7 @@ final class AgreementCheck {
     }
   }
 
-  /** The id that most partitions have is taken for the right one; of equals the first. */
+  /** The id that most partitions have counts as correct. In a tie the first one wins. */
   private void reportFewer(Map<TopicId, List<Path>> folders) {
     TopicId right =
         Collections.max(

@@ -3,12 +3,12 @@ package io.tidelog.verify;
 import io.tidelog.record.RecordBatch;
 
 /**
- * What the header of a sound batch says, as far as its neighbours have to agree.
+ * The header fields of a valid batch that must be consistent with its neighbours.
  *
- * @param position where it starts in the log
- * @param end where it ends
+ * @param position its start position in the segment
+ * @param end its end position
  * @param baseOffset its first offset
- * @param lastOffsetDelta its last offset less the first
+ * @param lastOffsetDelta its last offset minus the first
  * @param epoch its leader epoch
  * @param maxTimestamp its largest timestamp
  */

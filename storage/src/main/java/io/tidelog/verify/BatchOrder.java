@@ -9,9 +9,9 @@ import java.nio.file.Path;
 import java.util.OptionalLong;
 
 /**
- * Whether the batches of a segment follow one another: offsets rise, leader epochs do not fall.
- * Both lie outside of a batch's CRC, so what tells a wrong one are its neighbours: a batch is
- * judged when the next one is known, and handed on as it should be.
+ * Checks the order of a segment's batches: offsets increase, and leader epochs never decrease. The
+ * CRC covers neither field, so only the neighbours can reveal a wrong value. Each batch is
+ * therefore checked once the next one is known, and passed on with corrected values.
  */
 final class BatchOrder {
   static final int ANY_EPOCH = Integer.MAX_VALUE;
@@ -26,17 +26,13 @@ final class BatchOrder {
   private int epoch = RecordBatch.NO_LEADER_EPOCH;
   private BatchFacts pending;
 
-  /** Gets each batch once it is judged. */
+  /** Receives each batch after it is checked. */
   @FunctionalInterface
   interface Sink {
     void next(BatchFacts batch) throws IOException;
   }
 
-  /**
-   * The holes between the batches.
-   *
-   * <p>One may be what compaction leaves; the whole log tells.
-   */
+  /** The offset gaps between batches. Only the whole log shows whether compaction explains them. */
   static final class Gaps {
     private BatchFacts first;
     private long expectedAtFirst;
@@ -49,12 +45,12 @@ final class BatchOrder {
       }
     }
 
-    /** The first offset that is missing, if there are any. */
+    /** The first missing offset, if there is a gap. */
     OptionalLong first() {
       return count > 0 ? OptionalLong.of(expectedAtFirst) : OptionalLong.empty();
     }
 
-    /** A finding of this kind, if there are any. */
+    /** Reports one finding of this kind, if there is a gap. */
     void tell(Path log, FindingKind kind, FindingList sink) {
       if (count > 0) {
         String more = count > 1 ? "; %d more gaps follow".formatted(count - 1) : "";
@@ -71,9 +67,9 @@ final class BatchOrder {
   }
 
   /**
-   * @param baseOffset of the segment
-   * @param witness may know better than a header which offset a batch has
-   * @param settled gets each batch once it is judged
+   * @param baseOffset the segment's base offset
+   * @param witness may overrule the offset in a batch header
+   * @param settled receives each batch after it is checked
    */
   BatchOrder(Path log, long baseOffset, FindingList findings, OffsetWitness witness, Sink settled) {
     this.log = log;
@@ -93,23 +89,24 @@ final class BatchOrder {
     return gaps;
   }
 
-  /** The next batch. */
+  /** Adds the next batch. */
   void add(BatchFacts batch) throws IOException {
     settle(OptionalLong.of(batch.baseOffset()), batch.epoch());
     pending = batch;
   }
 
-  /** Something else follows, and after it the log goes on at an offset. */
+  /** Skips bytes that are not a batch. The log continues at the given offset. */
   void skipTo(long offset) throws IOException {
     settle(OptionalLong.of(offset), ANY_EPOCH);
     expected = Math.max(expected, offset);
   }
 
   /**
-   * The segment ends.
+   * Ends the segment.
    *
-   * @param nextBaseOffset of the next one, if there is any
-   * @param nextEpoch that of its first batch, {@link #ANY_EPOCH} if it is not known
+   * @param nextBaseOffset the base offset of the next segment, if there is one
+   * @param nextEpoch the leader epoch of that segment's first batch, or {@link #ANY_EPOCH} if
+   *     unknown
    */
   void end(OptionalLong nextBaseOffset, int nextEpoch) throws IOException {
     settle(nextBaseOffset, nextEpoch);

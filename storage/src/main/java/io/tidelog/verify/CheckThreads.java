@@ -7,9 +7,9 @@ import java.util.concurrent.ForkJoinPool;
 import java.util.concurrent.Future;
 
 /**
- * The threads of one check. A task may hand in others and wait for them: meanwhile its thread does
- * those that no other has begun. One thread is the caller's own. With {@link #close} what is not
- * done yet is given up.
+ * The threads of one verification. A task may submit other tasks and wait for them; meanwhile its
+ * thread runs those that have not started. With one thread, tasks run on the caller's thread.
+ * {@link #close} cancels unfinished tasks.
  */
 final class CheckThreads implements AutoCloseable {
   private final int count;
@@ -20,13 +20,13 @@ final class CheckThreads implements AutoCloseable {
     this.others = count == 1 ? null : new ForkJoinPool(count);
   }
 
-  /** What a task answers, once it has been done. */
+  /** A task's result. Getting it waits for the task. */
   @FunctionalInterface
   interface Result<T> {
     T get() throws IOException;
   }
 
-  /** How many there are. */
+  /** The number of threads. */
   int count() {
     return count;
   }
@@ -58,7 +58,7 @@ final class CheckThreads implements AutoCloseable {
     }
   }
 
-  /** What a task threw, which a pool wraps. */
+  /** Unwraps the exception that a task threw. */
   private static IOException ofTask(Exception thrown) {
     for (Throwable cause = thrown; cause != null; cause = cause.getCause()) {
       if (cause instanceof IOException failed) {

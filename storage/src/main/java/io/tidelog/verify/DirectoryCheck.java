@@ -49,7 +49,7 @@ final class DirectoryCheck {
     this.findings = findings;
   }
 
-  /** The folders of partitions in service. */
+  /** Runs the checks and returns the directories of the live partitions. */
   Map<TopicPartition, Path> run() throws IOException {
     if (state.stop() == Stop.RUNNING) {
       report(
@@ -86,7 +86,7 @@ final class DirectoryCheck {
     }
   }
 
-  /** A partition may lie behind a link that leads nowhere now. */
+  /** The name may be a broken symbolic link to a partition directory. */
   private void reportUnknown(String name, Path path) {
     try {
       if (!disk.isDirectory(path) && PartitionFolder.parse(name).isPresent()) {
@@ -139,7 +139,7 @@ final class DirectoryCheck {
     }
   }
 
-  /** The engine alone, as a library, needs no identity. */
+  /** A directory that only the library uses needs no {@code meta.properties}. */
   private boolean isBrokers() {
     return folders.keySet().stream().anyMatch(TopicPartition.METADATA::equals);
   }

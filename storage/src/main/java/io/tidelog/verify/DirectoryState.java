@@ -16,11 +16,11 @@ import java.util.Optional;
 import java.util.Set;
 
 /**
- * What the side files of a data directory say of its partitions.
+ * What a data directory's own files record about its partitions.
  *
- * @param stop how it was left
- * @param saved what its checkpoints say; empty where there are none
- * @param topics what the cluster's metadata say; empty if that is not known
+ * @param stop how it was shut down
+ * @param saved its checkpoints; empty if there are none
+ * @param topics the cluster metadata; empty if unknown
  * @param pending the logs that the library API created and the metadata does not have yet
  */
 record DirectoryState(
@@ -45,7 +45,7 @@ record DirectoryState(
     return false;
   }
 
-  /** Reads them as far as they can be read. */
+  /** Reads the directory's files, skipping unreadable ones. */
   static DirectoryState read(Disk disk, Path directory, Optional<TopicCatalog> topics)
       throws IOException {
     SavedOffsets saved = SavedOffsets.read(disk, directory, (kind, toldByDirectoryCheck) -> {});
@@ -61,7 +61,7 @@ record DirectoryState(
     }
   }
 
-  /** Of the directory that a partition directory lies in. */
+  /** Reads the state of the data directory that contains a partition directory. */
   static DirectoryState around(Disk disk, Path folder, Optional<TopicCatalog> topics)
       throws IOException {
     Path directory = folder.toAbsolutePath().normalize().getParent();
@@ -93,7 +93,7 @@ record DirectoryState(
     }
   }
 
-  /** What a checkpoint says of a partition; empty if it has no line, or cannot be read. */
+  /** A partition's offset in a checkpoint; empty if it has no entry or the file is unreadable. */
   Optional<Long> offset(Kind kind, TopicPartition partition) {
     return saved.map(offsets -> offsets.of(kind).get(partition));
   }

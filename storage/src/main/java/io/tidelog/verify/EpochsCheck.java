@@ -18,7 +18,7 @@ final class EpochsCheck {
   private final OptionalLong start;
 
   /**
-   * @param start where the log begins, if that is known
+   * @param start the log start offset, if known
    */
   EpochsCheck(PartitionContext context, FindingList findings, OptionalLong start) {
     this.start = start;
@@ -28,10 +28,10 @@ final class EpochsCheck {
   }
 
   /**
-   * Compares.
+   * Runs the comparison.
    *
-   * @param segments of the log
-   * @param end the offset after the last batch; the largest there is if it is not known
+   * @param segments the log's segments
+   * @param end the offset after the last batch; {@code Long.MAX_VALUE} if unknown
    */
   void check(List<SegmentFacts> segments, long end) {
     List<EpochEntry> entries;
@@ -49,7 +49,7 @@ final class EpochsCheck {
       for (int i = 0; i < starts.size(); i++) {
         long next = i + 1 < starts.size() ? starts.get(i + 1).endBefore() : segment.nextOffset();
         long from = firstKept(entries);
-        if (next > from || next == from && from == end) { // where all is deleted the last one stays
+        if (next > from || next == from && from == end) { // An emptied log keeps its last epoch.
           compare(entries, starts.get(i), segment);
         }
       }
@@ -88,12 +88,12 @@ final class EpochsCheck {
     return segment.damage().stream().anyMatch(stretch -> stretch.offset() < start.offset());
   }
 
-  /** Below it nobody reads, so that no epoch need be known. */
+  /** Offsets below this one are never read, so they need no epoch. */
   private long firstKept(List<EpochEntry> entries) {
     return start.orElse(entries.isEmpty() ? context.start() : entries.get(0).startOffset());
   }
 
-  /** Compaction may have taken an epoch's first batches; nothing else does. */
+  /** Only compaction can remove an epoch's first batches. */
   private void requireNoEarlier(EpochEntry entry, EpochStart start) {
     if (context.compaction() == PartitionContext.Compaction.NEVER
         && entry.startOffset() >= context.files().logs().first()

@@ -7,7 +7,7 @@ import io.tidelog.segment.CorruptLogException;
 import java.io.IOException;
 import java.util.Optional;
 
-/** Whether a segment's log is that of another one, as after two files were exchanged. */
+/** Detects a {@code .log} file that belongs to another segment, as after two were swapped. */
 final class ExchangedLog {
   private final PartitionContext context;
   private final long baseOffset;
@@ -18,8 +18,8 @@ final class ExchangedLog {
   }
 
   /**
-   * Looks at the first two batches: one wrong offset may be damage, two that follow one another and
-   * begin where another segment does are not.
+   * Checks the first two batches. One wrong offset may be corruption, but two consecutive batches
+   * that start at another segment's base offset are not.
    */
   Optional<Finding> find(DiskFile log, int logBytes) throws IOException {
     Optional<RecordBatch> first = header(log, 0, logBytes);

@@ -7,12 +7,12 @@ import java.util.Comparator;
 import java.util.Optional;
 
 /**
- * One thing that was found.
+ * One result of verification.
  *
- * @param kind what it is, what it means, what to do
- * @param file the file or folder
- * @param position byte at which it starts; 0 where the file as a whole is meant
- * @param offsets the offsets that it concerns, where it concerns some
+ * @param kind the type of finding, with its meaning and advice
+ * @param file the file or directory
+ * @param position the byte position where it starts; 0 if it concerns the whole file
+ * @param offsets the affected offsets, if any
  * @param found what is there
  * @param expected what should be there
  */
@@ -25,8 +25,8 @@ public record Finding(
     String expected) {
 
   /**
-   * By folder and segment, the log before what is made from it, so that a cause comes before its
-   * consequences; then by file and position, the worst first.
+   * Sorts by directory and segment, with the {@code .log} before the files derived from it, so that
+   * a cause precedes its consequences. Then sorts by file and position, most severe first.
    */
   static final Comparator<Finding> ORDER =
       Comparator.comparing(Finding::folder)
@@ -38,12 +38,12 @@ public record Finding(
           .thenComparing(Finding::kind)
           .thenComparing(Finding::found);
 
-  /** One that concerns no offsets. */
+  /** Creates a finding without offsets. */
   static Finding of(FindingKind kind, Path file, long position, String found, String expected) {
     return new Finding(kind, file, position, Optional.empty(), found, expected);
   }
 
-  /** The same, with the offsets that it concerns. */
+  /** Returns a copy with the affected offsets. */
   Finding about(long start, long end) {
     return start < end
         ? new Finding(
@@ -55,7 +55,7 @@ public record Finding(
     return file.getParent() == null ? "" : file.getParent().toString();
   }
 
-  /** The name up to its first full stop, which the files of a segment have in common. */
+  /** The file name up to its first dot, which all files of a segment share. */
   private String stem() {
     String name = String.valueOf(file.getFileName());
     int end = name.indexOf('.');

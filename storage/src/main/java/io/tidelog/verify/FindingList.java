@@ -8,12 +8,12 @@ import java.util.List;
 import java.util.Map;
 
 /**
- * Gathers findings. Of one kind in one file it keeps the first, and counts the others, so that a
- * file full of garbage costs no memory. That a file cannot be read is told once, whoever finds it.
- * For one thread.
+ * Collects findings. Keeps only the first findings of each kind in each file and counts the rest,
+ * so that a file full of garbage costs little memory. An unreadable file is reported once. Not
+ * thread-safe.
  */
 final class FindingList {
-  /** So many of a kind are told one by one. */
+  /** This many findings of one kind are reported individually. */
   static final int MOST_OF_A_KIND = 100;
 
   private final List<Finding> findings = new ArrayList<>();
@@ -44,7 +44,7 @@ final class FindingList {
     group.omitted++;
   }
 
-  /** What was thrown, with the position and the sentence that it has. */
+  /** Adds a finding with the position and message of an exception. */
   void add(FindingKind kind, CorruptLogException damage) {
     String sentence = damage.getMessage();
     String prefix = damage.file() + " at byte " + damage.position() + ": ";
@@ -59,7 +59,7 @@ final class FindingList {
             split < 0 ? "a valid entry" : text.substring(split + ", expected ".length())));
   }
 
-  /** Those of another list, in which some may only have been counted. */
+  /** Adds the findings of another list, including its counts of omitted ones. */
   void add(FindingList others) {
     others.findings.forEach(this::add);
     others.groups.forEach(
@@ -72,7 +72,7 @@ final class FindingList {
         });
   }
 
-  /** All that are told, and one more for those of a kind that were only counted. */
+  /** Returns the kept findings, plus one summary for each group of omitted ones. */
   List<Finding> all() {
     List<Finding> all = new ArrayList<>(findings);
     groups.forEach(

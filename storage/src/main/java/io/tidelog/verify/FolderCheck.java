@@ -48,7 +48,7 @@ final class FolderCheck {
   }
 
   /**
-   * Checks.
+   * Runs the checks.
    *
    * @param end the offset after the last batch
    */

@@ -4,7 +4,7 @@ import io.tidelog.record.Compression;
 import io.tidelog.record.RecordBatch;
 import java.nio.file.Path;
 
-/** Whether the header of a batch, whose CRC is right, keeps the rules of the format. */
+/** Checks the header of a batch with a valid CRC against the rules of the format. */
 final class HeaderCheck {
   private static final int UNUSED_ATTRIBUTES = 0xff80;
 

@@ -12,16 +12,16 @@ import java.util.List;
 import java.util.OptionalLong;
 
 /**
- * The checks of a segment's two indexes against its log. What they find counts as {@link
- * Trust#REBUILT} or {@link Trust#GROWING} say, where nobody relies on them as they are.
+ * Checks a segment's two indexes against its log. Findings are less severe if the indexes are
+ * {@link Trust#REBUILT} or {@link Trust#GROWING}.
  */
 final class IndexChecks implements AutoCloseable {
 
-  /** How far somebody relies on the indexes of a segment. */
+  /** How much a broker relies on a segment's indexes. */
   enum Trust {
-    /** They are taken as they are. */
+    /** They are used as they are. */
     WHOLE,
-    /** They are taken as they are, but entries at the end may still be in somebody's memory. */
+    /** They are used as they are, but the last entries may not be written yet. */
     GROWING,
     /** The next startup rebuilds them. */
     REBUILT
@@ -47,9 +47,9 @@ final class IndexChecks implements AutoCloseable {
   }
 
   /**
-   * Opens what is there.
+   * Opens the indexes that exist.
    *
-   * @param sink told of what cannot be read at once, and of all else at the end
+   * @param sink receives unreadable files immediately, and all other findings at the end
    */
   static IndexChecks open(
       PartitionContext context, long baseOffset, Trust trust, FindingList sink) {
@@ -82,7 +82,7 @@ final class IndexChecks implements AutoCloseable {
     }
   }
 
-  /** An index that cannot be read keeps nobody from checking its log. */
+  /** An unreadable index does not stop the check of its log. */
   private void giveUpOffsets(IOException unreadable) {
     offsets = null;
     sink.add(
@@ -165,10 +165,10 @@ final class IndexChecks implements AutoCloseable {
   }
 
   /**
-   * The log ends: tells what was found.
+   * Reports the findings at the end of the log.
    *
    * @param missing offsets that may be missing at its end
-   * @return one more than the last of these that an index names which somebody relies on
+   * @return one more than the last of those offsets that a trusted index lists
    */
   OptionalLong end(int logBytes, OffsetLimits missing) {
     if (isLegacy) {

@@ -7,8 +7,8 @@ import java.io.IOException;
 import java.nio.file.Path;
 
 /**
- * The entries of an index, one at hand. What cannot be an entry is told and ends them: what follows
- * it says nothing, and may be as long as the disk.
+ * A cursor over the entries of an index. An invalid entry is reported and ends the iteration,
+ * because what follows is meaningless and may be arbitrarily large.
  */
 final class IndexEntries {
   static final int OFFSET_ENTRY_BYTES = 8;
@@ -31,14 +31,14 @@ final class IndexEntries {
     this.findings = findings;
   }
 
-  /** Those of an offset index. */
+  /** Opens the entries of an offset index. */
   static IndexEntries ofOffsets(DiskFile file, long baseOffset, FindingList findings)
       throws IOException {
     IndexWalk walk = IndexWalk.offsets(file, baseOffset);
     return new IndexEntries(walk, file.path(), FindingKind.INDEX_WRONG, findings).begun(file);
   }
 
-  /** Those of a time index. */
+  /** Opens the entries of a time index. */
   static IndexEntries ofTimes(DiskFile file, long baseOffset, FindingList findings)
       throws IOException {
     IndexWalk walk = IndexWalk.times(file, baseOffset);
@@ -55,13 +55,13 @@ final class IndexEntries {
     return this;
   }
 
-  /** A log of two gigabytes has no more entries than fit into as much. */
+  /** A segment is at most 2 GiB, so its index cannot be larger. */
   static Finding tooLarge(FindingKind kind, DiskFile file) throws IOException {
     return Finding.of(
         kind, file.path(), 0, file.sizeBytes() + " bytes", "at most " + Integer.MAX_VALUE);
   }
 
-  /** Goes to the next entry that can be one. */
+  /** Moves to the next entry, or ends at an invalid one. */
   void advance() throws IOException {
     try {
       hasEntry = walk.next();
@@ -76,18 +76,18 @@ final class IndexEntries {
     }
   }
 
-  /** Looks at no more of them. */
+  /** Stops the iteration early. */
   void end() {
     hasEntry = false;
     isCutShort = true;
   }
 
-  /** Whether there may be more than were looked at. */
+  /** Whether the iteration stopped early, so that more entries may exist. */
   boolean isCutShort() {
     return isCutShort;
   }
 
-  /** Zeros after the last entry are unused room, which has a whole number of entries too. */
+  /** Zeros after the last entry are unused space, whose size must also be whole entries. */
   private void requireWholeEntries() {
     long cut = walk.unusedBytes() % entryBytes;
     if (cut != 0) {
@@ -105,7 +105,7 @@ final class IndexEntries {
     return hasEntry;
   }
 
-  /** How many there were so far. */
+  /** The number of entries so far. */
   int count() {
     return count;
   }
@@ -118,7 +118,7 @@ final class IndexEntries {
     return entryBytes;
   }
 
-  /** Where the entry at hand, or the end, stands in the file. */
+  /** The file position of the current entry, or of the end. */
   long position() {
     return walk.position();
   }

@@ -4,8 +4,8 @@ import java.io.IOException;
 import java.nio.file.Path;
 
 /**
- * The metadata log is damaged or lacks something: nobody can tell from it alone which topics there
- * are and how they are configured. The message is one sentence that names the file.
+ * The metadata log is corrupt or incomplete, so it does not show which topics exist and how they
+ * are configured. The message is one sentence that names the file.
  */
 public final class LostMetadataException extends IOException {
   private static final long serialVersionUID = 1L;
@@ -13,7 +13,7 @@ public final class LostMetadataException extends IOException {
   private final transient Path folder;
 
   /**
-   * @param folder the folder of the metadata log
+   * @param folder the directory of the metadata log
    * @param sentence what was found and what was expected, without a full stop
    */
   public LostMetadataException(Path folder, String sentence) {

@@ -5,21 +5,21 @@ import io.tidelog.producer.CorruptSnapshotException;
 import java.nio.file.Path;
 import java.util.regex.Pattern;
 
-/** The parts of what is said of a side file that is not as its format says. */
+/** Turns the exception for a malformed checkpoint or snapshot into a finding. */
 final class Malformed {
   private static final String EXPECTED = ", expected ";
 
-  /** What is said of a file's length, which is no line of it. */
+  /** Matches a file size in a message, as opposed to a quoted line of the file. */
   private static final Pattern BYTES = Pattern.compile("\"[0-9]+ bytes\"");
 
   private Malformed() {}
 
-  /** A finding about it. */
+  /** Creates the finding for a malformed file. */
   static Finding finding(FindingKind kind, MalformedFileException damage) {
     return Finding.of(kind, damage.file(), 0, found(damage), expected(damage));
   }
 
-  /** A finding about a snapshot. */
+  /** Creates the finding for a corrupt snapshot. */
   static Finding finding(FindingKind kind, Path file, CorruptSnapshotException damage) {
     String text = damage.getMessage();
     int split = text.indexOf(EXPECTED);

@@ -13,9 +13,10 @@ import java.util.regex.Matcher;
 import java.util.regex.Pattern;
 
 /**
- * Checks the snapshots of the metadata log. Each is a file of batches, numbered from 0 without a
- * hole, all with the epoch that its name has; the first is a control batch with a header, the last
- * one with a footer. It gets its name when all of it is on disk, so no crash leaves one unfinished.
+ * Checks the snapshots of the metadata log. A snapshot is a file of batches with consecutive
+ * offsets from 0, all with the epoch in its name. The first batch is a control batch with a header,
+ * and the last is one with a footer. A snapshot gets its name only when it is durable, so a crash
+ * cannot leave an incomplete one.
  */
 final class MetadataSnapshotsCheck {
   private static final Pattern NAME = Pattern.compile("[0-9]{20}-([0-9]{10})\\.checkpoint");
@@ -42,7 +43,7 @@ final class MetadataSnapshotsCheck {
     }
   }
 
-  /** A broker at work removes old snapshots. */
+  /** A running broker deletes old snapshots. */
   private void tellUnreadable(Path path, IOException unreadable) {
     if (context.state().stop() != Stop.RUNNING) {
       findings.add(Unreadable.finding(path, unreadable));
@@ -89,7 +90,7 @@ final class MetadataSnapshotsCheck {
         : Optional.empty();
   }
 
-  /** The offset at which the snapshot goes on. */
+  /** Reports the corruption and returns the offset at which the snapshot continues. */
   private long tellDamage(Path path, BatchScan scan, BatchScan.Step step, long next) {
     if (step == BatchScan.Step.OLD_BATCH) {
       tell(path, scan.position(), "message format 0 or 1", "format 2");

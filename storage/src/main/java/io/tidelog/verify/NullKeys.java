@@ -9,7 +9,7 @@ package io.tidelog.verify;
 record NullKeys(long count, int firstAt) {
   static final NullKeys NONE = new NullKeys(0, 0);
 
-  /** These and those that come later. */
+  /** Adds the counts of later batches. */
   NullKeys plus(NullKeys later) {
     return new NullKeys(count + later.count, count > 0 ? firstAt : later.firstAt);
   }

@@ -6,10 +6,10 @@ import java.util.Optional;
 import java.util.OptionalLong;
 
 /**
- * Compares an offset index with the batches of its log, both from the first to the last.
+ * Compares an offset index with the batches of its log, in one pass over both.
  *
- * <p>An entry names the last offset of the batch at its position; Kafka before 4.0 could name the
- * last one of a later batch, if several were appended in one go.
+ * <p>An entry holds the last offset of the batch at its position. Kafka before 4.0 could store the
+ * last offset of a later batch, if several were appended together.
  */
 final class OffsetIndexCheck {
   private final IndexEntries entries;
@@ -22,11 +22,11 @@ final class OffsetIndexCheck {
   private Optional<Integer> sparseAt = Optional.empty();
 
   /**
-   * An entry that names an offset after the batch at its position.
+   * An entry whose offset is beyond the batch at its position.
    *
-   * @param at where it stands in the index
-   * @param offset what it names
-   * @param expected what it would name today
+   * @param at its position in the index
+   * @param offset the offset that it holds
+   * @param expected the offset that current versions would write
    */
   private record Later(long at, long offset, long expected) {}
 
@@ -41,7 +41,7 @@ final class OffsetIndexCheck {
     this.intervalBytes = intervalBytes;
   }
 
-  /** The next batch of the log. */
+  /** Checks the next batch of the log. */
   void add(BatchFacts batch) throws IOException {
     while (entries.hasEntry() && entries.logPosition() < batch.position()) {
       wrong("position " + entries.logPosition(), "the start of a batch");
@@ -58,7 +58,7 @@ final class OffsetIndexCheck {
     }
   }
 
-  /** Whether the last entry so far is that of this batch, which is not the first one. */
+  /** Whether the latest entry points to this batch, and the batch is not the segment's first. */
   boolean isLastIndexed(BatchFacts batch) {
     return lastEntryFor > 0 && lastEntryFor == batch.position();
   }
@@ -76,7 +76,7 @@ final class OffsetIndexCheck {
     }
   }
 
-  /** An entry of zeros is none, though it may be the only one. */
+  /** An all-zero entry is padding, even if it is the only one. */
   private boolean isFirst(BatchFacts batch) {
     return batch.position() == 0 && entries.offset() == baseOffset;
   }
@@ -112,7 +112,7 @@ final class OffsetIndexCheck {
     }
   }
 
-  /** These bytes of the log are damaged: what entries say of them cannot be judged. */
+  /** Skips the entries that point into a corrupt range, because they cannot be checked. */
   void passOver(Stretch damage) throws IOException {
     later = null;
     while (entries.hasEntry() && entries.logPosition() < damage.position()) {
@@ -126,10 +126,10 @@ final class OffsetIndexCheck {
   }
 
   /**
-   * The log ends. Entries past its end are one finding, however many.
+   * Ends the check. All entries past the end of the log make one finding.
    *
-   * @param missing offsets that may be missing at its end
-   * @return one more than the last of these that an entry names
+   * @param missing offsets that may be missing at the log's end
+   * @return one more than the last of those offsets that an entry holds
    */
   OptionalLong end(int logBytes, OffsetLimits missing) throws IOException {
     rejectLater();
@@ -149,7 +149,7 @@ final class OffsetIndexCheck {
     return named;
   }
 
-  /** Tells what is missing, in the index of a segment that gets no more entries. */
+  /** Reports missing entries. Only for an index that is no longer appended to. */
   void requireComplete() {
     if (entries.isCutShort()) {
       return;

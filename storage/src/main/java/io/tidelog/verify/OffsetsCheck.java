@@ -7,7 +7,7 @@ import java.nio.file.Path;
 import java.util.List;
 import java.util.OptionalLong;
 
-/** Compares what the data directory's checkpoints say of a partition with where its log ends. */
+/** Compares a partition's checkpointed offsets with its log end offset. */
 final class OffsetsCheck {
   private final PartitionContext context;
   private final DirectoryState state;
@@ -22,9 +22,9 @@ final class OffsetsCheck {
   }
 
   /**
-   * Compares.
+   * Runs the comparison.
    *
-   * @param end the offset after the last sound batch
+   * @param end the offset after the last valid batch
    */
   void check(List<SegmentFacts> segments, long end) {
     if (state.stop() == Stop.RUNNING || state.stop() == Stop.UNKNOWN) {
@@ -34,7 +34,7 @@ final class OffsetsCheck {
         segments.stream().anyMatch(segment -> segment.damage().stream().anyMatch(Stretch::isTail));
     checkRecoveryPoint(end, isTorn);
     long knownEnd = Math.max(end, offset(Kind.RECOVERY_POINT).orElse(0));
-    if (!isClean) { // else a check of the start has it
+    if (!isClean) { // Otherwise StartCheck covers it.
       checkUpTo(knownEnd, Kind.LOG_START, isTorn);
     }
     checkUpTo(knownEnd, Kind.HIGH_WATERMARK, isTorn);

@@ -34,7 +34,7 @@ final class PartitionCheck {
   private Optional<Truncation> truncation = Optional.empty();
 
   /**
-   * @param segments by rising base offset
+   * @param segments by ascending base offset
    */
   PartitionCheck(PartitionContext context, List<SegmentFacts> segments) {
     this.context = context;
@@ -74,7 +74,7 @@ final class PartitionCheck {
     return findings;
   }
 
-  /** A log that nobody wrote here is one finding, and nothing is concluded from it. */
+  /** Reports a stray segment once, and excludes it from the other checks. */
   private void reportStrays() throws IOException {
     if (context.state().stop() == Stop.RUNNING) {
       return;
@@ -139,7 +139,7 @@ final class PartitionCheck {
     return segments.subList(index, segments.size()).stream().allMatch(SegmentFacts::isEmpty);
   }
 
-  /** Up to which offset the damage reaches; of a tail nobody knows unless a segment follows. */
+  /** The end offset of a corrupt range. For a tail it is known only if a segment follows. */
   private long endOf(Stretch stretch, int index) {
     if (!stretch.isTail()) {
       return stretch.nextOffset();
@@ -174,7 +174,7 @@ final class PartitionCheck {
     }
   }
 
-  /** What it is that offsets are missing from one on. */
+  /** The kind of finding for a gap that starts at this offset. */
   private FindingKind kindOfGap(long offset) {
     if (compaction == Compaction.PERHAPS) {
       return FindingKind.OFFSET_GAP;
@@ -257,8 +257,8 @@ final class PartitionCheck {
   }
 
   /**
-   * Whether an index that is complete names what is missing at the end of a log. While a broker is
-   * at work it may be the index of a log that compaction has just replaced.
+   * Whether a complete index lists offsets that are missing at the end of its segment. While a
+   * broker runs, the index may belong to a segment that compaction has just replaced.
    */
   private boolean wasThere(SegmentFacts segment) {
     return segment.known().namedEnd().isPresent() && context.state().stop() != Stop.RUNNING;

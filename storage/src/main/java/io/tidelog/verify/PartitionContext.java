@@ -11,12 +11,12 @@ import java.util.Map;
 import java.util.Optional;
 
 /**
- * What is known of a partition before its logs are looked at.
+ * What is known about a partition before its segments are read.
  *
  * @param disk the file system
- * @param partition which one
+ * @param partition the partition
  * @param files its files
- * @param state what the data directory says
+ * @param state the state of its data directory
  * @param options how to check
  */
 record PartitionContext(
@@ -52,7 +52,7 @@ record PartitionContext(
     return isKnown ? Compaction.NEVER : Compaction.PERHAPS;
   }
 
-  /** The first offset that is not deleted, as far as the directory's checkpoints tell. */
+  /** The log start offset according to the directory's checkpoints. */
   long start() {
     return state.offset(OffsetCheckpoint.Kind.LOG_START, partition).orElse(0L);
   }

@@ -9,9 +9,9 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.Optional;
 
-/** Checks the batches of a piece of a log, each by itself. For one thread. */
+/** Checks each batch in one piece of a segment, independently of the others. Not thread-safe. */
 final class PieceCheck {
-  /** A piece of very small batches is left at so many. */
+  /** A piece of very small batches ends after this many. */
   private static final int MOST_BATCHES = 1 << 16;
 
   private final BatchScan scan;
@@ -33,9 +33,9 @@ final class PieceCheck {
   }
 
   /**
-   * Checks the batches that begin between two positions, as long as one follows another.
+   * Checks the batches that start between two positions, up to the first invalid one.
    *
-   * @param from where a batch should begin
+   * @param from where a batch should start
    */
   PieceFacts run(int from, int to) throws IOException {
     scan.seek(from);

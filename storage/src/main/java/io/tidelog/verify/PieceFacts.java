@@ -4,14 +4,14 @@ import io.tidelog.verify.SegmentFacts.Traits;
 import java.util.List;
 
 /**
- * What was found in a piece of a log.
+ * The result of checking one piece of a segment.
  *
  * @param end where the next piece begins
- * @param isStopped whether no sound batch stands there, or the log ends
- * @param batches the sound batches up to there
- * @param traits what they are like
+ * @param isStopped whether no valid batch starts there, or the segment ends
+ * @param batches the valid batches up to there
+ * @param traits properties of those batches
  * @param nullKeys records without a key
- * @param findings what is to be said of each by itself
+ * @param findings the findings about individual batches
  */
 record PieceFacts(
     int end,

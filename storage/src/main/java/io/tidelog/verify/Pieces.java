@@ -13,9 +13,9 @@ import java.util.TreeMap;
 import java.util.TreeSet;
 
 /**
- * A log in pieces, which are checked ahead by threads that have nothing else to do. Where a piece
- * may begin the offset index tells, and that is a hint: what was found in a piece is taken only if
- * the batches before it end exactly where it begins. Memory is that of a few pieces.
+ * Splits a segment into pieces that idle threads check in advance. The offset index suggests where
+ * a piece may begin, but is only a hint: a piece's result is used only if the preceding batches end
+ * exactly at its start. Only a few pieces are in memory at a time.
  */
 final class Pieces {
   private static final int PIECE_BYTES = 4 << 20;
@@ -44,7 +44,7 @@ final class Pieces {
     this.check = check;
   }
 
-  /** About one in so many bytes of the positions that an offset index has. */
+  /** Picks start positions from the offset index, about one per {@code PIECE_BYTES}. */
   static NavigableSet<Integer> starts(PartitionContext context, long baseOffset, int logBytes)
       throws IOException {
     NavigableSet<Integer> starts = new TreeSet<>();
@@ -69,7 +69,7 @@ final class Pieces {
     return starts;
   }
 
-  /** What was found in the piece that begins at a position, if one was checked ahead. */
+  /** The result for the piece that begins at a position, if it was checked in advance. */
   Optional<PieceFacts> at(int position) throws IOException {
     ahead.headMap(position).clear();
     for (int start : starts.tailSet(position)) {

@@ -22,10 +22,9 @@ import java.util.Optional;
 import java.util.TreeSet;
 
 /**
- * Goes through the headers of a log once more, in order, and compares what they say of producers
- * and transactions with the snapshots and the indexes of aborted transactions. Where batches are
- * missing, through damage, compaction or an unknown beginning, only what can still be known is
- * compared.
+ * Replays a log's batch headers in a second pass, and compares the resulting producer state with
+ * the producer snapshots and transaction indexes. If batches are missing because of corruption,
+ * compaction or an unknown start, it compares only what can still be derived.
  */
 final class ProducersCheck {
   private final PartitionContext context;
@@ -37,8 +36,8 @@ final class ProducersCheck {
   private boolean isComplete = true;
 
   /**
-   * After a start in the middle of the log the producers are those of the batches after it, and
-   * after a loss a snapshot knows more than the log.
+   * False if the log start offset is inside the log, so that snapshots cover only later batches, or
+   * if records were lost, so that a snapshot knows more than the log.
    */
   private boolean areComparable = true;
 
@@ -51,11 +50,11 @@ final class ProducersCheck {
   }
 
   /**
-   * Compares.
+   * Runs the comparison.
    *
-   * @param segments of the log, by rising base offset
+   * @param segments the log's segments, by ascending base offset
    * @param compaction whether batches may be missing
-   * @param end the offset after the last batch; the largest there is if it is not known
+   * @param end the offset after the last batch; {@code Long.MAX_VALUE} if unknown
    */
   void check(List<SegmentFacts> segments, Compaction compaction, long end) throws IOException {
     boolean hasProducers = segments.stream().anyMatch(segment -> segment.traits().hasProducers());
@@ -83,7 +82,7 @@ final class ProducersCheck {
     compareUpTo(end);
   }
 
-  /** A segment that cannot be gone through is for the next ones as if it were missing. */
+  /** A segment that cannot be replayed counts as missing for the later ones. */
   private void checkTransactions(SegmentFacts segment, boolean isInOrder) throws IOException {
     TxnIndexCheck index = new TxnIndexCheck(context, findings, segment);
     index.read();
@@ -99,7 +98,7 @@ final class ProducersCheck {
     index.tell();
   }
 
-  /** Where the next segment begins, or up to where there were batches once. */
+  /** The next segment's base offset or, for the last segment, the recovery point. */
   private long endOf(SegmentFacts segment) {
     return context
         .files()
@@ -120,7 +119,7 @@ final class ProducersCheck {
     snapshots.tailSet(end, false).clear();
   }
 
-  /** Without any, even one past the end, Kafka takes it that there are no producers. */
+  /** Without any snapshot, even one past the end, Kafka assumes that there are no producers. */
   private void requireOne() {
     if (snapshots.isEmpty() && context.state().stop() == Stop.CLEAN) {
       findings.add(
@@ -133,9 +132,7 @@ final class ProducersCheck {
     }
   }
 
-  /**
-   * The state before the first batch is that of its snapshot, or nothing if it is the very first.
-   */
+  /** The initial state comes from the snapshot at the first offset, or is empty at offset 0. */
   private void begin(long firstOffset) throws IOException {
     long start = context.state().offset(Kind.LOG_START, context.partition()).orElse(firstOffset);
     areComparable = start <= firstOffset;
@@ -153,7 +150,7 @@ final class ProducersCheck {
         new TransactionReplay(producers, isKnown ? firstOffset : 0, Math.max(start, firstOffset));
   }
 
-  /** Takes in the batches of a segment; whether that could be done. */
+  /** Replays a segment's batches and returns whether that succeeded. */
   private boolean replay(SegmentFacts segment) throws IOException {
     Path file = context.files().path(segment.baseOffset(), SegmentFiles.LOG);
     long sizeBytes = context.files().sizeBytes(segment.baseOffset(), SegmentFiles.LOG);

@@ -1,6 +1,6 @@
 package io.tidelog.verify;
 
-/** Adds up what threads have checked, and tells it. */
+/** Sums the bytes that the threads have checked, and reports the total to the listener. */
 final class Progress {
   private final long totalBytes;
   private final VerifyListener listener;
@@ -11,7 +11,7 @@ final class Progress {
     this.listener = listener;
   }
 
-  /** So much more is done. */
+  /** Adds checked bytes. */
   synchronized void add(long bytes) {
     doneBytes += bytes;
     listener.progress(doneBytes, totalBytes);

@@ -4,21 +4,21 @@ import java.nio.ByteBuffer;
 import java.util.Optional;
 
 /**
- * Looks at what is in the records of a topic whose format somebody knows: the internal topics. Used
- * by one thread.
+ * Checks the keys and values of a topic with a known format, such as an internal topic. Used by one
+ * thread.
  */
 @FunctionalInterface
 public interface RecordCheck {
 
   /**
-   * What is wrong with a record, as the rest of a sentence; empty if nothing is.
+   * Returns what is wrong with a record, as a sentence fragment; empty if it is valid.
    *
-   * @param key may be null; a view that ends with the call
-   * @param value may be null; a view that ends with the call
+   * @param key may be null; a view that is valid only during the call
+   * @param value may be null; a view that is valid only during the call
    */
   Optional<String> problem(ByteBuffer key, ByteBuffer value);
 
-  /** Has the checks for the topics that it knows. Used by many threads. */
+  /** Creates the checks for the topics that it knows. Used by many threads. */
   @FunctionalInterface
   interface Source {
     /** Knows no topic. */

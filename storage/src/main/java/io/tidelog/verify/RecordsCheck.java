@@ -11,7 +11,7 @@ import io.tidelog.record.compress.KafkaCodecs;
 import java.nio.file.Path;
 import java.util.Optional;
 
-/** Unpacks and checks every record of a batch whose CRC is right. For one thread. */
+/** Decompresses and checks every record of a batch with a valid CRC. Not thread-safe. */
 final class RecordsCheck implements AutoCloseable {
   private final Path log;
   private final FindingList findings;
@@ -24,7 +24,7 @@ final class RecordsCheck implements AutoCloseable {
   private boolean areInOrder;
 
   /**
-   * @param contents looks at keys and values, if their format is known
+   * @param contents checks keys and values, if their format is known
    */
   RecordsCheck(Path log, FindingList findings, Optional<RecordCheck> contents) {
     this.log = log;
@@ -114,7 +114,7 @@ final class RecordsCheck implements AutoCloseable {
             .about(batch.baseOffset(), batch.nextOffset()));
   }
 
-  /** Those that there were so far. */
+  /** The records without a key so far. */
   NullKeys nullKeys() {
     return nullKeys;
   }

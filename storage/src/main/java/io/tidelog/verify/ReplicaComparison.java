@@ -44,7 +44,7 @@ import java.util.TreeMap;
 public record ReplicaComparison(List<Finding> findings, int partitions, long batches) {
 
   /**
-   * Compares.
+   * Compares the replicas in these directories.
    *
    * @param directories data directories or partition directories
    */

@@ -45,8 +45,8 @@ final class SegmentCheck {
   private int scanned;
 
   /**
-   * @param threads free ones take pieces of a large segment
-   * @param progress told of bytes that were checked
+   * @param threads idle ones check pieces of a large segment
+   * @param progress receives the number of bytes checked
    */
   SegmentCheck(
       PartitionContext context, long baseOffset, CheckThreads threads, LongConsumer progress) {
@@ -59,7 +59,7 @@ final class SegmentCheck {
     this.order = new BatchOrder(log, baseOffset, findings, witness(), this::settled);
   }
 
-  /** Checks it, as far as it can be read. */
+  /** Checks the segment as far as it is readable. */
   SegmentFacts run() {
     long logBytes = context.files().sizeBytes(baseOffset, SegmentFiles.LOG);
     Known known = Known.PART;
@@ -87,7 +87,7 @@ final class SegmentCheck {
         findings);
   }
 
-  /** A running broker may remove a segment, or cut it, while it is looked at. */
+  /** A running broker may delete or truncate a segment during the check. */
   private static boolean isGone(IOException e) {
     return e instanceof NoSuchFileException || e instanceof TruncatedFileException;
   }
@@ -111,7 +111,7 @@ final class SegmentCheck {
     }
   }
 
-  /** Which offsets are missing at the end, unless compaction took them. */
+  /** The offsets that are missing at the segment's end, unless compaction removed them. */
   private OffsetLimits missingAtEnd() {
     long end = order.nextOffset();
     return new OffsetLimits(end, nextBase.orElse(end));
@@ -148,7 +148,7 @@ final class SegmentCheck {
     return new OffsetLimits(baseOffset, nextBase.orElse(BaseOffsetRule.limit(baseOffset)));
   }
 
-  /** Indexes that the next startup rebuilds are no witnesses. */
+  /** Indexes that the next startup rebuilds cannot overrule a batch header. */
   private OffsetWitness witness() {
     return trust() == Trust.REBUILT
         ? OffsetWitness.NONE
@@ -164,9 +164,7 @@ final class SegmentCheck {
     return isActive && context.state().stop() != Stop.CLEAN ? Trust.GROWING : Trust.WHOLE;
   }
 
-  /**
-   * Piece by piece, and what stands between batches here, since it needs to know what came before.
-   */
+  /** Checks piece by piece. Bytes between batches are handled here, as they depend on the order. */
   private void scan(DiskFile file, int logBytes) throws IOException {
     BatchScan scan = new BatchScan(file, logBytes, limits());
     Queue<BatchScan> idle = new ConcurrentLinkedQueue<>();
@@ -208,7 +206,11 @@ final class SegmentCheck {
     goOnAt(piece.end());
   }
 
-  /** Steps over what is no valid batch. @return whether it is the end */
+  /**
+   * Skips bytes that are not a valid batch.
+   *
+   * @return whether the segment has ended
+   */
   private boolean stepOver(BatchScan scan) throws IOException {
     switch (scan.next(order.nextOffset())) {
       case BATCH -> {

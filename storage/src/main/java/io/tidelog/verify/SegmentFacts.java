@@ -6,17 +6,18 @@ import java.util.List;
 import java.util.OptionalLong;
 
 /**
- * What was found in one segment, and what the others have to agree with.
+ * The result of checking one segment, for comparison with the others.
  *
  * @param baseOffset the offset in its name
  * @param nextOffset the offset after its last batch
  * @param epochs where leader epochs begin in it
- * @param damage the ranges of its log that are no valid batches
- * @param gaps the holes between its batches
- * @param traits what its batches are like
- * @param batches how many valid ones
- * @param known how much of it is known
- * @param findings all but the damage and the gaps, which the whole log has to judge
+ * @param damage its corrupt ranges
+ * @param gaps the offset gaps between its batches
+ * @param traits properties of its batches
+ * @param batches the number of valid batches
+ * @param known how much of it could be read
+ * @param findings all findings except corrupt ranges and gaps, whose severity depends on the whole
+ *     log
  */
 record SegmentFacts(
     long baseOffset,
@@ -30,11 +31,11 @@ record SegmentFacts(
     FindingList findings) {
 
   /**
-   * How much of it is known.
+   * How much of a segment is known.
    *
-   * @param isWhole its log was read to the end; else nothing follows from what is not in it
-   * @param namedEnd one more than the last offset past its log's end that its index names, up to
-   *     the next segment: these batches were there
+   * @param isWhole whether it was read to the end; otherwise absent batches prove nothing
+   * @param namedEnd one more than the last offset that its index lists between its end and the next
+   *     segment, which proves that those batches existed
    */
   record Known(boolean isWhole, OptionalLong namedEnd) {
     static final Known PART = new Known(false, OptionalLong.empty());
@@ -45,7 +46,7 @@ record SegmentFacts(
     return known.isWhole();
   }
 
-  /** Whether no header in it names offsets that it cannot have. */
+  /** Whether all batch headers have possible offsets. */
   boolean hasRightOffsets() {
     return findings.all().stream()
         .map(Finding::kind)
@@ -64,7 +65,7 @@ record SegmentFacts(
   record EpochStart(int epoch, long offset, int position, long endBefore) {}
 
   /**
-   * What batches are like.
+   * Properties of a group of batches.
    *
    * @param isCompacted some have lost records to compaction
    * @param hasProducers some have a producer id

@@ -15,7 +15,7 @@ import java.util.Optional;
 
 /**
  * Reads producer snapshots and compares them with a replay of the log. A producer that is missing
- * in a snapshot may have been forgotten for its age, unless its transaction was open.
+ * in a snapshot may have expired, unless its transaction was open.
  */
 final class SnapshotCompare {
   private final PartitionContext context;
@@ -30,7 +30,7 @@ final class SnapshotCompare {
     return context.files().path(offset, SegmentFiles.SNAPSHOT);
   }
 
-  /** What a snapshot says; empty if it is damaged, which is told, or gone. */
+  /** Reads a snapshot. Returns empty if it is gone, or if it is corrupt, which is reported. */
   Optional<List<ProducerState>> read(long offset) {
     try {
       return Optional.of(ProducerSnapshot.read(context.disk(), path(offset)));
@@ -52,7 +52,7 @@ final class SnapshotCompare {
     }
   }
 
-  /** Tells where a snapshot differs from what the log says before its offset. */
+  /** Reports where a snapshot differs from the replay of the log up to its offset. */
   void compare(long offset, List<ProducerState> snapshot, Collection<ProducerState> replay) {
     Map<Long, ProducerState> expected = new HashMap<>();
     replay.forEach(state -> expected.put(state.producerId(), state));

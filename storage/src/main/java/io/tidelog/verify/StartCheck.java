@@ -23,9 +23,9 @@ final class StartCheck {
   }
 
   /**
-   * Tells what contradicts it, and what is missing before the first log.
+   * Reports conflicting log start offsets and missing first segments.
    *
-   * @return where the log begins; empty if the directory does not tell
+   * @return the log start offset; empty if the directory does not record it
    */
   OptionalLong check() {
     Optional<KnownState> known = context.state().known(context.partition());
@@ -55,7 +55,7 @@ final class StartCheck {
     }
   }
 
-  /** Epochs that begin past the log's end are told where they are checked. */
+  /** {@link EpochsCheck} reports epochs that begin past the log end offset. */
   private void reportWrong(HeardStart heard) {
     if (heard.ruling() == Ruling.CONTRADICTED) {
       report(

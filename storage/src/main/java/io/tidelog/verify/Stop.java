@@ -1,13 +1,13 @@
 package io.tidelog.verify;
 
-/** How whoever wrote a directory was stopped, which says what may lie in it. */
+/** How a directory's last writer shut down, which determines what its files may contain. */
 enum Stop {
-  /** All that was written is there, and the caches are complete. */
+  /** Everything written is on disk, and the indexes are complete. */
   CLEAN,
-  /** What lies past the recovery point may be torn, and is read again at the next start. */
+  /** Data past the recovery point may be torn, and the next startup rereads it. */
   CRASHED,
-  /** Not at all yet. */
+  /** The writer is still running. */
   RUNNING,
-  /** Nobody knows: a folder by itself. */
+  /** Unknown, because the partition directory is outside a data directory. */
   UNKNOWN
 }

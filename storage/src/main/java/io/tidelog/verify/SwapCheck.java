@@ -8,8 +8,8 @@ import java.nio.file.Path;
 import java.util.Set;
 
 /**
- * Checks logs that compaction has made and that were about to take the place of others when a stop
- * came: one of them may be all that is left of its offsets.
+ * Checks the {@code .swap} segments of a compaction that a shutdown interrupted. Such a segment may
+ * be the only copy of its offsets.
  */
 final class SwapCheck {
   private final PartitionContext context;
@@ -21,8 +21,8 @@ final class SwapCheck {
   }
 
   /**
-   * Checks them, unless a broker is running, which may be about to give them their places. While
-   * one of their files lacks its ending all others are there.
+   * Checks them unless a broker is running, which may be about to swap them in. While one file of a
+   * segment lacks the {@code .swap} suffix, all the old segments still exist.
    */
   void check() {
     if (context.state().stop() == Stop.RUNNING) {

@@ -4,8 +4,8 @@ import io.tidelog.record.RecordBatch;
 import java.io.IOException;
 
 /**
- * Compares a time index with the batches of its log, both from the first to the last. An entry
- * says: this batch is the first one with this timestamp, and none before it has a larger one.
+ * Compares a time index with the batches of its log, in one pass over both. An entry means that its
+ * batch is the first with this timestamp, and that no earlier batch has a larger one.
  */
 final class TimeIndexCheck {
   private final IndexEntries entries;
@@ -21,7 +21,7 @@ final class TimeIndexCheck {
     this.findings = findings;
   }
 
-  /** The next batch of the log. */
+  /** Checks the next batch of the log. */
   void add(BatchFacts batch) throws IOException {
     while (entries.hasEntry() && entries.offset() < batch.baseOffset()) {
       wrong("offset " + entries.offset(), "the last offset of a batch");
@@ -60,7 +60,7 @@ final class TimeIndexCheck {
     }
   }
 
-  /** An entry of zeros is none, though it may be the only one. */
+  /** An all-zero entry is padding, even if it is the only one. */
   private boolean isPadding(BatchFacts batch) {
     return entries.timestamp() == 0 && batch.position() == 0 && batch.maxTimestamp() != 0;
   }
@@ -70,7 +70,7 @@ final class TimeIndexCheck {
     entries.advance();
   }
 
-  /** These offsets of the log are damaged: what entries say of them cannot be judged. */
+  /** Skips the entries for the offsets of a corrupt range, because they cannot be checked. */
   void passOver(Stretch damage) throws IOException {
     long end = damage.isTail() ? Long.MAX_VALUE : damage.nextOffset();
     while (entries.hasEntry() && entries.offset() < end) {
@@ -82,7 +82,7 @@ final class TimeIndexCheck {
     }
   }
 
-  /** The log ends before an offset. Entries past it are one finding, however many. */
+  /** Ends the check at the segment's end offset. All entries past it make one finding. */
   void end(long nextOffset) {
     if (entries.hasEntry()) {
       wrong("offset " + entries.offset(), "an offset below the segment's end offset " + nextOffset);
@@ -90,22 +90,20 @@ final class TimeIndexCheck {
     }
   }
 
-  /** The batch at hand has an entry in the offset index: both indexes got one at that time. */
+  /** The current batch has an offset index entry, and both indexes are appended together. */
   void markIndexed() {
     latestIndexed = latest;
     latestIndexedAt = latestAt;
   }
 
-  /**
-   * Tells whether the largest timestamp is missing, which has an entry where the log was closed.
-   */
+  /** Reports a missing entry for the largest timestamp, which closing a segment writes. */
   void requireComplete() {
     require(latest, latestAt);
   }
 
   /**
-   * Tells whether a timestamp is missing that was noted together with an offset. Of the metadata
-   * log Kafka promises no more: it closes that one without the last entry.
+   * Reports a missing timestamp that was due together with an offset index entry. Kafka guarantees
+   * no more for the metadata log, which it closes without the final entry.
    */
   void requireIndexed() {
     require(latestIndexed, latestIndexedAt);

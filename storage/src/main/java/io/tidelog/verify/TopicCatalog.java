@@ -8,19 +8,19 @@ import java.util.List;
 import java.util.Optional;
 import java.util.Set;
 
-/** What the cluster's metadata say of topics and brokers. Used by many threads. */
+/** The topics and brokers in the cluster metadata. Used by many threads. */
 @FunctionalInterface
 public interface TopicCatalog {
 
-  /** A topic; empty if the metadata know none of this name. */
+  /** Returns a topic; empty if the metadata has none of this name. */
   Optional<TopicFacts> find(String topic);
 
-  /** Whether the metadata still tell that a topic with this id was deleted. */
+  /** Whether the metadata still records the deletion of a topic with this id. */
   default boolean wasDeleted(TopicId id) {
     return false;
   }
 
-  /** The ids of the brokers that the metadata name, for themselves or as replicas. */
+  /** The ids of the brokers that the metadata lists, as registered brokers or as replicas. */
   default Set<Integer> brokers() {
     return Set.of();
   }
@@ -31,11 +31,11 @@ public interface TopicCatalog {
     Source NONE = (disk, directories) -> Optional.empty();
 
     /**
-     * Reads what lies in the data directories of one broker, and changes nothing.
+     * Reads the metadata in one broker's data directories, and changes nothing.
      *
      * @return empty if none of them has a metadata log
-     * @throws LostMetadataException if it is not all that it was, so that a start is refused
-     * @throws IOException if it cannot be read or understood
+     * @throws LostMetadataException if metadata is lost, so that the broker would not start
+     * @throws IOException if it cannot be read or decoded
      */
     Optional<TopicCatalog> read(Disk disk, List<Path> directories) throws IOException;
   }

@@ -33,12 +33,12 @@ final class TxnIndexCheck {
     this.file = context.files().path(segment.baseOffset(), SegmentFiles.TXN_INDEX);
   }
 
-  /** What it says, as far as that can be. */
+  /** The valid entries of the index. */
   List<AbortedTransaction> entries() {
     return entries;
   }
 
-  /** Reads it. */
+  /** Reads the index. */
   void read() {
     if (!context.files().has(file.getFileName().toString())) {
       return;
@@ -63,7 +63,7 @@ final class TxnIndexCheck {
     }
   }
 
-  /** One that runs backwards ends it: what follows says nothing, and may be as long as the disk. */
+  /** An out-of-order entry ends the read: what follows is meaningless and may be huge. */
   private void add(TxnIndexWalk walk) {
     AbortedTransaction found = walk.transaction();
     long least =
@@ -77,9 +77,9 @@ final class TxnIndexCheck {
   }
 
   /**
-   * Compares it with what it should say. Of what ended below the start of the log it need not tell.
+   * Compares the index with the expected entries. Aborts below the log start offset may be absent.
    *
-   * @param aborted those whose markers lie in the segment, or lay there
+   * @param aborted the transactions whose markers are, or were, in the segment
    */
   void compare(List<AbortedTransaction> aborted) {
     Map<Long, AbortedTransaction> expected = new TreeMap<>();
@@ -120,7 +120,7 @@ final class TxnIndexCheck {
     findings.add(Finding.of(FindingKind.TXN_INDEX_WRONG, file, position, found, expected));
   }
 
-  /** Says what was found, as far as it matters. */
+  /** Reports the findings, unless the index is still being written. */
   void tell() {
     OptionalLong next = context.files().nextBase(segment.baseOffset());
     boolean isActive = next.isEmpty();

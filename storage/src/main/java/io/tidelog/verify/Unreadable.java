@@ -6,8 +6,8 @@ import java.nio.file.AccessDeniedException;
 import java.nio.file.Path;
 
 /**
- * What is said of a file that cannot be read. A check names that file and goes on without it, and
- * concludes nothing from what it may hold.
+ * Creates the finding for an unreadable file. Verification reports the file, continues without it,
+ * and draws no conclusion from its contents.
  */
 final class Unreadable {
   private Unreadable() {}
@@ -17,7 +17,7 @@ final class Unreadable {
     return finding(file, 0, why);
   }
 
-  /** A finding about the byte from which on it cannot be read. */
+  /** A finding about the position from which the file is unreadable. */
   static Finding finding(Path file, long position, IOException why) {
     return Finding.of(FindingKind.UNREADABLE, file, position, reason(why), "a readable file");
   }

@@ -46,9 +46,9 @@ public final class Verifier {
   }
 
   /**
-   * Checks directories, those of one broker together.
+   * Checks directories. Pass all directories of one broker together.
    *
-   * @param directories data directories or folders of partitions
+   * @param directories data directories or partition directories
    * @throws NotALogDirectoryException if one is neither
    * @throws IOException if something cannot be read
    */
@@ -62,7 +62,7 @@ public final class Verifier {
     return verifier.run();
   }
 
-  /** What cannot be known of topics is told, and all else is checked without it. */
+  /** Unreadable metadata is reported, and everything else is checked without it. */
   private void readTopics(List<Path> directories) throws IOException {
     List<Path> around = new ArrayList<>();
     for (Path directory : directories) {
@@ -109,7 +109,7 @@ public final class Verifier {
     }
   }
 
-  /** A folder that is named once more, beside the directory that it lies in, is checked once. */
+  /** A partition that is given both directly and through its data directory is checked once. */
   private void add(TopicPartition partition, Path folder, DirectoryState state) {
     if (!folders.add(folder.toAbsolutePath().normalize())) {
       return;
@@ -168,10 +168,10 @@ public final class Verifier {
     return new VerifyReport(all, partitions.size(), segments, batches, logBytes);
   }
 
-  /** What came out of one partition. */
+  /** The result of checking one partition. */
   private record PartitionResult(List<SegmentFacts> segments, FindingList findings) {}
 
-  /** Has its segments checked, each by whichever thread is free, and then the whole of it. */
+  /** Submits a partition's segment checks. The returned result then checks the whole partition. */
   private static CheckThreads.Result<PartitionResult> begin(
       PartitionContext context, CheckThreads threads, Progress progress) {
     List<CheckThreads.Result<SegmentFacts>> segments = new ArrayList<>();

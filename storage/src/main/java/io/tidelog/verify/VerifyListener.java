@@ -1,9 +1,9 @@
 package io.tidelog.verify;
 
-/** Told how far a check is. Calls come from the check's threads, one at a time. */
+/** Receives a verification's progress. Calls come from its threads, one at a time. */
 @FunctionalInterface
 public interface VerifyListener {
 
-  /** So many bytes of logs are checked, of so many. */
+  /** Reports how many of the log bytes have been checked. */
   void progress(long doneBytes, long totalBytes);
 }

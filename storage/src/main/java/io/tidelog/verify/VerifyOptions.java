@@ -3,13 +3,13 @@ package io.tidelog.verify;
 import java.util.Optional;
 
 /**
- * How a check is done.
+ * The options of a verification.
  *
- * @param depth how deep it looks
- * @param threads how many share the segments, and pieces of large ones
- * @param topics finds out what the cluster's metadata say
- * @param records checks of what is in the records of some topics; used by {@link Depth#DEEP}
- * @param listener told how far it is
+ * @param depth whether records are checked too
+ * @param threads how many threads check segments, and pieces of large segments
+ * @param topics reads the cluster metadata
+ * @param records checks of the keys and values of some topics; used by {@link Depth#DEEP}
+ * @param listener receives the progress
  */
 public record VerifyOptions(
     Depth depth,
@@ -18,11 +18,11 @@ public record VerifyOptions(
     RecordCheck.Source records,
     VerifyListener listener) {
 
-  /** How deep a check looks. */
+  /** How much of each batch is checked. */
   public enum Depth {
-    /** Every batch is compared with its CRC; its header and all else is checked. */
+    /** Checks every batch's CRC and header, and all other files. */
     BATCHES,
-    /** Every record is unpacked and checked too. */
+    /** Also decompresses and checks every record. */
     DEEP
   }
 
@@ -40,38 +40,38 @@ public record VerifyOptions(
     }
   }
 
-  /** All but the records, on all processors. */
+  /** Checks everything except the records, on all processors. */
   public static VerifyOptions batches() {
     return DEFAULT;
   }
 
-  /** All, on all processors. */
+  /** Checks everything, on all processors. */
   public static VerifyOptions deep() {
     return new VerifyOptions(
         Depth.DEEP, DEFAULT.threads, DEFAULT.topics, DEFAULT.records, DEFAULT.listener);
   }
 
-  /** The same on so many threads. */
+  /** Returns a copy with this number of threads. */
   public VerifyOptions withThreads(int others) {
     return new VerifyOptions(depth, others, topics, records, listener);
   }
 
-  /** The same with what the metadata say of topics. */
+  /** Returns a copy with this topic metadata. */
   public VerifyOptions withTopics(TopicCatalog catalog) {
     return withTopicsFrom((disk, directories) -> Optional.of(catalog));
   }
 
-  /** The same with a look at what the metadata say of topics. */
+  /** Returns a copy that reads the topic metadata from this source. */
   public VerifyOptions withTopicsFrom(TopicCatalog.Source source) {
     return new VerifyOptions(depth, threads, source, records, listener);
   }
 
-  /** The same with checks of what is in records. */
+  /** Returns a copy with these checks of keys and values. */
   public VerifyOptions withRecords(RecordCheck.Source checks) {
     return new VerifyOptions(depth, threads, topics, checks, listener);
   }
 
-  /** The same, telling somebody how far it is. */
+  /** Returns a copy that reports progress to this listener. */
   public VerifyOptions withListener(VerifyListener other) {
     return new VerifyOptions(depth, threads, topics, records, other);
   }

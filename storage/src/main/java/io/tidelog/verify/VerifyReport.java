@@ -3,13 +3,13 @@ package io.tidelog.verify;
 import java.util.List;
 
 /**
- * What a check found, and how much it looked at.
+ * The findings of a verification, and how much it checked.
  *
  * @param findings by file and position
- * @param partitions how many folders of partitions
- * @param segments how many logs
- * @param batches how many sound batches
- * @param logBytes bytes of the logs
+ * @param partitions the number of partition directories
+ * @param segments the number of segments
+ * @param batches the number of valid batches
+ * @param logBytes the total size of the {@code .log} files
  */
 public record VerifyReport(
     List<Finding> findings, int partitions, int segments, long batches, long logBytes) {
@@ -22,7 +22,7 @@ public record VerifyReport(
     return findings.stream().allMatch(finding -> finding.severity() == Severity.NOTE);
   }
 
-  /** The findings that are at least this bad. */
+  /** The findings of at least this severity. */
   public List<Finding> atLeast(Severity least) {
     return findings.stream().filter(finding -> finding.severity().compareTo(least) >= 0).toList();
   }

@@ -7,7 +7,7 @@
  *
  * <p>Uses: recovery, log, segment, producer, checkpoint, record, record.compress, disk.
  *
- * <p>Threads: a check runs on threads of its own, as many as its options say, which share the
- * segments and pieces of large ones; they end before it returns. What callers get is immutable.
+ * <p>Threads: a verification starts as many threads as its options say. They share the segments and
+ * pieces of large ones, and end before it returns. Results are immutable.
  */
 package io.tidelog.verify;
