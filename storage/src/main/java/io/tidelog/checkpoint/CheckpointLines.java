@@ -42,7 +42,7 @@ final class CheckpointLines<T> {
     /** The fields of a line, for a message. */
     String expected();
 
-    /** What a person may do about a file that cannot be read. */
+    /** What an operator can do about an unreadable file. */
     String advice();
   }
 
@@ -86,9 +86,9 @@ final class CheckpointLines<T> {
   }
 
   /**
-   * The entries of a damaged file that can be read all the same.
+   * The entries of a corrupt file that are still readable.
    *
-   * @param wanted which of them
+   * @param wanted selects the entries to return
    */
   List<T> readSound(Predicate<T> wanted) throws IOException {
     List<T> sound = new ArrayList<>();
@@ -100,7 +100,7 @@ final class CheckpointLines<T> {
             sound.add(entry);
           }
         } catch (IllegalArgumentException damaged) {
-          // The other lines count.
+          // The other lines are still used.
         }
       }
     }
@@ -108,9 +108,9 @@ final class CheckpointLines<T> {
   }
 
   /**
-   * For a file that has been written: here an empty one, or one without a count, is damage.
+   * Rejects an empty file or one without a count, for a file that must have been written.
    *
-   * @throws MalformedFileException if there is nothing in it
+   * @throws MalformedFileException if the file exists but is empty
    */
   void requireNotEmpty() throws IOException {
     if (!file.exists()) {
@@ -134,7 +134,7 @@ final class CheckpointLines<T> {
   private List<T> entries(String count, LineReader lines) throws IOException {
     List<T> entries = new ArrayList<>();
     for (String line = lines.next(); line != null; line = lines.next()) {
-      if (lines.isCutOff()) { // of a number the last digits may be missing
+      if (lines.isCutOff()) { // The last digits of a number may be missing.
         throw malformed(entries.size() + 3, line, format.expected() + ", and a line feed");
       }
       try {

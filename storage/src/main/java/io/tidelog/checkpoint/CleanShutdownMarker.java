@@ -11,8 +11,8 @@ import java.util.regex.Matcher;
 import java.util.regex.Pattern;
 
 /**
- * The file {@code .kafka_cleanshutdown} of a data directory: while it exists, the logs may be taken
- * as they are. It is written last at a clean stop and removed before anything else is written.
+ * The file {@code .kafka_cleanshutdown} of a data directory: while it exists, the logs need no
+ * recovery. It is written last at a clean shutdown, and removed before anything else is written.
  *
  * <pre>
  *  line  field   meaning
@@ -48,7 +48,7 @@ public final class CleanShutdownMarker {
     return new CleanShutdownMarker(disk, dataDirectory, FSYNC_FILE_NAME);
   }
 
-  /** Its existence alone says that the stop was clean, whatever its contents. */
+  /** Whether the marker exists. That alone means a clean shutdown, whatever its contents. */
   public boolean exists() {
     return file.exists();
   }

@@ -7,7 +7,7 @@ package io.tidelog.checkpoint;
  * @param startOffset the first offset written under it
  */
 public record EpochEntry(int epoch, long startOffset) {
-  // Written out because Java would make them at their first call, in some milliseconds.
+  // Explicit, because the generated methods take milliseconds to link on first use.
   @Override
   public boolean equals(Object other) {
     return other instanceof EpochEntry that

@@ -9,7 +9,7 @@ import java.util.List;
 
 /**
  * The leader epochs of one partition and where each begins, in {@code leader-epoch-checkpoint} of
- * its folder.
+ * its directory.
  *
  * <pre>
  *  line     field               meaning

@@ -7,8 +7,8 @@ import java.nio.ByteBuffer;
 import java.nio.charset.StandardCharsets;
 
 /**
- * Reads a text line by line, in memory that does not grow with the file: of a line that is longer
- * than any of a checkpoint only the beginning is kept.
+ * Reads text line by line in bounded memory. Keeps only the beginning of a line that is longer than
+ * any valid checkpoint line.
  */
 final class LineReader implements Closeable {
   private static final int PIECE_BYTES = 8 << 10;
@@ -31,7 +31,7 @@ final class LineReader implements Closeable {
     this.line = new byte[(int) Math.min(sizeBytes, MAX_LINE_BYTES)];
   }
 
-  /** Of a text that is already in memory. */
+  /** Reads text that is already in memory. */
   LineReader(ByteBuffer text) {
     this.file = null;
     this.sizeBytes = text.remaining();
@@ -39,7 +39,7 @@ final class LineReader implements Closeable {
     this.line = new byte[Math.min(text.remaining(), MAX_LINE_BYTES)];
   }
 
-  /** Of a file that is closed with the reader, or if this fails. */
+  /** Reads a file, which is closed with the reader, or at once if this fails. */
   static LineReader of(DiskFile file) throws IOException {
     try {
       return new LineReader(file, file.sizeBytes());
@@ -77,7 +77,7 @@ final class LineReader implements Closeable {
     return isAny ? text(length) : null;
   }
 
-  /** Whether the last line has no end: more may have followed. */
+  /** Whether the last line has no line terminator, so that it may be truncated. */
   boolean isCutOff() {
     return isCutOff;
   }

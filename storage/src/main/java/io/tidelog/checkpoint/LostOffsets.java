@@ -7,9 +7,9 @@ import java.nio.file.Path;
 import java.util.List;
 
 /**
- * The offsets of one partition that a repair has given up, in {@code lost-offsets-checkpoint} of
- * its folder: with it a check can tell a loss that is known from a new one. So can a start after a
- * crash, which need not end a log at such a gap. Kafka does not read it.
+ * The offsets of one partition that a repair has given up, in {@code lost-offsets-checkpoint} in
+ * its directory. It lets {@code verify} distinguish a known loss from a new one, and recovery need
+ * not truncate the log at such a gap. Kafka does not read it.
  *
  * <pre>
  *  line     field      meaning

@@ -4,7 +4,7 @@ import io.tidelog.text.Escape;
 import java.io.IOException;
 import java.nio.file.Path;
 
-/** A side file is not as its format says. The file was left as it is. */
+/** A checkpoint or metadata file does not match its format. The file was not changed. */
 public final class MalformedFileException extends IOException {
   private static final long serialVersionUID = 1L;
   private static final int SHOWN_CHARS = 80;
@@ -14,10 +14,10 @@ public final class MalformedFileException extends IOException {
   private final int line;
 
   /**
-   * @param line from 1
-   * @param found what stands there
-   * @param expected what should stand there
-   * @param advice what a person may do about it
+   * @param line the line number, from 1
+   * @param found what the line holds
+   * @param expected what it should hold
+   * @param advice what an operator can do about it
    */
   public MalformedFileException(Path file, int line, String found, String expected, String advice) {
     super("%s %s. %s".formatted(file, sentence(line, found, expected), advice));
@@ -44,7 +44,7 @@ public final class MalformedFileException extends IOException {
     return finding;
   }
 
-  /** From 1. */
+  /** The line number, from 1. */
   public int line() {
     return line;
   }

@@ -20,8 +20,8 @@ import java.util.TreeMap;
 import java.util.stream.Collectors;
 
 /**
- * Who owns a data directory, in its {@code meta.properties}; Java properties, read in any order,
- * written sorted and without the comment that holds the date.
+ * The {@code meta.properties} of a data directory, which identifies its cluster and node. It is a
+ * Java properties file, read in any order and written sorted, without the date comment.
  *
  * <pre>
  *  key           meaning
@@ -48,7 +48,7 @@ public record MetaProperties(
   private static final String BROKER_ID = "broker.id";
   private static final String DIRECTORY_ID = "directory.id";
 
-  /** Among the others: true while the directory's last broker was a Tidelog node of a cluster. */
+  /** A key in {@code others}: true if the directory's last broker was a Tidelog cluster node. */
   private static final String IN_CLUSTER = "tidelog.cluster";
 
   public MetaProperties {
@@ -61,7 +61,7 @@ public record MetaProperties(
     return Boolean.parseBoolean(others.get(IN_CLUSTER));
   }
 
-  /** The same with or without that mark. */
+  /** Returns a copy with or without the cluster mark. */
   @Internal
   public MetaProperties withInCluster(boolean isInCluster) {
     Map<String, String> next = new TreeMap<>(others);
@@ -69,7 +69,7 @@ public record MetaProperties(
     return new MetaProperties(clusterId, nodeId, directoryId, next);
   }
 
-  /** Whether this directory has a readable file with that mark. */
+  /** Whether this directory has a readable file with the cluster mark. */
   @Internal
   public static boolean isInCluster(Disk disk, Path dataDirectory) {
     try {
@@ -216,7 +216,9 @@ public record MetaProperties(
       return value;
     }
 
-    /** Names the line on which the key stands, or the one after the last. */
+    /**
+     * Creates an exception for the key's line, or for the line after the last if the key is absent.
+     */
     private MalformedFileException malformed(String key, String found, String expected) {
       int at = text.indexOf(key);
       int line = 1 + (int) text.substring(0, at < 0 ? text.length() : at).lines().count();

@@ -17,19 +17,15 @@ import java.util.function.Predicate;
  *  3, 4, …  topic partition offset    separated by one space; offset from 0
  * </pre>
  *
- * If a partition stands there twice the later line counts.
+ * <p>If a partition is listed twice, the later line wins.
  */
 public final class OffsetCheckpoint {
 
-  /** Which offset, and so which file. */
+  /** The kind of offset, which determines the file. */
   public enum Kind {
-    /**
-     * All below it is known to be on disk and sound; only what follows is checked after a crash.
-     */
+    /** Everything below it is on disk and valid, so crash recovery checks only what follows. */
     RECOVERY_POINT("recovery-point-offset-checkpoint"),
-    /**
-     * The first offset that readers may see, where it lies past the first segment's base offset.
-     */
+    /** The log start offset, if it is above the first segment's base offset. */
     LOG_START("log-start-offset-checkpoint"),
     HIGH_WATERMARK("replication-offset-checkpoint"),
     /** Compaction has been done below it. */
@@ -67,9 +63,9 @@ public final class OffsetCheckpoint {
   }
 
   /**
-   * The offsets of a damaged file that can be read all the same, in file order.
+   * The offsets of a corrupt file that are still readable, in file order.
    *
-   * @param here of which partitions
+   * @param here selects the partitions to return
    */
   public Map<TopicPartition, Long> readSound(Predicate<TopicPartition> here) throws IOException {
     Map<TopicPartition, Long> offsets = new LinkedHashMap<>();
@@ -80,10 +76,10 @@ public final class OffsetCheckpoint {
   }
 
   /**
-   * Refuses an empty file. Kafka creates it so, and writes it within its first minute and at each
-   * stop.
+   * Rejects an empty file. Kafka creates the file empty, and writes it within a minute and at each
+   * shutdown.
    *
-   * @throws MalformedFileException if the file is there and empty
+   * @throws MalformedFileException if the file exists and is empty
    */
   public void requireWritten() throws IOException {
     lines.requireNotEmpty();

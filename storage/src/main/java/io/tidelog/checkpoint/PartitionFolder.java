@@ -9,24 +9,24 @@ import java.util.Optional;
 import java.util.TreeMap;
 
 /**
- * What the name of a folder in a data directory says: {@code <topic>-<partition>} for a partition
- * in service, {@code <topic>-<partition>.<unique id>-<state>} for one that was put aside.
+ * The parsed name of a partition directory: {@code <topic>-<partition>} for a live partition, and
+ * {@code <topic>-<partition>.<unique id>-<state>} for any other.
  *
- * @param partition of a folder that was put aside the topic may be cut short, see {@link
+ * @param partition the topic name may be shortened unless the directory is live; see {@link
  *     #nameAside}
- * @param state why it lies there
+ * @param state the directory's state
  */
 public record PartitionFolder(TopicPartition partition, State state) {
 
-  /** Why a partition's folder lies in a data directory. */
+  /** The state of a partition directory. */
   public enum State {
     /** It is in service. */
     LIVE(""),
-    /** It was deleted; its files go soon. */
+    /** It was deleted, and its files will be removed soon. */
     DELETED("-delete"),
     /** A copy that is being filled to replace the one in another data directory. */
     FUTURE("-future"),
-    /** Nobody knows its topic any more. */
+    /** Its topic is no longer known. */
     STRAY("-stray");
 
     private final String suffix;
@@ -39,7 +39,7 @@ public record PartitionFolder(TopicPartition partition, State state) {
   private static final int MAX_PARTITION_DIGITS = 10;
   private static final int MAX_NAME_CHARS = 255;
 
-  /** Reads a folder's name; empty if it is not that of a partition. */
+  /** Parses a directory name; empty if it is not that of a partition. */
   public static Optional<PartitionFolder> parse(String name) {
     State state = state(name);
     int end = name.length() - state.suffix.length();
@@ -76,7 +76,7 @@ public record PartitionFolder(TopicPartition partition, State state) {
     return value > Integer.MAX_VALUE ? -1 : (int) value;
   }
 
-  /** The partitions in service in a data directory, with their folders. */
+  /** The live partitions in a data directory, with their directories. */
   public static Map<TopicPartition, Path> live(Disk disk, Path directory) throws IOException {
     Map<TopicPartition, Path> folders = new TreeMap<>();
     for (String name : disk.list(directory)) {
@@ -98,10 +98,10 @@ public record PartitionFolder(TopicPartition partition, State state) {
   }
 
   /**
-   * The name for a folder that is put aside. The topic's name is cut where the whole would pass the
-   * 255 characters that file systems allow.
+   * The name for a directory that is not live. The topic name is shortened to keep the whole name
+   * within the 255 characters that file systems allow.
    *
-   * @param uniqueId characters without dot or space that no other folder here has
+   * @param uniqueId an id without dots or spaces that no other directory here has
    */
   public static String nameAside(TopicPartition partition, State state, String uniqueId) {
     String tail = "-" + partition.partition() + "." + uniqueId + state.suffix;
@@ -109,7 +109,7 @@ public record PartitionFolder(TopicPartition partition, State state) {
     return topic.substring(0, Math.min(topic.length(), MAX_NAME_CHARS - tail.length())) + tail;
   }
 
-  /** The name with which the folder is put aside whose place a copy with this name takes. */
+  /** The name that the old directory gets when the future directory with this name replaces it. */
   public static String deletedForm(String futureName) {
     return futureName.substring(0, futureName.length() - State.FUTURE.suffix.length())
         + State.DELETED.suffix;

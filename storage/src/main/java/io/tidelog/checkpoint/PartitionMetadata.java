@@ -13,8 +13,8 @@ import java.util.regex.Matcher;
 import java.util.regex.Pattern;
 
 /**
- * Whose partition a folder is, in its {@code partition.metadata}: a topic that was deleted and made
- * again under the same name has another id.
+ * The {@code partition.metadata} of a partition directory, which holds its topic id. A topic that
+ * is deleted and recreated under the same name gets a new id.
  *
  * <pre>
  *  line  field     meaning

@@ -8,10 +8,10 @@ import java.nio.file.FileAlreadyExistsException;
 import java.nio.file.Path;
 
 /**
- * A small file that is only ever replaced whole. After a power cut at any moment it has its old or
- * its new contents, never a mixture: the new bytes go to {@code <name>.tmp}, are synced, take the
- * name in one rename, and the directory is synced. When {@link #replace} returns, the new contents
- * are durable. An attempt that failed may leave the {@code .tmp}; the next one removes it.
+ * A small file that is replaced atomically. After a power failure it has either its old or its new
+ * contents: the new bytes are written to {@code <name>.tmp}, synced and renamed, and then the
+ * directory is synced. When {@link #replace} returns, the new contents are durable. A failed
+ * attempt may leave the {@code .tmp} file; the next one removes it.
  */
 public final class StateFile {
   private static final String TEMPORARY_SUFFIX = ".tmp";
@@ -22,7 +22,7 @@ public final class StateFile {
   private final int maxBytes;
 
   /**
-   * @param maxBytes a longer file is refused before it is read
+   * @param maxBytes a longer file is rejected before it is read
    */
   public StateFile(Disk disk, Path file, int maxBytes) {
     this.disk = disk;
@@ -58,9 +58,9 @@ public final class StateFile {
   }
 
   /**
-   * Its lines.
+   * Opens the file for reading line by line.
    *
-   * @throws MalformedFileException if it is longer than such a file may be
+   * @throws MalformedFileException if it exceeds the size limit
    * @throws java.nio.file.NoSuchFileException if the file is missing
    */
   LineReader lines() throws IOException {
@@ -74,7 +74,7 @@ public final class StateFile {
     }
   }
 
-  /** Its lines, however many. */
+  /** Like {@link #lines}, without the size limit. */
   LineReader anyLines() throws IOException {
     ByteBuffer small = readIfSmall();
     return small != null ? new LineReader(small) : LineReader.of(disk.openReadOnly(file));

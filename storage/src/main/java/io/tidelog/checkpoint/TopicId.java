@@ -17,13 +17,13 @@ public record TopicId(long high, long low) {
   private static final long VARIANT_MASK = 0xC000_0000_0000_0000L;
   private static final long VARIANT_RFC = 0x8000_0000_0000_0000L;
 
-  /** Ids are drawn by chance: two that differ in so few characters are one, with a wrong bit. */
+  /** Ids are random, so two that differ in so few characters are the same id with a flipped bit. */
   private static final int MOST_WRONG_CHARACTERS = 2;
 
   /** Stands for "no id" on the wire; no topic has it. */
   public static final TopicId ZERO = new TopicId(0, 0);
 
-  /** What Kafka reserves for the topic of the cluster's metadata. */
+  /** The id that Kafka reserves for the cluster metadata topic. */
   public static final TopicId METADATA = new TopicId(0, 1);
 
   /**
@@ -66,7 +66,7 @@ public record TopicId(long high, long low) {
     return text.length() == TEXT_CHARS;
   }
 
-  /** Whether this differs from another in so few characters that one of the two is damaged. */
+  /** Whether this differs from another in so few characters that one of the two is corrupt. */
   public boolean isAlmost(TopicId other) {
     if (equals(other)) {
       return false;
@@ -80,7 +80,7 @@ public record TopicId(long high, long low) {
     return wrong <= MOST_WRONG_CHARACTERS;
   }
 
-  // Written out because Java would make them at their first call, in some milliseconds.
+  // Explicit, because the generated methods take milliseconds to link on first use.
 
   @Override
   public boolean equals(Object other) {

@@ -3,8 +3,8 @@ package io.tidelog.checkpoint;
 import java.util.Optional;
 
 /**
- * A topic's name and a partition's number. Only legal names can be made, so that a folder name
- * built from one always lies inside its data directory.
+ * A topic's name and a partition's number. Only legal names are accepted, so that a directory name
+ * built from one always stays inside its data directory.
  *
  * @param topic 1 to 249 of the characters a–z, A–Z, 0–9, dot, underscore and dash; neither "." nor
  *     ".."
@@ -58,7 +58,7 @@ public record TopicPartition(String topic, int partition) implements Comparable<
         || c == '-';
   }
 
-  /** The name of the partition's folder. */
+  /** The name of the partition's directory. */
   public String folderName() {
     return topic + "-" + partition;
   }
@@ -69,7 +69,7 @@ public record TopicPartition(String topic, int partition) implements Comparable<
     return byTopic != 0 ? byTopic : Integer.compare(partition, other.partition);
   }
 
-  // Written out because Java would make them at their first call, in some milliseconds.
+  // Explicit, because the generated methods take milliseconds to link on first use.
 
   @Override
   public boolean equals(Object other) {

@@ -1,13 +1,13 @@
 /**
- * Job: the small files beside the logs, each read and replaced as a whole: offsets per partition,
- * leader epochs, the topic id of a partition, who owns a data directory, whether it was left
- * cleanly. Also the names that these files and the folders use: topic, partition, topic id.
+ * Job: the small files beside the logs, each read and replaced as a whole: offset checkpoints,
+ * leader epochs, a partition's topic id, a data directory's identity and its clean-shutdown marker.
+ * Also the names that these files and the directories use: topic, partition, topic id.
  *
  * <p>Start reading at: {@link io.tidelog.checkpoint.StateFile}, which says how a file is replaced,
  * then {@link io.tidelog.checkpoint.OffsetCheckpoint}.
  *
  * <p>Uses: text, disk.
  *
- * <p>Threads: the names are immutable. Of each file one object is used by one thread at a time.
+ * <p>Threads: the names are immutable. Each file has one object, which one thread uses at a time.
  */
 package io.tidelog.checkpoint;

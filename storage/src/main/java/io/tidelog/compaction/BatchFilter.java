@@ -11,17 +11,18 @@ import java.util.BitSet;
 import java.util.Map;
 
 /**
- * Decides what stays of each batch, and writes it.
+ * Decides which records of each batch are kept, and writes them.
  *
  * <ul>
- *   <li>A record stays if its key has no later one among the keys that were read, or if it lies
- *       after all that was read. One without a key goes.
- *   <li>Records of aborted transactions go.
- *   <li>A batch with a tombstone gets a delete horizon when it is first compacted; from that time
- *       on its tombstones go too. So do markers of transactions of which no record is left.
- *   <li>A batch that lost all records leaves its header if its producer's state, or the end of what
- *       is acknowledged, depends on it.
- *   <li>A batch that stays whole stays byte for byte.
+ *   <li>A record is kept if the key scan found no later record with its key, or if it is beyond the
+ *       scanned range. A record without a key is removed.
+ *   <li>Records of aborted transactions are removed.
+ *   <li>A batch with a tombstone gets a delete horizon when it is first compacted. Once that time
+ *       has passed, its tombstones are removed. The same applies to the markers of transactions
+ *       that have no records left.
+ *   <li>A batch that loses all records keeps its header if its producer's state or the high
+ *       watermark depends on it.
+ *   <li>An unchanged batch is copied byte for byte.
  * </ul>
  */
 final class BatchFilter {
@@ -36,9 +37,9 @@ final class BatchFilter {
   private long firstUnread = Long.MAX_VALUE;
 
   /**
-   * What holds for one run.
+   * The parameters of one run.
    *
-   * @param start where the log begins
+   * @param start the log start offset
    * @param first the first offset that the key scan covered
    * @param latest the last offset that the key scan covered
    * @param nowMs when the run began
@@ -56,7 +57,7 @@ final class BatchFilter {
       return batch.hasDeleteHorizon() && batch.baseTimestamp() <= nowMs;
     }
 
-    /** Negative if that is never. */
+    /** Negative if the sum overflows, which means never. */
     long newHorizonMs() {
       return nowMs + deleteRetentionMs;
     }
@@ -68,7 +69,7 @@ final class BatchFilter {
     this.rules = rules;
   }
 
-  /** Says what other batches depend on, as it is now. */
+  /** Updates the producers' last batches and the high watermark, whose batch headers must stay. */
   void protect(Map<Long, LastBatch> lastOfProducers, long committedTo) {
     lastBatches = lastOfProducers;
     highWatermark = committedTo;
@@ -109,9 +110,9 @@ final class BatchFilter {
   }
 
   /**
-   * Where the first tombstone without a delete horizon was met in what is said to be compacted;
-   * {@link Long#MAX_VALUE} if none was. What it deletes may still be there, so it gets no horizon
-   * before its key is read.
+   * The offset of the first tombstone without a delete horizon in the supposedly clean part; {@link
+   * Long#MAX_VALUE} if there is none. The records that it deletes may still exist, so it gets no
+   * horizon until its key has been scanned.
    */
   long firstUnread() {
     return firstUnread;

@@ -9,16 +9,16 @@ import java.util.List;
 import java.util.OptionalLong;
 
 /**
- * What compaction would do with a log now, and why. Bytes are counted by whole segments: one that
- * is compacted in part counts as clean and as dirty.
+ * What compaction would do with a log now, and why. Bytes are counted by whole segments, so a
+ * partly compacted segment counts as both clean and dirty.
  *
- * @param verdict whether it is time
- * @param firstDirtyOffset all below it has been compacted
+ * @param verdict whether compaction is due
+ * @param firstDirtyOffset everything below it has been compacted
  * @param from where that offset comes from
- * @param firstUncleanableOffset base offset of the first segment that has to stay as it is
- * @param limit why it has to
- * @param cleanBytes of the segments below the first dirty offset
- * @param dirtyBytes of the segments from there on that may be compacted
+ * @param firstUncleanableOffset base offset of the first segment that may not be compacted
+ * @param limit why that segment may not be compacted
+ * @param cleanBytes the size of the segments below the first dirty offset
+ * @param dirtyBytes the size of the cleanable segments from there on
  * @param overdueMs by how much the oldest dirty record is past max.compaction.lag.ms, or 0
  */
 public record CompactionPlan(
@@ -31,11 +31,11 @@ public record CompactionPlan(
     long dirtyBytes,
     long overdueMs) {
 
-  /** Whether it is time. */
+  /** Whether compaction is due. */
   public enum Verdict {
-    /** cleanup.policy does not say compact. */
+    /** cleanup.policy does not include compact. */
     NOT_COMPACTED,
-    /** All that may be compacted has been. */
+    /** All cleanable segments are already compacted. */
     NOTHING_DIRTY,
     /** The dirty ratio is not above min.cleanable.dirty.ratio yet. */
     NOT_DIRTY_ENOUGH,
@@ -52,32 +52,32 @@ public record CompactionPlan(
   /** Where the first dirty offset comes from. */
   public enum DirtyFrom {
     CHECKPOINT,
-    /** The log start offset: it was never compacted. */
+    /** The log start offset, because the log was never compacted. */
     NEVER_COMPACTED,
     /** The log start offset, which has passed the checkpoint. */
     CHECKPOINT_BELOW_START,
-    /** The log start offset: the checkpoint lies past the end, so that it tells nothing. */
+    /** The log start offset, because the checkpoint is past the log's end and so is invalid. */
     CHECKPOINT_PAST_END
   }
 
-  /** Why a segment has to stay as it is. */
+  /** Why a segment is uncleanable. */
   public enum Limit {
-    /** It is still written to. */
+    /** It is the active segment. */
     ACTIVE_SEGMENT,
-    /** A transaction is open that begins in it, or before. */
+    /** An open transaction begins in it or before it. */
     LAST_STABLE_OFFSET,
-    /** Not all of it is acknowledged. */
+    /** Part of it is above the high watermark. */
     HIGH_WATERMARK,
     /** A record in it is younger than min.compaction.lag.ms. */
     MIN_COMPACTION_LAG
   }
 
   /**
-   * Looks at a log.
+   * Plans the compaction of a log.
    *
-   * @param segments of the log, oldest first
-   * @param offsets those of the log, taken before the segments
-   * @param checkpoint up to where the log has been compacted, if that is known
+   * @param segments the log's segments, oldest first
+   * @param offsets the log's offsets, read before the segments
+   * @param checkpoint how far the log has been compacted, if known
    */
   public static CompactionPlan of(
       List<? extends TimedSegment> segments,
@@ -89,13 +89,13 @@ public record CompactionPlan(
     return new Look(segments, offsets, settings, nowMs).plan(checkpoint);
   }
 
-  /** The dirty share of the bytes below the first segment that has to stay as it is. */
+  /** The dirty share of the bytes below the first uncleanable offset. */
   public double dirtyRatio() {
     long bytes = cleanBytes + dirtyBytes;
     return bytes == 0 ? 0 : (double) dirtyBytes / bytes;
   }
 
-  /** One look at a log. */
+  /** The inputs of one plan. */
   private record Look(
       List<? extends TimedSegment> segments,
       LogView.Offsets offsets,

@@ -7,7 +7,7 @@ import java.io.Closeable;
 import java.io.IOException;
 import java.util.List;
 
-/** Makes one segment of a group of neighbours. For one thread. */
+/** Compacts a group of adjacent segments into one. Not thread-safe. */
 final class GroupRewrite implements Closeable {
   private final LogRewrite log;
   private final Workspace tools;
@@ -45,7 +45,7 @@ final class GroupRewrite implements Closeable {
     this.draft = SegmentDraft.create(log.setting(), group.get(0).baseOffset());
   }
 
-  /** Copies some more, or puts the new segment in service; how many bytes were read. */
+  /** Copies more batches, or swaps in the new segment. Returns the number of bytes read. */
   long step(long maxBytes) throws IOException {
     long bytes = 0;
     while (bytes < maxBytes && !isDone) {
@@ -97,7 +97,7 @@ final class GroupRewrite implements Closeable {
     return draft.sizeBytes();
   }
 
-  /** Takes away what was written, unless it is in service. */
+  /** Deletes the draft unless it was swapped in. */
   @Override
   public void close() throws IOException {
     closeSource();

@@ -6,9 +6,9 @@ import java.security.MessageDigest;
 import java.security.NoSuchAlgorithmException;
 
 /**
- * The latest offset of each key, in a table of fixed size. A key is stood for by its hash of 128
- * bits: two keys that anybody has are not taken for one. The table is Kafka's in size, so that as
- * many keys fit.
+ * The offset map: the latest offset of each key, in a fixed-size hash table. A key is represented
+ * by its 128-bit hash, so accidental collisions are negligible. Entries have the same size as
+ * Kafka's, so the same number of keys fits.
  *
  * <pre>
  *  at  size  field   meaning
@@ -21,7 +21,7 @@ import java.security.NoSuchAlgorithmException;
 public final class KeyOffsets {
   static final int ENTRY_BYTES = 24;
 
-  /** What {@link #get} answers for a key that is not there. */
+  /** What {@link #get} returns for an absent key. */
   public static final long NONE = -1;
 
   private static final int PIECE_BYTES = 1 << 16;
@@ -47,9 +47,9 @@ public final class KeyOffsets {
   }
 
   /**
-   * How large a table is.
+   * The size limit of a table.
    *
-   * @param maxBytes of memory
+   * @param maxBytes the most memory that it may use
    * @param load the largest share of the slots that is used
    */
   public record Room(long maxBytes, double load) {
@@ -67,7 +67,7 @@ public final class KeyOffsets {
     }
   }
 
-  /** Forgets all keys, and takes no more memory than so many keys need. */
+  /** Empties the table, and sizes it for at most this many keys. */
   public void clear(Room room, long keys) {
     long wanted = (long) (keys / room.load()) + 2;
     slots = (int) Math.min(room.slots(), wanted);
@@ -103,7 +103,7 @@ public final class KeyOffsets {
     }
   }
 
-  /** Gives the memory back. */
+  /** Releases the memory. */
   void release() {
     table = ByteBuffer.allocate(0);
     slots = 0;
@@ -119,7 +119,7 @@ public final class KeyOffsets {
     return size >= most;
   }
 
-  /** Notes that a key has a record at an offset, which is larger than all before. */
+  /** Records the latest offset of a key. It must be larger than all earlier offsets. */
   public void put(byte[] key, int keyBytes, long offset) {
     int at = find(key, keyBytes);
     if (table.getLong(at + OFFSET_AT) == 0) {
@@ -135,7 +135,7 @@ public final class KeyOffsets {
     return size == 0 ? NONE : table.getLong(find(key, keyBytes) + OFFSET_AT) - 1;
   }
 
-  /** Where a key stands in the table, or the free slot where it would. */
+  /** The position of a key in the table, or of the free slot for it. */
   private int find(byte[] key, int keyBytes) {
     hash(key, keyBytes);
     long high = hashed.getLong(HIGH_AT);

@@ -8,9 +8,9 @@ import java.io.IOException;
 import java.util.List;
 
 /**
- * Reads the dirty part of a log and notes the latest offset of each key, as far as there is room.
- * First the batches' headers are read for how many records there are, so that no more memory is
- * taken than that. For one thread.
+ * Reads the dirty part of a log and records the latest offset of each key, until the offset map is
+ * full. It first counts the records from the batch headers, so that the map is no larger than
+ * necessary. Not thread-safe.
  */
 final class KeyScan implements Closeable {
   private final Workspace tools;
@@ -48,7 +48,7 @@ final class KeyScan implements Closeable {
     this.segments = cleanable.subList(first, cleanable.size());
   }
 
-  /** Reads some more; how many bytes. */
+  /** Scans more batches, and returns the number of bytes read. */
   long step(long maxBytes) throws IOException {
     if (counted < segments.size()) {
       count(counted++);
@@ -123,7 +123,7 @@ final class KeyScan implements Closeable {
     }
   }
 
-  /** Whether all is read, or there is no more room. */
+  /** Whether everything is scanned or the offset map is full. */
   boolean isDone() {
     return isDone;
   }

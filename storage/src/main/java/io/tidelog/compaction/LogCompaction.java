@@ -11,9 +11,9 @@ import java.io.IOException;
 import java.util.List;
 
 /**
- * One run of compaction over one log: the keys of its dirty part are read, as far as there is room
- * for them, then all segments up to there are copied without what is superseded, group by group.
- * Done in small steps, between which other work gets its turn. For one thread at a time.
+ * One compaction run over one log. It scans the keys of the dirty part until the offset map is
+ * full. Then it copies all segments up to there, group by group, without the superseded records. It
+ * works in small steps, so that other work can run in between. For one thread at a time.
  */
 public final class LogCompaction implements Closeable {
   private final PartitionLog log;
@@ -26,18 +26,18 @@ public final class LogCompaction implements Closeable {
   private Outcome outcome = new Outcome(0, 0, 0, 0, 0);
 
   /**
-   * What a run did so far.
+   * The progress of a run.
    *
-   * @param bytesRead of segments, the dirty ones twice
-   * @param bytesCopied of segments that were looked at to be copied
-   * @param bytesWritten of segments
-   * @param recordsKept in them
-   * @param keys that were read
+   * @param bytesRead segment bytes read; dirty segments count twice
+   * @param bytesCopied segment bytes read in the copy phase
+   * @param bytesWritten segment bytes written
+   * @param recordsKept the records in the new segments
+   * @param keys the number of keys in the offset map
    */
   public record Outcome(
       long bytesRead, long bytesCopied, long bytesWritten, long recordsKept, long keys) {
 
-    /** Bytes that went over the disk. */
+    /** The bytes read and written. */
     public long bytesMoved() {
       return bytesRead + bytesWritten;
     }
@@ -60,10 +60,10 @@ public final class LogCompaction implements Closeable {
   }
 
   /**
-   * Begins one.
+   * Starts a run.
    *
-   * @param plan of the log as it is now
-   * @param tools that nobody else uses until the run is closed
+   * @param plan the plan for the log's current state
+   * @param tools buffers that the run uses exclusively until it is closed
    * @throws io.tidelog.log.LogClosedException the log is closed or has failed
    */
   public static LogCompaction begin(
@@ -74,11 +74,11 @@ public final class LogCompaction implements Closeable {
   }
 
   /**
-   * Does some more.
+   * Runs one step.
    *
-   * @param maxBytes to read, about
-   * @throws io.tidelog.segment.CorruptLogException a batch is damaged: file and position are told
-   * @throws LogChangedException the log was cut or lost segments meanwhile: begin again
+   * @param maxBytes about how many bytes to read
+   * @throws io.tidelog.segment.CorruptLogException a batch is corrupt; names the file and position
+   * @throws LogChangedException the log was truncated or lost segments meanwhile; start over
    * @throws io.tidelog.log.LogClosedException the log is closed or has failed
    */
   public void step(long maxBytes) throws IOException {
@@ -105,7 +105,7 @@ public final class LogCompaction implements Closeable {
     return copying != null && copying.isDone();
   }
 
-  /** Up to where the log is compacted; to be asked once the run is done. */
+  /** The offset up to which the log is compacted. Valid once the run is done. */
   public long compactedTo() {
     return Math.min(scan.latest() + 1, copying.filter.firstUnread());
   }
@@ -114,7 +114,7 @@ public final class LogCompaction implements Closeable {
     return outcome;
   }
 
-  /** Takes away what is not in service. */
+  /** Deletes any unfinished segment. */
   @Override
   public void close() throws IOException {
     scan.close();
@@ -123,7 +123,7 @@ public final class LogCompaction implements Closeable {
     }
   }
 
-  /** The second half, after the keys were read. */
+  /** The copy phase, which follows the key scan. */
   private final class Copying implements Closeable {
     private final List<List<Segment>> groups;
     private final long end;

@@ -22,7 +22,7 @@ final class RecordWalk {
     this.cursor = new RecordCursor(codecs);
   }
 
-  /** Before the first record of the batch at hand. */
+  /** Positions the walk before the first record of the current batch. */
   void open(OpenSegment from) throws CorruptLogException {
     segment = from;
     least = from.batch().baseOffset();
@@ -34,8 +34,8 @@ final class RecordWalk {
   }
 
   /**
-   * Goes to the next record; false after the last one. A record that took an offset of another
-   * batch would take that one's record with it.
+   * Moves to the next record; false after the last one. Rejects an offset outside the batch, which
+   * could cause another batch's record to be removed.
    */
   boolean next() throws CorruptLogException {
     try {
@@ -60,12 +60,12 @@ final class RecordWalk {
     least = cursor.offset() + 1;
   }
 
-  /** The record at hand. */
+  /** The current record. */
   RecordCursor record() {
     return cursor;
   }
 
-  /** The bytes of its key, which is not null, from the start of an array; until the next one. */
+  /** An array that starts with the current key, which must not be null. The next call reuses it. */
   byte[] key() {
     if (cursor.keySizeBytes() > key.length) {
       key = new byte[Math.max(cursor.keySizeBytes(), 2 * key.length)];
@@ -74,7 +74,7 @@ final class RecordWalk {
     return key;
   }
 
-  /** What the control batch at hand says; null if its record is gone. */
+  /** The type of the current control batch; null if its record was removed. */
   ControlType controlType(OpenSegment from) throws CorruptLogException {
     RecordBatch batch = from.batch();
     if (batch.recordCount() == 0) {

@@ -10,8 +10,8 @@ import java.util.ArrayList;
 import java.util.List;
 
 /**
- * Which neighbouring segments become one: as many as fit together, as they are now, into the limits
- * of a segment.
+ * Groups adjacent segments for merging. A group takes as many as fit within the limits of one
+ * segment, at their current sizes.
  */
 final class SegmentGroups {
   private final Disk disk;
@@ -28,7 +28,7 @@ final class SegmentGroups {
   }
 
   /**
-   * @param segments by rising base offset
+   * @param segments by ascending base offset
    * @param end the offset after the last one
    */
   static List<List<Segment>> of(Disk disk, LogSettings settings, List<Segment> segments, long end)

@@ -14,8 +14,8 @@ import java.util.Queue;
 import java.util.Set;
 
 /**
- * Follows the transactions of a log batch by batch: which batches were aborted, and which markers
- * end a transaction of which nothing is left. For one thread.
+ * Tracks a log's transactions batch by batch, to find the aborted batches and the markers of
+ * transactions that have no records left. Not thread-safe.
  */
 final class TransactionTrace {
   private final Queue<AbortedTransaction> ahead =
@@ -39,12 +39,12 @@ final class TransactionTrace {
     }
   }
 
-  /** Tells of transactions before their first batch is shown; to tell of one again is no harm. */
+  /** Adds aborted transactions before their first batch is seen. Duplicates are harmless. */
   void expect(List<AbortedTransaction> transactions) {
     ahead.addAll(transactions);
   }
 
-  /** The next data batch; whether it was aborted. */
+  /** Processes the next data batch, and returns whether it was aborted. */
   boolean isAborted(RecordBatch batch) {
     beginUpTo(batch.lastOffset());
     if (!batch.isTransactional()) {
@@ -60,10 +60,10 @@ final class TransactionTrace {
   }
 
   /**
-   * The next control batch; whether it ends a transaction of which no batch was shown, so that
-   * nobody needs it.
+   * Processes the next control batch. Returns whether it ends a transaction of which no batch was
+   * seen, so that the marker is not needed.
    *
-   * @param type of its record; null if that is gone already
+   * @param type the type of its record; null if that was already removed
    */
   boolean isOfNothing(RecordBatch batch, ControlType type) {
     beginUpTo(batch.lastOffset());
@@ -79,8 +79,8 @@ final class TransactionTrace {
   }
 
   /**
-   * Whether a batch needs the marker. Where a commit marker was lost, batches that count stand
-   * before it, which only the transaction's entry tells from its own.
+   * Whether any batch needs this abort marker. If a commit marker was lost, committed batches
+   * precede it, and only the index entry separates them from the aborted ones.
    */
   private boolean endsAborted(long producerId) {
     Aborted transaction = aborted.remove(producerId);
@@ -101,7 +101,7 @@ final class TransactionTrace {
     }
   }
 
-  /** The aborted transactions whose markers were shown and are kept since the last call. */
+  /** Returns the aborted transactions whose markers were seen and kept since the last call. */
   List<AbortedTransaction> takeEnded() {
     List<AbortedTransaction> taken = List.copyOf(ended);
     ended.clear();

@@ -8,7 +8,7 @@ import java.io.Closeable;
 import java.io.IOException;
 import java.nio.ByteBuffer;
 
-/** The memory and the codecs of one compaction after another. For one thread at a time. */
+/** The buffers and codecs that successive compaction runs reuse. For one thread at a time. */
 public final class Workspace implements Closeable {
   private final Limits limits;
   private final KeyOffsets.Room room;
@@ -19,18 +19,18 @@ public final class Workspace implements Closeable {
   private ByteBuffer output;
 
   /**
-   * How much memory it may take.
+   * The memory limits of a workspace.
    *
-   * @param keyBytes for the keys of one pass
-   * @param keyLoad the largest share of these that is used
-   * @param writeBytes what is gathered for one write
+   * @param keyBytes the size of the offset map
+   * @param keyLoad the largest share of the map that is used
+   * @param writeBytes the size of the write buffer
    */
   public record Limits(long keyBytes, double keyLoad, int writeBytes) {
 
     /**
-     * Checks that there is room for keys.
+     * Checks that the offset map is large enough for keys.
      *
-     * @throws IllegalArgumentException if there is not
+     * @throws IllegalArgumentException if it is not
      */
     public void requireRoom() {
       new KeyOffsets.Room(keyBytes, keyLoad);
@@ -43,15 +43,15 @@ public final class Workspace implements Closeable {
   }
 
   /**
-   * One without anything in it, which takes its memory when it is used.
+   * Creates an empty workspace, which allocates its buffers on first use.
    *
-   * @throws IllegalArgumentException if not even one key has room
+   * @throws IllegalArgumentException if the offset map is too small
    */
   public static Workspace create(Limits limits) {
     return new Workspace(limits);
   }
 
-  /** How much memory it may take. */
+  /** The memory limits. */
   public Limits limits() {
     return limits;
   }
@@ -72,7 +72,7 @@ public final class Workspace implements Closeable {
     return remains;
   }
 
-  /** Adds a batch to a segment, in one write with others. */
+  /** Appends a batch to a segment through the write buffer. */
   void write(RecordBatch batch, SegmentDraft target) throws IOException {
     if (output == null) {
       output = ByteBuffer.allocateDirect(limits.writeBytes);
@@ -88,7 +88,7 @@ public final class Workspace implements Closeable {
     }
   }
 
-  /** Writes what is gathered. */
+  /** Writes the buffered batches. */
   void flush(SegmentDraft target) throws IOException {
     if (output != null && output.position() > 0) {
       target.append(output.flip());
@@ -96,14 +96,14 @@ public final class Workspace implements Closeable {
     }
   }
 
-  /** Forgets what is gathered. */
+  /** Discards the buffered batches. */
   void discard() {
     if (output != null) {
       output.clear();
     }
   }
 
-  /** Gives back the memory that is only used while something is compacted. */
+  /** Releases the buffers that are needed only during a run. */
   public void release() {
     keys.release();
     output = null;

@@ -8,17 +8,17 @@ import java.nio.file.Path;
 import java.util.Optional;
 
 /**
- * What one byte of a file means. Every byte of every kind of file has an answer, also where the
- * file is damaged.
+ * What one byte of a file means. Every byte of every kind of file has an explanation, even in a
+ * corrupt file.
  *
  * @param file the file
- * @param position which byte, from 0
+ * @param position the byte's position, from 0
  * @param octet its value, 0 to 255
- * @param kind what the file is, by its name
- * @param thing the batch, entry or line that the byte is in, and where that is
- * @param field the field that the byte is in
- * @param summary what the thing says as a whole; empty if there is nothing more to say
- * @param damage what is wrong with the thing, if something is
+ * @param kind the kind of file, by its name
+ * @param thing the batch, entry or line that contains the byte, and its location
+ * @param field the field that contains the byte
+ * @param summary a summary of that batch, entry or line; empty if there is nothing to add
+ * @param damage what is wrong with it, if anything
  */
 public record ByteExplanation(
     Path file,
@@ -33,14 +33,14 @@ public record ByteExplanation(
   /**
    * A field.
    *
-   * @param name as the tables of the formats have it
-   * @param at byte of the file at which it starts
-   * @param sizeBytes how long it is
-   * @param value its value, for people
+   * @param name its name in the format's table
+   * @param at its start position in the file
+   * @param sizeBytes its size
+   * @param value its value, as readable text
    */
   public record Field(String name, long at, long sizeBytes, String value) {}
 
-  /** What is known of a byte before it is known which file it is in. */
+  /** The part of an explanation that depends on the file's format. */
   record Meaning(String thing, Field field, String summary, Optional<String> damage) {
     static Meaning of(String thing, Field field, String summary) {
       return new Meaning(thing, field, summary, Optional.empty());

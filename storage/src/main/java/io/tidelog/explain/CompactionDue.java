@@ -101,7 +101,7 @@ public final class CompactionDue {
     };
   }
 
-  /** When the first dirty record is too old to stay as it is. */
+  /** When the oldest dirty record exceeds max.compaction.lag.ms. */
   private OptionalLong overdueAt() throws IOException {
     if (lags().maxLagMs() == Long.MAX_VALUE) {
       return OptionalLong.empty();

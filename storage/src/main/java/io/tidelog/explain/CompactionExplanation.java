@@ -29,22 +29,22 @@ public final class CompactionExplanation {
   private final CompactionPlan plan;
   private final CompactionDue due;
 
-  /** Where a segment stands. */
+  /** The compaction state of a segment. */
   public enum State {
     /** All of it lies below the first dirty offset. */
     CLEAN,
     /** It is compacted with the next run. */
     DIRTY,
-    /** It has to stay as it is. */
+    /** It is uncleanable for now. */
     STAYS
   }
 
   /**
-   * What is to be said of a log.
+   * The explanation for a log.
    *
    * @param plan what the next run would do, and why
-   * @param notBeforeMs when that is, or may be the earliest; empty if no time tells
-   * @param damage what a run would stop at
+   * @param notBeforeMs the earliest time of that run; empty if time alone does not make one due
+   * @param damage the corrupt range at which a run would stop
    * @param isComplete whether all dirty keys fit in the dedupe buffer, so that one pass is enough
    * @param why the reasons, as sentences
    * @param segments oldest first
@@ -58,10 +58,10 @@ public final class CompactionExplanation {
       List<OfSegment> segments) {}
 
   /**
-   * What is to be said of one segment.
+   * The explanation for one segment.
    *
-   * @param contents what it still has to lose; empty if it stays as it is
-   * @param why as sentences
+   * @param contents what compaction would remove from it; empty if it is uncleanable
+   * @param why the reasons, as sentences
    */
   public record OfSegment(
       SegmentOnDisk segment,
@@ -73,13 +73,13 @@ public final class CompactionExplanation {
   /**
    * What a segment holds.
    *
-   * @param records data records
-   * @param goes of these a run would take away now
-   * @param tombstones of those that it would keep
-   * @param markers of transactions
-   * @param firstHorizonMs when the first of the tombstones and markers may go; empty if none has a
-   *     delete horizon yet
-   * @param lastHorizonMs when the last one may
+   * @param records its data records
+   * @param goes how many of those a run would remove now
+   * @param tombstones the tombstones that a run would keep
+   * @param markers its transaction markers
+   * @param firstHorizonMs the earliest delete horizon of its tombstones and markers; empty if none
+   *     has one yet
+   * @param lastHorizonMs the latest delete horizon
    */
   public record Contents(
       long records,

@@ -10,7 +10,7 @@ import io.tidelog.segment.TxnIndexWalk;
 import java.io.IOException;
 import java.nio.ByteBuffer;
 
-/** The bytes of files that consist of entries of one size, perhaps after a header. */
+/** Explains the bytes of files with fixed-size entries and an optional header. */
 final class EntryBytes {
   private static final Layout NO_HEADER = Layout.empty();
 
@@ -97,7 +97,7 @@ final class EntryBytes {
     };
   }
 
-  /** Whether zeros alone follow; a first entry of zeros alone may be one. */
+  /** Whether only zeros follow. A single all-zero entry at the start may be a real entry. */
   private boolean isUnused(long start) throws IOException {
     boolean isIndex = kind == FileKind.OFFSET_INDEX || kind == FileKind.TIME_INDEX;
     if (!isIndex || (start == 0 && file.sizeBytes() < 2L * entry.sizeBytes())) {

@@ -11,8 +11,8 @@ import java.util.regex.Matcher;
 import java.util.regex.Pattern;
 
 /**
- * What a file of a data directory is, by its name. What stands after the suffix of a segment's file
- * is passed over: {@code .deleted}, {@code .cleaned}, {@code .swap}, {@code .<position>.cut}.
+ * The kind of a file in a data directory, by its name. Further suffixes of a segment file are
+ * ignored: {@code .deleted}, {@code .cleaned}, {@code .swap}, {@code .<position>.cut}.
  */
 public enum FileKind {
   LOG("record batches"),
@@ -39,7 +39,7 @@ public enum FileKind {
     this.meaning = meaning;
   }
 
-  /** In words. */
+  /** A description of the kind. */
   public String meaning() {
     return meaning;
   }

@@ -19,7 +19,7 @@ import java.nio.charset.StandardCharsets;
 import java.util.Locale;
 import java.util.Optional;
 
-/** The bytes of a log: batches by their headers, or damage between them. */
+/** Explains the bytes of a {@code .log} file: its batches, and corrupt ranges between them. */
 final class LogBytes {
   private final DiskFile file;
   private final int position;
@@ -159,7 +159,7 @@ final class LogBytes {
     return ms < 0 ? Long.toString(ms) : ms + " (" + Spoken.time(ms) + ")";
   }
 
-  /** Where the records cannot be looked into. */
+  /** Describes the records as one field, for when they cannot be parsed individually. */
   private Field packed(RecordBatch batch, int start) {
     int records = start + RecordBatch.HEADER_BYTES;
     long bytes = batch.sizeBytes() - (long) RecordBatch.HEADER_BYTES;
@@ -201,7 +201,7 @@ final class LogBytes {
     };
   }
 
-  /** Bytes as text, with a dot for what is not a plain letter. */
+  /** Bytes as text, with a dot for each control character or invalid sequence. */
   static String text(ByteBuffer bytes) {
     String decoded = StandardCharsets.UTF_8.decode(bytes.duplicate()).toString();
     return "\"" + decoded.replaceAll("[\\p{Cntrl}\ufffd]", ".") + "\"";

@@ -19,7 +19,7 @@ import java.util.Optional;
 import java.util.OptionalInt;
 
 /**
- * What became of an offset.
+ * What a log holds at an offset.
  *
  * @param offset the offset
  * @param place what is there
@@ -29,7 +29,7 @@ import java.util.OptionalInt;
  * @param leaderEpoch the epoch that the leader epoch checkpoint has for the offset
  * @param aborted the aborted transaction that it is part of
  * @param stable the log's last stable offset
- * @param damage what is wrong here, if something is
+ * @param damage the corruption at this offset, if any
  */
 public record OffsetExplanation(
     long offset,
@@ -46,17 +46,17 @@ public record OffsetExplanation(
   public enum Place {
     /** A record. */
     RECORD,
-    /** A record for the broker and clients, which no reader gets as data. */
+    /** A control record, which consumers do not receive as data. */
     CONTROL_RECORD,
-    /** A batch that spans it but has no record for it: compaction removed that. */
+    /** A batch spans the offset, but compaction has removed its record. */
     REMOVED_FROM_BATCH,
     /** Nothing, between two batches: compaction removed it, or it was lost. */
     GAP,
-    /** Something that cannot be read. */
+    /** A corrupt range. */
     DAMAGED,
-    /** Nothing any more: it lies below the log start offset. */
+    /** The offset is below the log start offset. */
     BELOW_START,
-    /** Nothing yet: the log ends before it. */
+    /** The offset is at or beyond the log end offset. */
     PAST_END
   }
 
@@ -70,12 +70,12 @@ public record OffsetExplanation(
    */
   public record Found(int index, long timestampMs, ByteBuffer key, ByteBuffer value) {}
 
-  /** Whether a reader of all records gets it. */
+  /** Whether a read_uncommitted consumer receives it. */
   public boolean isVisible() {
     return place == Place.RECORD;
   }
 
-  /** Whether a reader of committed records gets it. */
+  /** Whether a read_committed consumer receives it. */
   public boolean isCommitted() {
     return isVisible() && offset < stable && aborted.isEmpty();
   }
@@ -116,7 +116,7 @@ public record OffsetExplanation(
         Optional.empty());
   }
 
-  /** What the batch says. */
+  /** What the batch holds at the offset. */
   private record Contents(
       Place place, Optional<Found> record, Optional<CorruptLogException> damage) {
     static Contents without(Place place) {

@@ -17,15 +17,15 @@ import java.util.List;
 import java.util.Optional;
 
 /**
- * The search for an offset in a segment, as a broker does it: from the last index entry at or below
- * it on, by the headers of the batches.
+ * The search for an offset in a segment, as a broker does it: a scan of batch headers from the last
+ * index entry at or below the offset.
  *
- * @param entry number of the index entry that was used, -1 if none was
- * @param from byte of the log at which the scan began
- * @param position byte at which the batch starts that holds the offset, or else the first one after
- *     it; the end of the log if there is none
- * @param batch that batch's header, a copy
- * @param damage the damage that the offset is lost in
+ * @param entry the number of the index entry that was used, -1 if none was
+ * @param from the position at which the scan began
+ * @param position the position of the batch that holds the offset, or else of the next batch; the
+ *     end of the file if there is none
+ * @param batch a copy of that batch's header
+ * @param damage the corruption that covers the offset, if any
  * @param indexDamage why the index was not used
  */
 public record OffsetLookup(
@@ -36,7 +36,7 @@ public record OffsetLookup(
     Optional<CorruptLogException> damage,
     Optional<CorruptLogException> indexDamage) {
 
-  /** Where the index sends a search. */
+  /** The start position that the index gives a search. */
   private record Hint(int entry, int position, Optional<CorruptLogException> damage) {
     static final Hint NONE = new Hint(-1, 0, Optional.empty());
   }
@@ -67,7 +67,7 @@ public record OffsetLookup(
     }
   }
 
-  /** Damage lies on the way: the scan begins at the first byte and steps over it. */
+  /** After meeting corruption, rescans from the first byte and skips corrupt ranges. */
   private static OffsetLookup scanPastDamage(
       SegmentOnDisk segment, DiskFile log, Hint hint, long offset) throws IOException {
     List<DamagedStretch> damaged = new ArrayList<>();

@@ -16,7 +16,7 @@ public final class OpenTransactions {
   /**
    * An open transaction.
    *
-   * @param producerId who began it
+   * @param producerId its producer
    * @param epoch the producer's epoch
    * @param firstOffset of its first record here
    * @param sinceMs that record's timestamp, ms

@@ -15,11 +15,11 @@ import java.util.ArrayList;
 import java.util.List;
 
 /**
- * The files of a partition, and what the checkpoints of its data directory say of it. A broker may
- * be at work there: what it has only in memory is not seen.
+ * A partition's files and checkpointed offsets. A broker may be running on them; state that it
+ * holds only in memory is not visible.
  *
- * @param disk where the files lie
- * @param partition which partition
+ * @param disk the disk that holds the files
+ * @param partition the partition
  * @param directory the partition directory
  * @param segments its segments, oldest first; at least one
  * @param start its log start offset
@@ -57,7 +57,7 @@ public record PartitionOnDisk(
     return new PartitionOnDisk(disk, partition, directory, segments, start);
   }
 
-  /** The segment that is written to. */
+  /** The active segment. */
   public SegmentOnDisk active() {
     return segments.get(segments.size() - 1);
   }

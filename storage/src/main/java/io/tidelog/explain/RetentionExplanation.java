@@ -15,8 +15,9 @@ import java.util.List;
 import java.util.Optional;
 
 /**
- * When retention drops each segment of a log, and why, or why not. It asks {@link Retention}, which
- * makes the choice; all records are taken to be below the high watermark, as they are on one node.
+ * Explains when and why retention deletes each segment of a log, or why it does not. {@link
+ * Retention} makes the decision. It assumes that all records are below the high watermark, as they
+ * are on one node.
  */
 public final class RetentionExplanation {
   private final LogSettings settings;
@@ -24,11 +25,11 @@ public final class RetentionExplanation {
   private final List<Verdict> verdicts;
 
   /**
-   * What is to be said of one segment.
+   * The explanation for one segment.
    *
-   * @param verdict what retention says, if all before it go
+   * @param verdict retention's decision, assuming that all older segments are deleted
    * @param newest the record whose timestamp decides, if one does
-   * @param goesAtMs when it goes, ms; {@link Verdict#NEVER} if no time lets it go
+   * @param goesAtMs when it is deleted, ms; {@link Verdict#NEVER} if it does not expire by time
    * @param why the reasons, as sentences
    */
   public record Answer(
@@ -154,7 +155,7 @@ public final class RetentionExplanation {
     return Spoken.span(settings.retentionMs());
   }
 
-  /** A larger log lets a segment go by size. */
+  /** Says how much the log must grow before retention.bytes deletes the segment. */
   private String growth(Reason reason, long laterBytes) {
     if (settings.retentionBytes() < 0
         || (reason != Reason.YOUNG && reason != Reason.NO_TIME_LIMIT)) {

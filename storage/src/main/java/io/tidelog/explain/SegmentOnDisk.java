@@ -22,7 +22,7 @@ import java.nio.file.Path;
 import java.util.Optional;
 import java.util.function.Consumer;
 
-/** A segment as its files are, looked at without an index. For one thread. */
+/** A segment read directly from its files, without an index. Not thread-safe. */
 public final class SegmentOnDisk implements TimedSegment {
   private final PartitionDirectory directory;
   private final long baseOffset;
@@ -158,7 +158,7 @@ public final class SegmentOnDisk implements TimedSegment {
         }
       }
     } catch (CorruptLogException | InvalidBatchException unreadable) {
-      // The batch is as near as it gets.
+      // Fall back to the batch's last offset.
     }
     return last;
   }
@@ -179,9 +179,9 @@ public final class SegmentOnDisk implements TimedSegment {
   }
 
   /**
-   * A walk over its batches that steps over damage.
+   * A walk over its batches that skips corrupt ranges.
    *
-   * @param damage told of each stretch
+   * @param damage notified of each corrupt range
    */
   SoundWalk walk(DiskFile log, Consumer<DamagedStretch> damage) {
     LogPart all = new LogPart(0, sizeBytes, baseOffset, LogPart.OPEN);

@@ -7,7 +7,7 @@ import java.io.IOException;
 import java.nio.ByteBuffer;
 import java.nio.charset.StandardCharsets;
 
-/** The bytes of small text files: which line, and which field of it. */
+/** Explains the bytes of small text files by line and field. */
 final class TextBytes {
   private static final int MAX_BYTES = 64 << 20;
   private static final String[] OFFSET_FIELDS = {"topic", "partition", "offset"};
@@ -57,7 +57,7 @@ final class TextBytes {
     };
   }
 
-  /** A word of a checkpoint: of its first two lines the only one. */
+  /** The field of a checkpoint line. The first two lines have only one each. */
   private Field word(String[] names) {
     if (line == 1) {
       return field("version", lineStart, lineEnd);

@@ -1,7 +1,7 @@
 /**
  * Job: answers questions about the files of a data directory, with the reasons: why a segment is
- * still here, whether it is time to compact, what holds the last stable offset, where an offset
- * lies, what a byte means. Reads only, takes no lock, and may be asked while a broker runs on the
+ * still here, whether compaction is due, what holds the last stable offset, where an offset is
+ * stored, what a byte means. Reads only, takes no lock, and may be used while a broker runs on the
  * directory.
  *
  * <p>Start reading at: {@link io.tidelog.explain.PartitionOnDisk}, then {@link

@@ -13,11 +13,11 @@ import java.util.ArrayList;
 import java.util.List;
 
 /**
- * Retention by time, by size and by start offset. Segments go from the oldest on: the first one
- * that no rule condemns ends the choice, and none goes that holds an offset at or above the high
- * watermark. The active segment goes only if all before it go and it has records.
+ * Retention by time, by size and by log start offset. Segments are deleted oldest first, up to the
+ * first one that no rule deletes. A segment with an offset at or above the high watermark is never
+ * deleted. The active segment is deleted only if it has records and all others are deleted.
  *
- * <p>The same verdicts choose what goes now and explain why the rest stays.
+ * <p>The same verdicts select the segments to delete and explain why the rest are kept.
  */
 public final class Retention {
   private final LogSettings settings;
@@ -37,10 +37,10 @@ public final class Retention {
   }
 
   /**
-   * The segments to drop now, oldest first. No more is read than that takes.
+   * The segments to delete now, oldest first. Reads no more segments than necessary.
    *
-   * @param segments of the log, oldest first
-   * @param view its offsets, taken before the segments
+   * @param segments the log's segments, oldest first
+   * @param view the log's offsets, read before the segments
    */
   public static List<Verdict> choose(
       List<Segment> segments, LogView view, LogSettings settings, long nowMs) throws IOException {
@@ -83,10 +83,10 @@ public final class Retention {
   }
 
   /**
-   * What each segment would have coming if all before it went. Those up to the first that stays are
-   * what {@link #choose} answers.
+   * The verdict on each segment, assuming that all older ones are deleted. {@link #choose} returns
+   * those before the first segment that is kept.
    *
-   * @param segments of a log, oldest first
+   * @param segments the log's segments, oldest first
    */
   public static List<Verdict> verdicts(
       List<? extends TimedSegment> segments,
@@ -104,7 +104,7 @@ public final class Retention {
     return verdicts;
   }
 
-  /** How much too large the log is; negative if it is not, or no size is set. */
+  /** The bytes by which the log exceeds retention.bytes; negative if it is smaller or unlimited. */
   private long excessBytes(long sizeBytes) {
     return settings.retentionBytes() < 0
         ? Long.MIN_VALUE / 2

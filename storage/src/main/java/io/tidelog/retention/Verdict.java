@@ -8,9 +8,9 @@ import io.tidelog.segment.TimedSegment;
  * @param segment the segment
  * @param endOffset the offset after its last one
  * @param reason why it is deleted or kept
- * @param decidingMs the timestamp that its age counts from, ms; where no time was looked at {@link
- *     #NO_TIME}
- * @param decider whose timestamp that is
+ * @param decidingMs the timestamp that its age counts from, ms; {@link #NO_TIME} if its age was not
+ *     checked
+ * @param decider the source of that timestamp
  * @param dueMs when it expires by age, ms; {@link #NEVER} if it does not
  */
 public record Verdict(
@@ -21,10 +21,10 @@ public record Verdict(
     Decider decider,
     long dueMs) {
 
-  /** Stands for: no time was looked at. */
+  /** The deciding timestamp of a segment whose age was not checked. */
   public static final long NO_TIME = Long.MIN_VALUE;
 
-  /** Stands for: at no time. */
+  /** The due time of a segment that does not expire by age. */
   public static final long NEVER = Long.MAX_VALUE;
 
   /** Why a segment is deleted or kept. */
@@ -39,7 +39,7 @@ public record Verdict(
     YOUNG,
     /** Kept: retention.ms is off, and it is needed for retention.bytes, or that is off too. */
     NO_TIME_LIMIT,
-    /** Kept: cleanup.policy does not have delete. */
+    /** Kept: cleanup.policy does not include delete. */
     NOT_DELETED_BY_POLICY,
     /** Kept: not all of it lies below the high watermark. */
     ABOVE_HIGH_WATERMARK,
@@ -47,13 +47,13 @@ public record Verdict(
     EMPTY
   }
 
-  /** Whose timestamp the age of a segment counts from. */
+  /** The source of the timestamp that a segment's age counts from. */
   public enum Decider {
-    /** The largest of its records. */
+    /** The largest timestamp of its records. */
     RECORD,
-    /** The file's, since the records have none, or since the settings say so. */
+    /** The file's modification time, if records have no timestamps or the settings ask for it. */
     FILE,
-    /** None: no time was looked at. */
+    /** None, because its age was not checked. */
     NOTHING
   }
 

@@ -1,12 +1,12 @@
 package io.tidelog.segment;
 
 /**
- * A transaction whose records readers must pass over.
+ * An aborted transaction, whose records read_committed consumers must skip.
  *
- * @param producerId who wrote it
- * @param firstOffset of its first record
- * @param lastOffset of the marker that ended it
- * @param lastStableOffset up to where the log was settled once the marker was written
+ * @param producerId the transaction's producer
+ * @param firstOffset the offset of its first record
+ * @param lastOffset the offset of its abort marker
+ * @param lastStableOffset the last stable offset after the marker was written
  */
 public record AbortedTransaction(
     long producerId, long firstOffset, long lastOffset, long lastStableOffset) {}

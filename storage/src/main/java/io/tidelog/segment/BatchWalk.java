@@ -14,7 +14,7 @@ import java.util.zip.CRC32C;
  * <p>For one thread.
  */
 public final class BatchWalk {
-  /** A header, and in a plain batch all that the first record has before its key. */
+  /** A batch header plus, in an uncompressed batch, the first record's fields before its key. */
   static final int HEAD_BYTES = RecordBatch.HEADER_BYTES + 24;
 
   private static final int HEADER_WINDOW_BYTES = 4096;
@@ -68,22 +68,22 @@ public final class BatchWalk {
     this.next = from;
   }
 
-  /** A walk that looks at headers, for short ranges. */
+  /** Creates a walk that reads headers, for short ranges. */
   public static BatchWalk headers(DiskFile file, int from, int to) {
     return new BatchWalk(file, from, to, WalkWindow.heap(HEADER_WINDOW_BYTES));
   }
 
-  /** A walk that looks at the header of the first batch only. */
+  /** Creates a walk that reads only the first batch's header. */
   public static BatchWalk oneHeader(DiskFile file, int from, int to) {
     return new BatchWalk(file, from, to, WalkWindow.heap(RecordBatch.HEADER_BYTES));
   }
 
-  /** A walk in a window that is lent, in small pieces first, and larger ones as it goes on. */
+  /** Creates a walk in a borrowed window. Its reads start small and grow as it advances. */
   static BatchWalk in(WalkWindow window, DiskFile file, int from, int to) {
     return in(window, file, from, to, 0);
   }
 
-  /** The same for one that will go over about so many bytes. */
+  /** Creates a walk in a borrowed window that will cover about this many bytes. */
   static BatchWalk in(WalkWindow window, DiskFile file, int from, int to, int expectedBytes) {
     BatchWalk walk = new BatchWalk(file, from, to, window);
     walk.pieceBytes =
@@ -92,25 +92,25 @@ public final class BatchWalk {
     return walk;
   }
 
-  /** A walk in a window that is lent, where each batch is likely a large one. */
+  /** Creates a walk in a borrowed window, for batches that are probably large. */
   static BatchWalk atOne(WalkWindow window, DiskFile file, int from, int to) {
     BatchWalk walk = new BatchWalk(file, from, to, window);
     walk.pieceBytes = HEAD_BYTES;
     return walk;
   }
 
-  /** A walk that looks at whole batches, or at a long range of headers. */
+  /** Creates a walk that reads whole batches, or a long range of headers. */
   public static BatchWalk scan(DiskFile file, int from, int to) {
     int windowBytes = Math.max(RecordBatch.HEADER_BYTES, Math.min(SCAN_WINDOW_BYTES, to - from));
     return new BatchWalk(file, from, to, WalkWindow.direct(windowBytes));
   }
 
   /**
-   * Goes to the next batch.
+   * Moves to the next batch.
    *
    * @return false at the end of the range
-   * @throws CorruptLogException if what stands there cannot be the header of a batch that fits in
-   *     the range; {@link #end} is then where the good part ends
+   * @throws CorruptLogException if the bytes there are not the header of a batch that fits in the
+   *     range; {@link #end} is then the end of the valid part
    */
   public boolean next() throws IOException {
     position = next;
@@ -174,16 +174,16 @@ public final class BatchWalk {
     return true;
   }
 
-  /** The header of the current batch, as a view that is valid until the walk goes on. */
+  /** The header of the current batch, as a view that is valid until the walk advances. */
   public RecordBatch batch() {
     return batch;
   }
 
   /**
-   * The current batch with all its bytes, which match their CRC, as a view that is valid until the
-   * walk goes on.
+   * Returns the whole current batch after checking its CRC. The view is valid until the walk
+   * advances.
    *
-   * @throws CorruptLogException if they do not match
+   * @throws CorruptLogException if the CRC does not match
    */
   public RecordBatch soundBatch() throws IOException {
     if (lastSizeBytes <= SMALL_BYTES) {
@@ -195,10 +195,9 @@ public final class BatchWalk {
   }
 
   /**
-   * Compares the bytes of the current batch with their CRC, a window at a time: a wrong length
-   * costs no memory.
+   * Checks the CRC of the current batch one window at a time, so a wrong length costs no memory.
    *
-   * @throws CorruptLogException if they do not match
+   * @throws CorruptLogException if the CRC does not match
    */
   public void checkCrc() throws IOException {
     if (!matchesCrc()) {
@@ -278,8 +277,8 @@ public final class BatchWalk {
   }
 
   /**
-   * Has the header of the current batch in the window. After a batch larger than the window the
-   * next one is likely as large, so that nothing but its header would be of use.
+   * Loads the current batch's header into the window. After a batch larger than the window, the
+   * next one is probably as large, so only its header is read.
    */
   private void holdHeader() throws IOException {
     if (!isHeld(position, RecordBatch.HEADER_BYTES)) {
@@ -293,7 +292,7 @@ public final class BatchWalk {
     batch = window.batchAt(position);
   }
 
-  /** Has these many bytes of the current batch in the window, and is a view of them. */
+  /** Loads this many bytes of the current batch into the window, and points the view at them. */
   private void hold(int bytes) throws IOException {
     if (!isHeld(position, bytes)) {
       pieceBytes = Math.max(pieceBytes, bytes);
@@ -302,7 +301,7 @@ public final class BatchWalk {
     batch = window.batchAt(position);
   }
 
-  /** Has bytes from a position on in the window, and says how many there are before {@code end}. */
+  /** Loads bytes from a position on, and returns how many are available before {@code end}. */
   private int holdSome(int at, int end) throws IOException {
     if (!isHeld(at, 1)) {
       fill(at, 1, Math.max(pieceBytes, Math.min(end - at, mostPieceBytes)));

@@ -8,13 +8,14 @@ import java.util.List;
 import java.util.function.Consumer;
 
 /**
- * What is known of a log's bytes: those that this process wrote are sound, those that it found on
- * disk are once they were compared with their CRCs, and here and there they are known not to be. So
- * each byte is checked at most once, before it is first given out. Memory is a few numbers for each
- * run of checked bytes; readers who jump about make many runs, and beyond {@value #MOST_RUNS} all
- * are forgotten.
+ * Tracks which bytes of a {@code .log} are known to be valid or corrupt. Bytes that this process
+ * wrote are valid. Bytes found on disk are valid once their CRC is checked, so each byte is checked
+ * at most once, before it is first served.
  *
- * <p>Any number of threads; asking takes no lock.
+ * <p>Each run of checked bytes takes a few numbers. Random reads create many runs; beyond {@value
+ * #MOST_RUNS} runs, all are forgotten.
+ *
+ * <p>Thread-safe; queries take no lock.
  */
 final class CheckedBytes implements SoundWalk.Trust {
   private static final int MOST_RUNS = 1024;
@@ -26,15 +27,15 @@ final class CheckedBytes implements SoundWalk.Trust {
   /** Bytes from here on were written by this process. */
   private volatile int foundBytes;
 
-  /** From, to, from, to: rising, with a gap between each two runs. */
+  /** Pairs of start and end positions, in ascending order, with a gap between any two runs. */
   private volatile int[] runs = NONE;
 
   private volatile List<DamagedStretch> stretches = List.of();
 
   /**
-   * @param foundBytes that were there before this process
-   * @param told of each damaged stretch, once
-   * @param names asked about batches that were there before this process, beside gaps
+   * @param foundBytes the size of the file before this process wrote to it
+   * @param told notified once of each corrupt range
+   * @param names consulted about preexisting batches next to an offset gap
    */
   CheckedBytes(int foundBytes, Consumer<String> told, OffsetNames names) {
     this.foundBytes = foundBytes;
@@ -42,13 +43,13 @@ final class CheckedBytes implements SoundWalk.Trust {
     this.names = names;
   }
 
-  /** Who may know better than its header which offset a batch ends with. */
+  /** A source that may overrule the last offset in a batch header. */
   @FunctionalInterface
   interface OffsetNames {
     long lastOffset(int position, RecordBatch header) throws IOException;
   }
 
-  /** Up to where all is known to be sound from a position on; that position if nothing is. */
+  /** The end of the bytes known to be valid from a position on; that position if there are none. */
   int soundTo(int from) {
     if (from >= foundBytes) {
       return Integer.MAX_VALUE;
@@ -68,7 +69,7 @@ final class CheckedBytes implements SoundWalk.Trust {
     return before >= 0 && before % 2 == 0 ? before : -1;
   }
 
-  /** What is known, for a walk that cannot tell anything new. */
+  /** A read-only view, for a walk whose results must not be recorded. */
   SoundWalk.Trust withoutNotes() {
     // Recovery calls this, and an AOT cache cannot hold a lambda of this interface.
     return new SoundWalk.Trust() {
@@ -126,12 +127,12 @@ final class CheckedBytes implements SoundWalk.Trust {
     return null;
   }
 
-  /** The damaged stretches that were met so far. */
+  /** The corrupt ranges found so far. */
   List<DamagedStretch> stretches() {
     return stretches;
   }
 
-  /** Remembers a damaged stretch, and tells of it if it is new. */
+  /** Records a corrupt range, and reports it if it is new. */
   void met(DamagedStretch stretch) {
     if (isNew(stretch)) {
       told.accept(stretch.toString());
@@ -162,7 +163,7 @@ final class CheckedBytes implements SoundWalk.Trust {
     foundBytes = Math.max(foundBytes, position);
   }
 
-  /** The log was cut: what is written from here on is ours. */
+  /** The file was truncated, so all later bytes will be written by this process. */
   synchronized void cutTo(int position) {
     foundBytes = Math.min(foundBytes, position);
     stretches = stretches.stream().filter(each -> each.part().from() < position).toList();

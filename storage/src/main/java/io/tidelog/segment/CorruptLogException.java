@@ -3,7 +3,7 @@ package io.tidelog.segment;
 import java.io.IOException;
 import java.nio.file.Path;
 
-/** Damage found in a file on disk: where, what was found and what was expected. */
+/** A file on disk is corrupt. Says where, what was found and what was expected. */
 public class CorruptLogException extends IOException {
   private static final long serialVersionUID = 1L;
 
@@ -12,9 +12,9 @@ public class CorruptLogException extends IOException {
   private final String finding;
 
   /**
-   * @param file the damaged file
-   * @param position byte at which the damaged thing starts
-   * @param finding what was found and what was expected, as the rest of a sentence
+   * @param file the corrupt file
+   * @param position the byte position where the corruption starts
+   * @param finding what was found and what was expected, as a sentence fragment
    */
   public CorruptLogException(Path file, long position, String finding) {
     super(file + " at byte " + position + ": " + finding);
@@ -31,7 +31,7 @@ public class CorruptLogException extends IOException {
     return position;
   }
 
-  /** What was found and what was expected, as the rest of a sentence. */
+  /** What was found and what was expected, as a sentence fragment. */
   public String finding() {
     return finding;
   }

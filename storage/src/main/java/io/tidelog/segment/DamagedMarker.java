@@ -8,9 +8,9 @@ import java.util.List;
 import java.util.Optional;
 
 /**
- * What the bytes of a damaged marker still tell: the last witness of an abort whose entry in the
- * {@code .txnindex} is gone. If its producer or type is damaged, the CRC says which it had; if
- * something else is, they can be read.
+ * Recovers an abort from the bytes of a corrupt marker, the last evidence if its {@code .txnindex}
+ * entry is gone. If the producer id or the type is corrupt, the CRC identifies the original value.
+ * If another field is corrupt, both can be read directly.
  */
 public final class DamagedMarker {
   private static final int SIZE_BYTES = 78;
@@ -25,15 +25,15 @@ public final class DamagedMarker {
 
   private DamagedMarker() {}
 
-  /** Whether a stretch may be one marker and nothing else. */
+  /** Whether a corrupt range may be exactly one marker. */
   public static boolean fits(LogPart part) {
     return part.to() - part.from() == SIZE_BYTES && part.firstOffset() < part.endOffset();
   }
 
   /**
-   * Whose transaction a stretch has aborted, if its bytes tell.
+   * The producer whose transaction a corrupt marker aborted, if the bytes identify it.
    *
-   * @param open the producers that were in a transaction
+   * @param open the producers that had an open transaction
    */
   public static Optional<Long> aborted(Segment segment, LogPart part, List<Long> open)
       throws IOException {

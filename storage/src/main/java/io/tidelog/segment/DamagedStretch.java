@@ -3,14 +3,13 @@ package io.tidelog.segment;
 import java.nio.file.Path;
 
 /**
- * A place in a {@code .log} file that holds no valid batch.
+ * A corrupt range: bytes of a {@code .log} file that hold no valid batch.
  *
- * @param file the log
- * @param part its bytes, from the end of the last valid batch to the start of the next one, or to
- *     the end of what was looked at; and the offsets that are lost with them, which may be none.
- *     Its end offset is {@link LogPart#OPEN} if no valid batch follows and nobody knows where the
- *     log ends
- * @param finding what stands there instead of a batch, as the rest of a sentence
+ * @param file the file
+ * @param part the bytes from the end of the last valid batch to the next valid batch or the end of
+ *     the scan, and the offsets lost with them, which may be none. The end offset is {@link
+ *     LogPart#OPEN} if no valid batch follows and the log's end is unknown.
+ * @param finding what is there instead of a batch, as a sentence fragment
  */
 public record DamagedStretch(Path file, LogPart part, String finding) {
 
@@ -19,13 +18,13 @@ public record DamagedStretch(Path file, LogPart part, String finding) {
     return offset >= part.firstOffset() && offset < part.endOffset();
   }
 
-  /** The same stretch, of which it is known now up to where offsets are lost. */
+  /** Returns a copy with a known end offset. */
   public DamagedStretch endingAt(long endOffset) {
     return new DamagedStretch(
         file, new LogPart(part.from(), part.to(), part.firstOffset(), endOffset), finding);
   }
 
-  /** Where, what was found, what cannot be read, and what can. */
+  /** Says where the range is, what was found, and which offsets cannot be read. */
   @Override
   public String toString() {
     return file + " at byte " + part.from() + ": " + consequence();

@@ -1,10 +1,10 @@
 package io.tidelog.segment;
 
 /**
- * How much of a segment somebody sees.
+ * The part of a segment that a reader may see.
  *
- * @param bytes of its log
- * @param endOffset the offset after the last one that they can hold, {@link LogPart#OPEN} if
+ * @param bytes the visible size of its {@code .log}
+ * @param endOffset the offset after the last one that those bytes can hold, {@link LogPart#OPEN} if
  *     unknown
  */
 public record Extent(int bytes, long endOffset) {}

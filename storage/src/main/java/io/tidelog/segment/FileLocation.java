@@ -26,7 +26,7 @@ record FileLocation(Disk disk, FileCache cache, Path base, long baseOffset, Stri
     return suffix == null ? base : SegmentFiles.path(base, baseOffset, suffix);
   }
 
-  /** The file whose name has a further ending. */
+  /** The location with a further suffix appended to the file name. */
   FileLocation withEnding(String ending) {
     Path path = path();
     return new FileLocation(disk, cache, path.resolveSibling(path.getFileName() + ending), 0, null);

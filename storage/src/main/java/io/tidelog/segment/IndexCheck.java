@@ -6,18 +6,19 @@ import java.io.IOException;
 import java.util.BitSet;
 
 /**
- * Compares index entries with the log that they speak of, when a search relies on them: so that
- * whatever stands in an index file, no search answers what a scan of the log would not.
+ * Validates index entries against the log when a search uses them. So whatever an index file holds,
+ * a search returns the same result as a scan of the log.
  *
  * <ul>
- *   <li>An entry of the offset index costs the header of its batch, each time.
- *   <li>An entry of the time index costs the headers of the batches between it and the entry before
- *       it, about one index interval where times rise, and that once. Later, and where this process
- *       made it, it costs those from the offset entry before it on: the file may rot meanwhile.
+ *   <li>An offset index entry costs one batch header on every use.
+ *   <li>A time index entry costs, on first use, the headers since the previous entry: about one
+ *       index interval if timestamps increase. On later uses, and if this process wrote the entry,
+ *       it costs the headers from the preceding offset entry on, because the file may have become
+ *       corrupt.
  * </ul>
  */
 final class IndexCheck {
-  /** The answer for an offset whose batch the index does not name. */
+  /** The result for an offset whose batch has no index entry. */
   static final int NOT_INDEXED = -1;
 
   private static final int NEAR_BYTES = 8192;
@@ -31,7 +32,7 @@ final class IndexCheck {
   /** The time index entries that were checked; null until there is one. Guarded by this. */
   private BitSet soundTimes;
 
-  /** A check of indexes as they were found: their present entries may be wrong. */
+  /** Creates a check of existing indexes, whose current entries may be wrong. */
   IndexCheck(OffsetIndex offsets, TimeIndex times, DiskFile log) {
     this.offsets = offsets;
     this.times = times;
@@ -70,7 +71,7 @@ final class IndexCheck {
   }
 
   /**
-   * Where the batch of an offset starts, if it has an entry and others do not lie near by; else
+   * Where the batch of an offset starts, if it has an entry and no other entry is near; otherwise
    * {@link #NOT_INDEXED}. The window then holds its header.
    *
    * @throws CorruptLogException if there is no such batch
@@ -82,24 +83,24 @@ final class IndexCheck {
     }
     int position = offsets.position(entry);
     if (position > logBytes - RecordBatch.HEADER_BYTES) {
-      return NOT_INDEXED; // its append is under way
+      return NOT_INDEXED; // Its append is in progress.
     }
     position(entry, logBytes, window);
     long first = window.batchAt(position).baseOffset();
     return first <= offset ? position : NOT_INDEXED;
   }
 
-  /** The last offset of a batch; not that of its header if both indexes name another one. */
+  /** The last offset of a batch. Both indexes together can overrule its header. */
   long lastOffset(int position, RecordBatch header) throws IOException {
     return witness.lastOffset(log, position, header);
   }
 
-  /** Whether a batch ends with an offset: by its header or, asked only then, by both indexes. */
+  /** Whether a batch ends at an offset according to its header or, failing that, both indexes. */
   private boolean endsWith(long offset, int position, RecordBatch header) throws IOException {
     return header.lastOffset() == offset || lastOffset(position, header) == offset;
   }
 
-  /** Whether the batch of the next entry lies so far away that it is not read along. */
+  /** Whether the next entry's batch is too far away to fetch with the same read. */
   private boolean isApart(int entry, int logBytes) throws IOException {
     int from = entry < 0 ? 0 : offsets.position(entry);
     int to = entry + 1 < offsets.entries() ? offsets.position(entry + 1) : logBytes;
@@ -113,10 +114,10 @@ final class IndexCheck {
   }
 
   /**
-   * That an entry of the time index is right: its batch has its timestamp, and no batch since the
-   * entry before it has one as large.
+   * Checks a time index entry: its batch has its timestamp, and no batch since the previous entry
+   * has one as large.
    *
-   * @throws CorruptLogException if it is not
+   * @throws CorruptLogException if the entry is wrong
    */
   void time(int entry, int logBytes, WalkWindow window) throws IOException {
     if (isKnownToBeSound(entry)) {
@@ -143,10 +144,10 @@ final class IndexCheck {
   }
 
   /**
-   * A position at or before the batch of an entry of the time index. Where times rise the offset
-   * index names that very batch, so one header checks both entries.
+   * A position at or before the batch of an entry of the time index. If timestamps increase, the
+   * offset index points to the same batch, so one header checks both entries.
    *
-   * @throws CorruptLogException if the entry is not right
+   * @throws CorruptLogException if the entry is wrong
    */
   int startOfTime(int entry, int logBytes, WalkWindow window) throws IOException {
     int start = startFor(times.offset(entry), logBytes, window);
@@ -166,7 +167,7 @@ final class IndexCheck {
   }
 
   /**
-   * A walk that stands at the batch of an entry of the time index.
+   * Returns a walk positioned at the batch of an entry of the time index.
    *
    * @throws CorruptLogException if there is no such batch, or it has another timestamp
    */
@@ -174,13 +175,13 @@ final class IndexCheck {
     long offset = times.offset(entry);
     SoundWalk walk = walk(startFor(offset, logBytes, window), logBytes, window);
     while (walk.next() && isBefore(entry, walk)) {
-      // Goes on to the batch that the entry names.
+      // Advances to the entry's batch.
     }
     requireBatchOfTime(entry, walk);
     return walk;
   }
 
-  /** Whether a walk has not come to the batch of an entry of the time index. */
+  /** Whether a walk has not yet reached the batch of a time index entry. */
   private boolean isBefore(int entry, SoundWalk walk) throws IOException {
     return walk.batch().lastOffset() < times.offset(entry) && !isAt(entry, walk);
   }

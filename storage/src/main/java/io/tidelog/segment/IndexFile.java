@@ -23,7 +23,7 @@ final class IndexFile {
   private static final int CHUNK_BYTES = 4096;
   private static final ByteBuffer NO_TAIL = ByteBuffer.allocate(0);
 
-  /** What is added to the name of a directory in the place of the file. */
+  /** The suffix for renaming a directory that has the file's name. */
   private static final String DIRECTORY = ".directory";
 
   private final FileLocation location;
@@ -35,7 +35,7 @@ final class IndexFile {
 
   private volatile int entries;
 
-  /** How many entries the file had when it was taken up; -1 if this process made it. */
+  /** The number of entries when the file was opened; -1 if this process created it. */
   private volatile int foundEntries = -1;
 
   /**
@@ -54,7 +54,7 @@ final class IndexFile {
     this.entries = entries;
   }
 
-  /** Starts an empty file; a file of this name is replaced, a directory gets another name. */
+  /** Creates an empty file. Replaces a file of this name, and renames a directory of this name. */
   static IndexFile create(FileLocation location, int entryBytes) throws IOException {
     Disk disk = location.disk();
     Path path = location.path();
@@ -71,13 +71,14 @@ final class IndexFile {
     return new IndexFile(location, entryBytes, 0);
   }
 
-  /** No entries and no file; that is made when the first ones are written. */
+  /** An empty index without a file. Writing the first entries creates the file. */
   static IndexFile absent(FileLocation location, int entryBytes) {
     return new IndexFile(location, entryBytes, 0);
   }
 
   /**
-   * Takes up an existing file, and leaves out what Kafka may have reserved after the last entry.
+   * Opens an existing file, and removes the zeros that Kafka may have preallocated after the last
+   * entry.
    *
    * @throws CorruptLogException if its length is not a whole number of entries
    */
@@ -87,14 +88,14 @@ final class IndexFile {
     return index;
   }
 
-  /** The same entries, to be read only: the file stays as it is. */
+  /** Like {@link #openPadded}, but read-only: the file is not changed. */
   static IndexFile viewPadded(FileLocation location, int entryBytes) throws IOException {
     IndexFile index = open(location, entryBytes);
     return new IndexFile(location, entryBytes, index.unpadded());
   }
 
   /**
-   * Takes up an existing file.
+   * Opens an existing file.
    *
    * @throws CorruptLogException if its length is not a whole number of entries
    */
@@ -122,9 +123,8 @@ final class IndexFile {
   }
 
   /**
-   * Kafka reserves the room for an active segment's entries beforehand and may leave it so: zeros
-   * after the last entry. No entry but padding is all zeros, and entries rise, so a search by
-   * halves finds where the padding begins: how many entries lie before it.
+   * Returns the number of entries before the zeros that Kafka preallocates for an active segment.
+   * Entries increase and only padding is all zeros, so a binary search finds where it begins.
    */
   private int unpadded() throws IOException {
     if (entries == 0 || !isZero(entries - 1)) {
@@ -160,7 +160,7 @@ final class IndexFile {
     return entries;
   }
 
-  /** Whether nothing was added or replaced since it was taken up, and all of it is still there. */
+  /** Whether the index is unchanged since it was opened, and the file still has all entries. */
   boolean isAsFound() {
     return entries == foundEntries && isWritten();
   }
@@ -200,8 +200,8 @@ final class IndexFile {
   }
 
   /**
-   * The last entry whose number at this place is at most a key, or -1; the numbers there must not
-   * fall from one entry to the next.
+   * The last entry whose value in this field is at most the key, or -1. The field's values must not
+   * decrease from one entry to the next.
    */
   int floor(int field, Width width, long key) throws IOException {
     return floor(field, width, key, null);
@@ -266,9 +266,10 @@ final class IndexFile {
   }
 
   /**
-   * The room for one more entry in memory: the caller puts the entry there and then calls {@link
-   * #published}. A full chunk is written to the file first; if that fails, as on a full disk, the
-   * entries stay in memory until it succeeds, for an index is a cache and must not fail an append.
+   * Returns buffer space for one more entry. The caller writes the entry there and then calls
+   * {@link #published}. A full chunk is first written to the file. If that fails, as on a full
+   * disk, the entries stay in memory until a write succeeds, because an index is only a cache and
+   * must not fail an append.
    */
   synchronized ByteBuffer roomForOne() {
     if ((entries - contents.written) * entryBytes >= CHUNK_BYTES - CHUNK_BYTES % entryBytes) {
@@ -283,7 +284,7 @@ final class IndexFile {
               .put(0, tail, 0, used);
       contents = new Contents(now.pages, now.written, tail);
     }
-    return tail.position(used); // readers go by absolute positions
+    return tail.position(used); // Readers use absolute positions.
   }
 
   /** Makes the entry that was put into {@link #roomForOne} visible. */
@@ -294,7 +295,7 @@ final class IndexFile {
   /**
    * Writes what is still in memory to the file.
    *
-   * @throws CorruptLogException if somebody has taken away what was written before
+   * @throws CorruptLogException if the file was truncated or removed
    */
   synchronized void write() throws IOException {
     Contents now = contents;
@@ -306,7 +307,7 @@ final class IndexFile {
       requireWritten(file, contents.written);
       file.write(now.tail.slice(0, tailEntries * entryBytes), (long) now.written * entryBytes);
       if (now.written == 0) {
-        file.truncate((long) tailEntries * entryBytes); // what is to be replaced may be longer
+        file.truncate((long) tailEntries * entryBytes); // The old contents may be longer.
       }
     }
     contents = new Contents(now.pages, now.written + tailEntries, NO_TAIL);
@@ -338,7 +339,7 @@ final class IndexFile {
   /**
    * Writes what is in memory and makes the file durable.
    *
-   * @throws CorruptLogException if somebody has taken away what was written before
+   * @throws CorruptLogException if the file was truncated or removed
    */
   void sync() throws IOException {
     write();
@@ -369,7 +370,7 @@ final class IndexFile {
     try {
       write();
     } catch (IOException keptInMemory) {
-      // The next chunk, or the next sync, tries again; a sync reports what it meets.
+      // The next chunk or sync retries, and a sync reports the failure.
     }
   }
 

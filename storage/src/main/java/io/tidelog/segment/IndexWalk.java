@@ -6,13 +6,13 @@ import java.io.IOException;
 import java.nio.ByteBuffer;
 
 /**
- * Walks the entries of an index file from the first to the last, for tools that show or check it:
- * reads the file as it is, changes nothing and needs no log beside it. Memory is one window.
+ * Iterates over the entries of an index file, for tools that show or check it. It changes nothing,
+ * needs no {@code .log}, and holds one window in memory.
  *
- * <p>Kafka sets space aside at the end of the index of a segment that it still writes to: zeros.
- * They are no entries, see {@link #unusedBytes}.
+ * <p>Kafka preallocates the index of an active segment with zeros. Those are not entries; see
+ * {@link #unusedBytes}.
  *
- * <p>For one thread.
+ * <p>Not thread-safe.
  */
 public final class IndexWalk {
   /** The fields of an entry of an offset index. */
@@ -71,11 +71,11 @@ public final class IndexWalk {
   }
 
   /**
-   * Goes to the next entry.
+   * Moves to the next entry.
    *
    * @return false after the last one
-   * @throws CorruptLogException if the file ends inside of an entry, or the entry is not above the
-   *     one before it
+   * @throws CorruptLogException if the file ends inside an entry, or the entry is not above the one
+   *     before it
    */
   public boolean next() throws IOException {
     long before = first;
@@ -134,10 +134,7 @@ public final class IndexWalk {
     }
   }
 
-  /**
-   * Whether zeros alone follow, in the place of entries. One entry of zeros at the very start may
-   * be an entry: the time 0.
-   */
+  /** Whether only zeros follow. A single all-zero entry at the start may be real: timestamp 0. */
   private boolean isUnusedFromHere() throws IOException {
     if (sizeBytes - position < 2L * kind.entryBytes && position == 0) {
       return false;
@@ -151,9 +148,7 @@ public final class IndexWalk {
     return true;
   }
 
-  /**
-   * Has the byte at this position in the window, with the entry that starts there if it is whole.
-   */
+  /** Loads the byte at this position into the window, and the entry there if it is complete. */
   private int hold(long at) throws IOException {
     long needed = Math.min(kind.entryBytes, sizeBytes - at);
     if (at < windowAt || at + needed > windowAt + window.limit()) {
@@ -169,7 +164,7 @@ public final class IndexWalk {
     return (int) (at - windowAt);
   }
 
-  /** Where the entry at hand starts in the file. */
+  /** Where the current entry starts in the file. */
   public long position() {
     return position;
   }
@@ -189,7 +184,7 @@ public final class IndexWalk {
     return first;
   }
 
-  /** Bytes of zeros at the end that are set aside for entries; known after the last entry. */
+  /** The size of the preallocated zeros at the end; known after the last entry. */
   public long unusedBytes() {
     return unusedBytes;
   }

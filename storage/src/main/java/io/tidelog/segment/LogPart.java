@@ -1,7 +1,7 @@
 package io.tidelog.segment;
 
 /**
- * A part of a {@code .log} file and what its batches may say.
+ * A byte range of a {@code .log} file, and the offsets that its batches may have.
  *
  * @param from its first byte, where a batch should begin
  * @param to the byte after its last one
@@ -9,13 +9,13 @@ package io.tidelog.segment;
  * @param endOffset the batches end below this offset
  */
 public record LogPart(int from, int to, long firstOffset, long endOffset) {
-  /** The first offset of what begins with the offset that its first batch has. */
+  /** As a first offset: accept whatever base offset the first batch has. */
   public static final long AS_FOUND = -1;
 
-  /** The end offset of what nobody knows the end of. */
+  /** As an end offset: the end is unknown. */
   public static final long OPEN = Long.MAX_VALUE;
 
-  /** What is left of it from a byte on, where this offset may come next. */
+  /** The rest of the range from a position on, where the given offset may come next. */
   LogPart rest(int at, long offset) {
     return new LogPart(at, to, offset, endOffset);
   }

@@ -1,6 +1,6 @@
 package io.tidelog.segment;
 
-/** The offset that was asked for is lost with a damaged stretch of the log. */
+/** The requested offset is in a corrupt range of the log. */
 public final class LostOffsetsException extends CorruptLogException {
   private static final long serialVersionUID = 1L;
 
@@ -11,7 +11,7 @@ public final class LostOffsetsException extends CorruptLogException {
     this.stretch = stretch;
   }
 
-  /** The stretch; its end offset is the next one that can be read. */
+  /** The corrupt range. Its end offset is the next readable offset. */
   public DamagedStretch stretch() {
     return stretch;
   }

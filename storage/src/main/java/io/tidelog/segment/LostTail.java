@@ -7,8 +7,8 @@ import java.util.ArrayList;
 import java.util.List;
 
 /**
- * Indexes that tell of batches behind the end of their log: so it was longer once. They are the
- * only witnesses of what it held, and are kept under other names before new ones are made.
+ * Index entries past the segment's end show that it lost data. These indexes are the only evidence
+ * of what it held, so they are renamed before new ones are built.
  */
 final class LostTail {
   private final long endOffset;
@@ -22,10 +22,9 @@ final class LostTail {
   }
 
   /**
-   * Keeps the indexes if each that has entries tells of such batches; null if there is no sign of
-   * any.
+   * Renames the indexes if every non-empty one has entries past the end. Otherwise returns null.
    *
-   * @param logBytes the size of the log
+   * @param logBytes the size of the {@code .log}
    * @param endOffset where its valid batches end
    */
   static LostTail keep(Segment.Setting setting, long baseOffset, int logBytes, long endOffset)
@@ -46,7 +45,7 @@ final class LostTail {
       lastOffset = last < 0 ? lastOffset : offsets.offset(last);
       lastOffset = latest < 0 ? lastOffset : Math.max(lastOffset, times.offset(latest));
     } catch (IOException unreadable) {
-      return null; // it tells nothing
+      return null; // An unreadable index proves nothing.
     }
     return lastOffset < endOffset
         ? null

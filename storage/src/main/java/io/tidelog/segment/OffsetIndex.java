@@ -14,8 +14,8 @@ import java.nio.ByteBuffer;
  *   4     4  position        byte in the .log file at which that batch starts, strictly rising
  * </pre>
  *
- * <p>Big-endian, no header, no checksum: it is a cache. Whoever uses an entry checks it against the
- * log; if it is wrong, or a rule above is broken, the index is rebuilt from the log.
+ * <p>Big-endian, no header, no checksum: it is a cache. Each entry is checked against the log when
+ * it is used. If it is wrong, or a rule above is broken, the index is rebuilt from the log.
  */
 final class OffsetIndex {
   static final int RELATIVE_OFFSET_AT = 0;
@@ -40,7 +40,7 @@ final class OffsetIndex {
     return new OffsetIndex(baseOffset, IndexFile.openPadded(location, ENTRY_BYTES));
   }
 
-  /** One that is only looked at: its file stays as it is. */
+  /** Opens an index read-only, without changing its file. */
   static OffsetIndex view(FileLocation location, long baseOffset) throws IOException {
     return new OffsetIndex(baseOffset, IndexFile.viewPadded(location, ENTRY_BYTES));
   }

@@ -8,13 +8,13 @@ import java.nio.ByteBuffer;
 import java.nio.file.Path;
 
 /**
- * What the two indexes of a segment say together of a batch's offsets, which lie outside of its
- * CRC. Where compaction has left gaps, a wrong base offset may fit between the batches beside it as
- * well as the right one: then nothing else tells. One index alone does not count against the log,
- * for it may be the wrong one.
+ * Uses both indexes of a segment to check a batch's offsets, which its CRC does not cover. Where
+ * compaction has left gaps, a wrong base offset may fit between the neighbouring batches, and only
+ * the indexes can reveal it. One index alone never overrules the log, because that index may be
+ * what is corrupt.
  */
 public final class OffsetWitness {
-  /** Knows nothing. */
+  /** Has no indexes, so it never overrules a header. */
   public static final OffsetWitness NONE = new OffsetWitness(null, null);
 
   private final OffsetIndex offsets;
@@ -25,7 +25,7 @@ public final class OffsetWitness {
     this.times = times;
   }
 
-  /** The indexes of a segment as they lie there, if they can be read. */
+  /** Opens a segment's index files read-only; returns {@link #NONE} if they are unreadable. */
   public static OffsetWitness of(Disk disk, Path folder, long baseOffset) {
     Path offsets = SegmentFiles.path(folder, baseOffset, SegmentFiles.OFFSET_INDEX);
     Path times = SegmentFiles.path(folder, baseOffset, SegmentFiles.TIME_INDEX);
@@ -38,7 +38,7 @@ public final class OffsetWitness {
     }
   }
 
-  /** The last offset of a batch: its own, unless both indexes name another one that is possible. */
+  /** The last offset of a batch: the header's, unless both indexes give another possible one. */
   public long lastOffset(DiskFile log, int position, RecordBatch header) throws IOException {
     long own = header.lastOffset();
     long named = lastOffset(position, own, header.maxTimestamp());
@@ -48,11 +48,12 @@ public final class OffsetWitness {
   }
 
   /**
-   * The last offset of a batch: its own, unless both indexes name another one. That is possible if
-   * it lies before the next batch, for before 4.0 Kafka could name the last offset of a later one.
+   * The last offset of a batch: the header's, unless both indexes give another one. That one is
+   * possible only if it is below the next batch, because Kafka before 4.0 could index the last
+   * offset of a later batch.
    *
-   * @param position where it starts
-   * @param own the last offset by its header
+   * @param position where the batch starts
+   * @param own the last offset in its header
    * @param maxTimestamp its largest timestamp
    */
   public long lastOffset(int position, long own, long maxTimestamp) {

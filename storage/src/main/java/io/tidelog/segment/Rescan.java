@@ -9,8 +9,8 @@ import java.util.Optional;
 import java.util.function.Consumer;
 
 /**
- * Reads the batches of a segment again and notes the sound ones in new indexes. Changes nothing in
- * the log. Damage is only answered, for it may be cut.
+ * Rereads the batches of a segment and adds the valid ones to new indexes. Does not change the
+ * {@code .log}. Only returns corrupt ranges, because recovery may truncate them.
  */
 final class Rescan implements SoundWalk.Trust {
   private final CheckedBytes checked;
@@ -22,10 +22,9 @@ final class Rescan implements SoundWalk.Trust {
   private int verifiedTo;
 
   /**
-   * @param checked told what was found
-   * @param durableTo batches below this offset were made durable, so only their headers are looked
-   *     at
-   * @param visitor shown the header of each sound batch
+   * @param checked records which bytes were verified
+   * @param durableTo batches below this offset were durable, so only their headers are checked
+   * @param visitor receives the header of each valid batch
    */
   Rescan(CheckedBytes checked, long durableTo, Consumer<RecordBatch> visitor) {
     this.checked = checked;
@@ -68,7 +67,7 @@ final class Rescan implements SoundWalk.Trust {
     }
   }
 
-  /** Noted a step behind, since the last batch may turn out to be misplaced. */
+  /** Recorded one batch late, because the last batch may turn out to be misplaced. */
   @Override
   public void verified(int from, int to) {
     noteVerified();

@@ -4,13 +4,13 @@ import java.util.List;
 import java.util.Optional;
 
 /**
- * What reading a segment again found.
+ * The result of rereading a segment.
  *
- * @param goodBytes where its last sound batch ends, 0 if there is none
+ * @param goodBytes where its last valid batch ends, 0 if there is none
  * @param nextOffset the offset after that batch; the base offset if there is none
- * @param last how that batch fits to the sound one right before it
- * @param damage the stretches that sound batches follow
- * @param tail what stands after it; empty if nothing does
+ * @param last how that batch relates to the valid batch directly before it
+ * @param damage the corrupt ranges that valid batches follow
+ * @param tail the corrupt range after the last valid batch, if any
  */
 public record Rescanned(
     int goodBytes,
@@ -20,10 +20,10 @@ public record Rescanned(
     Optional<DamagedStretch> tail) {
 
   /**
-   * The last sound batch.
+   * The last valid batch.
    *
    * @param baseOffset its first offset
-   * @param gap how many offsets it leaves out after the sound batch right before it
+   * @param gap how many offsets it skips after the valid batch directly before it
    */
   public record Last(long baseOffset, long gap) {
     static final Last NONE = new Last(-1, 0);

@@ -15,10 +15,10 @@ import java.util.List;
 import java.util.function.Consumer;
 
 /**
- * One {@code .log} file with its indexes. The file is opened, and its indexes are checked, when
- * somebody first needs them, so that a log with many segments opens quickly. Descriptors and index
- * pages are held only through a bounded {@link FileCache}. A reader pins the segment first ({@link
- * #pin}), which keeps it readable even if the log deletes it.
+ * One {@code .log} file with its indexes. The file is opened, and its indexes are checked, on first
+ * use, so that a log with many segments opens quickly. Descriptors and index pages are held only
+ * through a bounded {@link FileCache}. A reader pins the segment first ({@link #pin}), which keeps
+ * it readable even if the log deletes it.
  */
 public final class Segment implements TimedSegment {
   private static final long UNKNOWN = Long.MIN_VALUE;
@@ -36,14 +36,14 @@ public final class Segment implements TimedSegment {
   private volatile long firstTimestamp = UNKNOWN;
 
   /**
-   * What a segment takes from its log.
+   * A segment's settings and dependencies, which come from its log.
    *
    * @param disk the file system
    * @param directory the partition directory
    * @param indexIntervalBytes bytes of log per index entry
    * @param nowMs the time at which the segment is opened
-   * @param repairs told in a sentence when an index had to be rebuilt
-   * @param cache bounds the descriptors and index pages.
+   * @param repairs receives a message when an index is rebuilt or corruption is found
+   * @param cache bounds the descriptors and index pages
    */
   public record Setting(
       Disk disk,
@@ -88,7 +88,7 @@ public final class Segment implements TimedSegment {
     }
   }
 
-  /** Takes up an existing closed segment, of which only the size is looked at now. */
+  /** Opens an existing sealed segment. Reads only its size now. */
   public static Segment open(Setting setting, long baseOffset) throws IOException {
     Path log = SegmentFiles.path(setting.directory(), baseOffset, SegmentFiles.LOG);
     long sizeBytes = setting.disk().sizeBytes(log);
@@ -104,12 +104,12 @@ public final class Segment implements TimedSegment {
     return new Segment(setting, baseOffset, (int) sizeBytes);
   }
 
-  /** Stands for one that cannot be opened, in a log that nobody reads. */
+  /** A placeholder for a segment that cannot be opened, in a log that is never read. */
   public static Segment unread(Setting setting, long baseOffset) {
     return new Segment(setting, baseOffset, 0);
   }
 
-  /** Takes up the last segment of a log, as {@link #open} does. */
+  /** Like {@link #open}, for the active segment of a log. */
   public static Segment openActive(Setting setting, long baseOffset) throws IOException {
     Segment segment = open(setting, baseOffset);
     segment.isActive = true;
@@ -121,7 +121,7 @@ public final class Segment implements TimedSegment {
     return baseOffset;
   }
 
-  /** Bytes of the log that are written. A reader goes by its view, which may say less. */
+  /** The written size of the {@code .log}. A reader uses its view's size, which may be smaller. */
   @Override
   public int sizeBytes() {
     return sizeBytes;
@@ -137,12 +137,12 @@ public final class Segment implements TimedSegment {
     return SegmentFiles.path(setting.directory(), baseOffset, suffix);
   }
 
-  /** Whether an offset can be told as a distance from the base offset, in 31 bits. */
+  /** Whether an offset's distance from the base offset fits in 31 bits. */
   public boolean canHold(long offset) {
     return offset - baseOffset >= 0 && offset - baseOffset <= Integer.MAX_VALUE;
   }
 
-  /** Whether no more index entries fit, once so many more were made. */
+  /** Whether an index would be full after this many more entries. */
   public boolean isIndexFull(int maxIndexBytes, int moreEntries) throws IOException {
     return indexes().isFull(maxIndexBytes, moreEntries);
   }
@@ -182,8 +182,8 @@ public final class Segment implements TimedSegment {
    * Appends one batch that has its final offsets.
    *
    * @param batch a view of the whole batch
-   * @throws IOException nothing was appended: what was written of it lies past the end and will be
-   *     overwritten or cut
+   * @throws IOException nothing was appended; any bytes written are past the end, and will be
+   *     overwritten or truncated
    */
   public void append(RecordBatch batch) throws IOException {
     cutFailedWrite();
@@ -219,7 +219,7 @@ public final class Segment implements TimedSegment {
     sizeBytes = sizeBytes + batch.sizeBytes();
   }
 
-  /** Cuts off what a failed append may have left past the end. */
+  /** Truncates the bytes that a failed append may have left past the end. */
   public void cutExcess() throws IOException {
     file().truncate(sizeBytes);
   }
@@ -231,7 +231,7 @@ public final class Segment implements TimedSegment {
     }
   }
 
-  /** Cuts the log at a position, which is the end of a batch, and rebuilds the indexes. */
+  /** Truncates the file at a position, which is the end of a batch, and rebuilds the indexes. */
   public synchronized void truncateTo(int position) throws IOException {
     file().truncate(position);
     sizeBytes = position;
@@ -289,12 +289,12 @@ public final class Segment implements TimedSegment {
     return log.unconfirmedBytes();
   }
 
-  /** The aborted transactions whose markers lie here. */
+  /** The index of the aborted transactions whose markers are in this segment. */
   public TxnIndex aborted() {
     return aborted;
   }
 
-  /** Makes the indexes durable; anew, if somebody has taken away what was written to them. */
+  /** Makes the indexes durable. Rebuilds them first if a file was truncated or removed. */
   public void syncIndexes() throws IOException {
     try {
       indexes().sync();
@@ -311,12 +311,14 @@ public final class Segment implements TimedSegment {
     return indexes().areWritten() && aborted.isWritten();
   }
 
-  /** Whether the files are as they were taken up. After a crash the last segment's never are. */
+  /**
+   * Whether the files are unchanged since opening. Never true of the last segment after a crash.
+   */
   public boolean isAsFound() throws IOException {
     return indexes().areAsFound() && aborted.isAsFound() && file().sizeBytes() == sizeBytes;
   }
 
-  /** Ends the segment's active life: its indexes are complete, in memory if not on disk. */
+  /** Seals the segment and completes its indexes, in memory if they cannot be written. */
   public void seal() throws IOException {
     cutFailedWrite();
     indexes().seal();
@@ -325,13 +327,11 @@ public final class Segment implements TimedSegment {
   }
 
   /**
-   * Reads all batches again and makes the indexes anew from the valid ones. Nothing is cut here.
+   * Rereads all batches and rebuilds the indexes from the valid ones. Truncates nothing.
    *
-   * @param endOffset the offset after the last one that there can be, {@link LogPart#OPEN} if
-   *     unknown
-   * @param durableTo batches below this offset were made durable, so only their headers are looked
-   *     at
-   * @param visitor shown the header of each valid batch
+   * @param endOffset the offset after the last possible one, {@link LogPart#OPEN} if unknown
+   * @param durableTo batches below this offset were durable, so only their headers are checked
+   * @param visitor receives the header of each valid batch
    */
   public synchronized Rescanned recover(
       long endOffset, long durableTo, Consumer<RecordBatch> visitor) throws IOException {
@@ -342,15 +342,15 @@ public final class Segment implements TimedSegment {
     return found;
   }
 
-  /** Cuts the log where {@link #recover} found that its valid part ends. */
+  /** Truncates the file at the end of the valid part that {@link #recover} found. */
   public void cutTo(int goodBytes) throws IOException {
     file().truncate(goodBytes);
-    file().sync(); // else it may come back after a power cut, before what was appended since
+    file().sync(); // Or a power failure could put the old bytes ahead of later appends.
     sizeBytes = goodBytes;
     checked.cutTo(goodBytes);
   }
 
-  /** Makes the indexes anew from the log. */
+  /** Rebuilds the indexes from the {@code .log}. */
   private synchronized void rebuildIndexes() throws IOException {
     if (isRetired) {
       throw new NoSuchFileException(toString(), null, "the segment was deleted or replaced");
@@ -366,8 +366,8 @@ public final class Segment implements TimedSegment {
   }
 
   /**
-   * From here on the segment's files belong to somebody else, or get another name: a search that is
-   * still under way may fail, but changes nothing on disk.
+   * Marks the segment as about to be renamed, replaced or deleted. A search in progress may fail,
+   * but changes nothing on disk.
    */
   public synchronized void retire() {
     isRetired = true;
@@ -394,14 +394,12 @@ public final class Segment implements TimedSegment {
     }
   }
 
-  /** Lets go of one pin; the log itself holds the first one. The last one closes the file. */
+  /** Releases one pin. The log holds the first pin, and releasing the last closes the file. */
   public void unpin() throws IOException {
     log.unpin();
   }
 
-  /**
-   * Asks the indexes for a position; they are rebuilt if the answer would rely on a wrong entry.
-   */
+  /** Looks up a position, and rebuilds the indexes if the search meets a wrong entry. */
   int search(SegmentIndexes.Search question, long key, WalkWindow window) throws IOException {
     try {
       return question.in(indexes(), key, sizeBytes, window);
@@ -412,7 +410,7 @@ public final class Segment implements TimedSegment {
     }
   }
 
-  /** Asks while no entry is being added: one may be there before the size counts its batch. */
+  /** Searches with appends blocked, because an entry may exist before the size covers its batch. */
   private synchronized int searchAlone(SegmentIndexes.Search question, long key, WalkWindow window)
       throws IOException {
     try {

@@ -10,9 +10,9 @@ import java.util.function.Consumer;
 import java.util.function.LongConsumer;
 
 /**
- * Finds the valid batches of a segment by offset, position and time. What this process did not
- * write is compared with its CRC when it is first passed over, and damage that is met is
- * remembered. Any number of threads; the caller holds a pin.
+ * Finds the valid batches of a segment by offset, position and timestamp. Batches that this process
+ * did not write get a CRC check on first access, and corrupt ranges are remembered. Thread-safe;
+ * the caller holds a pin.
  */
 public final class SegmentBatches {
   private final Segment segment;
@@ -30,9 +30,9 @@ public final class SegmentBatches {
   /**
    * The position of the first valid batch that ends at or after an offset.
    *
-   * @param extent what is looked at
-   * @return its end if there is none
-   * @throws LostOffsetsException if the offset is lost with damage
+   * @param extent the part of the segment to search
+   * @return the end of the extent if there is none
+   * @throws LostOffsetsException if the offset is in a corrupt range
    */
   public int positionOf(long offset, Extent extent) throws IOException {
     try (WalkWindow window = WalkWindow.borrow()) {
@@ -122,8 +122,8 @@ public final class SegmentBatches {
   }
 
   /**
-   * Whether a batch, whose header is held, was compared with its CRC. That its offsets are right
-   * the index bears witness.
+   * Whether the CRC of a batch, whose header is in the window, was already checked. The index
+   * vouches for its offsets.
    */
   private boolean isKnown(int position, Extent extent, WalkWindow window) {
     RecordBatch header = window.batchAt(position);
@@ -152,12 +152,12 @@ public final class SegmentBatches {
     return new SoundWalk.Reading(part(from, extent), trust(extent), this::met);
   }
 
-  /** Who does not know where the segment ends cannot tell whether its last offsets are right. */
+  /** Without the segment's end offset, a walk cannot verify the last batch's offsets. */
   private SoundWalk.Trust trust(Extent extent) {
     return extent.endOffset() == LogPart.OPEN ? checked.withoutNotes() : checked;
   }
 
-  /** What a walk from a position on passes over. */
+  /** The range that a walk from this position covers. */
   LogPart part(int from, Extent extent) {
     long first = from == 0 ? segment.baseOffset() : LogPart.AS_FOUND;
     return new LogPart(from, extent.bytes(), first, Math.min(extent.endOffset(), tooLarge()));
@@ -168,7 +168,7 @@ public final class SegmentBatches {
     return BaseOffsetRule.limit(segment.baseOffset());
   }
 
-  /** A file that somebody else has now may look damaged to who still reads it. */
+  /** A retired segment's file may have been replaced, and so may only look corrupt. */
   private void met(DamagedStretch stretch) {
     if (segment.isRetired()) {
       return;
@@ -204,7 +204,7 @@ public final class SegmentBatches {
     checked.distrust(position);
   }
 
-  /** Remembers damage that somebody else has found, and tells of it. */
+  /** Records and reports a corrupt range that was found elsewhere. */
   public void keep(DamagedStretch stretch) {
     met(stretch);
   }
@@ -214,20 +214,20 @@ public final class SegmentBatches {
     return boundary(0, to, to).nextOffset();
   }
 
-  /** The corrupt ranges of the log that were met so far. */
+  /** The corrupt ranges found so far. */
   public List<DamagedStretch> damage() {
     return checked.stretches();
   }
 
   /**
-   * Up to where the batches from a position on are valid, after a look at all that were not checked
-   * before. Costs nothing for what this process has written.
+   * Returns the position up to which the batches from {@code from} on are valid. Checks those that
+   * were not checked before, so data that this process wrote costs nothing.
    *
    * @param from where a batch begins
-   * @param firstOffset the offset that it has at least, or {@link LogPart#AS_FOUND}
-   * @param atLeast far enough, if it is past the first batch
-   * @param extent what is looked at
-   * @throws LostOffsetsException if there is damage instead of the first one
+   * @param firstOffset the lowest base offset that it may have, or {@link LogPart#AS_FOUND}
+   * @param atLeast the check may stop here, once it is past the first batch
+   * @param extent the part of the segment to check
+   * @throws LostOffsetsException if the first batch is corrupt
    */
   public int soundTo(int from, long firstOffset, int atLeast, Extent extent) throws IOException {
     int sound = checkTo(from, firstOffset, atLeast, extent);
@@ -275,18 +275,18 @@ public final class SegmentBatches {
   }
 
   /**
-   * A place between two batches, or at the start or end of the log.
+   * A position between two batches, or at the start or end of the segment.
    *
-   * @param position where it is
-   * @param nextOffset such that every batch before it ends below, and every one after it does not
+   * @param position the byte position
+   * @param nextOffset an offset such that exactly the batches before the position end below it
    */
   public record Boundary(int position, long nextOffset) {}
 
   /**
-   * The last boundary at or before {@code at}; but at least one batch after {@code from}, which is
-   * a boundary itself, unless the log ends there.
+   * The last boundary at or before {@code at}, but at least one batch after the boundary {@code
+   * from}, unless the segment ends there.
    *
-   * @param to where the looking ends, a boundary too; all before it is valid
+   * @param to the boundary at which the search ends; all batches before it are valid
    */
   public Boundary boundary(int from, int at, int to) throws IOException {
     try (WalkWindow window = WalkWindow.borrow()) {
@@ -322,11 +322,11 @@ public final class SegmentBatches {
   }
 
   /**
-   * A walk over the batches, the first being at or before both the first one that has a timestamp
-   * this large and the one that holds an offset; but not long before the later of these.
+   * Returns a walk that starts at, or shortly before, the later of two batches: the first with at
+   * least this timestamp, and the one that contains {@code fromOffset}.
    *
-   * @param extent what is looked at; the indexes may know of batches after it
-   * @param window that the walk is to use
+   * @param extent the part of the segment to walk; the indexes may list later batches
+   * @param window the window for the walk
    */
   public SoundWalk walkForTimestamp(
       long timestamp, long fromOffset, Extent extent, WalkWindow window) throws IOException {
@@ -344,9 +344,9 @@ public final class SegmentBatches {
   }
 
   /**
-   * The same.
+   * Like {@link #walkFrom(long, Extent)}, with a listener.
    *
-   * @param damage told of each corrupt range on the way
+   * @param damage notified of each corrupt range on the way
    */
   public SoundWalk walkFrom(long offset, Extent extent, Consumer<DamagedStretch> damage)
       throws IOException {
@@ -362,7 +362,7 @@ public final class SegmentBatches {
             }));
   }
 
-  /** Where a walk begins that is to pass over all batches from an offset on. */
+  /** The start position of a walk over all batches from an offset on. */
   private int start(long offset, Extent extent, Consumer<DamagedStretch> damage)
       throws IOException {
     if (offset <= segment.baseOffset()) {

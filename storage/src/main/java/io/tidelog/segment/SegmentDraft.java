@@ -10,8 +10,8 @@ import java.nio.file.Path;
 import java.util.List;
 
 /**
- * A closed segment in the making, which is to take the place of others: its files have the ending
- * {@code .cleaned} until {@link SegmentSwap} puts them in service. For one thread.
+ * A sealed segment that is being written to replace others. Its files have the suffix {@code
+ * .cleaned} until {@link SegmentSwap} puts them in service. Not thread-safe.
  */
 public final class SegmentDraft implements Closeable {
   private final Segment.Setting setting;
@@ -31,7 +31,7 @@ public final class SegmentDraft implements Closeable {
     this.aborted = new TxnIndex(setting.disk(), swap.draft(SegmentFiles.TXN_INDEX));
   }
 
-  /** Begins one, in place of what an earlier attempt may have left. */
+  /** Creates an empty draft, and deletes what an earlier attempt may have left. */
   public static SegmentDraft create(Segment.Setting setting, long baseOffset) throws IOException {
     Disk disk = setting.disk();
     SegmentSwap swap = new SegmentSwap(disk, setting.directory(), baseOffset);
@@ -75,7 +75,7 @@ public final class SegmentDraft implements Closeable {
     sizeBytes += bytes;
   }
 
-  /** Makes all durable but the names, with the time at which the records were written. */
+  /** Makes the contents durable, but not the names. Sets the modification time of the records. */
   public void complete(List<AbortedTransaction> abortedHere, long modifiedMs) throws IOException {
     for (AbortedTransaction transaction : abortedHere) {
       aborted.append(transaction);
@@ -88,7 +88,7 @@ public final class SegmentDraft implements Closeable {
     log.close();
   }
 
-  /** The renaming that puts it in service. */
+  /** The swap that puts the draft in service. */
   public SegmentSwap swap() {
     return swap;
   }
@@ -97,7 +97,7 @@ public final class SegmentDraft implements Closeable {
     return swap.draft(SegmentFiles.LOG);
   }
 
-  /** Lets go of the log; the files stay. */
+  /** Closes the {@code .log} without deleting any file. */
   @Override
   public void close() throws IOException {
     log.close();

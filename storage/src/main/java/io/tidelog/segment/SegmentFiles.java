@@ -73,7 +73,7 @@ public final class SegmentFiles {
     return baseOffsets;
   }
 
-  /** How far a log has come at least, by the names of its indexes and snapshots; 0 without any. */
+  /** A lower bound of the log end offset, from the names of indexes and snapshots; 0 if none. */
   public static long reached(Collection<String> names) {
     return Stream.of(OFFSET_INDEX, TIME_INDEX, TXN_INDEX, SNAPSHOT)
         .flatMap(suffix -> baseOffsets(names, suffix).stream())

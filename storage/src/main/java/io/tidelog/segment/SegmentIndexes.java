@@ -8,9 +8,9 @@ import java.nio.file.NoSuchFileException;
 import java.nio.file.Path;
 
 /**
- * The two indexes of a segment and what they say about it. Both are caches of the {@code .log}
- * file: their ends are checked against it when they are taken up, each entry is checked when a
- * search relies on it, and whatever is wrong makes {@link #rebuild} necessary.
+ * The two indexes of a segment. Both are caches of the {@code .log} file. Their last entries are
+ * checked against it on opening, and any other entry when a search uses it. A wrong entry requires
+ * a {@link #rebuild}.
  */
 final class SegmentIndexes {
   private static final int DEFAULT_INTERVAL_BYTES = 4096;
@@ -32,7 +32,7 @@ final class SegmentIndexes {
     this.intervalBytes = setting.indexIntervalBytes();
   }
 
-  /** Starts two empty indexes, in place of what is there. */
+  /** Creates two empty indexes, replacing any existing ones. */
   static SegmentIndexes create(Segment.Setting setting, long baseOffset, DiskFile log)
       throws IOException {
     return new SegmentIndexes(
@@ -42,7 +42,7 @@ final class SegmentIndexes {
         log);
   }
 
-  /** Starts two empty indexes of a segment whose files have an ending for now. */
+  /** Creates two empty indexes whose file names have a temporary suffix. */
   static SegmentIndexes createDraft(
       Segment.Setting setting, long baseOffset, DiskFile log, String ending) throws IOException {
     return new SegmentIndexes(
@@ -53,9 +53,9 @@ final class SegmentIndexes {
   }
 
   /**
-   * Takes up the indexes that a clean stop left.
+   * Opens the indexes that a clean shutdown left.
    *
-   * @throws CorruptLogException if one is missing or does not fit the log; the message names the
+   * @throws CorruptLogException if one is missing or does not match the log; the message names the
    *     file, the entry and the reason
    */
   static SegmentIndexes open(Segment.Setting setting, long baseOffset, DiskFile log, int logBytes)
@@ -78,7 +78,7 @@ final class SegmentIndexes {
     }
   }
 
-  /** Makes both indexes anew from the batches that a walk over the log finds. */
+  /** Rebuilds both indexes from the batches of a walk. */
   static SegmentIndexes rebuild(
       Segment.Setting setting, long baseOffset, DiskFile log, SoundWalk walk) throws IOException {
     SegmentIndexes indexes = create(setting, baseOffset, log);
@@ -96,10 +96,7 @@ final class SegmentIndexes {
     return FileLocation.of(setting, baseOffset, SegmentFiles.TIME_INDEX);
   }
 
-  /**
-   * Takes note of a batch that starts at a position: the rule by which entries are made. If it
-   * fails nothing was noted.
-   */
+  /** Indexes a batch that starts at a position, if an entry is due. A failure records nothing. */
   void note(RecordBatch batch, int position) throws IOException {
     boolean isLatest = batch.maxTimestamp() > maxTimestamp;
     long latest = isLatest ? batch.maxTimestamp() : maxTimestamp;
@@ -117,25 +114,25 @@ final class SegmentIndexes {
     return new IndexView(offsets, times);
   }
 
-  /** Largest timestamp noted, or -1. */
+  /** The largest timestamp of the indexed batches, or -1. */
   long maxTimestamp() {
     return maxTimestamp;
   }
 
   /**
-   * Whether no entry may be added to an index of at most this many bytes, after so many more; the
-   * time index keeps one for the closing entry.
+   * Whether an index of this maximum size would be full after this many more entries. The time
+   * index reserves one for the final entry.
    */
   boolean isFull(int maxIndexBytes, int moreEntries) {
     return offsets.entries() + moreEntries >= maxIndexBytes / OffsetIndex.ENTRY_BYTES
         || times.entries() + moreEntries >= maxIndexBytes / TimeIndex.ENTRY_BYTES - 1;
   }
 
-  /** One of the questions below: from an offset, a position or a time to a position. */
+  /** One of the searches below, which map an offset, a position or a timestamp to a position. */
   @FunctionalInterface
   interface Search {
     /**
-     * @throws CorruptLogException if an entry that the answer relies on is wrong
+     * @throws CorruptLogException if an entry that the search uses is wrong
      */
     int in(SegmentIndexes indexes, long key, int logBytes, WalkWindow window) throws IOException;
   }
@@ -162,25 +159,23 @@ final class SegmentIndexes {
     return entry < 0 ? 0 : check.startOfTime(entry, logBytes, window);
   }
 
-  /** The last offset of a batch; not that of its header if both indexes name another one. */
+  /** The last offset of a batch. Both indexes together can overrule its header. */
   long lastOffset(int position, RecordBatch header) throws IOException {
     return check.lastOffset(position, header);
   }
 
-  /** Gives the largest timestamp its entry, as the last step of a segment's active life. */
+  /** Adds the final time index entry, for the largest timestamp, when the segment is sealed. */
   void seal() throws IOException {
     times.appendIfLater(maxTimestamp, offsetOfMaxTimestamp);
   }
 
-  /**
-   * Writes all entries to the files; a failure is passed over: what is in memory serves as well.
-   */
+  /** Writes all entries to the files. Ignores a failure, because the entries stay in memory. */
   void writeIfPossible() {
     offsets.file().writeIfPossible();
     times.file().writeIfPossible();
   }
 
-  /** Whether both are as they were taken up. */
+  /** Whether both indexes are unchanged since they were opened. */
   boolean areAsFound() {
     return offsets.file().isAsFound() && times.file().isAsFound();
   }
@@ -197,8 +192,9 @@ final class SegmentIndexes {
   }
 
   /**
-   * Checks the last entries, and that none is missing after them; takes what the rest of the log
-   * adds. Costs the headers from the batch with the last time entry on: few where times rise.
+   * Checks the last entries and that none is missing after them, and reads the state of the
+   * unindexed tail. Reads the headers from the last time entry on, which are few if timestamps
+   * increase.
    */
   private void takeUp(int logBytes, WalkWindow window) throws IOException {
     int lastOffset = offsets.entries() - 1;
@@ -236,17 +232,17 @@ final class SegmentIndexes {
   }
 
   /**
-   * Whether an entry that should exist is not there. A broker that was stopped and started counts
-   * the interval from its start, so up to one more interval, and one batch, may pass without an
-   * entry, before the first one too: that is sparse, not damaged. The interval may have been a
-   * larger one when the entries were made; they show it.
+   * Whether an expected entry is missing. A restarted broker counts the interval afresh, so up to
+   * one more interval plus one batch may pass without an entry, even before the first. Such an
+   * index is sparse, not corrupt. The interval may also have been larger when the entries were
+   * written, which their spacing shows.
    */
   private boolean isMissing(int position) throws IOException {
     long bytes = (long) position - lastIndexedPosition;
     return bytes > 2L * Math.max(intervalBytes, 1) && bytes > 2L * widestGap();
   }
 
-  /** The most bytes before an entry; found once, for the walk may ask at each batch. */
+  /** The largest distance between entries. Cached, because the walk may ask at each batch. */
   private int widestGap() throws IOException {
     if (widestGap == 0) {
       widestGap = findWidestGap();
@@ -254,7 +250,7 @@ final class SegmentIndexes {
     return widestGap;
   }
 
-  /** Where both indexes agree that no bytes passed before an entry: the default. */
+  /** Assumes the default interval if both indexes show that no entry was ever due. */
   private int findWidestGap() throws IOException {
     int widest = offsets.entries() == 0 && times.entries() <= 1 ? DEFAULT_INTERVAL_BYTES : 1;
     int before = 0;

@@ -7,22 +7,22 @@ import java.nio.file.Path;
 import java.util.List;
 
 /**
- * The change of names by which a new segment takes the place of one or more others, the first of
- * which has its base offset. In this order, each step durable before the next:
+ * The renames by which a new segment replaces one or more old ones, the first of which has its base
+ * offset. Each step is durable before the next:
  *
  * <ol>
- *   <li>The new files are complete and end with {@code .cleaned}.
- *   <li>{@link #commit}: all of them end with {@code .swap}, the log first. From here on the new
- *       segment counts wherever an old one is gone.
- *   <li>The old files are gone, or end with {@code .deleted}: the first segment durably before the
- *       others.
- *   <li>{@link #finish}: the new files have their names, the log first.
+ *   <li>The new files are complete and have the suffix {@code .cleaned}.
+ *   <li>{@link #commit} renames them to {@code .swap}, the {@code .log} first. From now on the new
+ *       segment supplies the offsets of any old one that is gone.
+ *   <li>The old files are deleted or renamed to {@code .deleted}, the first segment durably before
+ *       the others.
+ *   <li>{@link #finish} gives the new files their final names, the {@code .log} first.
  * </ol>
  *
- * <p>So the name of the new log tells after a power cut how far it was: with {@code .cleaned} all
- * old ones are there, and {@link #undo} takes the new files away; with {@code .swap} old ones may
- * still be there, all of them if the first is; with none only the other files may lack their names.
- * Kafka goes through the same states.
+ * <p>So after a power failure, the name of the new {@code .log} shows how far the swap got. With
+ * {@code .cleaned}, all old segments exist, and {@link #undo} deletes the new files. With {@code
+ * .swap}, old segments may still exist, and all do if the first does. Without a suffix, only the
+ * indexes may still need renaming. Kafka goes through the same states.
  */
 public final class SegmentSwap {
   private static final List<String> SIDE_FILES =
@@ -46,7 +46,7 @@ public final class SegmentSwap {
     return baseOffset;
   }
 
-  /** The name of a file while it is made. */
+  /** The path of a file while it is being written. */
   Path draft(String suffix) {
     return path(suffix + SegmentFiles.CLEANED);
   }
@@ -61,9 +61,9 @@ public final class SegmentSwap {
   }
 
   /**
-   * From here on the new segment counts, when this returns for good.
+   * Commits the swap by renaming the new files to {@code .swap}.
    *
-   * @throws IOException if a file could not get its name; {@link #undo} is then possible
+   * @throws IOException if a file could not be renamed; {@link #undo} is then possible
    */
   public void commit() throws IOException {
     for (String suffix : SegmentFiles.DATA_SUFFIXES) {
@@ -72,10 +72,10 @@ public final class SegmentSwap {
   }
 
   /**
-   * Leaves the batches from an offset on to other logs, which have them. The log is cut last, so
-   * that this can be repeated.
+   * Removes the batches from an offset on, which other segments hold. The {@code .log} is truncated
+   * last, so that this can be repeated.
    *
-   * @param position where the first of these batches starts
+   * @param position where the first of those batches starts
    */
   public void keepBefore(long offset, int position, Segment.Setting setting) throws IOException {
     try (DiskFile log = disk.open(ready(SegmentFiles.LOG))) {
@@ -103,12 +103,12 @@ public final class SegmentSwap {
     }
   }
 
-  /** Takes away the side files of an old segment whose log is gone. Durable when it returns. */
+  /** Durably deletes the indexes of an old segment whose {@code .log} is gone. */
   public void clear() throws IOException {
     delete(SIDE_FILES, "");
   }
 
-  /** Gives the new files their names; all old ones are gone, durably. Durable when it returns. */
+  /** Durably gives the new files their final names. The old files must be durably gone. */
   public void finish() throws IOException {
     renameIfThere(ready(SegmentFiles.LOG), path(SegmentFiles.LOG));
     sync();
@@ -119,8 +119,8 @@ public final class SegmentSwap {
   }
 
   /**
-   * Takes the new files away, after the log has lost the ending that makes it count: a power cut
-   * meanwhile leaves what is undone again. Durable when it returns.
+   * Durably deletes the new files. It first renames the {@code .log} back to {@code .cleaned}, so
+   * that recovery repeats the rollback after a power failure.
    */
   public void undo() throws IOException {
     if (disk.exists(ready(SegmentFiles.LOG))) {
@@ -132,8 +132,8 @@ public final class SegmentSwap {
   }
 
   /**
-   * Gives the old segment with this base offset, which was set aside, its names again, the log
-   * last. Durable when it returns.
+   * Durably restores the old segment with this base offset from its {@code .deleted} files, the
+   * {@code .log} last.
    */
   public void putBack() throws IOException {
     for (String suffix : SIDE_FILES) {

@@ -6,8 +6,8 @@ import java.io.IOException;
 import java.nio.ByteBuffer;
 
 /**
- * Looks for valid batches where the log's order is lost: past damage, at every byte. Tells a torn
- * tail, which holds none, from damage in the middle.
+ * Searches every byte position after corruption for a valid batch. This distinguishes a torn tail,
+ * which holds none, from corruption in the middle of a segment.
  */
 public final class SoundBatches {
   private static final int PIECE_BYTES = 1 << 16;
@@ -20,10 +20,10 @@ public final class SoundBatches {
   }
 
   /**
-   * The first byte of a part at which a valid batch begins: a header that is possible, offsets that
-   * the part may hold, and contents that match the CRC.
+   * The first position in a range at which a valid batch begins: one with a plausible header,
+   * offsets that the range may hold, and a matching CRC.
    *
-   * @return the part's end if there is none
+   * @return the end of the range if there is none
    */
   public static int next(DiskFile log, LogPart part) throws IOException {
     ByteBuffer piece = ByteBuffer.allocate(PIECE_BYTES);

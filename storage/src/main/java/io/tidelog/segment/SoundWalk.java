@@ -7,16 +7,15 @@ import java.nio.ByteBuffer;
 import java.util.function.Consumer;
 
 /**
- * Walks the valid batches of a part of a log in order, and steps over damage: each stretch without
- * a valid batch is told once, when the walk has found where it ends. A batch is valid if its header
- * is possible, its offsets are in order, and its contents match the CRC.
+ * Iterates over the valid batches in a range of a segment, and skips corrupt ranges. Each corrupt
+ * range is reported once, when its end is found. A batch is valid if its header is plausible, its
+ * offsets are in order, and its CRC matches.
  *
- * <p>Of batches that are trusted only the header is looked at, as long as each begins with the
- * offset that its predecessor ends with; what does not fit together so is looked at whole. The base
- * offset lies outside of the CRC: a batch that leaves out offsets is taken for damaged if the next
- * valid batch has some of these.
+ * <p>For trusted batches only the header is checked, as long as each continues its predecessor's
+ * offsets. Any other batch is checked in full. The CRC does not cover the base offset, so a batch
+ * that skips offsets counts as corrupt if the next valid batch has some of them.
  *
- * <p>For one thread.
+ * <p>Not thread-safe.
  */
 public final class SoundWalk {
   private final DiskFile file;
@@ -38,7 +37,7 @@ public final class SoundWalk {
     }
   }
 
-  /** Which batches are taken to match their CRC. */
+  /** Decides which batches need no CRC check. */
   @FunctionalInterface
   public interface Trust {
     Trust NONE = new FixedTrust(false);
@@ -47,8 +46,8 @@ public final class SoundWalk {
     boolean covers(int position, RecordBatch header);
 
     /**
-     * The last offset that others name for a batch, if they contradict its header; else its own.
-     * Asked of batches that are not covered, where other offsets may be free.
+     * The last offset of a batch according to other evidence, or else its header. Called for
+     * untrusted batches next to an offset gap.
      */
     default long lastOffset(int position, RecordBatch header) throws IOException {
       return header.lastOffset();
@@ -57,7 +56,7 @@ public final class SoundWalk {
     /** A batch matched its CRC, and its offsets are in order. */
     default void verified(int from, int to) {}
 
-    /** The stretch that is known to begin at a position; null if none is. */
+    /** The known corrupt range that begins at a position; null if there is none. */
     default DamagedStretch knownAt(int position) {
       return null;
     }
@@ -76,11 +75,11 @@ public final class SoundWalk {
   }
 
   /**
-   * What is read, and how.
+   * The parameters of a walk.
    *
-   * @param part what is walked over
-   * @param trust which batches need no look at their contents
-   * @param damage told of each stretch
+   * @param part the range to walk
+   * @param trust which batches need no CRC check
+   * @param damage notified of each corrupt range
    */
   public record Reading(LogPart part, Trust trust, Consumer<DamagedStretch> damage) {}
 
@@ -96,12 +95,12 @@ public final class SoundWalk {
     return new SoundWalk(BatchWalk.headers(file, part.from(), part.to()), file, reading);
   }
 
-  /** A walk in a window that is lent, over a few batches first. */
+  /** Creates a walk in a borrowed window, which starts with small reads. */
   static SoundWalk in(WalkWindow window, DiskFile file, Reading reading) {
     return in(window, file, reading, 0);
   }
 
-  /** The same for one that will go over about so many bytes. */
+  /** Creates a walk in a borrowed window that will cover about this many bytes. */
   static SoundWalk in(WalkWindow window, DiskFile file, Reading reading, int expectedBytes) {
     LogPart part = reading.part;
     return new SoundWalk(
@@ -109,9 +108,9 @@ public final class SoundWalk {
   }
 
   /**
-   * Goes to the next valid batch.
+   * Moves to the next valid batch.
    *
-   * @return false if there is none any more
+   * @return false if there is none
    */
   public boolean next() throws IOException {
     int at = end;
@@ -145,17 +144,17 @@ public final class SoundWalk {
 
   /**
    * The header of the current batch, perhaps with some bytes that follow it, as a view that is
-   * valid until the walk goes on.
+   * valid until the walk advances.
    */
   public RecordBatch batch() {
     return batch;
   }
 
   /**
-   * The current batch with all its bytes, which match their CRC, as a view that is valid until the
-   * walk goes on.
+   * Returns the whole current batch after checking its CRC. The view is valid until the walk
+   * advances.
    *
-   * @throws CorruptLogException if they do not match, which can be so if they were trusted
+   * @throws CorruptLogException if the CRC does not match, which can happen for a trusted batch
    */
   public RecordBatch soundBatch() throws IOException {
     walk.seek(position);
@@ -173,7 +172,7 @@ public final class SoundWalk {
     return end;
   }
 
-  /** That a valid batch in order begins here; it is the current one then. */
+  /** Checks that a valid batch in offset order begins here, and makes it the current one. */
   private void require(int at) throws IOException {
     walk.seek(at);
     walk.next();
@@ -223,7 +222,7 @@ public final class SoundWalk {
         batch.baseOffset(), batch.lastOffsetDelta(), expected, walk.followingOffset());
   }
 
-  /** That nobody names other offsets for the current batch which are possible. */
+  /** Checks that the indexes do not give the current batch other possible offsets. */
   private void requireNoOtherNamed() throws IOException {
     long last = trust.lastOffset(position, batch);
     long first = last - batch.lastOffsetDelta();
@@ -279,12 +278,12 @@ public final class SoundWalk {
     }
   }
 
-  /** That the offsets before the current batch, which it leaves out, do not follow it. */
+  /** Checks that the next valid batch has none of the offsets that the current batch skips. */
   private void requireNoOtherWith() throws IOException {
     if (end == part.to() || isFollowedByLater()) {
       return;
     }
-    // Wherever that one ends: a walk that knows the end of the log must judge as recovery did.
+    // No end offset here: a walk that knows the log's end must decide as recovery did.
     int other = SoundBatches.next(file, new LogPart(end, part.to(), expected, LogPart.OPEN));
     if (other < part.to()) {
       BatchWalk there = BatchWalk.oneHeader(file, other, part.to());
@@ -314,8 +313,9 @@ public final class SoundWalk {
   }
 
   /**
-   * Where the next valid batch may begin: where the damaged one says that it ends, if one begins
-   * there, for its records may hold what looks like a batch; or anywhere after its first byte.
+   * Where the next valid batch may begin. Prefers the corrupt batch's declared end if a valid batch
+   * begins there, because its records may hold bytes that look like a batch. Otherwise searches
+   * from its second byte.
    */
   private int candidateAfter(int at) throws IOException {
     if (end > at && position == at && isSoundAt(end)) {

@@ -5,7 +5,7 @@ import java.io.IOException;
 import java.nio.ByteBuffer;
 
 /**
- * Sparse map from time to offset: up to which offset no timestamp is larger.
+ * Sparse map from timestamp to offset. No record up to an entry's offset has a larger timestamp.
  *
  * <pre>
  *  at  size  field           meaning
@@ -13,8 +13,8 @@ import java.nio.ByteBuffer;
  *   8     4  relativeOffset  last offset of the first batch that has it - baseOffset, rising
  * </pre>
  *
- * <p>Big-endian, no header, no checksum: a cache, as the offset index is. An entry is made when the
- * offset index makes one and the largest timestamp has risen since; when a segment is closed its
+ * <p>Big-endian, no header, no checksum: it is a cache, like the offset index. An entry is added
+ * with an offset index entry if the largest timestamp has increased. When a segment is sealed, its
  * largest timestamp gets an entry.
  */
 final class TimeIndex {
@@ -44,7 +44,7 @@ final class TimeIndex {
     return new TimeIndex(baseOffset, IndexFile.openPadded(location, ENTRY_BYTES));
   }
 
-  /** One that is only looked at: its file stays as it is. */
+  /** Opens an index read-only, without changing its file. */
   static TimeIndex view(FileLocation location, long baseOffset) throws IOException {
     return new TimeIndex(baseOffset, IndexFile.viewPadded(location, ENTRY_BYTES));
   }

@@ -3,14 +3,14 @@ package io.tidelog.segment;
 import java.io.IOException;
 
 /**
- * What retention and compaction look at in a segment: one in service, or files of which nobody is
- * in charge.
+ * The properties of a segment that retention and compaction use. The segment may be live, or just
+ * files that no log has open.
  */
 public interface TimedSegment {
 
   long baseOffset();
 
-  /** Bytes of its log. */
+  /** The size of its {@code .log}. */
   int sizeBytes();
 
   /** Largest timestamp of its first batch, ms; negative if it has none. */

@@ -9,25 +9,25 @@ import java.nio.file.Path;
 import java.util.zip.CRC32C;
 
 /**
- * Tells what a power cut leaves of appends from other damage. A disk writes a sector whole or not
- * at all, and what was never written reads as zeros: so the file ends early, or zeros run from the
- * start of a batch or sector to the end of that sector. Bytes that are wrong in any other way were
- * written, and changed afterwards.
+ * Distinguishes a torn write after a power failure from other corruption. A disk writes a sector
+ * entirely or not at all, and unwritten data reads as zeros. So either the file ends early, or
+ * zeros run from the start of a batch or sector to the end of that sector. Bytes that are wrong in
+ * any other way were changed after they were written.
  */
 public final class TornWrite {
   private static final int SECTOR_BYTES = 512;
   private static final int CRC_POLYNOMIAL = 0x82F63B78;
   private static final int UNKNOWN = -1;
 
-  /** Of torn batches this long, one in 256 has the CRC of one with a flipped bit. */
+  /** At this size, one torn batch in 256 has the same CRC error as a single flipped bit. */
   private static final int MOST_SEARCHED_BYTES = 2 << 20;
 
-  /** Generous: records differ in their offsets, so that zstd packs about two into a byte. */
+  /** Generous: records differ in their offsets, so zstd fits only about two into a byte. */
   private static final int MOST_RECORDS_PER_BYTE = 1024;
 
   private TornWrite() {}
 
-  /** Whether a power cut may be why a part of a log holds no sound batch. */
+  /** Whether a torn write can explain a corrupt range. */
   public static boolean mayExplain(Disk disk, Path file, LogPart part) throws IOException {
     try (DiskFile log = disk.openReadOnly(file)) {
       return (part.to() == log.sizeBytes() && endsEarly(log, part.from()))
@@ -35,7 +35,7 @@ public final class TornWrite {
     }
   }
 
-  /** Whether a file ends inside of the batch at a position; not if its length alone is wrong. */
+  /** Whether a file ends inside the batch at a position. False if only the length is wrong. */
   public static boolean endsEarly(DiskFile log, int from) throws IOException {
     if (log.sizeBytes() - from < RecordBatch.HEADER_BYTES) {
       return true;
@@ -47,10 +47,10 @@ public final class TornWrite {
   }
 
   /**
-   * The offset after the damaged batch with which a log ends, by what is left of its header; the
-   * first offset of these bytes if they were no batch.
+   * The offset after a corrupt last batch, according to what remains of its header. Returns the
+   * range's first offset if the bytes were never a batch.
    *
-   * @param tail which no power cut explains
+   * @param tail a corrupt range that no torn write explains
    */
   public static long endOffset(Disk disk, Path file, LogPart tail) throws IOException {
     try (DiskFile log = disk.openReadOnly(file)) {
@@ -64,8 +64,8 @@ public final class TornWrite {
   }
 
   /**
-   * Two fields tell. If they differ the CRC says which is right; if neither, the largest number
-   * that is possible counts, and at least one for each byte.
+   * The offset delta and the record count both give the number. If they differ, the CRC decides. If
+   * it confirms neither, the largest plausible number is used, and at least one per byte.
    */
   private static int offsetsOf(DiskFile log, RecordBatch header, LogPart tail) throws IOException {
     int byDelta = header.lastOffsetDelta() + 1;
@@ -93,7 +93,7 @@ public final class TornWrite {
     return RecordBatch.at(header.clear(), 0);
   }
 
-  /** The bits in which a header's CRC is not that of itself and the records up to a position. */
+  /** The XOR of a header's CRC and the CRC computed over it and the records up to a position. */
   private static int crcDifference(DiskFile log, RecordBatch header, int from, long to)
       throws IOException {
     CRC32C crc = new CRC32C();
@@ -106,9 +106,9 @@ public final class TornWrite {
     return (int) (crc.getValue() ^ header.crc());
   }
 
-  /** Records may hold zeros too: where the CRC says which byte is wrong, others do not count. */
+  /** Records may hold zeros too, so if the CRC locates the wrong byte, other zeros are ignored. */
   private static boolean lacksSector(DiskFile log, LogPart part) throws IOException {
-    // A base offset begins with zeros of its own.
+    // A base offset has leading zeros of its own.
     int from = part.from() + Long.numberOfLeadingZeros(part.firstOffset()) / Byte.SIZE;
     int wrong = onlyWrongByte(log, part);
     if (wrong == UNKNOWN) {
@@ -119,7 +119,7 @@ public final class TornWrite {
   }
 
   /**
-   * Where one bit keeps a batch from matching its CRC; its start if that is not in the contents.
+   * The byte whose one flipped bit explains a CRC mismatch; the batch's start if its contents fit.
    */
   private static int onlyWrongByte(DiskFile log, LogPart part) throws IOException {
     int bytes = part.to() - part.from() - RecordBatch.ATTRIBUTES_AT;
@@ -130,7 +130,7 @@ public final class TornWrite {
     if (Integer.bitCount(difference) <= 1) {
       return part.from();
     }
-    // The CRC is run backwards, bit by bit, to where the difference came in.
+    // Runs the CRC backwards, bit by bit, to where the difference arose.
     for (int bit = 0; bit < bytes * Byte.SIZE; bit++) {
       difference = difference < 0 ? ((difference ^ CRC_POLYNOMIAL) << 1) | 1 : difference << 1;
       if (difference == 1) {

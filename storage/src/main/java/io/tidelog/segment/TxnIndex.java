@@ -14,12 +14,12 @@ import java.util.TreeSet;
 import java.util.function.Consumer;
 
 /**
- * The {@code .txnindex} of a segment: the aborted transactions whose markers lie in it, by rising
- * offset of the marker; {@link TxnIndexWalk} has the format. The file is made with the first entry,
- * and each entry is written to it at once, unless the disk does not take it: then it stays in
- * memory until the disk does, for it can be made again from the log.
+ * The {@code .txnindex} of a segment: the aborted transactions whose markers are in it, by
+ * ascending marker offset. {@link TxnIndexWalk} documents the format. The first entry creates the
+ * file, and each entry is written at once. If the write fails, the entry stays in memory until one
+ * succeeds, since it can be rebuilt from the log.
  *
- * <p>One thread changes it, its log sees to that; any number of others search it at the same time.
+ * <p>The log ensures that one thread at a time changes it. Any number may search it concurrently.
  */
 public final class TxnIndex {
   private final FileLocation location;
@@ -34,27 +34,27 @@ public final class TxnIndex {
     this.location = location;
   }
 
-  /** One that lies somewhere; of a log that is gone, as it may be. */
+  /** The index at a path. Its {@code .log} need not exist. */
   public static TxnIndex at(Disk disk, Path path) {
     return new TxnIndex(disk, path);
   }
 
-  /** Where it is, or would be. */
+  /** The path of the file, which may not exist. */
   public Path path() {
     return location.path();
   }
 
-  /** Whether it was compared with the log, or made from it, by this process. */
+  /** Whether this process has checked it against the log, or built it from the log. */
   public boolean isChecked() {
     return isChecked;
   }
 
-  /** It says what the log says. */
+  /** Marks the index as matching the log. */
   public void checked() {
     isChecked = true;
   }
 
-  /** Knows none any more, and is to be compared with the log: the file is not what was written. */
+  /** Drops all entries and requires a new check, because the file was changed externally. */
   public synchronized void lose() {
     file = IndexFile.absent(location, TxnIndexWalk.ENTRY_BYTES);
     isChecked = false;
@@ -80,7 +80,7 @@ public final class TxnIndex {
     return file().entries() == 0;
   }
 
-  /** Adds the one whose marker was written last. */
+  /** Adds the transaction whose marker was just written. */
   public void append(AbortedTransaction aborted) throws IOException {
     IndexFile entries = file();
     add(entries, aborted);
@@ -96,10 +96,9 @@ public final class TxnIndex {
   }
 
   /**
-   * Adds to a list the transactions that have offsets between {@code from} and {@code upTo},
-   * exclusive, as far as this segment tells.
+   * Adds this segment's aborted transactions that overlap {@code [from, upTo)} to a list.
    *
-   * @return whether there can be no more of them in later segments
+   * @return whether later segments cannot have any more
    */
   public boolean collect(long from, long upTo, List<AbortedTransaction> found) throws IOException {
     IndexFile entries = file();
@@ -116,7 +115,7 @@ public final class TxnIndex {
     return false;
   }
 
-  /** All of them, by rising offset of their markers. */
+  /** All entries, by ascending marker offset. */
   public List<AbortedTransaction> all() throws IOException {
     IndexFile entries = file();
     List<AbortedTransaction> all = new ArrayList<>();
@@ -127,17 +126,17 @@ public final class TxnIndex {
   }
 
   /**
-   * The same, of an index that may be anything.
+   * Like {@link #all}, but validates the entries first.
    *
-   * @param baseOffset of the segment; the markers may lie behind its end
-   * @throws CorruptLogException if an entry cannot be right
+   * @param baseOffset the segment's base offset; the markers may be beyond its end
+   * @throws CorruptLogException if an entry is invalid
    */
   public List<AbortedTransaction> sound(long baseOffset) throws IOException {
     check(baseOffset, Long.MAX_VALUE);
     return all();
   }
 
-  /** How many transactions have ended below an offset: the first entries. */
+  /** The number of entries whose marker is below an offset. */
   private static int endedBefore(IndexFile entries, long offset) throws IOException {
     return entries.floor(TxnIndexWalk.LAST_OFFSET_AT, Width.LONG, offset - 1) + 1;
   }
@@ -161,7 +160,7 @@ public final class TxnIndex {
    *
    * @param baseOffset of the segment
    * @param end the offset after its last one
-   * @throws CorruptLogException if one cannot be right
+   * @throws CorruptLogException if one is invalid
    */
   public void check(long baseOffset, long end) throws IOException {
     IndexFile entries = file();
@@ -199,16 +198,15 @@ public final class TxnIndex {
         path(), (long) entry * TxnIndexWalk.ENTRY_BYTES, "entry " + entry + ": " + finding);
   }
 
-  /** Tells of aborted transactions by rising offset of their markers. */
+  /** Supplies aborted transactions by ascending marker offset. */
   @FunctionalInterface
   public interface Source {
     void tell(Consumer<AbortedTransaction> sink) throws IOException;
   }
 
   /**
-   * Puts others in place of the entries that are there, durably: after a crash all of one kind. On
-   * a full disk they are in memory alone, and the file is as it was, until the next sync: what was
-   * wrong with it is found again until then.
+   * Replaces all entries, atomically and durably. On a full disk the new entries stay in memory and
+   * the file is unchanged until the next sync. A restart before then finds the same problem again.
    */
   public synchronized void replace(Source source) throws IOException {
     List<AbortedTransaction> all = new ArrayList<>();
@@ -217,7 +215,7 @@ public final class TxnIndex {
     isChecked = true;
   }
 
-  /** Adds entries that it may have already; durable as {@link #replace} is. */
+  /** Adds entries, skipping those that it already has. As durable as {@link #replace}. */
   public synchronized void addAll(List<AbortedTransaction> others) throws IOException {
     Set<AbortedTransaction> all =
         new TreeSet<>(Comparator.comparingLong(AbortedTransaction::lastOffset));
@@ -258,7 +256,7 @@ public final class TxnIndex {
     }
   }
 
-  /** Whether it has nothing that its file lacks. */
+  /** Whether it has no entry that its file lacks. */
   boolean isAsFound() {
     IndexFile known = file;
     return known == null || known.entries() == 0 || known.isAsFound();
@@ -270,14 +268,14 @@ public final class TxnIndex {
     return known == null || known.entries() == 0 || known.isWritten();
   }
 
-  /** Makes it durable, but for its name. */
+  /** Makes the contents durable, but not the file name. */
   void sync() throws IOException {
     if (!isEmpty()) {
       file().sync();
     }
   }
 
-  /** The same; says so if somebody has taken away what was written, which the log can replace. */
+  /** Like {@link #sync()}, but only reports a truncated or removed file, which can be rebuilt. */
   void sync(Consumer<String> repairs) throws IOException {
     try {
       sync();

@@ -6,8 +6,8 @@ import java.io.IOException;
 import java.nio.ByteBuffer;
 
 /**
- * Walks the entries of a {@code .txnindex} file: the aborted transactions whose markers lie in the
- * segment, in the order of these.
+ * Iterates over the entries of a {@code .txnindex} file: the aborted transactions whose markers are
+ * in the segment, in marker order.
  *
  * <pre>
  *  at  size  field             meaning
@@ -18,7 +18,7 @@ import java.nio.ByteBuffer;
  *  26     8  lastStableOffset  up to where the log was settled then
  * </pre>
  *
- * <p>Big-endian, no header, no checksum. For one thread.
+ * <p>Big-endian, no header, no checksum. Not thread-safe.
  */
 public final class TxnIndexWalk {
   /** The fields of an entry. */
@@ -48,10 +48,10 @@ public final class TxnIndexWalk {
   }
 
   /**
-   * Goes to the next entry.
+   * Moves to the next entry.
    *
    * @return false after the last one
-   * @throws CorruptLogException if the file ends inside of an entry, or it has another version
+   * @throws CorruptLogException if the file ends inside an entry, or it has another version
    */
   public boolean next() throws IOException {
     position += ENTRY_BYTES;
@@ -74,12 +74,12 @@ public final class TxnIndexWalk {
     return true;
   }
 
-  /** Where the entry at hand starts in the file. */
+  /** Where the current entry starts in the file. */
   public long position() {
     return position;
   }
 
-  /** The entry at hand. */
+  /** The current entry. */
   public AbortedTransaction transaction() {
     return new AbortedTransaction(
         entry.getLong(PRODUCER_ID_AT),

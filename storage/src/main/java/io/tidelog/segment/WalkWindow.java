@@ -7,9 +7,9 @@ import java.nio.ByteBuffer;
 import java.util.zip.Checksum;
 
 /**
- * Bytes of one file that walks over it hold. A lookup borrows one, so that it allocates no buffer
- * and its steps read nothing twice; what is borrowed on a thread again meanwhile is another one.
- * For one thread.
+ * A buffered range of one file, for walks over it. A lookup borrows its thread's window, so it
+ * allocates no buffer and its steps read nothing twice. A nested borrow gets another window. Not
+ * thread-safe.
  */
 public final class WalkWindow implements AutoCloseable {
   private static final int FIRST_BYTES = 4096;
@@ -26,17 +26,17 @@ public final class WalkWindow implements AutoCloseable {
     this.bytes = bytes.limit(0);
   }
 
-  /** One of its own, in the heap. */
+  /** Creates a window with a heap buffer. */
   static WalkWindow heap(int sizeBytes) {
     return new WalkWindow(ByteBuffer.allocate(sizeBytes));
   }
 
-  /** One of its own, outside of the heap. */
+  /** Creates a window with a direct buffer. */
   static WalkWindow direct(int sizeBytes) {
     return new WalkWindow(ByteBuffer.allocateDirect(sizeBytes));
   }
 
-  /** The thread's, empty, until it is closed. */
+  /** Borrows the thread's window, which is empty, until it is closed. */
   public static WalkWindow borrow() {
     WalkWindow idle = IDLE.get();
     if (idle == null) {
@@ -46,7 +46,7 @@ public final class WalkWindow implements AutoCloseable {
     return idle;
   }
 
-  /** Gives it back. */
+  /** Returns the window to its thread. */
   @Override
   public void close() {
     forget();
@@ -55,7 +55,7 @@ public final class WalkWindow implements AutoCloseable {
     }
   }
 
-  /** Holds nothing any more. */
+  /** Empties the window. */
   void forget() {
     file = null;
     bytes.limit(0);
@@ -103,15 +103,15 @@ public final class WalkWindow implements AutoCloseable {
     return file == from && position >= at ? Math.max(0, at + bytes.limit() - position) : 0;
   }
 
-  /** Makes room for so many bytes; then nothing is held. */
+  /** Grows the buffer to this size and discards its contents. */
   void grow(int toBytes) {
     bytes = ByteBuffer.allocateDirect(toBytes).limit(0);
   }
 
   /**
-   * Holds bytes from a position on, as many as there are of those that are wanted and have room.
+   * Reads up to {@code most} bytes from a position on.
    *
-   * @throws IOException if there are less than {@code least}
+   * @throws IOException if there are fewer than {@code least}
    */
   void fill(DiskFile from, int position, int least, int most) throws IOException {
     file = null;
