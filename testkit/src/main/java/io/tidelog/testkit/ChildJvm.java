@@ -4,7 +4,7 @@ import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.List;
 
-/** The command line of a JVM that a test starts, with options that make a short life cheap. */
+/** Builds the command line of a JVM that a test starts, with options that favor fast startup. */
 public final class ChildJvm {
   /** Bytecode verification and the optimizing compiler cost more than a short run gains by them. */
   public static final List<String> QUICK_STARTUP =

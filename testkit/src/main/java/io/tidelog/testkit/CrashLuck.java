@@ -4,13 +4,13 @@ import java.util.SplittableRandom;
 import java.util.random.RandomGenerator;
 
 /**
- * The seeded choices of one crash. A quarter of all crashes lose nothing, a quarter lose all that
- * was not synced; in the others each file has such a mood of its own, and where that is mixed, each
- * block.
+ * The seeded random choices of one crash. A quarter of all crashes lose nothing, and a quarter lose
+ * everything that was not synced. In the others the choice is made for each file and, if it is
+ * mixed there too, for each block.
  */
 final class CrashLuck {
 
-  /** What becomes of the unsynced changes of one thing. */
+  /** How many of the unsynced changes survive. */
   enum Mood {
     KEEPS_ALL,
     DROPS_ALL,
@@ -39,12 +39,12 @@ final class CrashLuck {
     return drawn == 0 ? Mood.KEEPS_ALL : drawn == 1 ? Mood.DROPS_ALL : Mood.MIXED;
   }
 
-  /** For the blocks and the length of one file. */
+  /** Chooses the outcome for the blocks and the length of one file. */
   Mood moodOfFile() {
     return mood == Mood.MIXED ? draw() : mood;
   }
 
-  /** For one creation, renaming or deletion. */
+  /** Chooses whether one unsynced creation, rename or deletion survives. */
   boolean keepsName() {
     return mood == Mood.MIXED ? random.nextBoolean() : mood == Mood.KEEPS_ALL;
   }
@@ -53,7 +53,7 @@ final class CrashLuck {
     return random.nextBoolean();
   }
 
-  /** From 0 to below the bound. */
+  /** A random number from 0 to the bound, exclusive. */
   int below(int bound) {
     return random.nextInt(bound);
   }

@@ -8,8 +8,8 @@ import java.util.function.Consumer;
 import java.util.stream.IntStream;
 
 /**
- * Does something on a {@link SimDisk} again and again, each time with the power cut at the next of
- * its disk calls, and checks what is left on several of the disks that the cut may leave.
+ * Runs an action on a {@link SimDisk} repeatedly, cutting the power at each of its disk calls in
+ * turn. After each cut it checks several of the possible disk states.
  *
  * <pre>{@code
  * CrashSweep.<Long>of((disk, acknowledge) -> { ...; acknowledge.accept(offset); })
@@ -17,9 +17,9 @@ import java.util.stream.IntStream;
  *     .afterEachCut((disk, acknowledged) -> { open, check, append, close });
  * }</pre>
  *
- * The action is run once to the end to count its calls; a cut after the last one is part of the
- * sweep. The restarted disk must be left without open files. A failure names the cut and the seed;
- * {@link #only} repeats it.
+ * <p>The action first runs to completion to count its calls. The sweep includes a cut after the
+ * last call. The restarted disk must be left without open files. A failure names the cut and the
+ * seed, and {@link #only} reproduces it.
  *
  * <p>An ordinary test run takes a {@link Sample} of the cuts; {@code ./dev test long} takes all.
  *
@@ -27,28 +27,28 @@ import java.util.stream.IntStream;
  */
 public final class CrashSweep<T> {
 
-  /** What is done while the power may go. */
+  /** The action that the power cut interrupts. */
   public interface Action<T> {
     /**
-     * Does it.
+     * Runs the action.
      *
-     * @param acknowledge takes a fact at the moment at which it is promised
+     * @param acknowledge receives each fact at the moment when it is promised to be durable
      */
     void run(SimDisk disk, Consumer<T> acknowledge) throws Exception;
   }
 
-  /** What must hold after it. */
+  /** The check of the disk after a cut. */
   public interface Check<T> {
     /**
-     * Throws if it does not hold.
+     * Throws if the check fails.
      *
-     * @param disk what the restarted machine finds
-     * @param acknowledged the facts that were promised before the cut, in order
+     * @param disk the disk after the restart
+     * @param acknowledged the facts that were acknowledged before the cut, in order
      */
     void check(SimDisk disk, List<T> acknowledged) throws Exception;
   }
 
-  /** What is there before the action, durably. */
+  /** Sets up the durable state before the action. */
   public interface Preparation {
     void run(SimDisk disk) throws Exception;
   }
@@ -73,40 +73,40 @@ public final class CrashSweep<T> {
     return new CrashSweep<>(action);
   }
 
-  /** Done before each run; what it leaves is durable, synced or not. */
+  /** Sets the preparation for each run. What it writes is durable, even without a sync. */
   public CrashSweep<T> startingWith(Preparation prepared) {
     preparation = prepared;
     return this;
   }
 
-  /** How many outcomes of each cut are checked; 5 unless told. */
+  /** Sets how many outcomes of each cut are checked. The default is 5. */
   public CrashSweep<T> seeds(int number) {
     seeds = number;
     return this;
   }
 
   /**
-   * Of the first of two cuts, only every so many-th is done; each of them unless told, and with
-   * {@code -Dsweep.whole=true}.
+   * In a sweep with two cuts, runs only every n-th first cut. By default, and with {@code
+   * -Dsweep.whole=true}, all of them run.
    */
   public CrashSweep<T> everyFirstCut(int number) {
     firstCuts = Boolean.getBoolean("sweep.whole") ? 1 : number;
     return this;
   }
 
-  /** Takes these cuts instead of one in ten. */
+  /** Sets the sample of cuts. The default is one in ten. */
   public CrashSweep<T> sample(Sample cuts) {
     sample = cuts;
     return this;
   }
 
-  /** Does the cuts on all processors; what is done and checked must share nothing between them. */
+  /** Runs the cuts in parallel. The action and the check must share no state between cuts. */
   public CrashSweep<T> sideBySide() {
     isSideBySide = true;
     return this;
   }
 
-  /** Does only the cut and the seed that a failure named. */
+  /** Runs only the cut and the seed that a failure named. */
   public CrashSweep<T> only(long cut, long seed) {
     onlyCut = cut;
     onlySeed = seed;
@@ -143,8 +143,8 @@ public final class CrashSweep<T> {
   }
 
   /**
-   * Runs the sweep, and after each cut cuts the power again at each change of what is done next, as
-   * a start that recovers; then checks. The start must be left without open files.
+   * Runs the sweep with a second power cut at each disk change of the recovery that follows the
+   * first, and then checks. The recovery must leave no file open.
    *
    * @return how many pairs of cuts the sweep has, sampled or not
    */
@@ -196,8 +196,8 @@ public final class CrashSweep<T> {
   }
 
   /**
-   * Instead of cutting the power, lets each call in turn fail once, reads too, and then checks the
-   * same disk. The action must leave no file open and may end with an {@link IOException}.
+   * Instead of cutting the power, fails each call in turn once, including reads, and then checks
+   * the same disk. The action must leave no file open and may throw an {@link IOException}.
    *
    * @return how many calls the action makes
    */
@@ -213,7 +213,7 @@ public final class CrashSweep<T> {
       try {
         action.run(disk, acknowledged::add);
       } catch (IOException e) {
-        // the call that was told to fail
+        // the injected failure
       }
       long calls = disk.calls() - before;
       disk.heal();

@@ -3,15 +3,15 @@ package io.tidelog.testkit;
 import java.nio.file.Path;
 
 /**
- * One call of a {@link SimDisk} or of a file on it. The questions {@code exists} and {@code
- * isDirectory} are none: they cannot fail.
+ * One call to a {@link SimDisk} or to a file on it. {@code exists} and {@code isDirectory} do not
+ * count, because they cannot fail.
  *
- * @param kind what was asked for
+ * @param kind the operation
  * @param path the file or directory, by the name under which it was opened
  */
 public record DiskCall(Kind kind, Path path) {
 
-  /** What can be asked of a disk. */
+  /** The disk operations. */
   public enum Kind {
     LIST(Effect.NONE),
     SIZE(Effect.NONE),
@@ -47,12 +47,14 @@ public record DiskCall(Kind kind, Path path) {
     SYNC
   }
 
-  /** Whether a power cut at this call may leave another disk than one at the call before. */
+  /**
+   * Whether a power cut at this call may leave a different state than a cut at the previous one.
+   */
   boolean isChange() {
     return kind.effect != Effect.NONE;
   }
 
-  /** Whether a power cut at this call may leave its effect. */
+  /** Whether this call may take effect even if the power is cut during it. */
   boolean isDoneWhenCut() {
     return kind.effect == Effect.CHANGE;
   }

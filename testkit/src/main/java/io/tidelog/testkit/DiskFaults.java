@@ -5,7 +5,7 @@ import java.util.function.Predicate;
 /** Counts the calls of one disk and decides which of them fail. Guarded by the disk. */
 final class DiskFaults {
 
-  /** What becomes of a call. */
+  /** The outcome of a call. */
   enum Verdict {
     WORKS,
     FAILS,

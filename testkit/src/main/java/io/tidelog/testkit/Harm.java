@@ -9,13 +9,13 @@ import java.util.List;
 import java.util.Optional;
 
 /**
- * Harm to a directory that nobody uses: a file that says something else than it did, or parts that
- * are gone.
+ * A fault to inject into a data directory that is not in use: a file with changed contents, or
+ * missing files.
  *
- * @param file the file; of parts that are gone the first, or their folder
- * @param what in a few words
- * @param text all that the file says now; empty if it is gone
- * @param gone the files that are gone
+ * @param file the changed file; for missing files, the first of them or their directory
+ * @param what a short description
+ * @param text the file's new contents; empty if it is deleted
+ * @param gone the files to delete
  */
 public record Harm(Path file, String what, Optional<String> text, List<Path> gone) {
 
@@ -27,7 +27,7 @@ public record Harm(Path file, String what, Optional<String> text, List<Path> gon
     return new Harm(part, "gone with %d files".formatted(files.size()), Optional.empty(), files);
   }
 
-  /** Does it. */
+  /** Applies the fault. */
   public void doTo(Disk disk) throws IOException {
     for (Path each : gone) {
       disk.delete(each);

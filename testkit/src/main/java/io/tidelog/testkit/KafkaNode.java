@@ -7,11 +7,11 @@ import java.util.Map;
 import java.util.TreeMap;
 
 /**
- * Apache Kafka as one node that is broker and controller: its settings, and the commands that
- * format its directory and run it. Starts nothing and writes nothing itself.
+ * A single Apache Kafka node that is both broker and controller: its settings, and the commands
+ * that format its directory and run it. This class starts nothing and writes nothing.
  *
- * @param java the program to run it with
- * @param classPath Kafka and all that it needs
+ * @param java the {@code java} program to run it with
+ * @param classPath Kafka and its dependencies
  * @param settings its {@code server.properties}, by name
  */
 public record KafkaNode(Path java, String classPath, Map<String, String> settings) {
@@ -43,14 +43,14 @@ public record KafkaNode(Path java, String classPath, Map<String, String> setting
             "transaction.state.log.min.isr", "1"));
   }
 
-  /** The same node with other settings over these. */
+  /** Returns a copy with these settings added or overridden. */
   public KafkaNode with(Map<String, String> others) {
     Map<String, String> all = new TreeMap<>(settings);
     all.putAll(others);
     return new KafkaNode(java, classPath, all);
   }
 
-  /** What its {@code server.properties} is to hold. */
+  /** The contents of its {@code server.properties}. */
   public String properties() {
     StringBuilder lines = new StringBuilder();
     new TreeMap<>(settings)

@@ -8,16 +8,19 @@ import java.util.TreeMap;
 import java.util.regex.Matcher;
 import java.util.regex.Pattern;
 
-/** All parts of a data directory that may be gone: each log, each segment, each folder. */
+/**
+ * Lists the faults that delete one part of a data directory: a {@code .log} file, a segment or a
+ * partition directory.
+ */
 public final class MissingParts {
   private static final Pattern SEGMENT = Pattern.compile("([0-9]{20})\\.[a-z]+");
 
   private MissingParts() {}
 
   /**
-   * Those of a directory.
+   * Returns the faults for a directory.
    *
-   * @param files all of its files, with what they hold
+   * @param files all of its files, with their contents
    */
   public static List<Harm> of(Path directory, Map<Path, byte[]> files) {
     List<Harm> all = new ArrayList<>();

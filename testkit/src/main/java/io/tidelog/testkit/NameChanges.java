@@ -10,16 +10,15 @@ import java.util.TreeMap;
 import java.util.function.Function;
 
 /**
- * The creations, renamings and deletions that no directory sync has made durable yet, oldest first.
- * One that touches the same file or the same name as an earlier one depends on it: it cannot be on
- * disk without it.
+ * The creations, renames and deletions that no directory sync has made durable yet, oldest first. A
+ * change depends on any earlier one to the same file or name, and cannot be durable without it.
  */
 final class NameChanges {
 
   /** A name in a directory. */
   private record Slot(SimDirectory directory, String name) {}
 
-  /** A node leaves a slot, takes one, or both; {@code null} where it does not. */
+  /** A node leaves a slot, enters one, or both. An unused slot is {@code null}. */
   private record Change(SimNode node, Slot from, Slot to) {
     boolean touches(SimDirectory directory) {
       return (from != null && from.directory == directory)
@@ -51,7 +50,7 @@ final class NameChanges {
     changes.add(new Change(node, new Slot(from, fromName), new Slot(to, toName)));
   }
 
-  /** Makes durable what touches this directory, and what that depends on. */
+  /** Makes the changes to this directory durable, together with those that they depend on. */
   void sync(SimDirectory directory) {
     List<BitSet> dependencies = dependencies();
     BitSet needed = new BitSet();

@@ -5,8 +5,8 @@ import java.util.List;
 import java.util.stream.Stream;
 
 /**
- * What is open, and who opened it. A sweep opens millions of files, so only the nearest frames are
- * looked at, and they become text only if something is left open. Guarded by the disk.
+ * Tracks the open handles and where each was opened. A sweep opens millions of files, so only the
+ * top stack frames are kept, and they are formatted only for a leak. Guarded by the disk.
  */
 final class OpenHandles {
   private static final StackWalker STACK = StackWalker.getInstance();
@@ -14,7 +14,7 @@ final class OpenHandles {
 
   private final IdentityHashMap<Object, Opened> openedBy = new IdentityHashMap<>();
 
-  /** What was opened, and the frames that did it. */
+  /** An open handle, and the stack frames that opened it. */
   private record Opened(String kind, Object path, List<StackWalker.StackFrame> frames) {
     private Exception told() {
       Exception told = new IllegalStateException(kind + " " + path + " was opened here");

@@ -1,8 +1,8 @@
 package io.tidelog.testkit;
 
 /**
- * The power is off: thrown by every call of a {@link SimDisk} from the cut on. An error rather than
- * an exception, so that code which handles a failing disk does not take it for one.
+ * Thrown by every call to a {@link SimDisk} after a power cut. It is an error rather than an
+ * exception, so that code which handles disk failures does not catch it.
  */
 public final class PowerCut extends Error {
   private static final long serialVersionUID = 1L;

@@ -9,27 +9,27 @@ import java.util.random.RandomGenerator;
 import java.util.stream.IntStream;
 
 /**
- * A claim about every list of operations, tried on random ones. When one fails, operations are
- * dropped as long as it still fails, so that few are left to look at.
+ * A property of all lists of operations, tested on random lists. A failing list is shrunk by
+ * dropping operations for as long as it still fails.
  *
  * <pre>{@code
  * Property.<Op>named("the log agrees with its model").operations(200, Op::random)
  *     .holds(operations -> ...);
  * }</pre>
  *
- * Any sublist of a list must be a fair one: an operation that makes no sense at its place should do
- * nothing.
+ * <p>Every sublist must be a valid input: an operation that makes no sense at its position should
+ * do nothing.
  *
  * <p>The lists are the same in every run. An ordinary test run tries a {@link Sample} of them, and
- * {@code ./dev test long} tries all. {@code -Dtidelog.seed=N} tries the one list that a failure
- * named; {@code -Dtidelog.seconds=N} tries other ones for so long, and {@code -Dtidelog.runs=N} so
- * many that are the same in every run.
+ * {@code ./dev test long} tries all. {@code -Dtidelog.seed=N} tries only the list that a failure
+ * named. {@code -Dtidelog.seconds=N} tries other lists for N seconds, and {@code -Dtidelog.runs=N}
+ * tries N lists that are the same in every run.
  *
- * @param <T> an operation; its {@code toString} is what a failure shows
+ * @param <T> an operation; a failure shows its {@code toString}
  */
 public final class Property<T> {
 
-  /** Does the operations on something new and throws if the claim does not hold. */
+  /** Applies the operations to a fresh subject, and throws if the property does not hold. */
   public interface Claim<T> {
     void check(List<T> operations) throws Exception;
   }
@@ -58,7 +58,7 @@ public final class Property<T> {
     return new Property<>(name, test.getSimpleName());
   }
 
-  /** How many lists are tried; 100 unless told. */
+  /** Sets how many lists are tried. The default is 100. */
   public Property<T> runs(int number) {
     runs = number;
     return this;
@@ -72,9 +72,9 @@ public final class Property<T> {
   }
 
   /**
-   * Tries it.
+   * Tests the property.
    *
-   * @throws AssertionError with the seed, the operations that are left and the failure as its cause
+   * @throws AssertionError with the seed and the shrunk operations; its cause is the failure
    */
   public void holds(Claim<T> claim) {
     Long only = Long.getLong("tidelog.seed");
@@ -123,7 +123,7 @@ public final class Property<T> {
     }
   }
 
-  /** Drops stretches, long ones first, as long as what is left fails. */
+  /** Drops ranges of operations, longest first, as long as the rest still fails. */
   private static <T> List<T> shrink(List<T> failing, Claim<T> claim) {
     List<T> left = failing;
     for (int stretch = left.size() / 2;

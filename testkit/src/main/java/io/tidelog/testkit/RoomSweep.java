@@ -1,8 +1,8 @@
 package io.tidelog.testkit;
 
 /**
- * Does something on a {@link SimDisk} again and again, each time with a few more bytes of room,
- * from none until it succeeds.
+ * Runs an action on a {@link SimDisk} repeatedly, starting with no free space and adding a few
+ * bytes each time until it succeeds.
  */
 public final class RoomSweep {
   private static final long MOST_BYTES = 1 << 20;
@@ -11,13 +11,13 @@ public final class RoomSweep {
   private final CrashSweep.Preparation preparation;
   private final long stepBytes;
 
-  /** What is done with little room, and looked at with plenty. */
+  /** An action that runs with little free space, and is then checked with plenty. */
   public interface Attempt {
     /**
-     * Does it.
+     * Runs the action.
      *
-     * @param disk with little room; {@link #plenty} gives it more
-     * @return whether it has succeeded; if not, everything must be as it was
+     * @param disk has little free space; {@link #plenty} gives it more
+     * @return whether it succeeded; if not, nothing may have changed
      */
     boolean succeedsOn(SimDisk disk) throws Exception;
   }
@@ -28,13 +28,13 @@ public final class RoomSweep {
   }
 
   /**
-   * @param prepared done before each attempt, with plenty of room
+   * @param prepared runs before each attempt, with plenty of free space
    */
   public static RoomSweep inStepsOf(long bytes, CrashSweep.Preparation prepared) {
     return new RoomSweep(bytes, prepared);
   }
 
-  /** From now on there is room for anything. */
+  /** Gives the disk ample free space. */
   public static void plenty(SimDisk disk) {
     disk.limitSpace(PLENTY_BYTES);
   }

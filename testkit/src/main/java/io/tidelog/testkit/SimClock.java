@@ -6,7 +6,7 @@ import java.util.concurrent.atomic.AtomicLong;
 
 /** A clock that stands still until a test moves it. Times are milliseconds since the epoch. */
 public final class SimClock implements InstantSource {
-  /** Where a clock starts unless told: 2026-01-01T00:00:00Z. */
+  /** The default start time: 2026-01-01T00:00:00Z. */
   public static final long START_MS = 1_767_225_600_000L;
 
   private final AtomicLong nowMs;

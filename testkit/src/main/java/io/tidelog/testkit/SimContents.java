@@ -11,8 +11,8 @@ import java.util.List;
 import java.util.random.RandomGenerator;
 
 /**
- * The bytes of one file twice over: as programs see them, and as they would be after a power cut.
- * Guarded by the disk, except that maps are read without a lock, as real ones are.
+ * Two versions of a file's bytes: what programs see, and what is durable. Guarded by the disk,
+ * except that memory maps are read without a lock, like real ones.
  */
 final class SimContents implements SimNode {
   static final int BLOCK_BYTES = 4096;
@@ -26,8 +26,7 @@ final class SimContents implements SimNode {
   private final BitSet unsynced = new BitSet();
 
   /**
-   * Blocks that a sync failed to write: the system takes them for clean, but nothing says that they
-   * are on disk.
+   * Blocks that a sync failed to write. The kernel marks them clean, but they may not be on disk.
    */
   private final BitSet forgotten = new BitSet();
 
@@ -55,7 +54,7 @@ final class SimContents implements SimNode {
     return modifiedMs;
   }
 
-  /** The time of a file is not one of the things that a power cut can take. */
+  /** Sets the modification time, which a power cut never reverts. */
   void setModifiedMs(long timeMs) {
     modifiedMs = timeMs;
   }
@@ -72,7 +71,7 @@ final class SimContents implements SimNode {
     linked = false;
   }
 
-  /** Whether neither a name nor a handle leads here. */
+  /** Whether the file has neither a name nor an open handle. */
   boolean isGone() {
     return !linked && handles == 0;
   }
@@ -138,13 +137,13 @@ final class SimContents implements SimNode {
     setDurableLength();
   }
 
-  /** What a failed sync leaves behind. */
+  /** Simulates a failed sync. */
   void forgetUnsynced() {
     forgotten.or(unsynced);
     unsynced.clear();
   }
 
-  /** What the system may do at any time: writes some blocks on its own. */
+  /** Simulates background writeback: makes some random blocks durable. */
   void writeBack(RandomGenerator random) {
     for (int block = unsynced.nextSetBit(0); block >= 0; block = unsynced.nextSetBit(block + 1)) {
       if (random.nextBoolean()) {
@@ -176,7 +175,7 @@ final class SimContents implements SimNode {
     }
   }
 
-  /** What is there after a power cut, all of it durable. */
+  /** The contents after a power cut, all of them durable. */
   SimContents afterCrash(CrashLuck luck) {
     Mood mood = luck.moodOfFile();
     SimContents after = new SimContents(modifiedMs);

@@ -19,49 +19,46 @@ import java.util.function.Predicate;
 import java.util.random.RandomGenerator;
 
 /**
- * A disk in memory that can lose power, run full and fail. Paths are absolute from a root that is
- * there at the start.
+ * An in-memory disk that can lose power, fill up and fail. Paths are absolute, and the root always
+ * exists.
  *
- * <h2>Fault model</h2>
- *
- * After a power cut ({@link #cutPowerAtChange}, {@link #cutPower}) every call throws {@link
- * PowerCut}; {@link #crash} then gives the disk that the restarted machine finds. It can be asked
- * many times, with one seed for each outcome.
+ * <p><b>Fault model.</b> After a power cut ({@link #cutPowerAtChange}, {@link #cutPower}) every
+ * call throws {@link PowerCut}. {@link #crash} then returns the disk as the restarted machine finds
+ * it. It can be called many times, with one seed for each outcome.
  *
  * <ul>
- *   <li>What {@link DiskFile#sync} returned for is there: all bytes and the length of that file.
- *       Its name is not made durable by it.
- *   <li>Of an unsynced file each block of 4096 bytes has its new contents, its old, or is torn:
- *       each sector of 512 bytes is new or old. A sector itself is never mixed. The length is the
- *       old one, the new one or any between, whatever became of the blocks: bytes that were never
- *       written then read as zero.
- *   <li>What {@link Disk#syncDirectory} returned for is there: creations, renamings and deletions
- *       in that directory itself, not in those above or below it. A renaming from one directory to
- *       another is synced with either.
- *   <li>Each unsynced creation, renaming or deletion is kept or lost as a whole, in any
- *       combination, but never without an earlier one that touched the same file or the same name.
- *   <li>The call at which the power goes may or may not have had its effect, or part of it. A sync
- *       that did not return promises nothing.
- *   <li>Now and then a write brings some earlier blocks of its file to the disk, as a system may do
- *       at any time.
+ *   <li>A completed {@link DiskFile#sync} makes all bytes and the length of that file durable, but
+ *       not its name.
+ *   <li>In an unsynced file, each 4096-byte block is new, old or torn. In a torn block each
+ *       512-byte sector is new or old; a sector is never mixed. The length is the old one, the new
+ *       one or any between, regardless of the blocks. Bytes that were never written read as zero.
+ *   <li>A completed {@link Disk#syncDirectory} makes the creations, renames and deletions in that
+ *       directory durable, but not those in its parent or its subdirectories. Syncing either
+ *       directory makes a rename between two durable.
+ *   <li>Each unsynced creation, rename or deletion is kept or lost as a whole, in any combination.
+ *       It is never kept without an earlier change to the same file or the same name.
+ *   <li>The call during which the power fails may take effect fully, partly or not at all. A sync
+ *       that did not return guarantees nothing.
+ *   <li>A write sometimes also flushes earlier blocks of its file, as a kernel may at any time.
  * </ul>
  *
- * Without a power cut:
+ * <p>Without a power cut:
  *
  * <ul>
- *   <li>A call that was told to fail ({@link #failAtCall}, {@link #failWhen}) throws an {@link
- *       IOException} and has no effect, but for two: a write may have written its first part; after
- *       a failed sync of a file the blocks that it should have written stay doubtful for ever, even
- *       if a later sync returns, as on Linux.
- *   <li>A full disk ({@link #limitSpace}) takes the part of a write that fits and throws {@link
+ *   <li>An injected failure ({@link #failAtCall}, {@link #failWhen}) throws an {@link IOException}
+ *       and has no effect, with two exceptions. A write may have written its first part. After a
+ *       failed file sync, the blocks that it should have written may be lost even if a later sync
+ *       succeeds, as on Linux.
+ *   <li>A full disk ({@link #limitSpace}) accepts the part of a write that fits and throws {@link
  *       DiskFullException}. Deleting a file frees its space when its last handle is closed.
  * </ul>
  *
- * Not modelled: bits that rot, blocks written to the wrong place, a sync that lies, two processes.
+ * <p>Not modelled: bit rot, misdirected writes, a sync that falsely reports success, and a second
+ * process.
  *
- * <p>A map is live: it shows later writes to its range. One file has at most 1 GiB.
+ * <p>A memory map shows later writes to its range. A file holds at most 1 GiB.
  *
- * <p>{@link #close} fails if a file or lock is still open, and says who opened it.
+ * <p>{@link #close} fails if a file or lock is still open, and says where it was opened.
  */
 public final class SimDisk implements Disk, AutoCloseable {
   private static final int WRITE_BACK_ONE_IN = 16;
@@ -98,8 +95,8 @@ public final class SimDisk implements Disk, AutoCloseable {
   }
 
   /**
-   * How many of the calls could change what a power cut leaves. To cut at each of these is to cut
-   * at every call: what is read between them changes nothing.
+   * How many calls so far could change the state after a power cut. Cutting at each of these covers
+   * every call, because the reads between them change nothing.
    */
   public synchronized long changes() {
     return faults.changes();
@@ -115,7 +112,7 @@ public final class SimDisk implements Disk, AutoCloseable {
     faults.failWhen(condition);
   }
 
-  /** No call fails any more. */
+  /** Stops injecting failures. */
   public synchronized void heal() {
     faults.heal();
   }
@@ -134,23 +131,20 @@ public final class SimDisk implements Disk, AutoCloseable {
     return faults.isPowerCut();
   }
 
-  /** Cuts the power, if it is not, and gives one of the disks that may be found after it. */
+  /** Cuts the power unless it is already cut, and returns one possible state after the restart. */
   public synchronized SimDisk crash(long seed) {
     faults.cutNow();
     return crashImage(seed);
   }
 
-  /** What a power cut at this moment may leave. This disk keeps its power. */
+  /** Returns one possible state after a power cut at this moment. This disk keeps running. */
   public synchronized SimDisk crashImage(long seed) {
     SimTree after = tree.afterCrash(new CrashLuck(seed));
     long spaceBytes = freeBytes + tree.totalBytes();
     return new SimDisk(after, clock, seed, Math.max(0, spaceBytes - after.totalBytes()));
   }
 
-  /**
-   * What an orderly restart of the machine finds: everything, durably. This disk is dead
-   * afterwards.
-   */
+  /** Returns the disk after an orderly restart, with everything durable. This one stops working. */
   public synchronized SimDisk restart(long seed) {
     faults.cutNow();
     return new SimDisk(tree.afterCrash(CrashLuck.losesNothing()), clock, seed, freeBytes);
@@ -167,7 +161,7 @@ public final class SimDisk implements Disk, AutoCloseable {
   }
 
   /**
-   * Checks that nothing was left open; after a power cut nothing is.
+   * Checks that nothing was left open. The check is skipped after a power cut.
    *
    * @throws IllegalStateException naming each open file, with the stack that opened it
    */
@@ -330,12 +324,12 @@ public final class SimDisk implements Disk, AutoCloseable {
     return call(Kind.TOTAL, path, () -> freeBytes + tree.totalBytes());
   }
 
-  /** What a call does if it works. */
+  /** The effect of a successful call. */
   interface Effect<T> {
     T happen() throws IOException;
   }
 
-  /** What a call does if it works, without a result. */
+  /** The effect of a successful call that has no result. */
   interface Change {
     void happen() throws IOException;
   }
@@ -349,7 +343,7 @@ public final class SimDisk implements Disk, AutoCloseable {
   }
 
   /**
-   * @param ifFailing what remains of the change when it was told to fail
+   * @param ifFailing the partial effect of the change if a failure is injected
    */
   void changeOrElse(Kind kind, Path path, Change change, Change ifFailing) throws IOException {
     call(
@@ -412,7 +406,7 @@ public final class SimDisk implements Disk, AutoCloseable {
     }
   }
 
-  /** Takes as much of the space as there is. */
+  /** Takes up to this much free space, and returns how much it took. */
   synchronized long takeSpace(long bytes) {
     long taken = Math.min(bytes, freeBytes);
     freeBytes -= taken;

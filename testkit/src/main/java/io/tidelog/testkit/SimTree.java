@@ -117,7 +117,7 @@ final class SimTree {
     changes.created(created, parent, name(path));
   }
 
-  /** What lost its name by it, or null. */
+  /** Renames a node, and returns the node that it replaced, or null. */
   SimNode rename(Path from, Path to) throws IOException {
     SimDirectory oldParent = parent(from);
     SimDirectory newParent = parent(to);

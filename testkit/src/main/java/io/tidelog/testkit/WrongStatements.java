@@ -13,8 +13,9 @@ import java.util.TreeSet;
 import java.util.stream.LongStream;
 
 /**
- * All that the checkpoints of a data directory may say wrongly, each in its own format: each number
- * another one, each line lost or there twice, each file empty, gone, or a copy of another.
+ * Lists the faults that make a data directory's checkpoints wrong while keeping their format: a
+ * changed number, a lost or duplicated line, and a file that is empty, missing or a copy of
+ * another.
  */
 public final class WrongStatements {
   private final long[] numbers;
@@ -27,10 +28,10 @@ public final class WrongStatements {
   }
 
   /**
-   * Those of a directory.
+   * Returns the faults for a directory.
    *
-   * @param files all of its files with what they hold
-   * @param numbers that take the place of each number, as do the one before and the one after it
+   * @param files all of its files, with their contents
+   * @param numbers the replacements for each number, in addition to that number plus and minus one
    */
   public static List<Harm> in(Map<Path, byte[]> files, long... numbers) {
     WrongStatements wrong = new WrongStatements(numbers);
@@ -87,7 +88,7 @@ public final class WrongStatements {
     }
   }
 
-  /** Each offset or epoch, and of the partition's number the next one. */
+  /** Replaces each offset or epoch, and increments the partition number. */
   private void replaceNumbers(Path file, List<String> lines, int at) {
     String[] fields = lines.get(at).split(" ");
     for (int field = isOfOffsets(file) ? 1 : 0; field < fields.length; field++) {

@@ -2,7 +2,7 @@ package io.tidelog.testkit.fuzz;
 
 import java.lang.reflect.Constructor;
 
-/** Where Jazzer comes in: it calls these methods by their names. */
+/** The entry point for Jazzer, which calls these methods by name. */
 public final class FuzzEntry {
   static final String TARGET_PROPERTY = "tidelog.fuzz.target";
 
@@ -10,13 +10,13 @@ public final class FuzzEntry {
 
   private FuzzEntry() {}
 
-  /** Called once, before the first input; tries one, which loads most of the classes. */
+  /** Called once before the first input. Runs one seed, which loads most of the classes. */
   public static void fuzzerInitialize() throws Exception {
     target = make(System.getProperty(TARGET_PROPERTY));
     target.check(target.seeds().get(0).clone());
   }
 
-  /** Called with one input after another; whatever it throws is a finding. */
+  /** Called with each input. Anything that it throws is a finding. */
   public static void fuzzerTestOneInput(byte[] input) throws Exception {
     target.check(input);
   }

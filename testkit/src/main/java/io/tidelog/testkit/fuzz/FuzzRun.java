@@ -17,7 +17,7 @@ import java.util.regex.Pattern;
 import java.util.stream.Stream;
 
 /**
- * Has Jazzer fuzz one target, in a process of its own with this one's class path.
+ * Runs Jazzer on one target, in a separate process with the same class path.
  *
  * <pre>
  *  fuzz CLASS INPUTS FOLDER SECONDS     looks for inputs that break the claim; what it finds is added to
@@ -27,8 +27,8 @@ import java.util.stream.Stream;
  *  canary CLASS INPUTS FOLDER SECONDS   the claim is false: fails unless that is found out
  * </pre>
  *
- * <p>FOLDER holds the inputs that reached new code, from run to run, and Jazzer's log. Exit codes:
- * 0 the claim holds, 1 it does not, 3 Jazzer could not work.
+ * <p>FOLDER holds the inputs that reached new code, across runs, and Jazzer's log. Exit codes: 0
+ * the claim holds, 1 it does not, 3 Jazzer could not run.
  */
 public final class FuzzRun {
   private static final int MAX_INPUT_BYTES = 4096;
@@ -59,7 +59,7 @@ public final class FuzzRun {
     this.log = this.folder.resolve("log");
   }
 
-  /** The program. */
+  /** Runs one of the commands in the class comment. */
   public static void main(String[] arguments) throws Exception {
     FuzzRun run = new FuzzRun(arguments[1], Path.of(arguments[3]));
     System.exit(
@@ -156,7 +156,7 @@ public final class FuzzRun {
     command.add("com.code_intelligence.jazzer.Jazzer");
     command.add("--target_class=" + FuzzEntry.class.getName());
     command.add("--instrumentation_includes=" + String.join(":", target.guidedBy()));
-    // Inputs are the bytes as they are, and nothing looks for faults of other kinds than ours.
+    // Use raw bytes as inputs, and disable Jazzer's own bug detectors.
     command.add("--mutator_framework=false");
     command.add("--custom_hook_excludes=**");
     command.add("--reproducer_path=" + folder);
@@ -187,7 +187,7 @@ public final class FuzzRun {
         .orElse(0);
   }
 
-  /** What an input did, on one line. */
+  /** A one-line summary of an input's failure. */
   private static String headline(String output, Path finding) {
     String kind = name(finding).replaceFirst("-[0-9a-f]+$", "");
     Matcher thrown = THROWN.matcher(output);

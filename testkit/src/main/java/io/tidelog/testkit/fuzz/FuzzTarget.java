@@ -3,21 +3,21 @@ package io.tidelog.testkit.fuzz;
 import java.util.List;
 
 /**
- * A claim about any bytes that may come from a disk or from a client: they are decoded as they
- * should be, or refused as they should be, in memory that does not depend on what they pretend.
+ * A claim about arbitrary bytes from a disk or a client: they are correctly decoded or rejected,
+ * with memory use that does not depend on the sizes that they declare.
  *
- * <p>A test class implements it, needs a constructor without parameters, and has one test that
- * calls {@link KnownInputs#replay}. Its name ends with {@code FuzzTest}, by which {@code ./dev
- * fuzz} finds it.
+ * <p>The implementing test class needs a constructor without parameters, and one test that calls
+ * {@link KnownInputs#replay}. Its name must end with {@code FuzzTest}, so that {@code ./dev fuzz}
+ * finds it.
  */
 public interface FuzzTarget {
 
-  /** Inputs to begin with: sound ones, so that most of the code is reached at once. */
+  /** The initial inputs. They should be valid, so that they reach most of the code at once. */
   List<byte[]> seeds() throws Exception;
 
   /**
-   * Throws anything if the claim does not hold for this input, which it may change. What it does
-   * must depend on nothing but the input.
+   * Throws if the claim does not hold for this input. It may modify the input, and its behavior
+   * must depend on nothing else.
    */
   void check(byte[] input) throws Exception;
 

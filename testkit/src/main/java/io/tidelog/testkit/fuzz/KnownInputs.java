@@ -10,7 +10,7 @@ import java.util.Base64;
 import java.util.List;
 
 /**
- * The inputs of a fuzz target that are kept: its seeds, and those that a fuzzer found, in a
+ * The saved inputs of a fuzz target: its seeds, and those that a fuzzer found, which are in a
  * resource beside its class.
  *
  * <pre>
@@ -24,16 +24,16 @@ public final class KnownInputs {
   private static final String COMMENT = "#";
 
   /**
-   * One of them.
+   * One saved input.
    *
-   * @param source where it stands
+   * @param source where it comes from
    */
   record Known(String source, byte[] bytes) {}
 
   private KnownInputs() {}
 
   /**
-   * Tries all of them, and the empty input.
+   * Checks all saved inputs, and the empty input.
    *
    * @throws AssertionError for the first one for which the claim does not hold
    */
@@ -53,7 +53,7 @@ public final class KnownInputs {
     }
   }
 
-  /** All of them. */
+  /** Returns all saved inputs of a target. */
   static List<Known> of(FuzzTarget target) throws Exception {
     List<Known> inputs = new ArrayList<>();
     List<byte[]> seeds = target.seeds();

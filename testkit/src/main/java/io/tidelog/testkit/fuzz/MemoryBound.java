@@ -3,14 +3,12 @@ package io.tidelog.testkit.fuzz;
 import com.sun.management.ThreadMXBean;
 import java.lang.management.ManagementFactory;
 
-/**
- * Holds an action to the memory that it may take on the heap, all that it lets go again included.
- */
+/** Limits the heap memory that an action may allocate, including what becomes garbage. */
 public final class MemoryBound {
   private static final ThreadMXBean THREADS = (ThreadMXBean) ManagementFactory.getThreadMXBean();
   private static final int TRIES = 3;
 
-  /** What is done. */
+  /** The action to measure. */
   public interface Action {
     void run() throws Exception;
   }
@@ -23,15 +21,15 @@ public final class MemoryBound {
     this.perInputByte = perInputByte;
   }
 
-  /** So many bytes whatever the input, and so many for each byte of it. */
+  /** Allows a fixed number of bytes, plus a number for each input byte. */
   public static MemoryBound of(long fixedBytes, long perInputByte) {
     return new MemoryBound(fixedBytes, perInputByte);
   }
 
   /**
-   * Does it; once more if it took too much, since the first time may have loaded classes.
+   * Runs the action. Retries if it exceeds the bound, since the first run may have loaded classes.
    *
-   * @throws AssertionError if it took too much each time
+   * @throws AssertionError if every attempt exceeds the bound
    */
   public void check(int inputBytes, Action action) throws Exception {
     long most = fixedBytes + perInputByte * inputBytes;

@@ -1,6 +1,5 @@
 /**
- * Job: claims about any bytes at all, kept with every input that ever mattered to them, and the way
- * to have a fuzzer look for more such inputs.
+ * Job: fuzz targets, their saved inputs, and a runner that lets a fuzzer search for new inputs.
  *
  * <p>Start reading at: {@link io.tidelog.testkit.fuzz.FuzzTarget}, the claim; then {@link
  * io.tidelog.testkit.fuzz.KnownInputs}, what each test run tries, and {@link
@@ -8,6 +7,6 @@
  *
  * <p>Uses: nothing of ours; Jazzer, when {@code ./dev fuzz} has put it on the class path.
  *
- * <p>Threads: all of it belongs to one thread.
+ * <p>Threads: everything runs on one thread.
  */
 package io.tidelog.testkit.fuzz;

@@ -34,7 +34,7 @@ import org.bouncycastle.operator.jcajce.JcaContentSignerBuilder;
 
 /** A certificate authority. Its certificates are valid for localhost and 127.0.0.1. */
 public final class TestAuthority {
-  /** Of every key store and trust store that is written here. */
+  /** The password of every key store and trust store that this class writes. */
   public static final String PASSWORD = "store-secret-1";
 
   private static final AtomicLong SERIALS = new AtomicLong();
