@@ -31,7 +31,7 @@ public final class CompactionExplanation {
 
   /** The compaction state of a segment. */
   public enum State {
-    /** All of it lies below the first dirty offset. */
+    /** All of it is below the first dirty offset. */
     CLEAN,
     /** It is compacted with the next run. */
     DIRTY,

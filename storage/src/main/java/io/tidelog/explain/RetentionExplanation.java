@@ -46,7 +46,7 @@ public final class RetentionExplanation {
     this.verdicts = Retention.verdicts(segments, offsets, settings, nowMs);
   }
 
-  /** One answer for each segment, oldest first. */
+  /** One explanation for each segment, oldest first. */
   public static List<Answer> of(PartitionOnDisk log, LogSettings settings, long nowMs)
       throws IOException {
     LogView.Offsets offsets = new LogView.Offsets(log.start(), log.end(), log.end(), log.end());

@@ -75,7 +75,9 @@ public final class SegmentDraft implements Closeable {
     sizeBytes += bytes;
   }
 
-  /** Makes the contents durable, but not the names. Sets the modification time of the records. */
+  /**
+   * Makes the contents durable, but not the names, and sets the {@code .log}'s modification time.
+   */
   public void complete(List<AbortedTransaction> abortedHere, long modifiedMs) throws IOException {
     for (AbortedTransaction transaction : abortedHere) {
       aborted.append(transaction);

@@ -119,7 +119,8 @@ public final class TornWrite {
   }
 
   /**
-   * The byte whose one flipped bit explains a CRC mismatch; the batch's start if its contents fit.
+   * The byte whose flipped bit explains a CRC mismatch; the batch's start if the contents are
+   * intact.
    */
   private static int onlyWrongByte(DiskFile log, LogPart part) throws IOException {
     int bytes = part.to() - part.from() - RecordBatch.ATTRIBUTES_AT;

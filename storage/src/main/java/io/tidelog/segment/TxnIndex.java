@@ -149,7 +149,7 @@ public final class TxnIndex {
         entries.longAt(i, TxnIndexWalk.LAST_STABLE_OFFSET_AT));
   }
 
-  /** Drops the transactions whose markers lie at or after an offset. */
+  /** Drops the transactions whose markers are at or after an offset. */
   public void truncateTo(long offset) throws IOException {
     IndexFile entries = file();
     entries.keepFirst(endedBefore(entries, offset));
