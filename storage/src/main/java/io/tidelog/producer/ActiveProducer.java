@@ -3,15 +3,15 @@ package io.tidelog.producer;
 import java.util.OptionalLong;
 
 /**
- * What a partition remembered of a producer at one moment.
+ * A snapshot of a producer's state in one partition.
  *
- * @param producerId who
- * @param epoch of its last batch or marker
+ * @param producerId the producer
+ * @param epoch the epoch of its last batch or marker
  * @param lastSequence sequence number of its last record in that epoch, -1 if there is none
- * @param lastTimestampMs of its last batch or marker
- * @param coordinatorEpoch of its last marker, -1 if there was none
+ * @param lastTimestampMs the timestamp of its last batch or marker
+ * @param coordinatorEpoch the coordinator epoch of its last marker, -1 if there was none
  * @param transactionStart where its open transaction begins
- * @param mayHaveEnded whether offsets are missing since then, and its marker perhaps with them
+ * @param mayHaveEnded whether offsets are missing since then, which may include its marker
  */
 public record ActiveProducer(
     long producerId,

@@ -5,8 +5,8 @@ import io.tidelog.producer.ProducerStateException.Reason;
 import io.tidelog.record.RecordBatch;
 
 /**
- * Whether a producer's batch, or the marker that ends its transaction, may be written after what
- * the partition remembers of the producer. Throws if not, and changes nothing.
+ * Checks a producer's batch or transaction marker against its state in the partition. Each check
+ * throws if the append is not allowed, and changes nothing.
  */
 final class AppendRules {
   private final TopicPartition partition;
@@ -15,7 +15,7 @@ final class AppendRules {
     this.partition = partition;
   }
 
-  /** No batch of an older instance of the producer is taken. */
+  /** Rejects a batch with an older producer epoch. */
   void requireEpoch(ProducerState state, long producerId, short epoch) {
     if (epoch < state.epoch()) {
       throw newerInstance(state, producerId, epoch);
@@ -30,7 +30,7 @@ final class AppendRules {
         "fenced by a newer producer with epoch " + state.epoch());
   }
 
-  /** A transaction is opened only by a batch whose guard still stands. */
+  /** Only a batch with a valid guard may open a transaction. */
   void requireVerified(
       RecordBatch batch, ProducerState state, PendingTransaction pending, TransactionGuard guard) {
     boolean opensOne = batch.isTransactional() && !state.isInTransaction(batch.producerEpoch());
@@ -42,7 +42,7 @@ final class AppendRules {
     }
   }
 
-  /** A client's sequence numbers go on without a gap. */
+  /** A client's sequence numbers must be consecutive. */
   void requireSequence(RecordBatch batch, ProducerState state, PendingTransaction pending) {
     if (pending != null) {
       requireFirst(batch, state, pending);
@@ -72,7 +72,7 @@ final class AppendRules {
     }
   }
 
-  /** What a producer writes while its transaction is open is part of it. */
+  /** A producer with an open transaction may write only transactional batches. */
   void requireInTransaction(RecordBatch batch, ProducerState state) {
     if (state.hasOpenTransaction() && !batch.isTransactional()) {
       throw refused(
@@ -83,7 +83,7 @@ final class AppendRules {
     }
   }
 
-  /** No marker of an older instance of the producer, nor of an older coordinator. */
+  /** Rejects a marker with an older producer epoch or coordinator epoch. */
   void requireCurrent(EndTransactionMarker marker, ProducerState state) {
     boolean isOld =
         marker.protocol() == TransactionProtocol.V2
@@ -102,7 +102,7 @@ final class AppendRules {
     }
   }
 
-  /** A coordinator that heard no answer sends its marker again; the largest epoch is not raised. */
+  /** A coordinator that got no response resends its marker. The maximum epoch is not bumped. */
   private static boolean isWrittenAgain(EndTransactionMarker marker, ProducerState state) {
     return marker.epoch() == state.epoch()
         && (!state.hasOpenTransaction() || marker.epoch() == Short.MAX_VALUE);

@@ -3,7 +3,7 @@ package io.tidelog.producer;
 import java.io.IOException;
 import java.nio.file.Path;
 
-/** A producer snapshot is not as its format says. It can be deleted: the batches say the same. */
+/** A producer snapshot does not match its format. It can be deleted and rebuilt from the log. */
 public final class CorruptSnapshotException extends IOException {
   private static final long serialVersionUID = 1L;
   private static final String ADVICE =

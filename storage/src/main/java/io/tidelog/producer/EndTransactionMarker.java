@@ -7,13 +7,13 @@ import io.tidelog.record.RecordBatch;
 import io.tidelog.record.RecordBatchWriter;
 
 /**
- * What the transaction coordinator has every partition of a transaction write when it has ended.
+ * The marker that the transaction coordinator writes to every partition of a finished transaction.
  *
- * @param producerId whose transaction
+ * @param producerId the transaction's producer
  * @param epoch the producer's epoch; with {@link TransactionProtocol#V2} the one after that of the
  *     transaction
  * @param coordinatorEpoch epoch of the coordinator
- * @param outcome whether the transaction counts
+ * @param outcome commit or abort
  * @param protocol how the coordinator ends transactions
  */
 public record EndTransactionMarker(
@@ -23,7 +23,7 @@ public record EndTransactionMarker(
     Outcome outcome,
     TransactionProtocol protocol) {
 
-  /** Whether a transaction counts. */
+  /** Whether a transaction is committed or aborted. */
   public enum Outcome {
     COMMIT(ControlType.COMMIT),
     ABORT(ControlType.ABORT);
@@ -36,10 +36,10 @@ public record EndTransactionMarker(
   }
 
   /**
-   * The control batch that says so.
+   * Builds the marker's control batch.
    *
-   * @param timestampMs of its record
-   * @param codecs not used to pack, for a marker never is
+   * @param timestampMs the timestamp of its record
+   * @param codecs needed by the batch writer, although a marker is never compressed
    */
   public RecordBatch batch(long timestampMs, Codecs codecs) {
     return new RecordBatchWriter(codecs)

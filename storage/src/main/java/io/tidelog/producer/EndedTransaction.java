@@ -3,10 +3,10 @@ package io.tidelog.producer;
 /**
  * A transaction whose marker was written.
  *
- * @param producerId whose
- * @param firstOffset of its first record
- * @param markerOffset of its marker
- * @param lastStableOffset up to where every transaction has ended then
+ * @param producerId its producer
+ * @param firstOffset the offset of its first record
+ * @param markerOffset the offset of its marker
+ * @param lastStableOffset the offset below which every transaction had ended at that point
  */
 public record EndedTransaction(
     long producerId, long firstOffset, long markerOffset, long lastStableOffset) {}

@@ -1,10 +1,10 @@
 package io.tidelog.producer;
 
 /**
- * The offsets that a log has.
+ * A range of offsets.
  *
- * @param start the first
- * @param end the one after the last
+ * @param start the first offset
+ * @param end the offset after the last one
  */
 public record OffsetRange(long start, long end) {
   public OffsetRange {

@@ -31,7 +31,7 @@ final class PendingTransaction {
     return protocol == null;
   }
 
-  /** One more batch is on its way; several may be under way at once, and they may overtake. */
+  /** Notes another first batch. Several may be in flight at once, and may be reordered. */
   void note(FirstBatch batch) {
     if (batch.epoch() > epoch) {
       epoch = batch.epoch();
@@ -63,8 +63,8 @@ final class PendingTransaction {
   }
 
   /**
-   * Whether a marker ends the transaction before this one: a producer may begin the next one before
-   * the marker is here that raises the epoch to that of the next one.
+   * Whether a marker ends the previous transaction rather than this one. A producer may begin its
+   * next transaction before the marker that bumps the epoch has arrived.
    */
   boolean isAfter(short markerEpoch) {
     return raisesEpochs() && epoch == markerEpoch;

@@ -12,8 +12,8 @@ import java.util.List;
 import java.util.zip.CRC32C;
 
 /**
- * The producers of a partition as they were before one offset, in a file named by that offset: 20
- * digits and {@code .snapshot}.
+ * The producer state of a partition before an offset, in a file named after that offset: 20 digits
+ * and {@code .snapshot}.
  *
  * <pre>
  *  at  size  field    meaning
@@ -23,7 +23,7 @@ import java.util.zip.CRC32C;
  *  10     …  entries
  * </pre>
  *
- * An entry, one for each producer, in no order:
+ * <p>There is one entry for each producer, in no particular order:
  *
  * <pre>
  *  at  size  field                  meaning
@@ -37,8 +37,8 @@ import java.util.zip.CRC32C;
  *  38     8  currentTxnFirstOffset  where its open transaction begins, -1 if none is open
  * </pre>
  *
- * Big-endian. It is a cache: a damaged one is deleted, and the batches after the one before it are
- * read again.
+ * <p>Big-endian. A snapshot is a cache: a corrupt one is deleted, and the batches after the
+ * previous snapshot are replayed.
  */
 public final class ProducerSnapshot {
   /** The fields before the entries. */

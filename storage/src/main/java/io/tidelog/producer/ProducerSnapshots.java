@@ -18,9 +18,9 @@ import java.util.TreeSet;
 import java.util.concurrent.ConcurrentSkipListSet;
 
 /**
- * The producer snapshots in a partition's folder, each named by the offset that it stands before.
- * One is written when a segment is rolled, named as the new segment, and one when the log is
- * closed.
+ * The producer snapshots in a partition directory. The snapshot at an offset holds the state before
+ * that offset. One is written at each roll, at the new segment's base offset, and one when the log
+ * is closed.
  */
 public final class ProducerSnapshots {
   private static final String SUFFIX = ".snapshot";
@@ -37,12 +37,12 @@ public final class ProducerSnapshots {
     this.directory = directory;
   }
 
-  /** Finds the snapshots in a folder, without reading them. */
+  /** Finds the snapshots in a directory, without reading them. */
   public static ProducerSnapshots open(Disk disk, Path directory) throws IOException {
     return among(disk.list(directory), disk, directory);
   }
 
-  /** The same where the names in the folder are known. */
+  /** Like {@link #open}, for a directory that was already listed. */
   public static ProducerSnapshots among(List<String> names, Disk disk, Path directory) {
     ProducerSnapshots snapshots = new ProducerSnapshots(disk, directory);
     for (String name : names) {
@@ -94,8 +94,8 @@ public final class ProducerSnapshots {
   }
 
   /**
-   * Writes one; it is durable after {@link #sync}. No effect if there is one, or before offset 0,
-   * where there is nothing to remember.
+   * Writes a snapshot, which is durable after {@link #sync}. Has no effect if one exists, or at
+   * offset 0, where the state is empty.
    */
   public void write(long offset, ProducerStates states) throws IOException {
     if (offset == 0 || offsets.contains(offset)) {
@@ -119,7 +119,7 @@ public final class ProducerSnapshots {
     }
   }
 
-  /** A part of a snapshot would be taken for a damaged one. */
+  /** A partly written snapshot would count as corrupt. */
   private void takeBack(long offset, IOException cause) {
     try {
       deleteIfThere(offset);
@@ -128,7 +128,7 @@ public final class ProducerSnapshots {
     }
   }
 
-  /** Makes one durable; no effect if it is gone. */
+  /** Makes a snapshot durable; no effect if it is gone. */
   public void sync(long offset) throws IOException {
     try (DiskFile file = disk.open(path(offset))) {
       file.sync();
@@ -139,11 +139,10 @@ public final class ProducerSnapshots {
   }
 
   /**
-   * Makes the states those before the end of a log, as far as a snapshot can: loads the newest one
-   * within the log. Deletes those outside of it, and damaged ones.
+   * Resets the states and loads the newest snapshot within the log's range. Deletes snapshots
+   * outside that range, and corrupt ones.
    *
-   * @param cutoffMs producers are left out as {@link ProducerStates#removeExpired} would remove
-   *     them
+   * @param cutoffMs expired producers are skipped, as in {@link ProducerStates#removeExpired}
    */
   public Restored restore(ProducerStates states, OffsetRange log, long cutoffMs)
       throws IOException {
@@ -165,10 +164,9 @@ public final class ProducerSnapshots {
   }
 
   /**
-   * Adds to fresh states what the newest sound snapshot at or before an offset says. Changes no
-   * file.
+   * Loads the newest valid snapshot at or before an offset into empty states. Changes no file.
    *
-   * @return the offset that it stands before
+   * @return the snapshot's offset
    */
   public OptionalLong load(ProducerStates states, long offset) throws IOException {
     for (long candidate : offsets.headSet(offset, true).descendingSet()) {
@@ -176,17 +174,17 @@ public final class ProducerSnapshots {
         states.remember(ProducerSnapshot.read(disk, path(candidate)), Long.MIN_VALUE);
         return OptionalLong.of(candidate);
       } catch (CorruptSnapshotException tryTheOneBefore) {
-        // Whoever restores the producers says so.
+        // Reported when the producers are restored.
       }
     }
     return OptionalLong.empty();
   }
 
   /**
-   * Deletes those from an offset on that are damaged, as a power cut may leave any of those that
-   * were not durable yet.
+   * Deletes the corrupt snapshots from an offset on. A power failure may tear any snapshot that was
+   * not yet durable.
    *
-   * @return what was found in them
+   * @return what was wrong with each
    */
   public List<CorruptSnapshotException> deleteTorn(long from) throws IOException {
     List<CorruptSnapshotException> torn = new ArrayList<>();
@@ -201,7 +199,7 @@ public final class ProducerSnapshots {
     return torn;
   }
 
-  /** What the snapshot before an offset says; empty if there is none that is sound. */
+  /** The contents of the snapshot at an offset; empty if there is no valid one. */
   public Optional<List<ProducerState>> at(long offset) throws IOException {
     if (!offsets.contains(offset)) {
       return Optional.empty();
@@ -213,7 +211,7 @@ public final class ProducerSnapshots {
     }
   }
 
-  /** When the one before an offset was written; empty if there is none. */
+  /** When the snapshot at an offset was written; empty if there is none. */
   public OptionalLong writtenMs(long offset) throws IOException {
     try {
       return offsets.contains(offset)
@@ -224,7 +222,7 @@ public final class ProducerSnapshots {
     }
   }
 
-  /** Deletes those of earlier stops: neither the newest nor at the start of a segment. */
+  /** Deletes the snapshots of earlier shutdowns: all but the newest and those at segment starts. */
   public void deleteStrays(Set<Long> segmentStarts) throws IOException {
     for (long offset : offsets) {
       if (offsets.higher(offset) != null && !segmentStarts.contains(offset)) {
@@ -233,7 +231,7 @@ public final class ProducerSnapshots {
     }
   }
 
-  /** Deletes those that stand before these offsets. */
+  /** Deletes the snapshots at these offsets. */
   public void deleteAt(Collection<Long> some) throws IOException {
     Set<Long> there = new TreeSet<>(some);
     there.retainAll(offsets);
@@ -245,8 +243,8 @@ public final class ProducerSnapshots {
   }
 
   /**
-   * Durable when it returns: a snapshot that came back after a power cut would tell of batches that
-   * were taken back.
+   * Deletes durably, because a snapshot that reappeared after a power failure would describe
+   * truncated batches.
    */
   private void deleteAbove(long offset) throws IOException {
     if (deleteAll(offsets.tailSet(offset, false)) > 0) {
@@ -254,7 +252,7 @@ public final class ProducerSnapshots {
     }
   }
 
-  /** How many there were. */
+  /** Returns the number of deleted snapshots. */
   private int deleteAll(Set<Long> some) throws IOException {
     if (some.isEmpty()) {
       return 0;

@@ -6,11 +6,11 @@ import java.util.Optional;
 import java.util.OptionalLong;
 
 /**
- * What a partition remembers of one producer: its epoch, where its last five batches are, and where
- * its open transaction begins.
+ * One producer's state in a partition: its epoch, its last five batches, and the start of its open
+ * transaction.
  */
 public final class ProducerState {
-  /** As many batches as a producer may have under way. */
+  /** The most batches that a producer may have in flight. */
   static final int REMEMBERED_BATCHES = 5;
 
   static final long NO_OFFSET = -1;
@@ -97,7 +97,7 @@ public final class ProducerState {
     return size == 0 ? 0 : lastOffsetDelta;
   }
 
-  /** The remembered batch that this one is a copy of. */
+  /** Finds the cached batch of which this one is a duplicate. */
   Optional<WrittenBatch> find(RecordBatch batch) {
     if (batch.producerEpoch() != epoch || size == 0) {
       return Optional.empty();
@@ -121,7 +121,7 @@ public final class ProducerState {
     return ((long) sequence << Integer.SIZE) | Integer.toUnsignedLong(offsetDelta);
   }
 
-  /** Takes in a data batch that was written. */
+  /** Applies a written data batch. */
   void add(RecordBatch batch) {
     enter(batch.producerEpoch());
     lastTimestampMs = batch.maxTimestamp();
@@ -131,7 +131,7 @@ public final class ProducerState {
     }
   }
 
-  /** Takes in the marker that ends its transaction. */
+  /** Applies the marker that ends its transaction. */
   void endTransaction(RecordBatch marker, int epochOfCoordinator) {
     enter(marker.producerEpoch());
     lastTimestampMs = marker.maxTimestamp();
@@ -139,7 +139,7 @@ public final class ProducerState {
     transactionStart = NO_OFFSET;
   }
 
-  /** Its transaction has ended, nobody knows how. */
+  /** Ends its transaction with an unknown outcome. */
   void forgetTransaction() {
     transactionStart = NO_OFFSET;
   }
@@ -152,7 +152,7 @@ public final class ProducerState {
     }
   }
 
-  /** One batch, with the last timestamp. */
+  /** Caches one batch, with the producer's last timestamp. */
   private void remember(int sequence, long offset, int offsetDelta) {
     if (size > 0) {
       if (earlier == null) {
@@ -170,7 +170,7 @@ public final class ProducerState {
     lastBatchTimestampMs = lastTimestampMs;
   }
 
-  /** Reads an entry of a snapshot, see {@link ProducerSnapshot}; of its batches it has the last. */
+  /** Reads an entry of a {@link ProducerSnapshot}, which holds only the producer's last batch. */
   static ProducerState readFrom(ByteBuffer entry) {
     ProducerState state = new ProducerState(entry.getLong());
     state.epoch = entry.getShort();

@@ -1,12 +1,12 @@
 package io.tidelog.producer;
 
-/** A producer's batch does not follow what it wrote before. Nothing was changed. */
+/** A batch or marker conflicts with its producer's state. Nothing was changed. */
 public final class ProducerStateException extends RuntimeException {
   private static final long serialVersionUID = 1L;
 
-  /** The kinds of refusal, as the answers that clients understand. */
+  /** The reasons for a rejection, which match the error codes that clients receive. */
   public enum Reason {
-    /** A batch before this one is missing, or this one is older than those that are remembered. */
+    /** An earlier batch is missing, or this one is older than the cached batches. */
     OUT_OF_ORDER_SEQUENCE,
     /** A newer instance of this producer has written here. */
     INVALID_PRODUCER_EPOCH,

@@ -17,23 +17,23 @@ import java.util.Optional;
 import java.util.OptionalLong;
 
 /**
- * What a partition remembers of its producers. An append takes two steps, so that nothing is
- * remembered that was not written: {@link #check} before the write, {@link #apply} after it. A
- * batch that is read back during recovery is only applied.
+ * The state of a partition's producers. An append takes two steps, so that only written batches
+ * change the state: {@link #check} before the write, {@link #apply} after it. A batch that is read
+ * back during recovery is only applied.
  *
  * <p>Rules for a producer's next batch, where the partition knows the producer:
  *
  * <ul>
  *   <li>A copy of one of its last five batches (same epoch, same first and last sequence number) is
- *       that batch.
- *   <li>A lower epoch than the last is refused.
+ *       a duplicate.
+ *   <li>A lower epoch than the last is rejected.
  *   <li>In the same epoch its first sequence number is the one after the last; 0 follows 2^31-1. In
  *       a higher epoch it is 0.
- *   <li>While its transaction is open, each of its batches is part of one.
+ *   <li>While its transaction is open, each of its batches must be transactional.
  * </ul>
  *
- * A producer that the partition does not know, or no longer, may begin anywhere. A batch that opens
- * a transaction needs a {@link #guard}.
+ * <p>An unknown or expired producer may begin at any sequence number. A batch that opens a
+ * transaction needs a {@link #guard}.
  *
  * <p>At its {@link #limitTo limit} it rejects producers that it does not know. It never evicts one,
  * because a retry of the evicted producer's batch would be stored twice.
@@ -60,10 +60,8 @@ public final class ProducerStates {
   private long replayCutoffMs = Long.MIN_VALUE;
   private int sweepAbove = SMALLEST_REPLAY_SWEEP;
 
-  /**
-   * Anybody may ask for guards and never come back: there is room for so many, and the oldest goes.
-   */
-  @SuppressWarnings("serial") // never written
+  /** Clients may request guards and never use them, so the map is bounded and evicts the oldest. */
+  @SuppressWarnings("serial") // never serialized
   private final class Pending extends LinkedHashMap<Long, PendingTransaction> {
     @Override
     protected boolean removeEldestEntry(Map.Entry<Long, PendingTransaction> eldest) {
@@ -195,11 +193,11 @@ public final class ProducerStates {
   }
 
   /**
-   * What a batch needs that begins a transaction.
+   * Returns the guard for a batch that begins a transaction.
    *
-   * @param nowMs the time, by which guards that nobody came back with are forgotten
-   * @return the guard to append it with; empty if the transaction is open already
-   * @throws ProducerStateException if the epoch is old
+   * @param nowMs the current time, from which an unused guard expires
+   * @return the guard to append it with; empty if the transaction is already open
+   * @throws ProducerStateException if the epoch is stale
    */
   public Optional<TransactionGuard> guard(FirstBatch batch, long nowMs) {
     return guard(batch, null, nowMs);
@@ -227,11 +225,11 @@ public final class ProducerStates {
   }
 
   /**
-   * Whether a data batch may be written; changes nothing.
+   * Checks whether a data batch may be written. Changes nothing.
    *
-   * @param guard what a batch that opens a transaction was verified under
-   * @return where the batch already is, if it was sent again; empty if it may be written
-   * @throws ProducerStateException if it may not
+   * @param guard the guard of a batch that opens a transaction
+   * @return the original batch if this one is a duplicate; empty if it may be written
+   * @throws ProducerStateException if the batch is rejected
    */
   public Optional<WrittenBatch> check(RecordBatch batch, Origin origin, TransactionGuard guard) {
     return check(batch, origin, guard, null);
@@ -285,7 +283,7 @@ public final class ProducerStates {
     rules.requireCurrent(marker, stateOf(marker.producerId()));
   }
 
-  /** Takes in a data batch that was written. */
+  /** Applies a written data batch. */
   public void apply(RecordBatch batch) {
     apply(batch, null);
   }
@@ -320,10 +318,10 @@ public final class ProducerStates {
   }
 
   /**
-   * Takes in the marker that ends a producer's transaction.
+   * Applies the marker that ends a producer's transaction.
    *
    * @param marker the control batch that was written
-   * @param coordinatorEpoch what its record says
+   * @param coordinatorEpoch the coordinator epoch in its record
    * @return the transaction, if one was open
    */
   public Optional<EndedTransaction> endTransaction(RecordBatch marker, int coordinatorEpoch) {
@@ -365,7 +363,7 @@ public final class ProducerStates {
             producerId, start.getAsLong(), offset, unstable.firstOpen().orElse(offset + 1)));
   }
 
-  /** Offsets are missing from this one on, and markers perhaps with them. */
+  /** Notes that offsets are missing from this one on, which may include markers. */
   public void noteGap(long offset) {
     lastGap = offset;
   }
@@ -407,10 +405,10 @@ public final class ProducerStates {
   }
 
   /**
-   * Forgets the producers without an open transaction whose last timestamp is at or before a time,
-   * and the guards that were given out by then.
+   * Removes the producers without an open transaction whose last timestamp is at or before a time,
+   * and the guards that were issued by then.
    *
-   * @param cutoffMs now less {@code producer.id.expiration.ms}
+   * @param cutoffMs the current time minus {@code producer.id.expiration.ms}
    */
   public void removeExpired(long cutoffMs) {
     producers.values().removeIf(state -> isExpired(state, cutoffMs) && release(state.holder));
@@ -423,8 +421,8 @@ public final class ProducerStates {
   }
 
   /**
-   * Forgets all producers, and of their transactions all but those that ended below the end of the
-   * log. Guards that were given out still stand.
+   * Removes all producers, and all transactions except those that ended below the log end offset.
+   * Issued guards stay valid.
    */
   void clear(long end) {
     producers.values().forEach(state -> release(state.holder));
@@ -434,7 +432,7 @@ public final class ProducerStates {
     recount();
   }
 
-  /** Remembers these producers, but for those that are expired. */
+  /** Adds these producers, except the expired ones. */
   public void remember(Collection<ProducerState> states, long cutoffMs) {
     for (ProducerState state : states) {
       if (!isExpired(state, cutoffMs)) {

@@ -3,9 +3,9 @@ package io.tidelog.producer;
 import java.util.List;
 
 /**
- * What came of restoring the producers of a partition.
+ * The result of restoring a partition's producers from a snapshot.
  *
- * @param replayFrom the batches from this offset on are still to be applied
- * @param dropped damaged snapshots, which were deleted
+ * @param replayFrom the batches from this offset on must still be applied
+ * @param dropped corrupt snapshots, which were deleted
  */
 public record Restored(long replayFrom, List<CorruptSnapshotException> dropped) {}

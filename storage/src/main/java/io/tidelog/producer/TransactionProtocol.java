@@ -1,10 +1,10 @@
 package io.tidelog.producer;
 
-/** How producers and coordinators of transactions speak with each other. */
+/** The version of the protocol between producers and the transaction coordinator. */
 public enum TransactionProtocol {
   /** A producer keeps its epoch from one transaction to the next. */
   V1,
-  /** Each end of a transaction raises the producer's epoch, and its marker has the new one. */
+  /** Each end of a transaction bumps the producer's epoch, and its marker has the new one. */
   V2;
 
   private static final int FIRST_THAT_RAISES = 2;

@@ -5,8 +5,8 @@ import java.util.TreeMap;
 import java.util.TreeSet;
 
 /**
- * Where the transactions begin that hold back the last stable offset: those that are open, and
- * those that have ended but whose markers are not committed yet, and so might still be taken back.
+ * The first offsets of the transactions that hold back the last stable offset: open ones, and ended
+ * ones whose markers are not committed yet and so may still be truncated.
  */
 final class UnstableTransactions {
   private final TreeSet<Long> open = new TreeSet<>();
@@ -27,7 +27,7 @@ final class UnstableTransactions {
     }
   }
 
-  /** All below this offset is committed. */
+  /** Advances the high watermark. */
   void commitTo(long highWatermark) {
     committedTo = highWatermark;
     while (!endedByMarker.isEmpty() && endedByMarker.firstKey() < highWatermark) {
@@ -46,8 +46,8 @@ final class UnstableTransactions {
   }
 
   /**
-   * The log ends here now, and its transactions are about to be told again: which are open is
-   * forgotten, and of the ended ones those whose marker was taken back.
+   * Prepares a replay of a log that now ends here. Forgets the open transactions, and the ended
+   * ones whose markers were truncated.
    */
   void startAgain(long end) {
     open.clear();

@@ -1,7 +1,7 @@
 package io.tidelog.producer;
 
 /**
- * Where a batch that was sent again already is.
+ * The original batch that a duplicate matches.
  *
  * @param baseOffset offset of its first record
  * @param lastOffset offset of its last record

@@ -1,8 +1,7 @@
 /**
- * Job: who wrote what. For each idempotent producer of a partition the last batches, so that one
- * that is sent twice is stored once and one that is missing is noticed; which transactions are
- * open, and which batches and markers may come next; the snapshots that save reading the whole log
- * again for it.
+ * Job: a partition's producer state. It keeps each idempotent producer's last batches, to detect
+ * duplicates and gaps. It tracks open transactions, and decides which batches and markers may come
+ * next. Snapshots avoid replaying the whole log.
  *
  * <p>Start reading at: {@link io.tidelog.producer.ProducerStates}, then {@link
  * io.tidelog.producer.ProducerSnapshots}.
