@@ -259,8 +259,7 @@ public final class ConnectionBudget {
     }
     memory.report(
         "A fetch of %s from %s does not wait for records: waiting requests would exceed half of %s (%d). Raise the setting and the heap."
-            .formatted(
-                account.client().name, account.peer(), memory.setting(), memory.max()));
+            .formatted(account.client().name, account.peer(), memory.setting(), memory.max()));
     return false;
   }
 

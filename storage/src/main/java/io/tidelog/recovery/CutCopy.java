@@ -110,9 +110,7 @@ final class CutCopy {
 
   private Path freePath(Path log, int from) throws IOException {
     Path path = log.resolveSibling(log.getFileName() + "." + from + SUFFIX);
-    for (int other = 2;
-        disk.exists(path);
-        other++) { // An earlier copy may hold other bytes.
+    for (int other = 2; disk.exists(path); other++) { // An earlier copy may hold other bytes.
       path = log.resolveSibling(log.getFileName() + "." + from + "-" + other + SUFFIX);
     }
     return path;
