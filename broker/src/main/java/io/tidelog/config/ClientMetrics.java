@@ -11,6 +11,7 @@ import org.apache.kafka.common.config.ConfigDef.Importance;
 import org.apache.kafka.common.config.ConfigException;
 import org.apache.kafka.common.config.ConfigResource;
 import org.apache.kafka.common.errors.InvalidConfigurationException;
+import org.apache.kafka.common.errors.InvalidRegularExpression;
 import org.apache.kafka.common.errors.InvalidRequestException;
 
 /**
@@ -100,9 +101,14 @@ public final class ClientMetrics {
     String[] parts = item.split("=", -1);
     try {
       if (parts.length == 2 && MATCHABLE.contains(parts[0].trim())) {
+        // Kafka gives these patterns Java's syntax. This broker never matches them.
+        ClientPattern.check(parts[1]);
         Pattern unused = Pattern.compile(parts[1].trim());
         return;
       }
+    } catch (InvalidRegularExpression e) {
+      throw new InvalidConfigurationException(
+          "Illegal client matching pattern. " + e.getMessage(), e);
     } catch (PatternSyntaxException e) {
       throw new InvalidConfigurationException("Illegal client matching pattern: " + item, e);
     }

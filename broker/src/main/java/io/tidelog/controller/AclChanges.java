@@ -3,6 +3,7 @@ package io.tidelog.controller;
 import io.tidelog.metadata.Ids;
 import io.tidelog.metadata.MetadataRecords;
 import java.util.ArrayList;
+import java.util.Collection;
 import java.util.HashMap;
 import java.util.HashSet;
 import java.util.LinkedHashSet;
@@ -38,6 +39,12 @@ public final class AclChanges {
   /** Keeps a request's records within one batch that Kafka can read. */
   static final int MAX_CHARS_PER_REQUEST = 2_000_000;
 
+  /** Each filter is compared with each ACL on the controller's thread. */
+  private static final long MAX_COMPARISONS = 50_000_000;
+
+  /** What an ACL in a response counts besides its text. */
+  private static final int LISTING_CHARS = 20;
+
   private AclChanges() {}
 
   /** An ACL that exists already succeeds without a record. */
@@ -72,14 +79,7 @@ public final class AclChanges {
             .map(StandardAcl::fromAclBinding)
             .collect(Collectors.toCollection(HashSet::new));
     image.acls().acls().values().forEach(added::remove);
-    long chars =
-        added.stream()
-            .mapToLong(
-                acl ->
-                    (long) acl.resourceName().length()
-                        + acl.principal().length()
-                        + acl.host().length())
-            .sum();
+    long chars = added.stream().mapToLong(AclChanges::charsOf).sum();
     int total = image.acls().acls().size() + added.size();
     if (added.size() > MAX_ACLS_PER_REQUEST || chars > MAX_CHARS_PER_REQUEST) {
       throw new PolicyViolationException(
@@ -135,23 +135,42 @@ public final class AclChanges {
     }
   }
 
-  private static InvalidRequestException tooManyDeletions() {
-    return new InvalidRequestException(
-        "One request can have at most %d filters and delete as many ACLs. Use fewer or narrower filters."
-            .formatted(MAX_ACLS_PER_REQUEST));
+  /** Throws if the filters would take too long, delete too many ACLs, or list them too often. */
+  public static void checkFilters(MetadataImage image, List<AclBindingFilter> filters) {
+    Collection<StandardAcl> acls = image.acls().acls().values();
+    if (filters.size() > MAX_ACLS_PER_REQUEST
+        || (long) filters.size() * acls.size() > MAX_COMPARISONS) {
+      throw new InvalidRequestException(
+          "The request has too many filters for this number of ACLs. Split it.");
+    }
+    int deleted = 0;
+    long repeatedChars = 0;
+    for (StandardAcl acl : acls) {
+      AclBinding binding = acl.toBinding();
+      long matches = filters.stream().filter(filter -> filter.matches(binding)).count();
+      if (matches > 0) {
+        deleted++;
+        repeatedChars += (matches - 1) * (charsOf(acl) + LISTING_CHARS);
+      }
+      if (deleted > MAX_ACLS_PER_REQUEST || repeatedChars > MAX_CHARS_PER_REQUEST) {
+        throw new InvalidRequestException(
+            "One request can delete at most %d ACLs, and its filters may overlap only a little. Use fewer or narrower filters."
+                .formatted(MAX_ACLS_PER_REQUEST));
+      }
+    }
+  }
+
+  private static long charsOf(StandardAcl acl) {
+    return (long) acl.resourceName().length() + acl.principal().length() + acl.host().length();
   }
 
   /** An ACL that matches several filters is in the result of each. */
   static ControllerResult<List<AclDeleteResult>> delete(
       MetadataImage image, List<AclBindingFilter> filters) {
-    if (filters.size() > MAX_ACLS_PER_REQUEST) {
-      throw tooManyDeletions();
-    }
     Map<Uuid, AclBinding> existing = new HashMap<>();
     image.acls().acls().forEach((id, acl) -> existing.put(id, acl.toBinding()));
     Set<Uuid> deleted = new LinkedHashSet<>();
     List<AclDeleteResult> results = new ArrayList<>();
-    int listed = 0;
     for (AclBindingFilter filter : filters) {
       if (filter.isUnknown()) {
         results.add(
@@ -168,10 +187,6 @@ public final class AclChanges {
               matches.add(new AclBindingDeleteResult(acl));
             }
           });
-      listed += matches.size();
-      if (deleted.size() > MAX_ACLS_PER_REQUEST || listed > MAX_ACLS) {
-        throw tooManyDeletions();
-      }
       results.add(new AclDeleteResult(matches));
     }
     return new ControllerResult<>(

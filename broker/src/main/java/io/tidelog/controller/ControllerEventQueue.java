@@ -2,6 +2,7 @@ package io.tidelog.controller;
 
 import io.tidelog.config.Limits;
 import io.tidelog.log.LogClosedException;
+import io.tidelog.metadata.MetadataBatch;
 import io.tidelog.metadata.MetadataLog;
 import io.tidelog.store.Platform;
 import java.io.Closeable;
@@ -161,6 +162,9 @@ final class ControllerEventQueue implements Closeable {
         throw logFailed();
       }
       List<ApiMessageAndVersion> records = event.decide(latest);
+      if (event.isLimited) {
+        MetadataBatch.check(records, limits.metadataBytes());
+      }
       if (!records.isEmpty()) {
         MetadataDelta delta = new MetadataDelta.Builder().setImage(latest).build();
         records.forEach(record -> delta.replay(record.message()));

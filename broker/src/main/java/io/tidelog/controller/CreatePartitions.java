@@ -2,6 +2,7 @@ package io.tidelog.controller;
 
 import java.util.ArrayList;
 import java.util.List;
+import java.util.concurrent.atomic.AtomicLong;
 import java.util.function.ObjIntConsumer;
 import org.apache.kafka.common.errors.InvalidPartitionsException;
 import org.apache.kafka.common.errors.InvalidReplicaAssignmentException;
@@ -27,34 +28,39 @@ final class CreatePartitions {
       MetadataImage image, List<MorePartitions> requests, ObjIntConsumer<String> quota) {
     List<ApiMessageAndVersion> records = new ArrayList<>();
     List<Outcome<Void>> outcomes = new ArrayList<>();
+    List<MorePartitions> accepted = new ArrayList<>();
+    AtomicLong total = new AtomicLong();
     for (MorePartitions request : requests) {
       outcomes.add(
           Outcome.from(
               () -> {
-                List<ApiMessageAndVersion> added = grow(image, request);
-                quota.accept(request.topic(), added.size());
-                records.addAll(added);
+                int added = added(image, request);
+                quota.accept(request.topic(), added);
+                total.addAndGet(added);
+                accepted.add(request);
                 return null;
               }));
     }
-    if (records.size() > TopicCreation.MAX_PARTITIONS_PER_REQUEST) {
-      throw tooMany(records.size());
+    if (total.get() > TopicCreation.MAX_PARTITIONS_PER_REQUEST) {
+      throw tooMany(total.get());
+    }
+    for (MorePartitions request : accepted) {
+      TopicImage topic = image.topics().getTopic(request.topic());
+      for (int index = topic.partitions().size(); index < request.partitions(); index++) {
+        records.add(placement.record(image, topic.id(), index));
+      }
     }
     return new ControllerResult<>(records, outcomes);
   }
 
-  private List<ApiMessageAndVersion> grow(MetadataImage image, MorePartitions request) {
+  private int added(MetadataImage image, MorePartitions request) {
     TopicImage topic = image.topics().getTopic(request.topic());
     if (topic == null) {
       throw new UnknownTopicOrPartitionException();
     }
     int now = topic.partitions().size();
     check(request, now);
-    List<ApiMessageAndVersion> records = new ArrayList<>();
-    for (int partition = now; partition < request.partitions(); partition++) {
-      records.add(placement.record(image, topic.id(), partition));
-    }
-    return records;
+    return request.partitions() - now;
   }
 
   private void check(MorePartitions request, int now) {
@@ -90,7 +96,7 @@ final class CreatePartitions {
     assignments.forEach(placement::checkReplicas);
   }
 
-  private static PolicyViolationException tooMany(int added) {
+  private static PolicyViolationException tooMany(long added) {
     return new PolicyViolationException(
         "One request may add at most "
             + TopicCreation.MAX_PARTITIONS_PER_REQUEST

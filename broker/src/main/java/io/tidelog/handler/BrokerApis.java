@@ -69,8 +69,11 @@ public final class BrokerApis implements Closeable {
                 slow.offload(fetch.handlers()),
                 SaslApis.handlers(),
                 TokenApis.handlers(node, around),
-                GroupApis.handlers(node, groups, transactions, config.groups(), address),
-                slow.offload(TransactionApis.handlers(node, transactions, groups)),
+                slow.offload(
+                    GroupApis.handlers(node, groups, transactions, config.groups(), address)),
+                slow.offload(
+                    TransactionApis.handlers(
+                        node, transactions, groups, workers.compute()::executorFor)),
                 slow.offload(ConfigApis.handlers(node, config.groups(), background)),
                 slow.offload(
                     AdminApis.handlers(

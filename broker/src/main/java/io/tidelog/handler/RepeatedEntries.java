@@ -1,6 +1,7 @@
 package io.tidelog.handler;
 
 import io.tidelog.protocol.Request;
+import io.tidelog.protocol.RequestFaults;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
@@ -9,6 +10,7 @@ import org.apache.kafka.common.message.DescribeProducersRequestData.TopicRequest
 import org.apache.kafka.common.message.OffsetFetchRequestData.OffsetFetchRequestGroup;
 import org.apache.kafka.common.message.OffsetFetchRequestData.OffsetFetchRequestTopics;
 import org.apache.kafka.common.requests.ConsumerGroupDescribeRequest;
+import org.apache.kafka.common.requests.DeleteRecordsRequest;
 import org.apache.kafka.common.requests.DescribeGroupsRequest;
 import org.apache.kafka.common.requests.DescribeProducersRequest;
 import org.apache.kafka.common.requests.DescribeTransactionsRequest;
@@ -17,7 +19,8 @@ import org.apache.kafka.common.requests.StreamsGroupDescribeRequest;
 
 /**
  * Rejects a request that names one group, transactional id or partition again and again. These APIs
- * return stored state for each mention, so a small request could otherwise fill the heap.
+ * return stored state or sync a file for each mention, so a small request could otherwise fill the
+ * heap or occupy the disk.
  */
 final class RepeatedEntries {
   /** Kafka responds to every mention, so an accidental duplicate must keep working. */
@@ -37,6 +40,14 @@ final class RepeatedEntries {
    * @throws InvalidRequestException if an entry occurs too often
    */
   static void check(Request request) {
+    try {
+      countAll(request);
+    } catch (InvalidRequestException e) {
+      throw RequestFaults.rejected(request, e);
+    }
+  }
+
+  private static void countAll(Request request) {
     switch (request.apiKey()) {
       case DESCRIBE_GROUPS -> checkIds(request.body(DescribeGroupsRequest.class).data().groups());
       case CONSUMER_GROUP_DESCRIBE ->
@@ -47,6 +58,7 @@ final class RepeatedEntries {
           checkIds(request.body(DescribeTransactionsRequest.class).data().transactionalIds());
       case DESCRIBE_PRODUCERS -> checkProducers(request.body(DescribeProducersRequest.class));
       case OFFSET_FETCH -> checkOffsets(request.body(OffsetFetchRequest.class));
+      case DELETE_RECORDS -> checkDeletions(request.body(DeleteRecordsRequest.class));
       default -> {}
     }
   }
@@ -61,6 +73,15 @@ final class RepeatedEntries {
       for (int index : topic.partitionIndexes()) {
         entries.count(new Partition(null, topic.name(), index));
       }
+    }
+  }
+
+  private static void checkDeletions(DeleteRecordsRequest request) {
+    RepeatedEntries entries = new RepeatedEntries();
+    for (var topic : request.data().topics()) {
+      topic
+          .partitions()
+          .forEach(each -> entries.count(new Partition(null, topic.name(), each.partitionIndex())));
     }
   }
 

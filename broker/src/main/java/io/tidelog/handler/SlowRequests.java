@@ -13,6 +13,7 @@ import java.util.Optional;
 import java.util.function.Function;
 import org.apache.kafka.common.message.MetadataRequestData.MetadataRequestTopic;
 import org.apache.kafka.common.protocol.ApiKeys;
+import org.apache.kafka.common.requests.ConsumerGroupHeartbeatRequest;
 import org.apache.kafka.common.requests.MetadataRequest;
 
 /**
@@ -75,8 +76,14 @@ final class SlowRequests {
       case LIST_OFFSETS, OFFSET_FOR_LEADER_EPOCH ->
           request -> isLarge(request) ? workers.compute() : null;
       // A few bytes of these requests can ask for thousands of entries.
-      case DESCRIBE_TOPIC_PARTITIONS, DESCRIBE_CONFIGS, LIST_CONFIG_RESOURCES, DESCRIBE_ACLS ->
+      case DESCRIBE_TOPIC_PARTITIONS,
+          DESCRIBE_CONFIGS,
+          LIST_CONFIG_RESOURCES,
+          DESCRIBE_ACLS,
+          DESCRIBE_CLIENT_QUOTAS,
+          DESCRIBE_USER_SCRAM_CREDENTIALS ->
           request -> workers.compute();
+      case CONSUMER_GROUP_HEARTBEAT -> request -> hasPattern(request) ? workers.compute() : null;
       case DESCRIBE_PRODUCERS, WRITE_TXN_MARKERS -> request -> workers.disk();
       default -> null;
     };
@@ -84,6 +91,11 @@ final class SlowRequests {
 
   private static boolean isLarge(Request request) {
     return request.sizeBytes() > MAX_REQUEST_BYTES;
+  }
+
+  private static boolean hasPattern(Request request) {
+    String regex = request.body(ConsumerGroupHeartbeatRequest.class).data().subscribedTopicRegex();
+    return regex != null && !regex.isEmpty();
   }
 
   private boolean describesMany(Request request) {

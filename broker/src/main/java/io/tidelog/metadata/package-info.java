@@ -7,7 +7,7 @@
  * <p>Start reading at: {@link io.tidelog.metadata.MetadataLog}, then {@link
  * io.tidelog.metadata.StartupValidator}.
  *
- * <p>Uses: checkpoint, config, disk, log, producer, record, record.compress, segment, store,
+ * <p>Uses: checkpoint, config, disk, limit, log, producer, record, record.compress, segment, store,
  * verify, Kafka's image classes, slf4j.
  *
  * <p>Threads: startup reads on the caller's thread. Afterwards only the controller's thread uses

@@ -2,6 +2,7 @@ package io.tidelog.net;
 
 import io.tidelog.protocol.EventLoop.Timeout;
 import io.tidelog.protocol.Request;
+import io.tidelog.protocol.RequestFaults;
 import io.tidelog.protocol.Responder;
 import io.tidelog.protocol.ResponseEncoder;
 import io.tidelog.protocol.WorkerPool;
@@ -141,7 +142,8 @@ final class InFlightRequest implements Responder, Runnable {
   public void fail(Throwable cause) {
     Throwable error = Errors.maybeUnwrapException(cause);
     if (!(error instanceof ApiException)) {
-      LOG.error("{} failed with an internal error; returning UNKNOWN_SERVER_ERROR", request, error);
+      RequestFaults.failed(
+          request, "failed with an internal error; returning UNKNOWN_SERVER_ERROR", error);
       error = Errors.UNKNOWN_SERVER_ERROR.exception();
     }
     ApiMessage response = errorResponse(error);
@@ -213,8 +215,8 @@ final class InFlightRequest implements Responder, Runnable {
 
   /** Replaces a response that could not be encoded with the API's error response. */
   void replaceUnwritable(RuntimeException cause) {
-    LOG.error(
-        "The response to {} cannot be written; returning UNKNOWN_SERVER_ERROR", request, cause);
+    RequestFaults.failed(
+        request, "has a response that cannot be written; returning UNKNOWN_SERVER_ERROR", cause);
     ResponseEncoder.discard(body);
     body = errorResponse(Errors.UNKNOWN_SERVER_ERROR.exception());
     outcome = body == null ? Outcome.CLOSE : Outcome.SEND;
@@ -290,7 +292,7 @@ final class InFlightRequest implements Responder, Runnable {
       AbstractResponse response = request.body().getErrorResponse(error);
       return response == null ? null : response.data();
     } catch (RuntimeException e) {
-      LOG.error("Failed to build an error response for {}", request, e);
+      RequestFaults.failed(request, "has an error response that cannot be built", e);
       return null;
     }
   }

@@ -2,17 +2,30 @@ package io.tidelog.protocol;
 
 import io.tidelog.limit.Limit;
 import java.nio.ByteBuffer;
+import org.apache.kafka.common.errors.InvalidRequestException;
 import org.apache.kafka.common.protocol.ByteBufferAccessor;
+import org.apache.kafka.common.utils.Utils;
 
 /**
  * Feeds a request to Kafka's generated classes, and stops them before they allocate more than the
  * limits allow. Those classes read an array's length and then compare it with {@link #remaining},
  * so that call announces an array of any API. They check the number of a struct's tagged fields in
  * the same way; all but the first count as elements.
+ *
+ * <p>Error messages and stored records repeat the names that an element belongs to, such as its
+ * group and its topic. So a long name counts again for each element of the arrays that follow it.
  */
 final class CountingReader extends ByteBufferAccessor {
   /** The heap for one element: decoded, while it is handled, and in the response. */
   static final int BYTES_PER_ELEMENT = 512;
+
+  /** The part of a name that {@link #BYTES_PER_ELEMENT} covers. Valid topic names are shorter. */
+  private static final int USUAL_NAME_BYTES = 256;
+
+  /** Above what the keys that {@link KeyCollisions} accepts can take. */
+  private static final long BASE_CPU_MS = 1_000;
+
+  private static final long CPU_NANOS_PER_FIELD = 2_000;
 
   /** Null if nothing is limited. */
   private final RequestLimits limits;
@@ -20,6 +33,18 @@ final class CountingReader extends ByteBufferAccessor {
   private int lastLength;
   private long elements;
   private long copiedBytes;
+
+  /** The longest string before the first array, such as a group id. */
+  private int requestNameBytes;
+
+  /** The string before an array is usually its name. */
+  private int lastStringBytes;
+
+  /** Null until the request has many elements. */
+  private CpuBudget cpu;
+
+  /** Null once it has run. */
+  private Runnable beforeLongArray;
 
   /** A request needs more than a limit allows. */
   static final class Exceeded extends RuntimeException {
@@ -44,12 +69,14 @@ final class CountingReader extends ByteBufferAccessor {
 
   @Override
   public int readInt() {
+    countField();
     lastLength = super.readInt();
     return lastLength;
   }
 
   @Override
   public int readUnsignedVarint() {
+    countField();
     int value = super.readUnsignedVarint();
     lastLength = value - 1; // A compact array stores its length plus one.
     return value;
@@ -60,7 +87,8 @@ final class CountingReader extends ByteBufferAccessor {
     int remaining = super.remaining();
     // The caller rejects a longer array as malformed.
     if (lastLength > 0 && lastLength <= remaining) {
-      count(lastLength, 0);
+      int nameBytes = Math.max(requestNameBytes, lastStringBytes);
+      count(lastLength, (long) lastLength * Math.max(0, nameBytes - USUAL_NAME_BYTES));
     }
     lastLength = 0;
     return remaining;
@@ -75,17 +103,65 @@ final class CountingReader extends ByteBufferAccessor {
     return super.readArray(size);
   }
 
-  private void count(int moreElements, int moreBytes) {
+  @Override
+  public String readString(int size) {
+    countField();
+    String text = super.readString(size);
+    checkWritable(text);
+    lastStringBytes = size;
+    if (elements == 0) {
+      requestNameBytes = Math.max(requestNameBytes, size);
+    }
+    return text;
+  }
+
+  /** A byte that is not UTF-8 grows to three, and no response or record could hold the result. */
+  static void checkWritable(String text) {
+    if (text.length() > Short.MAX_VALUE / 3 && Utils.utf8Length(text) > Short.MAX_VALUE) {
+      throw new InvalidRequestException("a long string is not valid UTF-8");
+    }
+  }
+
+  /** Whether there are limits, and enough elements for their keys to matter. */
+  boolean hasManyElements() {
+    return cpu != null;
+  }
+
+  /** Catches colliding keys in many arrays that are each too short for {@link RequestKeys}. */
+  private void countField() {
+    if (cpu != null && !cpu.allows(1)) {
+      throw new InvalidRequestException("many of its elements have the same key");
+    }
+  }
+
+  private void count(int moreElements, long moreBytes) {
     elements += moreElements;
     copiedBytes += moreBytes;
     if (limits == null) {
       return;
     }
-    if (elements > limits.elements().max()) {
-      throw new Exceeded(limits.elements(), "has at least " + elements + " elements");
-    }
+    checkElements(elements, limits);
     if (heapBytes() > limits.memoryBytes().max()) {
       throw new Exceeded(limits.memoryBytes(), "needs at least " + heapBytes() + " bytes of heap");
+    }
+    if (cpu == null && elements > KeyCollisions.FEW_KEYS) {
+      cpu = new CpuBudget(BASE_CPU_MS, CPU_NANOS_PER_FIELD);
+    }
+    if (moreElements > KeyCollisions.FEW_KEYS && beforeLongArray != null) {
+      beforeLongArray.run();
+      beforeLongArray = null;
+      cpu = new CpuBudget(BASE_CPU_MS, CPU_NANOS_PER_FIELD);
+    }
+  }
+
+  /** Sets what runs before the first long array is read. */
+  void beforeLongArray(Runnable check) {
+    beforeLongArray = check;
+  }
+
+  static void checkElements(long elements, RequestLimits limits) {
+    if (elements > limits.elements().max()) {
+      throw new Exceeded(limits.elements(), "has at least " + elements + " elements");
     }
   }
 

@@ -7,71 +7,100 @@ import java.util.function.LongSupplier;
 import java.util.function.Supplier;
 
 /**
- * Logs client errors at a limited rate: one line per client address and kind every ten seconds,
- * with the number of suppressed lines. Remembers at most a thousand entries. Thread-safe.
+ * Limits the log lines that clients cause: so many for each client and kind every ten seconds. The
+ * next line has the number of suppressed ones. Remembers at most a thousand entries. Thread-safe.
  */
 public final class PeerFaults {
-  private static final long INTERVAL_NANOS = 10_000_000_000L;
+  public static final long INTERVAL_MS = 10_000;
+
   private static final int MAX_ENTRIES = 1_000;
 
   private final Consumer<String> sink;
   private final LongSupplier nanoTime;
-  private final Map<Fault, LastLine> logged = new LinkedHashMap<>(16, 0.75f, true);
+  private final int maxLines;
+  private final Map<Fault, Interval> logged = new LinkedHashMap<>(16, 0.75f, true);
+
+  /** Allows one line in each interval. */
+  public PeerFaults(Consumer<String> sink, LongSupplier nanoTime) {
+    this(sink, nanoTime, 1);
+  }
 
   /**
+   * Allows several lines in each interval.
+   *
    * @param sink receives the lines
-   * @param nanoTime a monotonic clock
+   * @param nanoTime a clock; a step back starts a new interval
    */
-  public PeerFaults(Consumer<String> sink, LongSupplier nanoTime) {
+  public PeerFaults(Consumer<String> sink, LongSupplier nanoTime, int maxLines) {
     this.sink = sink;
     this.nanoTime = nanoTime;
+    this.maxLines = maxLines;
   }
 
-  private record Fault(String address, String kind) {}
+  private record Fault(String client, String kind) {}
 
-  private static final class LastLine {
-    private long atNanos;
+  private static final class Interval {
+    private long startNanos;
+    private int lines;
     private long suppressed;
-
-    LastLine(long atNanos) {
-      this.atNanos = atNanos;
-    }
   }
 
   /**
-   * Logs a client error, unless the same client caused the same kind recently.
+   * Logs a client error, unless the same address caused too many of the same kind recently.
    *
    * @param kind lines of different kinds do not suppress each other
    * @param line called only if the line is logged
    */
   public void log(Peer peer, String kind, Supplier<String> line) {
-    long suppressed = takeSuppressedCount(new Fault(peer.remote().getHostString(), kind));
-    if (suppressed == 0) {
-      sink.accept(line.get());
-    } else if (suppressed > 0) {
-      sink.accept(
-          line.get() + " (" + suppressed + " similar messages from this client were suppressed)");
+    long suppressed = admit(peer.remote().getHostString(), kind);
+    if (suppressed >= 0) {
+      sink.accept(line.get() + suffix(suppressed));
     }
   }
 
-  /** The number of lines suppressed since the last one; -1 if this one is suppressed too. */
-  private synchronized long takeSuppressedCount(Fault fault) {
+  /** What follows a line that comes after suppressed ones. */
+  public static String suffix(long suppressed) {
+    return suppressed == 0
+        ? ""
+        : " (" + suppressed + " similar messages from this client were suppressed)";
+  }
+
+  /**
+   * Counts a line that the caller writes itself.
+   *
+   * @param client any printable name, such as an address or a principal
+   * @return the number of lines suppressed before this one, or -1 if this one is suppressed too
+   */
+  public synchronized long admit(String client, String kind) {
     long now = nanoTime.getAsLong();
-    LastLine before = logged.get(fault);
-    if (before == null) {
-      logged.put(fault, new LastLine(now));
-      if (logged.size() > MAX_ENTRIES) {
-        logged.remove(logged.keySet().iterator().next());
-      }
-      return 0;
+    Interval interval = logged.computeIfAbsent(new Fault(client, kind), fault -> new Interval());
+    if (logged.size() > MAX_ENTRIES) {
+      logged.remove(logged.keySet().iterator().next());
     }
-    if (now - before.atNanos < INTERVAL_NANOS) {
-      before.suppressed++;
+    if (interval.lines == 0 || Math.abs(now - interval.startNanos) >= INTERVAL_MS * 1_000_000) {
+      interval.startNanos = now;
+      interval.lines = 0;
+    }
+    if (interval.lines == maxLines) {
+      interval.suppressed++;
       return -1;
     }
-    long suppressed = before.suppressed;
-    before.atNanos = now;
-    before.suppressed = 0;
+    interval.lines++;
+    long suppressed = interval.suppressed;
+    interval.suppressed = 0;
     return suppressed;
+  }
+
+  /** Logs the counts that no later line has reported. */
+  public synchronized void logSuppressed() {
+    logged.forEach(
+        (fault, interval) -> {
+          if (interval.suppressed > 0) {
+            sink.accept(
+                "Suppressed %d log lines about %s of %s"
+                    .formatted(interval.suppressed, fault.kind, fault.client));
+            interval.suppressed = 0;
+          }
+        });
   }
 }

@@ -1,8 +1,10 @@
 package io.tidelog.protocol;
 
 import java.nio.ByteBuffer;
+import java.util.List;
 import org.apache.kafka.common.errors.InvalidRequestException;
 import org.apache.kafka.common.message.ApiVersionsRequestData;
+import org.apache.kafka.common.message.DescribeUserScramCredentialsRequestData;
 import org.apache.kafka.common.message.RequestHeaderData;
 import org.apache.kafka.common.protocol.ApiKeys;
 import org.apache.kafka.common.requests.AbstractRequest;
@@ -134,7 +136,9 @@ public final class RequestDecoder {
 
   private static RequestHeader header(ByteBuffer frame) throws BadRequestException {
     try {
-      return RequestHeader.parse(frame);
+      RequestHeader header = RequestHeader.parse(frame);
+      CountingReader.checkWritable(header.clientId());
+      return header;
     } catch (InvalidRequestException e) {
       throw new BadRequestException("the request header is malformed: " + innermost(e));
     }
@@ -148,7 +152,20 @@ public final class RequestDecoder {
       return new ApiVersionsRequest(new ApiVersionsRequestData(), (short) 0, version);
     }
     try {
-      return AbstractRequest.parseRequest(api, version, reader).request;
+      int start = reader.buffer().position();
+      reader.beforeLongArray(
+          () ->
+              new RequestKeys(reader.buffer().duplicate().position(start), version, limits)
+                  .check(api));
+      AbstractRequest body = AbstractRequest.parseRequest(api, version, reader).request;
+      if (body.data() instanceof DescribeUserScramCredentialsRequestData users
+          && users.users() == null) {
+        users.setUsers(List.of()); // It means the same, and Kafka's error response fails for null.
+      }
+      if (reader.hasManyElements()) {
+        new ResponseKeys().check(body.data(), version);
+      }
+      return body;
     } catch (CountingReader.Exceeded e) {
       throw e;
     } catch (RuntimeException e) {

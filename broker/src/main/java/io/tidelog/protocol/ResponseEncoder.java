@@ -14,6 +14,9 @@ import org.apache.kafka.common.record.internal.BaseRecords;
  * ApiVersions responses always have header version 0, so that any client can read them.
  */
 public final class ResponseEncoder {
+  /** The last guard against a response that repeats a long string. Records do not count. */
+  private static final long MAX_BYTES = Runtime.getRuntime().maxMemory() / 4;
+
   private ResponseEncoder() {}
 
   /**
@@ -31,9 +34,9 @@ public final class ResponseEncoder {
     ObjectSerializationCache cache = new ObjectSerializationCache();
     MessageSizeAccumulator size = new MessageSizeAccumulator();
     header.addSize(size, cache, headerVersion);
-    body.addSize(size, cache, version);
+    size.add(sizeOf(body, cache, version));
 
-    int ownBytes = Integer.BYTES + size.sizeExcludingZeroCopy();
+    int ownBytes = Integer.BYTES + checked(size.sizeExcludingZeroCopy());
     ByteBuffer target = sink.reserve(ownBytes);
     int end = target.position() + ownBytes;
     target.putInt(size.totalSize());
@@ -53,7 +56,8 @@ public final class ResponseEncoder {
     short headerVersion = request.apiKey().responseHeaderVersion(version);
     ResponseHeaderData header = new ResponseHeaderData().setCorrelationId(request.correlationId());
     ObjectSerializationCache cache = new ObjectSerializationCache();
-    int sizeBytes = header.size(cache, headerVersion) + body.size(cache, version);
+    int sizeBytes =
+        checked(header.size(cache, headerVersion) + sizeOf(body, cache, version).totalSize());
     ByteBuffer frame = ByteBuffer.allocate(Integer.BYTES + sizeBytes).putInt(sizeBytes);
     ByteBufferAccessor writer = new ByteBufferAccessor(frame);
     header.write(writer, cache, headerVersion);
@@ -63,13 +67,33 @@ public final class ResponseEncoder {
 
   /** The encoded size of a body without its records; 0 if it cannot be written. */
   public static int fieldBytes(Request request, ApiMessage body) {
-    MessageSizeAccumulator size = new MessageSizeAccumulator();
     try {
-      body.addSize(size, new ObjectSerializationCache(), request.version());
+      return sizeOf(body, new ObjectSerializationCache(), request.version())
+          .sizeExcludingZeroCopy();
     } catch (RuntimeException unwritable) {
       return 0; // Encoding reports it.
     }
-    return size.sizeExcludingZeroCopy();
+  }
+
+  private static MessageSizeAccumulator sizeOf(
+      ApiMessage body, ObjectSerializationCache cache, short version) {
+    MessageSizeAccumulator size = new MessageSizeAccumulator();
+    try {
+      body.addSize(size, cache, version);
+      return size;
+    } catch (RuntimeException unwritable) {
+      if (ErrorMessages.truncate(body)) {
+        return sizeOf(body, cache, version);
+      }
+      throw unwritable;
+    }
+  }
+
+  private static int checked(int sizeBytes) {
+    if (Integer.toUnsignedLong(sizeBytes) > Math.min(MAX_BYTES, Integer.MAX_VALUE)) {
+      throw new IllegalStateException("The response would take more than a quarter of the heap");
+    }
+    return sizeBytes;
   }
 
   /** Releases the file slices of a response that will not be sent. */

@@ -1,6 +1,7 @@
 package io.tidelog.protocol;
 
 import io.tidelog.store.Platform;
+import java.util.concurrent.Executor;
 import java.util.concurrent.RejectedExecutionException;
 import java.util.concurrent.TimeUnit;
 import java.util.function.Consumer;
@@ -97,6 +98,11 @@ public final class WorkerPool {
       // The connection has closed with its listener.
     }
     return task;
+  }
+
+  /** Runs the stages of a request's future, which catch what they throw. */
+  public Executor executorFor(Request request) {
+    return stage -> submit(request, stage, failure -> {});
   }
 
   /** Like {@link #submit}, but {@code onEnd} runs on the request's loop, unless that has ended. */

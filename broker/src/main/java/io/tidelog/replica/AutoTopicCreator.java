@@ -24,6 +24,9 @@ import org.apache.kafka.common.errors.UnknownTopicOrPartitionException;
 
 /** Creates topics on first use, for Metadata requests and for the coordinators. Thread-safe. */
 public final class AutoTopicCreator {
+  /** A Metadata response does not wait for a busy controller, so nothing else bounds the queue. */
+  private static final int MAX_IN_FLIGHT = 500;
+
   private final MetadataCache cache;
   private final ControlPlane controller;
 
@@ -61,6 +64,9 @@ public final class AutoTopicCreator {
     try {
       NewTopic request = request(name);
       if (!isInternal(name) && !inFlight.containsKey(name)) {
+        if (inFlight.size() >= MAX_IN_FLIGHT) {
+          throw new UnknownTopicOrPartitionException("Too many topics are being created.");
+        }
         quota.accept(name, cache.settings().partitions());
       }
       return create(request).copy();

@@ -6,6 +6,7 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import io.tidelog.log.AppendSource;
 import io.tidelog.replica.Topic;
+import io.tidelog.testkit.CapturedLog;
 import java.io.ByteArrayOutputStream;
 import java.io.IOException;
 import java.io.PrintStream;
@@ -285,6 +286,19 @@ class AclsTest {
   }
 
   @Test
+  void the_audit_log_has_a_hundred_denials_of_a_principal_and_counts_the_rest() throws Exception {
+    List<String> names = IntStream.range(0, 3_000).mapToObj(i -> "denied-" + i).toList();
+    try (CapturedLog log = CapturedLog.start()) {
+      try (TestBroker broker = start();
+          DataClient data = broker.dataClient()) {
+        data.wire().call(new MetadataRequest.Builder(names, false).build());
+      }
+      assertThat(log.linesWith("Topic:LITERAL:denied-")).hasSize(100);
+      assertThat(log.linesWith("Suppressed 2900 log lines about denials of")).hasSize(1);
+    }
+  }
+
+  @Test
   @Tag("long")
   void the_number_of_acls_is_limited() throws Exception {
     try (TestBroker broker = TestBroker.start(settings().with("super.users", ME));
@@ -302,8 +316,7 @@ class AclsTest {
       assertThatThrownBy(() -> admin.createAcls(List.of(MAY_READ)).all().get())
           .hasCauseInstanceOf(PolicyViolationException.class)
           .hasMessageContaining("100000");
-      assertThatThrownBy(
-              () -> TestBroker.await(broker.controller().deleteAcls(List.of(AclBindingFilter.ANY))))
+      assertThatThrownBy(() -> admin.deleteAcls(List.of(AclBindingFilter.ANY)).all().get())
           .hasCauseInstanceOf(InvalidRequestException.class);
     }
     try (TestBroker broker = TestBroker.start(directory)) {

@@ -115,7 +115,7 @@ final class GroupServer implements AutoCloseable {
                     transactions,
                     GroupSettings.of(settings),
                     AdvertisedAddress.AS_CONNECTED),
-                TransactionApis.handlers(node, transactions, groups)));
+                TransactionApis.handlers(node, transactions, groups, request -> Runnable::run)));
     decoder = new RequestDecoder(dispatcher.supportedApis());
   }
 

@@ -21,6 +21,8 @@ import org.apache.kafka.common.message.ListTransactionsRequestData;
 import org.apache.kafka.common.message.ListTransactionsResponseData;
 import org.apache.kafka.common.message.ListTransactionsResponseData.TransactionState;
 import org.apache.kafka.common.protocol.Errors;
+import org.apache.kafka.common.requests.ListTransactionsRequest;
+import org.apache.kafka.common.requests.ListTransactionsResponse;
 import org.apache.kafka.common.requests.TransactionResult;
 import org.apache.kafka.server.common.TransactionVersion;
 import org.junit.jupiter.api.AfterEach;
@@ -269,17 +271,18 @@ class TransactionCoordinationTest {
                         new ListTransactionsRequestData().setStateFilters(List.of("Asleep"))))
                 .unknownStateFilters())
         .containsExactly("Asleep");
-    assertThat(
-            server
-                .join(
-                    server.transactions.list(
-                        new ListTransactionsRequestData().setTransactionalIdPattern("(")))
-                .errorCode())
+    assertThat(ask(new ListTransactionsRequestData().setTransactionalIdPattern("(")).errorCode())
         .isEqualTo(Errors.INVALID_REGULAR_EXPRESSION.code());
   }
 
+  private ListTransactionsResponseData ask(ListTransactionsRequestData filter) {
+    return server
+        .ask(new ListTransactionsRequest.Builder(filter).build(), ListTransactionsResponse.class)
+        .data();
+  }
+
   private List<String> list(ListTransactionsRequestData filter) {
-    ListTransactionsResponseData answer = server.join(server.transactions.list(filter));
+    ListTransactionsResponseData answer = ask(filter);
     assertThat(answer.errorCode()).isZero();
     return answer.transactionStates().stream()
         .map(TransactionState::transactionalId)

@@ -50,4 +50,18 @@ class PeerFaultsTest {
     faults.log(
         new Peer("1", local, new InetSocketAddress(address, 5_000), "PLAINTEXT"), kind, () -> what);
   }
+
+  @Test
+  void a_count_that_no_later_line_reports_is_logged_once_on_request() {
+    PeerFaults two = new PeerFaults(lines::add, () -> nowNanos, 2);
+    List<Long> results = new ArrayList<>();
+    for (int i = 0; i < 5; i++) {
+      results.add(two.admit("User:a", "denials"));
+    }
+    two.logSuppressed();
+    two.logSuppressed();
+
+    assertThat(results).containsExactly(0L, 0L, -1L, -1L, -1L);
+    assertThat(lines).containsExactly("Suppressed 3 log lines about denials of User:a");
+  }
 }

@@ -1,11 +1,14 @@
 package io.tidelog.protocol;
 
 import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatCode;
 
 import com.sun.management.ThreadMXBean;
 import io.tidelog.limit.Limit;
 import java.lang.management.ManagementFactory;
 import java.nio.ByteBuffer;
+import java.util.List;
+import java.util.stream.IntStream;
 import org.apache.kafka.common.message.JoinGroupRequestData;
 import org.apache.kafka.common.message.MetadataRequestData;
 import org.apache.kafka.common.message.ProduceRequestData;
@@ -27,13 +30,16 @@ class RequestLimitsTest {
 
   private final SupportedApis everything = Frames.everything();
 
+  private static RequestLimits limits(long maxElements, long maxBytes) {
+    Limit.Reporting silent = new Limit.Reporting(line -> {}, () -> 0);
+    return new RequestLimits(
+        new Limit("elements", ELEMENTS, maxElements, "", silent),
+        new Limit("memory", MEMORY, maxBytes, "", silent));
+  }
+
   /** The reason why a frame is rejected; empty if it is decoded. */
   private String rejection(ByteBuffer frame, long maxElements, long maxBytes) {
-    Limit.Reporting silent = new Limit.Reporting(line -> {}, () -> 0);
-    RequestLimits limits =
-        new RequestLimits(
-            new Limit("elements", ELEMENTS, maxElements, "", silent),
-            new Limit("memory", MEMORY, maxBytes, "", silent));
+    RequestLimits limits = limits(maxElements, maxBytes);
     try {
       new RequestDecoder(everything, limits).decode(frame.duplicate(), Frames.PEER, null, () -> {});
       return "";
@@ -51,8 +57,13 @@ class RequestLimitsTest {
           continue;
         }
         ByteBuffer frame = ByteBuffer.allocate(1 << 20).put(Frames.header(api, version));
+        int start = frame.position();
         int elements = write(api.messageType.requestSchemas()[version], frame);
         frame.flip();
+        // The walk that finds the keys must follow every schema too.
+        new RequestKeys(
+                frame.duplicate().position(start), version, limits(elements, Long.MAX_VALUE))
+            .check(api);
         assertThat(rejection(frame, elements, Long.MAX_VALUE))
             .as("%s v%d", api, version)
             .doesNotContain(ELEMENTS);
@@ -146,5 +157,26 @@ class RequestLimitsTest {
     ProduceRequestData produce = new ProduceRequestData();
     produce.topicData().add(topic);
     assertThat(rejection(Frames.of(ApiKeys.PRODUCE, (short) 9, produce), 10, 100_000)).isEmpty();
+  }
+
+  @Test
+  void the_keys_of_usual_names_and_partitions_do_not_collide() {
+    for (String format : List.of("t%d", "topic-%d", "app-%05d-changelog", "orders.%x")) {
+      for (int count : new int[] {1_000, 10_000, 12_000, 25_000}) {
+        int[] hashes = IntStream.range(0, count).map(i -> format.formatted(i).hashCode()).toArray();
+        KeyCollisions collisions = new KeyCollisions();
+        assertThatCode(
+                () -> {
+                  collisions.checkSized(hashes);
+                  collisions.checkGrowing(hashes);
+                })
+            .as("%s %d", format, count)
+            .doesNotThrowAnyException();
+      }
+    }
+    int[] partitions = IntStream.range(0, 10_000).toArray();
+    KeyCollisions collisions = new KeyCollisions();
+    collisions.checkSized(partitions);
+    collisions.checkGrowing(partitions);
   }
 }

@@ -37,6 +37,7 @@ class TimeAndThreadsArePassedInTest {
 
   private static final String SOURCE = "it is the real implementation, or chooses it";
   private static final String SOCKETS = "it serves real sockets, which a simulation replaces";
+  private static final String LOG_RATE = "it only limits the rate of log lines";
   private static final String NOT_A_NODE = "it runs in a tool or in the caller of the library";
 
   /** The classes that may use the system directly, and why. */
@@ -46,6 +47,8 @@ class TimeAndThreadsArePassedInTest {
           entry("store/Scheduler", SOURCE),
           entry("store/ThreadScheduler", SOURCE),
           entry("cluster/KraftNode", SOURCE),
+          entry("protocol/RequestFaults", LOG_RATE),
+          entry("security/acl/AuditLog", LOG_RATE),
           entry("net/Loop", SOCKETS),
           entry("handler/SaslApis", SOCKETS),
           entry("handler/ControllerDispatcher", SOCKETS),

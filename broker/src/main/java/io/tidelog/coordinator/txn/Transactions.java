@@ -335,11 +335,7 @@ public final class Transactions implements TransactionAdmission, TopicsListener,
         .setTransactionStartTimeMs(state.txnStartTimestamp());
   }
 
-  /**
-   * Lists transactions.
-   *
-   * @throws org.apache.kafka.common.errors.InvalidRegularExpression if the pattern is invalid
-   */
+  /** Lists transactions. The caller applies the pattern, which may be slow. */
   public CompletableFuture<ListTransactionsResponseData> list(ListTransactionsRequestData request) {
     if (!host.hasTopic()) {
       TransactionListing nothing = new TransactionListing(request, 0);

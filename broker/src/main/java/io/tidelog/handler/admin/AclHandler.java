@@ -3,6 +3,7 @@ package io.tidelog.handler.admin;
 import io.tidelog.controller.AclChanges;
 import io.tidelog.handler.common.Background;
 import io.tidelog.protocol.Request;
+import io.tidelog.protocol.RequestFaults;
 import io.tidelog.protocol.RequestHandler;
 import io.tidelog.protocol.Responder;
 import io.tidelog.replica.MetadataCache;
@@ -107,8 +108,14 @@ record AclHandler(MetadataCache cache, ConfiguredAuthorizer authorizer, Executor
   }
 
   private CompletableFuture<DeleteAclsResponseData> delete(Request request) {
+    List<AclBindingFilter> filters = request.body(DeleteAclsRequest.class).filters();
+    try {
+      AclChanges.checkFilters(cache.image(), filters);
+    } catch (InvalidRequestException e) {
+      throw RequestFaults.rejected(request, e);
+    }
     return authorizer
-        .deleteAcls(request, request.body(DeleteAclsRequest.class).filters())
+        .deleteAcls(request, filters)
         .thenApply(
             results ->
                 new DeleteAclsResponseData()

@@ -23,6 +23,9 @@ import org.apache.kafka.common.requests.CreateTopicsRequest;
  * usable.
  */
 record CreateTopicsHandler(TopicWriter writer, AccessControl access) implements RequestHandler {
+  /** The configs of a topic take several hundred times the bytes that ask for it. */
+  static final int MAX_DESCRIBED = 1_000;
+
   static final ApiError DUPLICATE = new ApiError(Errors.INVALID_REQUEST, "Duplicate topic name.");
   private static final ApiError DENIED =
       new ApiError(Errors.TOPIC_AUTHORIZATION_FAILED, "Authorization failed.");
@@ -38,6 +41,7 @@ record CreateTopicsHandler(TopicWriter writer, AccessControl access) implements 
         new CreateTopicsRequestData().setValidateOnly(requested.validateOnly());
     List<CreatableTopicResult> rejected = new ArrayList<>();
     Set<String> describable = new HashSet<>();
+    Set<String> omitted = new HashSet<>();
     boolean mayCreateAll = access.allowsQuietly(request, Permission.CREATE_IN_CLUSTER);
     for (CreatableTopic topic : unique.parts().values()) {
       String name = topic.name();
@@ -48,7 +52,7 @@ record CreateTopicsHandler(TopicWriter writer, AccessControl access) implements 
       } else {
         accepted.topics().add(topic.duplicate());
         if (access.allowsQuietly(request, Permission.DESCRIBE_TOPIC_CONFIGS, name)) {
-          describable.add(name);
+          (describable.size() < MAX_DESCRIBED ? describable : omitted).add(name);
         }
       }
     }
@@ -56,6 +60,11 @@ record CreateTopicsHandler(TopicWriter writer, AccessControl access) implements 
     responder.completeWhenDone(
         writer.create(request, accepted, describable),
         body -> {
+          for (CreatableTopicResult topic : body.topics()) {
+            if (topic.topicConfigErrorCode() != 0 && omitted.contains(topic.name())) {
+              topic.setTopicConfigErrorCode(Errors.POLICY_VIOLATION.code());
+            }
+          }
           rejected.forEach(body.topics()::add);
           return body;
         });

@@ -173,7 +173,16 @@ final class MetadataHandler implements RequestHandler {
     MetadataResponseData response =
         new MetadataResponseData().setClusterId(cache.node().clusterId());
     addBrokers(request, response);
-    topics.forEach(topic -> response.topics().add(topic.join()));
+    List<MetadataResponseTopic> nameless = new ArrayList<>(0);
+    for (CompletableFuture<MetadataResponseTopic> found : topics) {
+      MetadataResponseTopic topic = found.join();
+      if (topic.name() == null) {
+        // The name is the collection's key, and equal keys take cubic time to add.
+        nameless.add(topic.setName(topic.topicId().toString()));
+      }
+      response.topics().add(topic);
+    }
+    nameless.forEach(topic -> topic.setName(null));
     if (metadata.version() >= FIRST_VERSION_WITH_OPERATIONS) {
       if (metadata.data().includeTopicAuthorizedOperations()) {
         for (MetadataResponseTopic topic : response.topics()) {

@@ -9,6 +9,7 @@ import io.tidelog.config.TopicConfigs;
 import io.tidelog.coordinator.group.GroupConfigs;
 import io.tidelog.handler.common.Unique;
 import io.tidelog.protocol.Request;
+import io.tidelog.protocol.RequestFaults;
 import io.tidelog.protocol.RequestHandler;
 import io.tidelog.protocol.Responder;
 import io.tidelog.security.acl.AccessControl;
@@ -41,6 +42,9 @@ import org.apache.kafka.common.requests.IncrementalAlterConfigsRequest;
  */
 record AlterConfigsHandler(ConfigWriter writer, Supplier<GroupConfigs> groups, AccessControl access)
     implements RequestHandler {
+  /** A controller compares each appended or subtracted item with all items of the list. */
+  private static final int MAX_LIST_ITEMS = 20_000;
+
   /** A resource of either request. */
   private record Entry(byte type, String name, Collection<AlterableConfig> configs) {
     ConfigResource resource() {
@@ -69,6 +73,7 @@ record AlterConfigsHandler(ConfigWriter writer, Supplier<GroupConfigs> groups, A
         entries.add(new Entry(part.resourceType(), part.resourceName(), part.configs()));
       }
     }
+    checkListItems(request, entries);
     Unique<ConfigResource, Entry> unique = Unique.of(entries, Entry::resource);
     Map<ConfigResource, ConfigChange> accepted = new LinkedHashMap<>();
     Map<ConfigResource, ApiError> errors = new HashMap<>();
@@ -94,6 +99,21 @@ record AlterConfigsHandler(ConfigWriter writer, Supplier<GroupConfigs> groups, A
         });
   }
 
+  private static void checkListItems(Request request, List<Entry> entries) {
+    long items =
+        entries.stream()
+            .flatMap(entry -> entry.configs().stream())
+            .filter(config -> config.configOperation() != OpType.SET.id() && config.value() != null)
+            .mapToLong(config -> config.value().chars().filter(c -> c == ',').count())
+            .sum();
+    if (items > MAX_LIST_ITEMS) {
+      throw RequestFaults.rejected(
+          request,
+          new InvalidRequestException(
+              "One request can append and subtract at most %d items.".formatted(MAX_LIST_ITEMS)));
+    }
+  }
+
   private ConfigChange parse(Entry entry, boolean replacesAll) {
     if (!Unique.of(entry.configs(), AlterableConfig::name).duplicates().isEmpty()) {
       throw new InvalidRequestException("Error due to duplicate config keys");
@@ -114,7 +134,7 @@ record AlterConfigsHandler(ConfigWriter writer, Supplier<GroupConfigs> groups, A
             entry.configs().stream().map(AlterConfigsHandler::step).toList(),
             name -> keys(type).get(name)),
         replacesAll,
-        type == ConfigResource.Type.GROUP ? groups.get()::check : wanted -> {});
+        type == ConfigResource.Type.GROUP ? wanted -> groups.get().check(wanted) : wanted -> {});
   }
 
   private static Map<String, ConfigKey> keys(ConfigResource.Type type) {

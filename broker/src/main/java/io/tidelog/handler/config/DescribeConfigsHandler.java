@@ -103,7 +103,7 @@ final class DescribeConfigsHandler implements RequestHandler {
             configsOf(request, image, resource).stream()
                 .map(config -> config.toResult(query))
                 .toList();
-        if (described.size() < MAX_REMEMBERED) {
+        if (described.size() < MAX_REMEMBERED || key.type() == ConfigResource.Type.BROKER) {
           described.put(key, all);
         }
       }

@@ -30,7 +30,7 @@ public final class GroupApis {
       AdvertisedAddress address) {
     MetadataCache cache = node.cache();
     AccessControl access = node.access();
-    GroupMembershipHandlers members = new GroupMembershipHandlers(groups, access);
+    GroupMembershipHandlers members = new GroupMembershipHandlers(groups, cache, access);
     GroupAdminHandlers admin = new GroupAdminHandlers(groups, access);
     Map<ApiKeys, RequestHandler> handlers = new EnumMap<>(ApiKeys.class);
     handlers.put(

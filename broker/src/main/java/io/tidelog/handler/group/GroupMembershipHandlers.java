@@ -1,11 +1,17 @@
 package io.tidelog.handler.group;
 
 import io.tidelog.coordinator.group.Groups;
+import io.tidelog.handler.common.PatternFilter;
 import io.tidelog.protocol.Request;
+import io.tidelog.protocol.RequestFaults;
 import io.tidelog.protocol.Responder;
+import io.tidelog.replica.MetadataCache;
 import io.tidelog.security.acl.AccessControl;
+import java.util.Objects;
+import org.apache.kafka.common.errors.InvalidRequestException;
 import org.apache.kafka.common.message.ConsumerGroupHeartbeatRequestData;
 import org.apache.kafka.common.message.ConsumerGroupHeartbeatResponseData;
+import org.apache.kafka.common.message.JoinGroupRequestData;
 import org.apache.kafka.common.protocol.Errors;
 import org.apache.kafka.common.requests.ConsumerGroupHeartbeatRequest;
 import org.apache.kafka.common.requests.HeartbeatRequest;
@@ -14,23 +20,40 @@ import org.apache.kafka.common.requests.JoinGroupResponse;
 import org.apache.kafka.common.requests.LeaveGroupRequest;
 import org.apache.kafka.common.requests.LeaveGroupResponse;
 import org.apache.kafka.common.requests.SyncGroupRequest;
+import org.apache.kafka.common.utils.Utils;
 
 /**
  * JoinGroup, SyncGroup, Heartbeat and LeaveGroup of the classic protocol, and
  * ConsumerGroupHeartbeat of KIP-848. The coordinator builds the responses on its own threads.
  */
 final class GroupMembershipHandlers {
+  /**
+   * A member id is this prefix, a dash and a UUID. A longer one would make its group unwritable.
+   */
+  private static final int MAX_MEMBER_PREFIX_BYTES = Short.MAX_VALUE - 37;
+
   private final Groups groups;
+  private final MetadataCache cache;
   private final AccessControl access;
 
-  GroupMembershipHandlers(Groups groups, AccessControl access) {
+  GroupMembershipHandlers(Groups groups, MetadataCache cache, AccessControl access) {
     this.groups = groups;
+    this.cache = cache;
     this.access = access;
   }
 
   void join(Request request, Responder responder) {
+    JoinGroupRequestData requested = request.body(JoinGroupRequest.class).data();
+    String prefix = Objects.requireNonNullElse(requested.groupInstanceId(), request.clientId());
+    if (Utils.utf8Length(prefix) > MAX_MEMBER_PREFIX_BYTES) {
+      throw RequestFaults.rejected(
+          request,
+          new InvalidRequestException(
+              "The client id or instance id of a member may have at most %d bytes."
+                  .formatted(MAX_MEMBER_PREFIX_BYTES)));
+    }
     responder.completeWhenDone(
-        groups.join(request, request.body(JoinGroupRequest.class).data()),
+        groups.join(request, requested),
         joined -> new JoinGroupResponse(joined, request.version()).data());
   }
 
@@ -66,6 +89,12 @@ final class GroupMembershipHandlers {
           new ConsumerGroupHeartbeatResponseData()
               .setErrorCode(Errors.TOPIC_AUTHORIZATION_FAILED.code()));
       return;
+    }
+    String regex = requested.subscribedTopicRegex();
+    if (regex != null && !regex.isEmpty()) {
+      // A trial: the coordinator compiles the pattern and matches all topics, without any limit.
+      PatternFilter.apply(
+          request, regex, cache.image().topics().topicsByName().keySet(), name -> name);
     }
     responder.completeWhenDone(groups.consumerHeartbeat(request, requested));
   }

@@ -8,12 +8,15 @@ import io.tidelog.controller.Outcome;
 import io.tidelog.coordinator.group.Groups;
 import io.tidelog.coordinator.group.StreamsHeartbeat;
 import io.tidelog.protocol.Request;
+import io.tidelog.protocol.RequestFaults;
 import io.tidelog.protocol.RequestHandler;
 import io.tidelog.protocol.Responder;
 import io.tidelog.security.acl.AccessControl;
 import io.tidelog.security.acl.Permission;
 import java.util.ArrayList;
+import java.util.HashMap;
 import java.util.List;
+import java.util.Map;
 import java.util.concurrent.CompletableFuture;
 import java.util.function.Predicate;
 import java.util.stream.Stream;
@@ -39,6 +42,15 @@ import org.apache.kafka.common.requests.StreamsGroupTopologyDescriptionUpdateReq
  * A heartbeat creates the repartition and changelog topics of its group.
  */
 final class StreamsGroupHandlers {
+  /** The coordinator takes quadratic time to derive the partitions of repartition topics. */
+  private static final int MAX_SUBTOPOLOGIES = 1_000;
+
+  /** Each has a task for each partition of the topic. Kafka Streams never builds a second one. */
+  private static final int MAX_READERS = 3;
+
+  /** The number of topics that an error message lists. */
+  private static final int MAX_NAMED = 100;
+
   private final Groups groups;
   private final ControlPlane controller;
   private final AccessControl access;
@@ -70,6 +82,7 @@ final class StreamsGroupHandlers {
     try {
       checkTopics(requested);
     } catch (StreamsInvalidTopologyException rejected) {
+      RequestFaults.rejected(request, rejected);
       responder.complete(
           new StreamsGroupHeartbeatResponseData()
               .setErrorCode(Errors.STREAMS_INVALID_TOPOLOGY.code())
@@ -102,7 +115,27 @@ final class StreamsGroupHandlers {
           Topic::isInternal,
           "Use of Kafka internal topics %s in a Kafka Streams topology is prohibited.");
       reject(names, name -> !Topic.isValid(name), "Topic names %s are not valid topic names.");
+      checkSize(requested.topology().subtopologies());
     }
+  }
+
+  private static void checkSize(List<Subtopology> parts) {
+    if (parts.size() > MAX_SUBTOPOLOGIES) {
+      throw new StreamsInvalidTopologyException(
+          "A topology may have at most %d subtopologies.".formatted(MAX_SUBTOPOLOGIES));
+    }
+    Map<String, Integer> readers = new HashMap<>();
+    for (Subtopology part : parts) {
+      Stream.concat(
+              part.sourceTopics().stream(),
+              part.repartitionSourceTopics().stream().map(TopicInfo::name))
+          .distinct()
+          .forEach(name -> readers.merge(name, 1, Integer::sum));
+    }
+    reject(
+        List.copyOf(readers.keySet()),
+        name -> readers.get(name) > MAX_READERS,
+        "Topics %s are the source of more than " + MAX_READERS + " subtopologies.");
   }
 
   private static Stream<String> topicsOf(Subtopology part) {
@@ -115,7 +148,7 @@ final class StreamsGroupHandlers {
   }
 
   private static void reject(List<String> names, Predicate<String> isBad, String message) {
-    List<String> bad = names.stream().filter(isBad).toList();
+    List<String> bad = names.stream().filter(isBad).limit(MAX_NAMED).toList();
     if (!bad.isEmpty()) {
       throw new StreamsInvalidTopologyException(message.formatted(String.join(",", bad)));
     }

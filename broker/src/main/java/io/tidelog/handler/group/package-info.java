@@ -8,8 +8,8 @@
  * <p>Uses: config, controller, coordinator, coordinator.group, coordinator.txn, handler.common,
  * metadata, protocol, replica, security.acl, Kafka's message and request classes.
  *
- * <p>Threads: handlers are stateless and run on the event loops. The coordinator's threads complete
- * the responses.
+ * <p>Threads: handlers are stateless and run on the event loops, or on a worker for a pattern. The
+ * coordinator's threads complete the responses.
  */
 @Internal
 package io.tidelog.handler.group;

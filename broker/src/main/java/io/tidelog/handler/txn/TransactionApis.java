@@ -2,11 +2,14 @@ package io.tidelog.handler.txn;
 
 import io.tidelog.coordinator.group.Groups;
 import io.tidelog.coordinator.txn.Transactions;
+import io.tidelog.protocol.Request;
 import io.tidelog.protocol.RequestHandler;
 import io.tidelog.replica.CombinedNode;
 import io.tidelog.replica.MetadataCache;
 import io.tidelog.security.acl.AccessControl;
 import java.util.Map;
+import java.util.concurrent.Executor;
+import java.util.function.Function;
 import org.apache.kafka.common.protocol.ApiKeys;
 
 /** The entry point of this package. */
@@ -14,7 +17,10 @@ public final class TransactionApis {
   private TransactionApis() {}
 
   public static Map<ApiKeys, RequestHandler> handlers(
-      CombinedNode node, Transactions transactions, Groups groups) {
+      CombinedNode node,
+      Transactions transactions,
+      Groups groups,
+      Function<Request, Executor> workers) {
     MetadataCache cache = node.cache();
     AccessControl access = node.access();
     return Map.of(
@@ -26,6 +32,6 @@ public final class TransactionApis {
         ApiKeys.WRITE_TXN_MARKERS, new WriteTxnMarkersHandler(transactions, access),
         ApiKeys.DESCRIBE_PRODUCERS, new DescribeProducersHandler(cache, access),
         ApiKeys.DESCRIBE_TRANSACTIONS, new DescribeTransactionsHandler(transactions, access),
-        ApiKeys.LIST_TRANSACTIONS, new ListTransactionsHandler(transactions, access));
+        ApiKeys.LIST_TRANSACTIONS, new ListTransactionsHandler(transactions, access, workers));
   }
 }

@@ -1,7 +1,12 @@
 package io.tidelog.security.acl;
 
+import io.tidelog.protocol.ClientName;
+import io.tidelog.protocol.EventLoop;
+import io.tidelog.protocol.PeerFaults;
 import io.tidelog.protocol.Request;
 import io.tidelog.text.Escape;
+import java.util.concurrent.RejectedExecutionException;
+import java.util.concurrent.atomic.AtomicBoolean;
 import org.apache.kafka.common.resource.ResourceType;
 import org.apache.kafka.common.security.auth.KafkaPrincipal;
 import org.apache.kafka.server.authorizer.AuthorizableRequestContext;
@@ -13,15 +18,39 @@ import org.slf4j.LoggerFactory;
  * grants at DEBUG. Unlike Kafka, it escapes the names that clients choose.
  */
 final class AuditLog {
+  /** For each principal in ten seconds. One request can be denied thousands of names. */
+  static final int MAX_DENIALS = 100;
+
   private static final Logger LOG = LoggerFactory.getLogger("kafka.authorizer.logger");
   private static final int MAX_NAME_CHARS = 500;
 
-  private AuditLog() {}
+  private final PeerFaults denials = new PeerFaults(LOG::info, System::nanoTime, MAX_DENIALS);
+  private final AtomicBoolean isCountDue = new AtomicBoolean();
 
-  static void denied(AuthorizableRequestContext request, Permission permission, String resource) {
-    if (LOG.isInfoEnabled()) {
-      LOG.info(line(request, "Denied", permission, resource));
+  void denied(AuthorizableRequestContext request, Permission permission, String resource) {
+    if (!LOG.isInfoEnabled()) {
+      return;
     }
+    long suppressed = denials.admit(ClientName.of(request), "denials");
+    if (suppressed >= 0) {
+      LOG.info(line(request, "Denied", permission, resource) + PeerFaults.suffix(suppressed));
+    } else if (request instanceof Request kafka && isCountDue.compareAndSet(false, true)) {
+      logSuppressedLater(kafka.loop());
+    }
+  }
+
+  private void logSuppressedLater(EventLoop loop) {
+    try {
+      loop.execute(() -> loop.schedule(this::logSuppressed, PeerFaults.INTERVAL_MS));
+    } catch (RejectedExecutionException loopEnded) {
+      isCountDue.set(false);
+    }
+  }
+
+  /** Logs how many denials of each principal were left out since its last line. */
+  void logSuppressed() {
+    isCountDue.set(false);
+    denials.logSuppressed();
   }
 
   static void allowed(AuthorizableRequestContext request, Permission permission, String resource) {

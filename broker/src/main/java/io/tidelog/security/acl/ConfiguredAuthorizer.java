@@ -48,6 +48,7 @@ public final class ConfiguredAuthorizer implements AccessControl, Closeable {
   /** StandardAuthorizer would write its own audit lines, with unescaped names. */
   private final boolean mayLog;
 
+  private final AuditLog audit = new AuditLog();
   private final AtomicLong aclVersion = new AtomicLong();
   private volatile DecisionCache cache = new DecisionCache();
 
@@ -203,17 +204,17 @@ public final class ConfiguredAuthorizer implements AccessControl, Closeable {
     if (isAllowed) {
       AuditLog.allowed(user, permission, resource);
     } else if (logsDenial) {
-      AuditLog.denied(user, permission, resource);
+      audit.denied(user, permission, resource);
     }
     return isAllowed;
   }
 
-  private static boolean audited(
+  private boolean audited(
       Request request, Permission permission, String resource, boolean isAllowed) {
     if (isAllowed) {
       AuditLog.allowed(request, permission, resource);
     } else {
-      AuditLog.denied(request, permission, resource);
+      audit.denied(request, permission, resource);
     }
     return isAllowed;
   }
@@ -287,6 +288,7 @@ public final class ConfiguredAuthorizer implements AccessControl, Closeable {
 
   @Override
   public void close() {
+    audit.logSuppressed();
     Utils.closeQuietly(plugin, "authorizer");
     metrics.close();
   }

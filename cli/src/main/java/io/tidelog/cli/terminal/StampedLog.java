@@ -1,5 +1,6 @@
 package io.tidelog.cli.terminal;
 
+import io.tidelog.protocol.PeerFaults;
 import io.tidelog.text.Escape;
 import java.io.OutputStream;
 import java.io.PrintStream;
@@ -18,10 +19,19 @@ import java.util.Map;
  *
  * <p>The logger prints {@code LEVEL name - message} as a string, then the lines of a stack trace as
  * objects, and then flushes. Text from clients is escaped, so it cannot forge an event.
+ *
+ * <p>Kafka's classes log whole requests and the names in them, as often as a client likes. So their
+ * events at INFO and above are limited in length and rate.
  */
 public final class StampedLog extends PrintStream {
   private static final List<String> LEVELS = List.of("TRACE", "DEBUG", "INFO", "WARN", "ERROR");
   private static final String SEPARATOR = " - ";
+
+  private static final String KAFKA = "org.apache.kafka.";
+  private static final int MAX_KAFKA_CHARS = 2_000;
+
+  /** For each logger and level in ten seconds. */
+  private static final int MAX_KAFKA_EVENTS = 500;
 
   private final InstantSource clock;
   private boolean isJson;
@@ -31,6 +41,14 @@ public final class StampedLog extends PrintStream {
 
   private final List<String> stackTrace = new ArrayList<>();
   private Thread pendingThread;
+
+  /** Null until Kafka logs. */
+  private PeerFaults kafkaEvents;
+
+  /** The thread whose current event is Kafka's, or null, and whether that event is left out. */
+  private Thread kafkaThread;
+
+  private boolean isSuppressed;
 
   public StampedLog(OutputStream target, InstantSource clock) {
     super(target, true, StandardCharsets.UTF_8);
@@ -52,6 +70,7 @@ public final class StampedLog extends PrintStream {
   @Override
   public synchronized void println(String line) {
     printPending();
+    kafkaThread = null;
     String text = String.valueOf(line);
     int space = text.indexOf(' ');
     int separator = text.indexOf(SEPARATOR);
@@ -62,18 +81,47 @@ public final class StampedLog extends PrintStream {
     String level = text.substring(0, space);
     boolean hasLogger = separator > space && text.indexOf(' ', space + 1) == separator;
     String message = text.substring(hasLogger ? separator + SEPARATOR.length() : space + 1);
+    String logger = hasLogger ? text.substring(space + 1, separator) : "";
+    if (logger.startsWith(KAFKA) && LEVELS.indexOf(level) >= LEVELS.indexOf("INFO")) {
+      message = limited(level, logger, message);
+      if (isSuppressed) {
+        return;
+      }
+    }
     if (isJson) {
-      pending = event(level, hasLogger ? text.substring(space + 1, separator) : "", message);
+      pending = event(level, logger, message);
       pendingThread = Thread.currentThread();
     } else {
       printLine(time(' ') + " " + level + " " + escaped(message));
     }
   }
 
+  private String limited(String level, String logger, String message) {
+    if (kafkaEvents == null) {
+      kafkaEvents =
+          new PeerFaults(this::println, () -> clock.millis() * 1_000_000, MAX_KAFKA_EVENTS);
+    }
+    long suppressed = kafkaEvents.admit(logger, level);
+    kafkaThread = Thread.currentThread();
+    isSuppressed = suppressed < 0;
+    return shortened(message)
+        + (suppressed > 0 ? " (" + suppressed + " messages of this logger were suppressed)" : "");
+  }
+
+  private static String shortened(String text) {
+    return text.length() > MAX_KAFKA_CHARS ? text.substring(0, MAX_KAFKA_CHARS) + "..." : text;
+  }
+
   /** A line of a stack trace. */
   @Override
   public synchronized void println(Object line) {
     String text = String.valueOf(line);
+    if (Thread.currentThread().equals(kafkaThread)) {
+      if (isSuppressed) {
+        return;
+      }
+      text = shortened(text);
+    }
     if (!isJson) {
       printLine(escaped(text));
     } else if (pending != null && Thread.currentThread().equals(pendingThread)) {
@@ -98,6 +146,9 @@ public final class StampedLog extends PrintStream {
   public synchronized void flush() {
     if (Thread.currentThread().equals(pendingThread)) {
       printPending();
+    }
+    if (Thread.currentThread().equals(kafkaThread)) {
+      kafkaThread = null;
     }
     super.flush();
   }

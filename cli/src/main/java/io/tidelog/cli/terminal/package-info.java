@@ -5,7 +5,7 @@
  * <p>Start reading at: {@link io.tidelog.cli.terminal.Streams}, then {@link
  * io.tidelog.cli.terminal.CommandException}.
  *
- * <p>Uses: text.
+ * <p>Uses: protocol, text.
  *
  * <p>Threads: one.
  */

@@ -10,6 +10,7 @@ import java.nio.charset.StandardCharsets;
 import java.time.Instant;
 import java.time.InstantSource;
 import java.util.List;
+import java.util.concurrent.atomic.AtomicLong;
 import org.junit.jupiter.api.Test;
 
 class StampedLogTest {
@@ -72,5 +73,28 @@ class StampedLogTest {
     for (String line : lines()) {
       assertThat(new ObjectMapper().readTree(line).get("logger").asText()).isEqualTo("stderr");
     }
+  }
+
+  @Test
+  void events_of_kafkas_classes_are_limited_in_length_and_rate() {
+    AtomicLong seconds = new AtomicLong();
+    StampedLog limited = new StampedLog(bytes, () -> Instant.ofEpochSecond(seconds.get()));
+    String name = "g".repeat(3_000);
+    for (int i = 0; i < 600; i++) {
+      limited.println("ERROR org.apache.kafka.Some - " + name);
+      limited.println((Object) name);
+      limited.flush();
+    }
+    limited.println("ERROR io.tidelog.Some - " + name);
+    limited.println("DEBUG org.apache.kafka.Some - " + name);
+    seconds.set(10);
+    limited.println("ERROR org.apache.kafka.Some - again");
+
+    assertThat(lines()).hasSize(2 * 500 + 3);
+    assertThat(lines().stream().filter(line -> line.endsWith(name))).hasSize(2);
+    assertThat(lines())
+        .last()
+        .asString()
+        .endsWith("again (100 messages of this logger were suppressed)");
   }
 }

@@ -3,8 +3,11 @@ package io.tidelog.cluster.broker;
 import io.tidelog.cluster.net.ControllerChannel;
 import io.tidelog.cluster.net.NodeContext;
 import io.tidelog.cluster.raft.MetadataSource;
+import io.tidelog.protocol.ClientName;
 import io.tidelog.protocol.Request;
+import io.tidelog.protocol.RequestFaults;
 import java.io.Closeable;
+import java.nio.ByteBuffer;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
@@ -12,7 +15,8 @@ import java.util.Set;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.Future;
 import org.apache.kafka.common.Uuid;
-import org.apache.kafka.common.errors.TimeoutException;
+import org.apache.kafka.common.errors.ApiException;
+import org.apache.kafka.common.errors.InvalidRequestException;
 import org.apache.kafka.common.internals.Topic;
 import org.apache.kafka.common.message.FetchRequestData;
 import org.apache.kafka.common.protocol.ApiKeys;
@@ -26,22 +30,21 @@ import org.apache.kafka.common.requests.FetchResponse;
 import org.apache.kafka.common.requests.RequestHeader;
 import org.apache.kafka.common.security.auth.KafkaPrincipalBuilder;
 import org.apache.kafka.image.MetadataImage;
-import org.slf4j.Logger;
-import org.slf4j.LoggerFactory;
 
 /**
  * Sends the requests that change metadata to the active controller. A response waits until this
  * broker has applied the change, so that its client can use a new topic, ACL or config at once.
  */
 final class Forwarder implements Closeable {
-  private static final Logger LOG = LoggerFactory.getLogger(Forwarder.class);
 
   static final long TIMEOUT_MS = 60_000;
 
   /** The change is committed, so after this time the response leaves although this broker lags. */
   private static final long CATCH_UP_MS = 10_000;
 
-  private static final int MAX_PENDING = 1000;
+  /** At least the header of an Envelope and its fields other than the request and the principal. */
+  private static final int ENVELOPE_BYTES = 128;
+
   private static final Set<ApiKeys> READ_ONLY =
       Set.of(ApiKeys.DESCRIBE_QUORUM, ApiKeys.LIST_PARTITION_REASSIGNMENTS);
 
@@ -49,6 +52,7 @@ final class Forwarder implements Closeable {
   private final MetadataSource raft;
   private final MetadataFeed feed;
   private final ControllerChannel channel;
+  private final ClientQueues queues = new ClientQueues();
 
   /** By listener name. Guarded by itself. */
   private final Map<String, KafkaPrincipalBuilder> serdes = new HashMap<>();
@@ -62,24 +66,44 @@ final class Forwarder implements Closeable {
 
   /** Sends a client's request in an Envelope, with the client's principal and address. */
   CompletableFuture<AbstractResponse> forward(Request request, AbstractRequest body) {
-    if (channel.pendingCount() >= MAX_PENDING) {
-      return CompletableFuture.failedFuture(
-          new TimeoutException(
-              MAX_PENDING + " requests are already waiting for the active controller."));
-    }
     RequestHeader header =
         new RequestHeader(
             body.apiKey(), body.version(), request.clientId(), request.correlationId());
-    EnvelopeRequest.Builder envelope =
-        new EnvelopeRequest.Builder(
-            body.serializeWithHeader(header),
-            principalOf(request),
-            request.clientAddress().getAddress());
-    CompletableFuture<AbstractResponse> response =
-        channel
-            .send(envelope, TIMEOUT_MS)
-            .thenApply(outer -> open((EnvelopeResponse) outer, header));
+    CompletableFuture<AbstractResponse> response;
+    try {
+      response =
+          inTurn(ClientName.of(request), envelope(request, header, body), TIMEOUT_MS)
+              .thenApply(outer -> open(request, (EnvelopeResponse) outer, header));
+    } catch (ApiException e) {
+      return CompletableFuture.failedFuture(RequestFaults.rejected(request, e));
+    }
     return READ_ONLY.contains(body.apiKey()) ? response : response.thenCompose(this::afterCatchUp);
+  }
+
+  /** The controller would close the connection, which all clients share, for a larger one. */
+  private EnvelopeRequest.Builder envelope(
+      Request request, RequestHeader header, AbstractRequest body) {
+    ByteBuffer inner = body.serializeWithHeader(header);
+    byte[] principal = principalOf(request);
+    long maxBytes = context.settings().number("socket.request.max.bytes");
+    if ((long) inner.remaining() + principal.length + ENVELOPE_BYTES > maxBytes) {
+      throw new InvalidRequestException(
+          "With its envelope for the controller, the request would exceed socket.request.max.bytes (%d)."
+              .formatted(maxBytes));
+    }
+    return new EnvelopeRequest.Builder(inner, principal, request.clientAddress().getAddress());
+  }
+
+  /**
+   * Sends a request after the earlier ones of the same client.
+   *
+   * @throws org.apache.kafka.common.errors.TimeoutException if too many of them wait
+   */
+  CompletableFuture<AbstractResponse> inTurn(
+      Object client, AbstractRequest.Builder<?> request, long timeoutMs) {
+    long deadlineMs = context.time().hiResClockMs() + timeoutMs;
+    return queues.submit(
+        client, () -> channel.send(request, deadlineMs - context.time().hiResClockMs()));
   }
 
   private byte[] principalOf(Request request) {
@@ -90,7 +114,8 @@ final class Forwarder implements Closeable {
     }
   }
 
-  private static AbstractResponse open(EnvelopeResponse envelope, RequestHeader header) {
+  private static AbstractResponse open(
+      Request request, EnvelopeResponse envelope, RequestHeader header) {
     Errors error = envelope.error();
     if (error == Errors.NONE) {
       return AbstractResponse.parseResponse(envelope.responseData(), header);
@@ -105,10 +130,9 @@ final class Forwarder implements Closeable {
     }
     // The error is this broker's, such as a missing permission, and must not look like the
     // client's.
-    LOG.warn(
-        "The active controller rejected a forwarded {} request with {}",
-        header.apiKey().name,
-        error);
+    RequestFaults.rejected(
+        request,
+        error.exception("The active controller rejected its envelope with " + error + "."));
     throw Errors.UNKNOWN_SERVER_ERROR.exception(
         "The broker could not forward the request to the controller.");
   }

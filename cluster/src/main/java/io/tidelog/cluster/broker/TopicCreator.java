@@ -9,6 +9,7 @@ import io.tidelog.controller.Outcome;
 import java.util.List;
 import java.util.concurrent.CompletableFuture;
 import org.apache.kafka.common.errors.LeaderNotAvailableException;
+import org.apache.kafka.common.internals.Topic;
 import org.apache.kafka.common.message.CreateTopicsRequestData;
 import org.apache.kafka.common.message.CreateTopicsRequestData.CreatableTopic;
 import org.apache.kafka.common.message.CreateTopicsResponseData;
@@ -44,8 +45,11 @@ final class TopicCreator {
             .setTimeoutMs(TIMEOUT_MS)
             .setValidateOnly(mode == Controller.Mode.VALIDATE_ONLY);
     topics.forEach(topic -> request.topics().add(creatable(topic)));
-    return forwarder
-        .send(new CreateTopicsRequest.Builder(request), TIMEOUT_MS)
+    // A coordinator's topic must not wait for the topics that clients ask for.
+    boolean isInternal = topics.stream().allMatch(topic -> Topic.isInternal(topic.name()));
+    return CompletableFuture.completedFuture(new CreateTopicsRequest.Builder(request))
+        .thenCompose(
+            built -> forwarder.inTurn(isInternal ? "internal topics" : "topics", built, TIMEOUT_MS))
         .thenCompose(forwarder::afterCatchUp)
         .handle(
             (response, failure) -> {

@@ -72,7 +72,8 @@ public final class ControllerNode {
         new QuorumController.Builder(context.nodeId(), context.clusterId())
             .setTime(time)
             .setThreadNamePrefix(context.threadPrefix() + "controller-")
-            .setRaftClient(raft.client())
+            .setRaftClient(
+                new CheckedAppends(raft.client(), context.host().limits().metadataBytes()).proxy())
             .setFatalFaultHandler(context.fatal())
             .setNonFatalFaultHandler(context.logged())
             .setBootstrapMetadata(Bootstrap.metadata(context, raft.logDirectory().getParent()))

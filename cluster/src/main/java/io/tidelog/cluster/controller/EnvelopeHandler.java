@@ -6,6 +6,7 @@ import io.tidelog.protocol.Dispatcher;
 import io.tidelog.protocol.Peer;
 import io.tidelog.protocol.Request;
 import io.tidelog.protocol.RequestDecoder;
+import io.tidelog.protocol.RequestFaults;
 import io.tidelog.protocol.RequestHandler;
 import io.tidelog.protocol.Responder;
 import io.tidelog.protocol.ResponseEncoder;
@@ -29,12 +30,9 @@ import org.apache.kafka.common.requests.ResponseHeader;
 import org.apache.kafka.common.security.auth.KafkaPrincipal;
 import org.apache.kafka.common.security.auth.KafkaPrincipalBuilder;
 import org.apache.kafka.controller.QuorumController;
-import org.slf4j.Logger;
-import org.slf4j.LoggerFactory;
 
 /** Envelope: serves the request that a broker has forwarded, as that broker's client. */
 final class EnvelopeHandler implements RequestHandler {
-  private static final Logger LOG = LoggerFactory.getLogger(EnvelopeHandler.class);
 
   private final NodeContext context;
   private final QuorumController controller;
@@ -133,7 +131,7 @@ final class EnvelopeHandler implements RequestHandler {
     public void fail(Throwable cause) {
       Throwable error = Errors.maybeUnwrapException(cause);
       if (!(error instanceof ApiException)) {
-        LOG.error("The forwarded {} failed with an internal error", inner, error);
+        RequestFaults.failed(inner, "was forwarded, and failed with an internal error", error);
         error = Errors.UNKNOWN_SERVER_ERROR.exception();
       }
       try {

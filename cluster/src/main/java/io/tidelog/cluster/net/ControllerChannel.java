@@ -54,11 +54,6 @@ public final class ControllerChannel implements Closeable {
     return result;
   }
 
-  /** The number of requests that wait for a response. */
-  public int pendingCount() {
-    return pending.size();
-  }
-
   private void attempt(
       AbstractRequest.Builder<?> request,
       long deadlineMs,

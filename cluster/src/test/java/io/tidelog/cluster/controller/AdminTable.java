@@ -311,8 +311,7 @@ final class AdminTable {
     add("only validated", step(0, TOPIC, name, "retention.ms", "1").setValidateOnly(true));
   }
 
-  private static AlterClientQuotasRequestData quota(
-      String type, String name, String key, double value) {
+  static AlterClientQuotasRequestData quota(String type, String name, String key, double value) {
     var entry = new AlterClientQuotasRequestData.EntryData();
     entry
         .entity()
@@ -362,7 +361,7 @@ final class AdminTable {
         RESOURCE_NOT_FOUND);
   }
 
-  private static CreateAclsRequestData acls(String principal, String host, List<String> topics) {
+  static CreateAclsRequestData acls(String principal, String host, List<String> topics) {
     CreateAclsRequestData request = new CreateAclsRequestData();
     for (String topic : topics) {
       request

@@ -1,0 +1,65 @@
+package io.tidelog.protocol;
+
+import org.apache.kafka.common.errors.InvalidRequestException;
+
+/**
+ * Estimates the work of Kafka's keyed collections for the keys of one request. They probe linearly,
+ * and growing moves each element past its whole run, so equal or colliding keys take cubic time.
+ */
+final class KeyCollisions {
+  /** Up to this many keys, even cubic time is short. */
+  static final int FEW_KEYS = 256;
+
+  /** Enough for 10,000 consecutive partitions, or about 700 equal keys. */
+  private static final long BASE_PROBES = 100_000_000;
+
+  /** Numbered names have neighbouring hash codes, and thousands of them form long runs too. */
+  private static final long PROBES_PER_KEY = 35_000;
+
+  private static final long MAX_PROBES = 500_000_000;
+  private static final int FIRST_SLOTS = 5;
+
+  private long keys;
+  private long spentProbes;
+
+  /** Checks a collection that is created for its size. It grows when its last key is added. */
+  void checkSized(int[] hashes) {
+    keys += hashes.length;
+    fill(hashes, hashes.length, 2 * hashes.length + 1, true);
+  }
+
+  /** Checks a collection that starts empty, as those of responses do. */
+  void checkGrowing(int[] hashes) {
+    keys += hashes.length;
+    int slots = FIRST_SLOTS;
+    for (; slots / 2 <= hashes.length; slots = 2 * slots + 1) {
+      fill(hashes, slots / 2, slots, true);
+    }
+    fill(hashes, hashes.length, slots, false);
+  }
+
+  private void fill(int[] hashes, int count, int slots, boolean grows) {
+    int[] probesOfSlot = new int[slots];
+    for (int i = 0; i < count; i++) {
+      int slot = (hashes[i] & Integer.MAX_VALUE) % slots;
+      int probes = 1;
+      for (; probesOfSlot[slot] != 0; probes++) {
+        slot = slot + 1 == slots ? 0 : slot + 1;
+      }
+      probesOfSlot[slot] = probes;
+      spend(probes);
+    }
+    long run = 0;
+    for (int slot = 0; grows && slot < slots; slot++) {
+      run = probesOfSlot[slot] == 0 ? 0 : run + 1;
+      spend(run * probesOfSlot[slot]);
+    }
+  }
+
+  private void spend(long probes) {
+    spentProbes += probes;
+    if (spentProbes > Math.min(MAX_PROBES, BASE_PROBES + PROBES_PER_KEY * keys)) {
+      throw new InvalidRequestException("hundreds of its elements have the same or colliding keys");
+    }
+  }
+}
