@@ -1,5 +1,7 @@
 package io.tidelog.coordinator;
 
+import io.tidelog.limit.Limit;
+import org.apache.kafka.common.errors.TimeoutException;
 import io.tidelog.log.FencedLogException;
 import io.tidelog.log.LogClosedException;
 import io.tidelog.producer.EndTransactionMarker;
@@ -72,9 +74,32 @@ public final class MarkerWriter {
     }
   }
 
+  /**
+   * Like {@link #write}, for another broker's coordinator, which cannot check this broker's limit of
+   * producer states. Far beyond that limit, a marker that would create a state has to be retried.
+   * Its producer has no records here, so no consumer waits for it.
+   */
+  public CompletableFuture<Void> writeForOther(TopicPartition name, EndTransactionMarker marker) {
+    Limit states = topics.limits().producerStates();
+    boolean mustWait =
+        states.used() - states.max() > states.max() / 2
+            && find(name)
+                .filter(Partition::isLocal)
+                .filter(partition -> partition.activeProducer(marker.producerId()).isEmpty())
+                .isPresent();
+    if (mustWait) {
+      String what = "a marker of producer " + marker.producerId() + " for " + name;
+      return CompletableFuture.failedFuture(new TimeoutException(states.reject(what)));
+    }
+    return write(name, marker);
+  }
+
+  private Optional<Partition> find(TopicPartition name) {
+    return topics.find(name.topic()).flatMap(topic -> topic.partition(name.partition()));
+  }
+
   private CompletableFuture<Void> dispatch(TopicPartition name, EndTransactionMarker marker) {
-    Optional<Partition> partition =
-        topics.find(name.topic()).flatMap(topic -> topic.partition(name.partition()));
+    Optional<Partition> partition = find(name);
     if (partition.isEmpty()) {
       return CompletableFuture.failedFuture(
           new UnknownTopicOrPartitionException("Partition " + name + " does not exist."));

@@ -1,5 +1,6 @@
 package io.tidelog.broker;
 
+import io.tidelog.limit.Limit;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.tidelog.net.RawClient;
@@ -249,6 +250,28 @@ class TransactionApisAtEveryVersionTest {
             new WriteTxnMarkersRequestData().setMarkers(markers),
             WriteTxnMarkersResponse.class)
         .errorsByProducerId();
+  }
+
+  @Test
+  void far_beyond_the_limit_only_a_marker_that_would_create_a_producer_state_must_be_retried()
+      throws IOException {
+    Topic topic = broker.create("crowded");
+    TopicPartition partition = new TopicPartition(topic.name(), 0);
+    Limit states = broker.topics().limits().producerStates();
+    try (TransactionClient client = client("crowded", 2)) {
+      writeMarkers(client, 5, (short) 0, topic.name());
+      states.add(2 * states.max());
+      try {
+        assertThat(writeMarkers(client, 5, (short) 1, topic.name()).get(partition))
+            .isEqualTo(Errors.NONE);
+        assertThat(writeMarkers(client, 6, (short) 1, topic.name()).get(partition))
+            .isEqualTo(Errors.REQUEST_TIMED_OUT);
+      } finally {
+        states.add(-2 * states.max());
+      }
+      assertThat(writeMarkers(client, 6, (short) 1, topic.name()).get(partition))
+          .isEqualTo(Errors.NONE);
+    }
   }
 
   private static WritableTxnMarker abort(long producerId, short epoch, String topic) {

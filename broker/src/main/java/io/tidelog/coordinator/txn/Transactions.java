@@ -294,7 +294,7 @@ public final class Transactions implements TransactionAdmission, TopicsListener,
    */
   public CompletableFuture<Void> writeMarker(
       TopicPartition partition, EndTransactionMarker marker) {
-    return markers.write(partition, marker);
+    return markers.writeForOther(partition, marker);
   }
 
   /** Describes the transaction of one transactional id. */
