@@ -1,7 +1,6 @@
 package io.tidelog.coordinator;
 
 import io.tidelog.limit.Limit;
-import org.apache.kafka.common.errors.TimeoutException;
 import io.tidelog.log.FencedLogException;
 import io.tidelog.log.LogClosedException;
 import io.tidelog.producer.EndTransactionMarker;
@@ -18,6 +17,7 @@ import java.util.function.BiFunction;
 import org.apache.kafka.common.TopicPartition;
 import org.apache.kafka.common.errors.KafkaStorageException;
 import org.apache.kafka.common.errors.NotLeaderOrFollowerException;
+import org.apache.kafka.common.errors.TimeoutException;
 import org.apache.kafka.common.errors.UnknownTopicOrPartitionException;
 import org.apache.kafka.common.internals.Topic;
 
@@ -75,9 +75,9 @@ public final class MarkerWriter {
   }
 
   /**
-   * Like {@link #write}, for another broker's coordinator, which cannot check this broker's limit of
-   * producer states. Far beyond that limit, a marker that would create a state has to be retried.
-   * Its producer has no records here, so no consumer waits for it.
+   * Like {@link #write}, for another broker's coordinator, which cannot check this broker's limit
+   * of producer states. Far beyond that limit, a marker that would create a state has to be
+   * retried. Its producer has no records here, so no consumer waits for it.
    */
   public CompletableFuture<Void> writeForOther(TopicPartition name, EndTransactionMarker marker) {
     Limit states = topics.limits().producerStates();

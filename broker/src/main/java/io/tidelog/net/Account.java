@@ -128,6 +128,11 @@ public final class Account {
     return holds(heapBytes) && budget.admitsRequest(this);
   }
 
+  /** Whether the connection may start a request before the previous one has its response. */
+  boolean mayPipeline() {
+    return bytes == 0 || !budget.isAboveShare(client);
+  }
+
   /** Whether a fetch may keep its heap while it waits for records. */
   boolean mayWait() {
     return bytes == 0 || budget.admitsWait(this);

@@ -271,7 +271,9 @@ final class Connection implements Loop.Selectable {
     if (login != null && login.isUnfinished()) {
       login.rejected(reason);
     } else {
-      LOG.warn("Closed the connection from {}: {}", peer, reason);
+      service
+          .closings()
+          .log(peer, "closed", () -> "Closed the connection from " + peer + ": " + reason);
     }
   }
 
@@ -399,7 +401,7 @@ final class Connection implements Loop.Selectable {
     }
     short apiKey = reader.nextApiKey();
     return login == null || login.passes(apiKey)
-        ? responses.admits(apiKey)
+        ? responses.admits(apiKey) && (responses.isEmpty() || account.mayPipeline())
         : login.isReady() && responses.isEmpty();
   }
 

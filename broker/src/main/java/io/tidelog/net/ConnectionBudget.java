@@ -250,11 +250,17 @@ public final class ConnectionBudget {
     return false;
   }
 
-  /** Past half of the limit, clients that hold more than the average may not wait. */
+  /** Whether half of the limit is used, and this client holds at least the average. */
+  boolean isAboveShare(Client client) {
+    long used = loggedIn.memory.used();
+    return used > loggedIn.memory.max() / 2
+        && client.isLoggedIn()
+        && client.bytes.get() >= used / Math.max(1, loggedIn.clientCount);
+  }
+
   boolean admitsWait(Account account) {
     Limit memory = loggedIn.memory;
-    long used = memory.used();
-    if (used <= memory.max() / 2 || account.client().bytes.get() < used / loggedIn.clientCount) {
+    if (!isAboveShare(account.client())) {
       return true;
     }
     memory.report(
@@ -346,7 +352,7 @@ public final class ConnectionBudget {
     return evict(victim);
   }
 
-  private Runnable evict(Account victim) {
+  private synchronized Runnable evict(Account victim) {
     leave(victim);
     closing = closing + 1;
     return victim.evict();

@@ -45,7 +45,8 @@ public final class Server implements AutoCloseable {
     ServerSocketChannel channel = bind(settings);
     try {
       LoopGroup group =
-          LoopGroup.open(Service.of(dispatcher, settings, events), settings.loops(), nanoClock);
+          LoopGroup.open(
+              Service.of(dispatcher, settings, events, nanoClock), settings.loops(), nanoClock);
       Acceptor acceptor = new Acceptor(settings, channel, group, gate);
       acceptor.open();
       group.start();

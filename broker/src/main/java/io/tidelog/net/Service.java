@@ -1,12 +1,16 @@
 package io.tidelog.net;
 
 import io.tidelog.protocol.Dispatcher;
+import io.tidelog.protocol.PeerFaults;
 import io.tidelog.protocol.RequestDecoder;
+import java.util.function.LongSupplier;
+import org.slf4j.LoggerFactory;
 
 /**
  * What all connections of a server share.
  *
  * @param security null if the listener authenticates nobody
+ * @param closings logs why connections were closed, at a limited rate
  */
 record Service(
     Dispatcher dispatcher,
@@ -14,9 +18,12 @@ record Service(
     BufferPool pool,
     NetLimits limits,
     NetEvents events,
-    ListenerSecurity security) {
+    ListenerSecurity security,
+    PeerFaults closings) {
+  private static final int MAX_CLOSING_LINES = 100;
 
-  static Service of(Dispatcher dispatcher, NetSettings settings, NetEvents events) {
+  static Service of(
+      Dispatcher dispatcher, NetSettings settings, NetEvents events, LongSupplier nanoClock) {
     NetLimits limits = settings.limits();
     return new Service(
         dispatcher,
@@ -24,11 +31,14 @@ record Service(
         new BufferPool(limits.receiveMemoryBytes()),
         limits,
         events,
-        settings.security());
+        settings.security(),
+        new PeerFaults(
+            LoggerFactory.getLogger(Connection.class)::warn, nanoClock, MAX_CLOSING_LINES));
   }
 
   /** The same with the events of one loop. */
   Service onLoop(int number) {
-    return new Service(dispatcher, decoder, pool, limits, events.onLoop(number), security);
+    return new Service(
+        dispatcher, decoder, pool, limits, events.onLoop(number), security, closings);
   }
 }

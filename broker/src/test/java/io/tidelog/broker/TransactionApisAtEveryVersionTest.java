@@ -1,8 +1,8 @@
 package io.tidelog.broker;
 
-import io.tidelog.limit.Limit;
 import static org.assertj.core.api.Assertions.assertThat;
 
+import io.tidelog.limit.Limit;
 import io.tidelog.net.RawClient;
 import io.tidelog.replica.Topic;
 import java.io.IOException;

@@ -103,6 +103,29 @@ class AccountTest {
   }
 
   @Test
+  void a_producer_above_its_share_waits_for_its_responses_and_is_not_closed() throws Exception {
+    HeldRequests held = new HeldRequests();
+    server =
+        new SecureServer(SASL_PLAINTEXT, Map.of(MEMORY, "100000"), Map.of(ApiKeys.PRODUCE, held));
+    ProduceRequestData wide = new ProduceRequestData().setAcks((short) -1);
+    for (int i = 0; i < 60; i++) {
+      wide.topicData().add(new ProduceRequestData.TopicProduceData().setName("topic" + i));
+    }
+    RawClient client = loggedIn("bob");
+    for (int i = 0; i < 5; i++) {
+      client.send(new ProduceRequest(wide, (short) 9));
+    }
+    await(() -> held.size() == 2);
+    principalOf(loggedIn("alice"));
+    assertThat(held.size()).isEqualTo(2);
+
+    for (int i = 0; i < 5; i++) {
+      held.take().answer().complete(new ProduceResponseData());
+      client.receive();
+    }
+  }
+
+  @Test
   void an_idle_connection_keeps_nothing_of_its_requests_and_responses() throws Exception {
     start(SASL_PLAINTEXT, Map.of(), AccountTest::respondAtLength);
     String longest = "n".repeat(Short.MAX_VALUE);

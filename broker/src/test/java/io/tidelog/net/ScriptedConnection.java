@@ -76,7 +76,7 @@ public final class ScriptedConnection implements AutoCloseable {
             .withSecurity(new Security(listener, observer, workerTasks::add));
     loops =
         LoopGroup.open(
-            Service.of(dispatcher, settings, new Reads()),
+            Service.of(dispatcher, settings, new Reads(), System::nanoTime),
             1,
             () -> TimeUnit.MILLISECONDS.toNanos(nowMs));
     loops.start();

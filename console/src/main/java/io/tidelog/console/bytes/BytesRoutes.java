@@ -114,12 +114,12 @@ public final class BytesRoutes {
     return inspect(call, topic, log -> overviews.of(log, selected, rights));
   }
 
-  /** It reads the whole partition, which counts as a fetch. */
+  /** It counts as one large fetch. A whole partition would throttle the user for hours. */
   private Object verify(Call call) throws IOException {
     TopicData topic = readable(call);
     call.user().requireQuota(ApiKeys.FETCH);
     Object status = inspect(call, topic, verifications::start);
-    call.user().charge(ApiKeys.FETCH, partition(call, topic).sizeBytes(), 0);
+    call.user().charge(ApiKeys.FETCH, Math.min(partition(call, topic).sizeBytes(), 16L << 20), 0);
     return status;
   }
 

@@ -110,7 +110,7 @@ final class Exchange implements AutoCloseable {
     if (!type.toLowerCase(Locale.ROOT).equals("application/json")) {
       throw new HttpException(415, "Send the body with Content-Type: application/json.");
     }
-    reserve((int) declaredBytes);
+    connection.hold((int) declaredBytes);
     if (head.isHttp11() && "100-continue".equalsIgnoreCase(header("Expect"))) {
       write(new BasicClassicHttpResponse(100));
       buffer.flush(output);
@@ -126,6 +126,7 @@ final class Exchange implements AutoCloseable {
       throw tooLarge(maxBytes);
     }
     hasUnreadInput = false;
+    reserve(body.length); // Only now, so that a client that sends nothing blocks no other.
     return body;
   }
 
@@ -141,13 +142,13 @@ final class Exchange implements AutoCloseable {
       }
       reservedBytes += wanted;
     }
-    connection.hold(bytes);
   }
 
   /** Sends the whole response. If it throws after the head, the connection must be closed. */
   void send(Reply reply) throws IOException {
     if (reply.writer() == null) {
       reserve(reply.bytes().length);
+      connection.hold(reply.bytes().length);
     }
     if (isHead()) {
       sendHead(reply);

@@ -145,7 +145,8 @@ public final class Site {
         SiteCheck.checkFetchSite(exchange.header("Sec-Fetch-Site"));
       }
       User user = admit(match.route, client);
-      if (match.route.kind() != Kind.SESSION) {
+      // Anybody can reach the metrics address, so its connections stay in the budget for logins.
+      if (match.route.kind() != Kind.SESSION && mode != Mode.METRICS_ONLY) {
         exchange.loggedIn(user.principal());
       }
       byte[] body = exchange.method().equals("GET") ? new byte[0] : read(exchange, match.route);

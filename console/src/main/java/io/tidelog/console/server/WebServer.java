@@ -114,7 +114,12 @@ public final class WebServer implements AutoCloseable {
     long tickNanos = System.nanoTime();
     try {
       while (!isClosed) {
-        select();
+        try {
+          select();
+        } catch (RuntimeException | OutOfMemoryError e) {
+          LOG.error("The {} address continues after an internal error", name, e);
+          selector.selectedKeys().clear();
+        }
         if (System.nanoTime() - tickNanos >= 0) {
           tickNanos = System.nanoTime() + TimeUnit.MILLISECONDS.toNanos(TICK_MS);
           hasAcceptFailed = false;

@@ -20,6 +20,9 @@ final class Workers {
   /** Well above the sum of all lanes, whose threads cannot be dropped. */
   static final int MAX_THREADS = 144;
 
+  /** With fewer waiting threads, the others are at work and will be free soon. */
+  private static final int MIN_WAITING = 24;
+
   private final Consumer<Wire> drop;
   private final AtomicInteger numbers = new AtomicInteger();
   private final ExecutorService pool = Executors.newCachedThreadPool(this::newThread);
@@ -96,7 +99,7 @@ final class Workers {
   private void makeRoom() {
     Wire slowest;
     synchronized (this) {
-      if (queue.size() <= dropped.size() || waiting.isEmpty()) {
+      if (queue.size() <= dropped.size() || waiting.size() < MIN_WAITING) {
         return;
       }
       slowest = waiting.iterator().next();
