@@ -2,6 +2,7 @@ package io.tidelog.it.hostile;
 
 import static java.nio.charset.StandardCharsets.ISO_8859_1;
 
+import java.io.BufferedReader;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -11,7 +12,6 @@ import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.regex.Pattern;
-import java.util.stream.Stream;
 
 /** What a client must not be able to put into a node's log: errors, stack traces, and volume. */
 final class LogCheck {
@@ -26,9 +26,9 @@ final class LogCheck {
   /** The first line of each kind that is wrong, and a sentence if the log is too large. */
   static List<String> faultsOf(Path log, Duration elapsed) throws IOException {
     Map<String, String> kinds = new LinkedHashMap<>();
-    try (Stream<String> lines = Files.lines(log, ISO_8859_1)) {
+    try (BufferedReader lines = Files.newBufferedReader(log, ISO_8859_1)) {
       String event = "";
-      for (String whole : (Iterable<String>) lines::iterator) {
+      for (String whole = lines.readLine(); whole != null; whole = lines.readLine()) {
         String line = whole.substring(0, Math.min(300, whole.length()));
         if (line.matches("\\d{4}-.*")) {
           event = line;

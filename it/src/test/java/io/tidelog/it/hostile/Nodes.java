@@ -84,14 +84,18 @@ final class Nodes implements AutoCloseable {
     }
   }
 
+  /** Accepts all four users. */
+  static String serverJaas() {
+    return jaas(ADMIN)
+        .replace(
+            ";",
+            List.of(ADMIN, BYSTANDER, USER, GUEST).stream()
+                .map(user -> " user_" + user + "=\"" + PASSWORD + "\"")
+                .collect(Collectors.joining("", "", ";")));
+  }
+
   private Map<String, String> settingsOf(Node node) {
-    String jaas =
-        jaas(ADMIN)
-            .replace(
-                ";",
-                List.of(ADMIN, BYSTANDER, USER, GUEST).stream()
-                    .map(user -> " user_" + user + "=\"" + PASSWORD + "\"")
-                    .collect(Collectors.joining("", "", ";")));
+    String jaas = serverJaas();
     Map<String, String> settings = new HashMap<>();
     settings.put("node.id", Integer.toString(node.id()));
     settings.put("log.dirs", root.resolve("data-" + node.id()).toString());

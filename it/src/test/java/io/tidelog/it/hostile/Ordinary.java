@@ -98,10 +98,6 @@ final class Ordinary {
     sequence = 0;
   }
 
-  String ownName() {
-    return ownName;
-  }
-
   void learn(Struct response) {
     for (BoundField field : response.schema().fields()) {
       if (LEARNED.contains(field.def.name) && response.get(field) != null) {

@@ -1,5 +1,5 @@
 /**
- * Job: tests that no client can stop a node.
+ * Job: tests that no client can stop a node, and that the limits do not harm ordinary heavy use.
  *
  * <p>Start reading at: {@code HostileClientsIT}, then {@code HostileRun} and {@code Generator}.
  *
