@@ -42,6 +42,30 @@ class MetadataWhileControllerIsBusyTest {
     }
   }
 
+  @Test
+  void at_most_five_hundred_automatic_creations_wait_for_the_controller() throws IOException {
+    try (TopicServer server = TopicServer.start()) {
+      TestTopics topics = server.topics();
+      CompletableFuture<Void> gate = new CompletableFuture<>();
+      topics.cache().addListener((delta, image) -> gate.join());
+      CompletableFuture<?> busy =
+          topics
+              .controller()
+              .createTopics(
+                  List.of(NewTopic.named("busy").withPartitions(4)), Controller.Mode.APPLY);
+      try {
+        List<String> names = IntStream.range(0, 600).mapToObj(i -> "t" + i).toList();
+        server.ask(new MetadataRequest.Builder(names, true).build(), MetadataResponse.class);
+        assertThat(busy).isNotDone();
+      } finally {
+        gate.complete(null);
+      }
+
+      TestTopics.await(topics.controller().nextProducerId()); // queued behind the auto-creations
+      assertThat(topics.cache().all()).hasSize(1 + 500);
+    }
+  }
+
   private static Errors errorOf(TopicServer server, String topic) throws IOException {
     MetadataRequest request = new MetadataRequest.Builder(List.of(topic), true).build();
     return server.ask(request, MetadataResponse.class).topicMetadata().iterator().next().error();
