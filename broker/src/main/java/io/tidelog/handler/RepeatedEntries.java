@@ -29,10 +29,20 @@ final class RepeatedEntries {
   private final Map<Object, Integer> mentions = new HashMap<>();
 
   /**
-   * @param group null if the API has none
+   * Comparable, because a HashMap searches keys with equal hash codes linearly unless it can order
+   * them, and a client chooses the names.
+   *
+   * @param group empty if the API has none
    * @param topic a name or an id
    */
-  private record Partition(String group, Object topic, int index) {}
+  private record Partition(String group, String topic, int index) implements Comparable<Partition> {
+    @Override
+    public int compareTo(Partition other) {
+      int order = group.compareTo(other.group);
+      order = order != 0 ? order : topic.compareTo(other.topic);
+      return order != 0 ? order : Integer.compare(index, other.index);
+    }
+  }
 
   private RepeatedEntries() {}
 
@@ -71,7 +81,7 @@ final class RepeatedEntries {
     RepeatedEntries entries = new RepeatedEntries();
     for (TopicRequest topic : request.data().topics()) {
       for (int index : topic.partitionIndexes()) {
-        entries.count(new Partition(null, topic.name(), index));
+        entries.count(new Partition("", topic.name(), index));
       }
     }
   }
@@ -81,7 +91,7 @@ final class RepeatedEntries {
     for (var topic : request.data().topics()) {
       topic
           .partitions()
-          .forEach(each -> entries.count(new Partition(null, topic.name(), each.partitionIndex())));
+          .forEach(each -> entries.count(new Partition("", topic.name(), each.partitionIndex())));
     }
   }
 
@@ -94,9 +104,9 @@ final class RepeatedEntries {
         continue;
       }
       for (OffsetFetchRequestTopics topic : group.topics()) {
+        String name = byId ? topic.topicId().toString() : topic.name();
         for (int index : topic.partitionIndexes()) {
-          entries.count(
-              new Partition(group.groupId(), byId ? topic.topicId() : topic.name(), index));
+          entries.count(new Partition(group.groupId(), name, index));
         }
       }
     }

@@ -20,6 +20,7 @@ import java.util.Map;
 import java.util.concurrent.CompletableFuture;
 import java.util.function.Predicate;
 import java.util.stream.Stream;
+import org.apache.kafka.common.errors.InvalidRequestException;
 import org.apache.kafka.common.errors.StreamsInvalidTopologyException;
 import org.apache.kafka.common.errors.TopicExistsException;
 import org.apache.kafka.common.internals.Topic;
@@ -79,6 +80,14 @@ final class StreamsGroupHandlers {
   private void beat(Request request, Responder responder) {
     StreamsGroupHeartbeatRequestData requested =
         request.body(StreamsGroupHeartbeatRequest.class).data();
+    // Kafka's coordinator would fail with an internal error.
+    if (requested.clientTags() != null
+        && requested.clientTags().stream().map(tag -> tag.key()).distinct().count()
+            < requested.clientTags().size()) {
+      throw RequestFaults.rejected(
+          request,
+          new InvalidRequestException("The request has two client tags with the same key."));
+    }
     try {
       checkTopics(requested);
     } catch (StreamsInvalidTopologyException rejected) {

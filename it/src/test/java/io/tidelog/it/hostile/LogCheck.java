@@ -21,6 +21,13 @@ final class LogCheck {
   private static final Pattern BAD =
       Pattern.compile("^\\S+ \\S+ ERROR |^\\tat |OutOfMemoryError|Too many open files|Renouncing");
 
+  /** Kafka's group coordinator reports these mistakes of a client as errors or with a trace. */
+  private static final Pattern CLIENTS_MISTAKE =
+      Pattern.compile(
+          "\\] (Failed to parse Consumer Protocol"
+              + "|Failed to write a batch .* larger than the maximum batch size"
+              + "|Error deleting share group )");
+
   private LogCheck() {}
 
   /** The first line of each kind that is wrong, and a sentence if the log is too large. */
@@ -33,7 +40,9 @@ final class LogCheck {
         if (line.matches("\\d{4}-.*")) {
           event = line;
         }
-        if (BAD.matcher(line).find() && kinds.size() < MAX_KINDS) {
+        if (BAD.matcher(line).find()
+            && !CLIENTS_MISTAKE.matcher(event).find()
+            && kinds.size() < MAX_KINDS) {
           String shown = line.startsWith("\t") ? event : line;
           String kind = shown.replaceAll("\\d", "");
           kinds.putIfAbsent(kind.substring(0, Math.min(50, kind.length())), log + " has: " + shown);
