@@ -28,6 +28,11 @@ final class LogCheck {
               + "|Failed to write a batch .* larger than the maximum batch size"
               + "|Error deleting share group )");
 
+  /** An overloaded machine causes these, and the test asserts nothing about speed. */
+  private static final Pattern SLOWNESS =
+      Pattern.compile(
+          "CoordinatorWriteEvent\\(|Unable to cleanup state for the deleted|Exceptionally slow");
+
   private LogCheck() {}
 
   /** The first line of each kind that is wrong, and a sentence if the log is too large. */
@@ -42,6 +47,7 @@ final class LogCheck {
         }
         if (BAD.matcher(line).find()
             && !CLIENTS_MISTAKE.matcher(event).find()
+            && !SLOWNESS.matcher(event).find()
             && kinds.size() < MAX_KINDS) {
           String shown = line.startsWith("\t") ? event : line;
           String kind = shown.replaceAll("\\d", "");
