@@ -19,7 +19,7 @@ final class UnwaitingFetch {
   /** Returns the pause that replaces the wait of a fetch, or 0 if the request is unchanged. */
   static int limitWait(Request request, Account account) {
     if (!(request.body() instanceof FetchRequest fetch)
-        || fetch.isFromFollower() // Producers would wait with it. Others may not claim this.
+        || fetch.isFromFollower() // Producers would wait with it. It needs ClusterAction.
         || fetch.maxWait() <= 0
         || fetch.minBytes() <= 0
         || account.mayWait()) {

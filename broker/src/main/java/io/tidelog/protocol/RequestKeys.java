@@ -40,6 +40,9 @@ final class RequestKeys {
 
   /** Throws a RuntimeException if keys collide, or if the request is malformed or too large. */
   void check(ApiKeys api) {
+    if (api == ApiKeys.FETCH) {
+      return; // It has no keyed array, and a wide one is too frequent to read twice.
+    }
     try {
       struct(api.messageType.requestSchemas()[version], api.messageType.newRequest().getClass());
     } catch (InvocationTargetException e) {

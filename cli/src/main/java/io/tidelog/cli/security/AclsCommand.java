@@ -26,6 +26,9 @@ import picocli.CommandLine.Mixin;
     description = {"List, add or remove ACLs.", ""},
     footer = {"", "Example:", "  tidelog acls add --user alice --producer --topic orders"})
 public final class AclsCommand {
+  /** A broker with the most ACLs still accepts so many filters. */
+  private static final int FILTERS_PER_REQUEST = 500;
+
   private static final Comparator<AclBinding> ORDER =
       Comparator.comparing((AclBinding acl) -> acl.entry().principal())
           .thenComparing(acl -> acl.pattern().resourceType())
@@ -168,9 +171,13 @@ public final class AclsCommand {
         }
         if (execute.isSet()) {
           // Exact filters, so that nothing is removed that is not printed.
-          admin.await(
-              "the ACLs could not be removed",
-              admin.admin().deleteAcls(found.stream().map(AclBinding::toFilter).toList()).all());
+          List<AclBindingFilter> filters = found.stream().map(AclBinding::toFilter).toList();
+          for (int from = 0; from < filters.size(); from += FILTERS_PER_REQUEST) {
+            int to = Math.min(filters.size(), from + FILTERS_PER_REQUEST);
+            admin.await(
+                "the ACLs could not be removed",
+                admin.admin().deleteAcls(filters.subList(from, to)).all());
+          }
         }
       }
       Output out = format.open(streams);

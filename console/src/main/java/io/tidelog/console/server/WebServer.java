@@ -15,7 +15,6 @@ import java.nio.channels.SelectionKey;
 import java.nio.channels.Selector;
 import java.nio.channels.ServerSocketChannel;
 import java.nio.channels.SocketChannel;
-import java.util.ArrayList;
 import java.util.List;
 import java.util.Queue;
 import java.util.Set;
@@ -23,6 +22,7 @@ import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.ConcurrentLinkedQueue;
 import java.util.concurrent.Semaphore;
 import java.util.concurrent.TimeUnit;
+import java.util.concurrent.locks.LockSupport;
 import java.util.function.Function;
 import java.util.function.LongSupplier;
 import javax.net.ssl.SSLEngine;
@@ -119,6 +119,7 @@ public final class WebServer implements AutoCloseable {
         } catch (RuntimeException | OutOfMemoryError e) {
           LOG.error("The {} address continues after an internal error", name, e);
           selector.selectedKeys().clear();
+          LockSupport.parkNanos(TimeUnit.MILLISECONDS.toNanos(TICK_MS));
         }
         if (System.nanoTime() - tickNanos >= 0) {
           tickNanos = System.nanoTime() + TimeUnit.MILLISECONDS.toNanos(TICK_MS);
@@ -140,19 +141,17 @@ public final class WebServer implements AutoCloseable {
 
   private void select() throws IOException {
     // A closed socket keeps its descriptor until the next selection.
-    List<Wire> ended = new ArrayList<>();
-    for (Wire wire = closing.poll(); wire != null; wire = closing.poll()) {
-      ended.add(wire);
-    }
+    int ended = closing.size();
     waitsForSlot = true;
     waitsForSlot = !gate.hasSlot();
     accepting.interestOps(waitsForSlot || hasAcceptFailed ? 0 : SelectionKey.OP_ACCEPT);
-    if (ended.isEmpty()) {
+    if (ended == 0) {
       selector.select(TICK_MS);
     } else {
       selector.selectNow();
     }
-    for (Wire wire : ended) {
+    for (; ended > 0; ended--) {
+      Wire wire = closing.remove();
       open.remove(wire);
       wire.closeAccount();
     }
