@@ -1,0 +1,163 @@
+package io.tidelog.cluster.controller;
+
+import java.util.HashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.Optional;
+import java.util.OptionalInt;
+import java.util.OptionalLong;
+import java.util.concurrent.CompletionStage;
+import org.apache.kafka.common.Node;
+import org.apache.kafka.common.Uuid;
+import org.apache.kafka.common.metadata.ClearElrRecord;
+import org.apache.kafka.common.metadata.PartitionChangeRecord;
+import org.apache.kafka.common.metadata.RemoveTopicRecord;
+import org.apache.kafka.common.network.ListenerName;
+import org.apache.kafka.common.utils.Utils;
+import org.apache.kafka.raft.LeaderAndEpoch;
+import org.apache.kafka.raft.RaftClient;
+import org.apache.kafka.server.common.ApiMessageAndVersion;
+import org.apache.kafka.server.common.KRaftVersion;
+import org.apache.kafka.server.common.OffsetAndEpoch;
+import org.apache.kafka.snapshot.SnapshotWriter;
+
+/**
+ * The controller's Raft client, which keeps removed replicas out of the eligible leader replicas.
+ *
+ * <p>QuorumController leaves them there when a reassignment ends below {@code min.insync.replicas}.
+ * It never elects them, and while they are there it does not elect the last known leader either.
+ *
+ * <p>QuorumController replays the objects that it has appended, so a record changed here changes
+ * its state too. Only the records of the current epoch are consulted: an image may be out of date.
+ */
+final class ElrFilter implements RaftClient<ApiMessageAndVersion> {
+  private final RaftClient<ApiMessageAndVersion> client;
+
+  // Only the controller's thread appends.
+  private final Map<Partition, Known> known = new HashMap<>();
+  private int knownEpoch = -1;
+
+  private record Partition(Uuid topicId, int index) {}
+
+  /** A list is null until a record of this epoch has set it. */
+  private record Known(List<Integer> replicas, List<Integer> elr) {
+    static final Known NOTHING = new Known(null, null);
+  }
+
+  ElrFilter(RaftClient<ApiMessageAndVersion> client) {
+    this.client = client;
+  }
+
+  @Override
+  public long prepareAppend(int epoch, List<ApiMessageAndVersion> records) {
+    if (epoch != knownEpoch) {
+      known.clear();
+      knownEpoch = epoch;
+    }
+    Map<Partition, Known> changed = new HashMap<>();
+    for (ApiMessageAndVersion record : records) {
+      if (record.message() instanceof PartitionChangeRecord change) {
+        Partition partition = new Partition(change.topicId(), change.partitionId());
+        Known before =
+            changed.getOrDefault(partition, known.getOrDefault(partition, Known.NOTHING));
+        changed.put(partition, filter(change, before));
+      } else if (record.message() instanceof RemoveTopicRecord removal) {
+        known.keySet().removeIf(partition -> partition.topicId().equals(removal.topicId()));
+      } else if (record.message() instanceof ClearElrRecord) {
+        // It names its topic without the id. Forgetting too much is safe.
+        known.replaceAll((partition, was) -> new Known(was.replicas(), null));
+        changed.replaceAll((partition, was) -> new Known(was.replicas(), null));
+      }
+    }
+    long lastOffset = client.prepareAppend(epoch, records);
+    known.putAll(changed); // Not earlier: the controller drops a batch that was rejected.
+    return lastOffset;
+  }
+
+  private static Known filter(PartitionChangeRecord change, Known before) {
+    List<Integer> replicas = change.replicas() == null ? before.replicas() : change.replicas();
+    List<Integer> elr =
+        change.eligibleLeaderReplicas() == null ? before.elr() : change.eligibleLeaderReplicas();
+    if (replicas != null && elr != null && !replicas.containsAll(elr)) {
+      elr = elr.stream().filter(replicas::contains).toList();
+      change.setEligibleLeaderReplicas(elr);
+    }
+    return new Known(replicas, elr);
+  }
+
+  @Override
+  public void schedulePreparedAppend() {
+    client.schedulePreparedAppend();
+  }
+
+  @Override
+  public void register(Listener<ApiMessageAndVersion> listener) {
+    client.register(listener);
+  }
+
+  @Override
+  public void unregister(Listener<ApiMessageAndVersion> listener) {
+    client.unregister(listener);
+  }
+
+  @Override
+  public OptionalLong highWatermark() {
+    return client.highWatermark();
+  }
+
+  @Override
+  public LeaderAndEpoch leaderAndEpoch() {
+    return client.leaderAndEpoch();
+  }
+
+  @Override
+  public OptionalInt nodeId() {
+    return client.nodeId();
+  }
+
+  @Override
+  public Optional<Node> voterNode(int id, ListenerName listener) {
+    return client.voterNode(id, listener);
+  }
+
+  @Override
+  public CompletionStage<Void> shutdown(int timeoutMs) {
+    return client.shutdown(timeoutMs);
+  }
+
+  @Override
+  public void resign(int epoch) {
+    client.resign(epoch);
+  }
+
+  @Override
+  public Optional<SnapshotWriter<ApiMessageAndVersion>> createSnapshot(
+      OffsetAndEpoch id, long lastTimestamp) {
+    return client.createSnapshot(id, lastTimestamp);
+  }
+
+  @Override
+  public Optional<OffsetAndEpoch> latestSnapshotId() {
+    return client.latestSnapshotId();
+  }
+
+  @Override
+  public long logEndOffset() {
+    return client.logEndOffset();
+  }
+
+  @Override
+  public KRaftVersion kraftVersion() {
+    return client.kraftVersion();
+  }
+
+  @Override
+  public void upgradeKRaftVersion(int epoch, KRaftVersion version, boolean validateOnly) {
+    client.upgradeKRaftVersion(epoch, version, validateOnly);
+  }
+
+  @Override
+  public void close() {
+    Utils.closeQuietly(client, "the Raft client");
+  }
+}
