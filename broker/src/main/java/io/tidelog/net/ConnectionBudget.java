@@ -21,8 +21,8 @@ import org.apache.kafka.common.security.auth.KafkaPrincipal;
  * Adds up the {@linkplain Account accounts} of all connections of a node, and evicts connections to
  * keep their number and their heap within limits. Thread-safe.
  *
- * <p>A client is a principal, or an address before the login and for anonymous connections. These
- * rules always hold:
+ * <p>A client is a principal, the address of an anonymous connection, or before the login an
+ * address on one listener. These rules always hold:
  *
  * <ol>
  *   <li>Unfinished logins have their own heap. They take the place of a logged-in connection only
@@ -148,7 +148,7 @@ public final class ConnectionBudget {
     Account account;
     Runnable eviction = () -> {};
     synchronized (this) {
-      account = new Account(this, peer, logins.join(addressOf(peer)), afterClose);
+      account = new Account(this, peer, logins.join(strangerOf(peer)), afterClose);
       logins.open.add(account);
       connections.add(1);
       if (logins.open.size() + loggedIn.open.size() > maxConnections) {
@@ -293,8 +293,9 @@ public final class ConnectionBudget {
     }
   }
 
-  private static String addressOf(Peer peer) {
-    return peer.remote().getAddress().getHostAddress();
+  /** Behind a proxy all share an address. A crowd on one listener must not close the others. */
+  private static String strangerOf(Peer peer) {
+    return peer.remote().getAddress().getHostAddress() + " on " + peer.listenerName();
   }
 
   private static long openBytes(Client client) {

@@ -106,6 +106,19 @@ class ConnectionBudgetTest {
   }
 
   @Test
+  void a_crowd_on_one_listener_lets_its_own_address_into_another() {
+    for (int i = 0; i < 2 * MAX_CONNECTIONS; i++) {
+      open("10.0.0.2");
+    }
+    InetSocketAddress same = new InetSocketAddress("10.0.0.2", 50_001);
+
+    Account probe =
+        budget.open(new Peer("id", same, same, "metrics"), MAX_CONNECTIONS, () -> "", () -> {});
+
+    assertThat(probe.isEvicted()).isFalse();
+  }
+
+  @Test
   void a_user_who_takes_all_connections_locks_nobody_out() {
     loggedIn("node").waitsForClient();
     stall();
