@@ -14,6 +14,7 @@ import java.util.TreeMap;
 import java.util.function.ObjIntConsumer;
 import java.util.random.RandomGenerator;
 import org.apache.kafka.common.Uuid;
+import org.apache.kafka.common.config.ConfigResource;
 import org.apache.kafka.common.errors.InvalidConfigurationException;
 import org.apache.kafka.common.errors.PolicyViolationException;
 import org.apache.kafka.common.errors.TopicExistsException;
@@ -118,8 +119,16 @@ final class TopicCreation {
       MetadataImage image, String name, CreatedTopic topic, List<ApiMessageAndVersion> records) {
     Uuid id = topic.id();
     records.add(MetadataRecords.topic(name, id));
-    new TreeMap<>(topic.configs())
-        .forEach((config, value) -> records.add(MetadataRecords.topicConfig(name, config, value)));
+    Map<String, String> changes = new TreeMap<>();
+    // An older snapshot may hold the configs of a deleted topic of this name.
+    image
+        .configs()
+        .configMapForResource(new ConfigResource(ConfigResource.Type.TOPIC, name))
+        .keySet()
+        .forEach(orphaned -> changes.put(orphaned, null));
+    changes.putAll(topic.configs());
+    changes.forEach(
+        (config, value) -> records.add(MetadataRecords.topicConfig(name, config, value)));
     for (int partition = 0; partition < topic.partitions(); partition++) {
       records.add(placement.record(image, id, partition));
     }

@@ -9,12 +9,15 @@ import java.util.List;
 import java.util.Optional;
 import java.util.Set;
 import org.apache.kafka.common.Uuid;
+import org.apache.kafka.common.config.ConfigResource;
 import org.apache.kafka.common.metadata.EndTransactionRecord;
 import org.apache.kafka.common.metadata.FeatureLevelRecord;
 import org.apache.kafka.common.metadata.MetadataRecordType;
 import org.apache.kafka.common.metadata.RemoveTopicRecord;
 import org.apache.kafka.common.metadata.TopicRecord;
 import org.apache.kafka.common.protocol.ApiMessage;
+import org.apache.kafka.image.ConfigurationDelta;
+import org.apache.kafka.image.ConfigurationsDelta;
 import org.apache.kafka.image.MetadataDelta;
 import org.apache.kafka.image.MetadataImage;
 import org.apache.kafka.image.MetadataProvenance;
@@ -115,13 +118,27 @@ public final class MetadataReplay {
 
   private void count(ApiMessage record) {
     check(record);
-    if (lost.isEmpty()) {
-      delta.replay(record);
-    } else {
+    if (!lost.isEmpty()) {
       countAfterLoss(record);
+    } else if (record instanceof RemoveTopicRecord removal) {
+      remove(removal);
+    } else {
+      delta.replay(record);
     }
     if (record instanceof RemoveTopicRecord removal) {
       deleted.add(removal.topicId());
+    }
+  }
+
+  /** Kafka's delta keeps the configs of a removed topic if its base image has none of them. */
+  private void remove(RemoveTopicRecord removal) {
+    String name = delta.getOrCreateTopicsDelta().replay(removal);
+    ConfigurationsDelta configs = delta.getOrCreateConfigsDelta();
+    configs.replay(removal, name);
+    ConfigurationDelta changed =
+        configs.changes().get(new ConfigResource(ConfigResource.Type.TOPIC, name));
+    if (changed != null) {
+      changed.deleteAll();
     }
   }
 

@@ -18,7 +18,9 @@ import java.io.IOException;
 import java.nio.ByteBuffer;
 import java.nio.charset.StandardCharsets;
 import java.util.List;
+import java.util.Map;
 import org.apache.kafka.common.Uuid;
+import org.apache.kafka.common.config.ConfigResource;
 import org.apache.kafka.common.metadata.AbortTransactionRecord;
 import org.apache.kafka.common.metadata.BeginTransactionRecord;
 import org.apache.kafka.common.metadata.EndTransactionRecord;
@@ -52,6 +54,41 @@ class MetadataReplayTest {
           .extracting(Topic::name)
           .containsExactlyInAnyOrder("kept", "later");
     }
+  }
+
+  @Test
+  void a_deleted_topic_leaves_no_config_after_a_restart() throws Exception {
+    Map<String, String> brief = Map.of("retention.ms", "1000");
+    Map<String, String> own = Map.of("segment.ms", "5000");
+    try (TestTopics topics = TestTopics.start(disk)) {
+      topics.delete(topics.create(NewTopic.named("gone").withConfigs(brief)));
+      topics.delete(topics.create(NewTopic.named("again").withConfigs(brief)));
+      topics.create(NewTopic.named("again").withConfigs(own));
+    }
+    try (TestTopics topics = TestTopics.start(disk)) {
+      assertThat(configs(topics, "gone")).isEmpty();
+      assertThat(configs(topics, "again")).isEqualTo(own);
+    }
+  }
+
+  @Test
+  void a_new_topic_does_not_inherit_orphaned_configs() throws Exception {
+    write(
+        List.of(
+            feature(),
+            MetadataRecords.topicConfig("orders", "retention.ms", "1000").message(),
+            MetadataRecords.topicConfig("orders", "segment.ms", "1000").message()));
+    Map<String, String> own = Map.of("segment.ms", "5000");
+    try (TestTopics topics = TestTopics.start(disk)) {
+      Topic topic = topics.create(NewTopic.named("orders").withConfigs(own));
+      assertThat(configs(topics, "orders")).isEqualTo(own);
+      assertThat(topic.partitions().get(0).log().settings().retentionMs()).isNotEqualTo(1000);
+    }
+  }
+
+  private static Map<String, String> configs(TestTopics topics, String topic) {
+    ConfigResource resource = new ConfigResource(ConfigResource.Type.TOPIC, topic);
+    return topics.cache().image().configs().configMapForResource(resource);
   }
 
   @Test

@@ -104,7 +104,7 @@ public final class RaftNode implements MetadataSource, Closeable {
           "%s cannot be opened: %s. If other voters have the log, move this directory away, and the node fetches it again."
               .formatted(logDirectory, e.getMessage() == null ? e : e.getMessage()));
     }
-    client.register(loader);
+    client.register(new FlushBeforeRemoval(loader));
     thread = new Thread(this::run, context.threadPrefix() + "raft");
     thread.start();
   }
