@@ -11,6 +11,10 @@ import java.util.Map;
  * other clients have left of the reserve, but never holds more than the limit. Only loans use the
  * reserve up: state that exceeds the limit for another reason, such as replication, does not.
  *
+ * <p>A restart forgets all loans. So that restarts do not add one reserve after another, the
+ * reserve shrinks as the state without a holder grows. It never closes: one client can fill a
+ * follower.
+ *
  * <p>Thread-safe.
  */
 final class Shares {
@@ -21,11 +25,12 @@ final class Shares {
 
   private static final int RESERVE_DIVISOR = 8;
   private static final int LOAN_DIVISOR = 4;
+  private static final int SMALLEST_RESERVE = 16;
 
   private final long max;
-  private final long reserve;
   private final Map<String, Account> accounts = new HashMap<>();
   private long heldByAll;
+  private long reserve;
 
   /** The sum of {@link #loanOf} over all accounts. */
   private long lent;
@@ -44,7 +49,7 @@ final class Shares {
 
   Shares(long max) {
     this.max = max;
-    this.reserve = divideUp(max, RESERVE_DIVISOR);
+    fitReserveTo(0);
   }
 
   private static long divideUp(long value, int divisor) {
@@ -54,13 +59,26 @@ final class Shares {
   /** Whether a client may add an amount for which the limit has no room. */
   synchronized boolean mayBorrow(String client, long amount, long used) {
     forgiveLoansWithin(used);
+    fitReserveTo(used - heldByAll);
     Account account = accountOf(client);
     long excess = Math.min(amount, used - max + amount);
-    // A restart forgets all loans. Without this bound, each restart would add another reserve.
-    boolean isOpen = (used - heldByAll) / 2 < max;
-    return isOpen
-        && amount <= max - account.held
+    return amount <= max - account.held
         && account.borrowed + excess <= divideUp(reserve - lent + loanOf(account), LOAN_DIVISOR);
+  }
+
+  /** Halves the reserve at twice the limit, again at three times the limit, and so on. */
+  private void fitReserveTo(long withoutHolder) {
+    long whole = divideUp(max, RESERVE_DIVISOR);
+    long halvings = Math.max(0, withoutHolder / Math.max(1, max) - 1);
+    long fitted =
+        Math.max(whole >> Math.min(halvings, Long.SIZE - 1), Math.min(whole, SMALLEST_RESERVE));
+    if (fitted != reserve) {
+      reserve = fitted;
+      lent = 0;
+      for (Account account : accounts.values()) {
+        lent += loanOf(account);
+      }
+    }
   }
 
   /**

@@ -76,11 +76,13 @@ class SharesTest {
   }
 
   @Test
-  void restarts_cannot_grow_the_use_without_bound() {
+  void state_without_a_holder_shrinks_the_reserve_but_never_closes_it() {
     add(null, 6_399);
-    assertThat(limit.hasRoomFor(1, "hog")).isTrue();
+    assertThat(fill("hog")).isEqualTo(100);
     add(null, 1);
-    assertThat(limit.hasRoomFor(1, "hog")).isFalse();
+    assertThat(List.of(fill("hog"), fill("a"))).containsExactly(0, 38);
+    add(null, 1_000_000);
+    assertThat(List.of(fill("hog"), fill("a"), fill("b"))).containsExactly(0, 0, 2);
   }
 
   @Test

@@ -55,7 +55,9 @@ final class TransactionLimits {
           open.reject(
               added.size() + " more partition(s) for " + name(state.transactionalId()), client));
     }
-    if (!limits.producerStates().hasRoomFor(1)) {
+    // The marker for each partition of each open transaction can create a state. A claim waits for
+    // the partition's lock, so it is made only if those states might not fit.
+    if (!limits.producerStates().hasRoomFor(open.used() + added.size())) {
       added.forEach(partition -> claimProducer(partition, state.producerId(), client));
     }
   }

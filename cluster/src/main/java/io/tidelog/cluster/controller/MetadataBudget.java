@@ -23,7 +23,7 @@ import org.apache.kafka.image.MetadataImage;
 
 /**
  * Applies tidelog.max.metadata.bytes. QuorumController does not show its records before it writes
- * them, so requests are checked only once the limit has been reached, and by their own size.
+ * them, so requests are checked by their own size in the heap.
  */
 final class MetadataBudget implements TopicsListener {
   private final MetadataCache cache;
@@ -46,10 +46,10 @@ final class MetadataBudget implements TopicsListener {
         MetadataSize.growth(delta, image).bytes(), MetadataSize.configuredBy(delta), image);
   }
 
-  /** A handler that runs the given one unless the request would add to full metadata. */
+  /** A handler that runs the given one unless the request might add more than fits. */
   RequestHandler before(RequestHandler handler) {
     return (request, responder) -> {
-      if (!limit.hasRoomFor(1)) {
+      if (!limit.hasRoomFor(request.heapBytes())) {
         MetadataImage image = cache.image();
         if (addsConfigs(request.body(), image)) {
           shares.checkConfigs(request.heapBytes(), ClientName.of(request));

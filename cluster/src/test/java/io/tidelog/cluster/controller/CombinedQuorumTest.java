@@ -60,7 +60,7 @@ class CombinedQuorumTest {
                 "tidelog.max.partitions",
                 "20",
                 "tidelog.max.metadata.bytes",
-                "5000",
+                "50000",
                 "leader.imbalance.check.interval.seconds",
                 "1"));
     controllers =
@@ -151,13 +151,14 @@ class CombinedQuorumTest {
   }
 
   @Test
-  void full_metadata_can_shrink_but_not_grow() throws Exception {
+  void metadata_can_shrink_but_no_request_takes_it_beyond_the_limit() throws Exception {
     ConfigResource resource = ConfigLookup.ALL_BROKERS;
-    set(controllers, resource, "note", "x".repeat(5000)).get();
+    set(controllers, resource, "note", "x".repeat(20_000)).get();
 
-    failureOf(set(controllers, resource, "other.note", "y"))
+    failureOf(set(controllers, resource, "other.note", "y".repeat(32_000)))
         .isInstanceOf(PolicyViolationException.class)
         .hasMessageContaining("tidelog.max.metadata.bytes");
+    set(controllers, resource, "note", "x".repeat(19_000)).get();
     set(controllers, resource, "note", "x").get();
     set(controllers, resource, "other.note", "y").get();
   }
