@@ -31,8 +31,9 @@ public final class MalformedFileException extends IOException {
   }
 
   private static String shown(String found) {
-    String cut = found.length() <= SHOWN_CHARS ? found : found.substring(0, SHOWN_CHARS) + "…";
-    return '"' + Escape.of(cut) + '"';
+    String escaped = Escape.of(found);
+    boolean fits = escaped.length() <= SHOWN_CHARS;
+    return '"' + (fits ? escaped : escaped.substring(0, SHOWN_CHARS) + "…") + '"';
   }
 
   public Path file() {

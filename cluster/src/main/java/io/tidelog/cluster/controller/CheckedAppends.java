@@ -15,9 +15,9 @@ import org.apache.kafka.server.mutable.BoundedListTooLongException;
 /**
  * Stands between QuorumController and the Raft client, and rejects records that cannot be written.
  * The controller has not applied them yet at that point. It would resign after the Raft client's
- * own exception.
+ * own exception. The other records pass the {@link ElrFilter}.
  */
-record CheckedAppends(RaftClient<ApiMessageAndVersion> client, Limit limit)
+record CheckedAppends(RaftClient<ApiMessageAndVersion> client, Limit limit, ElrFilter elr)
     implements InvocationHandler {
   @SuppressWarnings("unchecked")
   RaftClient<ApiMessageAndVersion> proxy() {
@@ -31,7 +31,9 @@ record CheckedAppends(RaftClient<ApiMessageAndVersion> client, Limit limit)
   public Object invoke(Object proxy, Method method, Object[] arguments) throws Throwable {
     try {
       if (method.getName().equals("prepareAppend")) {
-        MetadataBatch.check((List<ApiMessageAndVersion>) arguments[1], limit);
+        List<ApiMessageAndVersion> records = (List<ApiMessageAndVersion>) arguments[1];
+        MetadataBatch.check(records, limit);
+        return elr.prepareAppend(client, (int) arguments[0], records);
       }
       return method.invoke(client, arguments);
     } catch (PolicyViolationException e) {

@@ -73,9 +73,7 @@ public final class ControllerNode {
             .setTime(time)
             .setThreadNamePrefix(context.threadPrefix() + "controller-")
             .setRaftClient(
-                new ElrFilter(
-                    new CheckedAppends(raft.client(), context.host().limits().metadataBytes())
-                        .proxy()))
+                new CheckedAppends(raft.client(), context.host().limits().metadataBytes(), new ElrFilter()).proxy())
             .setFatalFaultHandler(context.fatal())
             .setNonFatalFaultHandler(context.logged())
             .setBootstrapMetadata(Bootstrap.metadata(context, raft.logDirectory().getParent()))

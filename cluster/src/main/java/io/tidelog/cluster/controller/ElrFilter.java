@@ -22,7 +22,7 @@ import org.apache.kafka.server.common.OffsetAndEpoch;
 import org.apache.kafka.snapshot.SnapshotWriter;
 
 /**
- * The controller's Raft client, which keeps removed replicas out of the eligible leader replicas.
+ * Keeps removed replicas out of the eligible leader replicas.
  *
  * <p>QuorumController leaves them there when a reassignment ends below {@code min.insync.replicas}.
  * It never elects them, and while they are there it does not elect the last known leader either.
@@ -30,9 +30,7 @@ import org.apache.kafka.snapshot.SnapshotWriter;
  * <p>QuorumController replays the objects that it has appended, so a record changed here changes
  * its state too. Only the records of the current epoch are consulted: an image may be out of date.
  */
-final class ElrFilter implements RaftClient<ApiMessageAndVersion> {
-  private final RaftClient<ApiMessageAndVersion> client;
-
+final class ElrFilter {
   // Only the controller's thread appends.
   private final Map<Partition, Known> known = new HashMap<>();
   private int knownEpoch = -1;
@@ -44,12 +42,8 @@ final class ElrFilter implements RaftClient<ApiMessageAndVersion> {
     static final Known NOTHING = new Known(null, null);
   }
 
-  ElrFilter(RaftClient<ApiMessageAndVersion> client) {
-    this.client = client;
-  }
-
-  @Override
-  public long prepareAppend(int epoch, List<ApiMessageAndVersion> records) {
+  /** Corrects the records, and then passes them to the client. */
+  long prepareAppend(RaftClient<ApiMessageAndVersion> client, int epoch, List<ApiMessageAndVersion> records) {
     if (epoch != knownEpoch) {
       known.clear();
       knownEpoch = epoch;
@@ -83,81 +77,5 @@ final class ElrFilter implements RaftClient<ApiMessageAndVersion> {
       change.setEligibleLeaderReplicas(elr);
     }
     return new Known(replicas, elr);
-  }
-
-  @Override
-  public void schedulePreparedAppend() {
-    client.schedulePreparedAppend();
-  }
-
-  @Override
-  public void register(Listener<ApiMessageAndVersion> listener) {
-    client.register(listener);
-  }
-
-  @Override
-  public void unregister(Listener<ApiMessageAndVersion> listener) {
-    client.unregister(listener);
-  }
-
-  @Override
-  public OptionalLong highWatermark() {
-    return client.highWatermark();
-  }
-
-  @Override
-  public LeaderAndEpoch leaderAndEpoch() {
-    return client.leaderAndEpoch();
-  }
-
-  @Override
-  public OptionalInt nodeId() {
-    return client.nodeId();
-  }
-
-  @Override
-  public Optional<Node> voterNode(int id, ListenerName listener) {
-    return client.voterNode(id, listener);
-  }
-
-  @Override
-  public CompletionStage<Void> shutdown(int timeoutMs) {
-    return client.shutdown(timeoutMs);
-  }
-
-  @Override
-  public void resign(int epoch) {
-    client.resign(epoch);
-  }
-
-  @Override
-  public Optional<SnapshotWriter<ApiMessageAndVersion>> createSnapshot(
-      OffsetAndEpoch id, long lastTimestamp) {
-    return client.createSnapshot(id, lastTimestamp);
-  }
-
-  @Override
-  public Optional<OffsetAndEpoch> latestSnapshotId() {
-    return client.latestSnapshotId();
-  }
-
-  @Override
-  public long logEndOffset() {
-    return client.logEndOffset();
-  }
-
-  @Override
-  public KRaftVersion kraftVersion() {
-    return client.kraftVersion();
-  }
-
-  @Override
-  public void upgradeKRaftVersion(int epoch, KRaftVersion version, boolean validateOnly) {
-    client.upgradeKRaftVersion(epoch, version, validateOnly);
-  }
-
-  @Override
-  public void close() {
-    Utils.closeQuietly(client, "the Raft client");
   }
 }
