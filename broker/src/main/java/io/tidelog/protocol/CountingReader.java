@@ -2,6 +2,10 @@ package io.tidelog.protocol;
 
 import io.tidelog.limit.Limit;
 import java.nio.ByteBuffer;
+import java.util.ArrayList;
+import java.util.HashMap;
+import java.util.List;
+import java.util.Map;
 import org.apache.kafka.common.errors.InvalidRequestException;
 import org.apache.kafka.common.protocol.ByteBufferAccessor;
 import org.apache.kafka.common.utils.Utils;
@@ -27,6 +31,9 @@ final class CountingReader extends ByteBufferAccessor {
 
   private static final long CPU_NANOS_PER_FIELD = 2_000;
 
+  /** By chance, a few different strings have one hash code at most. */
+  static final int MAX_SAME_HASH = 64;
+
   /** Null if nothing is limited. */
   private final RequestLimits limits;
 
@@ -42,6 +49,9 @@ final class CountingReader extends ByteBufferAccessor {
 
   /** Null until the request has many elements. */
   private CpuBudget cpu;
+
+  /** The different strings of each hash code; null until the request has many elements. */
+  private Map<Integer, List<String>> stringsByHash;
 
   /** Null once it has run. */
   private Runnable beforeLongArray;
@@ -108,11 +118,25 @@ final class CountingReader extends ByteBufferAccessor {
     countField();
     String text = super.readString(size);
     checkWritable(text);
+    if (stringsByHash != null) {
+      checkHash(text);
+    }
     lastStringBytes = size;
     if (elements == 0) {
       requestNameBytes = Math.max(requestNameBytes, size);
     }
     return text;
+  }
+
+  /** Handlers keep names in hash maps, where such strings take quadratic time. */
+  private void checkHash(String text) {
+    List<String> same = stringsByHash.computeIfAbsent(text.hashCode(), hash -> new ArrayList<>(1));
+    if (!same.contains(text)) {
+      same.add(text);
+    }
+    if (same.size() > MAX_SAME_HASH) {
+      throw new InvalidRequestException("many of its strings have the same hash code");
+    }
   }
 
   /** A byte that is not UTF-8 grows to three, and no response or record could hold the result. */
@@ -145,6 +169,7 @@ final class CountingReader extends ByteBufferAccessor {
       throw new Exceeded(limits.memoryBytes(), "needs at least " + heapBytes() + " bytes of heap");
     }
     if (cpu == null && elements > KeyCollisions.FEW_KEYS) {
+      stringsByHash = new HashMap<>();
       cpu = new CpuBudget(BASE_CPU_MS, CPU_NANOS_PER_FIELD);
     }
     if (moreElements > KeyCollisions.FEW_KEYS && beforeLongArray != null) {

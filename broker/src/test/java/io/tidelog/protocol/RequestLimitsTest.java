@@ -11,6 +11,7 @@ import java.util.List;
 import java.util.stream.IntStream;
 import org.apache.kafka.common.message.JoinGroupRequestData;
 import org.apache.kafka.common.message.MetadataRequestData;
+import org.apache.kafka.common.message.OffsetCommitRequestData;
 import org.apache.kafka.common.message.ProduceRequestData;
 import org.apache.kafka.common.protocol.ApiKeys;
 import org.apache.kafka.common.protocol.MessageUtil;
@@ -120,6 +121,22 @@ class RequestLimitsTest {
     long before = memory.getCurrentThreadAllocatedBytes();
     rejection(frame, 10_000, Long.MAX_VALUE);
     assertThat(memory.getCurrentThreadAllocatedBytes() - before).isLessThan(100_000);
+  }
+
+  @Test
+  void many_different_strings_with_one_hash_code_are_rejected_and_repeated_ones_are_not() {
+    OffsetCommitRequestData colliding = new OffsetCommitRequestData().setGroupId("g");
+    OffsetCommitRequestData repeated = new OffsetCommitRequestData().setGroupId("g");
+    for (int i = 512; i < 1024; i++) {
+      String name = Integer.toBinaryString(i).replace("0", "Aa").replace("1", "BB");
+      colliding.topics().add(new OffsetCommitRequestData.OffsetCommitRequestTopic().setName(name));
+      repeated.topics().add(new OffsetCommitRequestData.OffsetCommitRequestTopic().setName("t"));
+    }
+
+    assertThat(rejection(Frames.of(ApiKeys.OFFSET_COMMIT, (short) 9, colliding), 10_000, 1 << 20))
+        .contains("same hash code");
+    assertThat(rejection(Frames.of(ApiKeys.OFFSET_COMMIT, (short) 9, repeated), 10_000, 1 << 20))
+        .isEmpty();
   }
 
   @Test

@@ -2,6 +2,7 @@ package io.tidelog.security.acl;
 
 import io.tidelog.protocol.Request;
 import java.net.InetAddress;
+import java.util.Comparator;
 import java.util.Map;
 import java.util.concurrent.ConcurrentHashMap;
 import org.apache.kafka.common.security.auth.KafkaPrincipal;
@@ -27,7 +28,16 @@ final class DecisionCache {
       String principal,
       InetAddress address,
       Permission permission,
-      String resource) {
+      String resource)
+      implements Comparable<Key> {
+    private static final Comparator<String> NAMES = Comparator.nullsFirst(String::compareTo);
+
+    /** Keeps lookups fast when a client chooses names with equal hash codes. */
+    @Override
+    public int compareTo(Key other) {
+      return NAMES.compare(resource, other.resource);
+    }
+
     static Key of(Request request, Permission permission, String resource) {
       KafkaPrincipal principal = request.principal();
       return new Key(

@@ -73,7 +73,9 @@ public final class ControllerNode {
             .setTime(time)
             .setThreadNamePrefix(context.threadPrefix() + "controller-")
             .setRaftClient(
-                new CheckedAppends(raft.client(), context.host().limits().metadataBytes(), new ElrFilter()).proxy())
+                new CheckedAppends(
+                        raft.client(), context.host().limits().metadataBytes(), new ElrFilter())
+                    .proxy())
             .setFatalFaultHandler(context.fatal())
             .setNonFatalFaultHandler(context.logged())
             .setBootstrapMetadata(Bootstrap.metadata(context, raft.logDirectory().getParent()))

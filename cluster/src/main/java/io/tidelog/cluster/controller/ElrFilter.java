@@ -3,23 +3,12 @@ package io.tidelog.cluster.controller;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
-import java.util.Optional;
-import java.util.OptionalInt;
-import java.util.OptionalLong;
-import java.util.concurrent.CompletionStage;
-import org.apache.kafka.common.Node;
 import org.apache.kafka.common.Uuid;
 import org.apache.kafka.common.metadata.ClearElrRecord;
 import org.apache.kafka.common.metadata.PartitionChangeRecord;
 import org.apache.kafka.common.metadata.RemoveTopicRecord;
-import org.apache.kafka.common.network.ListenerName;
-import org.apache.kafka.common.utils.Utils;
-import org.apache.kafka.raft.LeaderAndEpoch;
 import org.apache.kafka.raft.RaftClient;
 import org.apache.kafka.server.common.ApiMessageAndVersion;
-import org.apache.kafka.server.common.KRaftVersion;
-import org.apache.kafka.server.common.OffsetAndEpoch;
-import org.apache.kafka.snapshot.SnapshotWriter;
 
 /**
  * Keeps removed replicas out of the eligible leader replicas.
@@ -43,7 +32,8 @@ final class ElrFilter {
   }
 
   /** Corrects the records, and then passes them to the client. */
-  long prepareAppend(RaftClient<ApiMessageAndVersion> client, int epoch, List<ApiMessageAndVersion> records) {
+  long prepareAppend(
+      RaftClient<ApiMessageAndVersion> client, int epoch, List<ApiMessageAndVersion> records) {
     if (epoch != knownEpoch) {
       known.clear();
       knownEpoch = epoch;

@@ -13,6 +13,7 @@ import java.util.concurrent.TimeUnit;
 import java.util.stream.Stream;
 import org.apache.kafka.common.protocol.ApiKeys;
 import org.apache.kafka.common.protocol.Errors;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.CleanupMode;
@@ -64,6 +65,7 @@ class HostileClientsIT {
   }
 
   @Test
+  @Tag("long")
   void no_client_stops_a_broker_or_a_controller_of_a_cluster() throws Exception {
     pass(MINUTES == 0 ? 2 : 3);
   }
