@@ -23,11 +23,21 @@ public final class Escape {
    * @param alsoAt selects further characters by their index; may be null
    */
   public static String of(String text, int maxChars, IntPredicate alsoAt) {
+    return escape(
+        text, maxChars, at -> isNeeded(text.charAt(at)) || (alsoAt != null && alsoAt.test(at)));
+  }
+
+  /** For output that programs read. See {@link #isNeededInData}. */
+  public static String ofData(String text) {
+    return escape(text, text.length(), at -> isNeededInData(text.charAt(at)));
+  }
+
+  private static String escape(String text, int maxChars, IntPredicate isEscapedAt) {
     int end = Math.min(text.length(), maxChars);
     StringBuilder escaped = null;
     for (int i = 0; i < end; i++) {
       char c = text.charAt(i);
-      if (isNeeded(c) || (alsoAt != null && alsoAt.test(i))) {
+      if (isEscapedAt.test(i)) {
         escaped = escaped == null ? new StringBuilder().append(text, 0, i) : escaped;
         escaped.append(of(c));
       } else if (escaped != null) {
@@ -41,6 +51,13 @@ public final class Escape {
   /** The escape of any character. */
   public static String of(char c) {
     return "\\u" + HexFormat.of().toHexDigits(c);
+  }
+
+  /** In data, harmless invisible characters such as a soft hyphen stay as they are. */
+  public static boolean isNeededInData(char c) {
+    return Character.isISOControl(c)
+        || (c >= 0x2028 && c <= 0x202e)
+        || (c >= 0x2066 && c <= 0x2069);
   }
 
   /** The two joiners pass, because emoji and several scripts need them. */

@@ -22,6 +22,13 @@ class EscapeTest {
   }
 
   @Test
+  void data_keeps_its_harmless_invisible_characters() {
+    String harmless = "a" + (char) 0xad + (char) 0x200f + (char) 0xfeff;
+
+    assertThat(Escape.ofData(harmless + (char) 0x202e)).isEqualTo(harmless + "\\u202e");
+  }
+
+  @Test
   void a_long_text_is_shortened_and_a_caller_can_escape_more() {
     assertThat(Escape.of("a=\rcd", 4, at -> at == 1)).isEqualTo("a\\u003d\\u000dc...");
     assertThat(Escape.of("abcd", 4, null)).isEqualTo("abcd");

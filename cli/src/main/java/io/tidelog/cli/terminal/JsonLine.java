@@ -77,7 +77,7 @@ public final class JsonLine {
                 && (at + 1 == text.length() || !Character.isLowSurrogate(text.charAt(at + 1)))
             || Character.isLowSurrogate(c)
                 && (at == 0 || !Character.isHighSurrogate(text.charAt(at - 1)));
-    if (Escape.isNeeded(c) || isLone) {
+    if (Escape.isNeededInData(c) || isLone) {
       line.append(Escape.of(c));
     } else {
       line.append(c);

@@ -60,13 +60,13 @@ public final class TextRows implements Rows {
           .collect(Collectors.joining(", ", "[", "]"));
     }
     String text = value.toString();
-    return Escape.of(isQuoting && needsQuotes(text) ? JsonLine.of(text) : text);
+    return Escape.ofData(isQuoting && needsQuotes(text) ? JsonLine.of(text) : text);
   }
 
   private static boolean needsQuotes(String text) {
     return text.isEmpty()
         || text.equals("null")
-        || text.chars().anyMatch(c -> c == ' ' || c == '"' || Escape.isNeeded((char) c));
+        || text.chars().anyMatch(c -> c == ' ' || c == '"' || Escape.isNeededInData((char) c));
   }
 
   private String fieldsOf(Row row) {
