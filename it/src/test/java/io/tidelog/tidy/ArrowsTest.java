@@ -30,14 +30,14 @@ class ArrowsTest {
   private static final List<Set<String>> LEVELS =
       List.of(
           Set.of("text"),
-          Set.of("disk", "record", "limit", "embedded.bridge", "cli.terminal", "testkit.fuzz"),
+          Set.of("disk", "record", "limit", "embedded.bridge", "testkit.fuzz"),
           Set.of("record.compress", "checkpoint"),
           Set.of("segment", "producer", "testkit"),
           Set.of("log", "testkit.security"),
           Set.of("recovery", "retention", "compaction"),
           Set.of("store", "explain", "verify"),
           Set.of("repair", "library", "protocol", "config", "inspect"),
-          Set.of("metadata", "net", "security.acl"),
+          Set.of("metadata", "net", "security.acl", "cli.terminal"),
           Set.of("controller", "metadata.repair", "metrics", "replication"),
           Set.of("replica"),
           Set.of("coordinator", "quota", "security.auth"),
