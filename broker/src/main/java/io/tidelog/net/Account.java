@@ -24,6 +24,7 @@ public final class Account {
   private final Peer peer;
   private final Runnable afterClose;
   private volatile long waitsSinceNanos;
+  private volatile boolean hasProgress;
   private long leftBehindBytes;
   private boolean isClosed;
 
@@ -109,6 +110,18 @@ public final class Account {
     if (waitsSinceNanos != nanos) {
       waitsSinceNanos = nanos;
     }
+  }
+
+  /** The node has sent something, so closing the login would waste work. */
+  void madeProgress() {
+    if (!hasProgress) {
+      hasProgress = true;
+    }
+  }
+
+  /** How long a login that has made no progress has kept the node waiting; otherwise 0. */
+  long silentNanos(long nowNanos) {
+    return hasProgress || isLoggedIn() ? 0 : waitedNanos(nowNanos);
   }
 
   /** Reports the pooled buffer in which the connection keeps a frame between its turns. */

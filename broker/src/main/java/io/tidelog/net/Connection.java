@@ -465,6 +465,7 @@ final class Connection implements Loop.Selectable {
       nowNanos = loop.nanoTime();
       lastMoveNanos = nowNanos;
       futileWrites = 0;
+      account.madeProgress();
     } else if (futileWrites > MAX_FUTILE_WRITES) {
       throw new IOException(Part.SHORT_FILE);
     }

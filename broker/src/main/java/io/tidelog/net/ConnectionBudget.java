@@ -30,7 +30,8 @@ import org.apache.kafka.common.security.auth.KafkaPrincipal;
  *   <li>A logged-in connection is evicted only if its client holds the most of what is short.
  *   <li>Of that client's connections, the one that has stalled longest goes first. If none has
  *       stalled, the largest goes, and among equals the newest, so that the others can finish.
- *   <li>A stalled login goes before every other login.
+ *   <li>A stalled login goes before every other login. Of a client's other logins, those without
+ *       progress go first, the longest waiting before a newcomer.
  * </ol>
  */
 public final class ConnectionBudget {
@@ -330,6 +331,7 @@ public final class ConnectionBudget {
         Comparator.comparingLong(each -> Math.max(STALL_NANOS - 1, each.waitedNanos(now)));
     Comparator<Account> order =
         (pool.isLoggedIn ? byUse.thenComparing(byStall) : byStall.thenComparing(byUse))
+            .thenComparingLong(each -> each.silentNanos(now))
             .thenComparingLong(Account::bytes);
     Account worst = null;
     for (Account account : pool.open) {

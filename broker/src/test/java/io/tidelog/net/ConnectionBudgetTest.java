@@ -119,6 +119,18 @@ class ConnectionBudgetTest {
   }
 
   @Test
+  void a_silent_crowd_displaces_neither_a_newcomer_nor_a_login_of_its_own_address() {
+    open("10.0.0.2").madeProgress();
+    List<Account> crowd = new ArrayList<>();
+    for (int i = 0; i < MAX_CONNECTIONS + 2; i++) {
+      nowNanos++;
+      crowd.add(open("10.0.0.2"));
+    }
+
+    assertThat(evicted).isEqualTo(crowd.subList(0, 3));
+  }
+
+  @Test
   void a_user_who_takes_all_connections_locks_nobody_out() {
     loggedIn("node").waitsForClient();
     stall();
