@@ -360,7 +360,9 @@ class SiteTest {
           server.closeOverdue();
           return server.workers().waitingCount() == 0;
         });
-    assertThat(sockets.get(sockets.size() - 1).getInputStream().read()).isEqualTo(-1);
+    // A worker that sees the deadline before the selector does responds, and then closes.
+    byte[] rest = sockets.get(sockets.size() - 1).getInputStream().readAllBytes();
+    assertThat(new String(rest, StandardCharsets.UTF_8)).matches("(?s)|HTTP/1\\.1 400 .*");
     release.countDown();
     assertThat(statusOf(sockets.get(0))).as("a handler is never interrupted").isEqualTo("204");
   }
