@@ -1,4 +1,4 @@
-# An image that stands in for apache/kafka; see docs/container.md.
+# An image that stands in for apache/kafka; see docs/start/container.md.
 FROM maven:3.9-eclipse-temurin-25 AS build
 WORKDIR /src
 COPY . .

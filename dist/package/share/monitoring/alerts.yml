@@ -1,5 +1,5 @@
 # Prometheus alert rules for Tidelog. They expect a scrape job named "tidelog".
-# The thresholds are starting points; share/doc/metrics.md describes each metric.
+# The thresholds are starting points; share/doc/operate/metrics.md describes each metric.
 groups:
   - name: tidelog-availability
     rules:

@@ -38,8 +38,8 @@ import java.util.function.Function;
 
 /**
  * The settings of a broker, under the names of Kafka's {@code server.properties}. Immutable, and
- * validated as a whole when created. No setting is required; {@code docs/configuration.md} lists
- * them all.
+ * validated as a whole when created. No setting is required; {@code
+ * docs/reference/configuration.md} lists them all.
  *
  * <p>An empty value is a value, as in Kafka: {@code log.cleanup.policy=} keeps all records.
  */

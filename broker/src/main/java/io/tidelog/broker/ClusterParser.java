@@ -247,7 +247,7 @@ final class ClusterParser {
     String cause = ClusterSettings.whyCluster(server.explicit());
     return new InvalidSettingException(
         StartupError.UNSUPPORTED_REPLICATION,
-        "%s=%s makes this a node of a cluster, which also needs %s. See docs/cluster.md."
+        "%s=%s makes this a node of a cluster, which also needs %s. See docs/operate/cluster.md."
             .formatted(cause, Printable.of(server.text(cause)), missing));
   }
 }

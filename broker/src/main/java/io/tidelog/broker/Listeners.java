@@ -127,7 +127,7 @@ final class Listeners implements Closeable {
     if (!plain.listen().getAddress().isLoopbackAddress()
         && !(isSecured && authentication.authenticatesClients(name))) {
       LOG.warn(
-          "Listener {} accepts clients from other hosts without authentication. Use SASL or client certificates, or listen on 127.0.0.1. See docs/authentication.md.",
+          "Listener {} accepts clients from other hosts without authentication. Use SASL or client certificates, or listen on 127.0.0.1. See docs/secure/authentication.md.",
           name);
     }
     return isSecured ? plain.withSecurity(authentication.of(name)) : plain;

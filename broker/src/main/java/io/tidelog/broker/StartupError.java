@@ -4,7 +4,7 @@ import java.util.Locale;
 
 /**
  * Why a broker did not start. Each error has a stable {@link #code()} with an entry in {@code
- * docs/errors.md}. Later releases may add errors.
+ * docs/reference/errors.md}. Later releases may add errors.
  */
 public enum StartupError {
   /** The settings file does not exist or cannot be read. */

@@ -24,8 +24,8 @@ import java.util.Optional;
 import org.apache.kafka.common.config.ConfigDef;
 
 /**
- * The table of broker settings. Validation, defaults, DescribeConfigs and docs/configuration.md all
- * read it. A Kafka setting that has no row here has no effect.
+ * The table of broker settings. Validation, defaults, DescribeConfigs and
+ * docs/reference/configuration.md all read it. A Kafka setting that has no row here has no effect.
  *
  * <p>Every startup builds this table, so it uses neither lambdas nor Kafka's ConfigDefs, which are
  * slow to load. A test compares it with Kafka's definitions.
@@ -162,7 +162,7 @@ public final class BrokerConfigDef {
         "config.providers",
         LIST,
         "",
-        "Names of [config providers](settings.md#values-from-other-places), which replace references such as `${env:NAME}` at startup.");
+        "Names of [config providers](../start/settings.md#values-from-other-places), which replace references such as `${env:NAME}` at startup.");
     number(
         "num.recovery.threads.per.data.dir",
         INT,
@@ -236,7 +236,7 @@ public final class BrokerConfigDef {
         "400",
         0,
         10_000,
-        "The longest [pause](fairness.md#pauses) in which an event loop collects pipelined requests, in microseconds. 0 turns pauses off.");
+        "The longest [pause](../internals/fairness.md#pauses) in which an event loop collects pipelined requests, in microseconds. 0 turns pauses off.");
     number(
         "socket.send.buffer.bytes",
         INT,
@@ -288,7 +288,7 @@ public final class BrokerConfigDef {
         "11",
         1,
         MAX_INT,
-        "The windows for which a client may save up its [quota](quotas.md).");
+        "The windows for which a client may save up its [quota](../secure/quotas.md).");
     number("quota.window.size.seconds", INT, "1", 1, MAX_INT, "The length of a quota window.");
     number(
         "controller.quota.window.num",
@@ -333,7 +333,7 @@ public final class BrokerConfigDef {
         "tidelog.console.address",
         STRING,
         null,
-        "The HOST:PORT of the [web console](console.md). Without it there is no console.");
+        "The HOST:PORT of the [web console](../operate/console.md). Without it there is no console.");
     define("tidelog.console.writable", BOOLEAN, "false", "Whether the console may change data.");
     define(
         "tidelog.console.hosts",
@@ -358,7 +358,7 @@ public final class BrokerConfigDef {
         "authorizer.class.name",
         STRING,
         "",
-        "The class that [authorizes](authorization.md) requests. Without one, every client may do everything.");
+        "The class that [authorizes](../secure/authorization.md) requests. Without one, every client may do everything.");
     define(
         "super.users",
         STRING,
@@ -421,7 +421,7 @@ public final class BrokerConfigDef {
         "86400000",
         1,
         MAX_LONG,
-        "A [delegation token](delegation-tokens.md) must be renewed within this time.");
+        "A [delegation token](../secure/delegation-tokens.md) must be renewed within this time.");
     number(
         "delegation.token.max.lifetime.ms",
         LONG,

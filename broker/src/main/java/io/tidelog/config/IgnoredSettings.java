@@ -65,7 +65,10 @@ public final class IgnoredSettings {
     }
     String meant = suggestion(name);
     if (meant == null) {
-      return place + "Unknown setting " + shown + "; see docs/configuration.md for the names.";
+      return place
+          + "Unknown setting "
+          + shown
+          + "; see docs/reference/configuration.md for the names.";
     }
     boolean isVariable = ImageEnvironment.variableOf(name).equals(origin);
     return "%sUnknown setting %s; did you mean %s?"

@@ -11,7 +11,7 @@ import org.slf4j.LoggerFactory;
 
 /**
  * The limits of one broker. A limit that is not set is a share of the heap or of the file
- * descriptors; docs/limits.md lists the shares, and a test compares the two. Thread-safe.
+ * descriptors; docs/reference/limits.md lists the shares, and a test compares the two. Thread-safe.
  */
 public final class Limits {
   private static final long KIB = 1 << 10;

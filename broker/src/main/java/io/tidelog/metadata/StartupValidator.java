@@ -279,7 +279,7 @@ public final class StartupValidator {
     if (ids.stream().anyMatch(id -> id != node.nodeId())) {
       throw new RejectedDirectoryException(
           Reason.MULTI_NODE_CLUSTER,
-          "%s lists the %s %s, but %s has node.id=%d. The directory belongs to a cluster of several nodes. Start it with the settings of that cluster (see docs/cluster.md), or restore the file if its node.id is wrong."
+          "%s lists the %s %s, but %s has node.id=%d. The directory belongs to a cluster of several nodes. Start it with the settings of that cluster (see docs/operate/cluster.md), or restore the file if its node.id is wrong."
               .formatted(source, role, new TreeSet<>(ids), node.file(), node.nodeId()));
     }
   }

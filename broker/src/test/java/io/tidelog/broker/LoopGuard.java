@@ -22,7 +22,7 @@ import java.util.concurrent.ConcurrentLinkedQueue;
  * thread has written or that a thread other than a loop has read.
  */
 final class LoopGuard implements DiskCalls.Observer {
-  /** The calls that docs/fairness.md allows. */
+  /** The calls that docs/internals/fairness.md allows. */
   static final Set<String> ALLOWED =
       Set.of(
           "write",

@@ -58,7 +58,7 @@ class LoopGuardTest extends WithHeldWork {
 
   @Test
   void the_manual_lists_exactly_the_calls_that_the_guard_allows() throws IOException {
-    String page = Files.readString(Path.of("../docs/fairness.md"));
+    String page = Files.readString(Path.of("../docs/internals/fairness.md"));
     List<String> listed =
         page.substring(page.indexOf("## Disk calls on a loop"))
             .lines()

@@ -20,11 +20,11 @@ import org.apache.kafka.common.config.ConfigDef.ConfigKey;
 import org.junit.jupiter.api.Test;
 
 /**
- * Generates docs/configuration.md from the table of settings and the prose in the resource
- * configuration.template. Run it with -Dtidelog.docs.write=true to rewrite the page.
+ * Generates docs/reference/configuration.md from the table of settings and the prose in the
+ * resource configuration.template. Run it with -Dtidelog.docs.write=true to rewrite the page.
  */
 class ConfigurationDocTest {
-  private static final Path PAGE = Path.of("../docs/configuration.md");
+  private static final Path PAGE = Path.of("../docs/reference/configuration.md");
 
   @Test
   void the_page_matches_the_table_of_settings() throws IOException {

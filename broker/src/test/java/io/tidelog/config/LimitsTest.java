@@ -76,7 +76,7 @@ class LimitsTest {
 
   @Test
   void each_limit_follows_its_setting_and_has_its_defaults_in_the_manual() throws IOException {
-    String page = Files.readString(Path.of("../docs/limits.md"));
+    String page = Files.readString(Path.of("../docs/reference/limits.md"));
     Limits small = limits(1 << 20, 256, Map.of());
     Limits large = limits(1 << 20, 4096, Map.of());
     for (int i = 0; i < small.all().size(); i++) {

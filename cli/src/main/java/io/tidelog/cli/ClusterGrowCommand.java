@@ -91,7 +91,7 @@ final class ClusterGrowCommand implements Callable<Integer> {
     if (execute.isSet()) {
       output.note(
           "Start the node with these settings. A further node needs the same with its own node.id, listeners, advertised.listeners and log.dirs."
-              + " Then run tidelog cluster rebalance --replication-factor 3 --execute, and raise min.insync.replicas (see docs/cluster.md).");
+              + " Then run tidelog cluster rebalance --replication-factor 3 --execute, and raise min.insync.replicas (see docs/operate/cluster.md).");
     }
     return ExitCode.OK;
   }

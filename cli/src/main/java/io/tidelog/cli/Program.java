@@ -38,7 +38,7 @@ import picocli.CommandLine.Command;
 import picocli.CommandLine.Option;
 import picocli.CommandLine.ScopeType;
 
-/** The picocli model of all commands. It also generates docs/cli.md. */
+/** The picocli model of all commands. It also generates docs/reference/cli.md. */
 @Command(
     name = "tidelog",
     versionProvider = Version.class,

@@ -17,9 +17,9 @@ import picocli.CommandLine.Model.ArgSpec;
 import picocli.CommandLine.Model.CommandSpec;
 import picocli.CommandLine.Model.OptionSpec;
 
-/** Generates docs/cli.md from the picocli model, and checks the examples. */
+/** Generates docs/reference/cli.md from the picocli model, and checks the examples. */
 class CliDocTest {
-  private static final Path PAGE = Path.of("..", "docs", "cli.md");
+  private static final Path PAGE = Path.of("..", "docs", "reference", "cli.md");
 
   private static final String INTRODUCTION =
       """
@@ -53,9 +53,9 @@ class CliDocTest {
       | --- | --- |
       | `TIDELOG_BOOTSTRAP_SERVER` | The default of `--bootstrap-server`. |
       | `TIDELOG_COMMAND_CONFIG` | The default client properties file. |
-      | `TIDELOG_LOG_LEVEL`, `TIDELOG_LOG_FORMAT` | The defaults for the [broker's log](logging.md). |
+      | `TIDELOG_LOG_LEVEL`, `TIDELOG_LOG_FORMAT` | The defaults for the [broker's log](../start/logging.md). |
 
-      The launcher reads `TIDELOG_HEAP`, `TIDELOG_JAVA_OPTS`, `JAVA_HOME` and [a few more](install.md#add-jars-and-jvm-options).
+      The launcher reads `TIDELOG_HEAP`, `TIDELOG_JAVA_OPTS`, `JAVA_HOME` and [a few more](../start/install.md#add-jars-and-jvm-options).
       """;
 
   private static CommandLine program() {
@@ -108,7 +108,8 @@ class CliDocTest {
       Files.writeString(PAGE, page);
     }
     assertThat(Files.readString(PAGE))
-        .as("docs/cli.md; to regenerate it, run CliDocTest with -Dtidelog.docs.write=true")
+        .as(
+            "docs/reference/cli.md; to regenerate it, run CliDocTest with -Dtidelog.docs.write=true")
         .isEqualTo(page);
   }
 

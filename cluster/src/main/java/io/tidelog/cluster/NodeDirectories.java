@@ -187,7 +187,7 @@ final class NodeDirectories implements Closeable {
     if (wasAlone && !staysOnlyVoter) {
       throw new RejectedDirectoryException(
           Reason.SINGLE_NODE_DIRECTORY,
-          "%s holds the metadata of a single node, which the controllers at %s do not know; use an empty directory, or make this node the first of a new cluster (see docs/cluster.md)."
+          "%s holds the metadata of a single node, which the controllers at %s do not know; use an empty directory, or make this node the first of a new cluster (see docs/operate/cluster.md)."
               .formatted(metadata, cluster.quorumAddresses()));
     }
   }

@@ -226,7 +226,8 @@ class EveryRouteTest {
   @Test
   void the_manual_names_every_route() throws IOException {
     StringBuilder manual = new StringBuilder();
-    for (String page : List.of("console-api", "console-storage", "metrics")) {
+    for (String page :
+        List.of("reference/console-api", "operate/console-storage", "operate/metrics")) {
       manual.append(Files.readString(Path.of("../docs", page + ".md")));
     }
     String text = manual.toString().replace(" P/", " /api/topics/{topic}/partitions/{partition}/");

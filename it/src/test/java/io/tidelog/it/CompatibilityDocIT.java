@@ -18,8 +18,8 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
 /**
- * The table of docs/compatibility.md is what a broker that runs says of itself, beside what Kafka's
- * own code makes a broker say.
+ * The table of docs/reference/compatibility.md is what a broker that runs says of itself, beside
+ * what Kafka's own code makes a broker say.
  */
 class CompatibilityDocIT {
   private static final String HEAD =
@@ -31,7 +31,8 @@ class CompatibilityDocIT {
   @Test
   void the_table_of_apis_is_what_the_running_broker_offers_beside_kafka() throws Exception {
     String table = table(kafkas(), tidelogs());
-    Path document = Path.of("..", "docs", "compatibility.md").toAbsolutePath().normalize();
+    Path document =
+        Path.of("..", "docs", "reference", "compatibility.md").toAbsolutePath().normalize();
     String text = Files.readString(document);
     int start = text.indexOf(HEAD);
     int end = text.indexOf("\n\n", start);

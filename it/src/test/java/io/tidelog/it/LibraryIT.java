@@ -48,7 +48,7 @@ class LibraryIT {
 
   @Test
   void the_example_of_the_manual_runs_twice_without_a_kafka_jar() throws Exception {
-    String manual = Files.readString(Path.of("../docs/library.md"));
+    String manual = Files.readString(Path.of("../docs/develop/library.md"));
     Matcher block = Pattern.compile("(?s)```java\n(.*?)```").matcher(manual);
     assertThat(block.find()).isTrue();
     String example = block.group(1);

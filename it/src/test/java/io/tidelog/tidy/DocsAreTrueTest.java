@@ -69,7 +69,7 @@ class DocsAreTrueTest {
 
   @Test
   void the_index_of_decisions_lists_each_by_its_title() {
-    Path index = project.file("docs/decisions/README.md");
+    Path index = project.file("docs/internals/decisions/README.md");
     List<Path> decisions =
         project.files(".md").stream()
             .filter(file -> file.startsWith(index.getParent()) && !file.equals(index))
@@ -117,7 +117,7 @@ class DocsAreTrueTest {
     }
     Matcher row =
         Pattern.compile("(?m)^\\| ([0-9]+) \\| ")
-            .matcher(Project.read(project.file("docs/running.md")));
+            .matcher(Project.read(project.file("docs/start/running.md")));
     assertThat(row.results().map(found -> found.group(1))).containsExactlyElementsOf(codes);
   }
 
@@ -138,7 +138,7 @@ class DocsAreTrueTest {
   void messages_that_are_explained_exist() throws IOException {
     String said = String.join("\n", Messages.in(mainSources()));
     List<String> unknown = new ArrayList<>();
-    for (String line : Project.read(project.file("docs/errors.md")).lines().toList()) {
+    for (String line : Project.read(project.file("docs/reference/errors.md")).lines().toList()) {
       if (line.startsWith("| `")) {
         for (String fragment : fragments(line)) {
           if (!said.contains(fragment)) {

@@ -14,14 +14,14 @@ import java.util.regex.Pattern;
 import java.util.stream.Collectors;
 import org.junit.jupiter.api.Test;
 
-/** Every stable code has a row in {@code docs/errors.md}, and every row has a code. */
+/** Every stable code has a row in {@code docs/reference/errors.md}, and every row has a code. */
 class FindingsHaveRowsTest {
   private static final Pattern FINDINGS =
       Pattern.compile("(?m)^\\| code \\| severity \\|.*\\n\\| --- .*\\n((?:\\|.*\\n)*)");
   private static final Pattern STARTUP_ERROR =
       Pattern.compile("(?m)^\\| ([a-z-]+) \\| [0-9] \\| \\S.* \\| \\S.* \\|$");
 
-  private final Path page = Project.find().file("docs/errors.md");
+  private final Path page = Project.find().file("docs/reference/errors.md");
 
   @Test
   void every_kind_of_finding_has_its_row() throws IOException {
@@ -48,7 +48,7 @@ class FindingsHaveRowsTest {
 
   private static Matcher findings(String text) {
     Matcher table = FINDINGS.matcher(text);
-    assertThat(table.find()).as("docs/errors.md has a table of findings").isTrue();
+    assertThat(table.find()).as("docs/reference/errors.md has a table of findings").isTrue();
     return table;
   }
 

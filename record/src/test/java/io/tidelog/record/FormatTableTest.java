@@ -53,7 +53,7 @@ class FormatTableTest {
   @Test
   void the_manual_has_the_same_table() throws IOException {
     String source = Files.readString(SOURCE);
-    String manual = Files.readString(Path.of("..", "docs", "format.md"));
+    String manual = Files.readString(Path.of("..", "docs", "reference", "format.md"));
     int rows = 0;
     Matcher row =
         Pattern.compile("^ \\*( +\\d+ +(\\d+|…) +\\w+.*)$", Pattern.MULTILINE).matcher(source);

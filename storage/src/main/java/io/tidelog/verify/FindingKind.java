@@ -4,7 +4,7 @@ import java.util.Locale;
 
 /**
  * Everything that verification can report. Each {@link #code} is stable and has a row in {@code
- * docs/errors.md}.
+ * docs/reference/errors.md}.
  */
 public enum FindingKind {
   // Segments

@@ -102,7 +102,7 @@ class SnapshotFormatTableTest {
 
   @Test
   void the_manual_has_the_same_tables() throws IOException {
-    String manual = Files.readString(Path.of("..", "docs", "format.md"));
+    String manual = Files.readString(Path.of("..", "docs", "reference", "format.md"));
     assertThat(rows()).hasSize(12).allSatisfy(row -> assertThat(manual).contains(row.text()));
   }
 }

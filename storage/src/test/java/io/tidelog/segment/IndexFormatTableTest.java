@@ -16,7 +16,7 @@ import org.junit.jupiter.api.Test;
  */
 class IndexFormatTableTest {
   private static final Path SOURCES = Path.of("src", "main", "java", "io", "tidelog", "segment");
-  private static final Path MANUAL = Path.of("..", "docs", "format.md");
+  private static final Path MANUAL = Path.of("..", "docs", "reference", "format.md");
   private static final Pattern ROW =
       Pattern.compile("^ \\*( +(\\d+) +(\\d+) +(\\w+) .*)$", Pattern.MULTILINE);
 

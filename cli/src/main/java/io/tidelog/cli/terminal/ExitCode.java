@@ -1,6 +1,6 @@
 package io.tidelog.cli.terminal;
 
-/** The exit codes of the program; part of its API, listed in docs/cli.md. */
+/** The exit codes of the program; part of its API, listed in docs/reference/cli.md. */
 public final class ExitCode {
   /** Done, and nothing was found that is not as it should be. */
   public static final int OK = 0;

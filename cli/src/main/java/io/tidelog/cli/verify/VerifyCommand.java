@@ -34,7 +34,7 @@ import picocli.CommandLine.Parameters;
       "It reads directories of Tidelog and Kafka, changes nothing, and works while a broker runs. It"
           + " checks each batch's CRC and offsets, the indexes and the checkpoints.",
       "",
-      "Each finding has a code (see docs/errors.md) and a severity:",
+      "Each finding has a code (see docs/reference/errors.md) and a severity:",
       "  NOTE     an expected state that needs no action",
       "  WARNING  a file is wrong, but no record is lost",
       "  DAMAGE   records are corrupt or missing, or consumers can get wrong results",

@@ -17,7 +17,7 @@ import org.junit.jupiter.api.BeforeAll;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
-/** Follows docs/security.md on a broker that {@code tidelog init --secure} has set up. */
+/** Follows docs/secure/security.md on a broker that {@code tidelog init --secure} has set up. */
 class SecureSetupTest {
   @TempDir static Path directory;
   private static RunningCommand serve;

@@ -147,7 +147,7 @@ public final class VoteGuard {
     String reason = reason();
     if (!reason.equals(warned)) {
       warned = reason;
-      LOG.warn("{} See docs/controllers.md.", reason);
+      LOG.warn("{} See docs/operate/controllers.md.", reason);
     }
     return false;
   }

@@ -265,8 +265,14 @@ class TopicsAndGroupsApiTest {
   void the_manual_lists_exactly_the_registered_routes_and_their_parameters() throws IOException {
     StringBuilder manual = new StringBuilder();
     Path docs = Files.isDirectory(Path.of("docs")) ? Path.of("docs") : Path.of("../docs");
-    try (var pages = Files.newDirectoryStream(docs, "console*.md")) {
-      for (Path page : pages) {
+    try (var pages =
+        Files.find(
+            docs,
+            2,
+            (page, attributes) ->
+                page.getFileName().toString().startsWith("console")
+                    && page.toString().endsWith(".md"))) {
+      for (Path page : pages.toList()) {
         // The storage page abbreviates the path of a partition.
         manual.append(
             Files.readString(page).replace(" P/", " /api/topics/{topic}/partitions/{partition}/"));
