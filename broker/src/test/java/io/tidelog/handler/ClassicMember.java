@@ -37,6 +37,7 @@ final class ClassicMember {
   private final int version;
   int sessionTimeoutMs = SESSION_TIMEOUT_MS;
   List<String> topics = List.of("topic");
+  List<String> protocolNames = List.of(PROTOCOL);
   String id = "";
   int generation = -1;
   String leader = "";
@@ -93,7 +94,9 @@ final class ClassicMember {
 
   private CompletableFuture<JoinGroupResponse> sendJoin() {
     JoinGroupRequestProtocolCollection protocols = new JoinGroupRequestProtocolCollection();
-    protocols.add(new JoinGroupRequestProtocol().setName(PROTOCOL).setMetadata(subscription()));
+    for (String name : protocolNames) {
+      protocols.add(new JoinGroupRequestProtocol().setName(name).setMetadata(subscription()));
+    }
     return server.send(
         new JoinGroupRequest.Builder(
                 new JoinGroupRequestData()

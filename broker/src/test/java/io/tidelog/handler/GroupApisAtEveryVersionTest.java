@@ -90,6 +90,16 @@ class GroupApisAtEveryVersionTest {
     assertThat(list(version)).isEmpty();
   }
 
+  @Test
+  void a_member_that_lists_a_protocol_twice_joins() {
+    findCoordinator(NEWEST_OF_ANY);
+    ClassicMember member = ClassicMember.of(server, GROUP);
+    member.protocolNames = List.of("range", "range", "sticky", "sticky", "range");
+    var joined = member.join();
+    assertThat(joined.error()).isEqualTo(Errors.NONE);
+    assertThat(joined.data().protocolName()).isEqualTo("range");
+  }
+
   private void findCoordinator(int version) {
     short at = ClassicMember.nearest(ApiKeys.FIND_COORDINATOR, version);
     FindCoordinatorResponse answer =

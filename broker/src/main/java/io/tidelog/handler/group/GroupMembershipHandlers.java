@@ -7,7 +7,9 @@ import io.tidelog.protocol.RequestFaults;
 import io.tidelog.protocol.Responder;
 import io.tidelog.replica.MetadataCache;
 import io.tidelog.security.acl.AccessControl;
+import java.util.HashSet;
 import java.util.Objects;
+import java.util.Set;
 import org.apache.kafka.common.errors.InvalidRequestException;
 import org.apache.kafka.common.message.ConsumerGroupHeartbeatRequestData;
 import org.apache.kafka.common.message.ConsumerGroupHeartbeatResponseData;
@@ -52,6 +54,9 @@ final class GroupMembershipHandlers {
               "The client id or instance id of a member may have at most %d bytes."
                   .formatted(MAX_MEMBER_PREFIX_BYTES)));
     }
+    // The coordinator counts a protocol's entries as its members, so a repeated one breaks a group.
+    Set<String> names = new HashSet<>();
+    requested.protocols().removeIf(protocol -> !names.add(protocol.name()));
     responder.completeWhenDone(
         groups.join(request, requested),
         joined -> new JoinGroupResponse(joined, request.version()).data());
