@@ -2,6 +2,7 @@ package io.tidelog.controller;
 
 import io.tidelog.config.ConfigEdit;
 import io.tidelog.protocol.Request;
+import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 import java.util.OptionalInt;
@@ -26,6 +27,11 @@ public interface ClusterControl extends ControlPlane {
 
   /** The leader of the quorum, as far as this node knows. */
   OptionalInt activeController();
+
+  /** The ids of the voters in this node's copy of the metadata log; empty if they are unknown. */
+  default List<Integer> voters() {
+    return List.of();
+  }
 
   /** The level of kraft.version, which is not in the metadata image. */
   short kraftVersion();

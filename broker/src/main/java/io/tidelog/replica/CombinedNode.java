@@ -12,8 +12,12 @@ import io.tidelog.store.LogStore;
 import io.tidelog.store.Surroundings;
 import java.io.Closeable;
 import java.io.IOException;
+import java.security.cert.X509Certificate;
+import java.util.List;
+import java.util.Map;
 import java.util.Optional;
 import java.util.SplittableRandom;
+import java.util.function.Supplier;
 import java.util.random.RandomGenerator;
 import org.apache.kafka.image.MetadataImage;
 
@@ -22,6 +26,7 @@ import org.apache.kafka.image.MetadataImage;
  * node of a cluster follows the metadata log of a quorum.
  */
 public final class CombinedNode implements Closeable {
+  private final LogStore store;
   private final MetadataCache cache;
   private final ControlPlane control;
   private final AutoTopicCreator autoCreator;
@@ -31,12 +36,16 @@ public final class CombinedNode implements Closeable {
   /** Null on a single node. */
   private final ReplicaManager replicas;
 
+  private volatile Supplier<Map<String, List<X509Certificate>>> certificates = Map::of;
+
   private CombinedNode(
+      LogStore store,
       MetadataCache cache,
       ControlPlane control,
       LogDirAssignments logDirs,
       AccessControl access,
       ReplicaManager replicas) {
+    this.store = store;
     this.cache = cache;
     this.control = control;
     this.autoCreator = new AutoTopicCreator(cache, control);
@@ -70,7 +79,7 @@ public final class CombinedNode implements Closeable {
       throw e;
     }
     LogDirAssignments logDirs = new LogDirAssignments(store, control, cache.node());
-    return new CombinedNode(cache, control, logDirs, access, replicas);
+    return new CombinedNode(store, cache, control, logDirs, access, replicas);
   }
 
   /** Opens a node without an authorizer. */
@@ -124,7 +133,21 @@ public final class CombinedNode implements Closeable {
       controller.close();
       throw e;
     }
-    return new CombinedNode(cache, controller, logDirs, access, null);
+    return new CombinedNode(store, cache, controller, logDirs, access, null);
+  }
+
+  public LogStore store() {
+    return store;
+  }
+
+  /** The certificates that the node's TLS listeners depend on, by listener. It may read files. */
+  public Map<String, List<X509Certificate>> certificates() {
+    return certificates.get();
+  }
+
+  /** Call it before the listeners open. */
+  public void takeCertificatesFrom(Supplier<Map<String, List<X509Certificate>>> listeners) {
+    certificates = listeners;
   }
 
   public MetadataCache cache() {
