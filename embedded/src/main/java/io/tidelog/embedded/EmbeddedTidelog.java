@@ -295,7 +295,7 @@ public final class EmbeddedTidelog implements AutoCloseable {
       return this;
     }
 
-    /** Requires TLS, with a self-signed certificate that the JDK's keytool generates. */
+    /** Requires TLS, with a new self-signed certificate. */
     public Builder tls() {
       keys = ListenerSecurity.KeySource.SELF_SIGNED;
       return this;

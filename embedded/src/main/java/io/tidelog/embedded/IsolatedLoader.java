@@ -63,11 +63,19 @@ final class IsolatedLoader extends ClassLoader {
 
   /** Starts a broker in the isolated class loader. */
   static Node start(NodeSpec spec) throws IOException {
+    return (Node) call("IsolatedNode", "start", spec);
+  }
+
+  /** A PKCS12 key store with a new self-signed certificate. */
+  static byte[] selfSigned(char[] password) throws IOException {
+    return (byte[]) call("SelfSigned", "keyStore", password);
+  }
+
+  private static Object call(String type, String method, Object argument) throws IOException {
     try {
-      return (Node)
-          Class.forName(ISOLATED + "IsolatedNode", true, instance())
-              .getMethod("start", NodeSpec.class)
-              .invoke(null, spec);
+      return Class.forName(ISOLATED + type, true, instance())
+          .getMethod(method, argument.getClass())
+          .invoke(null, argument);
     } catch (InvocationTargetException e) {
       if (e.getCause() instanceof Error error) {
         throw error;

@@ -13,6 +13,7 @@ import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Locale;
 import java.util.Map;
+import java.util.UUID;
 import java.util.stream.Collectors;
 
 /** Turns the builder's TLS and users into Kafka's settings, for the broker and for its clients. */
@@ -47,10 +48,16 @@ final class ListenerSecurity {
     if (keys != null) {
       Path directory = scratch.directory();
       security.useTls(
-          keys.file() == null ? SelfSigned.writeTo(directory) : keys,
-          directory.resolve("truststore.jks"));
+          keys.file() == null ? selfSigned(directory) : keys, directory.resolve("truststore.jks"));
     }
     return security;
+  }
+
+  static KeySource selfSigned(Path privateDirectory) throws IOException {
+    char[] password = UUID.randomUUID().toString().toCharArray();
+    return new KeySource(
+        Files.write(privateDirectory.resolve("broker.p12"), IsolatedLoader.selfSigned(password)),
+        password);
   }
 
   private void useTls(KeySource keys, Path trustStore) throws IOException {

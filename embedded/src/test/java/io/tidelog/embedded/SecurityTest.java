@@ -48,7 +48,7 @@ class SecurityTest {
   @Test
   void a_given_key_store_is_served_and_a_wrong_one_is_rejected(@TempDir Path directory)
       throws Exception {
-    ListenerSecurity.KeySource keys = SelfSigned.writeTo(directory);
+    ListenerSecurity.KeySource keys = ListenerSecurity.selfSigned(directory);
     String password = new String(keys.password());
     try (var broker = EmbeddedTidelog.builder().tls(keys.file(), password).topic("t").start()) {
       assertThat(broker.clientProperties()).containsEntry("security.protocol", "SSL");

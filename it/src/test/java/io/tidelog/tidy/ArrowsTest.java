@@ -29,7 +29,7 @@ class ArrowsTest {
   /** The packages by level, the lowest first. A package may use those of lower levels. */
   private static final List<Set<String>> LEVELS =
       List.of(
-          Set.of("text"),
+          Set.of("text", "security.certificate"),
           Set.of("disk", "record", "limit", "embedded.bridge", "testkit.fuzz"),
           Set.of("record.compress", "checkpoint"),
           Set.of("segment", "producer", "testkit"),

@@ -5,8 +5,8 @@
  * <p>Start reading at: {@link io.tidelog.embedded.isolated.IsolatedNode}.
  *
  * <p>Uses: checkpoint, metadata, embedded.bridge, console, broker, handler, net, protocol,
- * controller, replica, coordinator.group, coordinator.txn, store, compaction, log, disk, Kafka's
- * clients, slf4j.
+ * controller, replica, coordinator.group, coordinator.txn, store, compaction, log, disk,
+ * security.certificate, Kafka's clients, slf4j.
  *
  * <p>Threads: calls that change a broker's state hold its node's lock. Faults are applied on the
  * event loops. Each broker has three background threads.
