@@ -7,9 +7,11 @@ import io.tidelog.config.Limits;
 import io.tidelog.config.ServerSettings;
 import io.tidelog.controller.ChangePublisher;
 import io.tidelog.controller.Controller;
+import io.tidelog.controller.CredentialAlteration;
 import io.tidelog.controller.Outcome;
 import io.tidelog.disk.Disk;
 import io.tidelog.disk.Internal;
+import io.tidelog.metadata.BootstrapFile;
 import io.tidelog.metadata.IdentityFiles;
 import io.tidelog.metadata.MetadataLog;
 import io.tidelog.metadata.NodeIdentity;
@@ -22,6 +24,8 @@ import io.tidelog.store.Surroundings;
 import java.io.IOException;
 import java.nio.file.Path;
 import java.time.InstantSource;
+import java.util.ArrayList;
+import java.util.List;
 import java.util.Optional;
 import java.util.Set;
 import java.util.SplittableRandom;
@@ -35,6 +39,8 @@ import org.apache.kafka.image.MetadataImage;
  * Writes SCRAM credentials to the metadata log while no broker runs, so that the first user exists
  * before any listener opens.
  *
+ * <p>A controller of a cluster that has never run gets them in its {@link BootstrapFile} instead.
+ *
  * <p>The caller may not know the broker's retention settings. So no background task runs, and no
  * partition is created or deleted.
  */
@@ -47,18 +53,23 @@ public final class OfflineCredentials {
   /**
    * Adds or replaces credentials, durably. Formats the data directories if they are empty.
    *
+   * @return the bootstrap file, if the settings are those of a cluster
    * @throws BrokerStartException if a broker could not start there, or if one is running there
    * @throws org.apache.kafka.common.errors.ApiException if a credential is rejected
    */
-  public static void store(
+  public static Optional<Path> store(
       Disk disk,
       InstantSource clock,
       BrokerSettings settings,
-      Iterable<ScramCredentialUpsertion> credentials)
+      List<ScramCredentialUpsertion> credentials)
       throws BrokerStartException {
     Surroundings around =
         new Surroundings(disk, clock, new SplittableRandom(), new Idle(), new LoggedEvents());
     try (Parts parts = new Parts()) {
+      ClusterSettings cluster = settings.cluster();
+      if (cluster != null && !cluster.voters().keySet().equals(Set.of(cluster.nodeId()))) {
+        return Optional.of(storeForNewCluster(disk, clock, settings, credentials));
+      }
       Controller controller = open(settings, around, parts);
       for (ScramCredentialUpsertion credential : credentials) {
         AlterUserScramCredentialsRequestData request = new AlterUserScramCredentialsRequestData();
@@ -68,6 +79,7 @@ public final class OfflineCredentials {
           throw outcome.error();
         }
       }
+      return Optional.empty();
     } catch (IOException e) {
       throw BrokerStartException.because(e);
     } catch (CompletionException e) {
@@ -75,15 +87,40 @@ public final class OfflineCredentials {
     }
   }
 
+  private static Path storeForNewCluster(
+      Disk disk,
+      InstantSource clock,
+      BrokerSettings settings,
+      List<ScramCredentialUpsertion> credentials)
+      throws IOException {
+    if (!settings.cluster().isController()) {
+      throw BrokerStartException.of(
+          StartupError.MULTI_NODE_CLUSTER,
+          "The settings describe a broker of a cluster, whose users are stored by its quorum. Add the user through a running broker, or to each controller before the cluster first starts.");
+    }
+    List<Path> directories = new ArrayList<>(settings.dataDirectories());
+    String setting = settings.server().text("metadata.log.dir");
+    if (setting != null && !setting.isEmpty() && !directories.contains(Path.of(setting))) {
+      directories.add(Path.of(setting));
+    }
+    new StartupValidator(disk, directories, settings.server())
+        .admitToCluster(settings.cluster().nodeId());
+    Path chosen = setting == null || setting.isEmpty() ? directories.get(0) : Path.of(setting);
+    for (Path directory : directories) {
+      if (!new BootstrapFile(disk, directory).isStillRead()) {
+        throw BrokerStartException.of(
+            StartupError.MULTI_NODE_CLUSTER,
+            "%s has the metadata log of a cluster, whose users are stored by its quorum. Add the user through a running broker."
+                .formatted(directory));
+      }
+    }
+    return new BootstrapFile(disk, chosen)
+        .addUsers(credentials.stream().map(CredentialAlteration::recordOf).toList(), clock);
+  }
+
   private static Controller open(BrokerSettings settings, Surroundings around, Parts parts)
       throws IOException {
     ServerSettings server = settings.server();
-    ClusterSettings cluster = settings.cluster();
-    if (cluster != null && !cluster.voters().keySet().equals(Set.of(cluster.nodeId()))) {
-      throw BrokerStartException.of(
-          StartupError.MULTI_NODE_CLUSTER,
-          "The settings describe a node of a cluster, whose users are stored by its quorum. Add the user through a running broker.");
-    }
     StartupValidator validator =
         new StartupValidator(around.disk(), settings.dataDirectories(), server);
     StoreSettings storeSettings =

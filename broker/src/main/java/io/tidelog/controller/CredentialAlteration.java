@@ -20,10 +20,8 @@ import org.apache.kafka.common.security.scram.ScramCredential;
 import org.apache.kafka.common.security.scram.internals.ScramFormatter;
 import org.apache.kafka.image.MetadataImage;
 
-/**
- * Turns changes of SCRAM credentials into records. The broker stores them but does not use them.
- */
-final class CredentialAlteration {
+/** Turns changes of SCRAM credentials into records. */
+public final class CredentialAlteration {
   /** As in Kafka. */
   private static final int MAX_ITERATIONS = 16_384;
 
@@ -64,6 +62,7 @@ final class CredentialAlteration {
   }
 
   private ApiMessage record(ScramCredentialDeletion request) {
+    requireSupport();
     ScramMechanism mechanism = check(request.name(), request.mechanism());
     if (!image.scram().mechanisms().getOrDefault(mechanism, Map.of()).containsKey(request.name())) {
       throw new ResourceNotFoundException("The user has no credential for this SCRAM mechanism");
@@ -74,6 +73,16 @@ final class CredentialAlteration {
   }
 
   private ApiMessage record(ScramCredentialUpsertion request) {
+    requireSupport();
+    return recordOf(request);
+  }
+
+  /**
+   * The record that stores this credential.
+   *
+   * @throws org.apache.kafka.common.errors.ApiException if the credential is rejected
+   */
+  public static UserScramCredentialRecord recordOf(ScramCredentialUpsertion request) {
     ScramMechanism mechanism = check(request.name(), request.mechanism());
     ScramCredential credential = credential(mechanism, request);
     return new UserScramCredentialRecord()
@@ -85,10 +94,13 @@ final class CredentialAlteration {
         .setIterations(credential.iterations());
   }
 
-  private ScramMechanism check(String user, byte type) {
+  private void requireSupport() {
     if (!image.features().metadataVersionOrThrow().isScramSupported()) {
       throw new UnsupportedVersionException("SCRAM requires metadata.version 3.5-IV2 or later");
     }
+  }
+
+  private static ScramMechanism check(String user, byte type) {
     if (user.isEmpty()) {
       throw new UnacceptableCredentialException("The user name must not be empty");
     }

@@ -1,5 +1,6 @@
 package io.tidelog.metadata;
 
+import java.util.ArrayList;
 import java.util.List;
 import org.apache.kafka.common.metadata.FeatureLevelRecord;
 import org.apache.kafka.image.MetadataImage;
@@ -29,6 +30,16 @@ public final class Features {
       return List.of();
     }
     return bootstrap.isEmpty() ? defaults() : bootstrap;
+  }
+
+  /** The features of a single node, and eligible leader replicas. */
+  public static List<ApiMessageAndVersion> ofNewCluster() {
+    List<ApiMessageAndVersion> records = new ArrayList<>(defaults());
+    records.add(
+        MetadataRecords.featureLevel(
+            EligibleLeaderReplicasVersion.FEATURE_NAME,
+            EligibleLeaderReplicasVersion.ELRV_1.featureLevel()));
+    return List.copyOf(records);
   }
 
   /** Leaves out eligible.leader.replicas.version: see {@link #disableEligibleLeaderReplicas}. */

@@ -58,6 +58,16 @@ public final class SnapshotWriter implements ImageWriter {
     disk.syncDirectory(directory.path());
   }
 
+  /** Writes these records as a snapshot without a quorum. */
+  static void write(DiskFile file, InstantSource clock, List<ApiMessageAndVersion> records)
+      throws IOException {
+    SnapshotWriter writer = new SnapshotWriter(file, 0, clock);
+    writer.control(Quorum.UNKNOWN.snapshotHeader(0));
+    writer.gathered.addAll(records);
+    writer.writeGathered();
+    writer.control(List.of(Quorum.snapshotFooter()));
+  }
+
   private void write(MetadataImage image, Quorum quorum) throws IOException {
     control(quorum.snapshotHeader(image.provenance().lastContainedLogTimeMs()));
     try {
