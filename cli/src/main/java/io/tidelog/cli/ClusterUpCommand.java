@@ -9,11 +9,11 @@ import io.tidelog.cli.terminal.ExitCode;
 import io.tidelog.cli.terminal.StopRequest;
 import io.tidelog.cli.terminal.Streams;
 import io.tidelog.console.ConsoleSettings;
+import io.tidelog.metadata.Ids;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.ArrayList;
-import java.util.Base64;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
@@ -222,7 +222,7 @@ final class ClusterUpCommand implements Callable<Integer> {
     Map<String, String> common = new TreeMap<>();
     String replicas = Integer.toString(Math.min(count, DEFAULT_NODES));
     String minIsr = count < DEFAULT_NODES ? "1" : "2";
-    common.put("cluster.id", newClusterId());
+    common.put("cluster.id", Ids.next(new SplittableRandom()).toString());
     common.put("tidelog.cluster.enable", "true");
     common.put("controller.listener.names", "CONTROLLER");
     common.put(
@@ -247,14 +247,6 @@ final class ClusterUpCommand implements Callable<Integer> {
       settings.put("log.dirs", data.toAbsolutePath().resolve("node-" + id).toString());
       Files.writeString(fileOf(id), ClusterGrowCommand.asProperties(settings));
     }
-  }
-
-  /** In Kafka's form, which never begins with a dash. */
-  private static String newClusterId() {
-    byte[] bytes = new byte[16];
-    new SplittableRandom().nextBytes(bytes);
-    bytes[0] &= Byte.MAX_VALUE;
-    return Base64.getUrlEncoder().withoutPadding().encodeToString(bytes);
   }
 
   /** The options for one node. Each node needs its own port for the console and the metrics. */

@@ -1,9 +1,7 @@
 package io.tidelog.cli.security;
 
-import static io.tidelog.cli.security.InitFiles.CERTIFICATE;
 import static io.tidelog.cli.security.InitFiles.CLIENT;
-import static io.tidelog.cli.security.InitFiles.DATA;
-import static io.tidelog.cli.security.InitFiles.KEYSTORE;
+import static io.tidelog.cli.security.InitFiles.MAX_PORT;
 import static io.tidelog.cli.security.InitFiles.SERVER;
 
 import io.tidelog.cli.client.OutputOptions;
@@ -12,54 +10,48 @@ import io.tidelog.cli.terminal.ExitCode;
 import io.tidelog.cli.terminal.Output;
 import io.tidelog.cli.terminal.Row;
 import io.tidelog.cli.terminal.Streams;
+import io.tidelog.metadata.Ids;
 import io.tidelog.text.Escape;
-import java.io.IOException;
-import java.nio.channels.FileChannel;
-import java.nio.file.AccessDeniedException;
-import java.nio.file.FileAlreadyExistsException;
-import java.nio.file.Files;
-import java.nio.file.LinkOption;
 import java.nio.file.Path;
-import java.nio.file.StandardOpenOption;
-import java.nio.file.attribute.PosixFilePermissions;
 import java.security.SecureRandom;
+import java.time.Duration;
 import java.time.InstantSource;
 import java.util.ArrayList;
-import java.util.Comparator;
-import java.util.HexFormat;
-import java.util.LinkedHashSet;
 import java.util.List;
-import java.util.Set;
+import java.util.Locale;
 import java.util.concurrent.Callable;
-import java.util.stream.Stream;
 import picocli.CommandLine.Command;
 import picocli.CommandLine.Mixin;
+import picocli.CommandLine.Model.CommandSpec;
+import picocli.CommandLine.Model.OptionSpec;
 import picocli.CommandLine.Option;
 import picocli.CommandLine.Parameters;
+import picocli.CommandLine.Spec;
 
 /** {@code tidelog init}. */
 @Command(
     name = "init",
     description = {
-      "Write the settings for a new broker.",
+      "Write the settings for a new broker or cluster.",
       "",
-      "With --secure it also creates a self-signed certificate, an admin user with a random"
-          + " password, and a client properties file for that user. It overwrites nothing.",
+      "With --nodes it writes a directory for each node, to be copied to its host. With --secure it"
+          + " also creates certificates, an admin user with a random password, and a client"
+          + " properties file for that user. Only --renew overwrites a node's file.",
       ""
     },
     footer = {
       "",
       "Examples:",
       "  tidelog init",
-      "  tidelog init --secure --host broker.example.com /etc/tidelog"
+      "  tidelog init --secure --host broker.example.com /etc/tidelog",
+      "  tidelog init --secure --nodes node1,node2,node3 --install-dir /var/lib/tidelog cluster",
+      "  tidelog init --add-node node4 cluster",
+      "  tidelog init --renew cluster"
     })
 public final class InitCommand implements Callable<Integer> {
-  private static final int SECRET_BYTES = 24;
-  private static final int MAX_PORT = 65_535;
-  private static final String LABEL = "[A-Za-z0-9]([A-Za-z0-9-]{0,61}[A-Za-z0-9])?";
-  private static final String HOST =
-      LABEL + "(\\." + LABEL + "){0,20}|[0-9A-Fa-f]*:[0-9A-Fa-f]*:[0-9A-Fa-f:.]+";
-  private static final List<String> LOOPBACK = List.of("localhost", "127.0.0.1", "::1");
+  private static final int MAX_DAYS = 3650;
+  private static final String OPEN_TO_ALL =
+      "Anyone who can reach this port can read and change everything. See --secure.";
 
   private final InstantSource clock;
   private final Streams streams;
@@ -78,11 +70,15 @@ public final class InitCommand implements Callable<Integer> {
       paramLabel = "NAME",
       split = ",",
       description =
-          "A name or address by which clients reach the broker (default: 127.0.0.1, this machine"
+          "A name or address by which clients reach a single node (default: 127.0.0.1, this machine"
               + " only). The first is advertised; all are in the certificate. Repeatable.")
   private List<String> hosts = new ArrayList<>();
 
-  @Option(names = "--port", paramLabel = "PORT", description = "The port (default: 9092).")
+  @Option(
+      names = "--port",
+      paramLabel = "PORT",
+      description =
+          "The port for clients (default: 9092). A cluster also takes the next one, and with --secure the next two.")
   private int port = 9092;
 
   @Option(
@@ -91,7 +87,48 @@ public final class InitCommand implements Callable<Integer> {
       description = "The name of the super user (default: admin).")
   private String admin = "admin";
 
+  @Option(
+      names = "--nodes",
+      paramLabel = "HOST",
+      split = ",",
+      description = "Set up a cluster on these hosts, at least three.")
+  private List<String> nodes;
+
+  @Option(
+      names = "--add-node",
+      paramLabel = "HOST",
+      split = ",",
+      description = "Write the directory of one more node for the cluster in DIR.")
+  private List<String> addedNodes;
+
+  @Option(
+      names = "--controllers",
+      paramLabel = "HOST",
+      split = ",",
+      description =
+          "The new nodes that are also controllers (default: the first three of --nodes, none of --add-node).")
+  private List<String> controllers;
+
+  @Option(
+      names = "--install-dir",
+      paramLabel = "DIR",
+      description =
+          "Where each node's directory will be on its host (default: the path at which it is written).")
+  private Path installDirectory;
+
+  @Option(
+      names = "--renew",
+      description = "Give each node of the cluster in DIR a new key and certificate.")
+  private boolean renews;
+
+  @Option(
+      names = "--days",
+      paramLabel = "N",
+      description = "How long the nodes' new certificates are valid, 1 to 3650 (default: 730).")
+  private int days = 730;
+
   @Mixin private OutputOptions format;
+  @Spec private CommandSpec spec;
 
   public InitCommand(InstantSource clock, Streams streams) {
     this.clock = clock;
@@ -100,140 +137,178 @@ public final class InitCommand implements Callable<Integer> {
 
   @Override
   public Integer call() {
-    validate();
-    String host = hosts.isEmpty() ? "127.0.0.1" : hosts.get(0);
-    InitFiles files =
-        new InitFiles(directory.toAbsolutePath(), host, port, LOOPBACK.containsAll(hosts));
-    // The settings come last: once they exist, everything that they refer to does.
-    List<String> names =
-        secure ? List.of(KEYSTORE, CERTIFICATE, CLIENT, DATA, SERVER) : List.of(SERVER);
-    for (String name : names) {
-      if (Files.exists(directory.resolve(name), LinkOption.NOFOLLOW_LINKS)) {
-        throw CommandException.usage(
-            directory.resolve(name)
-                + " exists, and init overwrites nothing; use another directory");
-      }
+    InitFiles.requireNoComma(directory);
+    Output out = format.open(streams);
+    if (nodes != null) {
+      allowOnly(
+          "with --nodes", "--nodes --controllers --secure --port --admin --install-dir --days");
+      newCluster(out);
+    } else if (addedNodes != null) {
+      allowOnly("with --add-node", "--add-node --controllers --days");
+      addNodes(out);
+    } else if (renews) {
+      allowOnly("with --renew", "--renew --days");
+      renew(out);
+    } else {
+      allowOnly("without --nodes", "--secure --host --port --admin");
+      singleNode(out);
     }
-    try {
-      write(files, names);
-    } catch (AccessDeniedException e) {
-      throw CommandException.unreachable(
-          files.directory() + " cannot be written: permission denied");
-    } catch (FileAlreadyExistsException e) {
-      throw CommandException.usage(e.getFile() + " is in the way; use another directory");
-    } catch (IOException e) {
-      throw CommandException.failed(files.directory() + " was not set up: " + e.getMessage());
-    }
-    report(files, names);
     return ExitCode.OK;
   }
 
-  private void validate() {
-    for (String host : hosts) {
-      if (!host.matches(HOST) || host.equals("0.0.0.0")) {
-        throw CommandException.usage(
-            "--host is \"%s\", expected a host name or an IP address that clients can connect to, without a port"
-                .formatted(Escape.of(host)));
+  /** An option that was ignored would leave something other than what was asked for. */
+  private void allowOnly(String form, String options) {
+    for (OptionSpec given : spec.commandLine().getParseResult().matchedOptions()) {
+      if (!List.of((options + " --json").split(" ", -1)).contains(given.longestName())) {
+        throw CommandException.usage(given.longestName() + " cannot be used " + form);
       }
     }
+  }
+
+  private void singleNode(Output out) {
+    hosts.forEach(host -> InitFiles.requireHost("--host", host));
     if (port < 1 || port > MAX_PORT) {
       throw CommandException.usage("--port is " + port + ", expected 1 to " + MAX_PORT);
     }
-    // The name goes into a JAAS line and into super.users, which have their own separators.
-    if (!admin.matches("[\\w.@-]{1,255}")) {
+    InitFiles.requireAdmin(admin);
+    SingleNodeInit init = new SingleNodeInit(directory, hosts, port, secure ? admin : null);
+    List<String> written = init.write(clock);
+    String connection = secure ? clientOption() : "--bootstrap-server " + shellWord(init.address());
+    report(
+        out,
+        Row.of("init"),
+        written,
+        "Start the broker, then connect from another terminal:",
+        List.of(
+            "tidelog serve " + quoted(directory.resolve(SERVER)),
+            "tidelog topics list " + connection));
+    if (!secure && !init.isLocal()) {
+      out.note(OPEN_TO_ALL);
+    }
+  }
+
+  private void newCluster(Output out) {
+    List<String> all = normalized(nodes);
+    if (!secure && spec.commandLine().getParseResult().hasMatchedOption("--admin")) {
+      throw CommandException.usage("--admin cannot be used without --secure");
+    }
+    ClusterLayout layout =
+        new ClusterLayout(
+            Ids.next(new SecureRandom()).toString(),
+            all,
+            controllers == null
+                ? all.stream().limit(ClusterLayout.REPLICAS).toList()
+                : normalized(controllers),
+            port,
+            secure ? admin : null,
+            installDirectory);
+    ClusterInit init = initOf(layout);
+    reportNodes(out, init, init.create(), layout, all);
+    if (secure) {
+      out.note(
+          "Keep %s and %s secret, and off the nodes. The key is needed to add a node and to renew certificates."
+              .formatted(directory.resolve(ClusterInit.AUTHORITY_KEY), directory.resolve(CLIENT)));
+    } else if (!layout.isLocal()) {
+      out.note(OPEN_TO_ALL);
+    }
+  }
+
+  private void addNodes(Output out) {
+    List<String> added = normalized(addedNodes);
+    ClusterLayout.requireDistinct(added);
+    List<String> voters = controllers == null ? List.of() : normalized(controllers);
+    if (!added.containsAll(voters)) {
+      throw CommandException.usage("--controllers may name only hosts of --add-node");
+    }
+    ClusterLayout layout = ClusterLayout.read(directory).with(added, voters);
+    ClusterInit init = initOf(layout);
+    reportNodes(out, init, init.add(added), layout, added);
+  }
+
+  private void renew(Output out) {
+    ClusterLayout layout = ClusterLayout.read(directory);
+    if (!layout.isSecure()) {
       throw CommandException.usage(
-          "--admin is \"" + Escape.of(admin) + "\", expected letters, digits and _.@-");
+          "this cluster was set up without --secure, so it has no certificates");
     }
-    if (directory.toAbsolutePath().toString().contains(",")) {
-      throw CommandException.usage(
-          directory.toAbsolutePath() + " has a comma, which separates the entries of log.dirs");
-    }
+    ClusterInit init = initOf(layout);
+    List<String> written = init.renew();
+    report(
+        out,
+        Row.of("init").with("certificatesExpire", init.expiry()),
+        written,
+        "Put each file in the place of the old one on its host. No restart is needed.",
+        List.of());
+    noteExpiry(out, init);
   }
 
-  /**
-   * Builds everything in a private directory, so no secret is ever readable and a failure leaves
-   * nothing.
-   */
-  private void write(InitFiles files, List<String> names) throws IOException {
-    Files.createDirectories(files.directory());
-    Path staging = Files.createTempDirectory(files.directory(), ".tidelog-init");
-    try {
-      if (secure) {
-        writeSecure(files, staging);
-      } else {
-        Files.writeString(staging.resolve(SERVER), files.plainServer());
-      }
-      for (String name : names) {
-        sync(staging.resolve(name));
-        Files.move(staging.resolve(name), files.directory().resolve(name));
-      }
-      sync(files.directory());
-    } finally {
-      try (Stream<Path> left = Files.walk(staging)) {
-        for (Path path : left.sorted(Comparator.reverseOrder()).toList()) {
-          Files.delete(path);
-        }
-      }
+  private ClusterInit initOf(ClusterLayout layout) {
+    if (days < 1 || days > MAX_DAYS) {
+      throw CommandException.usage("--days is " + days + ", expected 1 to " + MAX_DAYS);
     }
-  }
-
-  private void writeSecure(InitFiles files, Path staging) throws IOException {
-    String keystorePassword = secret();
-    String adminPassword = secret();
-    Set<String> names = new LinkedHashSet<>(hosts);
-    names.addAll(LOOPBACK);
-    String certificate =
-        SelfSignedCertificate.create(staging.resolve(KEYSTORE), keystorePassword, names);
-    Files.writeString(staging.resolve(CERTIFICATE), certificate);
-    Files.writeString(staging.resolve(SERVER), files.secureServer(keystorePassword, admin));
-    Files.writeString(staging.resolve(CLIENT), files.client(admin, adminPassword, certificate));
-    StoppedBroker.of(null, staging.resolve(DATA).toString())
-        .add(
-            new NewUser(admin, NewUser.ALL_MECHANISMS, NewUser.MIN_ITERATIONS),
-            adminPassword,
-            clock);
-    for (String name : List.of(KEYSTORE, SERVER, CLIENT, DATA)) {
-      Files.setPosixFilePermissions(
-          staging.resolve(name),
-          PosixFilePermissions.fromString(name.equals(DATA) ? "rwx------" : "rw-------"));
+    if (!layout.isSecure() && spec.commandLine().getParseResult().hasMatchedOption("--days")) {
+      throw CommandException.usage("--days cannot be used for a cluster without --secure");
     }
+    return new ClusterInit(directory, layout, clock, Duration.ofDays(days));
   }
 
-  private static String secret() {
-    byte[] bytes = new byte[SECRET_BYTES];
-    new SecureRandom().nextBytes(bytes);
-    return HexFormat.of().formatHex(bytes);
+  private static List<String> normalized(List<String> hosts) {
+    return hosts.stream().map(host -> host.strip().toLowerCase(Locale.ROOT)).toList();
   }
 
-  private static void sync(Path path) throws IOException {
-    try (FileChannel channel = FileChannel.open(path, StandardOpenOption.READ)) {
-      channel.force(true);
+  private void reportNodes(
+      Output out,
+      ClusterInit init,
+      List<String> written,
+      ClusterLayout layout,
+      List<String> added) {
+    List<String> next = new ArrayList<>();
+    for (String host : added) {
+      next.add(
+          "tidelog serve %s   # node %d, on %s"
+              .formatted(
+                  quoted(layout.installed(directory, host).resolve(SERVER)),
+                  layout.hosts().indexOf(host) + 1,
+                  host));
+    }
+    next.add("tidelog health " + clientOption());
+    report(
+        out,
+        Row.of("init")
+            .with("clusterId", layout.clusterId())
+            .with("certificatesExpire", init.expiry()),
+        written,
+        "Copy each node's directory to %s on its host, start it there, and check the cluster:"
+            .formatted(
+                layout.installDirectory() == null ? "the same path" : layout.installDirectory()),
+        next);
+    noteExpiry(out, init);
+  }
+
+  private static void noteExpiry(Output out, ClusterInit init) {
+    if (init.expiry() != null) {
+      out.note(
+          "The new certificates expire at %s%s."
+              .formatted(init.expiry(), init.isCutShort() ? ", and so does their authority" : ""));
     }
   }
 
-  private void report(InitFiles files, List<String> names) {
+  private void report(Output out, Row row, List<String> names, String advice, List<String> next) {
     List<String> written = names.stream().map(name -> directory.resolve(name).toString()).toList();
-    String serve = "tidelog serve " + quoted(SERVER);
-    String use =
-        "tidelog topics list "
-            + (secure
-                ? "--command-config " + quoted(CLIENT)
-                : "--bootstrap-server " + shellWord(files.address()));
-    Output out = format.open(streams);
     out.result(
-        Row.of("init").with("files", written).with("next", List.of(serve, use)),
-        "Wrote " + String.join(", ", written));
+        row.with("files", written).with("next", next), "Wrote " + String.join(", ", written));
     if (!out.isJson()) {
-      streams.out().println("\nStart the broker, then connect from another terminal:");
-      streams.out().println("  " + Escape.of(serve) + "\n  " + Escape.of(use));
-    }
-    if (!secure && !files.isLocal()) {
-      out.note("Anyone who can reach this port can read and change everything. See --secure.");
+      streams.out().println("\n" + Escape.of(advice));
+      next.forEach(command -> streams.out().println("  " + Escape.of(command)));
     }
   }
 
-  private String quoted(String name) {
-    String path = directory.resolve(name).toString();
+  private String clientOption() {
+    return "--command-config " + quoted(directory.resolve(CLIENT));
+  }
+
+  private static String quoted(Path file) {
+    String path = file.toString();
     return shellWord(path.matches("(?s)[-@].*") ? "./" + path : path);
   }
 

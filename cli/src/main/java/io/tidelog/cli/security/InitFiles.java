@@ -1,56 +1,74 @@
 package io.tidelog.cli.security;
 
+import io.tidelog.cli.terminal.CommandException;
+import io.tidelog.text.Escape;
 import java.nio.file.Path;
+import java.security.SecureRandom;
+import java.util.HexFormat;
+import java.util.List;
 
-/**
- * The text of the properties files that {@code tidelog init} writes.
- *
- * @param directory where they will be, as an absolute path
- * @param host the name that clients connect to
- * @param isLocal whether only this machine may connect
- */
-record InitFiles(Path directory, String host, int port, boolean isLocal) {
+/** What the files of {@code tidelog init} have in common, for a single node and for a cluster. */
+final class InitFiles {
   static final String SERVER = "server.properties";
   static final String CLIENT = "client.properties";
-  static final String KEYSTORE = "keystore.p12";
-  static final String CERTIFICATE = "certificate.pem";
   static final String DATA = "data";
   static final String AUTHORIZER = "org.apache.kafka.metadata.authorizer.StandardAuthorizer";
+  static final List<String> LOOPBACK = List.of("localhost", "127.0.0.1", "::1");
+  static final int MAX_PORT = 65_535;
 
+  static final String TOPIC_DEFAULTS =
+      """
+      num.partitions=1
+      log.retention.hours=168
+      # Acknowledge a record only when it is on disk:
+      #tidelog.durability=fsync
+      """;
+
+  private static final int SECRET_BYTES = 24;
+  private static final String LABEL = "[A-Za-z0-9]([A-Za-z0-9-]{0,61}[A-Za-z0-9])?";
+  private static final String HOST =
+      LABEL + "(\\." + LABEL + "){0,20}|[0-9A-Fa-f]*:[0-9A-Fa-f]*:[0-9A-Fa-f:.]+";
   private static final String SCRAM_MODULE =
       "org.apache.kafka.common.security.scram.ScramLoginModule required";
 
-  String address() {
+  private InitFiles() {}
+
+  static void requireHost(String source, String host) {
+    if (!host.matches(HOST) || host.equals("0.0.0.0")) {
+      throw CommandException.usage(
+          "%s is \"%s\", expected a host name or an IP address that clients can connect to, without a port"
+              .formatted(source, Escape.of(host)));
+    }
+  }
+
+  /** The name goes into a JAAS line and into super.users, which have their own separators. */
+  static void requireAdmin(String admin) {
+    if (!admin.matches("[\\w.@-]{1,255}")) {
+      throw CommandException.usage(
+          "--admin is \"" + Escape.of(admin) + "\", expected letters, digits and _.@-");
+    }
+  }
+
+  static void requireNoComma(Path directory) {
+    if (directory.toAbsolutePath().toString().contains(",")) {
+      throw CommandException.usage(
+          directory.toAbsolutePath() + " has a comma, which separates the entries of log.dirs");
+    }
+  }
+
+  static String secret() {
+    byte[] bytes = new byte[SECRET_BYTES];
+    new SecureRandom().nextBytes(bytes);
+    return HexFormat.of().formatHex(bytes);
+  }
+
+  static String address(String host, int port) {
     return (host.contains(":") ? "[" + host + "]" : host) + ":" + port;
   }
 
-  String plainServer() {
-    return server("PLAINTEXT");
-  }
-
-  private String server(String protocol) {
+  /** SCRAM on the listener SASL_SSL, and ACLs. */
+  static String logins(String superUsers) {
     return """
-        # Tidelog uses the names of Kafka's server.properties.
-        log.dirs=%s
-        listeners=%s://%s
-        advertised.listeners=%s://%s
-
-        num.partitions=1
-        log.retention.hours=168
-        # Acknowledge a record only when it is on disk:
-        #tidelog.durability=fsync
-        """
-        .formatted(path(DATA), protocol, isLocal ? address() : ":" + port, protocol, address());
-  }
-
-  String secureServer(String keystorePassword, String admin) {
-    return server("SASL_SSL")
-        + """
-
-        # TLS, with a self-signed certificate. Clients must trust certificate.pem.
-        ssl.keystore.type=PKCS12
-        ssl.keystore.location=%s
-        ssl.keystore.password=%s
 
         # Logins. Add users with: tidelog users add NAME
         sasl.enabled.mechanisms=SCRAM-SHA-512,SCRAM-SHA-256
@@ -59,14 +77,13 @@ record InitFiles(Path directory, String host, int port, boolean isLocal) {
 
         # Any other user may do only what an ACL allows. Add ACLs with: tidelog acls add
         authorizer.class.name=%s
-        super.users=User:%s
+        super.users=%s
         """
-            .formatted(
-                path(KEYSTORE), keystorePassword, SCRAM_MODULE, SCRAM_MODULE, AUTHORIZER, admin);
+        .formatted(SCRAM_MODULE, SCRAM_MODULE, AUTHORIZER, superUsers);
   }
 
   /** It holds the certificate itself, so that it works when it is copied to another machine. */
-  String client(String admin, String password, String certificate) {
+  static String client(String brokers, String admin, String password, String certificate) {
     return """
         # Logs in as a super user. Keep this file secret.
         bootstrap.servers=%s
@@ -77,17 +94,13 @@ record InitFiles(Path directory, String host, int port, boolean isLocal) {
         ssl.truststore.certificates=%s
         """
         .formatted(
-            address(),
-            SCRAM_MODULE,
-            admin,
-            password,
-            certificate.strip().replace("\n", "\\n\\\n  "));
+            brokers, SCRAM_MODULE, admin, password, certificate.strip().replace("\n", "\\n\\\n  "));
   }
 
   /** Escaped, so that the file is ASCII and means the same in any encoding. */
-  private String path(String name) {
+  static String escaped(Path path) {
     StringBuilder escaped = new StringBuilder();
-    for (char c : directory.resolve(name).toString().toCharArray()) {
+    for (char c : path.toString().toCharArray()) {
       if (c < ' ' || c > '~' || c == '\\') {
         escaped.append("\\u%04x".formatted((int) c));
       } else {

@@ -2,8 +2,11 @@ package io.tidelog.cli.security;
 
 import io.tidelog.cli.terminal.CommandException;
 import io.tidelog.text.Escape;
+import java.security.GeneralSecurityException;
 import java.util.List;
 import org.apache.kafka.clients.admin.ScramMechanism;
+import org.apache.kafka.common.message.AlterUserScramCredentialsRequestData.ScramCredentialUpsertion;
+import org.apache.kafka.common.security.scram.internals.ScramFormatter;
 
 /** A SCRAM user to add. The constructor validates it, before anybody types a password. */
 record NewUser(String name, List<ScramMechanism> mechanisms, int iterations) {
@@ -25,6 +28,34 @@ record NewUser(String name, List<ScramMechanism> mechanisms, int iterations) {
       throw CommandException.usage(
           "--iterations is %d, expected %d to %d"
               .formatted(iterations, MIN_ITERATIONS, MAX_ITERATIONS));
+    }
+  }
+
+  static NewUser withDefaults(String name) {
+    return new NewUser(name, ALL_MECHANISMS, MIN_ITERATIONS);
+  }
+
+  /** One for each mechanism, with a new salt. */
+  List<ScramCredentialUpsertion> credentials(String password) {
+    return mechanisms.stream().map(each -> credential(each.mechanismName(), password)).toList();
+  }
+
+  private ScramCredentialUpsertion credential(String mechanismName, String password) {
+    var mechanism =
+        org.apache.kafka.common.security.scram.internals.ScramMechanism.forMechanismName(
+            mechanismName);
+    try {
+      ScramFormatter formatter = new ScramFormatter(mechanism);
+      byte[] salt = formatter.secureRandomBytes();
+      return new ScramCredentialUpsertion()
+          .setName(name)
+          .setMechanism(mechanism.type())
+          .setIterations(iterations)
+          .setSalt(salt)
+          .setSaltedPassword(formatter.saltedPassword(password, salt, iterations));
+    } catch (GeneralSecurityException e) {
+      throw CommandException.failed(
+          "this Java does not support " + mechanismName + ": " + e.getMessage());
     }
   }
 }

@@ -13,13 +13,11 @@ import java.nio.file.Files;
 import java.nio.file.NoSuchFileException;
 import java.nio.file.Path;
 import java.nio.file.attribute.PosixFilePermissions;
-import java.security.GeneralSecurityException;
 import java.time.InstantSource;
 import java.util.List;
+import java.util.Optional;
 import org.apache.kafka.common.errors.ApiException;
 import org.apache.kafka.common.message.AlterUserScramCredentialsRequestData.ScramCredentialUpsertion;
-import org.apache.kafka.common.security.scram.internals.ScramFormatter;
-import org.apache.kafka.common.security.scram.internals.ScramMechanism;
 
 /** The data directories of a broker that is not running. */
 record StoppedBroker(BrokerSettings settings) {
@@ -49,28 +47,31 @@ record StoppedBroker(BrokerSettings settings) {
     }
   }
 
-  void add(NewUser user, String password, InstantSource clock) {
+  /** Returns whether the user only waits in a bootstrap file for a new cluster. */
+  boolean add(NewUser user, String password, InstantSource clock) {
     settings.dataDirectories().forEach(StoppedBroker::requireOwner);
-    List<ScramCredentialUpsertion> credentials =
-        user.mechanisms().stream()
-            .map(mechanism -> credential(user, mechanism.mechanismName(), password))
-            .toList();
+    List<ScramCredentialUpsertion> credentials = user.credentials(password);
     settings.dataDirectories().forEach(StoppedBroker::createPrivate);
     try {
-      OfflineCredentials.store(new NioDisk(), clock, settings, credentials);
+      Optional<Path> bootstrap =
+          OfflineCredentials.store(new NioDisk(), clock, settings, credentials);
+      if (bootstrap.isPresent()) {
+        Files.setPosixFilePermissions(bootstrap.get(), NewFiles.PRIVATE);
+      }
+      return bootstrap.isPresent();
     } catch (BrokerStartException e) {
       String advice =
           e.error() == StartupError.DIRECTORY_LOCKED
               ? ", or add the user to the running broker with --bootstrap-server"
               : "";
       throw CommandException.unreachable("[" + e.error().code() + "] " + e.getMessage() + advice);
-    } catch (ApiException e) {
+    } catch (ApiException | IOException e) {
       throw CommandException.failed("user " + user.name() + " was not added: " + e.getMessage());
     }
   }
 
   /** The directory will hold SCRAM keys. One that exists keeps its mode. */
-  private static void createPrivate(Path directory) {
+  static void createPrivate(Path directory) {
     if (Files.exists(directory)
         || !directory.getFileSystem().supportedFileAttributeViews().contains("posix")) {
       return;
@@ -86,7 +87,7 @@ record StoppedBroker(BrokerSettings settings) {
   }
 
   /** Files that root writes there would stop the next startup of a broker that is not root. */
-  private static void requireOwner(Path directory) {
+  static void requireOwner(Path directory) {
     if (!"root".equals(System.getProperty("user.name")) || !Files.isDirectory(directory)) {
       return;
     }
@@ -99,22 +100,6 @@ record StoppedBroker(BrokerSettings settings) {
       }
     } catch (IOException e) {
       throw CommandException.unreachable(directory + " cannot be read: " + e.getMessage());
-    }
-  }
-
-  private static ScramCredentialUpsertion credential(NewUser user, String name, String password) {
-    ScramMechanism mechanism = ScramMechanism.forMechanismName(name);
-    try {
-      ScramFormatter formatter = new ScramFormatter(mechanism);
-      byte[] salt = formatter.secureRandomBytes();
-      return new ScramCredentialUpsertion()
-          .setName(user.name())
-          .setMechanism(mechanism.type())
-          .setIterations(user.iterations())
-          .setSalt(salt)
-          .setSaltedPassword(formatter.saltedPassword(password, salt, user.iterations()));
-    } catch (GeneralSecurityException e) {
-      throw CommandException.failed("this Java does not support " + name + ": " + e.getMessage());
     }
   }
 }

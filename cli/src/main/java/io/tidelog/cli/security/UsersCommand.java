@@ -106,7 +106,8 @@ public final class UsersCommand {
         "Add a user, or change a user's password.",
         "",
         "On a terminal it asks for the password; otherwise it reads standard input. With --data or"
-            + " --server-config it writes to the directory of a stopped broker, or to an empty one.",
+            + " --server-config it writes to the directory of a stopped broker, or to an empty one."
+            + " For a new cluster, use --server-config on each controller before it first starts.",
         ""
       },
       footer = {
@@ -163,8 +164,10 @@ public final class UsersCommand {
       Output out = format.open(streams);
       if (data == null && serverConfig == null) {
         addToRunningBroker(user, out);
-      } else {
-        StoppedBroker.of(serverConfig, data).add(user, password.read(streams, name), clock);
+      } else if (StoppedBroker.of(serverConfig, data)
+          .add(user, password.read(streams, name), clock)) {
+        out.note(
+            "This takes effect when a new cluster first starts. Do the same on each of its controllers before that.");
       }
       List<String> names = user.mechanisms().stream().map(ScramMechanism::mechanismName).toList();
       out.result(
