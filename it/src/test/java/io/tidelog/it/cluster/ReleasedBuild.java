@@ -10,14 +10,14 @@ import java.nio.file.Path;
  * The program of the last release. It is built once from the git history, in {@code it/target}.
  * {@code -Dtidelog.released=DIR} names a checkout of it that is built already.
  */
-final class ReleasedBuild {
+public final class ReleasedBuild {
   private static final String COMMIT = "e6884c6c";
   private static final String JAR = "cli/target/tidelog.jar";
 
   private ReleasedBuild() {}
 
   /** The jar, whose manifest names its libraries. */
-  static Path jar() throws IOException {
+  public static Path jar() throws IOException {
     String given = System.getProperty("tidelog.released");
     Path jar = (given == null ? build() : Path.of(given)).resolve(JAR);
     if (!Files.isRegularFile(jar)) {

@@ -1,0 +1,71 @@
+package io.tidelog.it.guides;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.util.concurrent.TimeUnit;
+import org.junit.jupiter.api.Tag;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.Timeout;
+import org.junit.jupiter.api.io.CleanupMode;
+import org.junit.jupiter.api.io.TempDir;
+
+@Tag("long")
+@Timeout(value = 15, unit = TimeUnit.MINUTES)
+class BackupGuideIT {
+  private static final String PAGE = "operate/backup.md";
+
+  @TempDir(cleanup = CleanupMode.ON_SUCCESS)
+  Path root;
+
+  @Test
+  void a_restored_single_node_is_as_it_was_at_the_backup() throws Exception {
+    try (Guide guide = new Guide(root)) {
+      Files.writeString(
+          guide.file("server.properties"), "log.dirs=data\nlisteners=PLAINTEXT://node1:9092\n");
+      guide.run(
+          """
+          tidelog serve server.properties   # on node1
+          export TIDELOG_BOOTSTRAP_SERVER=node1:9092
+          """);
+
+      backUpAndRestore(guide, "A single node", "Restore a single node");
+    }
+  }
+
+  @Test
+  void a_restored_cluster_is_as_it_was_at_the_backup_and_survives_the_loss_of_a_node()
+      throws Exception {
+    try (Guide guide = new Guide(root)) {
+      guide.follow("secure/security.md", "A secured cluster");
+
+      backUpAndRestore(guide, "A cluster", "Restore a cluster");
+
+      guide.assertSurvivesLossOf("node2");
+    }
+  }
+
+  private static void backUpAndRestore(Guide guide, String backUp, String restore)
+      throws Exception {
+    guide.run(
+        """
+        printf 'read\\nunread\\n' | tidelog produce kept
+        tidelog groups reset billing --topic kept --to 1 --execute
+        """);
+    guide.follow(PAGE, backUp);
+    guide.run(
+        """
+        echo later | tidelog produce kept
+        tidelog topics create later
+        """);
+
+    guide.follow(PAGE, restore);
+
+    assertThat(guide.run("tidelog topics list")).contains("kept").doesNotContain("later");
+    assertThat(guide.run("tidelog consume kept --exit-at-end 2>/dev/null"))
+        .isEqualTo("read\nunread\n");
+    assertThat(guide.run("tidelog consume kept --group billing --exit-at-end 2>/dev/null"))
+        .isEqualTo("unread\n");
+  }
+}
