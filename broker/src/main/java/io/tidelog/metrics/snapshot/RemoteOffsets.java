@@ -9,13 +9,11 @@ import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ExecutionException;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.TimeoutException;
-import java.util.function.Supplier;
 import org.apache.kafka.common.IsolationLevel;
 import org.apache.kafka.common.TopicPartition;
 import org.apache.kafka.common.message.ListOffsetsRequestData.ListOffsetsPartition;
 import org.apache.kafka.common.message.ListOffsetsResponseData.ListOffsetsPartitionResponse;
 import org.apache.kafka.common.message.ListOffsetsResponseData.ListOffsetsTopicResponse;
-import org.apache.kafka.common.protocol.ApiKeys;
 import org.apache.kafka.common.protocol.Errors;
 import org.apache.kafka.common.requests.AbstractResponse;
 import org.apache.kafka.common.requests.ListOffsetsRequest;
@@ -25,7 +23,7 @@ import org.apache.kafka.common.requests.ListOffsetsResponse;
  * Asks other brokers for offsets, all at once, and waits at most a second. The results are by
  * broker id. They lack a broker that did not respond, and a partition with an error.
  */
-public final class RemoteOffsets {
+final class RemoteOffsets {
   private static final long MAX_WAIT_MS = 1_000;
 
   private RemoteOffsets() {}
@@ -33,29 +31,6 @@ public final class RemoteOffsets {
   /** The high watermarks of partitions that these brokers lead. */
   static Map<Integer, Map<TopicPartition, Long>> highWatermarks(
       ClusterControl cluster, Map<Integer, List<TopicPartition>> wanted)
-      throws InterruptedException {
-    return latest(
-        cluster,
-        wanted,
-        () -> ListOffsetsRequest.Builder.forConsumer(false, IsolationLevel.READ_UNCOMMITTED));
-  }
-
-  /** The log end offsets of these brokers' replicas, whether they lead or follow. */
-  public static Map<Integer, Map<TopicPartition, Long>> logEnds(
-      ClusterControl cluster, Map<Integer, List<TopicPartition>> wanted)
-      throws InterruptedException {
-    return latest(
-        cluster,
-        wanted,
-        () ->
-            ListOffsetsRequest.Builder.forReplica(
-                ApiKeys.LIST_OFFSETS.latestVersion(), ListOffsetsRequest.DEBUGGING_REPLICA_ID));
-  }
-
-  private static Map<Integer, Map<TopicPartition, Long>> latest(
-      ClusterControl cluster,
-      Map<Integer, List<TopicPartition>> wanted,
-      Supplier<ListOffsetsRequest.Builder> request)
       throws InterruptedException {
     Map<Integer, CompletableFuture<AbstractResponse>> responses = new HashMap<>();
     wanted.forEach(
@@ -66,7 +41,8 @@ public final class RemoteOffsets {
               id,
               cluster.sendToBroker(
                   id,
-                  request.get().setTargetTimes(ListOffsetsRequest.toListOffsetsTopics(targets))));
+                  ListOffsetsRequest.Builder.forConsumer(false, IsolationLevel.READ_UNCOMMITTED)
+                      .setTargetTimes(ListOffsetsRequest.toListOffsetsTopics(targets))));
         });
     await(responses.values());
     Map<Integer, Map<TopicPartition, Long>> offsets = new HashMap<>();

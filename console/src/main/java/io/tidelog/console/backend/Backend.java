@@ -1,6 +1,5 @@
 package io.tidelog.console.backend;
 
-import io.tidelog.console.http.User;
 import io.tidelog.inspect.GroupMember;
 import io.tidelog.inspect.GroupSummary;
 import io.tidelog.inspect.TransactionSummary;
@@ -8,7 +7,6 @@ import java.io.IOException;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
-import java.util.Set;
 import org.apache.kafka.common.TopicPartition;
 
 /** A broker or a data directory. {@link Cluster} applies the ACLs to what it returns. */
@@ -19,22 +17,24 @@ interface Backend {
 
   Optional<TopicData> topic(String name) throws IOException;
 
-  List<Config> topicConfigs(User user, String topic) throws IOException;
+  List<Config> topicConfigs(String topic) throws IOException;
 
-  List<Config> brokerConfigs(User user) throws IOException;
+  List<Config> brokerConfigs() throws IOException;
 
-  List<GroupSummary> groups(User user) throws IOException;
+  List<GroupSummary> groups() throws IOException;
+
+  default Optional<GroupSummary> group(String id) throws IOException {
+    return groups().stream().filter(group -> group.id().equals(id)).findFirst();
+  }
 
   /** By group id. A group whose members the user may not see is absent. */
-  Map<String, List<GroupMember>> members(User user, List<GroupSummary> groups) throws IOException;
+  Map<String, List<GroupMember>> members(List<GroupSummary> groups) throws IOException;
 
-  /** By group id. */
-  Map<String, Map<TopicPartition, Long>> committed(User user, List<String> groupIds)
-      throws IOException;
+  /** By group id. A group whose coordinator is missing is absent. */
+  Map<String, Map<TopicPartition, Long>> committed(List<String> groupIds) throws IOException;
 
-  /** The high watermarks that the partitions' leaders report. Empty outside a cluster. */
-  default Optional<Map<TopicPartition, Long>> leaderEnds(Set<TopicPartition> partitions)
-      throws IOException {
+  /** Empty without a broker. */
+  default Optional<Nodes> nodes() {
     return Optional.empty();
   }
 
@@ -43,5 +43,5 @@ interface Backend {
     return Optional.empty();
   }
 
-  List<TransactionSummary> transactions(User user) throws IOException;
+  List<TransactionSummary> transactions() throws IOException;
 }

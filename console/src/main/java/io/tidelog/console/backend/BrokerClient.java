@@ -43,10 +43,15 @@ final class BrokerClient implements AutoCloseable {
 
   /** Sends a request and waits for its response. The caller checks the error codes in it. */
   <T extends ApiMessage> T send(User user, ApiMessage body, int version, Class<T> responseType) {
-    ApiKeys api = ApiKeys.forId(body.apiKey());
+    return responseType.cast(
+        await(start(user, body, version), ApiKeys.forId(body.apiKey()), TIMEOUT_MS));
+  }
+
+  /** Sends a request. Pass the result to {@link #await}. */
+  CompletableFuture<ApiMessage> start(User user, ApiMessage body, int version) {
+    Request request = request(user, ApiKeys.forId(body.apiKey()), body, (short) version);
     Response response = new Response();
     try {
-      Request request = request(user, api, body, (short) version);
       loop.execute(
           () -> {
             try {
@@ -55,7 +60,15 @@ final class BrokerClient implements AutoCloseable {
               response.fail(e);
             }
           });
-      return responseType.cast(response.body.get(TIMEOUT_MS, TimeUnit.MILLISECONDS));
+    } catch (RejectedExecutionException e) {
+      throw HttpException.unavailable("The broker is shutting down.");
+    }
+    return response.body;
+  }
+
+  static ApiMessage await(CompletableFuture<ApiMessage> response, ApiKeys api, long timeoutMs) {
+    try {
+      return response.get(timeoutMs, TimeUnit.MILLISECONDS);
     } catch (ExecutionException e) {
       if (Errors.maybeUnwrapException(e) instanceof ApiException rejected) {
         throw error(Errors.forException(rejected), api.name + " failed", rejected.getMessage());
@@ -64,9 +77,7 @@ final class BrokerClient implements AutoCloseable {
     } catch (TimeoutException e) {
       throw HttpException.unavailable(
           "The broker did not respond to %s within %d ms. The request may still take effect."
-              .formatted(api.name, TIMEOUT_MS));
-    } catch (RejectedExecutionException e) {
-      throw HttpException.unavailable("The broker is shutting down.");
+              .formatted(api.name, timeoutMs));
     } catch (InterruptedException e) {
       Thread.currentThread().interrupt();
       throw HttpException.unavailable("The console is shutting down.");

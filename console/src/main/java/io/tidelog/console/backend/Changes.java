@@ -1,10 +1,9 @@
 package io.tidelog.console.backend;
 
 import io.tidelog.console.http.User;
-import io.tidelog.security.acl.Permission;
+import io.tidelog.inspect.InternalRecords;
 import java.util.List;
 import java.util.Map;
-import java.util.Optional;
 import java.util.TreeMap;
 import org.apache.kafka.clients.admin.AlterConfigOp.OpType;
 import org.apache.kafka.common.TopicPartition;
@@ -27,25 +26,43 @@ import org.apache.kafka.common.message.OffsetCommitResponseData;
 import org.apache.kafka.common.message.ProduceRequestData;
 import org.apache.kafka.common.message.ProduceResponseData;
 import org.apache.kafka.common.protocol.ApiKeys;
-import org.apache.kafka.common.protocol.ObjectSerializationCache;
+import org.apache.kafka.common.protocol.ApiMessage;
 import org.apache.kafka.common.record.internal.MemoryRecords;
 import org.apache.kafka.common.record.internal.SimpleRecord;
 
 /**
- * The changes that the console can make. Each is one Kafka request of the user, which the broker
- * authorizes and validates.
+ * The changes that the console can make. Each is one Kafka request for the user, to this broker or
+ * through {@link Nodes} to a leader or a coordinator.
  */
 public final class Changes {
   private static final short PRODUCE_VERSION = 12;
 
   private final BrokerClient client;
-  private final Optional<Peers> peers;
+  private final Nodes nodes;
   private final User user;
 
-  Changes(BrokerClient client, Optional<Peers> peers, User user) {
-    this.peers = peers;
+  Changes(BrokerClient client, Nodes nodes, User user) {
+    this.nodes = nodes;
     this.client = client;
     this.user = user;
+  }
+
+  /** Sends any request to this broker as the user. The caller checks its error codes. */
+  public <T extends ApiMessage> T send(ApiMessage body, int version, Class<T> responseType) {
+    return client.send(user, body, version, responseType);
+  }
+
+  /** Like {@link #send(ApiMessage, int, Class)}, with status 503 after this timeout. */
+  public <T extends ApiMessage> T send(
+      ApiMessage body, int version, Class<T> responseType, long timeoutMs) {
+    return responseType.cast(
+        BrokerClient.await(
+            client.start(user, body, version), ApiKeys.forId(body.apiKey()), timeoutMs));
+  }
+
+  /** Throws the status for an error code, unless it is NONE. The detail may be null. */
+  public static void check(short errorCode, String what, String detail) {
+    BrokerClient.check(errorCode, what, detail);
   }
 
   /**
@@ -138,8 +155,14 @@ public final class Changes {
             new ProduceRequestData.TopicProduceData()
                 .setName(topic)
                 .setPartitionData(List.of(data)));
+    user.requireQuota(ApiKeys.PRODUCE);
     var result =
-        sendToLeader(topic, partition, request)
+        nodes
+            .change(
+                new TopicPartition(topic, partition),
+                request,
+                PRODUCE_VERSION,
+                ProduceResponseData.class)
             .responses()
             .iterator()
             .next()
@@ -151,19 +174,6 @@ public final class Changes {
             : result.recordErrors().get(0).batchIndexErrorMessage();
     BrokerClient.check(result.errorCode(), "The record was rejected", detail);
     return result.baseOffset();
-  }
-
-  /** Another broker sees this node as the client, so the user is authorized and charged here. */
-  private ProduceResponseData sendToLeader(
-      String topic, int partition, ProduceRequestData request) {
-    user.requireQuota(ApiKeys.PRODUCE);
-    Optional<Integer> leader = peers.flatMap(others -> others.otherLeader(topic, partition));
-    if (leader.isEmpty()) {
-      return client.send(user, request, PRODUCE_VERSION, ProduceResponseData.class);
-    }
-    user.require(Permission.WRITE_TOPIC, topic);
-    user.charge(ApiKeys.PRODUCE, request.size(new ObjectSerializationCache(), PRODUCE_VERSION), 0);
-    return peers.orElseThrow().produce(leader.get(), request, PRODUCE_VERSION);
   }
 
   /** Commits as an admin client does, which the coordinator allows only for an empty group. */
@@ -181,7 +191,8 @@ public final class Changes {
                         .setCommittedOffset(offset)));
     var request =
         new OffsetCommitRequestData().setGroupId(groupId).setTopics(List.copyOf(topics.values()));
-    for (var topic : client.send(user, request, 9, OffsetCommitResponseData.class).topics()) {
+    for (var topic :
+        nodes.change(stateOf(groupId), request, 9, OffsetCommitResponseData.class).topics()) {
       for (var result : topic.partitions()) {
         BrokerClient.check(
             result.errorCode(),
@@ -194,8 +205,13 @@ public final class Changes {
 
   public void deleteGroup(String groupId) {
     var request = new DeleteGroupsRequestData().setGroupsNames(List.of(groupId));
-    for (var result : client.send(user, request, 2, DeleteGroupsResponseData.class).results()) {
+    for (var result :
+        nodes.change(stateOf(groupId), request, 2, DeleteGroupsResponseData.class).results()) {
       BrokerClient.check(result.errorCode(), "The group was not deleted", null);
     }
+  }
+
+  private TopicPartition stateOf(String groupId) {
+    return nodes.statePartition(InternalRecords.OFFSETS, groupId);
   }
 }

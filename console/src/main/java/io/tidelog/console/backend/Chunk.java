@@ -82,6 +82,49 @@ public sealed interface Chunk {
     }
   }
 
+  /**
+   * What a read at this offset has returned.
+   *
+   * @param bytes begin with a whole batch
+   */
+  static Chunk of(ByteBuffer bytes, long offset, long endOffset) {
+    long next = offset;
+    int at = 0;
+    while (at + RecordBatch.MAGIC_AT < bytes.limit()
+        && bytes.get(at + RecordBatch.MAGIC_AT) < RecordBatch.MAGIC
+        && bytes.getInt(at + RecordBatch.BATCH_LENGTH_AT) > 0
+        && bytes.getInt(at + RecordBatch.BATCH_LENGTH_AT) < bytes.limit() - at) {
+      next = Math.max(next, bytes.getLong(at) + 1); // In these formats it is the last offset.
+      at += RecordBatch.LOG_OVERHEAD_BYTES + bytes.getInt(at + RecordBatch.BATCH_LENGTH_AT);
+    }
+    if (next > offset || bytes.limit() < RecordBatch.HEADER_BYTES) {
+      next = Math.max(offset + 1, Math.min(next, endOffset));
+      return new Unreadable(offset, next, false, "messages in format 0 or 1", null, null);
+    }
+    return ofBatches(bytes, offset, endOffset);
+  }
+
+  /** Like {@link #of}, for a log that has only the current format. */
+  static Chunk ofBatches(ByteBuffer bytes, long offset, long endOffset) {
+    RecordBatch first = RecordBatch.at(bytes, 0);
+    if (first.isComplete() && first.sizeBytes() > PartitionRecords.MAX_BATCH_BYTES) {
+      return Unreadable.tooLarge(first);
+    }
+    Batches valid = validPrefix(bytes);
+    if (!valid.batches().isEmpty()) {
+      return valid;
+    }
+    // A log does not check batches that it wrote since startup. Their header may be corrupt too.
+    long next = Math.max(offset + 1, Math.min(first.nextOffset(), endOffset));
+    return new Unreadable(
+        Math.min(first.baseOffset(), next - 1),
+        next,
+        true,
+        "the batch does not match its CRC",
+        null,
+        null);
+  }
+
   /** The batches in a buffer, up to the first that is incomplete or does not match its CRC. */
   static Batches validPrefix(ByteBuffer bytes) {
     List<RecordBatch> batches = new ArrayList<>();

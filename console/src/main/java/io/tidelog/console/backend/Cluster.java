@@ -1,5 +1,7 @@
 package io.tidelog.console.backend;
 
+import io.tidelog.console.backend.Measures.Measure;
+import io.tidelog.console.backend.PartitionData.OpenTransaction;
 import io.tidelog.console.http.HttpException;
 import io.tidelog.console.http.User;
 import io.tidelog.inspect.GroupMember;
@@ -8,10 +10,14 @@ import io.tidelog.inspect.Lag;
 import io.tidelog.inspect.TransactionSummary;
 import io.tidelog.security.acl.Permission;
 import java.io.IOException;
+import java.util.ArrayList;
 import java.util.Collection;
 import java.util.Comparator;
+import java.util.EnumSet;
 import java.util.HashMap;
 import java.util.HashSet;
+import java.util.LinkedHashMap;
+import java.util.LinkedHashSet;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
@@ -20,7 +26,8 @@ import org.apache.kafka.common.TopicPartition;
 
 /**
  * What one user may see, for one request. A listing leaves out what the user may not describe; a
- * lookup by name fails with status 403.
+ * lookup by name fails with status 403. What another broker fails to report is absent or null, and
+ * {@link #missing} names the broker.
  */
 public final class Cluster {
   /** By topic, then by partition. */
@@ -45,19 +52,50 @@ public final class Cluster {
     return backend.peers();
   }
 
+  /** The brokers that have failed this request so far, by id. */
+  public List<Missing> missing() {
+    return backend.nodes().map(Nodes::missing).orElse(List.of());
+  }
+
+  /** Fails with status 503 if a broker is missing. */
+  public void requireComplete() {
+    if (!missing().isEmpty()) {
+      throw nodes().unavailable();
+    }
+  }
+
+  /** Fails with status 503 if all brokers are missing, such as a single node that is loading. */
+  private void requireAny(List<?> listed) {
+    int brokers = peers().isEmpty() ? 1 : nodes().cache().image().cluster().brokers().size();
+    if (listed.isEmpty() && missing().size() >= brokers) {
+      throw nodes().unavailable();
+    }
+  }
+
+  private Nodes nodes() {
+    return backend.nodes().orElseThrow();
+  }
+
+  /** The URLs of these brokers' consoles, by id, as far as they can be known. */
+  public Map<Integer, String> consoles(Collection<Integer> brokerIds) {
+    return ConsoleLinks.of(nodes(), brokerIds, user.peer().listenerName());
+  }
+
   /** By name. */
   public List<TopicData> topics() throws IOException {
-    return backend.topics().stream()
-        .filter(topic -> mayDescribe(topic.name()))
-        .sorted(Comparator.comparing(TopicData::name))
-        .toList();
+    List<TopicData> topics =
+        backend.topics().stream()
+            .filter(topic -> mayDescribe(topic.name()))
+            .sorted(Comparator.comparing(TopicData::name))
+            .toList();
+    topics.forEach(topic -> found.put(topic.name(), Optional.of(topic)));
+    return topics;
   }
 
   /** The ACL is checked first, so that the status does not reveal whether the topic exists. */
   public TopicData topic(String name) throws IOException {
     user.require(Permission.DESCRIBE_TOPIC, name);
-    return backend
-        .topic(name)
+    return find(name)
         .orElseThrow(() -> HttpException.notFound("Topic %s does not exist.".formatted(name)));
   }
 
@@ -67,24 +105,159 @@ public final class Cluster {
     return topic(name);
   }
 
-  /** Empty if the partition does not exist here, or the user may not describe it. */
-  public Optional<PartitionData> find(TopicPartition partition) throws IOException {
-    String name = partition.topic();
+  /** Empty if the topic does not exist, or the user may not describe it. */
+  private Optional<TopicData> find(String name) throws IOException {
     if (!found.containsKey(name)) {
       found.put(name, mayDescribe(name) ? backend.topic(name) : Optional.empty());
     }
-    return found.get(name).flatMap(topic -> topic.find(partition.partition()));
+    return found.get(name);
   }
 
-  /** Whether the partition exists, but this broker has no replica of it that is in sync. */
-  public boolean isElsewhere(TopicPartition partition) throws IOException {
-    boolean isLocal = find(partition).isPresent();
-    Integer nodeId = peers().map(Peers::nodeId).orElse(null);
-    return found
-        .get(partition.topic())
-        .flatMap(topic -> topic.replicaSet(partition.partition()))
-        .filter(replicas -> !isLocal || !replicas.isr().contains(nodeId))
-        .isPresent();
+  /** Whether the partition exists, and the user may describe it. */
+  public boolean has(TopicPartition partition) throws IOException {
+    return find(partition.topic()).filter(topic -> topic.has(partition.partition())).isPresent();
+  }
+
+  /** Partitions that the user may describe, divided by where they are read. */
+  private record Sources(Map<TopicPartition, PartitionData> local, List<TopicPartition> remote) {}
+
+  /**
+   * A local replica is read if it is in sync, or there is no leader to ask.
+   *
+   * @param isExact whether a replica in a cluster is never read, because it may be behind
+   */
+  private Sources sources(Collection<TopicPartition> partitions, boolean isExact)
+      throws IOException {
+    Sources sources = new Sources(new LinkedHashMap<>(), new ArrayList<>());
+    for (TopicPartition name : new LinkedHashSet<>(partitions)) {
+      if (has(name)) {
+        TopicData topic = find(name.topic()).orElseThrow();
+        boolean isCurrent =
+            topic
+                .replicaSet(name.partition())
+                .map(set -> !isExact && (set.isOffline() || set.isr().contains(nodes().self())))
+                .orElse(true);
+        topic
+            .find(name.partition())
+            .filter(replica -> isCurrent)
+            .ifPresentOrElse(
+                replica -> sources.local.put(name, replica), () -> sources.remote.add(name));
+      }
+    }
+    return sources;
+  }
+
+  /** Reads local replicas that are in sync, and asks the leaders of the other partitions. */
+  public Measures measure(Collection<TopicPartition> partitions, Measure first, Measure... more)
+      throws IOException {
+    return measure(sources(partitions, false), EnumSet.of(first, more));
+  }
+
+  private Measures measure(Sources sources, Set<Measure> wanted) {
+    Measures measures = new Measures();
+    sources.local.forEach((name, replica) -> measures.read(name, replica, wanted));
+    if (!sources.remote.isEmpty()) {
+      new PartitionQueries(nodes()).measure(sources.remote, wanted, measures);
+    }
+    return measures;
+  }
+
+  /** The start and end offsets that the leaders have, for a group's lag and its reset. */
+  public Measures measureAtLeaders(Collection<TopicPartition> partitions) throws IOException {
+    return measure(sources(partitions, true), EnumSet.of(Measure.START, Measure.END));
+  }
+
+  /** The bytes of one replica of each partition, by topic. A topic is absent if none is known. */
+  public Map<String, Long> sizes(List<TopicData> topics) throws IOException {
+    Map<String, Long> sizes = new HashMap<>();
+    measure(topics.stream().flatMap(topic -> topic.names().stream()).toList(), Measure.SIZE)
+        .all(Measure.SIZE)
+        .forEach((name, bytes) -> sizes.merge(name.topic(), bytes, Long::sum));
+    return sizes;
+  }
+
+  /**
+   * The first offsets whose timestamp is at or after a time.
+   *
+   * @param ends has the end offsets, which stand in if no record is that new
+   * @param requireTime throws if the search has taken too long
+   */
+  public Map<TopicPartition, Long> offsetsAtTime(
+      Collection<TopicPartition> partitions, long timestampMs, Measures ends, Runnable requireTime)
+      throws IOException {
+    Sources sources = sources(partitions, true);
+    Map<TopicPartition, Long> offsets = new HashMap<>();
+    for (var local : sources.local.entrySet()) {
+      requireTime.run();
+      offsets.put(local.getKey(), local.getValue().offsetAtTime(timestampMs));
+    }
+    if (!sources.remote.isEmpty()) {
+      new PartitionQueries(nodes())
+          .search(sources.remote, timestampMs, true)
+          .forEach(
+              (name, result) ->
+                  offsets.put(
+                      name,
+                      result.offset() < 0
+                          ? ends.get(name, Measure.END)
+                          : Long.valueOf(result.offset())));
+    }
+    return offsets;
+  }
+
+  /**
+   * The log end offsets of a topic's replicas, by partition and broker id. Empty outside a cluster.
+   */
+  public Map<Integer, Map<Integer, Long>> logEnds(TopicData topic, List<Integer> indexes) {
+    return topic.replicaSets().isEmpty()
+        ? Map.of()
+        : new PartitionQueries(nodes()).logEnds(topic.name(), indexes);
+  }
+
+  /** The records of these partitions, wherever they are. */
+  public TopicRecords records(String topic, List<Integer> indexes) throws IOException {
+    Sources sources = sources(indexes.stream().map(readableTopic(topic)::nameOf).toList(), false);
+    Map<Integer, PartitionData> local = new HashMap<>();
+    sources.local.forEach((name, replica) -> local.put(name.partition(), replica));
+    TopicRecords records = new TopicRecords(topic, local);
+    if (!sources.remote.isEmpty()) {
+      records.addRemote(nodes(), sources.remote);
+    }
+    return records;
+  }
+
+  /** The transactions that hold back a partition's last stable offset. */
+  public record Held(TopicPartition partition, long endOffset, List<OpenTransaction> open) {}
+
+  /** In partition order. Like DescribeProducers, it covers the topics that the user may read. */
+  public List<Held> openTransactions() throws IOException {
+    Sources sources =
+        sources(
+            topics().stream()
+                .filter(topic -> user.may(Permission.READ_TOPIC, topic.name()))
+                .flatMap(topic -> topic.names().stream())
+                .toList(),
+            false);
+    List<Held> held = new ArrayList<>();
+    for (var local : sources.local.entrySet()) {
+      List<OpenTransaction> open = local.getValue().openTransactions();
+      if (!open.isEmpty()) {
+        held.add(new Held(local.getKey(), local.getValue().endOffset(), open));
+      }
+    }
+    if (!sources.remote.isEmpty()) {
+      PartitionQueries leaders = new PartitionQueries(nodes());
+      Measures offsets = new Measures();
+      leaders.measure(sources.remote, EnumSet.of(Measure.STABLE, Measure.END), offsets);
+      Map<TopicPartition, Long> ends = offsets.all(Measure.END);
+      ends.entrySet()
+          .removeIf(end -> end.getValue().equals(offsets.get(end.getKey(), Measure.STABLE)));
+      leaders
+          .openTransactions(ends.keySet())
+          .forEach((name, open) -> held.add(new Held(name, ends.get(name), open)));
+    }
+    held.sort(Comparator.comparing(Held::partition, PARTITION_ORDER));
+    return held;
   }
 
   public List<Config> topicConfigs(String name) throws IOException {
@@ -92,17 +265,19 @@ public final class Cluster {
     if (backend.topic(name).isEmpty()) {
       throw HttpException.notFound("Topic %s does not exist.".formatted(name));
     }
-    return backend.topicConfigs(user, name);
+    return backend.topicConfigs(name);
   }
 
   public List<Config> brokerConfigs() throws IOException {
     user.require(Permission.DESCRIBE_CLUSTER_CONFIGS);
-    return backend.brokerConfigs(user);
+    return backend.brokerConfigs();
   }
 
   /** By id. */
   public List<GroupSummary> groups() throws IOException {
-    return backend.groups(user).stream()
+    List<GroupSummary> listed = backend.groups();
+    requireAny(listed);
+    return listed.stream()
         .filter(group -> user.may(Permission.DESCRIBE_GROUP, group.id()))
         .sorted(Comparator.comparing(GroupSummary::id))
         .toList();
@@ -110,25 +285,14 @@ public final class Cluster {
 
   public GroupSummary group(String id) throws IOException {
     user.require(Permission.DESCRIBE_GROUP, id);
-    return backend.groups(user).stream()
-        .filter(group -> group.id().equals(id))
-        .findFirst()
-        .orElseThrow(() -> HttpException.notFound(whyNotHere(id)));
-  }
-
-  private String whyNotHere(String groupId) {
-    return peers()
-        .flatMap(peers -> peers.otherCoordinator(groupId))
-        .map(
-            id ->
-                "Broker %d is the coordinator for group %s. Use its console."
-                    .formatted(id, groupId))
-        .orElse("Group %s does not exist.".formatted(groupId));
+    return backend
+        .group(id)
+        .orElseThrow(() -> HttpException.notFound("Group %s does not exist.".formatted(id)));
   }
 
   /** By group id. A group is absent if the broker does not show its members to the user. */
   public Map<String, List<GroupMember>> members(List<GroupSummary> groups) throws IOException {
-    Map<String, List<GroupMember>> members = new HashMap<>(backend.members(user, groups));
+    Map<String, List<GroupMember>> members = new HashMap<>(backend.members(groups));
     members.replaceAll(
         (group, all) ->
             all.stream()
@@ -145,43 +309,44 @@ public final class Cluster {
     return members;
   }
 
+  /** Fails with status 503 if the coordinator is missing. */
+  public Map<TopicPartition, Long> committed(GroupSummary group) throws IOException {
+    Map<TopicPartition, Long> offsets = backend.committed(List.of(group.id())).get(group.id());
+    if (offsets == null) {
+      throw nodes().unavailable();
+    }
+    return offsets;
+  }
+
   /** The committed offsets and the lag of each group, by group id. */
   public Map<String, Lag> lags(List<GroupSummary> groups) throws IOException {
     Map<String, Map<TopicPartition, Long>> committed =
-        backend.committed(user, groups.stream().map(GroupSummary::id).toList());
-    Map<TopicPartition, Long> ends = new HashMap<>();
+        backend.committed(groups.stream().map(GroupSummary::id).toList());
     Set<TopicPartition> partitions = new HashSet<>();
+    committed.values().forEach(offsets -> partitions.addAll(offsets.keySet()));
+    Map<TopicPartition, Long> ends =
+        measure(sources(partitions, true), EnumSet.of(Measure.END)).all(Measure.END);
     Map<String, Lag> lags = new HashMap<>();
     for (GroupSummary group : groups) {
-      Map<TopicPartition, Long> offsets =
-          new HashMap<>(committed.getOrDefault(group.id(), Map.of()));
-      offsets.keySet().removeIf(partition -> !mayDescribe(partition.topic()));
-      partitions.addAll(offsets.keySet());
-      lags.put(group.id(), new Lag(offsets, ends));
+      lags.put(group.id(), new Lag(committed.getOrDefault(group.id(), Map.of()), ends));
     }
-    ends.putAll(endsOf(partitions));
     return lags;
   }
 
-  private Map<TopicPartition, Long> endsOf(Set<TopicPartition> partitions) throws IOException {
-    Optional<Map<TopicPartition, Long>> ofLeaders = backend.leaderEnds(partitions);
-    if (ofLeaders.isPresent()) {
-      return ofLeaders.get();
+  /** The number of a group's partitions that exist, and whose lag is unknown. */
+  public int unknownIn(Lag lag) throws IOException {
+    int unknown = 0;
+    for (TopicPartition partition : lag.committed().keySet()) {
+      unknown += lag.of(partition) == null && has(partition) ? 1 : 0;
     }
-    Map<TopicPartition, Long> ends = new HashMap<>();
-    for (TopicPartition partition : partitions) {
-      Optional<PartitionData> log = find(partition);
-      if (log.isPresent()) {
-        ends.put(partition, log.get().endOffset());
-      }
-    }
-    return ends;
+    return unknown;
   }
 
   /** By transactional id. */
   public List<TransactionSummary> transactions() throws IOException {
-    return backend.transactions(user).stream()
-        .filter(t -> user.may(Permission.DESCRIBE_TRANSACTIONAL_ID, t.id()))
+    List<TransactionSummary> listed = backend.transactions();
+    requireAny(listed);
+    return listed.stream()
         .map(
             t ->
                 new TransactionSummary(

@@ -4,30 +4,38 @@ import io.tidelog.broker.BrokerInternals;
 import io.tidelog.console.http.Routes;
 import io.tidelog.console.http.Source;
 import io.tidelog.console.http.User;
+import io.tidelog.replica.CombinedNode;
 
 /** Creates each user's view of the data. */
 public final class Clusters {
-  private final Backend backend;
+  private final Source source;
+
+  /** Null with a broker. */
+  private final DirectoryBackend directory;
+
+  /** Null without a broker. */
   private final BrokerClient client;
 
-  private Clusters(Backend backend, BrokerClient client) {
-    this.backend = backend;
+  private Clusters(Source source, DirectoryBackend directory, BrokerClient client) {
+    this.source = source;
+    this.directory = directory;
     this.client = client;
   }
 
   /** Reads nothing and starts no thread. */
   public static Clusters open(Routes routes, Source source) {
     if (source.live().isEmpty()) {
-      return new Clusters(new DirectoryBackend(source), null);
+      return new Clusters(source, new DirectoryBackend(source), null);
     }
     BrokerInternals broker = source.live().get();
     BrokerClient client = new BrokerClient(broker.dispatcher(), broker.quotas());
     routes.onClose(client);
-    return new Clusters(new LiveBackend(broker.node(), source.disk(), client), client);
+    return new Clusters(source, null, client);
   }
 
   public Cluster of(User user) {
-    return new Cluster(backend, user);
+    return new Cluster(
+        client == null ? directory : new LiveBackend(node(), source.disk(), client, user), user);
   }
 
   /** The changes that this user can request. Only for a running broker. */
@@ -35,6 +43,10 @@ public final class Clusters {
     if (client == null) {
       throw new IllegalStateException("A data directory is read-only.");
     }
-    return new Changes(client, backend.peers(), user);
+    return new Changes(client, new Nodes(node(), client, user), user);
+  }
+
+  private CombinedNode node() {
+    return source.live().orElseThrow().node();
   }
 }

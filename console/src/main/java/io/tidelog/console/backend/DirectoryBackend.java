@@ -5,7 +5,6 @@ import io.tidelog.config.ConfigLookup;
 import io.tidelog.config.DescribedConfig;
 import io.tidelog.console.http.HttpException;
 import io.tidelog.console.http.Source;
-import io.tidelog.console.http.User;
 import io.tidelog.inspect.GroupMember;
 import io.tidelog.inspect.GroupSummary;
 import io.tidelog.inspect.InternalRecords;
@@ -72,7 +71,7 @@ final class DirectoryBackend implements Backend {
   }
 
   @Override
-  public List<Config> topicConfigs(User user, String topic) throws IOException {
+  public List<Config> topicConfigs(String topic) throws IOException {
     ConfigurationsImage image = configs();
     return describe(
         new ConfigDescriber(listing().configs())
@@ -81,7 +80,7 @@ final class DirectoryBackend implements Backend {
 
   /** The startup settings are not in the directory, so only the dynamic configs are known. */
   @Override
-  public List<Config> brokerConfigs(User user) throws IOException {
+  public List<Config> brokerConfigs() throws IOException {
     return describe(new ConfigDescriber(listing().configs()).thisBroker(configs())).stream()
         .filter(config -> !config.source().equals("default"))
         .toList();
@@ -109,13 +108,12 @@ final class DirectoryBackend implements Backend {
   }
 
   @Override
-  public List<GroupSummary> groups(User user) throws IOException {
+  public List<GroupSummary> groups() throws IOException {
     return storedGroups().all();
   }
 
   @Override
-  public Map<String, List<GroupMember>> members(User user, List<GroupSummary> wanted)
-      throws IOException {
+  public Map<String, List<GroupMember>> members(List<GroupSummary> wanted) throws IOException {
     StoredGroups stored = storedGroups();
     Map<String, List<GroupMember>> members = new HashMap<>();
     wanted.forEach(group -> members.put(group.id(), stored.members(group.id())));
@@ -123,7 +121,7 @@ final class DirectoryBackend implements Backend {
   }
 
   @Override
-  public Map<String, Map<TopicPartition, Long>> committed(User user, List<String> groupIds)
+  public Map<String, Map<TopicPartition, Long>> committed(List<String> groupIds)
       throws IOException {
     StoredGroups stored = storedGroups();
     Map<String, Map<TopicPartition, Long>> committed = new HashMap<>();
@@ -132,7 +130,7 @@ final class DirectoryBackend implements Backend {
   }
 
   @Override
-  public List<TransactionSummary> transactions(User user) throws IOException {
+  public List<TransactionSummary> transactions() throws IOException {
     return transactions.get(StoredTransactions::new, StoredTransactions::add).all();
   }
 

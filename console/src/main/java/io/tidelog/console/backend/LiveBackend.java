@@ -6,20 +6,19 @@ import io.tidelog.inspect.GroupMember;
 import io.tidelog.inspect.GroupSummary;
 import io.tidelog.inspect.InternalRecords;
 import io.tidelog.inspect.TransactionSummary;
-import io.tidelog.metrics.snapshot.HighWatermarks;
 import io.tidelog.metrics.snapshot.ReplicaSet;
 import io.tidelog.replica.CombinedNode;
 import io.tidelog.replica.MetadataCache;
 import io.tidelog.replica.Topic;
-import java.io.IOException;
-import java.io.InterruptedIOException;
 import java.util.ArrayList;
 import java.util.HashMap;
+import java.util.HashSet;
 import java.util.List;
 import java.util.Locale;
 import java.util.Map;
 import java.util.Optional;
 import java.util.Set;
+import java.util.function.BiConsumer;
 import org.apache.kafka.common.TopicPartition;
 import org.apache.kafka.common.config.ConfigResource;
 import org.apache.kafka.common.message.ConsumerGroupDescribeRequestData;
@@ -28,6 +27,8 @@ import org.apache.kafka.common.message.DescribeConfigsRequestData;
 import org.apache.kafka.common.message.DescribeConfigsResponseData;
 import org.apache.kafka.common.message.DescribeGroupsRequestData;
 import org.apache.kafka.common.message.DescribeGroupsResponseData;
+import org.apache.kafka.common.message.DescribeLogDirsRequestData;
+import org.apache.kafka.common.message.DescribeLogDirsResponseData;
 import org.apache.kafka.common.message.DescribeTransactionsRequestData;
 import org.apache.kafka.common.message.DescribeTransactionsResponseData;
 import org.apache.kafka.common.message.ListGroupsRequestData;
@@ -38,13 +39,12 @@ import org.apache.kafka.common.message.OffsetFetchRequestData;
 import org.apache.kafka.common.message.OffsetFetchResponseData;
 import org.apache.kafka.common.message.StreamsGroupDescribeRequestData;
 import org.apache.kafka.common.message.StreamsGroupDescribeResponseData;
-import org.apache.kafka.common.protocol.ApiKeys;
 import org.apache.kafka.common.protocol.Errors;
 
 /**
- * The running broker. Topics come from its metadata cache; configs, groups and transactions come
- * from the requests that an admin client would send. A coordinator is asked only if its topic
- * exists, because the first request would create it.
+ * The running broker and its cluster, for one request. Topics come from the metadata cache;
+ * configs, groups and transactions come from the requests that an admin client would send. A
+ * coordinator is asked only if its topic exists, because the first request would create it.
  */
 final class LiveBackend implements Backend {
   /** The most groups or transactional ids in one request. */
@@ -57,8 +57,12 @@ final class LiveBackend implements Backend {
   private final MetadataCache cache;
   private final Disk disk;
   private final BrokerClient client;
+  private final User user;
+  private final Nodes nodes;
 
-  LiveBackend(CombinedNode node, Disk disk, BrokerClient client) {
+  LiveBackend(CombinedNode node, Disk disk, BrokerClient client, User user) {
+    this.user = user;
+    this.nodes = new Nodes(node, client, user);
     this.node = node;
     this.cache = node.cache();
     this.disk = disk;
@@ -95,21 +99,26 @@ final class LiveBackend implements Backend {
   }
 
   @Override
+  public Optional<Nodes> nodes() {
+    return Optional.of(nodes);
+  }
+
+  @Override
   public Optional<Peers> peers() {
     return node.cluster().map(control -> new Peers(cache, control));
   }
 
   @Override
-  public List<Config> topicConfigs(User user, String topic) {
-    return configs(user, ConfigResource.Type.TOPIC, topic);
+  public List<Config> topicConfigs(String topic) {
+    return configs(ConfigResource.Type.TOPIC, topic);
   }
 
   @Override
-  public List<Config> brokerConfigs(User user) {
-    return configs(user, ConfigResource.Type.BROKER, Integer.toString(cache.node().nodeId()));
+  public List<Config> brokerConfigs() {
+    return configs(ConfigResource.Type.BROKER, Integer.toString(cache.node().nodeId()));
   }
 
-  private List<Config> configs(User user, ConfigResource.Type type, String name) {
+  private List<Config> configs(ConfigResource.Type type, String name) {
     var resource =
         new DescribeConfigsRequestData.DescribeConfigsResource()
             .setResourceType(type.id())
@@ -125,35 +134,118 @@ final class LiveBackend implements Backend {
   }
 
   @Override
-  public List<GroupSummary> groups(User user) {
-    if (cache.find(InternalRecords.OFFSETS).isEmpty()) {
-      return List.of();
-    }
-    var listed = client.send(user, new ListGroupsRequestData(), 5, ListGroupsResponseData.class);
-    BrokerClient.check(listed.errorCode(), "The groups could not be listed", null);
-    return listed.groups().stream()
-        .map(
-            group ->
-                new GroupSummary(
-                    group.groupId(),
-                    group.groupType().toLowerCase(Locale.ROOT),
-                    group.protocolType(),
-                    group.groupState()))
-        .toList();
+  public List<GroupSummary> groups() {
+    return cache
+        .find(InternalRecords.OFFSETS)
+        .map(nodes::leaders)
+        .map(this::groupsOn)
+        .orElse(List.of());
   }
 
   @Override
-  public Map<String, List<GroupMember>> members(User user, List<GroupSummary> groups) {
+  public Optional<GroupSummary> group(String id) {
+    if (cache.find(InternalRecords.OFFSETS).isEmpty()) {
+      return Optional.empty();
+    }
+    Optional<GroupSummary> found =
+        groupsOn(nodes.leader(nodes.statePartition(InternalRecords.OFFSETS, id)).stream().toList())
+            .stream()
+            .filter(group -> group.id().equals(id))
+            .findFirst();
+    if (found.isEmpty() && !nodes.missing().isEmpty()) {
+      throw nodes.unavailable();
+    }
+    return found;
+  }
+
+  /** During a failover, two coordinators may list the same group. */
+  private List<GroupSummary> groupsOn(List<Integer> coordinators) {
+    Map<String, GroupSummary> groups = new HashMap<>();
+    Nodes.Round round = nodes.round(Nodes.QUERY_MS);
+    for (int coordinator : coordinators) {
+      round.send(
+          coordinator,
+          new ListGroupsRequestData(),
+          5,
+          ListGroupsResponseData.class,
+          (id, listed) -> {
+            if (nodes.succeeded(id, listed.errorCode())) {
+              listed.groups().forEach(group -> groups.put(group.groupId(), summary(group)));
+            }
+          });
+      checkThatItListsAll(round, coordinator);
+    }
+    round.await();
+    return List.copyOf(groups.values());
+  }
+
+  /**
+   * A broker silently filters a listing for a node without Describe on the cluster. This request
+   * needs that permission, and asks for nothing.
+   */
+  private void checkThatItListsAll(Nodes.Round round, int coordinator) {
+    if (coordinator != nodes.self() && node.access().isEnforced()) {
+      round.send(
+          coordinator,
+          new DescribeLogDirsRequestData(),
+          4,
+          DescribeLogDirsResponseData.class,
+          (id, response) -> nodes.succeeded(id, response.errorCode()));
+    }
+  }
+
+  private static GroupSummary summary(ListGroupsResponseData.ListedGroup group) {
+    return new GroupSummary(
+        group.groupId(),
+        group.groupType().toLowerCase(Locale.ROOT),
+        group.protocolType(),
+        group.groupState());
+  }
+
+  /** Passes the ids on in slices, each with its coordinator. */
+  private void byCoordinator(
+      String topic, List<String> ids, BiConsumer<Integer, List<String>> send) {
+    nodes
+        .byLeader(ids, id -> nodes.statePartition(topic, id))
+        .forEach(
+            (coordinator, own) -> slices(own).forEach(slice -> send.accept(coordinator, slice)));
+  }
+
+  @Override
+  public Map<String, List<GroupMember>> members(List<GroupSummary> groups) {
     Map<String, List<GroupMember>> members = new HashMap<>();
-    for (List<String> ids : slices(idsOfType(groups, "classic"))) {
-      addClassicMembers(user, ids, members);
-    }
-    if (client.supports(ApiKeys.CONSUMER_GROUP_DESCRIBE)) {
-      slices(idsOfType(groups, "consumer")).forEach(ids -> addConsumerMembers(user, ids, members));
-    }
-    if (client.supports(ApiKeys.STREAMS_GROUP_DESCRIBE)) {
-      slices(idsOfType(groups, "streams")).forEach(ids -> addStreamsMembers(user, ids, members));
-    }
+    Nodes.Round round = nodes.round(Nodes.QUERY_MS);
+    byCoordinator(
+        InternalRecords.OFFSETS,
+        idsOfType(groups, "classic"),
+        (coordinator, ids) ->
+            round.send(
+                coordinator,
+                new DescribeGroupsRequestData().setGroups(ids),
+                5,
+                DescribeGroupsResponseData.class,
+                (id, response) -> addMembers(response, members)));
+    byCoordinator(
+        InternalRecords.OFFSETS,
+        idsOfType(groups, "consumer"),
+        (coordinator, ids) ->
+            round.send(
+                coordinator,
+                new ConsumerGroupDescribeRequestData().setGroupIds(ids),
+                1,
+                ConsumerGroupDescribeResponseData.class,
+                (id, response) -> addMembers(response, members)));
+    byCoordinator(
+        InternalRecords.OFFSETS,
+        idsOfType(groups, "streams"),
+        (coordinator, ids) ->
+            round.send(
+                coordinator,
+                new StreamsGroupDescribeRequestData().setGroupIds(ids),
+                0,
+                StreamsGroupDescribeResponseData.class,
+                (id, response) -> addMembers(response, members)));
+    round.await();
     return members;
   }
 
@@ -164,10 +256,9 @@ final class LiveBackend implements Backend {
         .toList();
   }
 
-  private void addClassicMembers(
-      User user, List<String> ids, Map<String, List<GroupMember>> members) {
-    var request = new DescribeGroupsRequestData().setGroups(ids);
-    for (var group : client.send(user, request, 5, DescribeGroupsResponseData.class).groups()) {
+  private static void addMembers(
+      DescribeGroupsResponseData response, Map<String, List<GroupMember>> members) {
+    for (var group : response.groups()) {
       if (group.errorCode() == Errors.NONE.code()) {
         members.put(
             group.groupId(),
@@ -186,11 +277,9 @@ final class LiveBackend implements Backend {
     }
   }
 
-  private void addConsumerMembers(
-      User user, List<String> ids, Map<String, List<GroupMember>> members) {
-    var request = new ConsumerGroupDescribeRequestData().setGroupIds(ids);
-    for (var group :
-        client.send(user, request, 1, ConsumerGroupDescribeResponseData.class).groups()) {
+  private static void addMembers(
+      ConsumerGroupDescribeResponseData response, Map<String, List<GroupMember>> members) {
+    for (var group : response.groups()) {
       if (group.errorCode() == Errors.NONE.code()) {
         List<GroupMember> ofGroup = new ArrayList<>();
         for (var m : group.members()) {
@@ -207,11 +296,9 @@ final class LiveBackend implements Backend {
     }
   }
 
-  private void addStreamsMembers(
-      User user, List<String> ids, Map<String, List<GroupMember>> members) {
-    var request = new StreamsGroupDescribeRequestData().setGroupIds(ids);
-    for (var group :
-        client.send(user, request, 0, StreamsGroupDescribeResponseData.class).groups()) {
+  private static void addMembers(
+      StreamsGroupDescribeResponseData response, Map<String, List<GroupMember>> members) {
+    for (var group : response.groups()) {
       if (group.errorCode() == Errors.NONE.code()) {
         Map<String, List<String>> inputs = inputTopics(group.topology());
         List<GroupMember> ofGroup = new ArrayList<>();
@@ -246,89 +333,116 @@ final class LiveBackend implements Backend {
   }
 
   @Override
-  public Map<String, Map<TopicPartition, Long>> committed(User user, List<String> groupIds) {
+  public Map<String, Map<TopicPartition, Long>> committed(List<String> groupIds) {
     Map<String, Map<TopicPartition, Long>> committed = new HashMap<>();
-    for (List<String> ids : slices(groupIds)) {
-      OffsetFetchRequestData request = new OffsetFetchRequestData();
-      ids.forEach(
-          id ->
-              request
-                  .groups()
-                  .add(
-                      new OffsetFetchRequestData.OffsetFetchRequestGroup()
-                          .setGroupId(id)
-                          .setTopics(null)));
-      for (var group : client.send(user, request, 9, OffsetFetchResponseData.class).groups()) {
-        if (group.errorCode() != Errors.GROUP_ID_NOT_FOUND.code()) {
-          BrokerClient.check(group.errorCode(), "The committed offsets could not be read", null);
-        }
-        Map<TopicPartition, Long> offsets = new HashMap<>();
-        for (var topic : group.topics()) {
-          topic.partitions().stream()
-              .filter(partition -> partition.committedOffset() >= 0)
-              .forEach(
-                  partition ->
-                      offsets.put(
-                          new TopicPartition(topic.name(), partition.partitionIndex()),
-                          partition.committedOffset()));
-        }
-        committed.put(group.groupId(), offsets);
-      }
-    }
+    Nodes.Round round = nodes.round(Nodes.QUERY_MS);
+    byCoordinator(
+        InternalRecords.OFFSETS,
+        groupIds,
+        (coordinator, ids) -> {
+          OffsetFetchRequestData request = new OffsetFetchRequestData();
+          for (String id : ids) {
+            request
+                .groups()
+                .add(
+                    new OffsetFetchRequestData.OffsetFetchRequestGroup()
+                        .setGroupId(id)
+                        .setTopics(null));
+          }
+          round.send(
+              coordinator,
+              request,
+              9,
+              OffsetFetchResponseData.class,
+              (id, response) -> {
+                for (var group : response.groups()) {
+                  if (group.errorCode() == Errors.GROUP_ID_NOT_FOUND.code()
+                      || nodes.succeeded(id, group.errorCode())) {
+                    committed.put(group.groupId(), offsetsOf(group));
+                  }
+                }
+              });
+        });
+    round.await();
     return committed;
   }
 
-  @Override
-  public Optional<Map<TopicPartition, Long>> leaderEnds(Set<TopicPartition> partitions)
-      throws IOException {
-    if (node.cluster().isEmpty()) {
-      return Optional.empty();
-    }
-    HighWatermarks leaders = new HighWatermarks(cache, node.cluster().get());
-    try {
-      leaders.read(partitions);
-    } catch (InterruptedException e) {
-      Thread.currentThread().interrupt();
-      throw new InterruptedIOException("Interrupted while waiting for other brokers.");
-    }
-    Map<TopicPartition, Long> ends = new HashMap<>();
-    partitions.forEach(name -> leaders.of(name).ifPresent(end -> ends.put(name, end)));
-    return Optional.of(ends);
-  }
-
-  @Override
-  public List<TransactionSummary> transactions(User user) {
-    if (cache.find(InternalRecords.TRANSACTIONS).isEmpty()) {
-      return List.of();
-    }
-    var listed =
-        client.send(user, new ListTransactionsRequestData(), 1, ListTransactionsResponseData.class);
-    BrokerClient.check(listed.errorCode(), "The transactions could not be listed", null);
-    List<TransactionSummary> transactions = new ArrayList<>();
-    for (List<String> ids :
-        slices(
-            listed.transactionStates().stream().map(state -> state.transactionalId()).toList())) {
-      var request = new DescribeTransactionsRequestData().setTransactionalIds(ids);
-      for (var state :
-          client
-              .send(user, request, 0, DescribeTransactionsResponseData.class)
-              .transactionStates()) {
-        if (state.errorCode() == Errors.NONE.code()) {
-          List<TopicPartition> partitions = new ArrayList<>();
-          state.topics().forEach(topic -> add(partitions, topic.topic(), topic.partitions()));
-          transactions.add(
-              new TransactionSummary(
-                  state.transactionalId(),
-                  state.producerId(),
-                  state.producerEpoch(),
-                  state.transactionState(),
-                  state.transactionStartTimeMs(),
-                  state.transactionTimeoutMs(),
-                  partitions));
+  private static Map<TopicPartition, Long> offsetsOf(
+      OffsetFetchResponseData.OffsetFetchResponseGroup group) {
+    Map<TopicPartition, Long> offsets = new HashMap<>();
+    for (var topic : group.topics()) {
+      for (var partition : topic.partitions()) {
+        if (partition.committedOffset() >= 0) {
+          offsets.put(
+              new TopicPartition(topic.name(), partition.partitionIndex()),
+              partition.committedOffset());
         }
       }
     }
+    return offsets;
+  }
+
+  @Override
+  public List<TransactionSummary> transactions() {
+    List<TransactionSummary> transactions = new ArrayList<>();
+    Nodes.Round round = nodes.round(Nodes.QUERY_MS);
+    byCoordinator(
+        InternalRecords.TRANSACTIONS,
+        cache
+            .find(InternalRecords.TRANSACTIONS)
+            .map(nodes::leaders)
+            .map(this::transactionalIdsOn)
+            .orElse(List.of()),
+        (coordinator, ids) ->
+            round.send(
+                coordinator,
+                new DescribeTransactionsRequestData().setTransactionalIds(ids),
+                0,
+                DescribeTransactionsResponseData.class,
+                (id, response) -> {
+                  for (var state : response.transactionStates()) {
+                    if (state.errorCode() != Errors.TRANSACTIONAL_ID_NOT_FOUND.code()
+                        && nodes.succeeded(id, state.errorCode())) {
+                      transactions.add(summary(state));
+                    }
+                  }
+                }));
+    round.await();
     return transactions;
+  }
+
+  private List<String> transactionalIdsOn(List<Integer> coordinators) {
+    Set<String> ids = new HashSet<>();
+    Nodes.Round round = nodes.round(Nodes.QUERY_MS);
+    for (int coordinator : coordinators) {
+      round.send(
+          coordinator,
+          new ListTransactionsRequestData(),
+          1,
+          ListTransactionsResponseData.class,
+          (id, listed) -> {
+            if (nodes.succeeded(id, listed.errorCode())) {
+              listed.transactionStates().forEach(state -> ids.add(state.transactionalId()));
+            }
+          });
+      checkThatItListsAll(round, coordinator);
+    }
+    round.await();
+    return List.copyOf(ids);
+  }
+
+  private static TransactionSummary summary(
+      DescribeTransactionsResponseData.TransactionState state) {
+    List<TopicPartition> partitions = new ArrayList<>();
+    state.topics().forEach(topic -> add(partitions, topic.topic(), topic.partitions()));
+    return new TransactionSummary(
+        state.transactionalId(),
+        state.producerId(),
+        state.producerEpoch(),
+        state.transactionState(),
+        state.transactionStartTimeMs(),
+        state.transactionTimeoutMs(),
+        partitions);
   }
 
   private static void add(List<TopicPartition> target, String topic, List<Integer> partitions) {

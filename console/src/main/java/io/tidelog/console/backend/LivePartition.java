@@ -92,9 +92,7 @@ final class LivePartition implements PartitionData {
       if (slice.sizeBytes() > MAX_BATCH_BYTES) {
         return Chunk.Unreadable.tooLarge(RecordBatch.at(copy(slice, RecordBatch.HEADER_BYTES), 0));
       }
-      ByteBuffer bytes = copy(slice, slice.sizeBytes());
-      Chunk.Batches valid = Chunk.validPrefix(bytes);
-      return valid.batches().isEmpty() ? crcMismatch(RecordBatch.at(bytes, 0), offset) : valid;
+      return Chunk.ofBatches(copy(slice, slice.sizeBytes()), offset, endOffset());
     } catch (LostOffsetsException lost) {
       return Chunk.Unreadable.of(lost.stretch(), endOffset());
     } catch (CorruptLogException corrupt) {
@@ -102,20 +100,6 @@ final class LivePartition implements PartitionData {
     } finally {
       slice.release();
     }
-  }
-
-  /**
-   * The log does not check batches that it wrote since startup. Their header may be corrupt too.
-   */
-  private Chunk crcMismatch(RecordBatch batch, long offset) {
-    long next = Math.max(offset + 1, Math.min(batch.nextOffset(), endOffset()));
-    return new Chunk.Unreadable(
-        Math.min(batch.baseOffset(), next - 1),
-        next,
-        true,
-        "the batch does not match its CRC",
-        null,
-        null);
   }
 
   private long endOfSegment(long offset) {

@@ -4,6 +4,7 @@ import io.tidelog.console.http.HttpException;
 import io.tidelog.metrics.snapshot.ReplicaSet;
 import java.util.List;
 import java.util.Optional;
+import org.apache.kafka.common.TopicPartition;
 
 /**
  * A topic and its partitions.
@@ -24,7 +25,7 @@ public record TopicData(
     this(name, id, isInternal, partitions, partitions.size(), List.of());
   }
 
-  /** The partition with this index, or status 404. */
+  /** The local replica of a partition, or status 404. */
   public PartitionData partition(int index) {
     return find(requireIndex(index))
         .orElseThrow(
@@ -36,10 +37,14 @@ public record TopicData(
 
   /** Returns the index if the partition exists, here or on another broker; or status 404. */
   public int requireIndex(int index) {
-    if (replicaSet(index).isEmpty() && find(index).isEmpty()) {
+    if (!has(index)) {
       throw HttpException.notFound("Topic %s has no partition %d.".formatted(name, index));
     }
     return index;
+  }
+
+  boolean has(int index) {
+    return replicaSet(index).isPresent() || find(index).isPresent();
   }
 
   /** The indexes of all partitions, here or on other brokers. */
@@ -47,6 +52,15 @@ public record TopicData(
     return replicaSets.isEmpty()
         ? partitions.stream().map(PartitionData::index).toList()
         : replicaSets.stream().map(ReplicaSet::partition).toList();
+  }
+
+  public TopicPartition nameOf(int index) {
+    return new TopicPartition(name, index);
+  }
+
+  /** All partitions, here or on other brokers. */
+  public List<TopicPartition> names() {
+    return indexes().stream().map(this::nameOf).toList();
   }
 
   /** Empty outside a cluster. */
@@ -57,9 +71,17 @@ public record TopicData(
   }
 
   public Optional<PartitionData> find(int index) {
-    if (index >= 0 && index < partitions.size() && partitions.get(index).index() == index) {
-      return Optional.of(partitions.get(index));
+    int low = 0;
+    for (int high = partitions.size(); low < high; ) {
+      int middle = (low + high) >>> 1;
+      if (partitions.get(middle).index() < index) {
+        low = middle + 1;
+      } else {
+        high = middle;
+      }
     }
-    return partitions.stream().filter(partition -> partition.index() == index).findFirst();
+    return low < partitions.size() && partitions.get(low).index() == index
+        ? Optional.of(partitions.get(low))
+        : Optional.empty();
   }
 }

@@ -1,7 +1,7 @@
 /**
  * Job: gives the console's pages the topics, partitions, groups and transactions that a user may
- * see, from a running broker or from the files of a data directory. Changes go to the broker as
- * Kafka requests of that user.
+ * see, from a running broker and its cluster, or from the files of a data directory. Other brokers
+ * are reached only through {@code Nodes}, which checks the user.
  *
  * <p>Start reading at: {@link io.tidelog.console.backend.Cluster}.
  *

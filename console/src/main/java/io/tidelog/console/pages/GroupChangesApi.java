@@ -4,7 +4,8 @@ import static io.tidelog.console.pages.TopicChangesApi.required;
 
 import io.tidelog.console.backend.Cluster;
 import io.tidelog.console.backend.Clusters;
-import io.tidelog.console.backend.PartitionData;
+import io.tidelog.console.backend.Measures;
+import io.tidelog.console.backend.Measures.Measure;
 import io.tidelog.console.backend.TopicData;
 import io.tidelog.console.http.Call;
 import io.tidelog.console.http.HttpException;
@@ -17,7 +18,8 @@ import java.util.ArrayList;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
-import java.util.TreeMap;
+import java.util.Set;
+import java.util.TreeSet;
 import org.apache.kafka.common.TopicPartition;
 
 /**
@@ -86,14 +88,28 @@ final class GroupChangesApi {
     validate(reset);
     Cluster cluster = clusters.of(call.user());
     GroupSummary group = inactiveGroup(cluster, call.text("id"));
-    Map<TopicPartition, Long> committed = cluster.lags(List.of(group)).get(group.id()).committed();
+    Map<TopicPartition, Long> committed = cluster.committed(group);
+    Set<TopicPartition> selected = select(cluster, reset, committed);
+    Measures logs = cluster.measureAtLeaders(selected);
+    Map<TopicPartition, Long> atTime =
+        reset.to() == Target.TIME
+            ? cluster.offsetsAtTime(selected, reset.value(), logs, call::requireTime)
+            : Map.of();
+    // A plan that silently left partitions out would reset only a part of the group.
+    cluster.requireComplete();
     List<Planned> plan = new ArrayList<>();
-    for (var selected : select(cluster, reset, committed).entrySet()) {
-      call.requireTime();
-      TopicPartition partition = selected.getKey();
-      PartitionData log = selected.getValue();
-      long requested = requested(reset, partition, log, committed.get(partition));
-      OffsetReset result = OffsetReset.to(requested, log.startOffset(), log.endOffset());
+    for (TopicPartition partition : selected) {
+      long start = known(partition, logs.get(partition, Measure.START));
+      long end = known(partition, logs.get(partition, Measure.END));
+      long requested =
+          switch (reset.to()) {
+            case BEGINNING -> start;
+            case END -> end;
+            case OFFSET -> reset.value();
+            case TIME -> known(partition, atTime.get(partition));
+            case SHIFT -> shift(partition, committed.get(partition), reset.value());
+          };
+      OffsetReset result = OffsetReset.to(requested, start, end);
       plan.add(
           new Planned(
               partition.topic(),
@@ -132,25 +148,19 @@ final class GroupChangesApi {
     return group;
   }
 
-  private static Map<TopicPartition, PartitionData> select(
+  private static Set<TopicPartition> select(
       Cluster cluster, Reset reset, Map<TopicPartition, Long> committed) throws IOException {
-    Map<TopicPartition, PartitionData> selected = new TreeMap<>(Cluster.PARTITION_ORDER);
+    Set<TopicPartition> selected = new TreeSet<>(Cluster.PARTITION_ORDER);
     if (reset.topic() == null) {
       for (TopicPartition partition : committed.keySet()) {
-        if (cluster.isElsewhere(partition)) {
-          throw notAllHere(partition.topic());
+        if (cluster.has(partition)) {
+          selected.add(partition);
         }
-        cluster.find(partition).ifPresent(log -> selected.put(partition, log));
       }
     } else {
       TopicData topic = cluster.topic(reset.topic());
       for (Integer index : reset.partitions() == null ? topic.indexes() : reset.partitions()) {
-        TopicPartition partition =
-            new TopicPartition(topic.name(), required("partitions[]", index));
-        if (cluster.isElsewhere(partition)) {
-          throw notAllHere(topic.name());
-        }
-        selected.put(partition, topic.partition(index));
+        selected.add(topic.nameOf(topic.requireIndex(required("partitions[]", index))));
       }
     }
     if (selected.isEmpty()) {
@@ -159,27 +169,20 @@ final class GroupChangesApi {
     return selected;
   }
 
-  private static HttpException notAllHere(String topic) {
-    return HttpException.conflict(
-        "This broker has no in-sync replica of some partitions of %s. Reset the offsets with `tidelog groups reset`."
-            .formatted(topic));
+  private static long known(TopicPartition partition, Long offset) {
+    if (offset == null) {
+      throw HttpException.unavailable(
+          "Partition %s is offline or was deleted.".formatted(partition));
+    }
+    return offset;
   }
 
-  private static long requested(
-      Reset reset, TopicPartition partition, PartitionData log, Long committed) throws IOException {
-    return switch (reset.to()) {
-      case BEGINNING -> log.startOffset();
-      case END -> log.endOffset();
-      case OFFSET -> reset.value();
-      case TIME -> log.offsetAtTime(reset.value());
-      case SHIFT -> {
-        if (committed == null) {
-          throw HttpException.badRequest(
-              "The group has no committed offset in %s to shift.".formatted(partition));
-        }
-        yield OffsetReset.shift(committed, reset.value());
-      }
-    };
+  private static long shift(TopicPartition partition, Long committed, long by) {
+    if (committed == null) {
+      throw HttpException.badRequest(
+          "The group has no committed offset in %s to shift.".formatted(partition));
+    }
+    return OffsetReset.shift(committed, by);
   }
 
   private Object commit(Call call) throws IOException {

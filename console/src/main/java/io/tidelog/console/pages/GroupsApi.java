@@ -2,7 +2,9 @@ package io.tidelog.console.pages;
 
 import io.tidelog.console.backend.Cluster;
 import io.tidelog.console.backend.Clusters;
-import io.tidelog.console.backend.PartitionData;
+import io.tidelog.console.backend.Measures;
+import io.tidelog.console.backend.Measures.Measure;
+import io.tidelog.console.backend.Missing;
 import io.tidelog.console.http.Call;
 import io.tidelog.console.http.Routes;
 import io.tidelog.inspect.GroupMember;
@@ -42,7 +44,8 @@ final class GroupsApi {
   /**
    * @param members null if the broker does not show them to the user
    * @param topics the first of those with a committed offset
-   * @param lag null without a committed offset
+   * @param lag null without a committed offset, or if that of no partition is known
+   * @param unknownPartitions those that the lag lacks, because their leader is missing
    */
   record GroupRow(
       String id,
@@ -52,9 +55,10 @@ final class GroupsApi {
       Integer members,
       List<String> topics,
       int topicCount,
-      Long lag) {}
+      Long lag,
+      int unknownPartitions) {}
 
-  record Groups(List<GroupRow> groups, int total) {}
+  record Groups(List<GroupRow> groups, int total, List<Missing> missing) {}
 
   record Member(
       String id,
@@ -85,10 +89,12 @@ final class GroupsApi {
       String protocol,
       String state,
       Long lag,
+      int unknownPartitions,
       List<Member> members,
       List<TopicLag> topics,
       List<OffsetRow> offsets,
-      int total) {}
+      int total,
+      List<Missing> missing) {}
 
   GroupsApi(Clusters clusters) {
     this.clusters = clusters;
@@ -139,14 +145,15 @@ final class GroupsApi {
       lags.putAll(cluster.lags(page));
     }
     Map<String, List<GroupMember>> members = cluster.members(page);
-    return new Groups(
-        page.stream()
-            .map(group -> row(group, members.get(group.id()), lags.get(group.id())))
-            .toList(),
-        groups.size());
+    List<GroupRow> rows = new ArrayList<>();
+    for (GroupSummary group : page) {
+      Lag lag = lags.get(group.id());
+      rows.add(row(group, members.get(group.id()), lag, cluster.unknownIn(lag)));
+    }
+    return new Groups(rows, groups.size(), cluster.missing());
   }
 
-  private static GroupRow row(GroupSummary group, List<GroupMember> members, Lag lag) {
+  private static GroupRow row(GroupSummary group, List<GroupMember> members, Lag lag, int unknown) {
     List<String> topics =
         lag.committed().keySet().stream().map(TopicPartition::topic).distinct().sorted().toList();
     return new GroupRow(
@@ -157,7 +164,8 @@ final class GroupsApi {
         members == null ? null : members.size(),
         topics.stream().limit(LISTED_TOPICS).toList(),
         topics.size(),
-        lag.total());
+        lag.total(),
+        unknown);
   }
 
   private static Lag inTopic(Lag lag, String topic) {
@@ -192,21 +200,24 @@ final class GroupsApi {
         sort == OffsetSort.LAG
             ? Comparator.comparingLong(partition -> orLowest(lag.of(partition)))
             : Cluster.PARTITION_ORDER;
-    List<OffsetRow> offsets = new ArrayList<>();
-    for (TopicPartition partition : listing.pageOf(List.copyOf(partitions), order)) {
-      offsets.add(
-          offsetRow(partition, cluster.find(partition).orElse(null), lag, owners.get(partition)));
-    }
+    List<TopicPartition> page = listing.pageOf(List.copyOf(partitions), order);
+    Measures logs = cluster.measureAtLeaders(page);
+    List<OffsetRow> offsets =
+        page.stream()
+            .map(partition -> offsetRow(partition, logs, lag, owners.get(partition)))
+            .toList();
     return new Group(
         group.id(),
         group.type(),
         group.protocol(),
         group.state(),
         lag.total(),
+        cluster.unknownIn(lag),
         members.map(all -> all.stream().map(GroupsApi::member).toList()).orElse(null),
         byTopic(lag),
         offsets,
-        partitions.size());
+        partitions.size(),
+        cluster.missing());
   }
 
   private static Member member(GroupMember m) {
@@ -215,17 +226,13 @@ final class GroupsApi {
   }
 
   private static OffsetRow offsetRow(
-      TopicPartition partition, PartitionData log, Lag lag, GroupMember owner) throws IOException {
-    Long end = lag.ends().get(partition);
-    if (end == null && log != null) {
-      end = log.endOffset();
-    }
+      TopicPartition partition, Measures logs, Lag lag, GroupMember owner) {
     return new OffsetRow(
         partition.topic(),
         partition.partition(),
         lag.committed().get(partition),
-        log == null ? null : log.startOffset(),
-        end,
+        logs.get(partition, Measure.START),
+        lag.ends().getOrDefault(partition, logs.get(partition, Measure.END)),
         lag.of(partition),
         owner == null ? null : owner.id(),
         owner == null ? null : owner.clientId());

@@ -3,7 +3,7 @@ package io.tidelog.console.pages;
 import io.tidelog.console.backend.Cluster;
 import io.tidelog.console.backend.Clusters;
 import io.tidelog.console.backend.Identity;
-import io.tidelog.console.backend.PartitionData;
+import io.tidelog.console.backend.Missing;
 import io.tidelog.console.backend.TopicData;
 import io.tidelog.console.http.Call;
 import io.tidelog.console.http.Routes;
@@ -29,22 +29,11 @@ final class OverviewApi {
       List<TopicRow> largestTopics,
       List<String> warnings,
       boolean mayDescribeCluster,
-      List<UnavailableOffsets> unavailable) {}
+      List<UnavailableOffsets> unavailable,
+      List<Missing> missing) {}
 
   /** Without a broker, a size costs far less than the offsets of a {@link TopicRow}. */
-  private record Sized(TopicData topic, long bytes) {
-    static Sized of(TopicData topic) {
-      long bytes = 0;
-      for (PartitionData partition : topic.partitions()) {
-        try {
-          bytes += partition.sizeBytes();
-        } catch (IOException unreadable) {
-          // The topic's page shows the partition as offline.
-        }
-      }
-      return new Sized(topic, bytes);
-    }
-  }
+  private record Sized(TopicData topic, long bytes) {}
 
   OverviewApi(Clusters clusters) {
     this.clusters = clusters;
@@ -62,7 +51,12 @@ final class OverviewApi {
   private Overview overview(Call call) throws IOException {
     Cluster cluster = clusters.of(call.user());
     Identity identity = cluster.identity();
-    List<Sized> all = cluster.topics().stream().map(Sized::of).toList();
+    List<TopicData> visible = cluster.topics();
+    Map<String, Long> sizes = cluster.sizes(visible);
+    List<Sized> all =
+        visible.stream()
+            .map(topic -> new Sized(topic, sizes.getOrDefault(topic.name(), 0L)))
+            .toList();
     List<Sized> topics = all.stream().filter(sized -> !sized.topic.isInternal()).toList();
     return new Overview(
         identity.clusterId(),
@@ -70,17 +64,20 @@ final class OverviewApi {
         topics.size(),
         topics.stream().mapToInt(sized -> sized.topic.partitionCount()).sum(),
         all.stream().mapToLong(Sized::bytes).sum(),
-        topics.stream()
-            .sorted(Comparator.comparingLong(Sized::bytes).reversed())
-            .limit(LARGEST_TOPICS)
-            .map(sized -> TopicRow.of(sized.topic))
-            .toList(),
+        TopicRow.of(
+            cluster,
+            topics.stream()
+                .sorted(Comparator.comparingLong(Sized::bytes).reversed())
+                .limit(LARGEST_TOPICS)
+                .map(Sized::topic)
+                .toList()),
         identity.warnings(),
         call.user().may(Permission.DESCRIBE_CLUSTER),
         all.stream()
             .flatMap(sized -> sized.topic.replicaSets().stream())
             .filter(set -> set.unavailable() != null)
             .map(set -> UnavailableOffsets.of(set.unavailable()))
-            .toList());
+            .toList(),
+        cluster.missing());
   }
 }

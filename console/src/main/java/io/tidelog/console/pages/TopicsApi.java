@@ -1,21 +1,27 @@
 package io.tidelog.console.pages;
 
+import com.fasterxml.jackson.annotation.JsonUnwrapped;
+import io.tidelog.console.backend.Cluster;
 import io.tidelog.console.backend.Clusters;
+import io.tidelog.console.backend.Measures;
+import io.tidelog.console.backend.Measures.Measure;
+import io.tidelog.console.backend.Missing;
 import io.tidelog.console.backend.PartitionData;
-import io.tidelog.console.backend.Peers;
 import io.tidelog.console.backend.TopicData;
 import io.tidelog.console.http.Call;
 import io.tidelog.console.http.Routes;
-import io.tidelog.log.LogView;
 import java.io.IOException;
 import java.util.ArrayList;
 import java.util.Comparator;
-import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
+import org.apache.kafka.common.TopicPartition;
 
 /** Topics, their partitions and their configs. */
 final class TopicsApi {
+  private static final Comparator<Long> UNKNOWN_FIRST =
+      Comparator.nullsFirst(Comparator.naturalOrder());
+
   private final Clusters clusters;
 
   private enum TopicSort {
@@ -31,10 +37,13 @@ final class TopicsApi {
     SIZE
   }
 
-  record Topics(List<TopicRow> topics, int total) {}
+  record Topics(List<TopicRow> topics, int total, List<Missing> missing) {}
+
+  record DescribedTopic(@JsonUnwrapped TopicRow topic, List<Missing> missing) {}
 
   /**
-   * @param local whether this broker has a replica. If not, the numbers are null.
+   * @param local whether this broker has a replica
+   * @param segments of that replica
    * @param error why the partition is offline; null if it is not. The numbers are null if its files
    *     cannot be read.
    * @param replication null outside a cluster
@@ -50,7 +59,18 @@ final class TopicsApi {
       String error,
       Replication replication) {}
 
-  record Partitions(List<PartitionRow> partitions, int total) {}
+  record Partitions(List<PartitionRow> partitions, int total, List<Missing> missing) {}
+
+  /**
+   * @param url null if it cannot be known
+   */
+  record OtherConsole(int node, String url) {}
+
+  /**
+   * @param consoles those of the replicas, if this broker has none
+   */
+  record DescribedPartition(
+      @JsonUnwrapped PartitionRow row, List<OtherConsole> consoles, List<Missing> missing) {}
 
   TopicsApi(Clusters clusters) {
     this.clusters = clusters;
@@ -63,7 +83,7 @@ final class TopicsApi {
         .param("q", "Only topics whose name contains this text, in any case.")
         .param("internal", "Includes the internal topics.");
     routes
-        .get("/api/topics/{topic}", "Describes a topic.", call -> TopicRow.of(topic(call)))
+        .get("/api/topics/{topic}", "Describes a topic.", this::describe)
         .example("/api/topics/orders");
     Listing.sorted(
             routes.get(
@@ -86,105 +106,120 @@ final class TopicsApi {
         .example("/api/topics/orders/configs");
   }
 
-  private TopicData topic(Call call) throws IOException {
-    return clusters.of(call.user()).topic(call.path("topic"));
+  private DescribedTopic describe(Call call) throws IOException {
+    Cluster cluster = clusters.of(call.user());
+    TopicRow row = TopicRow.of(cluster, List.of(cluster.topic(call.path("topic")))).get(0);
+    return new DescribedTopic(row, cluster.missing());
   }
 
   private Topics list(Call call) throws IOException {
     Listing listing = Listing.of(call);
     TopicSort sort = call.choice("sort", TopicSort.NAME);
     boolean withInternal = call.flag("internal");
+    Cluster cluster = clusters.of(call.user());
     List<TopicData> topics =
-        clusters.of(call.user()).topics().stream()
+        cluster.topics().stream()
             .filter(topic -> (withInternal || !topic.isInternal()) && listing.matches(topic.name()))
             .toList();
-    // Without a broker, totals come from files. Only a sort by a total needs those of all topics.
+    // Totals come from files or other brokers. Only a sort by a total needs those of all topics.
     List<TopicRow> page =
         switch (sort) {
-          case NAME -> TopicRow.of(listing.pageOf(topics, Comparator.comparing(TopicData::name)));
+          case NAME ->
+              TopicRow.of(cluster, listing.pageOf(topics, Comparator.comparing(TopicData::name)));
           case PARTITIONS ->
               TopicRow.of(
+                  cluster,
                   listing.pageOf(topics, Comparator.comparingInt(TopicData::partitionCount)));
           case OFFSETS ->
-              listing.pageOf(TopicRow.of(topics), Comparator.comparingLong(TopicRow::offsets));
+              listing.pageOf(
+                  TopicRow.of(cluster, topics),
+                  Comparator.comparing(TopicRow::offsets, UNKNOWN_FIRST));
           case SIZE ->
-              listing.pageOf(TopicRow.of(topics), Comparator.comparingLong(TopicRow::sizeBytes));
+              listing.pageOf(
+                  TopicRow.of(cluster, topics),
+                  Comparator.comparing(TopicRow::sizeBytes, UNKNOWN_FIRST));
         };
-    return new Topics(page, topics.size());
+    return new Topics(page, topics.size(), cluster.missing());
   }
 
   private Partitions partitions(Call call) throws IOException {
     Listing listing = Listing.of(call);
     PartitionSort sort = call.choice("sort", PartitionSort.PARTITION);
-    TopicData topic = topic(call);
+    Cluster cluster = clusters.of(call.user());
+    TopicData topic = cluster.topic(call.path("topic"));
     List<Integer> all = topic.indexes();
-    return new Partitions(rows(call, topic, listing.pageOf(all, order(topic, sort))), all.size());
+    List<PartitionRow> rows =
+        rows(cluster, topic, listing.pageOf(all, order(cluster, topic, sort)));
+    return new Partitions(rows, all.size(), cluster.missing());
   }
 
-  private PartitionRow partition(Call call) throws IOException {
-    TopicData topic = topic(call);
+  private DescribedPartition partition(Call call) throws IOException {
+    Cluster cluster = clusters.of(call.user());
+    TopicData topic = cluster.topic(call.path("topic"));
     int index = topic.requireIndex(call.pathInt("partition", 0, Integer.MAX_VALUE));
-    return rows(call, topic, List.of(index)).get(0);
+    PartitionRow row = rows(cluster, topic, List.of(index)).get(0);
+    List<OtherConsole> consoles = new ArrayList<>();
+    if (!row.local()) {
+      List<Integer> replicas = topic.replicaSet(index).orElseThrow().replicas();
+      Map<Integer, String> urls = cluster.consoles(replicas);
+      replicas.forEach(id -> consoles.add(new OtherConsole(id, urls.get(id))));
+    }
+    return new DescribedPartition(row, consoles, cluster.missing());
   }
 
-  /** The keys are read once, because a live partition may change during the sort. */
-  private static Comparator<Integer> order(TopicData topic, PartitionSort sort) {
-    if (sort == PartitionSort.PARTITION) {
-      return Comparator.naturalOrder();
-    }
-    Map<Integer, Long> keys = new HashMap<>();
-    for (PartitionData partition : topic.partitions()) {
-      try {
-        keys.put(
-            partition.index(),
-            sort == PartitionSort.SIZE
-                ? partition.sizeBytes()
-                : partition.endOffset() - partition.startOffset());
-      } catch (IOException shownInItsRow) {
-        keys.put(partition.index(), -1L);
+  private static Comparator<Integer> order(Cluster cluster, TopicData topic, PartitionSort sort)
+      throws IOException {
+    return switch (sort) {
+      case PARTITION -> Comparator.naturalOrder();
+      case OFFSETS -> {
+        Measures measures = cluster.measure(topic.names(), Measure.START, Measure.END);
+        yield Comparator.comparing(index -> measures.offsets(topic.nameOf(index)), UNKNOWN_FIRST);
       }
-    }
-    return Comparator.comparing(index -> keys.getOrDefault(index, -1L));
+      case SIZE -> {
+        Measures measures = cluster.measure(topic.names(), Measure.SIZE);
+        yield Comparator.comparing(
+            index -> measures.get(topic.nameOf(index), Measure.SIZE), UNKNOWN_FIRST);
+      }
+    };
   }
 
-  private List<PartitionRow> rows(Call call, TopicData topic, List<Integer> indexes) {
-    Peers peers = clusters.of(call.user()).peers().orElse(null);
-    Map<Integer, Map<Integer, Long>> ends =
-        peers == null ? Map.of() : peers.logEnds(topic.name(), indexes);
+  private static List<PartitionRow> rows(Cluster cluster, TopicData topic, List<Integer> indexes)
+      throws IOException {
+    // This asks every replica, so it comes first: all silent brokers then share one timeout.
+    Map<Integer, Map<Integer, Long>> ends = cluster.logEnds(topic, indexes);
+    Measures measures =
+        cluster.measure(
+            indexes.stream().map(topic::nameOf).toList(),
+            Measure.START,
+            Measure.STABLE,
+            Measure.END,
+            Measure.SIZE);
     List<PartitionRow> rows = new ArrayList<>();
     for (int index : indexes) {
-      Replication replication =
-          topic
-              .replicaSet(index)
-              .map(set -> Replication.of(set, peers, ends.get(index)))
-              .orElse(null);
+      TopicPartition name = topic.nameOf(index);
+      PartitionData local = topic.find(index).orElse(null);
+      String error = measures.error(name);
+      Integer segments = null;
+      if (local != null && error == null) {
+        segments = local.segmentCount();
+        error =
+            TopicRow.isOffline(local) ? "The broker closed this log after a disk failure." : null;
+      }
       rows.add(
-          topic
-              .find(index)
-              .map(partition -> row(partition, replication))
-              .orElse(
-                  new PartitionRow(index, false, null, null, null, null, null, null, replication)));
+          new PartitionRow(
+              index,
+              local != null,
+              measures.get(name, Measure.START),
+              measures.get(name, Measure.STABLE),
+              measures.get(name, Measure.END),
+              measures.get(name, Measure.SIZE),
+              segments,
+              error,
+              topic
+                  .replicaSet(index)
+                  .map(set -> Replication.of(set, cluster.peers().orElseThrow(), ends.get(index)))
+                  .orElse(null)));
     }
     return rows;
-  }
-
-  private static PartitionRow row(PartitionData partition, Replication replication) {
-    try {
-      LogView.Offsets offsets = partition.offsets();
-      return new PartitionRow(
-          partition.index(),
-          true,
-          offsets.start(),
-          offsets.stable(),
-          offsets.highWatermark(),
-          partition.sizeBytes(),
-          partition.segmentCount(),
-          TopicRow.isOffline(partition) ? "The broker closed this log after a disk failure." : null,
-          replication);
-    } catch (IOException unreadable) {
-      String error = String.valueOf(unreadable.getMessage());
-      return new PartitionRow(
-          partition.index(), true, null, null, null, null, null, error, replication);
-    }
   }
 }

@@ -2,12 +2,11 @@ package io.tidelog.console.pages;
 
 import io.tidelog.console.backend.Cluster;
 import io.tidelog.console.backend.Clusters;
+import io.tidelog.console.backend.Missing;
 import io.tidelog.console.backend.PartitionData;
-import io.tidelog.console.backend.TopicData;
 import io.tidelog.console.http.Call;
 import io.tidelog.console.http.Routes;
 import io.tidelog.inspect.TransactionSummary;
-import io.tidelog.security.acl.Permission;
 import java.io.IOException;
 import java.time.InstantSource;
 import java.util.ArrayList;
@@ -15,7 +14,6 @@ import java.util.Comparator;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
-import org.apache.kafka.common.TopicPartition;
 
 /** Transactions as their coordinator knows them, and as the partitions do. */
 final class TransactionsApi {
@@ -40,7 +38,7 @@ final class TransactionsApi {
       int timeoutMs,
       List<TopicPartitions> partitions) {}
 
-  record Transactions(List<Transaction> transactions, int total, long now) {}
+  record Transactions(List<Transaction> transactions, int total, long now, List<Missing> missing) {}
 
   /**
    * @param transactionalId null if no coordinator tracks the transaction, or the user may not
@@ -56,7 +54,7 @@ final class TransactionsApi {
       long lastTimestamp,
       String transactionalId) {}
 
-  record OpenTransactions(List<Open> open, int total, long now) {}
+  record OpenTransactions(List<Open> open, int total, long now, List<Missing> missing) {}
 
   TransactionsApi(Clusters clusters, InstantSource clock) {
     this.clusters = clusters;
@@ -88,13 +86,15 @@ final class TransactionsApi {
           case ID -> Comparator.comparing(Transaction::id);
           case STATE -> Comparator.comparing(Transaction::state);
         };
+    Cluster cluster = clusters.of(call.user());
     List<Transaction> all =
-        clusters.of(call.user()).transactions().stream()
+        cluster.transactions().stream()
             .filter(
                 t -> listing.matches(t.id()) && (!onlyOpen || TransactionSummary.isOpen(t.state())))
             .map(TransactionsApi::row)
             .toList();
-    return new Transactions(listing.pageOf(all, order), all.size(), clock.millis());
+    return new Transactions(
+        listing.pageOf(all, order), all.size(), clock.millis(), cluster.missing());
   }
 
   private static Transaction row(TransactionSummary t) {
@@ -109,41 +109,38 @@ final class TransactionsApi {
         TopicPartitions.of(t.partitions()));
   }
 
-  /** Like DescribeProducers, this needs Read on a topic. */
   private OpenTransactions open(Call call) throws IOException {
     Listing listing = Listing.of(call);
     Cluster cluster = clusters.of(call.user());
+    List<Cluster.Held> partitions = cluster.openTransactions();
     Map<Long, TransactionSummary> byProducer = new HashMap<>();
-    cluster.transactions().forEach(t -> byProducer.put(t.producerId(), t));
+    if (!partitions.isEmpty()) {
+      cluster.transactions().forEach(t -> byProducer.put(t.producerId(), t));
+    }
     List<Open> all = new ArrayList<>();
-    for (TopicData topic : cluster.topics()) {
-      if (call.user().may(Permission.READ_TOPIC, topic.name())) {
-        for (PartitionData partition : topic.partitions()) {
-          for (PartitionData.OpenTransaction open : partition.openTransactions()) {
-            TransactionSummary known = byProducer.get(open.producerId());
-            boolean isTracked =
-                known != null
-                    && TransactionSummary.isOpen(known.state())
-                    && known
-                        .partitions()
-                        .contains(new TopicPartition(topic.name(), partition.index()));
-            all.add(
-                new Open(
-                    topic.name(),
-                    partition.index(),
-                    open.firstOffset(),
-                    partition.endOffset(),
-                    open.producerId(),
-                    open.producerEpoch(),
-                    open.lastTimestampMs(),
-                    isTracked ? known.id() : null));
-          }
-        }
+    for (Cluster.Held held : partitions) {
+      for (PartitionData.OpenTransaction open : held.open()) {
+        TransactionSummary known = byProducer.get(open.producerId());
+        boolean isTracked =
+            known != null
+                && TransactionSummary.isOpen(known.state())
+                && known.partitions().contains(held.partition());
+        all.add(
+            new Open(
+                held.partition().topic(),
+                held.partition().partition(),
+                open.firstOffset(),
+                held.endOffset(),
+                open.producerId(),
+                open.producerEpoch(),
+                open.lastTimestampMs(),
+                isTracked ? known.id() : null));
       }
     }
     return new OpenTransactions(
         listing.pageOf(all, Comparator.comparingLong(Open::lastTimestamp)),
         all.size(),
-        clock.millis());
+        clock.millis(),
+        cluster.missing());
   }
 }

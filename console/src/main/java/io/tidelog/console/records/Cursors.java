@@ -14,6 +14,10 @@ import java.util.stream.Collectors;
  * themselves. A long one is kept here and named by its hash. Thread-safe.
  */
 final class Cursors {
+  /** Stands for a partition that no request could read so far. */
+  static final long UNKNOWN = -1;
+
+  private static final String UNKNOWN_TEXT = "_";
   private static final int MAX_INLINE_CHARS = 1024;
   private static final int MAX_KEPT_CHARS = 8 << 20;
   private static final String KEPT = "k";
@@ -24,7 +28,10 @@ final class Cursors {
   private long keptChars;
 
   String encode(long[] offsets) {
-    String text = Arrays.stream(offsets).mapToObj(Long::toString).collect(Collectors.joining("."));
+    String text =
+        Arrays.stream(offsets)
+            .mapToObj(offset -> offset == UNKNOWN ? UNKNOWN_TEXT : Long.toString(offset))
+            .collect(Collectors.joining("."));
     return text.length() <= MAX_INLINE_CHARS ? text : keep(text);
   }
 
@@ -56,6 +63,10 @@ final class Cursors {
     }
     long[] offsets = new long[partitions];
     for (int i = 0; i < parts.length; i++) {
+      if (parts[i].equals(UNKNOWN_TEXT)) {
+        offsets[i] = UNKNOWN;
+        continue;
+      }
       try {
         offsets[i] = Long.parseLong(parts[i]);
       } catch (NumberFormatException e) {

@@ -1,7 +1,7 @@
 package io.tidelog.console.records;
 
 import io.tidelog.console.backend.Chunk;
-import io.tidelog.console.backend.PartitionData;
+import io.tidelog.console.backend.PartitionRecords;
 
 /**
  * Where a matching record or an unreadable range is. It holds none of the record's bytes, so a
@@ -10,7 +10,7 @@ import io.tidelog.console.backend.PartitionData;
  * @param unreadable null for a record
  */
 record Match(
-    PartitionData partition,
+    PartitionRecords partition,
     long offset,
     long timestampMs,
     int sizeBytes,

@@ -1,7 +1,7 @@
 package io.tidelog.console.records;
 
 import io.tidelog.console.backend.Chunk;
-import io.tidelog.console.backend.PartitionData;
+import io.tidelog.console.backend.PartitionRecords;
 import io.tidelog.record.InvalidBatchException;
 import io.tidelog.record.RecordBatch;
 import io.tidelog.record.RecordCursor;
@@ -22,7 +22,7 @@ final class PartitionScan {
   private static final int MAX_READ_BYTES = 1 << 20;
   private static final int GROWTH = 4;
 
-  private final PartitionData partition;
+  private final PartitionRecords partition;
   private final RecordQuery query;
   private final RecordCursor records;
   private final Budget budget;
@@ -47,7 +47,7 @@ final class PartitionScan {
    * @param high one past the highest offset to return
    */
   PartitionScan(
-      PartitionData partition,
+      PartitionRecords partition,
       RecordQuery query,
       RecordCursor records,
       Budget budget,
@@ -79,6 +79,11 @@ final class PartitionScan {
       width = query.search() == null ? Math.min(width, fitting) : fitting;
       readBytes = (int) Math.min(MAX_READ_BYTES, Math.max(MIN_READ_BYTES, width * recordBytes));
     }
+  }
+
+  /** Takes a timestamp that no record of the partition comes before in the query's order. */
+  void estimate(long boundMs) {
+    frontierMs = boundMs;
   }
 
   int index() {
@@ -193,7 +198,7 @@ final class PartitionScan {
           while (hasMatch() && matches.getLast().offset() >= batch.baseOffset()) {
             matches.removeLast();
           }
-          budget.chargeRead(PartitionData.MAX_BATCH_BYTES);
+          budget.chargeRead(PartitionRecords.MAX_BATCH_BYTES);
           bytes += MAX_WINDOW_BYTES;
           add(Chunk.Unreadable.of(batch, e));
         }
@@ -205,7 +210,7 @@ final class PartitionScan {
       boolean isHidden = isHidden(batch);
       bytes += RecordBatch.HEADER_BYTES;
       budget.chargeBatch(batch.sizeBytes());
-      records.open(batch, PartitionData.UNPACK_LIMITS);
+      records.open(batch, PartitionRecords.UNPACK_LIMITS);
       while (records.next() && records.offset() < to) {
         budget.chargeRecord(records.sizeBytes());
         if (records.offset() >= reached) {
@@ -252,7 +257,7 @@ final class PartitionScan {
       return query.onlyCommitted() && batch.isControl();
     }
     budget.chargeRead(0);
-    return partition.outcome(batch) != PartitionData.Outcome.COMMITTED;
+    return partition.outcome(batch) != PartitionRecords.Outcome.COMMITTED;
   }
 
   private boolean isWanted(RecordBatch batch) {

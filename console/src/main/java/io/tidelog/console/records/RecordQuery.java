@@ -1,6 +1,6 @@
 package io.tidelog.console.records;
 
-import io.tidelog.console.backend.PartitionData;
+import io.tidelog.console.backend.PartitionRecords;
 import io.tidelog.console.backend.TopicData;
 import io.tidelog.console.http.Call;
 import io.tidelog.console.http.HttpException;
@@ -16,7 +16,7 @@ import java.util.OptionalLong;
  */
 record RecordQuery(
     TopicData topic,
-    List<PartitionData> partitions,
+    List<Integer> partitions,
     boolean isNewestFirst,
     OptionalLong offset,
     OptionalLong timeMs,
@@ -47,8 +47,8 @@ record RecordQuery(
     return new RecordQuery(
         topic,
         call.has("partition")
-            ? List.of(topic.partition(call.integer("partition", 0, 0, Integer.MAX_VALUE)))
-            : topic.partitions(),
+            ? List.of(topic.requireIndex(call.integer("partition", 0, 0, Integer.MAX_VALUE)))
+            : topic.indexes(),
         call.choice("order", usual) == Order.NEWEST,
         offset,
         time,
@@ -59,7 +59,7 @@ record RecordQuery(
   }
 
   /** Where the scan of a partition begins: its first offset, or one past it if it goes backward. */
-  long startIn(PartitionData partition) throws IOException {
+  long startIn(PartitionRecords partition) throws IOException {
     int past = isNewestFirst ? 1 : 0;
     if (offset.isPresent()) {
       return Math.min(offset.getAsLong(), Long.MAX_VALUE - 1) + past;

@@ -2,7 +2,7 @@ package io.tidelog.console.records;
 
 import com.fasterxml.jackson.annotation.JsonInclude;
 import io.tidelog.console.backend.Chunk;
-import io.tidelog.console.backend.PartitionData;
+import io.tidelog.console.backend.PartitionRecords;
 import io.tidelog.record.ControlType;
 import io.tidelog.record.HeaderCursor;
 import io.tidelog.record.InvalidBatchException;
@@ -78,7 +78,7 @@ sealed interface RecordView {
       int partition,
       RecordBatch batch,
       RecordCursor record,
-      PartitionData.Outcome outcome) {
+      PartitionRecords.Outcome outcome) {
     return new Stored(
         batch.isControl() ? "control" : "record",
         partition,

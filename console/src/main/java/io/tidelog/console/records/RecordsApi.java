@@ -1,9 +1,12 @@
 package io.tidelog.console.records;
 
 import io.tidelog.console.backend.Chunk;
+import io.tidelog.console.backend.Cluster;
 import io.tidelog.console.backend.Clusters;
-import io.tidelog.console.backend.PartitionData;
+import io.tidelog.console.backend.Missing;
+import io.tidelog.console.backend.PartitionRecords;
 import io.tidelog.console.backend.TopicData;
+import io.tidelog.console.backend.TopicRecords;
 import io.tidelog.console.http.Call;
 import io.tidelog.console.http.HttpException;
 import io.tidelog.console.http.Reply;
@@ -31,8 +34,15 @@ public final class RecordsApi {
    * @param head the end of each partition, for {@code after}
    * @param passed the offsets that this request moved past
    * @param remaining the offsets that are left; 0 at the end
+   * @param missing the leaders whose partitions are left out, also of {@code remaining}
    */
-  record Page(List<RecordView> records, String cursor, String head, long passed, long remaining) {}
+  record Page(
+      List<RecordView> records,
+      String cursor,
+      String head,
+      long passed,
+      long remaining,
+      List<Missing> missing) {}
 
   private RecordsApi(Clusters clusters) {
     this.clusters = clusters;
@@ -64,33 +74,55 @@ public final class RecordsApi {
   }
 
   private Page list(Call call) throws IOException {
-    TopicData topic = clusters.of(call.user()).readableTopic(call.path("topic"));
-    RecordQuery query = RecordQuery.parse(call, topic);
-    List<PartitionData> partitions = query.partitions();
+    Cluster cluster = clusters.of(call.user());
+    RecordQuery query = RecordQuery.parse(call, cluster.readableTopic(call.path("topic")));
+    List<Integer> partitions = query.partitions();
     long[] from = cursors.decode("cursor", call.text("cursor", ""), partitions.size());
     long[] after = cursors.decode("after", call.text("after", ""), partitions.size());
+    TopicRecords topic = cluster.records(query.topic().name(), partitions);
     try (KafkaCodecs codecs = KafkaCodecs.create()) {
-      TopicScan scan =
-          new TopicScan(query, new RecordCursor(codecs), from, after, call::requireTime);
-      long before = scan.remaining();
-      List<RecordView> records = scan.next(call::isOverdue);
-      call.countRead(scan.readBytes());
-      return new Page(
-          records,
-          cursors.encode(scan.positions()),
-          cursors.encode(scan.ends()),
-          Math.max(0, before - scan.remaining()),
-          scan.remaining());
+      return topic.read(
+          () -> {
+            TopicScan scan =
+                new TopicScan(
+                    topic, query, new RecordCursor(codecs), from, after, call::requireTime);
+            long before = scan.remaining();
+            List<RecordView> records;
+            try {
+              records = scan.next(call::isOverdue);
+            } finally {
+              call.countRead(scan.readBytes());
+            }
+            return new Page(
+                records,
+                cursors.encode(scan.positions()),
+                cursors.encode(scan.ends()),
+                Math.max(0, before - scan.remaining()),
+                scan.remaining(),
+                cluster.missing());
+          });
     }
   }
 
   private Reply raw(Call call) throws IOException {
-    TopicData topic = clusters.of(call.user()).readableTopic(call.path("topic"));
-    PartitionData partition = topic.partition((int) required(call, "partition", Integer.MAX_VALUE));
+    Cluster cluster = clusters.of(call.user());
+    TopicData topic = cluster.readableTopic(call.path("topic"));
+    int index = topic.requireIndex((int) required(call, "partition", Integer.MAX_VALUE));
     long offset = required(call, "offset", Long.MAX_VALUE);
     Part part = call.choice("part", Part.VALUE);
+    TopicRecords records = cluster.records(topic.name(), List.of(index));
+    return records.read(
+        () ->
+            raw(
+                records.partition(index).orElseThrow(),
+                topic.nameOf(index).toString(),
+                offset,
+                part));
+  }
+
+  private static Reply raw(PartitionRecords partition, String name, long offset, Part part)
+      throws IOException {
     String partName = part.name().toLowerCase(Locale.ROOT);
-    String name = "%s-%d".formatted(topic.name(), partition.index());
     Chunk chunk = offset < partition.startOffset() ? Chunk.END : partition.read(offset, 1);
     if (chunk instanceof Chunk.Unreadable range && range.offset() <= offset) {
       throw unreadable(name, offset, range.reason());
@@ -98,7 +130,7 @@ public final class RecordsApi {
     if (chunk instanceof Chunk.Batches read && !read.batches().isEmpty()) {
       try (KafkaCodecs codecs = KafkaCodecs.create()) {
         RecordCursor record = new RecordCursor(codecs);
-        record.open(read.batches().get(0), PartitionData.UNPACK_LIMITS);
+        record.open(read.batches().get(0), PartitionRecords.UNPACK_LIMITS);
         while (record.next()) {
           if (record.offset() == offset) {
             ByteBuffer view = part == Part.KEY ? record.key() : record.value();

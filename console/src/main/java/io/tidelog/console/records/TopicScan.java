@@ -1,7 +1,8 @@
 package io.tidelog.console.records;
 
 import io.tidelog.console.backend.Chunk;
-import io.tidelog.console.backend.PartitionData;
+import io.tidelog.console.backend.PartitionRecords;
+import io.tidelog.console.backend.TopicRecords;
 import io.tidelog.record.InvalidBatchException;
 import io.tidelog.record.RecordBatch;
 import io.tidelog.record.RecordCursor;
@@ -29,33 +30,48 @@ final class TopicScan {
   private final RecordQuery query;
   private final RecordCursor records;
   private final Budget budget = new Budget();
-  private final List<PartitionScan> scans = new ArrayList<>();
+  private final TopicRecords topic;
+
+  /** By the partition's place in the query. It lacks the partitions whose leader is missing. */
+  private final Map<Integer, PartitionScan> scans = new TreeMap<>();
+
+  private final long[] starts;
   private final long[] ends;
 
   /**
+   * A partition that cannot be read keeps its position and its floor, so that a later request
+   * continues there.
+   *
    * @param positions where each partition continues; null to start where the query says
    * @param floors the lowest offset to return of each partition; null for its log start offset
    * @param requireTime throws if finding the starts, such as by time, has taken too long
    */
   TopicScan(
+      TopicRecords topic,
       RecordQuery query,
       RecordCursor records,
       long[] positions,
       long[] floors,
       Runnable requireTime)
       throws IOException {
+    this.topic = topic;
     this.query = query;
     this.records = records;
-    this.ends = new long[query.partitions().size()];
+    this.starts = new long[query.partitions().size()];
+    this.ends = new long[starts.length];
     for (int i = 0; i < ends.length; i++) {
       requireTime.run();
-      PartitionData partition = query.partitions().get(i);
-      long low = Math.max(partition.startOffset(), floors == null ? 0 : floors[i]);
-      long position = positions == null ? query.startIn(partition) : positions[i];
-      ends[i] = query.onlyCommitted() ? partition.offsets().stable() : partition.readLimit();
-      scans.add(
-          new PartitionScan(
-              partition, query, records, budget, position, Math.min(low, ends[i]), ends[i]));
+      starts[i] = positions == null ? Cursors.UNKNOWN : positions[i];
+      PartitionRecords partition = topic.partition(query.partitions().get(i)).orElse(null);
+      if (partition == null) {
+        ends[i] = floors == null ? Cursors.UNKNOWN : floors[i];
+        continue;
+      }
+      long position = starts[i] == Cursors.UNKNOWN ? query.startIn(partition) : starts[i];
+      ends[i] = query.onlyCommitted() ? partition.stableOffset() : partition.readLimit();
+      long floor = floors == null ? 0 : floors[i] == Cursors.UNKNOWN ? ends[i] : floors[i];
+      long low = Math.min(Math.max(partition.startOffset(), floor), ends[i]);
+      scans.put(i, new PartitionScan(partition, query, records, budget, position, low, ends[i]));
     }
   }
 
@@ -68,12 +84,14 @@ final class TopicScan {
   }
 
   long[] positions() {
-    return scans.stream().mapToLong(PartitionScan::position).toArray();
+    long[] positions = starts.clone();
+    scans.forEach((i, scan) -> positions[i] = scan.position());
+    return positions;
   }
 
   long remaining() {
     // Several partitions with huge offsets could overflow.
-    return scans.stream()
+    return scans.values().stream()
         .mapToLong(PartitionScan::remaining)
         .reduce(0, (a, b) -> a + Math.min(b, Long.MAX_VALUE - a));
   }
@@ -85,13 +103,17 @@ final class TopicScan {
             .thenComparingInt(PartitionScan::index);
     PriorityQueue<PartitionScan> queue =
         new PriorityQueue<>(query.isNewestFirst() ? oldestFirst.reversed() : oldestFirst);
-    for (PartitionScan scan : scans) {
-      if (!scan.isDone()) {
-        if (!isOverdue.getAsBoolean()) {
-          scan.estimate();
-        }
-        queue.add(scan);
+    List<PartitionScan> left = scans.values().stream().filter(scan -> !scan.isDone()).toList();
+    Map<Integer, Long> bounds =
+        topic.timestampBounds(
+            left.stream().map(PartitionScan::index).toList(), query.isNewestFirst());
+    for (PartitionScan scan : left) {
+      if (bounds.containsKey(scan.index())) {
+        scan.estimate(bounds.get(scan.index()));
+      } else if (!isOverdue.getAsBoolean()) {
+        scan.estimate();
       }
+      queue.add(scan);
     }
     List<Match> page = new ArrayList<>();
     long pageBytes = 0;
@@ -118,7 +140,7 @@ final class TopicScan {
 
   /** Leaves out a record that retention or compaction has removed since it matched. */
   private List<RecordView> views(List<Match> page) throws IOException {
-    Map<PartitionData, NavigableMap<Long, Match>> wanted = new HashMap<>();
+    Map<PartitionRecords, NavigableMap<Long, Match>> wanted = new HashMap<>();
     IdentityHashMap<Match, RecordView> views = new IdentityHashMap<>();
     for (Match match : page) {
       if (match.unreadable() == null) {
@@ -145,15 +167,15 @@ final class TopicScan {
   }
 
   private void addViews(
-      PartitionData partition,
+      PartitionRecords partition,
       RecordBatch batch,
       NavigableMap<Long, Match> left,
       IdentityHashMap<Match, RecordView> views)
       throws IOException {
-    PartitionData.Outcome outcome =
+    PartitionRecords.Outcome outcome =
         batch.isTransactional() && !batch.isControl() ? partition.outcome(batch) : null;
     try {
-      records.open(batch, PartitionData.UNPACK_LIMITS);
+      records.open(batch, PartitionRecords.UNPACK_LIMITS);
       while (!left.isEmpty() && left.firstKey() <= batch.lastOffset() && records.next()) {
         Match match = left.remove(records.offset());
         if (match != null) {

@@ -5,7 +5,7 @@
  * <p>Start reading at: {@link io.tidelog.console.records.RecordsApi}, then {@link
  * io.tidelog.console.records.TopicScan}.
  *
- * <p>Uses: console.backend, console.http, inspect, log, record, record.compress.
+ * <p>Uses: console.backend, console.http, inspect, record, record.compress.
  *
  * <p>Threads: the console's request threads; at most two read records at a time.
  */

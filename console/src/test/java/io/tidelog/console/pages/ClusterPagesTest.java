@@ -169,16 +169,13 @@ class ClusterPagesTest {
 
   @Test
   void a_node_lists_partitions_that_it_does_not_hold_and_says_where_they_are() {
-    JsonNode partitions = one.get("/api/topics/remote/partitions?sort=size").json();
+    JsonNode partitions = one.get("/api/topics/remote/partitions?sort=size&desc").json();
     assertThat(partitions.findValuesAsText("local")).containsExactly("false", "false");
     assertThat(partitions.findValuesAsText("leader")).containsExactly("2", "null");
     assertThat(one.get("/api/topics/remote").json().get("offlinePartitions").asInt()).isEqualTo(1);
-    assertThat(one.get("/api/topics/remote/records").json().get("records")).isEmpty();
-    for (String path : List.of("records?partition=0", "partitions/0/log")) {
-      assertThat(one.get("/api/topics/remote/" + path).toString())
-          .startsWith("404")
-          .contains("on the brokers [2]");
-    }
+    assertThat(one.get("/api/topics/remote/partitions/0/log").toString())
+        .startsWith("404")
+        .contains("on the brokers [2]");
     assertThat(one.get("/api/topics/remote/partitions/2").text()).contains("has no partition 2");
   }
 
@@ -243,21 +240,24 @@ class ClusterPagesTest {
   }
 
   @Test
-  void a_group_is_shown_by_its_coordinator_and_other_nodes_name_that() throws Exception {
-    var offsets = Map.of(new TopicPartition("orders", 1), new OffsetAndMetadata(0));
+  void a_partition_without_a_leader_is_unknown_and_its_fenced_replica_is_named() throws Exception {
+    var offsets = Map.of(new TopicPartition("remote", 1), new OffsetAndMetadata(0));
     one.admin().alterConsumerGroupOffsets("billing", offsets).all().get();
-    eventually(
-        () -> assertThat(one.get("/api/group?id=billing").json().get("lag").asInt()).isEqualTo(1));
-    assertThat(two.get("/api/groups").json().get("groups")).isEmpty();
-    assertThat(two.get("/api/group?id=billing").toString())
-        .startsWith("404")
-        .contains("Broker 1 is the coordinator");
+    String fenced = "Node 3 is fenced, and some of its partitions have no leader.";
 
-    String plan = "/api/group/plan?id=billing";
-    assertThat(one.send("POST", plan, Map.of("to", "beginning")).status()).isEqualTo(200);
-    assertThat(one.send("POST", plan, Map.of("to", "end", "topic", "remote")).toString())
-        .startsWith("409")
-        .contains("tidelog groups reset");
+    JsonNode group = one.get("/api/group?id=billing").json();
+    assertThat(group.get("lag").isNull()).isTrue();
+    assertThat(group.get("unknownPartitions").asInt()).isEqualTo(1);
+    for (String path : List.of("/api/groups", "/api/topics/remote", "/api/topics/remote/records")) {
+      eventually(
+          () ->
+              assertThat(two.get(path).json().findValuesAsText("reason")).containsExactly(fenced));
+    }
+    assertThat(one.get("/api/topics/remote/partitions/1").json().get("endOffset").isNull())
+        .isTrue();
+    Clients.assertError(one.get("/api/topics/remote/records?partition=1"), 503, fenced);
+    Clients.assertError(
+        one.send("POST", "/api/group/plan?id=billing", Map.of("to", "end")), 503, fenced);
   }
 
   @Test
@@ -310,15 +310,12 @@ class ClusterPagesTest {
       browser.awaitText("[aria-label=Topics]", "2 under-replicated");
       browser.screenshot("cluster-topics");
       browser.clickText("remote");
-      browser.awaitText("This node has no replica of this topic");
+      browser.awaitText("Node 3 is fenced");
       browser.screenshot("cluster-records");
       browser.clickText("Partitions");
       browser.clickText("Replicas");
       browser.awaitText("This node has no replica");
       browser.screenshot("cluster-elsewhere");
-
-      browser.clickText("Groups");
-      browser.awaitText("the groups that node 1 coordinates");
     }
   }
 }

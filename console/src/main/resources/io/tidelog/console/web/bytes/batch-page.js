@@ -1,5 +1,6 @@
 import { Async, Button, Card, Facts, Notice, Page, Time, formatCount, html, useApi } from '../kit/index.js'
 import { ByteView, Checks } from './byte-view.js'
+import { Elsewhere, useReplicas } from './elsewhere.js'
 import { BatchBadges, apiUrl, batchUrl, logUrl, offsetsOf, sentence, topicCrumbs } from './shared.js'
 import { selecting, selectionOf, useUrlState, windowsOf } from './url-state.js'
 
@@ -30,7 +31,8 @@ function titleOf(opened) {
 export function BatchPage({ params }) {
   const [state, update] = useUrlState()
   const { offset, segment, position } = state
-  const result = useApi(apiUrl(params, 'batch', { offset, segment, position, ...windowsOf(state) }), { keep: true })
+  const { partition, isLocal } = useReplicas(params)
+  const result = useApi(isLocal ? apiUrl(params, 'batch', { offset, segment, position, ...windowsOf(state) }) : null, { keep: true })
   /** @type {Opened | null | undefined} */
   const opened = result.data
   /** @param {Place | null | undefined} place @param {string} label */
@@ -83,6 +85,9 @@ export function BatchPage({ params }) {
     badges=${opened && html`<${BatchBadges} batch=${opened.batch} />`}
     actions=${html`${step(opened?.previous, 'Previous batch')}${step(opened?.next, 'Next batch')}`}
   >
+    <${Async} of=${partition}>
+      ${(/** @type {{ consoles: unknown }} */ data) => !isLocal && html`<${Elsewhere} consoles=${data.consoles} />`}
+    <//>
     <${Async} of=${result}>${content}<//>
   <//>`
 }

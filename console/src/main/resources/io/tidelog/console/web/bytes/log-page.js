@@ -17,9 +17,10 @@ import {
   url,
   useApi,
   useQuery,
-  useSession,
 } from '../kit/index.js'
+import { MissingNodes } from '../pages/missing.js'
 import { ReplicasCard } from '../pages/replicas.js'
+import { Elsewhere, useReplicas } from './elsewhere.js'
 import { LookupCard } from './lookup.js'
 import { Batches, SegmentDetails, SegmentList } from './segments.js'
 import { apiUrl, batchUrl, topicCrumbs } from './shared.js'
@@ -101,9 +102,7 @@ export function LogPage({ params }) {
   const lookup = useApi(offset || time ? apiUrl(params, 'lookup', { offset, time }) : null)
   /** @type {import('./types.js').Trace | null | undefined} */
   const trace = lookup.data
-  const { inCluster } = useSession()
-  const partition = useApi(inCluster ? url('/api/topics/:topic/partitions/:partition', params) : null, { everyMs: POLL_MS })
-  const isLocal = !inCluster || partition.data?.local
+  const { partition, isLocal } = useReplicas(params, { everyMs: POLL_MS })
   const result = useApi(isLocal ? apiUrl(params, 'log', { segment: query.segment ?? trace?.segment?.baseOffset }) : null, {
     everyMs: POLL_MS,
     keep: true,
@@ -165,8 +164,10 @@ export function LogPage({ params }) {
     actions=${html`<${Button} small href=${url('/topics/:topic', params)}>Records<//>`}
   >
     <${Async} of=${partition}>
-      ${(/** @type {{ local: boolean, replication: unknown }} */ data) => html`<${ReplicasCard} replication=${data.replication} />
-        ${!data.local && html`<${Notice} tone="info">This node has no replica. To see the log, open the console of one of these brokers.<//>`}`}
+      ${(/** @type {{ local: boolean, replication: unknown, consoles: unknown, missing: unknown }} */ data) => html`
+        <${MissingNodes} missing=${data.missing} />
+        <${ReplicasCard} replication=${data.replication} />
+        ${!data.local && html`<${Elsewhere} consoles=${data.consoles} />`}`}
     <//>
     <${Async} of=${result}>${content}<//>
   <//>`

@@ -33,7 +33,9 @@ export function DownloadDialog({ topic, params, onClose }) {
       }
     )
     save(new Blob(parts, { type: 'application/x-ndjson' }), `${topic}.jsonl`)
-    toast(`Downloaded ${plural(found.records.length, 'record')}.${found.remaining > 0 ? ' The topic has more.' : ''}`, 'good')
+    const gaps = found.missing.map(({ reason }) => ` ${reason}`).join('')
+    const rest = gaps ? ` The file is incomplete.${gaps}` : found.remaining > 0 ? ' The topic has more.' : ''
+    toast(`Downloaded ${plural(found.records.length, 'record')}.${rest}`, gaps ? 'warn' : 'good')
     onClose()
   })
   return html`<${Dialog} title="Download records" submitLabel="Save" onSubmit=${download.run} onClose=${onClose} error=${download.error}

@@ -21,7 +21,8 @@ import {
 import { DeleteGroupDialog, ResetDialog } from './group-dialogs.js'
 import { groupKind, groupName, GroupState, StoredGroupsNotice } from './groups.js'
 import { groupApi, PartitionList, recordsUrl, TopicLink } from './links.js'
-import { formatOffset, Pager, useList, usePolling } from './lists.js'
+import { Pager, useList, usePolling } from './lists.js'
+import { formatSum, MissingNodes } from './missing.js'
 
 /**
  * @typedef {import('./types.js').Long | null} Offset
@@ -30,7 +31,8 @@ import { formatOffset, Pager, useList, usePolling } from './lists.js'
  * @typedef {{topic: string, partition: number, committedOffset: Offset, startOffset: Offset, endOffset: Offset, lag: Offset,
  *   memberId: string | null, clientId: string | null}} OffsetRow
  * @typedef {{id: string, type: string, protocol: string, state: string, lag: Offset, members: Member[] | null,
- *   topics: {topic: string, lag: Offset}[], offsets: OffsetRow[], total: number}} GroupDetail
+ *   topics: {topic: string, lag: Offset}[], offsets: OffsetRow[], total: number, unknownPartitions: number,
+ *   missing: import('./types.js').Missing[]}} GroupDetail
  */
 
 const MAX_SAMPLES = 450
@@ -68,8 +70,8 @@ const OFFSET_COLUMNS = [
         : html`${BigInt(committedOffset) < BigInt(startOffset ?? 0) && html`<${Badge} tone="warn">below log start<//> `}
             <a href=${recordsUrl(topic, partition, committedOffset)}>${String(committedOffset)}</a>`
   },
-  { title: 'End offset', numeric: true, wide: true, cell: (row) => formatOffset(row.endOffset) },
-  { title: 'Lag', sortKey: 'lag', numeric: true, cell: (row) => formatCount(row.lag) },
+  { title: 'End offset', numeric: true, wide: true, cell: (row) => row.endOffset ?? 'unknown' },
+  { title: 'Lag', sortKey: 'lag', numeric: true, cell: (row) => formatSum(row.lag, row.committedOffset !== null && row.lag === null) },
   {
     title: 'Consumer',
     wide: true,
@@ -102,8 +104,9 @@ function GroupPage({ id }) {
     <${Async} of=${result}>
       ${(/** @type {GroupDetail} */ data) => html`<div class="stack">
         <${StoredGroupsNotice} />
+        <${MissingNodes} missing=${data.missing} />
         <${Stats}>
-          <${Stat} label="Lag" value=${formatCount(data.lag)} />
+          <${Stat} label="Lag" value=${formatSum(data.lag, data.unknownPartitions)} />
           <${Stat} label="Members" value=${formatCount(data.members?.length ?? null)} />
           <${Stat} label="Partitions" value=${formatCount(data.total)} />
           <${Stat} label="Type" value=${groupKind(data)} />
@@ -130,7 +133,9 @@ function LagGraph({ group }) {
   const samples = useMemo(() => {
     const time = Date.now()
     const earlier = (histories.get(group.id) ?? []).filter((sample) => sample.time < time && sample.time > time - 900_000)
-    const next = [...earlier, { time, group: { lag: group.lag, topics: group.topics } }].slice(-MAX_SAMPLES)
+    // A partial sum would look like a group that has caught up.
+    const known = group.unknownPartitions > 0 ? { lag: null, topics: [] } : { lag: group.lag, topics: group.topics }
+    const next = [...earlier, { time, group: known }].slice(-MAX_SAMPLES)
     histories.set(group.id, next)
     return next
   }, [group])

@@ -1,10 +1,11 @@
 import { Async, Badge, Card, formatCount, html, Notice, Page, SearchBox, Table, url, useApi, useSession } from '../kit/index.js'
 import { groupUrl, TopicLink } from './links.js'
 import { Pager, useList, usePolling } from './lists.js'
+import { formatSum, MissingNodes } from './missing.js'
 
 /**
  * @typedef {{id: string, type: string, protocol: string, state: string, members: number | null, topics: string[],
- *   topicCount: number, lag: import('./types.js').Long | null}} GroupRow
+ *   topicCount: number, lag: import('./types.js').Long | null, unknownPartitions: number}} GroupRow
  */
 
 const SHOWN_TOPICS = 3
@@ -32,19 +33,13 @@ const COLUMNS = [
       ${row.topicCount > SHOWN_TOPICS && html`<span class="muted"> and ${row.topicCount - SHOWN_TOPICS} more</span>`}`
   },
   { title: 'Members', numeric: true, wide: true, cell: (row) => formatCount(row.members) },
-  { title: 'Lag', sortKey: 'lag', numeric: true, cell: (row) => formatCount(row.lag) }
+  { title: 'Lag', sortKey: 'lag', numeric: true, cell: (row) => formatSum(row.lag, row.unknownPartitions) }
 ]
 
 export function StoredGroupsNotice() {
   return useSession().mode === 'directory'
     ? html`<${Notice} tone="info">No broker is asked. States and members are the last that __consumer_offsets recorded.<//>`
     : null
-}
-
-/** @param {{what: string}} props */
-export function CoordinatorNotice({ what }) {
-  const { inCluster, nodeId } = useSession()
-  return inCluster && html`<${Notice} tone="info">These are the ${what} that node ${nodeId} coordinates. Other nodes show the rest.<//>`
 }
 
 export function Groups() {
@@ -56,10 +51,11 @@ export function GroupList({ topic }) {
   const list = useList('id')
   const groups = useApi(url('/api/groups', { ...list.params, q: list.text, topic }), usePolling(3000))
   const none = topic ? 'No group has committed an offset in this topic.' : 'No groups yet.'
-  const empty = useSession().inCluster ? 'No such group on this node.' : list.text ? 'No group matches the filter.' : none
+  const missing = groups.data?.missing ?? []
+  const empty = missing.length > 0 ? 'The nodes that responded have no such group.' : list.text ? 'No group matches the filter.' : none
   return html`<div class="stack">
     <${StoredGroupsNotice} />
-    <${CoordinatorNotice} what="groups" />
+    <${MissingNodes} missing=${missing} />
     <div class="toolbar"><${SearchBox} label="Filter groups" value=${list.query.q ?? ''}
       onChange=${(/** @type {string} */ q) => list.filter({ q })} /></div>
     <${Async} of=${groups}>

@@ -5,7 +5,8 @@ import { api, url, useEffect, useRef, useState } from '../kit/index.js'
  * @typedef {import('./types.js').Entry} Entry
  * @typedef {import('./types.js').RecordPage} RecordPage
  * @typedef {Record<string, string | number | null | undefined>} Params
- * @typedef {{records: Entry[], cursor?: string, head?: string, passed: number, remaining: number}} Found
+ * @typedef {{records: Entry[], cursor?: string, head?: string, passed: number, remaining: number,
+ *   missing: import('./types.js').Missing[]}} Found
  * @typedef {Found & {busy: boolean, error?: unknown, skipped: number}} State
  */
 
@@ -14,7 +15,7 @@ const TAIL_INTERVAL_MS = 1000
 export const MAX_TAIL_RECORDS = 200
 
 /** @type {Found} */
-const NOTHING = { records: [], passed: 0, remaining: 0 }
+const NOTHING = { records: [], passed: 0, remaining: 0, missing: [] }
 
 /**
  * Requests pages until there are enough records or none is left. `onPage` ends it early by returning false.
@@ -36,7 +37,8 @@ export async function readRecords(params, wanted, signal, onPage, before = NOTHI
       cursor: page.cursor,
       head: found.head ?? page.head,
       passed: found.passed + Number(page.passed),
-      remaining: Number(page.remaining)
+      remaining: Number(page.remaining),
+      missing: page.missing
     }
     if (onPage?.(found, page) === false || found.remaining === 0 || found.records.length >= wanted) return found
   }
@@ -59,6 +61,7 @@ async function tail(params, signal, setState) {
       setState((state) => ({
         ...state,
         busy: false,
+        missing: found.missing,
         records: found.records.length === 0 ? state.records : found.records.concat(state.records).slice(0, MAX_TAIL_RECORDS),
         skipped: state.skipped + (isFirst ? 0 : found.remaining)
       }))
@@ -99,8 +102,10 @@ export function useRecords(params, pageSize, isTail) {
   return {
     ...state,
     reload: () => start(NOTHING),
-    resume: () =>
-      start({ records: state.records, cursor: state.cursor, head: state.head, passed: state.passed, remaining: state.remaining }),
+    resume: () => {
+      const { records, cursor, head, passed, remaining, missing } = state
+      start({ records, cursor, head, passed, remaining, missing })
+    },
     cancel: () => {
       running.current?.abort()
       setState((last) => ({ ...last, busy: false }))

@@ -83,6 +83,7 @@ function valueOf(record, format, highlight) {
     : record.value && html`<${Preview} payload=${record.value} format=${format} highlight=${highlight} />`
   return html`${record.transaction === 'aborted' && html`<${Badge} tone="warn">aborted<//>`}
     ${record.transaction === 'open' && html`<${Badge} tone="info">uncommitted<//>`}
+    ${record.transaction === 'unknown' && html`<${Badge}>outcome unknown<//>`}
     ${record.value ? value : html`<${Badge}>tombstone<//>`}`
 }
 

@@ -20,6 +20,7 @@ import {
 } from '../kit/index.js'
 import { DownloadDialog } from './download-dialog.js'
 import { onValue, toLocalInput } from './lists.js'
+import { MissingNodes } from './missing.js'
 import { useRecords } from './record-reader.js'
 import { RecordTable } from './record-table.js'
 
@@ -57,6 +58,7 @@ export function Records({ topic }) {
   }
   return html`<div class="stack">
     <${Filters} query=${query} isTail=${isTail} apply=${apply} />
+    <${MissingNodes} missing=${reader.missing} />
     <${Card} flush>
       <div class="records-bar">
         <${Status} reader=${reader} isSearch=${Boolean(q)} isTail=${isTail} />
@@ -199,6 +201,7 @@ function NoRecords({ reader, query, isTail }) {
   if (reader.error) return null
   if (reader.busy) return html`<${Loading} />`
   if (isTail) return html`<${Empty} icon="clock" title="Waiting for records" />`
+  if (reader.missing.length > 0) return html`<${Empty} icon="topics" title="The nodes that responded have no such records" />`
   if (query.q)
     return html`<${Empty} icon="search"
       title=${reader.remaining > 0 || reader.cursor === undefined ? 'No result so far' : 'No record matches'} />`

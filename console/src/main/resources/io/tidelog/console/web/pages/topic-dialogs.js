@@ -94,7 +94,7 @@ export function DeleteTopicDialog({ topic, onClose }) {
     busy=${remove.busy} error=${remove.error} disabled=${typed !== topic.name}>
     <div class="stack">
       <p>This deletes <strong class="break">${topic.name}</strong> with ${plural(topic.partitions, 'partition')} and${' '}
-        ${formatBytes(topic.sizeBytes)} of records. It cannot be undone.</p>
+        ${topic.unknownPartitions > 0 ? 'an unknown amount' : formatBytes(topic.sizeBytes)} of records. It cannot be undone.</p>
       <${Field} label="Type the topic's name to confirm">
         <input value=${typed} onInput=${onValue(setTyped)} autofocus autocomplete="off" spellcheck=${false} />
       <//>

@@ -7,7 +7,6 @@ import {
   formatCount,
   html,
   navigate,
-  Notice,
   Page,
   plural,
   Table,
@@ -21,7 +20,8 @@ import {
 import { TopicConfigs } from './configs.js'
 import { GroupList } from './groups.js'
 import { logUrl, recordsUrl, topicUrl } from './links.js'
-import { formatOffset, Pager, useList, usePolling } from './lists.js'
+import { Pager, useList, usePolling } from './lists.js'
+import { formatSum, MissingNodes } from './missing.js'
 import { ProduceDialog } from './produce-dialog.js'
 import { Records } from './records.js'
 import { LAG_COLUMN, REPLICA_COLUMNS, ReplicationBadge } from './replicas.js'
@@ -73,7 +73,8 @@ export function Topic({ params: { topic: name } }) {
     topic &&
     html`${plural(topic.partitions, 'partition')} ·${' '}
     ${topic.replicationFactor !== null && `replication factor ${topic.replicationFactor} · `}
-    ${plural(topic.offsets, 'offset')} · ${formatBytes(topic.sizeBytes)}${topic.replicationFactor !== null && ' on this node'}
+    ${topic.offsets === null ? 'size unknown' : formatSum(topic.offsets, topic.unknownPartitions, (count) => plural(count, 'offset'))}
+    ${topic.sizeBytes !== null && ` · ${formatSum(topic.sizeBytes, topic.unknownPartitions, formatBytes)}`}
     ${topic.id && html` · <span class="nowrap">id ${topic.id}</span>`}`
   return html`<${Page} title=${name} subtitle=${subtitle} crumbs=${[{ label: 'Topics', href: '/topics' }]} actions=${actions}
     badges=${topic && html`<${TopicBadges} topic=${topic} />`}>
@@ -81,12 +82,6 @@ export function Topic({ params: { topic: name } }) {
       ${(/** @type {TopicRow} */ data) => html`<div class="stack">
         <${Tabs} label="Topic" tabs=${tabs} value=${tab}
           onChange=${(/** @type {string} */ id) => navigate(topicUrl(name, id === 'records' ? undefined : id))} />
-        ${tab === 'records' && data.localPartitions < data.partitions && html`<${Notice} tone="info">
-          ${data.localPartitions === 0
-            ? 'This node has no replica of this topic, so it shows no records.'
-            : `This node shows the records of its own replicas: ${data.localPartitions} of ${plural(data.partitions, 'partition')}.`}
-          ${' '}<a href=${topicUrl(name, 'partitions')}>See where the replicas are</a>.
-        <//>`}
         ${tab === 'records' && html`<${Records} key=${changes} topic=${data} />`}
         ${tab === 'partitions' && html`<${Partitions} key=${changes} topic=${name} />`}
         ${tab === 'groups' && html`<${GroupList} topic=${name} />`}
@@ -116,32 +111,32 @@ function Partitions({ topic }) {
         <${ReplicationBadge} of=${row.replication} />`
     },
     ...(inCluster ? [...REPLICA_COLUMNS, LAG_COLUMN] : []),
-    { title: 'Start offset', numeric: true, wide: true, cell: (row) => formatOffset(row.startOffset) },
-    { title: 'Last stable offset', numeric: true, wide: true, cell: (row) => formatOffset(row.lastStableOffset) },
-    { title: 'End offset', numeric: true, wide: inCluster, cell: (row) => formatOffset(row.endOffset) },
+    { title: 'Start offset', numeric: true, wide: true, cell: (row) => row.startOffset ?? 'unknown' },
+    { title: 'Last stable offset', numeric: true, wide: true, cell: (row) => row.lastStableOffset ?? 'unknown' },
+    { title: 'End offset', numeric: true, wide: inCluster, cell: (row) => row.endOffset ?? 'unknown' },
     {
       title: 'Offsets',
       sortKey: 'offsets',
       numeric: true,
       wide: true,
-      cell: (row) => (row.endOffset === null ? '–' : formatCount(String(BigInt(row.endOffset) - BigInt(row.startOffset ?? 0))))
+      cell: (row) =>
+        row.endOffset === null || row.startOffset === null ? 'unknown' : formatCount(String(BigInt(row.endOffset) - BigInt(row.startOffset)))
     },
     { title: 'Segments', numeric: true, wide: true, cell: (row) => formatCount(row.segments) },
-    { title: 'Size', sortKey: 'size', numeric: true, wide: inCluster, cell: (row) => formatBytes(row.sizeBytes) },
+    { title: 'Size', sortKey: 'size', numeric: true, wide: inCluster, cell: (row) => formatSum(row.sizeBytes, row.sizeBytes === null, formatBytes) },
     {
       title: 'Open',
       numeric: true,
       class: 'nowrap',
-      cell: (row) =>
-        row.local
-          ? html`<a href=${recordsUrl(topic, row.partition)}>Records</a> · <a href=${logUrl(topic, row.partition)}>Log</a>`
-          : html`<a href=${logUrl(topic, row.partition)}>Replicas</a>`
+      cell: (row) => html`<a href=${recordsUrl(topic, row.partition)}>Records</a> ·${' '}
+        <a href=${logUrl(topic, row.partition)}>${row.local ? 'Log' : 'Replicas'}</a>`
     }
   ]
   // The page of a partition has these too.
   const omitted = inCluster ? ['Last stable offset', 'Segments'] : []
   const shown = columns.filter(({ title }) => !omitted.includes(title))
-  return html`<${Async} of=${partitions}>
+  return html`<${MissingNodes} missing=${partitions.data?.missing} />
+  <${Async} of=${partitions}>
     ${(/** @type {{partitions: PartitionRow[], total: number}} */ data) => html`<${Card} flush>
       <${Table} label="Partitions" rows=${data.partitions} rowKey="partition" columns=${shown} ...${list.table} />
       <${Pager} list=${list} total=${data.total} />

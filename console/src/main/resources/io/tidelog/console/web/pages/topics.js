@@ -18,6 +18,7 @@ import {
 } from '../kit/index.js'
 import { TopicLink } from './links.js'
 import { Pager, useList, usePolling } from './lists.js'
+import { formatSum, MissingNodes } from './missing.js'
 import { CreateTopicDialog } from './topic-dialogs.js'
 
 /** @typedef {import('./types.js').TopicRow} TopicRow */
@@ -26,15 +27,15 @@ import { CreateTopicDialog } from './topic-dialogs.js'
 const COLUMNS = [
   { title: 'Topic', sortKey: 'name', cell: (row) => html`<${TopicLink} topic=${row.name} /> <${TopicBadges} topic=${row} />` },
   { title: 'Partitions', sortKey: 'partitions', numeric: true, cell: (row) => formatCount(row.partitions) },
-  { title: 'Offsets', sortKey: 'offsets', numeric: true, wide: true, cell: (row) => formatCount(row.offsets) },
-  { title: 'Size', sortKey: 'size', numeric: true, cell: (row) => formatBytes(row.sizeBytes) }
+  { title: 'Offsets', sortKey: 'offsets', numeric: true, wide: true, cell: (row) => formatSum(row.offsets, row.unknownPartitions) },
+  { title: 'Size', sortKey: 'size', numeric: true, cell: (row) => formatSum(row.sizeBytes, row.unknownPartitions, formatBytes) }
 ]
 
 /** @type {import('../kit/index.js').Column<TopicRow>[]} */
 const CLUSTER_COLUMNS = [
   ...COLUMNS.slice(0, 2),
   { title: 'Replicas', numeric: true, wide: true, cell: (row) => formatCount(row.replicationFactor) },
-  ...COLUMNS.slice(2).map((column) => ({ ...column, title: `${column.title} here` }))
+  ...COLUMNS.slice(2)
 ]
 
 /** @param {{topic: TopicRow}} props */
@@ -52,6 +53,7 @@ export function Topics() {
   const actions = writable && html`<${Button} kind="primary" icon="plus" onClick=${() => setCreating(true)}>Create topic<//>`
   return html`<${Page} title="Topics" subtitle=${topics.data && plural(topics.data.total, 'topic')} actions=${actions}>
     <div class="stack">
+      <${MissingNodes} missing=${topics.data?.missing} />
       <div class="toolbar">
         <${SearchBox} label="Filter topics" value=${list.query.q ?? ''} onChange=${(/** @type {string} */ q) => list.filter({ q })} />
         <${Checkbox} label="Show internal topics" checked=${list.query.internal === 'true'}

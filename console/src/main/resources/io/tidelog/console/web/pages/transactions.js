@@ -13,9 +13,9 @@ import {
   url,
   useApi
 } from '../kit/index.js'
-import { CoordinatorNotice } from './groups.js'
 import { logUrl, PartitionList, recordsUrl } from './links.js'
 import { Pager, useList, usePolling } from './lists.js'
+import { MissingNodes } from './missing.js'
 
 /**
  * @typedef {import('./types.js').Long} Long
@@ -33,6 +33,10 @@ export function Transactions() {
   const polling = usePolling(3000)
   const transactions = useApi(url('/api/transactions', { ...list.params, q: list.text, open: list.query.open }), polling)
   const open = useApi('/api/transactions/open?limit=1000', polling)
+  /** @type {import('./types.js').Missing[]} */
+  const reported = [...(transactions.data?.missing ?? []), ...(open.data?.missing ?? [])]
+  const missing = [...new Map(reported.map((one) => [one.node, one])).values()]
+  const none = missing.length > 0 ? 'The nodes that responded have no transactional ids.' : 'No transactional ids yet.'
   /** @param {number} now @returns {import('../kit/index.js').Column<Transaction>[]} */
   const columns = (now) => [
     { title: 'Transactional id', sortKey: 'id', cell: (row) => html`<span class="break">${row.id}</span>` },
@@ -50,7 +54,7 @@ export function Transactions() {
   ]
   return html`<${Page} title="Transactions" subtitle="Each transactional id with the state of its current or last transaction.">
     <div class="stack">
-      <${CoordinatorNotice} what="transactional ids" />
+      <${MissingNodes} missing=${missing} />
       <div class="toolbar">
         <${SearchBox} label="Filter transactional ids" value=${list.query.q ?? ''}
           onChange=${(/** @type {string} */ q) => list.filter({ q })} />
@@ -60,7 +64,7 @@ export function Transactions() {
       <${Async} of=${transactions}>
         ${(/** @type {{transactions: Transaction[], total: number, now: number}} */ data) => html`<${Card} flush>
           <${Table} label="Transactions" rows=${data.transactions} rowKey="id" columns=${columns(data.now)} ...${list.table}
-            empty=${list.text || list.query.open ? 'No transaction matches the filter.' : 'No transactional ids yet.'} />
+            empty=${list.text || list.query.open ? 'No transaction matches the filter.' : none} />
           <${Pager} list=${list} total=${data.total} />
         <//>`}
       <//>
@@ -102,7 +106,7 @@ function OpenInPartitions({ open, total, now }) {
     'A read_committed consumer stops at the first offset of the oldest one.',
     total > open.length ? `These are the oldest ${formatCount(open.length)} of ${formatCount(total)}.` : '',
     open.some((row) => row.transactionalId === null)
-      ? 'An id that stays unknown is hidden from you, has its coordinator on another node, or is hanging: see tidelog transactions list.'
+      ? 'An id that stays unknown is hidden from you, has a missing coordinator, or is hanging: see tidelog transactions list.'
       : ''
   ]
   return html`<${Card} title="Open transactions by partition" subtitle=${subtitle.join(' ')} flush>

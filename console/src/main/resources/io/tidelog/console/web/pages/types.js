@@ -3,9 +3,10 @@
 /** @typedef {number | string} Long A string if it is above 2^53. */
 
 /**
- * @typedef {{name: string, id: string | null, internal: boolean, partitions: number, offsets: Long,
- *   sizeBytes: number, offlinePartitions: number, localPartitions: number, replicationFactor: number | null,
- *   underReplicatedPartitions: number}} TopicRow
+ * @typedef {{name: string, id: string | null, internal: boolean, partitions: number, offsets: Long | null,
+ *   sizeBytes: number | null, unknownPartitions: number, offlinePartitions: number, localPartitions: number, replicationFactor: number | null,
+ *   underReplicatedPartitions: number, missing?: Missing[]}} TopicRow
+ * @typedef {{node: number, reason: string}} Missing
  * @typedef {{broker: number, inSync: boolean, fenced: boolean, move: string | null, logEndOffset: Long | null,
  *   lag: Long | null}} Replica
  * @typedef {{leader: number | null, leaderEpoch: number, minIsr: number, state: string, replicas: Replica[],
@@ -22,7 +23,7 @@
  * @typedef {{kind: 'corrupt' | 'unsupported', partition: number, offset: Long, lastOffset: Long, reason: string,
  *   segment: Long | null, position: number | null}} UnreadableRange
  * @typedef {StoredRecord | UnreadableRange} Entry
- * @typedef {{records: Entry[], cursor: string, head: string, passed: Long, remaining: Long}} RecordPage
+ * @typedef {{records: Entry[], cursor: string, head: string, passed: Long, remaining: Long, missing: Missing[]}} RecordPage
  */
 
 export {}

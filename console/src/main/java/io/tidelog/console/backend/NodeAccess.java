@@ -1,0 +1,142 @@
+package io.tidelog.console.backend;
+
+import static io.tidelog.security.acl.Permission.DELETE_GROUP;
+import static io.tidelog.security.acl.Permission.DESCRIBE_GROUP;
+import static io.tidelog.security.acl.Permission.DESCRIBE_TOPIC;
+import static io.tidelog.security.acl.Permission.DESCRIBE_TRANSACTIONAL_ID;
+import static io.tidelog.security.acl.Permission.READ_GROUP;
+import static io.tidelog.security.acl.Permission.READ_TOPIC;
+import static io.tidelog.security.acl.Permission.WRITE_TOPIC;
+
+import io.tidelog.console.http.User;
+import java.util.List;
+import java.util.stream.Stream;
+import org.apache.kafka.common.message.ConsumerGroupDescribeRequestData;
+import org.apache.kafka.common.message.ConsumerGroupDescribeResponseData;
+import org.apache.kafka.common.message.DeleteGroupsRequestData;
+import org.apache.kafka.common.message.DescribeConfigsRequestData;
+import org.apache.kafka.common.message.DescribeGroupsRequestData;
+import org.apache.kafka.common.message.DescribeLogDirsRequestData;
+import org.apache.kafka.common.message.DescribeProducersRequestData;
+import org.apache.kafka.common.message.DescribeTransactionsRequestData;
+import org.apache.kafka.common.message.DescribeTransactionsResponseData;
+import org.apache.kafka.common.message.FetchRequestData;
+import org.apache.kafka.common.message.ListGroupsRequestData;
+import org.apache.kafka.common.message.ListGroupsResponseData;
+import org.apache.kafka.common.message.ListOffsetsRequestData;
+import org.apache.kafka.common.message.ListTransactionsRequestData;
+import org.apache.kafka.common.message.ListTransactionsResponseData;
+import org.apache.kafka.common.message.OffsetCommitRequestData;
+import org.apache.kafka.common.message.OffsetFetchRequestData;
+import org.apache.kafka.common.message.OffsetFetchResponseData;
+import org.apache.kafka.common.message.ProduceRequestData;
+import org.apache.kafka.common.message.StreamsGroupDescribeRequestData;
+import org.apache.kafka.common.message.StreamsGroupDescribeResponseData;
+import org.apache.kafka.common.protocol.ApiKeys;
+import org.apache.kafka.common.protocol.ApiMessage;
+import org.apache.kafka.common.protocol.ObjectSerializationCache;
+
+/**
+ * Applies the user's ACLs to a request that another broker gets as this node, and to its response.
+ * A request without a rule here cannot be sent. The rules are for the versions that name topics.
+ */
+final class NodeAccess {
+  private NodeAccess() {}
+
+  /**
+   * Requires the permissions for all that a request names. Site charges the reads of records, so
+   * only a produced record is charged here.
+   */
+  static void require(User user, ApiMessage request, short version) {
+    if (request instanceof ProduceRequestData produce) {
+      produce.topicData().forEach(topic -> user.require(WRITE_TOPIC, topic.name()));
+      user.charge(ApiKeys.PRODUCE, produce.size(new ObjectSerializationCache(), version), 0);
+    } else if (request instanceof FetchRequestData fetch) {
+      fetch.topics().forEach(topic -> user.require(READ_TOPIC, topic.topic()));
+    } else if (request instanceof ListOffsetsRequestData offsets) {
+      offsets.topics().forEach(topic -> user.require(DESCRIBE_TOPIC, topic.name()));
+    } else if (request instanceof DescribeProducersRequestData producers) {
+      producers.topics().forEach(topic -> user.require(READ_TOPIC, topic.name()));
+    } else if (request instanceof DescribeLogDirsRequestData sizes && sizes.topics() != null) {
+      // The console shows the size of a local replica with Describe on its topic too.
+      sizes.topics().forEach(topic -> user.require(DESCRIBE_TOPIC, topic.topic()));
+    } else if (request instanceof DescribeGroupsRequestData groups) {
+      groups.groups().forEach(id -> user.require(DESCRIBE_GROUP, id));
+    } else if (request instanceof ConsumerGroupDescribeRequestData groups) {
+      groups.groupIds().forEach(id -> user.require(DESCRIBE_GROUP, id));
+    } else if (request instanceof StreamsGroupDescribeRequestData groups) {
+      groups.groupIds().forEach(id -> user.require(DESCRIBE_GROUP, id));
+    } else if (request instanceof OffsetFetchRequestData offsets) {
+      offsets.groups().forEach(group -> user.require(DESCRIBE_GROUP, group.groupId()));
+    } else if (request instanceof OffsetCommitRequestData commit) {
+      user.require(READ_GROUP, commit.groupId());
+      commit.topics().forEach(topic -> user.require(READ_TOPIC, topic.name()));
+    } else if (request instanceof DeleteGroupsRequestData groups) {
+      groups.groupsNames().forEach(id -> user.require(DELETE_GROUP, id));
+    } else if (request instanceof DescribeTransactionsRequestData transactions) {
+      transactions.transactionalIds().forEach(id -> user.require(DESCRIBE_TRANSACTIONAL_ID, id));
+    } else if (!isForAnybody(request)) {
+      throw new IllegalArgumentException(
+          ApiKeys.forId(request.apiKey()).name + " has no rule in NodeAccess");
+    }
+  }
+
+  /** Listings, which are filtered, and the address of a console. */
+  private static boolean isForAnybody(ApiMessage request) {
+    return request instanceof ListGroupsRequestData
+        || request instanceof ListTransactionsRequestData
+        || (request instanceof DescribeConfigsRequestData configs
+            && configs.resources().stream()
+                .allMatch(one -> List.of(ConsoleLinks.SETTING).equals(one.configurationKeys())));
+  }
+
+  /** Removes from a response what the broker would have hidden from the user, and returns it. */
+  static ApiMessage filter(User user, ApiMessage response) {
+    if (response instanceof ListGroupsResponseData listed) {
+      listed.groups().removeIf(group -> !user.may(DESCRIBE_GROUP, group.groupId()));
+    } else if (response instanceof ConsumerGroupDescribeResponseData described) {
+      described.groups().removeIf(group -> !mayDescribe(user, topicsOf(group)));
+    } else if (response instanceof StreamsGroupDescribeResponseData described) {
+      described.groups().removeIf(group -> !mayDescribe(user, topicsOf(group)));
+    } else if (response instanceof OffsetFetchResponseData offsets) {
+      for (var group : offsets.groups()) {
+        group.topics().removeIf(topic -> !user.may(DESCRIBE_TOPIC, topic.name()));
+      }
+    } else if (response instanceof ListTransactionsResponseData listed) {
+      listed
+          .transactionStates()
+          .removeIf(state -> !user.may(DESCRIBE_TRANSACTIONAL_ID, state.transactionalId()));
+    } else if (response instanceof DescribeTransactionsResponseData described) {
+      for (var state : described.transactionStates()) {
+        state.topics().removeIf(topic -> !user.may(DESCRIBE_TOPIC, topic.topic()));
+      }
+    }
+    return response;
+  }
+
+  private static boolean mayDescribe(User user, Stream<String> topics) {
+    return topics.distinct().allMatch(topic -> user.may(DESCRIBE_TOPIC, topic));
+  }
+
+  private static Stream<String> topicsOf(ConsumerGroupDescribeResponseData.DescribedGroup group) {
+    return group.members().stream()
+        .flatMap(member -> Stream.of(member.assignment(), member.targetAssignment()))
+        .flatMap(assignment -> assignment.topicPartitions().stream())
+        .map(topic -> topic.topicName());
+  }
+
+  private static Stream<String> topicsOf(StreamsGroupDescribeResponseData.DescribedGroup group) {
+    if (group.topology() == null || group.topology().subtopologies() == null) {
+      return Stream.empty();
+    }
+    return group.topology().subtopologies().stream()
+        .flatMap(
+            part ->
+                Stream.of(
+                    part.sourceTopics().stream(),
+                    part.repartitionSinkTopics().stream(),
+                    part.repartitionSourceTopics().stream().map(topic -> topic.name()),
+                    part.stateChangelogTopics().stream().map(topic -> topic.name())))
+        .flatMap(names -> names);
+  }
+}
