@@ -1,6 +1,34 @@
 # Prometheus alert rules for Tidelog. They expect a scrape job named "tidelog".
 # The thresholds are starting points; share/doc/operate/metrics.md describes each metric.
 groups:
+  # Every broker reports the findings of the whole cluster, so these rules fire once for a job.
+  # Some rules of the later groups add the broker, directory or partition to a finding.
+  - name: tidelog-health
+    rules:
+      - alert: TidelogNodeDown
+        expr: max by (job, node) (tidelog_health_node_down{job="tidelog"}) == 1
+        for: 5m
+        labels: {severity: warning}
+        annotations:
+          summary: "Node {{ $labels.node }} is fenced or does not respond."
+          description: "Start it. If it is gone for good, run tidelog cluster remove-node {{ $labels.node }}."
+      - alert: TidelogHealthFailed
+        expr: max by (job, finding) (tidelog_health_findings{job="tidelog", status="failed"}) > 0
+        for: 2m
+        labels: {severity: critical}
+        annotations:
+          summary: "tidelog health fails with {{ $labels.finding }}."
+          description: "Run tidelog health. It names what is affected, and says what to do."
+      - alert: TidelogHealthWarning
+        expr: >-
+          max by (job, finding) (tidelog_health_findings{job="tidelog", status="warning",
+          finding!~"broker-down|voter-down"}) > 0
+        for: 10m
+        labels: {severity: warning}
+        annotations:
+          summary: "tidelog health warns of {{ $labels.finding }}."
+          description: "Run tidelog health. It names what is affected, and says what to do."
+
   - name: tidelog-availability
     rules:
       - alert: TidelogDown

@@ -84,3 +84,23 @@ tests:
         exp_samples:
           - {labels: '{alertname="TidelogOffsetsUnavailable", topic="lost"}', value: 1}
           - {labels: '{alertname="TidelogOffsetsUnavailable", topic="waiting"}', value: 1}
+
+  - name: a finding that several brokers report fires once, and a restart does not fire
+    interval: 1m
+    input_series:
+      - {series: 'tidelog_health_findings{job="tidelog", instance="a", finding="no-controller", status="failed"}', values: 0x20 1x5}
+      - {series: 'tidelog_health_findings{job="tidelog", instance="b", finding="no-controller", status="failed"}', values: 0x20 1x5}
+      - {series: 'tidelog_health_findings{job="tidelog", instance="a", finding="disk-full", status="failed"}', values: 0x30}
+      - {series: 'tidelog_health_findings{job="tidelog", instance="a", finding="certificate-expiring", status="warning"}', values: 1x30}
+      - {series: 'tidelog_health_findings{job="tidelog", instance="a", finding="quorum-at-risk", status="warning"}', values: 0x22 1x3}
+      - {series: 'tidelog_health_findings{job="tidelog", instance="a", finding="broker-down", status="warning"}', values: 1x30}
+      - {series: 'tidelog_health_node_down{job="tidelog", instance="a", node="2"}', values: 0x22 1x3}
+      - {series: 'tidelog_health_node_down{job="tidelog", instance="a", node="3"}', values: 1x30}
+      - {series: 'tidelog_health_node_down{job="tidelog", instance="b", node="3"}', values: 1x30}
+    promql_expr_test:
+      - expr: count by (alertname, finding, node) (ALERTS{alertstate="firing"})
+        eval_time: 25m
+        exp_samples:
+          - {labels: '{alertname="TidelogHealthFailed", finding="no-controller"}', value: 1}
+          - {labels: '{alertname="TidelogHealthWarning", finding="certificate-expiring"}', value: 1}
+          - {labels: '{alertname="TidelogNodeDown", node="3"}', value: 1}

@@ -74,7 +74,7 @@ public final class BrokerApis implements Closeable {
                 slow.offload(
                     TransactionApis.handlers(
                         node, transactions, groups, workers.compute()::executorFor)),
-                slow.offload(ConfigApis.handlers(node, config.groups(), background)),
+                slow.offload(ConfigApis.handlers(node, config.groups(), transactions, around)),
                 slow.offload(
                     AdminApis.handlers(
                         node, facts, address, around.disk(), around.clock(), background))));

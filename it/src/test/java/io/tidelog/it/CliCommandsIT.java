@@ -375,8 +375,8 @@ class CliCommandsIT {
         .matches(path -> Files.exists(Path.of(path, "meta.properties")));
     assertThat(cluster.rows("feature", "feature")).contains("metadata.version");
     assertThat(cli.json("health").rows("check", "check", "status"))
-        .hasSize(3)
-        .startsWith("brokers ok", "partitions ok");
+        .startsWith("brokers ok", "partitions ok")
+        .noneMatch(row -> row.endsWith("failed"));
   }
 
   @Test

@@ -44,6 +44,7 @@ class ArrowsTest {
           Set.of("coordinator.txn"),
           Set.of("coordinator.group"),
           Set.of("handler.common", "metrics.snapshot"),
+          Set.of("health"),
           Set.of(
               "handler.produce",
               "handler.fetch",

@@ -3,6 +3,7 @@ package io.tidelog.handler.config;
 import io.tidelog.controller.Controller;
 import io.tidelog.coordinator.group.GroupConfigs;
 import io.tidelog.coordinator.group.GroupSettings;
+import io.tidelog.coordinator.txn.Transactions;
 import io.tidelog.handler.common.ApiErrors;
 import io.tidelog.handler.common.Background;
 import io.tidelog.handler.common.ForwardingHandler;
@@ -12,6 +13,8 @@ import io.tidelog.replica.Healer;
 import io.tidelog.replica.MetadataCache;
 import io.tidelog.replica.ReplicaManager;
 import io.tidelog.security.acl.AccessControl;
+import io.tidelog.store.Surroundings;
+import java.util.EnumMap;
 import java.util.LinkedHashMap;
 import java.util.Map;
 import java.util.Optional;
@@ -89,6 +92,20 @@ public final class ConfigApis {
                     .describe(request.body(DescribeUserScramCredentialsRequest.class).data())),
         ApiKeys.ALTER_USER_SCRAM_CREDENTIALS,
         credentials);
+  }
+
+  /** The same handlers, of which the one for DescribeConfigs also serves the health report. */
+  public static Map<ApiKeys, RequestHandler> handlers(
+      CombinedNode node,
+      GroupSettings groupSettings,
+      Transactions transactions,
+      Surroundings around) {
+    Map<ApiKeys, RequestHandler> handlers =
+        new EnumMap<>(handlers(node, groupSettings, around.scheduler()::execute));
+    handlers.compute(
+        ApiKeys.DESCRIBE_CONFIGS,
+        (api, configs) -> new HealthReportHandler(node, transactions, around, configs));
+    return handlers;
   }
 
   /** The controller of a single node validates each change on its own thread. */

@@ -1,11 +1,8 @@
 package io.tidelog.metrics.snapshot;
 
-import io.tidelog.checkpoint.TopicPartition;
 import io.tidelog.controller.ClusterControl;
 import io.tidelog.coordinator.group.Groups;
 import io.tidelog.coordinator.txn.Transactions;
-import io.tidelog.disk.Disk;
-import io.tidelog.log.PartitionLog;
 import io.tidelog.metrics.ApiStats;
 import io.tidelog.metrics.BrokerMetrics;
 import io.tidelog.metrics.Distribution;
@@ -18,10 +15,7 @@ import io.tidelog.replica.ReplicaManager;
 import io.tidelog.replica.Topic;
 import io.tidelog.store.FileUsage;
 import io.tidelog.store.LogStore;
-import java.io.IOException;
-import java.nio.file.Path;
 import java.time.Duration;
-import java.util.ArrayList;
 import java.util.Comparator;
 import java.util.IntSummaryStatistics;
 import java.util.List;
@@ -82,14 +76,8 @@ public final class BrokerMonitor {
             .toList());
   }
 
-  /** Deletion, reassignment and shutdown close logs too, so they are ruled out afterwards. */
   private boolean isOffline(Topic topic, Partition partition) {
-    return partition.log().isClosed()
-        && cache
-            .find(topic.id())
-            .filter(now -> now.partitions().get(partition.index()).isSameReplica(partition))
-            .isPresent()
-        && !isShuttingDown();
+    return DirectoryStats.isClosedInUse(cache, topic, partition) && !isShuttingDown();
   }
 
   public ClusterStats cluster() {
@@ -166,49 +154,7 @@ public final class BrokerMonitor {
 
   /** The data directories, in the order of the settings. */
   public List<DirectoryStats> directories() {
-    List<PartitionLog> failed = failedLogs();
-    return store.health().directories().stream().map(path -> statsOf(path, failed)).toList();
-  }
-
-  private DirectoryStats statsOf(Path path, List<PartitionLog> failed) {
-    int offline =
-        (int) failed.stream().filter(log -> path.equals(log.directory().getParent())).count();
-    boolean isFull = store.space().isFull(path);
-    Optional<String> why = store.health().failureOf(path);
-    if (why.isPresent()) {
-      return new DirectoryStats(path, 0, 0, isFull, offline, why.get());
-    }
-    Disk disk = metrics.surroundings().disk();
-    try {
-      if (disk.isDirectory(path)) {
-        String failure =
-            offline == 0
-                ? null
-                : "a disk failure has closed " + offline + (offline == 1 ? " log" : " logs");
-        return new DirectoryStats(
-            path, disk.totalBytes(path), disk.usableBytes(path), isFull, offline, failure);
-      }
-    } catch (IOException unreadable) {
-      // Reported below, like a missing directory.
-    }
-    return new DirectoryStats(
-        path, 0, 0, isFull, offline, "the directory is missing or cannot be read");
-  }
-
-  private List<PartitionLog> failedLogs() {
-    List<PartitionLog> failed = new ArrayList<>();
-    for (Topic topic : cache.all()) {
-      for (Partition partition : topic.localPartitions()) {
-        if (isOffline(topic, partition)) {
-          failed.add(partition.log());
-        }
-      }
-    }
-    store
-        .find(TopicPartition.METADATA)
-        .filter(log -> log.isClosed() && !isShuttingDown())
-        .ifPresent(failed::add);
-    return failed;
+    return DirectoryStats.of(store, cache, metrics.surroundings().disk(), this::isShuttingDown);
   }
 
   public CompactionBacklog compaction() {

@@ -95,7 +95,9 @@ public final class ApiRules {
               DESCRIBE_TOPIC_CONFIGS,
               DESCRIBE_GROUP_CONFIGS,
               DESCRIBE_CLUSTER_CONFIGS,
-              DESCRIBE_TOPIC);
+              DESCRIBE_TOPIC,
+              DESCRIBE_CLUSTER,
+              CLUSTER_ACTION);
       case INCREMENTAL_ALTER_CONFIGS ->
           handlerChecks(
               ALTER_TOPIC_CONFIGS, ALTER_GROUP_CONFIGS, ALTER_CLUSTER_CONFIGS, ALTER_CLUSTER);

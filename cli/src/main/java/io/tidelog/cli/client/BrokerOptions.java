@@ -1,8 +1,10 @@
 package io.tidelog.cli.client;
 
 import io.tidelog.cli.terminal.CommandException;
+import java.net.InetSocketAddress;
 import java.nio.file.Path;
 import java.util.LinkedHashMap;
+import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 import java.util.Properties;
@@ -140,6 +142,11 @@ public final class BrokerOptions {
     if (!HAS_URL_LIST) {
       System.setProperty(URL_LIST_PROPERTY, url);
     }
+  }
+
+  /** The bootstrap addresses that resolve. */
+  List<InetSocketAddress> addresses() {
+    return probe().addresses();
   }
 
   private ListenerProbe probe() {

@@ -10,6 +10,7 @@ import org.apache.kafka.common.errors.AuthenticationException;
 import org.apache.kafka.common.errors.AuthorizationException;
 import org.apache.kafka.common.errors.DisconnectException;
 import org.apache.kafka.common.errors.IllegalSaslStateException;
+import org.apache.kafka.common.errors.NetworkException;
 import org.apache.kafka.common.errors.SslAuthenticationException;
 import org.apache.kafka.common.errors.TimeoutException;
 import org.apache.kafka.common.errors.UnknownTopicOrPartitionException;
@@ -46,9 +47,14 @@ final class ClientErrors {
         return CommandException.failed("%s: not authorized (%s)".formatted(what, message(cause)));
       }
     }
-    if (thrown instanceof TimeoutException || thrown instanceof DisconnectException) {
+    if (thrown instanceof TimeoutException
+        || thrown instanceof DisconnectException
+        || thrown instanceof NetworkException) {
       return CommandException.unreachable(
-          "%s: %s".formatted(what, probe.explainTimeout(message(thrown))));
+          "%s: %s"
+              .formatted(
+                  what,
+                  probe.explainTimeout(message(thrown), !(thrown instanceof NetworkException))));
     }
     if (thrown instanceof UnknownTopicOrPartitionException) {
       return CommandException.failed(what + ": the topic or partition does not exist");
@@ -56,7 +62,7 @@ final class ClientErrors {
     // The consumer has no exception of its own for CORRUPT_MESSAGE.
     String advice =
         message(thrown).startsWith("Encountered corrupt message")
-            ? "; `tidelog health` says which offsets are lost, and what to do"
+            ? "; `tidelog health` names the damage and says what to do"
             : "";
     return CommandException.failed(what + ": " + message(thrown) + advice);
   }

@@ -11,6 +11,8 @@ import java.util.Arrays;
 import java.util.List;
 import java.util.Locale;
 import java.util.Optional;
+import java.util.concurrent.BlockingQueue;
+import java.util.concurrent.LinkedBlockingQueue;
 import org.apache.kafka.clients.ClientUtils;
 import org.apache.kafka.common.config.ConfigException;
 
@@ -43,25 +45,45 @@ final class ListenerProbe {
     this.timeoutSeconds = timeoutSeconds;
   }
 
-  /** Returns if one address accepts connections and, without TLS, responds like a broker. */
+  /**
+   * Returns if one address accepts connections and, without TLS, responds like a broker. All are
+   * tried at once, so that a node that hangs does not hold up the others.
+   */
   void requireBroker() {
-    String problem =
-        "cannot connect to %s; start a broker with `tidelog serve`, or pass another address with --bootstrap-server"
-            .formatted(bootstrap);
-    for (InetSocketAddress address : addresses()) {
-      try (Socket socket = new Socket()) {
-        socket.connect(address, CONNECT_TIMEOUT_MS);
-        Optional<String> mismatch =
-            protocol.endsWith("PLAINTEXT") ? mismatch(socket) : Optional.empty();
-        if (mismatch.isEmpty()) {
+    List<InetSocketAddress> addresses = addresses();
+    BlockingQueue<Optional<String>> problems = new LinkedBlockingQueue<>();
+    for (InetSocketAddress address : addresses) {
+      Thread thread = new Thread(() -> problems.add(problemOf(address)), "tidelog-probe");
+      thread.setDaemon(true);
+      thread.start();
+    }
+    String problem = cannotConnect();
+    try {
+      for (int i = 0; i < addresses.size(); i++) {
+        Optional<String> next = problems.take();
+        if (next.isEmpty()) {
           return;
         }
-        problem = mismatch.get();
-      } catch (IOException tryTheNext) {
-        // Reported below if no address works.
+        problem = next.get().equals(cannotConnect()) ? problem : next.get();
       }
+    } catch (InterruptedException e) {
+      Thread.currentThread().interrupt();
     }
     throw CommandException.unreachable(problem);
+  }
+
+  private Optional<String> problemOf(InetSocketAddress address) {
+    try (Socket socket = new Socket()) {
+      socket.connect(address, CONNECT_TIMEOUT_MS);
+      return protocol.endsWith("PLAINTEXT") ? mismatch(socket) : Optional.empty();
+    } catch (IOException | RuntimeException e) {
+      return Optional.of(cannotConnect());
+    }
+  }
+
+  private String cannotConnect() {
+    return "cannot connect to %s; start a broker with `tidelog serve`, or pass another address with --bootstrap-server"
+        .formatted(bootstrap);
   }
 
   private Optional<String> mismatch(Socket socket) throws IOException {
@@ -89,13 +111,13 @@ final class ListenerProbe {
   }
 
   /** Explains a timeout. Only now may a TLS listener get a plaintext request, which it logs. */
-  String explainTimeout(String detail) {
+  String explainTimeout(String detail, boolean hasWaited) {
     if (protocol.endsWith("SSL") && respondsToPlaintext()) {
       return "the listener at %s does not use TLS; check security.protocol".formatted(bootstrap);
     }
     return "%s (%s)%s"
         .formatted(
-            noResponse(),
+            hasWaited ? noResponse() : "no response from " + bootstrap,
             detail,
             protocol.equals("SSL")
                 ? "; if the listener expects a login, set security.protocol=SASL_SSL"
@@ -139,7 +161,7 @@ final class ListenerProbe {
     }
   }
 
-  private List<InetSocketAddress> addresses() {
+  List<InetSocketAddress> addresses() {
     try {
       return ClientUtils.parseAndValidateAddresses(
           Arrays.stream(bootstrap.split(",")).map(String::strip).toList(), "use_all_dns_ips");

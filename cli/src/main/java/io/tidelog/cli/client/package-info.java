@@ -4,9 +4,9 @@
  *
  * <p>Start reading at: {@link io.tidelog.cli.client.BrokerOptions}.
  *
- * <p>Uses: cli.terminal, Kafka's clients, picocli.
+ * <p>Uses: cli.terminal, cluster.net, health, Kafka's clients, picocli.
  *
- * <p>Threads: the main thread.
+ * <p>Threads: the main thread. A survey and the probe of several addresses have their own.
  */
 @Internal
 package io.tidelog.cli.client;

@@ -1,23 +1,32 @@
 package io.tidelog.cli.cluster;
 
-import io.tidelog.cli.client.BrokerAdmin;
 import io.tidelog.cli.client.BrokerOptions;
+import io.tidelog.cli.client.ClusterSurvey;
 import io.tidelog.cli.client.OutputOptions;
 import io.tidelog.cli.terminal.ExitCode;
 import io.tidelog.cli.terminal.Output;
 import io.tidelog.cli.terminal.Row;
 import io.tidelog.cli.terminal.Streams;
+import io.tidelog.health.Diagnosis;
+import io.tidelog.health.Facts;
+import io.tidelog.health.Finding;
+import io.tidelog.health.Quorum;
+import java.util.ArrayList;
+import java.util.Comparator;
 import java.util.List;
-import java.util.Optional;
+import java.util.Set;
 import java.util.TreeMap;
 import java.util.concurrent.Callable;
-import org.apache.kafka.clients.admin.DescribeMetadataQuorumOptions;
-import org.apache.kafka.clients.admin.FeatureMetadata;
-import org.apache.kafka.clients.admin.LogDirDescription;
-import org.apache.kafka.clients.admin.QuorumInfo;
-import org.apache.kafka.clients.admin.ReplicaInfo;
-import org.apache.kafka.common.Node;
-import org.apache.kafka.common.errors.ApiException;
+import java.util.function.Predicate;
+import org.apache.kafka.common.message.ApiVersionsResponseData;
+import org.apache.kafka.common.message.ApiVersionsResponseData.FinalizedFeatureKey;
+import org.apache.kafka.common.message.DescribeLogDirsRequestData;
+import org.apache.kafka.common.message.DescribeLogDirsResponseData;
+import org.apache.kafka.common.message.DescribeLogDirsResponseData.DescribeLogDirsPartition;
+import org.apache.kafka.common.message.DescribeLogDirsResponseData.DescribeLogDirsResult;
+import org.apache.kafka.common.protocol.Errors;
+import org.apache.kafka.common.requests.ApiVersionsRequest;
+import org.apache.kafka.common.requests.DescribeLogDirsRequest;
 import picocli.CommandLine.Command;
 import picocli.CommandLine.Mixin;
 
@@ -25,12 +34,15 @@ import picocli.CommandLine.Mixin;
 @Command(
     name = "describe",
     description = {
-      "Print the cluster id, the brokers, their data directories and the feature levels.",
+      "Print the cluster id, the brokers, the voters, the data directories and the feature levels.",
+      "",
+      "It works without a quorum. The exit code is 1 if a broker that is not fenced does not respond.",
       ""
     },
     footer = {"", "Example:", "  tidelog cluster describe --bootstrap-server localhost:9092"})
 final class ClusterDescribeCommand implements Callable<Integer> {
-  private static final int QUORUM_WAIT_MS = 5_000;
+  private static final Set<Finding.Kind> NOTED =
+      Set.of(Finding.Kind.NO_BROKER, Finding.Kind.BROKER_DOWN, Finding.Kind.NO_CONTROLLER);
 
   private final Streams streams;
 
@@ -44,104 +56,124 @@ final class ClusterDescribeCommand implements Callable<Integer> {
   @Override
   public Integer call() {
     Output output = format.open(streams);
-    try (BrokerAdmin admin = BrokerAdmin.open(broker)) {
-      ClusterState cluster = ClusterState.read(admin);
-      output.table(
-          List.of(
-              Row.of("cluster")
-                  .with("clusterId", cluster.clusterId())
-                  .with("controllerId", activeController(admin, cluster))
-                  .with("brokers", cluster.brokers().size())
-                  .with("topics", cluster.topics().size())
-                  .with("partitions", cluster.partitions(any -> true).size())));
-      output.table(brokerRows(cluster));
-      output.table(
-          cluster.directories().stream().map(ClusterDescribeCommand::directoryRow).toList());
-      if (cluster.directories().isEmpty()) {
+    Facts facts;
+    try (ClusterSurvey survey = ClusterSurvey.open(broker)) {
+      facts = survey.facts();
+      output.table(List.of(clusterRow(facts)));
+      output.table(facts.brokers().stream().map(one -> brokerRow(one, facts)).toList());
+      if (!facts.isSingleNode()) {
+        Quorum quorum = facts.quorum();
+        output.table(quorum.voters().stream().map(one -> voterRow(one, quorum)).toList());
+      }
+      List<Row> directories = directoryRows(survey, facts);
+      output.table(directories);
+      if (directories.isEmpty() && !facts.brokers().stream().allMatch(Facts.Broker::isSilent)) {
         output.note("Not authorized to describe the data directories.");
       }
-      FeatureMetadata features =
-          admin.await(
-              "the features could not be described",
-              admin.admin().describeFeatures().featureMetadata());
-      output.table(
-          new TreeMap<>(features.finalizedFeatures())
-              .entrySet().stream()
-                  .map(
-                      feature ->
-                          Row.under("feature")
-                              .with("feature", feature.getKey())
-                              .with("level", (int) feature.getValue().maxVersionLevel()))
-                  .toList());
+      output.table(featureRows(survey));
     }
-    return ExitCode.OK;
-  }
-
-  /**
-   * In a cluster, brokers name any broker as the controller, so this asks the quorum. Null if that
-   * does not respond, or the user may not describe it.
-   */
-  private static Integer activeController(BrokerAdmin admin, ClusterState cluster) {
-    if (cluster.allBrokers().size() == 1) {
-      return Optional.ofNullable(cluster.controller()).map(Node::id).orElse(null);
+    for (Finding finding : Diagnosis.of(facts)) {
+      if (finding.kind() != null && NOTED.contains(finding.kind())) {
+        output.note("%s. %s".formatted(finding.detail(), finding.advice()));
+      }
     }
-    DescribeMetadataQuorumOptions options =
-        new DescribeMetadataQuorumOptions().timeoutMs(QUORUM_WAIT_MS);
-    return admin
-        .awaitUnless(
-            ApiException.class,
-            "the quorum could not be described",
-            admin.admin().describeMetadataQuorum(options).quorumInfo())
-        .map(QuorumInfo::leaderId)
-        .orElse(null);
+    if (facts.brokers().stream().allMatch(Facts.Broker::isSilent)) {
+      return ExitCode.UNREACHABLE;
+    }
+    return facts.brokers().stream().anyMatch(one -> one.isSilent() && !one.isFenced())
+        ? ExitCode.FAILED
+        : ExitCode.OK;
   }
 
-  private static List<Row> brokerRows(ClusterState cluster) {
-    List<Node> all = cluster.allBrokers();
-    return all.stream()
-        .map(node -> all.size() == 1 ? address(node) : withReplicas(address(node), node, cluster))
-        .toList();
+  private static Row clusterRow(Facts facts) {
+    Integer controller = facts.quorum().leader();
+    if (controller == null && facts.isSingleNode()) {
+      controller = facts.brokers().get(0).id();
+    }
+    Row row =
+        Row.of("cluster")
+            .with("clusterId", facts.clusterId())
+            .with("controllerId", controller)
+            .with("brokers", (int) facts.brokers().stream().filter(Facts.Broker::isUp).count())
+            .with(
+                "topics",
+                (int) facts.partitions().stream().map(Facts.Partition::topic).distinct().count())
+            .with("partitions", facts.partitions().size());
+    return facts.isSingleNode() ? row : row.with("survives", facts.quorum().survives());
   }
 
-  private static Row address(Node node) {
-    return Row.under("broker")
-        .with("broker", node.id())
-        .with("host", node.isEmpty() ? null : node.host())
-        .with("port", node.isEmpty() ? null : Integer.valueOf(node.port()))
-        .with("rack", node.rack());
-  }
-
-  private static Row withReplicas(Row row, Node node, ClusterState cluster) {
-    int replicas = cluster.partitions(partition -> has(partition.replicas(), node)).size();
-    return row.with("state", has(cluster.brokers(), node) ? "running" : "down")
-        .with("replicas", replicas)
+  private static Row brokerRow(Facts.Broker node, Facts facts) {
+    int id = node.id();
+    Row row =
+        Row.under("broker")
+            .with("broker", id)
+            .with("host", node.host())
+            .with("port", node.host() == null ? null : Integer.valueOf(node.port()))
+            .with("rack", node.rack());
+    if (facts.brokers().size() == 1) {
+      return row;
+    }
+    return row.with("state", node.isUp() ? "running" : "down")
+        .with("replicas", count(facts, one -> one.replicas().contains(id)))
         .with(
             "outOfSync",
-            replicas - cluster.partitions(partition -> has(partition.isr(), node)).size())
-        .with(
-            "leaders",
-            cluster
-                .partitions(
-                    partition -> partition.leader() != null && partition.leader().id() == node.id())
-                .size());
+            count(facts, one -> one.replicas().contains(id) && !one.isr().contains(id)))
+        .with("leaders", count(facts, one -> one.leader() == id));
   }
 
-  private static boolean has(List<Node> nodes, Node node) {
-    return nodes.stream().anyMatch(each -> each.id() == node.id());
+  private static int count(Facts facts, Predicate<Facts.Partition> property) {
+    return (int) facts.partitions().stream().filter(property).count();
   }
 
-  private static Row directoryRow(ClusterState.Directory directory) {
-    LogDirDescription description = directory.description();
+  private static Row voterRow(Quorum.Voter voter, Quorum quorum) {
+    String state = voter.isUp() == null ? "unknown" : voter.isUp() ? "follower" : "down";
+    return Row.under("voter")
+        .with("voter", voter.id())
+        .with("state", Integer.valueOf(voter.id()).equals(quorum.leader()) ? "leader" : state);
+  }
+
+  private static List<Row> directoryRows(ClusterSurvey survey, Facts facts) {
+    List<Row> rows = new ArrayList<>();
+    new TreeMap<>(
+            survey.askAll(
+                facts.brokers().stream().filter(one -> !one.isSilent()).toList(),
+                new DescribeLogDirsRequest.Builder(
+                    new DescribeLogDirsRequestData().setTopics(null))))
+        .forEach(
+            (id, response) ->
+                ((DescribeLogDirsResponseData) response.data())
+                    .results().stream()
+                        .sorted(Comparator.comparing(DescribeLogDirsResult::logDir))
+                        .forEach(directory -> rows.add(directoryRow(id, directory))));
+    return rows;
+  }
+
+  private static Row directoryRow(int broker, DescribeLogDirsResult directory) {
+    List<DescribeLogDirsPartition> held =
+        directory.topics().stream().flatMap(topic -> topic.partitions().stream()).toList();
     Row row =
         Row.under("directory")
-            .with("broker", directory.broker())
-            .with("path", directory.path())
-            .with("partitions", description.replicaInfos().size())
+            .with("broker", broker)
+            .with("path", directory.logDir())
+            .with("partitions", held.size())
             .with(
                 "sizeBytes",
-                description.replicaInfos().values().stream().mapToLong(ReplicaInfo::size).sum());
-    description.usableBytes().ifPresent(bytes -> row.with("freeBytes", bytes));
-    description.totalBytes().ifPresent(bytes -> row.with("totalBytes", bytes));
-    return row.with("offline", description.error() != null);
+                held.stream().mapToLong(DescribeLogDirsPartition::partitionSize).sum());
+    if (directory.totalBytes() >= 0) {
+      row.with("freeBytes", directory.usableBytes()).with("totalBytes", directory.totalBytes());
+    }
+    return row.with("offline", directory.errorCode() != Errors.NONE.code());
+  }
+
+  private static List<Row> featureRows(ClusterSurvey survey) {
+    return ((ApiVersionsResponseData) survey.ask(new ApiVersionsRequest.Builder()).data())
+        .finalizedFeatures().stream()
+            .sorted(Comparator.comparing(FinalizedFeatureKey::name))
+            .map(
+                feature ->
+                    Row.under("feature")
+                        .with("feature", feature.name())
+                        .with("level", (int) feature.maxVersionLevel()))
+            .toList();
   }
 }

@@ -5,6 +5,7 @@ import io.tidelog.console.http.Call;
 import io.tidelog.console.http.Reply;
 import io.tidelog.console.http.Routes;
 import io.tidelog.console.http.Source;
+import io.tidelog.health.NodeSurvey;
 import io.tidelog.metrics.snapshot.Health;
 import java.io.IOException;
 import java.io.OutputStream;
@@ -13,7 +14,7 @@ import java.util.regex.Pattern;
 import java.util.zip.Deflater;
 import java.util.zip.GZIPOutputStream;
 
-/** The routes /metrics, /healthz and /readyz. */
+/** The routes /metrics, /healthz, /readyz and /api/health/cluster. */
 public final class MetricsRoutes {
   private static final int OK = 200;
   private static final int UNAVAILABLE = 503;
@@ -27,6 +28,9 @@ public final class MetricsRoutes {
   /** Null until the first scrape, so that startup loads none of its classes. */
   private Scraper scraper;
 
+  /** Null until somebody asks. */
+  private NodeSurvey survey;
+
   private MetricsRoutes(BrokerInternals broker, LongSupplier failedLogins) {
     this.broker = broker;
     this.failedLogins = failedLogins;
@@ -38,10 +42,13 @@ public final class MetricsRoutes {
       return;
     }
     BrokerInternals broker = source.live().get();
-    routes.metrics(
-        "/metrics",
-        "Returns all metrics in Prometheus's text format.",
-        new MetricsRoutes(broker, failedLogins)::scrape);
+    MetricsRoutes metrics = new MetricsRoutes(broker, failedLogins);
+    routes.onClose(metrics::close);
+    routes.metrics("/metrics", "Returns all metrics in Prometheus's text format.", metrics::scrape);
+    routes.get(
+        "/api/health/cluster",
+        "Asks all nodes, and returns the findings of `tidelog health`.",
+        call -> HealthApi.of(metrics.survey(), call.user()));
     routes.health(
         "/healthz",
         "Returns 200 unless the broker needs a restart.",
@@ -78,9 +85,24 @@ public final class MetricsRoutes {
 
   private synchronized Scraper scraper() {
     if (scraper == null) {
-      scraper = new Scraper(broker.components().monitor(), broker.around().disk(), failedLogins);
+      scraper =
+          new Scraper(
+              broker.components().monitor(), survey(), broker.around().disk(), failedLogins);
     }
     return scraper;
+  }
+
+  private synchronized NodeSurvey survey() {
+    if (survey == null) {
+      survey = new NodeSurvey(broker.node(), broker.transactions(), broker.around());
+    }
+    return survey;
+  }
+
+  private synchronized void close() {
+    if (survey != null) {
+      survey.close();
+    }
   }
 
   /** The lines repeat so much that the fastest level compresses almost as well as any. */

@@ -2,6 +2,7 @@ package io.tidelog.console.metrics;
 
 import io.tidelog.console.http.User;
 import io.tidelog.disk.Disk;
+import io.tidelog.health.NodeSurvey;
 import io.tidelog.metrics.snapshot.BrokerMonitor;
 import io.tidelog.metrics.snapshot.TopicStats;
 import io.tidelog.security.acl.Permission;
@@ -21,13 +22,15 @@ final class Scraper {
   private static final Duration TRANSACTIONS_WAIT = Duration.ofSeconds(1);
 
   private final BrokerMonitor monitor;
+  private final NodeSurvey survey;
   private final NetworkFamilies network = new NetworkFamilies();
   private final ProcessFamilies process;
   private final LongSupplier failedLogins;
 
-  Scraper(BrokerMonitor monitor, Disk disk, LongSupplier failedLogins) {
+  Scraper(BrokerMonitor monitor, NodeSurvey survey, Disk disk, LongSupplier failedLogins) {
     this.failedLogins = failedLogins;
     this.monitor = monitor;
+    this.survey = survey;
     this.process = new ProcessFamilies(disk);
   }
 
@@ -39,6 +42,7 @@ final class Scraper {
             target,
             topic ->
                 shown.computeIfAbsent(topic, name -> user.may(Permission.DESCRIBE_TOPIC, name)));
+    HealthFamilies.write(out, survey.withoutWaiting());
     List<TopicStats> topics = monitor.topics();
     TopicFamilies.write(out, monitor.totalTraffic(), topics, monitor.cluster());
     ReplicationFamilies.write(out, monitor.replication());

@@ -1,0 +1,55 @@
+package io.tidelog.handler.config;
+
+import io.tidelog.coordinator.txn.Transactions;
+import io.tidelog.handler.common.Background;
+import io.tidelog.health.ReportConfigs;
+import io.tidelog.health.Reporter;
+import io.tidelog.protocol.Request;
+import io.tidelog.protocol.RequestHandler;
+import io.tidelog.protocol.Responder;
+import io.tidelog.replica.CombinedNode;
+import io.tidelog.security.acl.AccessControl;
+import io.tidelog.security.acl.Permission;
+import io.tidelog.store.Surroundings;
+import java.util.function.Predicate;
+import org.apache.kafka.common.message.DescribeConfigsRequestData;
+import org.apache.kafka.common.requests.DescribeConfigsRequest;
+
+/**
+ * Responds to a DescribeConfigs request for this broker's health report.
+ *
+ * @param configs gets all other requests, and those of a client that may not have the report
+ */
+record HealthReportHandler(
+    CombinedNode node, Transactions transactions, Surroundings around, RequestHandler configs)
+    implements RequestHandler {
+
+  @Override
+  public void handle(Request request, Responder responder) {
+    DescribeConfigsRequestData query = request.body(DescribeConfigsRequest.class).data();
+    AccessControl access = node.access();
+    if (!ReportConfigs.isAskedBy(query, node.cache().node().nodeId())) {
+      configs.handle(request, responder);
+    } else if (access.allowsQuietly(request, Permission.CLUSTER_ACTION)) {
+      // Another node, which applies the ACLs of its own user.
+      respond(query, topic -> true, responder);
+    } else if (access.allowsQuietly(request, Permission.DESCRIBE_CLUSTER)) {
+      respond(
+          query,
+          topic -> access.allowsQuietly(request, Permission.DESCRIBE_TOPIC, topic),
+          responder);
+    } else {
+      configs.handle(request, responder);
+    }
+  }
+
+  private void respond(
+      DescribeConfigsRequestData query, Predicate<String> topics, Responder responder) {
+    Background.run(
+        around.scheduler()::execute,
+        responder,
+        () ->
+            responder.completeWhenDone(
+                new Reporter(node, transactions, around).respond(query, topics)));
+  }
+}

@@ -1,0 +1,452 @@
+package io.tidelog.health;
+
+import io.tidelog.checkpoint.TopicPartition;
+import io.tidelog.health.Facts.Broker;
+import io.tidelog.health.Facts.Partition;
+import io.tidelog.health.Finding.Check;
+import io.tidelog.health.Finding.Kind;
+import io.tidelog.health.Finding.Status;
+import io.tidelog.health.NodeReport.Certificate;
+import io.tidelog.health.NodeReport.Coverage;
+import io.tidelog.health.NodeReport.Damage;
+import io.tidelog.health.NodeReport.Directory;
+import io.tidelog.health.NodeReport.OpenTransaction;
+import io.tidelog.replica.Healer;
+import java.time.Duration;
+import java.time.Instant;
+import java.util.ArrayList;
+import java.util.Collection;
+import java.util.Comparator;
+import java.util.EnumMap;
+import java.util.LinkedHashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.Set;
+import java.util.function.Predicate;
+import java.util.stream.Collectors;
+import org.apache.kafka.common.internals.Topic;
+
+/** The rules of health: a pure function from facts to findings. */
+public final class Diagnosis {
+  /** Of the names in a detail, and of the findings of one kind. */
+  private static final int MAX_SHOWN = 10;
+
+  private static final int SAFE_REPLICAS = 3;
+  private static final int LOW_SPACE_PERCENT = 5;
+  private static final long EXPIRY_WARNING_MS = Duration.ofDays(30).toMillis();
+  private static final Comparator<String> USERS_FIRST =
+      Comparator.<String, Boolean>comparing(Topic::isInternal).thenComparing(name -> name);
+
+  private final Facts facts;
+  private final Set<Integer> up;
+  private final List<Finding> found = new ArrayList<>();
+
+  private Diagnosis(Facts facts) {
+    this.facts = facts;
+    this.up = Set.copyOf(brokers(Broker::isUp));
+  }
+
+  /** At least one finding for each check that applies, by check and then the worst first. */
+  public static List<Finding> of(Facts facts) {
+    Diagnosis all = new Diagnosis(facts);
+    all.checkBrokers();
+    if (!facts.isSingleNode()) {
+      all.checkQuorum();
+    }
+    all.checkPartitions();
+    if (facts.brokers().size() > 1) {
+      all.checkReplicas();
+    }
+    all.checkDisks();
+    all.checkOffsets();
+    all.checkTransactions();
+    all.checkCertificates();
+    return shortened(all.found).stream()
+        .sorted(
+            Comparator.comparing(Finding::check)
+                .thenComparing(Finding::status, Comparator.reverseOrder()))
+        .toList();
+  }
+
+  private void checkBrokers() {
+    String detail = "%d responding in cluster %s".formatted(up.size(), facts.clusterId());
+    List<Integer> down = brokers(broker -> !broker.isUp());
+    for (Broker broker : facts.brokers()) {
+      if (broker.isSilent()) {
+        detail += "; broker %d does not respond (%s)".formatted(broker.id(), broker.silence());
+      } else if (broker.isFenced()) {
+        detail += "; broker %d is fenced".formatted(broker.id());
+      }
+    }
+    if (up.isEmpty()) {
+      String advice = "Read the brokers' logs, and check that clients reach advertised.listeners.";
+      found.add(Kind.NO_BROKER.found(1, detail, advice, down, List.of()));
+    } else if (!down.isEmpty()) {
+      String advice =
+          "Start %s, or look for the cause in the log. Remove a node that is gone for good with `tidelog cluster remove-node %d`."
+              .formatted(named("broker", down), down.get(0));
+      found.add(Kind.BROKER_DOWN.found(down.size(), detail, advice, down, List.of()));
+    }
+    ok(Check.BROKERS, detail);
+  }
+
+  private void checkQuorum() {
+    Quorum quorum = facts.quorum();
+    List<Integer> down = quorum.down();
+    Integer survives = quorum.survives();
+    if (quorum.state() == Quorum.State.UNKNOWN) {
+      skipped(Check.QUORUM, "not authorized to describe the quorum, or the brokers cannot");
+    } else if (quorum.state() == Quorum.State.NO_CONTROLLER || (survives != null && survives < 0)) {
+      noController(quorum);
+    } else if (survives == null) {
+      skipped(
+          Check.QUORUM,
+          "node %d leads, but has not said which voters follow it".formatted(quorum.leader()));
+    } else {
+      int voters = quorum.voters().size();
+      String margin =
+          "%d of %d voters are up; the quorum survives %s"
+              .formatted(
+                  voters - down.size(),
+                  voters,
+                  survives == 0 ? "no further failure" : counted(survives, "more failure"));
+      if (!down.isEmpty()) {
+        String advice =
+            "Start %s. Remove a node that is gone for good with `tidelog cluster remove-node %d`."
+                .formatted(named("node", down), down.get(0));
+        String detail = "down or lagging: " + named("voter", down);
+        found.add(Kind.VOTER_DOWN.found(down.size(), detail, advice, down, List.of()));
+      }
+      if (survives == 0) {
+        String advice =
+            down.isEmpty()
+                ? "Run three controllers. `tidelog cluster add-node` makes a controller a voter."
+                : "Stop no other voter until all are up.";
+        found.add(Kind.QUORUM_AT_RISK.found(1, margin, advice, down, List.of()));
+      } else {
+        found.add(
+            Finding.of(Check.QUORUM, Status.OK, "node " + quorum.leader() + " leads; " + margin));
+      }
+    }
+  }
+
+  private void noController(Quorum quorum) {
+    List<Integer> down = quorum.down();
+    List<Integer> voters = quorum.voters().stream().map(Quorum.Voter::id).toList();
+    String detail = "no active controller";
+    if (!voters.isEmpty()) {
+      detail += "; it takes %d of %s".formatted(voters.size() / 2 + 1, named("voter", voters));
+    }
+    if (!down.isEmpty()) {
+      detail += "; no response from " + named("node", down);
+    }
+    String advice =
+        "Start %s. Until a majority of the voters runs, no leader or ISR changes, and the partitions are shown as they last were."
+            .formatted(down.isEmpty() ? "the controllers" : named("node", down));
+    found.add(Kind.NO_CONTROLLER.found(1, detail, advice, down, List.of()));
+  }
+
+  /** The metadata may not show a failure yet, and without a controller it never does. */
+  private List<Integer> inSync(Partition partition) {
+    return partition.isr().stream().filter(up::contains).toList();
+  }
+
+  private void checkPartitions() {
+    Map<Kind, List<Partition>> problems = new EnumMap<>(Kind.class);
+    int unknown = 0;
+    for (Partition partition : facts.partitions()) {
+      int inSync = inSync(partition).size();
+      Kind kind;
+      if (!up.contains(partition.leader())) {
+        kind = Kind.OFFLINE_PARTITIONS;
+      } else if (inSync < partition.minIsr()) {
+        kind = Kind.UNDER_MIN_ISR;
+      } else if (inSync < partition.replicas().size()) {
+        kind = Kind.UNDER_REPLICATED;
+        unknown += partition.minIsr() == 0 ? 1 : 0;
+      } else {
+        continue;
+      }
+      problems.computeIfAbsent(kind, first -> new ArrayList<>()).add(partition);
+    }
+    problems.forEach(this::partitions);
+    ok(Check.PARTITIONS, facts.partitions().size() + " online, 0 offline");
+    if (unknown > 0) {
+      skipped(
+          Check.PARTITIONS,
+          "min.insync.replicas is unknown for %d of the under-replicated; it takes DescribeConfigs on the topic"
+              .formatted(unknown));
+    }
+  }
+
+  private void partitions(Kind kind, List<Partition> affected) {
+    affected.sort(
+        Comparator.comparing(Partition::topic, USERS_FIRST).thenComparingInt(Partition::index));
+    List<Integer> missing =
+        affected.stream()
+            .flatMap(one -> one.replicas().stream().filter(id -> !inSync(one).contains(id)))
+            .distinct()
+            .sorted()
+            .toList();
+    List<Integer> down = missing.stream().filter(id -> !up.contains(id)).toList();
+    String advice =
+        !down.isEmpty()
+            ? "Start " + named("broker", down) + "."
+            : missing.isEmpty()
+                ? "Check the disks of the brokers that hold them."
+                : "Wait for %s to catch up, or look for the cause in the log."
+                    .formatted(named("broker", missing));
+    String problem = "under-replicated";
+    if (kind == Kind.OFFLINE_PARTITIONS) {
+      problem = "without a leader that responds";
+      advice =
+          "Producers and consumers fail. %s If the in-sync replicas are gone for good, `tidelog cluster elect-leaders --unclean --topic %s` elects another and loses records."
+              .formatted(advice, affected.get(0).topic());
+    } else if (kind == Kind.UNDER_MIN_ISR) {
+      problem = "below min.insync.replicas";
+      advice = "Producers with acks=all fail. " + advice;
+    }
+    found.add(
+        kind.found(
+            affected.size(),
+            "%d %s: %s"
+                .formatted(
+                    affected.size(),
+                    problem,
+                    some(affected.stream().map(Partition::name).toList())),
+            advice,
+            missing,
+            affected.stream().map(Partition::topic).distinct().limit(MAX_SHOWN).toList()));
+  }
+
+  private void checkReplicas() {
+    int wanted = Math.min(SAFE_REPLICAS, facts.brokers().size());
+    List<String> topics =
+        facts.partitions().stream()
+            .filter(one -> one.replicas().size() < wanted)
+            .filter(one -> one.replicas().size() <= Math.max(1, one.minIsr()))
+            .map(Partition::topic)
+            .distinct()
+            .sorted(USERS_FIRST)
+            .toList();
+    if (!topics.isEmpty()) {
+      found.add(
+          Kind.TOO_FEW_REPLICAS.found(
+              topics.size(),
+              "%s with too few replicas to survive the loss of a broker: %s"
+                  .formatted(counted(topics.size(), "topic"), some(topics)),
+              "Run `tidelog cluster rebalance --replication-factor %d`, and set default.replication.factor=%d on the controllers."
+                  .formatted(wanted, wanted),
+              List.of(),
+              topics.stream().limit(MAX_SHOWN).toList()));
+    }
+    ok(Check.REPLICAS, "no topic has too few");
+  }
+
+  private void checkDisks() {
+    for (Broker broker : facts.brokers()) {
+      broker.report().directories().forEach(directory -> checkDisk(broker.id(), directory));
+    }
+    skipUnreported(Check.DISK, "the data directories");
+  }
+
+  private void checkDisk(int broker, Directory directory) {
+    String place = "broker %d, %s: ".formatted(broker, directory.path());
+    long total = directory.totalBytes();
+    String space =
+        place + "%,d of %,d MiB free".formatted(directory.freeBytes() >> 20, total >> 20);
+    String makeSpace =
+        "Free some space, lower the retention, or run `tidelog topics delete-records`.";
+    if (directory.failure() != null) {
+      String advice =
+          facts.isSingleNode()
+              ? "Repair the disk, and restart the broker."
+              : "Repair the disk and restart the broker, or run `tidelog cluster replace-disk %d`."
+                  .formatted(broker);
+      onBroker(Kind.DISK_FAILED, broker, place + "offline; " + directory.failure(), advice);
+    } else if (total < 0) {
+      skipped(Check.DISK, place + "the free space is not reported");
+    } else if (directory.isFull()) {
+      onBroker(Kind.DISK_FULL, broker, space + "; the disk is full", makeSpace);
+    } else if (directory.freeBytes() < total / 100 * LOW_SPACE_PERCENT) {
+      onBroker(Kind.DISK_NEARLY_FULL, broker, space, makeSpace);
+    } else {
+      found.add(Finding.of(Check.DISK, Status.OK, space));
+    }
+  }
+
+  private void checkOffsets() {
+    for (Broker broker : facts.brokers()) {
+      broker.report().damage().stream()
+          .sorted(Comparator.comparing(Damage::topic, USERS_FIRST).thenComparing(Damage::partition))
+          .forEach(damage -> checkDamage(broker.id(), damage));
+    }
+    okIfReported(Check.OFFSETS, "none are known to be corrupt or unavailable");
+    skipUnreported(Check.OFFSETS, "corrupt or unavailable offsets");
+  }
+
+  private void checkDamage(int broker, Damage damage) {
+    TopicPartition partition = new TopicPartition(damage.topic(), damage.partition());
+    Kind kind =
+        switch (damage.state()) {
+          case CORRUPT -> Kind.CORRUPT_DATA;
+          case UNAVAILABLE -> Kind.OFFSETS_UNAVAILABLE;
+          // Consumers read from the leader.
+          case UNAVAILABLE_ON_FOLLOWER, HEALING -> Kind.REPLICA_UNHEALED;
+        };
+    String advice =
+        switch (damage.state()) {
+          case CORRUPT ->
+              "Consumers fail there. Stop the broker, and run `tidelog repair` on its data directory. `tidelog verify` shows the damage.";
+          case UNAVAILABLE, UNAVAILABLE_ON_FOLLOWER -> Healer.advice(partition, damage.silent());
+          case HEALING -> "The broker copies them from another replica. Keep those running.";
+        };
+    String detail = "broker %d: %s cannot read %s".formatted(broker, partition, damage.what());
+    found.add(kind.found(1, detail, advice, List.of(broker), List.of(damage.topic())));
+  }
+
+  private void checkTransactions() {
+    if (facts.hanging() == null) {
+      skipped(
+          Check.TRANSACTIONS, "some are open, but not every coordinator has said which it tracks");
+      return;
+    }
+    facts.hanging().stream()
+        .sorted(
+            Comparator.comparing(OpenTransaction::topic, USERS_FIRST)
+                .thenComparing(OpenTransaction::partition))
+        .map(
+            one ->
+                Kind.HANGING_TRANSACTION.found(
+                    1,
+                    "a transaction of producer %d hangs in %s-%d at offset %d"
+                        .formatted(
+                            one.producerId(), one.topic(), one.partition(), one.startOffset()),
+                    "Consumers with read_committed stop there. Run `tidelog transactions abort --topic %s --partition %d --start-offset %d`."
+                        .formatted(one.topic(), one.partition(), one.startOffset()),
+                    List.of(),
+                    List.of(one.topic())))
+        .forEach(found::add);
+    okIfReported(Check.TRANSACTIONS, "none is hanging");
+    skipUnreported(Check.TRANSACTIONS, "hanging transactions");
+  }
+
+  private void checkCertificates() {
+    long firstExpiryMs = Long.MAX_VALUE;
+    for (Broker broker : facts.brokers()) {
+      Map<Certificate, List<String>> listeners = new LinkedHashMap<>();
+      for (Certificate one : broker.report().certificates()) {
+        Certificate shared =
+            new Certificate("", one.subject(), one.notBeforeMs(), one.notAfterMs());
+        listeners.computeIfAbsent(shared, first -> new ArrayList<>()).add(one.listener());
+        firstExpiryMs = Math.min(firstExpiryMs, one.notAfterMs());
+      }
+      listeners.forEach((certificate, names) -> checkCertificate(broker, certificate, names));
+    }
+    if (firstExpiryMs != Long.MAX_VALUE) {
+      ok(Check.CERTIFICATES, "the first expires at " + Instant.ofEpochMilli(firstExpiryMs));
+    }
+    skipUnreported(Check.CERTIFICATES, "certificates");
+  }
+
+  private void checkCertificate(Broker broker, Certificate certificate, List<String> listeners) {
+    long leftMs = certificate.notAfterMs() - broker.report().nowMs();
+    // Short-lived certificates are usually renewed with a third of their life left.
+    long lifeMs = certificate.notAfterMs() - certificate.notBeforeMs();
+    if (leftMs < Math.min(EXPIRY_WARNING_MS, lifeMs / 4)) {
+      onBroker(
+          leftMs < 0 ? Kind.CERTIFICATE_EXPIRED : Kind.CERTIFICATE_EXPIRING,
+          broker.id(),
+          "broker %d, %s: %s %s at %s"
+              .formatted(
+                  broker.id(),
+                  named("listener", listeners),
+                  certificate.subject(),
+                  leftMs < 0 ? "expired" : "expires",
+                  Instant.ofEpochMilli(certificate.notAfterMs())),
+          "Replace the store's file; the broker reloads it. `tidelog init --renew` renews the certificates that `tidelog init` wrote for a cluster.");
+    }
+  }
+
+  private void onBroker(Kind kind, int broker, String detail, String advice) {
+    found.add(kind.found(1, detail, advice, List.of(broker), List.of()));
+  }
+
+  /** Unless the check has found something. */
+  private void ok(Check check, String detail) {
+    if (found.stream().noneMatch(finding -> finding.check() == check)) {
+      found.add(Finding.of(check, Status.OK, detail));
+    }
+  }
+
+  private void okIfReported(Check check, String detail) {
+    if (!brokers(broker -> broker.report().isComplete()).isEmpty()) {
+      ok(check, detail);
+    }
+  }
+
+  private void skipped(Check check, String why) {
+    found.add(Finding.of(check, Status.SKIPPED, why));
+  }
+
+  private void skipUnreported(Check check, String what) {
+    List<Integer> denied = brokers(one -> one.report().coverage() == Coverage.DENIED);
+    List<Integer> other = brokers(one -> one.report().coverage() == Coverage.DIRECTORIES);
+    List<Integer> none =
+        brokers(one -> Set.of(Coverage.NONE, Coverage.NOT_ASKED).contains(one.report().coverage()));
+    if (!denied.isEmpty()) {
+      skipped(check, "not authorized to describe " + what);
+    }
+    if (!other.isEmpty() && check != Check.DISK) {
+      skipped(
+          check,
+          "unknown for %s: Kafka and earlier versions do not report %s"
+              .formatted(named("broker", other), what));
+    }
+    if (!none.isEmpty()) {
+      skipped(check, "no report from " + named("broker", none));
+    }
+  }
+
+  private List<Integer> brokers(Predicate<Broker> property) {
+    return facts.brokers().stream().filter(property).map(Broker::id).toList();
+  }
+
+  /** Sums up the findings of each kind that come after the first few. */
+  private static List<Finding> shortened(List<Finding> all) {
+    List<Finding> shown = new ArrayList<>();
+    Map<Kind, Integer> counts = new EnumMap<>(Kind.class);
+    for (Finding finding : all) {
+      if (finding.kind() == null
+          || finding.check() == Check.DISK
+          || counts.merge(finding.kind(), 1, Integer::sum) <= MAX_SHOWN) {
+        shown.add(finding);
+      }
+    }
+    counts.forEach(
+        (kind, count) -> {
+          int more = count - MAX_SHOWN;
+          if (more > 0) {
+            String advice = "Check again after the others are solved.";
+            shown.add(kind.found(more, "and " + more + " more", advice, List.of(), List.of()));
+          }
+        });
+    return shown;
+  }
+
+  private static String some(List<String> names) {
+    return String.join(", ", names.subList(0, Math.min(MAX_SHOWN, names.size())))
+        + (names.size() > MAX_SHOWN ? ", ..." : "");
+  }
+
+  /** Such as "broker 2" or "brokers 2, 3". */
+  private static String named(String noun, Collection<?> names) {
+    return noun
+        + (names.size() == 1 ? " " : "s ")
+        + names.stream().map(String::valueOf).collect(Collectors.joining(", "));
+  }
+
+  private static String counted(int count, String noun) {
+    return count + " " + noun + (count == 1 ? "" : "s");
+  }
+}

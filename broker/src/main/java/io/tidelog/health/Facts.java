@@ -1,0 +1,118 @@
+package io.tidelog.health;
+
+import java.util.Collection;
+import java.util.List;
+import java.util.Map;
+import java.util.TreeMap;
+import java.util.function.Predicate;
+
+/**
+ * What was observed of a single node or a cluster. Each part says if it is unknown.
+ *
+ * @param brokers the registered ones and those that hold replicas, by id
+ * @param hanging the open transactions that no coordinator tracks; null if there are open ones, and
+ *     a coordinator could not be asked
+ */
+public record Facts(
+    String clusterId,
+    List<Broker> brokers,
+    List<Partition> partitions,
+    Quorum quorum,
+    List<NodeReport.OpenTransaction> hanging) {
+
+  /**
+   * A broker, and its response.
+   *
+   * @param host null if it is unknown
+   * @param silence why it did not respond; null if it did, or was not asked
+   */
+  public record Broker(
+      int id,
+      String host,
+      int port,
+      String rack,
+      boolean isFenced,
+      String silence,
+      NodeReport report) {
+
+    /** A broker that was not asked yet. */
+    public Broker(int id, String host, int port, String rack, boolean isFenced) {
+      this(id, host, port, rack, isFenced, null, NodeReport.of(NodeReport.Coverage.NOT_ASKED));
+    }
+
+    public boolean isSilent() {
+      return silence != null;
+    }
+
+    /** Whether it serves clients. */
+    public boolean isUp() {
+      return !isFenced && !isSilent();
+    }
+
+    Broker with(String whySilent, NodeReport response) {
+      return new Broker(id, host, port, rack, isFenced, whySilent, response);
+    }
+  }
+
+  /**
+   * A partition in the metadata.
+   *
+   * @param leader -1 if there is none
+   * @param replicas without those that a reassignment adds
+   * @param minIsr min.insync.replicas, but at most the number of replicas; 0 if it is unknown
+   */
+  public record Partition(
+      String topic, int index, int leader, List<Integer> replicas, List<Integer> isr, int minIsr) {
+
+    public String name() {
+      return topic + "-" + index;
+    }
+  }
+
+  /** These brokers by id, and as fenced ones the others that hold replicas. */
+  public static List<Broker> withHoldersOf(List<Partition> partitions, Collection<Broker> brokers) {
+    Map<Integer, Broker> all = new TreeMap<>();
+    brokers.forEach(broker -> all.put(broker.id(), broker));
+    for (Partition partition : partitions) {
+      for (int id : partition.replicas()) {
+        all.computeIfAbsent(id, unknown -> new Broker(id, null, -1, null, true));
+      }
+    }
+    return List.copyOf(all.values());
+  }
+
+  /** Whether one node is the only broker and the only controller. */
+  public boolean isSingleNode() {
+    return brokers.size() == 1
+        && quorum.observers().isEmpty()
+        && quorum.voters().stream().allMatch(voter -> voter.id() == brokers.get(0).id())
+        && quorum.state() != Quorum.State.NO_CONTROLLER;
+  }
+
+  /** What a user with these permissions would have observed. */
+  public Facts seenBy(Predicate<String> mayDescribeTopic, boolean mayDescribeCluster) {
+    List<Broker> seen =
+        brokers.stream()
+            .map(
+                broker ->
+                    broker.with(
+                        broker.silence(),
+                        mayDescribeCluster || broker.isSilent()
+                            ? broker.report().about(mayDescribeTopic)
+                            : NodeReport.of(NodeReport.Coverage.DENIED)))
+            .toList();
+    List<Partition> visible =
+        partitions.stream().filter(one -> mayDescribeTopic.test(one.topic())).toList();
+    if (!mayDescribeCluster) {
+      return new Facts(clusterId, seen, visible, Quorum.UNKNOWN, List.of());
+    }
+    return new Facts(
+        clusterId,
+        seen,
+        visible,
+        quorum,
+        hanging == null
+            ? null
+            : hanging.stream().filter(one -> mayDescribeTopic.test(one.topic())).toList());
+  }
+}

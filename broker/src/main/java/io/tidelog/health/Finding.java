@@ -1,0 +1,105 @@
+package io.tidelog.health;
+
+import java.util.List;
+import java.util.Locale;
+
+/**
+ * One result of a check.
+ *
+ * @param kind null if the status is OK or SKIPPED
+ * @param count how many brokers, partitions and so on have the problem
+ * @param advice what to do; null without a kind
+ * @param nodes those that the detail or the advice is about
+ * @param topics those that the detail names
+ */
+public record Finding(
+    Check check,
+    Status status,
+    Kind kind,
+    int count,
+    String detail,
+    String advice,
+    List<Integer> nodes,
+    List<String> topics) {
+
+  /** What is checked, in the order of the results. */
+  public enum Check {
+    BROKERS,
+    QUORUM,
+    PARTITIONS,
+    REPLICAS,
+    DISK,
+    OFFSETS,
+    TRANSACTIONS,
+    CERTIFICATES
+  }
+
+  /** From the best to the worst. */
+  public enum Status {
+    OK,
+    /** The facts are unknown. */
+    SKIPPED,
+    /** Clients work, but something needs attention. */
+    WARNING,
+    /** Producers or consumers fail, or nothing would take over from the next failed leader. */
+    FAILED
+  }
+
+  /** The problems. Their names are in the output and in metrics, so they must not change. */
+  public enum Kind {
+    NO_BROKER(Check.BROKERS, Status.FAILED),
+    BROKER_DOWN(Check.BROKERS, Status.WARNING),
+    NO_CONTROLLER(Check.QUORUM, Status.FAILED),
+    VOTER_DOWN(Check.QUORUM, Status.WARNING),
+    QUORUM_AT_RISK(Check.QUORUM, Status.WARNING),
+    OFFLINE_PARTITIONS(Check.PARTITIONS, Status.FAILED),
+    UNDER_MIN_ISR(Check.PARTITIONS, Status.FAILED),
+    UNDER_REPLICATED(Check.PARTITIONS, Status.WARNING),
+    TOO_FEW_REPLICAS(Check.REPLICAS, Status.WARNING),
+    DISK_FAILED(Check.DISK, Status.FAILED),
+    DISK_FULL(Check.DISK, Status.FAILED),
+    DISK_NEARLY_FULL(Check.DISK, Status.WARNING),
+    OFFSETS_UNAVAILABLE(Check.OFFSETS, Status.FAILED),
+    CORRUPT_DATA(Check.OFFSETS, Status.FAILED),
+    REPLICA_UNHEALED(Check.OFFSETS, Status.WARNING),
+    HANGING_TRANSACTION(Check.TRANSACTIONS, Status.FAILED),
+    CERTIFICATE_EXPIRED(Check.CERTIFICATES, Status.FAILED),
+    CERTIFICATE_EXPIRING(Check.CERTIFICATES, Status.WARNING);
+
+    private final Check check;
+    private final Status status;
+
+    Kind(Check check, Status status) {
+      this.check = check;
+      this.status = status;
+    }
+
+    public Status status() {
+      return status;
+    }
+
+    Finding found(
+        int count, String detail, String advice, List<Integer> nodes, List<String> topics) {
+      return new Finding(check, status, this, count, detail, advice, nodes, topics);
+    }
+  }
+
+  /** A result without a problem: OK or SKIPPED. */
+  public static Finding of(Check check, Status status, String detail) {
+    return new Finding(check, status, null, 0, detail, null, List.of(), List.of());
+  }
+
+  /** The name of a constant in the output, such as {@code under-min-isr}; null for null. */
+  public static String nameOf(Enum<?> constant) {
+    return constant == null ? null : constant.name().toLowerCase(Locale.ROOT).replace('_', '-');
+  }
+
+  /** The worst status. A check that was skipped does not count. */
+  public static Status worstOf(List<Finding> findings) {
+    return findings.stream()
+        .map(Finding::status)
+        .filter(status -> status != Status.SKIPPED)
+        .max(Status::compareTo)
+        .orElse(Status.OK);
+  }
+}

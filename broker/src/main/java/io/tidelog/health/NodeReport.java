@@ -1,0 +1,98 @@
+package io.tidelog.health;
+
+import java.util.List;
+import java.util.function.Predicate;
+
+/**
+ * What only a broker itself knows. A list that the coverage does not include is empty.
+ *
+ * @param nowMs the time of the broker's clock
+ * @param controller the active controller; null if the broker has lost touch with the quorum
+ * @param voters those in the broker's copy of the metadata log
+ * @param open the transactions in its led partitions that have written nothing for a while
+ */
+public record NodeReport(
+    Coverage coverage,
+    long nowMs,
+    Integer controller,
+    List<Integer> voters,
+    List<Directory> directories,
+    List<Damage> damage,
+    List<OpenTransaction> open,
+    List<Certificate> certificates) {
+
+  /** How much a broker has reported. */
+  public enum Coverage {
+    COMPLETE,
+    /** Kafka and earlier versions report nothing else. */
+    DIRECTORIES,
+    DENIED,
+    /** The broker did not respond, or its response could not be used. */
+    NONE,
+    NOT_ASKED
+  }
+
+  /**
+   * A data directory.
+   *
+   * @param totalBytes negative if the space is unknown
+   * @param isFull whether produce is rejected
+   * @param failure why it is offline; null if it is online
+   */
+  public record Directory(
+      String path, long totalBytes, long freeBytes, boolean isFull, String failure) {}
+
+  /**
+   * Offsets that a replica cannot read.
+   *
+   * @param what names them, as the object of "cannot read"
+   * @param silent the other replicas that were asked for them, and did not respond
+   */
+  public record Damage(
+      String topic, int partition, State state, String what, List<Integer> silent) {
+
+    /** What can still become of the offsets. */
+    public enum State {
+      /** The replica is copying them from another. */
+      HEALING,
+      /** No reachable replica has them, and this one follows. */
+      UNAVAILABLE_ON_FOLLOWER,
+      /** No reachable replica has them, and this one leads. */
+      UNAVAILABLE,
+      /** A single node has no other replica. */
+      CORRUPT
+    }
+  }
+
+  /** A transaction that is open in a partition. */
+  public record OpenTransaction(String topic, int partition, long producerId, long startOffset) {}
+
+  /** A certificate that a listener depends on. */
+  public record Certificate(String listener, String subject, long notBeforeMs, long notAfterMs) {}
+
+  static NodeReport of(Coverage coverage) {
+    return of(coverage, List.of());
+  }
+
+  static NodeReport of(Coverage coverage, List<Directory> directories) {
+    return new NodeReport(
+        coverage, 0, null, List.of(), directories, List.of(), List.of(), List.of());
+  }
+
+  public boolean isComplete() {
+    return coverage == Coverage.COMPLETE;
+  }
+
+  /** Leaves out the other topics. */
+  NodeReport about(Predicate<String> topics) {
+    return new NodeReport(
+        coverage,
+        nowMs,
+        controller,
+        voters,
+        directories,
+        damage.stream().filter(one -> topics.test(one.topic())).toList(),
+        open.stream().filter(one -> topics.test(one.topic())).toList(),
+        certificates);
+  }
+}

@@ -1,0 +1,169 @@
+package io.tidelog.health;
+
+import io.tidelog.health.NodeReport.Certificate;
+import io.tidelog.health.NodeReport.Damage;
+import io.tidelog.health.NodeReport.Directory;
+import io.tidelog.health.NodeReport.OpenTransaction;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Optional;
+import java.util.stream.Collectors;
+import java.util.stream.Stream;
+import org.apache.kafka.common.config.ConfigResource;
+import org.apache.kafka.common.message.DescribeConfigsRequestData;
+import org.apache.kafka.common.message.DescribeConfigsRequestData.DescribeConfigsResource;
+import org.apache.kafka.common.message.DescribeConfigsResponseData;
+import org.apache.kafka.common.message.DescribeConfigsResponseData.DescribeConfigsResourceResult;
+import org.apache.kafka.common.message.DescribeConfigsResponseData.DescribeConfigsResult;
+
+/**
+ * Carries a {@link NodeReport} in DescribeConfigs, because Kafka's protocol has no such request. A
+ * broker returns these configs only to a request that names one of the two keys first, and Kafka
+ * returns none. Each fact is one config with a field on each line. Nodes of different versions read
+ * them, so only add configs, and fields at the end.
+ *
+ * <pre>
+ * tidelog.health.node         time, active controller, voters
+ * tidelog.health.directory    path, total bytes, free bytes, is full, failure
+ * tidelog.health.damage       topic, partition, state, offsets, silent replicas
+ * tidelog.health.open         topic, partition, producer id, start offset
+ * tidelog.health.certificate  listener, subject, not before, not after
+ * </pre>
+ */
+public final class ReportConfigs {
+  /** Asks for the report. */
+  static final String REPORT = "tidelog.health.report";
+
+  /**
+   * Asks for a report whose open transactions are those that the broker's coordinator tracks, of
+   * the producer ids in the following keys. Their start offset is -1.
+   */
+  static final String TRACKED = "tidelog.health.tracked";
+
+  private static final String PREFIX = "tidelog.health.";
+  private static final int MAX_FIELD_CHARS = 1_000;
+
+  private ReportConfigs() {}
+
+  static DescribeConfigsRequestData request(int broker, List<String> keys) {
+    return new DescribeConfigsRequestData()
+        .setResources(
+            List.of(
+                new DescribeConfigsResource()
+                    .setResourceType(ConfigResource.Type.BROKER.id())
+                    .setResourceName(Integer.toString(broker))
+                    .setConfigurationKeys(keys)));
+  }
+
+  /** Whether this is a request of a survey for this broker. */
+  public static boolean isAskedBy(DescribeConfigsRequestData request, int broker) {
+    if (request.resources().size() != 1) {
+      return false;
+    }
+    DescribeConfigsResource resource = request.resources().get(0);
+    List<String> keys = resource.configurationKeys();
+    return resource.resourceType() == ConfigResource.Type.BROKER.id()
+        && resource.resourceName().equals(Integer.toString(broker))
+        && keys != null
+        && !keys.isEmpty()
+        && (keys.get(0).equals(REPORT) || keys.get(0).equals(TRACKED));
+  }
+
+  static DescribeConfigsResponseData response(int broker, NodeReport report) {
+    List<DescribeConfigsResourceResult> all = new ArrayList<>();
+    all.add(config("node", report.nowMs(), report.controller(), ids(report.voters())));
+    for (Directory d : report.directories()) {
+      all.add(
+          config("directory", d.path(), d.totalBytes(), d.freeBytes(), d.isFull(), d.failure()));
+    }
+    for (Damage d : report.damage()) {
+      all.add(config("damage", d.topic(), d.partition(), d.state(), d.what(), ids(d.silent())));
+    }
+    for (OpenTransaction t : report.open()) {
+      all.add(config("open", t.topic(), t.partition(), t.producerId(), t.startOffset()));
+    }
+    for (Certificate c : report.certificates()) {
+      all.add(config("certificate", c.listener(), c.subject(), c.notBeforeMs(), c.notAfterMs()));
+    }
+    return new DescribeConfigsResponseData()
+        .setResults(
+            List.of(
+                new DescribeConfigsResult()
+                    .setResourceType(ConfigResource.Type.BROKER.id())
+                    .setResourceName(Integer.toString(broker))
+                    .setConfigs(all)));
+  }
+
+  /**
+   * Reads a response.
+   *
+   * @return empty if it has no report
+   * @throws RuntimeException if it is malformed
+   */
+  static Optional<NodeReport> read(List<DescribeConfigsResourceResult> configs) {
+    return fields(configs, "node")
+        .findFirst()
+        .map(
+            node ->
+                new NodeReport(
+                    NodeReport.Coverage.COMPLETE,
+                    Long.parseLong(node[0]),
+                    node[1].isEmpty() ? null : Integer.valueOf(node[1]),
+                    ids(node[2]),
+                    fields(configs, "directory").map(ReportConfigs::directory).toList(),
+                    fields(configs, "damage").map(ReportConfigs::damage).toList(),
+                    fields(configs, "open").map(ReportConfigs::open).toList(),
+                    fields(configs, "certificate").map(ReportConfigs::certificate).toList()));
+  }
+
+  private static Directory directory(String[] f) {
+    return new Directory(
+        f[0],
+        Long.parseLong(f[1]),
+        Long.parseLong(f[2]),
+        Boolean.parseBoolean(f[3]),
+        f[4].isEmpty() ? null : f[4]);
+  }
+
+  private static Damage damage(String[] f) {
+    return new Damage(f[0], Integer.parseInt(f[1]), Damage.State.valueOf(f[2]), f[3], ids(f[4]));
+  }
+
+  private static OpenTransaction open(String[] f) {
+    return new OpenTransaction(
+        f[0], Integer.parseInt(f[1]), Long.parseLong(f[2]), Long.parseLong(f[3]));
+  }
+
+  private static Certificate certificate(String[] f) {
+    return new Certificate(f[0], f[1], Long.parseLong(f[2]), Long.parseLong(f[3]));
+  }
+
+  private static DescribeConfigsResourceResult config(String kind, Object... fields) {
+    String value =
+        Stream.of(fields)
+            .map(field -> field == null ? "" : field.toString().replace('\n', ' '))
+            .map(text -> text.substring(0, Math.min(text.length(), MAX_FIELD_CHARS)))
+            .collect(Collectors.joining("\n"));
+    return new DescribeConfigsResourceResult()
+        .setName(PREFIX + kind)
+        .setValue(value)
+        .setReadOnly(true);
+  }
+
+  /** A config that a user has stored under such a name is not read-only. */
+  private static Stream<String[]> fields(List<DescribeConfigsResourceResult> all, String kind) {
+    return all.stream()
+        .filter(config -> config.name().equals(PREFIX + kind) && config.readOnly())
+        .map(config -> config.value().split("\n", -1));
+  }
+
+  private static String ids(List<Integer> ids) {
+    return ids.stream().map(String::valueOf).collect(Collectors.joining(","));
+  }
+
+  private static List<Integer> ids(String list) {
+    return list.isEmpty()
+        ? List.of()
+        : Stream.of(list.split(",", -1)).map(Integer::valueOf).toList();
+  }
+}

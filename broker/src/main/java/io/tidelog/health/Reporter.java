@@ -1,0 +1,222 @@
+package io.tidelog.health;
+
+import io.tidelog.controller.ClusterControl;
+import io.tidelog.coordinator.txn.Transactions;
+import io.tidelog.health.NodeReport.Certificate;
+import io.tidelog.health.NodeReport.Damage;
+import io.tidelog.health.NodeReport.Directory;
+import io.tidelog.health.NodeReport.OpenTransaction;
+import io.tidelog.log.SegmentInfo;
+import io.tidelog.metrics.snapshot.DirectoryStats;
+import io.tidelog.producer.ActiveProducer;
+import io.tidelog.replica.CombinedNode;
+import io.tidelog.replica.Healer;
+import io.tidelog.replica.Partition;
+import io.tidelog.store.Surroundings;
+import java.security.cert.X509Certificate;
+import java.util.ArrayList;
+import java.util.Comparator;
+import java.util.List;
+import java.util.Optional;
+import java.util.concurrent.CompletableFuture;
+import java.util.function.Predicate;
+import java.util.stream.Stream;
+import org.apache.kafka.common.internals.Topic;
+import org.apache.kafka.common.message.DescribeConfigsRequestData;
+import org.apache.kafka.common.message.DescribeConfigsResponseData;
+import org.apache.kafka.common.message.DescribeTransactionsResponseData.TransactionState;
+import org.apache.kafka.common.message.ListTransactionsRequestData;
+import org.apache.kafka.common.protocol.Errors;
+
+/** Writes this broker's report. It asks no other node, and may wait for a disk. Thread-safe. */
+public final class Reporter {
+  /** A transaction whose last record is more recent than this is not suspected of hanging. */
+  private static final long IDLE_TRANSACTION_MS = 60_000;
+
+  /** Of the damaged replicas, and of the open transactions. */
+  static final int MAX_ENTRIES = 1_000;
+
+  private static final List<String> OPEN_STATES =
+      List.of("Ongoing", "PrepareCommit", "PrepareAbort", "PrepareEpochFence");
+
+  private final CombinedNode node;
+  private final Transactions transactions;
+  private final Surroundings around;
+
+  public Reporter(CombinedNode node, Transactions transactions, Surroundings around) {
+    this.node = node;
+    this.transactions = transactions;
+    this.around = around;
+  }
+
+  /** Responds to a request for which {@link ReportConfigs#isAskedBy} holds. */
+  public CompletableFuture<DescribeConfigsResponseData> respond(
+      DescribeConfigsRequestData request, Predicate<String> mayDescribeTopic) {
+    List<String> keys = request.resources().get(0).configurationKeys();
+    CompletableFuture<NodeReport> report =
+        keys.get(0).equals(ReportConfigs.TRACKED)
+            ? tracked(keys.subList(1, keys.size()))
+            : CompletableFuture.completedFuture(report(idleTransactions()));
+    return report.thenApply(
+        all -> ReportConfigs.response(node.cache().node().nodeId(), all.about(mayDescribeTopic)));
+  }
+
+  NodeReport report(List<OpenTransaction> open) {
+    int id = node.cache().node().nodeId();
+    Optional<ClusterControl> cluster = node.cluster();
+    return new NodeReport(
+        NodeReport.Coverage.COMPLETE,
+        around.clock().millis(),
+        cluster.isPresent() ? controller(cluster.get()) : Integer.valueOf(id),
+        cluster.map(ClusterControl::voters).orElse(List.of(id)),
+        directories(),
+        replicas()
+            .flatMap(replica -> damageOf(replica).stream())
+            .sorted(Comparator.comparing(Damage::state).reversed())
+            .limit(MAX_ENTRIES)
+            .toList(),
+        open,
+        certificates());
+  }
+
+  /** A broker that is neither ready nor fenced has had no heartbeat for a session, or stops. */
+  private static Integer controller(ClusterControl cluster) {
+    return cluster.whyNotReady().isEmpty() || cluster.isFenced()
+        ? cluster.activeController().stream().boxed().findFirst().orElse(null)
+        : null;
+  }
+
+  private List<Directory> directories() {
+    String reserve = node.cache().settings().explicit().get(Survey.RESERVE);
+    return DirectoryStats.of(node.store(), node.cache(), around.disk(), () -> false).stream()
+        .map(
+            one ->
+                new Directory(
+                    one.path().toAbsolutePath().toString(),
+                    one.totalBytes(),
+                    one.freeBytes(),
+                    one.isFull() || Survey.isFull(one.totalBytes(), one.freeBytes(), reserve),
+                    one.failure()))
+        .toList();
+  }
+
+  private Stream<Partition> replicas() {
+    return node.cache().all().stream()
+        .flatMap(topic -> topic.localPartitions().stream())
+        .filter(replica -> !replica.isClosed());
+  }
+
+  private Optional<Damage> damageOf(Partition replica) {
+    if (node.cluster().isEmpty()) {
+      int ranges =
+          replica.log().segmentInfos().stream().mapToInt(SegmentInfo::knownCorruptRanges).sum();
+      String what = ranges == 1 ? "a corrupt range" : ranges + " corrupt ranges";
+      return ranges == 0
+          ? Optional.empty()
+          : damage(replica, Damage.State.CORRUPT, what, List.of());
+    }
+    Healer.Unavailable lacking = Healer.unavailableIn(replica).orElse(null);
+    if (lacking != null) {
+      return damage(
+          replica,
+          lacking.isLeader() ? Damage.State.UNAVAILABLE : Damage.State.UNAVAILABLE_ON_FOLLOWER,
+          Healer.describe(lacking.ranges()),
+          lacking.silent());
+    }
+    var lost = replica.log().lostRanges();
+    return lost.isEmpty()
+        ? Optional.empty()
+        : damage(replica, Damage.State.HEALING, Healer.describe(lost), List.of());
+  }
+
+  private static Optional<Damage> damage(
+      Partition replica, Damage.State state, String what, List<Integer> silent) {
+    String topic = replica.topicPartition().topic();
+    return Optional.of(new Damage(topic, replica.index(), state, what, silent));
+  }
+
+  private List<OpenTransaction> idleTransactions() {
+    long nowMs = around.clock().millis();
+    return replicas()
+        .filter(Partition::isLeader)
+        .filter(leader -> leader.offsets().stable() < leader.offsets().highWatermark())
+        .flatMap(
+            leader ->
+                leader.activeProducers().stream()
+                    .filter(producer -> producer.transactionStart().isPresent())
+                    // Producers choose their timestamps, so one may also lie in the future.
+                    .filter(one -> Math.abs(nowMs - one.lastTimestampMs()) >= IDLE_TRANSACTION_MS)
+                    .map(producer -> open(leader, producer)))
+        .limit(MAX_ENTRIES)
+        .toList();
+  }
+
+  private static OpenTransaction open(Partition leader, ActiveProducer producer) {
+    return new OpenTransaction(
+        leader.topicPartition().topic(),
+        leader.index(),
+        producer.producerId(),
+        producer.transactionStart().getAsLong());
+  }
+
+  /** Fails unless every transactional id has a coordinator that has loaded it. */
+  private CompletableFuture<NodeReport> tracked(List<String> producerIds) {
+    if (producerIds.isEmpty()
+        || producerIds.size() > MAX_ENTRIES
+        || !producerIds.stream().allMatch(id -> id.matches("\\d{1,18}"))) {
+      throw Errors.INVALID_REQUEST.exception("Expected 1 to " + MAX_ENTRIES + " producer ids.");
+    }
+    if (node.cache().find(Topic.TRANSACTION_STATE_TOPIC_NAME).stream()
+        .flatMap(topic -> topic.partitions().stream())
+        .anyMatch(partition -> partition.state().leader < 0)) {
+      return CompletableFuture.failedFuture(Errors.COORDINATOR_NOT_AVAILABLE.exception());
+    }
+    return transactions
+        .list(
+            new ListTransactionsRequestData()
+                .setStateFilters(OPEN_STATES)
+                .setProducerIdFilters(producerIds.stream().map(Long::valueOf).toList()))
+        .thenCompose(
+            listed -> {
+              Errors.forCode(listed.errorCode()).maybeThrow();
+              List<CompletableFuture<TransactionState>> described =
+                  listed.transactionStates().stream()
+                      .map(one -> transactions.describe(one.transactionalId()))
+                      .toList();
+              return CompletableFuture.allOf(described.toArray(CompletableFuture<?>[]::new))
+                  .thenApply(done -> described.stream().map(CompletableFuture::join).toList());
+            })
+        .thenApply(Reporter::partitionsOf);
+  }
+
+  private static NodeReport partitionsOf(List<TransactionState> tracked) {
+    List<OpenTransaction> open = new ArrayList<>();
+    for (TransactionState one : tracked) {
+      Errors.forCode(one.errorCode()).maybeThrow();
+      for (var topic : one.topics()) {
+        for (int index : topic.partitions()) {
+          open.add(new OpenTransaction(topic.topic(), index, one.producerId(), -1));
+        }
+      }
+    }
+    return new NodeReport(
+        NodeReport.Coverage.COMPLETE, 0, null, List.of(), List.of(), List.of(), open, List.of());
+  }
+
+  private List<Certificate> certificates() {
+    List<Certificate> all = new ArrayList<>();
+    node.certificates()
+        .forEach(
+            (listener, found) -> {
+              for (X509Certificate one : found) {
+                all.add(
+                    new Certificate(
+                        listener,
+                        one.getSubjectX500Principal().getName(),
+                        one.getNotBefore().toInstant().toEpochMilli(),
+                        one.getNotAfter().toInstant().toEpochMilli()));
+              }
+            });
+    return all;
+  }
+}

@@ -1,0 +1,274 @@
+package io.tidelog.health;
+
+import io.tidelog.health.NodeReport.Coverage;
+import io.tidelog.health.NodeReport.Directory;
+import io.tidelog.health.NodeReport.OpenTransaction;
+import java.util.ArrayList;
+import java.util.Collection;
+import java.util.Comparator;
+import java.util.HashMap;
+import java.util.HashSet;
+import java.util.List;
+import java.util.Map;
+import java.util.Optional;
+import java.util.Set;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.ExecutionException;
+import java.util.concurrent.TimeUnit;
+import java.util.concurrent.TimeoutException;
+import java.util.function.Function;
+import org.apache.kafka.common.internals.Topic;
+import org.apache.kafka.common.message.DescribeConfigsResponseData;
+import org.apache.kafka.common.message.DescribeConfigsResponseData.DescribeConfigsResourceResult;
+import org.apache.kafka.common.message.DescribeLogDirsRequestData;
+import org.apache.kafka.common.message.DescribeLogDirsResponseData;
+import org.apache.kafka.common.message.DescribeQuorumResponseData;
+import org.apache.kafka.common.protocol.Errors;
+import org.apache.kafka.common.requests.AbstractRequest;
+import org.apache.kafka.common.requests.AbstractResponse;
+import org.apache.kafka.common.requests.DescribeConfigsRequest;
+import org.apache.kafka.common.requests.DescribeConfigsResponse.ConfigSource;
+import org.apache.kafka.common.requests.DescribeLogDirsRequest;
+import org.apache.kafka.common.requests.DescribeQuorumRequest;
+
+/** Asks all brokers and the quorum at once. A silent node costs one short wait. */
+public final class Survey {
+  static final String RESERVE = "tidelog.reserved.disk.bytes";
+
+  private static final long DEFAULT_RESERVE_BYTES = 64L << 20;
+
+  /** How long the quorum may take if no broker can say whether it has a leader. */
+  private static final long QUORUM_WAIT_MS = 5_000;
+
+  /** Reaches the nodes. Neither method waits for another node. */
+  public interface Nodes {
+    CompletableFuture<AbstractResponse> send(Facts.Broker to, AbstractRequest.Builder<?> request);
+
+    /** The future fails if there is no quorum to ask, and waits while that has no leader. */
+    CompletableFuture<AbstractResponse> sendToController(AbstractRequest.Builder<?> request);
+  }
+
+  private final Nodes nodes;
+  private final long firstMs;
+  private final long othersMs;
+
+  /**
+   * Creates a survey.
+   *
+   * @param firstMs how long to wait for the first broker's response
+   * @param othersMs how much longer to wait for the other nodes
+   */
+  public Survey(Nodes nodes, long firstMs, long othersMs) {
+    this.nodes = nodes;
+    this.firstMs = firstMs;
+    this.othersMs = othersMs;
+  }
+
+  /** Adds the responses of the nodes to the metadata. */
+  public Facts take(String clusterId, List<Facts.Broker> known, List<Facts.Partition> partitions) {
+    CompletableFuture<AbstractResponse> quorum =
+        nodes.sendToController(
+            new DescribeQuorumRequest.Builder(
+                DescribeQuorumRequest.singletonRequest(Topic.CLUSTER_METADATA_TOPIC_PARTITION)));
+    List<Facts.Broker> brokers = askAll(known, this::reportOf, quorum);
+    if (brokers.stream().noneMatch(one -> one.isSilent() || one.report().isComplete())) {
+      await(quorum, Math.min(firstMs, QUORUM_WAIT_MS));
+    }
+    return new Facts(clusterId, brokers, partitions, quorumOf(quorum, brokers), hanging(brokers));
+  }
+
+  private List<Facts.Broker> askAll(
+      List<Facts.Broker> brokers,
+      Function<Facts.Broker, CompletableFuture<NodeReport>> ask,
+      CompletableFuture<?>... others) {
+    Map<Integer, CompletableFuture<NodeReport>> reports = new HashMap<>();
+    brokers.forEach(broker -> reports.put(broker.id(), ask.apply(broker)));
+    awaitAll(reports.values(), others);
+    return brokers.stream().map(one -> withResponse(one, reports.get(one.id()))).toList();
+  }
+
+  /** Returns when all are done, or a short time after the first response. */
+  public void awaitAll(
+      Collection<? extends CompletableFuture<?>> responses, CompletableFuture<?>... others) {
+    CompletableFuture<Object> first = new CompletableFuture<>();
+    for (CompletableFuture<?> response : responses) {
+      CompletableFuture<?> unused = response.thenAccept(first::complete);
+    }
+    CompletableFuture<?> all =
+        CompletableFuture.allOf(responses.toArray(CompletableFuture<?>[]::new));
+    await(CompletableFuture.anyOf(first, all), firstMs);
+    await(CompletableFuture.allOf(all, CompletableFuture.allOf(others)), othersMs);
+  }
+
+  private static void await(CompletableFuture<?> future, long ms) {
+    try {
+      future.get(ms, TimeUnit.MILLISECONDS);
+    } catch (ExecutionException | TimeoutException e) {
+      // The caller looks at each response.
+    } catch (InterruptedException e) {
+      Thread.currentThread().interrupt();
+    }
+  }
+
+  private static Facts.Broker withResponse(
+      Facts.Broker broker, CompletableFuture<NodeReport> response) {
+    NodeReport none = NodeReport.of(Coverage.NONE);
+    return response
+        .handle(
+            (report, failure) ->
+                failure == null
+                    ? broker.with(null, report)
+                    : broker.with(reason(Errors.maybeUnwrapException(failure)), none))
+        .getNow(broker.with("no response in time", none));
+  }
+
+  private static String reason(Throwable failure) {
+    return failure.getMessage() == null
+        ? failure.getClass().getSimpleName()
+        : failure.getMessage().replaceFirst("\\.$", "");
+  }
+
+  private CompletableFuture<NodeReport> reportOf(Facts.Broker broker) {
+    return configs(broker, List.of(ReportConfigs.REPORT, RESERVE))
+        .thenCompose(
+            configs ->
+                read(configs)
+                    .map(CompletableFuture::completedFuture)
+                    .orElseGet(() -> directoriesOf(broker, configs)));
+  }
+
+  /** None if the broker rejects the request. */
+  private CompletableFuture<List<DescribeConfigsResourceResult>> configs(
+      Facts.Broker broker, List<String> keys) {
+    return nodes
+        .send(broker, new DescribeConfigsRequest.Builder(ReportConfigs.request(broker.id(), keys)))
+        .thenApply(
+            response ->
+                ((DescribeConfigsResponseData) response.data())
+                    .results().stream().flatMap(result -> result.configs().stream()).toList());
+  }
+
+  private static Optional<NodeReport> read(List<DescribeConfigsResourceResult> configs) {
+    try {
+      return ReportConfigs.read(configs);
+    } catch (RuntimeException malformed) {
+      return Optional.empty();
+    }
+  }
+
+  private CompletableFuture<NodeReport> directoriesOf(
+      Facts.Broker broker, List<DescribeConfigsResourceResult> configs) {
+    String reserve =
+        configs.stream()
+            .filter(config -> config.name().equals(RESERVE) && config.value() != null)
+            .filter(config -> config.configSource() != ConfigSource.DEFAULT_CONFIG.id())
+            .map(DescribeConfigsResourceResult::value)
+            .findFirst()
+            .orElse(null);
+    return nodes
+        .send(broker, new DescribeLogDirsRequest.Builder(new DescribeLogDirsRequestData()))
+        .thenApply(response -> directories((DescribeLogDirsResponseData) response.data(), reserve));
+  }
+
+  private static NodeReport directories(DescribeLogDirsResponseData response, String reserve) {
+    if (response.results().isEmpty()) {
+      // Before version 3 a denial has no error code.
+      Errors error = Errors.forCode(response.errorCode());
+      boolean isDenied = error == Errors.NONE || error == Errors.CLUSTER_AUTHORIZATION_FAILED;
+      return NodeReport.of(isDenied ? Coverage.DENIED : Coverage.NONE);
+    }
+    return NodeReport.of(
+        Coverage.DIRECTORIES,
+        response.results().stream()
+            .map(
+                one ->
+                    new Directory(
+                        one.logDir(),
+                        one.totalBytes(),
+                        one.usableBytes(),
+                        isFull(one.totalBytes(), one.usableBytes(), reserve),
+                        one.errorCode() == Errors.NONE.code() ? null : "see the broker's log"))
+            .sorted(Comparator.comparing(Directory::path))
+            .toList());
+  }
+
+  /**
+   * Whether the next batch would reach into the reserve, which produce may not use.
+   *
+   * @param reserve the broker's setting; null for the default
+   */
+  static boolean isFull(long totalBytes, long freeBytes, String reserve) {
+    long reserveBytes =
+        reserve != null && reserve.strip().matches("\\d{1,18}")
+            ? Long.parseLong(reserve.strip())
+            : Math.min(DEFAULT_RESERVE_BYTES, totalBytes / 100);
+    return totalBytes > 0 && freeBytes - reserveBytes < Math.min(1 << 20, totalBytes / 100);
+  }
+
+  private static Quorum quorumOf(
+      CompletableFuture<AbstractResponse> response, List<Facts.Broker> brokers) {
+    AbstractResponse body = response.exceptionally(failure -> null).getNow(null);
+    if (body == null) {
+      boolean isRejected = response.isCompletedExceptionally();
+      return Quorum.reported(brokers, !isRejected);
+    }
+    DescribeQuorumResponseData quorum = (DescribeQuorumResponseData) body.data();
+    return quorum.topics().stream()
+        .flatMap(topic -> topic.partitions().stream())
+        .filter(one -> one.errorCode() == Errors.NONE.code() && !one.currentVoters().isEmpty())
+        .findFirst()
+        .map(described -> Quorum.described(described, brokers))
+        .orElseGet(() -> Quorum.reported(brokers, false));
+  }
+
+  /**
+   * A transaction hangs if it is open before and after the coordinators were asked, and none tracks
+   * it. One that has ended meanwhile is untracked too.
+   */
+  private List<OpenTransaction> hanging(List<Facts.Broker> brokers) {
+    List<OpenTransaction> suspects = new ArrayList<>(openOn(brokers));
+    if (suspects.isEmpty()) {
+      return List.of();
+    }
+    List<Facts.Broker> running = brokers.stream().filter(one -> !one.isFenced()).toList();
+    if (!areComplete(running)) {
+      return null;
+    }
+    List<String> producerIds =
+        suspects.stream()
+            .map(one -> Long.toString(one.producerId()))
+            .distinct()
+            .limit(Reporter.MAX_ENTRIES)
+            .toList();
+    List<String> keys = new ArrayList<>(List.of(ReportConfigs.TRACKED));
+    keys.addAll(producerIds);
+    List<Facts.Broker> coordinators =
+        askAll(
+            running,
+            broker ->
+                configs(broker, keys)
+                    .thenApply(found -> read(found).orElse(NodeReport.of(Coverage.NONE))));
+    if (!areComplete(coordinators)) {
+      return null;
+    }
+    Set<String> asked = Set.copyOf(producerIds);
+    Set<OpenTransaction> tracked = new HashSet<>(openOn(coordinators));
+    suspects.removeIf(
+        one ->
+            !asked.contains(Long.toString(one.producerId()))
+                || tracked.contains(
+                    new OpenTransaction(one.topic(), one.partition(), one.producerId(), -1)));
+    if (!suspects.isEmpty()) {
+      suspects.retainAll(new HashSet<>(openOn(askAll(running, this::reportOf))));
+    }
+    return List.copyOf(suspects);
+  }
+
+  private static boolean areComplete(List<Facts.Broker> brokers) {
+    return brokers.stream().allMatch(broker -> broker.report().isComplete());
+  }
+
+  private static List<OpenTransaction> openOn(List<Facts.Broker> brokers) {
+    return brokers.stream().flatMap(broker -> broker.report().open().stream()).toList();
+  }
+}

@@ -1,0 +1,17 @@
+/**
+ * Job: the one model of health, for a single node and for a cluster. A {@code Survey} asks the
+ * nodes for {@code Facts}, and {@code Diagnosis} turns those into findings. The command, the
+ * console and the metrics differ only in how they reach the nodes.
+ *
+ * <p>Start reading at: {@link io.tidelog.health.Facts}, then {@link io.tidelog.health.Diagnosis}.
+ *
+ * <p>Uses: checkpoint, controller, coordinator.txn, config, log, metadata, metrics.snapshot,
+ * producer, replica, store, Kafka's message and request classes.
+ *
+ * <p>Threads: a survey blocks its caller. A scrape starts one on {@code tidelog-health}, which ends
+ * when it is idle. Nothing runs until somebody asks.
+ */
+@Internal
+package io.tidelog.health;
+
+import io.tidelog.disk.Internal;

@@ -1,0 +1,337 @@
+package io.tidelog.cli.client;
+
+import io.tidelog.cli.terminal.CommandException;
+import io.tidelog.cluster.net.RequestSender;
+import io.tidelog.health.Facts;
+import io.tidelog.health.Survey;
+import java.net.InetSocketAddress;
+import java.util.ArrayList;
+import java.util.HashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.Objects;
+import java.util.Optional;
+import java.util.Properties;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.CompletionException;
+import java.util.concurrent.TimeUnit;
+import org.apache.kafka.clients.ApiVersions;
+import org.apache.kafka.clients.BootstrapConfiguration;
+import org.apache.kafka.clients.ClientUtils;
+import org.apache.kafka.clients.ManualMetadataUpdater;
+import org.apache.kafka.clients.MetadataRecoveryStrategy;
+import org.apache.kafka.clients.NetworkClient;
+import org.apache.kafka.clients.admin.AdminClientConfig;
+import org.apache.kafka.common.Node;
+import org.apache.kafka.common.config.ConfigResource;
+import org.apache.kafka.common.config.TopicConfig;
+import org.apache.kafka.common.errors.NetworkException;
+import org.apache.kafka.common.message.DescribeClusterRequestData;
+import org.apache.kafka.common.message.DescribeClusterResponseData;
+import org.apache.kafka.common.message.DescribeConfigsRequestData;
+import org.apache.kafka.common.message.DescribeConfigsRequestData.DescribeConfigsResource;
+import org.apache.kafka.common.message.DescribeConfigsResponseData;
+import org.apache.kafka.common.message.ListPartitionReassignmentsRequestData;
+import org.apache.kafka.common.message.ListPartitionReassignmentsResponseData;
+import org.apache.kafka.common.message.MetadataResponseData;
+import org.apache.kafka.common.metrics.Metrics;
+import org.apache.kafka.common.network.NetworkReceive;
+import org.apache.kafka.common.network.Selectable;
+import org.apache.kafka.common.network.Selector;
+import org.apache.kafka.common.protocol.Errors;
+import org.apache.kafka.common.requests.AbstractRequest;
+import org.apache.kafka.common.requests.AbstractResponse;
+import org.apache.kafka.common.requests.DescribeClusterRequest;
+import org.apache.kafka.common.requests.DescribeConfigsRequest;
+import org.apache.kafka.common.requests.ListPartitionReassignmentsRequest;
+import org.apache.kafka.common.requests.MetadataRequest;
+import org.apache.kafka.common.utils.Time;
+import org.apache.kafka.common.utils.internals.LogContext;
+
+/**
+ * Observes a cluster as a client. Kafka's admin client does not serve here: it picks brokers by
+ * itself, also silent ones, and retries a closed port until its timeout.
+ */
+public final class ClusterSurvey implements Survey.Nodes, AutoCloseable {
+  private static final long MIN_WAIT_MS = 700;
+
+  /** Not an id of a broker or a bootstrap address, so that it has its own connection. */
+  private static final int FORWARDING_ID = Integer.MIN_VALUE;
+
+  private final BrokerOptions options;
+  private final RequestSender sender;
+
+  /** The bootstrap address that responded first. */
+  private Node bootstrap;
+
+  private Survey survey;
+
+  /** The last request for the controller. */
+  private CompletableFuture<AbstractResponse> forwarded;
+
+  private ClusterSurvey(BrokerOptions options, Properties settings) {
+    this.options = options;
+    NetworkClient client = client(new AdminClientConfig(settings), (int) options.timeoutMs());
+    // After a fault, the sender fails all requests.
+    this.sender =
+        new RequestSender("tidelog-survey", () -> client, Time.SYSTEM, IllegalStateException::new);
+  }
+
+  /**
+   * Asks all nodes. One that hangs costs about a second.
+   *
+   * @throws CommandException if no bootstrap address responds
+   */
+  public static Facts read(BrokerOptions options) {
+    try (ClusterSurvey survey = open(options)) {
+      return survey.facts();
+    }
+  }
+
+  /** Connects to all bootstrap addresses at once. */
+  public static ClusterSurvey open(BrokerOptions options) {
+    ClusterSurvey opened = options.connect(Map.of(), all -> new ClusterSurvey(options, all));
+    try {
+      opened.connect();
+      return opened;
+    } catch (RuntimeException e) {
+      opened.close();
+      throw e;
+    }
+  }
+
+  private static NetworkClient client(AdminClientConfig config, int timeoutMs) {
+    LogContext log = new LogContext();
+    Selector selector =
+        new Selector(
+            NetworkReceive.UNLIMITED,
+            Selector.NO_IDLE_TIMEOUT_MS,
+            new Metrics(Time.SYSTEM),
+            Time.SYSTEM,
+            "survey",
+            Map.of(),
+            false,
+            ClientUtils.createChannelBuilder(config, Time.SYSTEM, log),
+            log);
+    String id = config.getString(AdminClientConfig.CLIENT_ID_CONFIG);
+    return new NetworkClient(
+        selector,
+        new ManualMetadataUpdater(),
+        id.isEmpty() ? "tidelog-health" : id,
+        1,
+        config.getLong(AdminClientConfig.RECONNECT_BACKOFF_MS_CONFIG),
+        config.getLong(AdminClientConfig.RECONNECT_BACKOFF_MAX_MS_CONFIG),
+        Selectable.USE_DEFAULT_BUFFER_SIZE,
+        Selectable.USE_DEFAULT_BUFFER_SIZE,
+        timeoutMs,
+        timeoutMs,
+        timeoutMs,
+        Time.SYSTEM,
+        true,
+        new ApiVersions(),
+        log,
+        MetadataRecoveryStrategy.NONE,
+        BootstrapConfiguration.DISABLED,
+        false);
+  }
+
+  private void connect() {
+    long startNanos = System.nanoTime();
+    CompletableFuture<Node> first = new CompletableFuture<>();
+    List<CompletableFuture<?>> all = new ArrayList<>();
+    for (InetSocketAddress address : options.addresses()) {
+      Node node = new Node(-1 - all.size(), address.getHostString(), address.getPort());
+      // Unlike ApiVersions, this needs a login.
+      all.add(
+          sender
+              .send(node, new MetadataRequest.Builder(List.of(), false), options.timeoutMs())
+              .thenAccept(response -> first.complete(node)));
+    }
+    await(
+        CompletableFuture.anyOf(
+            first, CompletableFuture.allOf(all.toArray(CompletableFuture<?>[]::new))));
+    bootstrap = first.join();
+    // A slow login or a distant cluster gives the other nodes more time.
+    long tookMs = TimeUnit.NANOSECONDS.toMillis(System.nanoTime() - startNanos);
+    long waitMs = Math.min(options.timeoutMs(), Math.max(MIN_WAIT_MS, 2 * tookMs));
+    survey = new Survey(this, options.timeoutMs(), waitMs);
+  }
+
+  /** Asks all nodes. */
+  public Facts facts() {
+    MetadataResponseData metadata =
+        (MetadataResponseData) await(sendToBootstrap(MetadataRequest.Builder.allTopics())).data();
+    List<Facts.Broker> registered = registered(metadata);
+    CompletableFuture<AbstractResponse> configs = askForMinIsr(metadata);
+    Facts facts =
+        survey.take(
+            metadata.clusterId(),
+            Facts.withHoldersOf(partitions(metadata, Map.of(), Map.of()), registered),
+            List.of());
+    return new Facts(
+        facts.clusterId(),
+        facts.brokers(),
+        partitions(metadata, minIsr(configs), adding(metadata)),
+        facts.quorum(),
+        facts.hanging());
+  }
+
+  /** Metadata lacks the fenced brokers, and Kafka before 4.0 does not list them at all. */
+  private List<Facts.Broker> registered(MetadataResponseData metadata) {
+    Map<Integer, Facts.Broker> all = new HashMap<>();
+    DescribeClusterRequestData request =
+        new DescribeClusterRequestData().setIncludeFencedBrokers(true);
+    Optional<DescribeClusterResponseData> described =
+        optional(
+            sendToBootstrap(new DescribeClusterRequest.Builder(request)),
+            DescribeClusterResponseData.class);
+    for (var b : described.map(cluster -> List.copyOf(cluster.brokers())).orElse(List.of())) {
+      all.put(b.brokerId(), new Facts.Broker(b.brokerId(), b.host(), b.port(), b.rack(), true));
+    }
+    for (var b : metadata.brokers()) {
+      all.put(b.nodeId(), new Facts.Broker(b.nodeId(), b.host(), b.port(), b.rack(), false));
+    }
+    return List.copyOf(all.values());
+  }
+
+  private CompletableFuture<AbstractResponse> askForMinIsr(MetadataResponseData metadata) {
+    List<DescribeConfigsResource> replicated =
+        metadata.topics().stream()
+            .filter(topic -> topic.partitions().stream().anyMatch(p -> p.replicaNodes().size() > 1))
+            .map(
+                topic ->
+                    new DescribeConfigsResource()
+                        .setResourceType(ConfigResource.Type.TOPIC.id())
+                        .setResourceName(topic.name())
+                        .setConfigurationKeys(List.of(TopicConfig.MIN_IN_SYNC_REPLICAS_CONFIG)))
+            .toList();
+    return sendToBootstrap(
+        new DescribeConfigsRequest.Builder(
+            new DescribeConfigsRequestData().setResources(replicated)));
+  }
+
+  /** By topic. */
+  private static Map<String, Integer> minIsr(CompletableFuture<AbstractResponse> response) {
+    Map<String, Integer> byTopic = new HashMap<>();
+    for (var topic :
+        optional(response, DescribeConfigsResponseData.class)
+            .map(DescribeConfigsResponseData::results)
+            .orElse(List.of())) {
+      for (var config : topic.configs()) {
+        String value = String.valueOf(config.value()).strip();
+        if (config.name().equals(TopicConfig.MIN_IN_SYNC_REPLICAS_CONFIG)
+            && value.matches("\\d{1,9}")) {
+          byTopic.put(topic.resourceName(), Integer.valueOf(value));
+        }
+      }
+    }
+    return byTopic;
+  }
+
+  /** The replicas that reassignments add, by the name of the partition. */
+  private Map<String, List<Integer>> adding(MetadataResponseData metadata) {
+    Map<String, List<Integer>> adding = new HashMap<>();
+    if (!forwarded.isDone()
+        || metadata.topics().stream()
+            .flatMap(topic -> topic.partitions().stream())
+            .allMatch(one -> one.isrNodes().size() == one.replicaNodes().size())) {
+      return adding;
+    }
+    CompletableFuture<AbstractResponse> response =
+        sendToController(
+            new ListPartitionReassignmentsRequest.Builder(
+                new ListPartitionReassignmentsRequestData().setTopics(null)));
+    survey.awaitAll(List.of(), response);
+    if (response.isDone() && !response.isCompletedExceptionally()) {
+      for (var topic : ((ListPartitionReassignmentsResponseData) response.join().data()).topics()) {
+        topic
+            .partitions()
+            .forEach(
+                one -> adding.put(topic.name() + "-" + one.partitionIndex(), one.addingReplicas()));
+      }
+    }
+    return adding;
+  }
+
+  private static List<Facts.Partition> partitions(
+      MetadataResponseData metadata,
+      Map<String, Integer> minIsr,
+      Map<String, List<Integer>> adding) {
+    List<Facts.Partition> all = new ArrayList<>();
+    for (var topic : metadata.topics()) {
+      for (var one : topic.partitions()) {
+        List<Integer> replicas = new ArrayList<>(one.replicaNodes());
+        replicas.removeAll(
+            adding.getOrDefault(topic.name() + "-" + one.partitionIndex(), List.of()));
+        all.add(
+            new Facts.Partition(
+                topic.name(),
+                one.partitionIndex(),
+                one.leaderId(),
+                List.copyOf(replicas),
+                one.isrNodes(),
+                replicas.size() == 1
+                    ? 1
+                    : Math.min(replicas.size(), minIsr.getOrDefault(topic.name(), 0))));
+      }
+    }
+    return all;
+  }
+
+  /** Sends a request to these brokers at once, and returns the responses that come in time. */
+  public Map<Integer, AbstractResponse> askAll(
+      List<Facts.Broker> brokers, AbstractRequest.Builder<?> request) {
+    Map<Integer, CompletableFuture<AbstractResponse>> sent = new HashMap<>();
+    brokers.forEach(broker -> sent.put(broker.id(), send(broker, request)));
+    survey.awaitAll(sent.values());
+    Map<Integer, AbstractResponse> responses = new HashMap<>();
+    sent.forEach(
+        (id, response) -> responses.put(id, response.exceptionally(e -> null).getNow(null)));
+    responses.values().removeIf(Objects::isNull);
+    return responses;
+  }
+
+  /** Asks the broker that responded first, and waits for as long as the options allow. */
+  public AbstractResponse ask(AbstractRequest.Builder<?> request) {
+    return await(sendToBootstrap(request));
+  }
+
+  @Override
+  public CompletableFuture<AbstractResponse> send(
+      Facts.Broker to, AbstractRequest.Builder<?> request) {
+    return to.host() == null
+        ? CompletableFuture.failedFuture(new NetworkException("It has no known address."))
+        : sender.send(new Node(to.id(), to.host(), to.port()), request, options.timeoutMs());
+  }
+
+  @Override
+  public CompletableFuture<AbstractResponse> sendToController(AbstractRequest.Builder<?> request) {
+    Node forwarding = new Node(FORWARDING_ID, bootstrap.host(), bootstrap.port());
+    // No timeout here: a request that is still pending shows that there is no controller.
+    forwarded = sender.send(forwarding, request, Integer.MAX_VALUE);
+    return forwarded;
+  }
+
+  private CompletableFuture<AbstractResponse> sendToBootstrap(AbstractRequest.Builder<?> request) {
+    return sender.send(bootstrap, request, options.timeoutMs());
+  }
+
+  private <T> T await(CompletableFuture<T> response) {
+    try {
+      return response.join();
+    } catch (CompletionException e) {
+      throw options.failure("the cluster could not be described", Errors.maybeUnwrapException(e));
+    }
+  }
+
+  private static <T> Optional<T> optional(
+      CompletableFuture<AbstractResponse> response, Class<T> type) {
+    return Optional.ofNullable(response.exceptionally(failure -> null).join())
+        .map(body -> type.cast(body.data()));
+  }
+
+  @Override
+  public void close() {
+    sender.close();
+  }
+}

@@ -1,0 +1,189 @@
+package io.tidelog.cli;
+
+import static io.tidelog.cli.HealthViews.eventually;
+import static org.assertj.core.api.Assertions.assertThat;
+
+import io.tidelog.broker.Broker;
+import io.tidelog.broker.BrokerSettings;
+import io.tidelog.cli.terminal.ExitCode;
+import io.tidelog.console.Console;
+import io.tidelog.console.ConsoleSettings;
+import io.tidelog.testkit.Ports;
+import java.io.IOException;
+import java.net.InetAddress;
+import java.net.ServerSocket;
+import java.nio.file.Path;
+import java.util.ArrayList;
+import java.util.HashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.concurrent.ExecutorService;
+import java.util.concurrent.Executors;
+import java.util.concurrent.Future;
+import org.apache.kafka.clients.admin.Admin;
+import org.apache.kafka.clients.admin.NewTopic;
+import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.Tag;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.io.TempDir;
+
+/** Causes the findings of a cluster. Three nodes vote, and node 1 has the console. */
+class ClusterHealthTest {
+  @TempDir Path directory;
+  private int port;
+  private final List<Broker> nodes = new ArrayList<>();
+  private Console console;
+
+  private String address(int number) {
+    return "127.0.0.1:" + (port + number - 1);
+  }
+
+  private BrokerSettings settings(int id, boolean isBroker) {
+    Map<String, String> settings = new HashMap<>();
+    settings.put("cluster.id", "MkU3OEVBNTcwNTJENDM2Qk");
+    settings.put("node.id", "" + id);
+    settings.put("process.roles", isBroker ? "broker,controller" : "controller");
+    settings.put(
+        "listeners",
+        (isBroker ? "PLAINTEXT://" + address(id) + "," : "") + "CONTROLLER://" + address(3 + id));
+    settings.put("controller.listener.names", "CONTROLLER");
+    settings.put(
+        "controller.quorum.voters", "1@%s,2@%s,3@%s".formatted(address(4), address(5), address(6)));
+    settings.put("log.dirs", directory.resolve("node-" + id).toString());
+    settings.put(ConsoleSettings.ADDRESS, address(7));
+    return BrokerSettings.of(settings);
+  }
+
+  private HealthViews start(int brokers) throws Exception {
+    port = Ports.firstOfFree(7);
+    ExecutorService starters = Executors.newCachedThreadPool();
+    try {
+      List<Future<Broker>> starting = new ArrayList<>();
+      for (int id = 1; id <= 3; id++) {
+        BrokerSettings settings = settings(id, id <= brokers);
+        starting.add(starters.submit(() -> Broker.start(settings)));
+      }
+      for (Future<Broker> node : starting) {
+        nodes.add(node.get());
+      }
+    } finally {
+      starters.shutdownNow();
+    }
+    console = Console.start(nodes.get(0).internals(), new ConsoleSettings(settings(1, true)));
+    // The node that hangs later comes first.
+    return new HealthViews(console, address(2) + "," + address(1));
+  }
+
+  @AfterEach
+  void stop() throws IOException {
+    if (console != null) {
+      console.close();
+    }
+    for (Broker node : nodes) {
+      node.closeWithoutHandover();
+    }
+  }
+
+  private static NewTopic topic(String name, int minIsr, Integer... replicas) {
+    return new NewTopic(name, Map.of(0, List.of(replicas)))
+        .configs(Map.of("min.insync.replicas", "" + minIsr));
+  }
+
+  @Test
+  void a_cluster_that_loses_one_node_and_then_its_quorum_says_so() throws Exception {
+    HealthViews views = start(3);
+    try (Admin admin = Admin.create(Map.of("bootstrap.servers", address(1)))) {
+      admin
+          .createTopics(
+              List.of(topic("orders", 2, 1, 2, 3), topic("__consumer_offsets", 2, 1, 2, 3)))
+          .all()
+          .get();
+      assertThat(views.show(ExitCode.OK)).contains("3 of 3 voters", "survives 1 more failure");
+      assertThat(views.get("/metrics")).contains("tidelog_quorum_survivable_failures 1\n");
+
+      admin.createTopics(List.of(topic("lonely", 1, 3), topic("strict", 3, 1, 2, 3))).all().get();
+      a_topic_with_one_replica_is_a_warning(views);
+
+      nodes.get(2).close();
+      a_dead_node_is_named_and_fails_the_partitions_that_need_it(views);
+
+      admin.deleteTopics(List.of("lonely", "strict")).all().get();
+      views.show(ExitCode.OK, "broker-down", "voter-down", "quorum-at-risk", "under-replicated");
+    }
+    nodes.get(1).closeWithoutHandover();
+    try (ServerSocket hanging = new ServerSocket(port + 1, 500, InetAddress.getLoopbackAddress())) {
+      assertThat(hanging.isBound()).isTrue();
+      without_a_quorum_the_other_checks_work_and_the_silent_nodes_are_named(views);
+    }
+  }
+
+  private static void a_topic_with_one_replica_is_a_warning(HealthViews views) {
+    assertThat(views.show(ExitCode.OK, "too-few-replicas"))
+        .contains("loss of a broker: lonely\"", "cluster rebalance --replication-factor 3");
+  }
+
+  private static void a_dead_node_is_named_and_fails_the_partitions_that_need_it(HealthViews views)
+      throws IOException {
+    String printed =
+        views.show(
+            ExitCode.FAILED,
+            "broker-down",
+            "voter-down",
+            "quorum-at-risk",
+            "offline-partitions",
+            "under-min-isr",
+            "under-replicated",
+            "too-few-replicas");
+
+    assertThat(printed)
+        .contains(
+            "broker 3 does not respond",
+            "tidelog cluster remove-node 3",
+            "2 of 3 voters are up; the quorum survives no further failure",
+            "1 without a leader that responds: lonely-0",
+            "1 below min.insync.replicas: strict-0",
+            "2 under-replicated: orders-0, __consumer_offsets-0");
+    assertThat(views.api().at("/nodes/2").toString())
+        .isEqualTo("{\"id\":3,\"state\":\"down\",\"isBroker\":true,\"isVoter\":true}");
+    assertThat(views.get("/metrics"))
+        .contains("tidelog_health_node_down{node=\"3\"} 1", "survivable_failures 0\n");
+    eventually(
+        () -> {
+          CommandRun described = views.run("cluster", "describe");
+          assertThat(described.out()).contains("survives=0", "voter=3 state=down", "state=leader");
+          assertThat(described.exitCode()).isEqualTo(ExitCode.OK);
+        });
+  }
+
+  private static void without_a_quorum_the_other_checks_work_and_the_silent_nodes_are_named(
+      HealthViews views) {
+    String printed = views.show(ExitCode.FAILED, "broker-down", "no-controller", "under-min-isr");
+
+    assertThat(printed)
+        .contains(
+            "broker 2 does not respond (no response in time)",
+            "broker 3 does not respond (Cannot connect",
+            "no active controller",
+            "\"detail\":\"broker 1, ",
+            "no report from brokers 2, 3");
+    CommandRun described = views.run("cluster", "describe");
+    assertThat(described.out()).contains("directory broker=1", "feature=metadata.version");
+    assertThat(described.err()).contains("no active controller", "broker 2 does not respond");
+    assertThat(described.exitCode()).isEqualTo(ExitCode.FAILED);
+  }
+
+  @Test
+  @Tag("long")
+  void a_stopped_voter_without_a_broker_is_named() throws Exception {
+    HealthViews views = start(1);
+    views.show(ExitCode.OK);
+
+    nodes.get(2).close();
+
+    assertThat(views.show(ExitCode.OK, "voter-down", "quorum-at-risk")).contains("voter 3");
+
+    nodes.get(1).close();
+
+    views.show(ExitCode.FAILED, "no-controller");
+  }
+}

@@ -1,0 +1,269 @@
+package io.tidelog.cli;
+
+import static java.nio.charset.StandardCharsets.UTF_8;
+import static org.assertj.core.api.Assertions.assertThat;
+
+import io.tidelog.broker.Broker;
+import io.tidelog.broker.BrokerHooks;
+import io.tidelog.broker.BrokerSettings;
+import io.tidelog.cli.terminal.ExitCode;
+import io.tidelog.console.Console;
+import io.tidelog.console.ConsoleSettings;
+import io.tidelog.disk.Disk;
+import io.tidelog.disk.ForwardingDisk;
+import io.tidelog.disk.NioDisk;
+import io.tidelog.producer.FirstBatch;
+import io.tidelog.producer.TransactionProtocol;
+import io.tidelog.replica.Partition;
+import io.tidelog.store.Surroundings;
+import io.tidelog.store.ThreadScheduler;
+import io.tidelog.testkit.Ports;
+import java.io.IOException;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.time.InstantSource;
+import java.util.HashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.SplittableRandom;
+import org.apache.kafka.clients.admin.Admin;
+import org.apache.kafka.clients.admin.NewTopic;
+import org.apache.kafka.clients.producer.KafkaProducer;
+import org.apache.kafka.clients.producer.ProducerRecord;
+import org.apache.kafka.common.acl.AccessControlEntry;
+import org.apache.kafka.common.acl.AclBinding;
+import org.apache.kafka.common.acl.AclOperation;
+import org.apache.kafka.common.acl.AclPermissionType;
+import org.apache.kafka.common.compress.Compression;
+import org.apache.kafka.common.record.internal.MemoryRecords;
+import org.apache.kafka.common.record.internal.SimpleRecord;
+import org.apache.kafka.common.resource.PatternType;
+import org.apache.kafka.common.resource.ResourcePattern;
+import org.apache.kafka.common.resource.ResourceType;
+import org.apache.kafka.common.serialization.StringSerializer;
+import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.io.TempDir;
+
+/** Causes the findings that a single node can have. */
+class NodeHealthTest {
+  private static final long DISK_MIB = 100_000;
+  private static final long LONG_AGO_MS = System.currentTimeMillis() - 600_000;
+
+  @TempDir Path directory;
+  private int port;
+  private String address;
+  private volatile long freeMib = DISK_MIB / 2;
+  private Broker broker;
+  private Console console;
+
+  @BeforeEach
+  void choosePorts() throws IOException {
+    port = Ports.firstOfFree(3);
+    address = "127.0.0.1:" + port;
+  }
+
+  private HealthViews start(Map<String, String> more) throws IOException {
+    Map<String, String> all = new HashMap<>();
+    all.put("listeners", "PLAINTEXT://" + address);
+    all.put("log.dirs", directory.resolve("data").toString());
+    all.put("transaction.state.log.num.partitions", "1");
+    all.put(ConsoleSettings.ADDRESS, "127.0.0.1:" + (port + 1));
+    all.putAll(more);
+    BrokerSettings settings = BrokerSettings.of(all);
+    Disk disk =
+        new ForwardingDisk(new NioDisk()) {
+          @Override
+          public long totalBytes(Path path) {
+            return DISK_MIB << 20;
+          }
+
+          @Override
+          public long usableBytes(Path path) {
+            return freeMib << 20;
+          }
+        };
+    broker =
+        Broker.start(
+            settings,
+            new Surroundings(
+                disk,
+                InstantSource.system(),
+                new SplittableRandom(),
+                ThreadScheduler.start(2, (message, failure) -> failure.printStackTrace()),
+                BrokerHooks.loggedEvents()));
+    console = Console.start(broker.internals(), new ConsoleSettings(settings));
+    return new HealthViews(console, address);
+  }
+
+  @AfterEach
+  void stop() throws IOException {
+    console.close();
+    broker.close();
+  }
+
+  private static void create(HealthViews views, String topic) {
+    assertThat(views.run("topics", "create", topic).exitCode()).isEqualTo(ExitCode.OK);
+  }
+
+  /** No coordinator knows this producer. */
+  private void hangTransactionIn(String topic) throws IOException {
+    SimpleRecord record = new SimpleRecord(LONG_AGO_MS, "v".getBytes(UTF_8));
+    Partition partition =
+        broker.internals().node().cache().find(topic).orElseThrow().partitions().get(0);
+    partition.appendState(
+        MemoryRecords.withTransactionalRecords(Compression.NONE, 777, (short) 0, 0, record)
+            .buffer(),
+        partition
+            .log()
+            .guardTransaction(new FirstBatch(777, (short) 0, 0, TransactionProtocol.V1))
+            .orElseThrow());
+  }
+
+  @Test
+  void a_disk_warns_when_it_is_nearly_full_and_fails_when_it_is_full_or_gone() throws Exception {
+    Path second = directory.resolve("second");
+    HealthViews views = start(Map.of("log.dirs", directory.resolve("data") + "," + second));
+    freeMib = 5_001;
+    assertThat(views.show(ExitCode.OK)).doesNotContain("quorum", "skipped");
+
+    for (long mib : List.of(4_999L, 66L)) {
+      freeMib = mib;
+      views.show(ExitCode.OK, "disk-nearly-full");
+    }
+    freeMib = 64;
+    assertThat(views.show(ExitCode.FAILED, "disk-full")).contains("64 of 100,000 MiB free");
+    assertThat(CommandRun.onTerminal("health", "--bootstrap", address).out())
+        .containsOnlyOnce("disk-full: Free some space");
+
+    freeMib = DISK_MIB;
+    Files.move(second, directory.resolve("unmounted"));
+    assertThat(views.show(ExitCode.FAILED, "disk-failed")).contains(second + ": offline");
+    Files.move(directory.resolve("unmounted"), second);
+  }
+
+  @Test
+  void the_command_that_a_failed_consumer_advises_names_the_corrupt_partition() throws Exception {
+    start(Map.of());
+    for (String line : List.of("one\n", "two\n")) {
+      CommandRun.withInput(line.getBytes(UTF_8), "produce", "orders", "--bootstrap", address);
+    }
+    stop();
+    Path segment = directory.resolve("data/orders-0/00000000000000000000.log");
+    byte[] bytes = Files.readAllBytes(segment);
+    bytes[68] ^= 1;
+    Files.write(segment, bytes);
+    HealthViews views = start(Map.of());
+
+    assertThat(views.run("consume", "orders", "--exit-at-end").err()).contains("`tidelog health`");
+    assertThat(views.show(ExitCode.FAILED, "corrupt-data"))
+        .contains("orders-0 cannot read a corrupt range", "tidelog repair");
+  }
+
+  @Test
+  void only_a_transaction_that_no_coordinator_tracks_hangs_and_the_advice_ends_it()
+      throws Exception {
+    HealthViews views = start(Map.of());
+    create(views, "orders");
+    Map<String, Object> configs = Map.of("bootstrap.servers", address, "transactional.id", "slow");
+    try (var producer =
+        new KafkaProducer<>(configs, new StringSerializer(), new StringSerializer())) {
+      producer.initTransactions();
+      producer.beginTransaction();
+      producer.send(new ProducerRecord<>("orders", 0, LONG_AGO_MS, "k", "v")).get();
+      assertThat(views.show(ExitCode.OK)).contains("none is hanging");
+
+      hangTransactionIn("orders");
+
+      String advice = "transactions abort --topic orders --partition 0 --start-offset 1";
+      assertThat(views.show(ExitCode.FAILED, "hanging-transaction"))
+          .containsOnlyOnce(" hangs in ")
+          .contains("producer 777", advice);
+      assertThat(views.run((advice + " --execute").split(" ", -1)).exitCode()).isZero();
+      views.show(ExitCode.OK);
+      producer.commitTransaction();
+    }
+  }
+
+  @Test
+  void a_broker_that_clients_cannot_reach_at_its_advertised_address_is_unreachable()
+      throws Exception {
+    CommandRun run =
+        start(Map.of("advertised.listeners", "PLAINTEXT://127.0.0.1:" + (port + 2))).run("health");
+
+    assertThat(run.out()).contains("finding=no-broker", "127.0.0.1:" + (port + 2));
+    assertThat(run.exitCode()).isEqualTo(ExitCode.UNREACHABLE);
+  }
+
+  @Test
+  void a_user_sees_only_the_topics_and_the_checks_that_its_acls_allow() throws Exception {
+    start(
+        Map.of(
+            "listeners", "SASL_PLAINTEXT://" + address,
+            "sasl.enabled.mechanisms", "PLAIN",
+            "listener.name.sasl_plaintext.plain.sasl.jaas.config",
+                jaas("user_admin=\"secret\" user_alice=\"secret\" user_bob=\"secret\""),
+            "authorizer.class.name", "org.apache.kafka.metadata.authorizer.StandardAuthorizer",
+            "super.users", "User:admin"));
+    try (Admin admin = Admin.create(new HashMap<>(client("admin")))) {
+      admin
+          .createTopics(
+              List.of(new NewTopic("orders", 1, (short) 1), new NewTopic("wages", 1, (short) 1)))
+          .all()
+          .get();
+      admin
+          .createAcls(
+              List.of(
+                  mayDescribe("alice", ResourceType.CLUSTER, "kafka-cluster"),
+                  mayDescribe("alice", ResourceType.TOPIC, "orders"),
+                  mayDescribe("bob", ResourceType.TOPIC, "orders")))
+          .all()
+          .get();
+    }
+    hangTransactionIn("orders");
+    hangTransactionIn("wages");
+    assertThat(as("admin").show(ExitCode.FAILED, "hanging-transaction")).contains("wages-0");
+
+    HealthViews alice = as("alice");
+    for (String seen : List.of(alice.run("health").out(), alice.api().toString())) {
+      assertThat(seen).contains("hangs in orders-0", "1 online").doesNotContain("wages");
+    }
+    HealthViews bob = as("bob");
+    for (String seen : List.of(bob.run("health").out(), bob.api().toString())) {
+      assertThat(seen)
+          .contains("1 online", "not authorized to describe the data directories")
+          .doesNotContain("wages", "hangs", directory.toString());
+    }
+  }
+
+  private static AclBinding mayDescribe(String user, ResourceType type, String name) {
+    return new AclBinding(
+        new ResourcePattern(type, name, PatternType.LITERAL),
+        new AccessControlEntry(
+            "User:" + user, "*", AclOperation.DESCRIBE, AclPermissionType.ALLOW));
+  }
+
+  private static String jaas(String options) {
+    return "org.apache.kafka.common.security.plain.PlainLoginModule required " + options + ";";
+  }
+
+  private Map<String, String> client(String user) {
+    return Map.of(
+        "bootstrap.servers",
+        address,
+        "security.protocol",
+        "SASL_PLAINTEXT",
+        "sasl.mechanism",
+        "PLAIN",
+        "sasl.jaas.config",
+        jaas("username=\"%s\" password=\"secret\"".formatted(user)));
+  }
+
+  private HealthViews as(String user) {
+    return new HealthViews(
+        console,
+        user + ":secret",
+        client(user).entrySet().stream().map(config -> "--client=" + config).toList());
+  }
+}

@@ -1,0 +1,83 @@
+package io.tidelog.console.metrics;
+
+import io.tidelog.console.http.User;
+import io.tidelog.health.Diagnosis;
+import io.tidelog.health.Facts;
+import io.tidelog.health.Finding;
+import io.tidelog.health.NodeSurvey;
+import io.tidelog.health.Quorum;
+import io.tidelog.security.acl.Permission;
+import java.util.HashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.TreeMap;
+
+/** The findings of {@code tidelog health} as JSON. */
+final class HealthApi {
+  record FindingRow(
+      String check,
+      String status,
+      String finding,
+      int count,
+      String detail,
+      String advice,
+      List<Integer> nodes,
+      List<String> topics) {}
+
+  record NodeRow(int id, String state, boolean isBroker, boolean isVoter) {}
+
+  record VoterRow(int id, Boolean isUp) {}
+
+  record QuorumRow(String state, Integer leader, List<VoterRow> voters, Integer survives) {}
+
+  record Health(String status, List<FindingRow> findings, List<NodeRow> nodes, QuorumRow quorum) {}
+
+  private HealthApi() {}
+
+  static Health of(NodeSurvey survey, User user) {
+    Map<String, Boolean> shown = new HashMap<>();
+    Facts facts =
+        survey
+            .now()
+            .seenBy(
+                topic -> shown.computeIfAbsent(topic, t -> user.may(Permission.DESCRIBE_TOPIC, t)),
+                user.may(Permission.DESCRIBE_CLUSTER));
+    List<Finding> findings = Diagnosis.of(facts);
+    Quorum quorum = facts.quorum();
+    return new Health(
+        Finding.nameOf(Finding.worstOf(findings)),
+        findings.stream().map(HealthApi::row).toList(),
+        nodes(facts),
+        new QuorumRow(
+            Finding.nameOf(quorum.state()),
+            quorum.leader(),
+            quorum.voters().stream().map(one -> new VoterRow(one.id(), one.isUp())).toList(),
+            quorum.survives()));
+  }
+
+  private static FindingRow row(Finding one) {
+    return new FindingRow(
+        Finding.nameOf(one.check()),
+        Finding.nameOf(one.status()),
+        Finding.nameOf(one.kind()),
+        one.count(),
+        one.detail(),
+        one.advice(),
+        one.nodes(),
+        one.topics());
+  }
+
+  /** The brokers and the voters, by id. */
+  static List<NodeRow> nodes(Facts facts) {
+    Map<Integer, NodeRow> nodes = new TreeMap<>();
+    for (Quorum.Voter voter : facts.quorum().voters()) {
+      String state = voter.isUp() == null ? "unknown" : voter.isUp() ? "running" : "down";
+      nodes.put(voter.id(), new NodeRow(voter.id(), state, false, true));
+    }
+    for (Facts.Broker broker : facts.brokers()) {
+      String state = broker.isSilent() ? "down" : broker.isFenced() ? "fenced" : "running";
+      nodes.put(broker.id(), new NodeRow(broker.id(), state, true, nodes.containsKey(broker.id())));
+    }
+    return List.copyOf(nodes.values());
+  }
+}
