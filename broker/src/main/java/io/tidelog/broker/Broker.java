@@ -199,6 +199,7 @@ public final class Broker implements AutoCloseable {
     Authorization.start(access, settings, identity);
     node.cache().addListener(new LoggedChanges(member != null));
     listeners.follow(node.cache());
+    node.takeCertificatesFrom(host == null ? listeners::certificates : host::certificates);
     node.control()
         .checkBrokerConfigsWith(host == null ? listeners::validate : host::validateListeners);
     Transactions transactions = parts.add(Transactions.over(node, settings.transactions(), around));

@@ -63,6 +63,7 @@ public final class BrokerSettings {
   private final TransactionSettings transactions;
   private final CleanerSettings cleaner;
   private final Map<String, String> origins;
+  private final boolean ignoresBootstrapServer;
 
   private BrokerSettings(Map<String, String> given) {
     this(given, Map.of());
@@ -76,22 +77,32 @@ public final class BrokerSettings {
       values.put(SettingsFile.withoutMark(entry.getKey()).trim(), entry.getValue().trim());
     }
     resolveReferences(values);
-    boolean isCluster = ClusterSettings.isCluster(values);
+    String whyCluster = ClusterSettings.whyCluster(values);
+    LoneBootstrapServer.Meaning lone =
+        whyCluster == null ? LoneBootstrapServer.meaningIn(values) : null;
+    if (lone == LoneBootstrapServer.Meaning.JOIN) {
+      whyCluster = LoneBootstrapServer.SETTING;
+      values.put("tidelog.cluster.enable", "true");
+    }
+    ignoresBootstrapServer = lone == LoneBootstrapServer.Meaning.IGNORED;
+    boolean isCluster = whyCluster != null;
     List<String> ignored = validate(values, isCluster);
     server = new ServerSettings(values);
-    checkClusterId(server.clusterId().orElse(null));
-    dataDirectories = parseDirectories();
+    checkClusterId("cluster.id");
+    checkClusterId("tidelog.default.cluster.id");
+    dataDirectories = parseDirectories(server);
     Map<String, String> protocols =
         Listener.parseProtocols(PROTOCOL_MAP, server.text(PROTOCOL_MAP));
-    ClusterParser parser = isCluster ? new ClusterParser(server, nodeId(), protocols) : null;
+    ClusterParser parser =
+        isCluster ? new ClusterParser(server, whyCluster, nodeId(), protocols) : null;
     listeners = parseListeners(protocols, parser == null || parser.isBroker());
     controllerListeners = parser == null ? List.of() : parser.controllerListeners();
     listenerProtocols =
         parser == null
-            ? new ListenerProtocols(listeners, protocols, values)
+            ? new ListenerProtocols(listeners, protocols, values, true)
             : parser.protocols(listeners);
     withoutEffect = listenerProtocols.withoutEffect(ignored);
-    Map<String, InetSocketAddress> named = parseAdvertised();
+    Map<String, InetSocketAddress> named = listeners.isEmpty() ? Map.of() : parseAdvertised();
     UnsupportedSettings.checkSecurity(values);
     if (parser == null) {
       UnsupportedSettings.checkReplication(server);
@@ -121,10 +132,11 @@ public final class BrokerSettings {
     }
   }
 
-  private static void checkClusterId(String id) {
-    if (id != null && !id.matches("[A-Za-z0-9_.+/=-]{1,255}")) {
+  private void checkClusterId(String setting) {
+    String id = explicit().getOrDefault(setting, "");
+    if (!id.isEmpty() && !id.matches("[A-Za-z0-9_.+/=-]{1,255}")) {
       throw InvalidSettingException.of(
-          "cluster.id",
+          setting,
           id,
           "expected up to 255 letters, digits and _.+/=-, such as MkU3OEVBNTcwNTJENDM2Qk");
     }
@@ -219,6 +231,9 @@ public final class BrokerSettings {
     List<String> warnings = new ArrayList<>();
     for (String name : withoutEffect) {
       warnings.add(IgnoredSettings.warning(name, origins.get(name)));
+    }
+    if (ignoresBootstrapServer) {
+      warnings.add(LoneBootstrapServer.warning(explicit()));
     }
     return warnings;
   }
@@ -328,8 +343,8 @@ public final class BrokerSettings {
         .withCleaner(cleaner);
   }
 
-  private List<Path> parseDirectories() {
-    String name = explicit().containsKey("log.dirs") ? "log.dirs" : "log.dir";
+  static List<Path> parseDirectories(ServerSettings server) {
+    String name = server.explicit().containsKey("log.dirs") ? "log.dirs" : "log.dir";
     String value = server.text(name);
     List<Path> directories = new ArrayList<>();
     try {
@@ -361,8 +376,8 @@ public final class BrokerSettings {
     }
     if (!isBroker && !all.isEmpty()) {
       throw InvalidSettingException.of(
+          server,
           "listeners",
-          server.text("listeners"),
           "with process.roles=controller, expected only listeners in controller.listener.names");
     }
     if (isBroker && all.isEmpty()) {

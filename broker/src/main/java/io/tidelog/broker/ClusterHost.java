@@ -17,11 +17,14 @@ import java.io.Closeable;
 import java.io.IOException;
 import java.net.InetSocketAddress;
 import java.nio.file.Path;
+import java.security.cert.X509Certificate;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
 import java.util.ServiceLoader;
+import java.util.TreeMap;
 import java.util.concurrent.CompletableFuture;
+import javax.net.ssl.SSLEngine;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
@@ -105,6 +108,27 @@ public final class ClusterHost {
     return ClusterFacts.supportedInCluster();
   }
 
+  /**
+   * Checks that the nodes would accept each other's certificates. Opening the listeners does that
+   * too, after stored dynamic configs have replaced the stores; a new node can fail sooner.
+   */
+  public void checkCertificates() throws IOException {
+    ofBroker.checkCertificates();
+    ofController.checkCertificates();
+  }
+
+  /** A TLS engine for a connection to another node, with the stores that are current here. */
+  public SSLEngine newClientEngine(ClusterSettings.Route route, String host, int port) {
+    boolean isOwnController = cluster().isController() && route.equals(cluster().toControllers());
+    return (isOwnController ? ofController : ofBroker)
+        .newClientEngine(route.listener(), host, port);
+  }
+
+  /** Whether a connection to this address would reach this node's first controller listener. */
+  public boolean listensAsControllerAt(InetSocketAddress address) {
+    return cluster().isController() && settings.controllerListeners().get(0).accepts(address);
+  }
+
   /** Reports why startup is waiting. */
   public void waiting(String reason) {
     hooks.waiting(reason);
@@ -174,6 +198,12 @@ public final class ClusterHost {
   void validateListeners(Map<String, String> dynamic) {
     ofBroker.validate(dynamic);
     ofController.validate(dynamic);
+  }
+
+  Map<String, List<X509Certificate>> certificates() {
+    Map<String, List<X509Certificate>> all = new TreeMap<>(ofBroker.certificates());
+    all.putAll(ofController.certificates());
+    return all;
   }
 
   List<InetSocketAddress> controllerAddresses() {

@@ -31,19 +31,28 @@ final class ClusterParser {
   private static final String ADVERTISED = "advertised.listeners";
   private static final String INTER_BROKER = "inter.broker.listener.name";
   private static final String PROTOCOL_MAP = "listener.security.protocol.map";
+  private static final String INTER_BROKER_MECHANISM = "sasl.mechanism.inter.broker.protocol";
+  private static final String CONTROLLER_MECHANISM = "sasl.mechanism.controller.protocol";
+  private static final String MECHANISMS = "sasl.enabled.mechanisms";
   private static final int MAX_PORT = 65_535;
   private static final String HOST_AND_PORT = "\\[?([\\w:.%-]+?)]?:([0-9]{1,5})";
   private static final Pattern SERVER = Pattern.compile("(?:\\w+://)?" + HOST_AND_PORT);
   private static final Pattern VOTER = Pattern.compile("([0-9]{1,9})@" + HOST_AND_PORT);
 
   private final ServerSettings server;
+  private final String cause;
   private final int nodeId;
   private final List<String> roles;
   private final List<String> controllerNames;
   private final Map<String, String> protocolMap;
 
-  ClusterParser(ServerSettings server, OptionalInt nodeId, Map<String, String> protocolMap) {
+  /**
+   * @param cause the setting that asks for a cluster
+   */
+  ClusterParser(
+      ServerSettings server, String cause, OptionalInt nodeId, Map<String, String> protocolMap) {
     this.server = server;
+    this.cause = cause;
     this.protocolMap = new HashMap<>(protocolMap);
     roles = items(ROLES);
     if (roles.isEmpty()
@@ -104,13 +113,15 @@ final class ClusterParser {
       if (!ListenerProtocols.NAMES.contains(protocolMap.getOrDefault(name, name))) {
         if (!isAllPlain) {
           throw invalid(
-              PROTOCOL_MAP, "expected the security protocol of controller listener " + name);
+              PROTOCOL_MAP,
+              "expected the security protocol of controller listener %s, such as %s:SSL"
+                  .formatted(name, name));
         }
         protocolMap.put(name, "PLAINTEXT");
       }
       all.add(new Listener(name, InetSocketAddress.createUnresolved("", 0)));
     }
-    return new ListenerProtocols(all, protocolMap, server.explicit());
+    return new ListenerProtocols(all, protocolMap, server.explicit(), isBroker());
   }
 
   /**
@@ -127,7 +138,7 @@ final class ClusterParser {
               ? "expected this controller's node.id " + nodeId + " among the voters"
               : "node.id " + nodeId + " belongs to a voter, but process.roles is broker");
     }
-    if (server.flag(AUTO_JOIN) && !isController()) {
+    if (Boolean.parseBoolean(server.explicit().get(AUTO_JOIN)) && !isController()) {
       throw invalid(AUTO_JOIN, "only a controller can join the quorum");
     }
     Map<String, InetSocketAddress> ofControllers = new HashMap<>();
@@ -135,15 +146,49 @@ final class ClusterParser {
       ofControllers.put(controllerNames.get(0), voters.get(nodeId));
     }
     controllersIn(ADVERTISED).forEach(each -> ofControllers.put(each.name(), each.address()));
-    return new ClusterSettings(
-        nodeId,
-        endpoints(brokerListeners, advertised),
-        endpoints(controllerListeners(), ofControllers),
-        route(interBrokerListener(brokerListeners), "sasl.mechanism.inter.broker.protocol"),
-        route(controllerNames.get(0), "sasl.mechanism.controller.protocol"),
-        voters,
-        bootstrapServers(),
-        Optional.ofNullable(server.text("broker.rack")).filter(rack -> !rack.isEmpty()));
+    ClusterSettings cluster =
+        new ClusterSettings(
+            nodeId,
+            endpoints(brokerListeners, advertised),
+            endpoints(controllerListeners(), ofControllers),
+            route(interBrokerListener(brokerListeners), INTER_BROKER_MECHANISM),
+            route(controllerNames.get(0), CONTROLLER_MECHANISM),
+            voters,
+            bootstrapServers(),
+            Optional.ofNullable(server.text("broker.rack")).filter(rack -> !rack.isEmpty()));
+    checkMechanisms(cluster);
+    return cluster;
+  }
+
+  private void checkMechanisms(ClusterSettings cluster) {
+    if (isBroker()) {
+      requireEnabled(cluster.interBroker(), INTER_BROKER_MECHANISM);
+    }
+    ClusterSettings.Route route = cluster.toControllers();
+    if (isController()
+        && cluster.controllers().size() > 1
+        && route.usesSasl()
+        && route.saslMechanism().startsWith("SCRAM")) {
+      throw invalid(
+          CONTROLLER_MECHANISM,
+          "controllers cannot log in to each other with SCRAM, because they need an elected leader to load the users; use PLAIN or client certificates");
+    }
+    if (isController() && (isBroker() || cluster.controllers().size() > 1)) {
+      requireEnabled(route, CONTROLLER_MECHANISM);
+    }
+  }
+
+  /** Nodes log in to each other with the same settings. */
+  private void requireEnabled(ClusterSettings.Route route, String setting) {
+    String override = ListenerProtocols.prefixOf(route.listener()) + MECHANISMS;
+    List<String> enabled =
+        server.explicit().containsKey(override) ? items(override) : items(MECHANISMS);
+    if (route.usesSasl() && !enabled.contains(route.saslMechanism())) {
+      throw invalid(
+          setting,
+          "expected one of the mechanisms that listener %s has in %s: %s"
+              .formatted(route.listener(), MECHANISMS, Printable.of(String.join(", ", enabled))));
+    }
   }
 
   /** Other brokers return these addresses too, so none may depend on a client's connection. */
@@ -217,14 +262,19 @@ final class ClusterParser {
   private List<InetSocketAddress> bootstrapServers() {
     List<InetSocketAddress> servers = new ArrayList<>();
     for (String text : items(BOOTSTRAP)) {
-      Matcher form = SERVER.matcher(text);
-      InetSocketAddress address = form.matches() ? address(form.group(1), form.group(2)) : null;
+      InetSocketAddress address = serverAt(text);
       if (address == null) {
         throw invalid(BOOTSTRAP, "expected a list of HOST:PORT, such as node1:9093");
       }
       servers.add(address);
     }
     return List.copyOf(servers);
+  }
+
+  /** Reads HOST:PORT. Null if it is malformed. */
+  static InetSocketAddress serverAt(String text) {
+    Matcher form = SERVER.matcher(text);
+    return form.matches() ? address(form.group(1), form.group(2)) : null;
   }
 
   /** Null if nobody could connect to it. */
@@ -240,11 +290,10 @@ final class ClusterParser {
   }
 
   private InvalidSettingException invalid(String setting, String problem) {
-    return InvalidSettingException.of(setting, server.text(setting), problem);
+    return InvalidSettingException.of(server, setting, problem);
   }
 
   private InvalidSettingException incomplete(String missing) {
-    String cause = ClusterSettings.whyCluster(server.explicit());
     return new InvalidSettingException(
         StartupError.UNSUPPORTED_REPLICATION,
         "%s=%s makes this a node of a cluster, which also needs %s. See docs/operate/cluster.md."

@@ -1,6 +1,7 @@
 package io.tidelog.broker;
 
 import io.tidelog.config.Printable;
+import io.tidelog.config.ServerSettings;
 
 /**
  * A setting has an invalid value, or asks for something that is not supported. The message is one
@@ -23,6 +24,14 @@ public final class InvalidSettingException extends IllegalArgumentException {
     return new InvalidSettingException(
         StartupError.INVALID_SETTING,
         "Invalid value \"" + Printable.of(value) + "\" for " + name + ": " + problem);
+  }
+
+  /** Says so if the value is the default, which the user would not find in the settings. */
+  static InvalidSettingException of(ServerSettings settings, String name, String problem) {
+    return settings.explicit().containsKey(name)
+        ? of(name, settings.text(name), problem)
+        : new InvalidSettingException(
+            StartupError.INVALID_SETTING, name + " is not set: " + problem);
   }
 
   /** The kind of error. Unlike the message, it is stable between releases. */

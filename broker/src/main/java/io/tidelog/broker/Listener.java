@@ -1,6 +1,9 @@
 package io.tidelog.broker;
 
+import java.io.IOException;
+import java.net.InetAddress;
 import java.net.InetSocketAddress;
+import java.net.NetworkInterface;
 import java.util.ArrayList;
 import java.util.HashMap;
 import java.util.HashSet;
@@ -79,6 +82,32 @@ record Listener(String name, InetSocketAddress address) {
     return host.isEmpty()
         ? new InetSocketAddress(address.getPort())
         : new InetSocketAddress(host, address.getPort());
+  }
+
+  /** Whether a connection to this address would reach this listener. It resolves names. */
+  boolean accepts(InetSocketAddress other) {
+    if (other.getPort() != address.getPort()) {
+      return false;
+    }
+    InetAddress bound = toBind().getAddress();
+    return bound != null
+        && (bound.isAnyLocalAddress()
+            ? isThisMachine(other.getHostString())
+            : bound.equals(new InetSocketAddress(other.getHostString(), 0).getAddress()));
+  }
+
+  /** Whether the host resolves, and only to addresses of this machine. */
+  static boolean isThisMachine(String host) {
+    try {
+      for (InetAddress each : InetAddress.getAllByName(host)) {
+        if (!each.isLoopbackAddress() && NetworkInterface.getByInetAddress(each) == null) {
+          return false;
+        }
+      }
+      return true;
+    } catch (IOException unresolved) {
+      return false;
+    }
   }
 
   private static String withoutBrackets(String host) {

@@ -25,17 +25,23 @@ final class ListenerProtocols {
 
   /**
    * @param protocolMap listener.security.protocol.map
+   * @param isBroker false for a dedicated controller, whose file may also describe the brokers
    * @throws InvalidSettingException if a setting asks for TLS or SASL where no listener has it
    */
   ListenerProtocols(
-      List<Listener> listeners, Map<String, String> protocolMap, Map<String, String> values) {
+      List<Listener> listeners,
+      Map<String, String> protocolMap,
+      Map<String, String> values,
+      boolean isBroker) {
     this.protocolMap = protocolMap;
     this.values = values;
     for (Listener listener : listeners) {
       byListener.put(listener.name(), protocolOf(listener.name()));
     }
-    checkNamedListeners();
-    checkClientAuth();
+    if (isBroker) {
+      checkNamedListeners();
+    }
+    checkClientAuth(isBroker);
   }
 
   String protocolOf(String listener) {
@@ -122,14 +128,17 @@ final class ListenerProtocols {
     }
   }
 
-  private void checkClientAuth() {
+  private void checkClientAuth(boolean isBroker) {
     List<String> withoutTls = new ArrayList<>();
     for (Map.Entry<String, String> listener : byListener.entrySet()) {
       if (!listener.getValue().endsWith("SSL")) {
         withoutTls.add(listener.getKey());
       }
     }
-    if (withoutTls.size() == byListener.size() && asksForCertificates(CLIENT_AUTH)) {
+    boolean isForBrokers = !isBroker && protocolOf(interBrokerListener()).endsWith("SSL");
+    if (withoutTls.size() == byListener.size()
+        && !isForBrokers
+        && asksForCertificates(CLIENT_AUTH)) {
       throw unprotected(CLIENT_AUTH, "no listener uses TLS");
     }
     for (String listener : withoutTls) {
@@ -138,6 +147,11 @@ final class ListenerProtocols {
             prefixOf(listener) + CLIENT_AUTH, "listener " + listener + " does not use TLS");
       }
     }
+  }
+
+  private String interBrokerListener() {
+    String protocol = values.getOrDefault("security.inter.broker.protocol", PLAINTEXT);
+    return values.getOrDefault("inter.broker.listener.name", protocol).toUpperCase(Locale.ROOT);
   }
 
   private boolean asksForCertificates(String setting) {
@@ -152,7 +166,7 @@ final class ListenerProtocols {
             .formatted(setting, values.get(setting), reason));
   }
 
-  private static String prefixOf(String listener) {
+  static String prefixOf(String listener) {
     return "listener.name." + listener.toLowerCase(Locale.ROOT) + ".";
   }
 }

@@ -1,5 +1,6 @@
 package io.tidelog.broker;
 
+import io.tidelog.config.ClusterSettings;
 import io.tidelog.net.ListenerSecurity;
 import io.tidelog.net.NetEvents;
 import io.tidelog.net.NetSettings;
@@ -8,8 +9,10 @@ import io.tidelog.protocol.Dispatcher;
 import io.tidelog.quota.ConnectionQuotas;
 import io.tidelog.replica.MetadataCache;
 import io.tidelog.security.auth.Authentication;
+import io.tidelog.security.auth.NodeUse;
 import java.io.Closeable;
 import java.io.IOException;
+import java.security.cert.X509Certificate;
 import java.time.InstantSource;
 import java.util.HashMap;
 import java.util.LinkedHashMap;
@@ -17,6 +20,8 @@ import java.util.List;
 import java.util.Map;
 import java.util.function.Function;
 import java.util.function.LongSupplier;
+import javax.net.ssl.SSLEngine;
+import org.apache.kafka.common.Endpoint;
 import org.apache.kafka.common.security.auth.SecurityProtocol;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
@@ -60,8 +65,48 @@ final class Listeners implements Closeable {
         protocols.put(listener.name(), secured.get(listener.name()));
       }
     }
+    Map<String, SecurityProtocol> all = new LinkedHashMap<>(protocols);
+    ClusterSettings cluster = settings.cluster();
+    if (cluster != null
+        && kind == ConnectionQuotas.Kind.BROKER
+        && !cluster.isController()
+        && cluster.toControllers().usesTls()) {
+      // Only its stores are loaded, for connections to the controllers.
+      all.put(cluster.toControllers().listener(), SecurityProtocol.SSL);
+    }
     authentication =
-        protocols.isEmpty() ? null : Authentication.open(protocols, settings.explicit(), clock);
+        all.isEmpty()
+            ? null
+            : Authentication.open(all, betweenNodes(cluster), settings.explicit(), clock);
+  }
+
+  private static Map<String, NodeUse> betweenNodes(ClusterSettings cluster) {
+    Map<String, NodeUse> uses = new HashMap<>();
+    if (cluster == null) {
+      return uses;
+    }
+    for (Endpoint own : cluster.brokerEndpoints()) {
+      if (own.listener().equals(cluster.interBroker().listener())) {
+        uses.put(own.listener(), new NodeUse(true, own.host()));
+      }
+    }
+    String listener = cluster.toControllers().listener();
+    if (!cluster.isController()) {
+      uses.put(listener, new NodeUse(false, null));
+    } else if (cluster.isBroker() || cluster.controllers().size() > 1) {
+      // Brokers may have other stores than a controller that runs alone.
+      uses.put(listener, new NodeUse(true, cluster.ownControllerAddress().getHostString()));
+    }
+    return uses;
+  }
+
+  Map<String, List<X509Certificate>> certificates() {
+    return authentication == null ? Map.of() : authentication.certificates();
+  }
+
+  /** An engine for a connection to this listener of another node. */
+  SSLEngine newClientEngine(String listener, String host, int port) {
+    return authentication.newClientEngine(listener, host, port);
   }
 
   /** Takes credentials and dynamic configs from the node's metadata. */
@@ -69,6 +114,14 @@ final class Listeners implements Closeable {
     connections.follow(cache);
     if (authentication != null) {
       authentication.follow(cache);
+    }
+    checkCertificates();
+  }
+
+  /** Checks that the nodes would accept each other's current certificates. */
+  void checkCertificates() throws IOException {
+    if (authentication != null) {
+      authentication.checkBetweenNodes();
     }
   }
 

@@ -31,7 +31,7 @@ final class UnsupportedSettings {
       if (settings.number(name) > 1) {
         throw new InvalidSettingException(
             StartupError.UNSUPPORTED_REPLICATION,
-            "%s=%s needs a cluster, but the settings name no other node. Set it to 1, or see docs/operate/cluster.md."
+            "%s=%s needs a cluster, but the settings name no other node. Set it to 1, or set tidelog.cluster.enable=true on the first node of a cluster; see docs/operate/cluster.md."
                 .formatted(name, settings.text(name)));
       }
     }

@@ -45,6 +45,8 @@ public final class BrokerConfigDef {
           "3",
           "transaction.state.log.min.isr",
           "2",
+          "controller.quorum.auto.join.enable",
+          "true",
           "broker.heartbeat.interval.ms",
           "500",
           "replica.socket.receive.buffer.bytes",
@@ -1058,7 +1060,12 @@ public final class BrokerConfigDef {
         "controller.quorum.auto.join.enable",
         BOOLEAN,
         "false",
-        "Whether this controller adds itself to a dynamic quorum.");
+        "Whether this controller adds itself to a dynamic quorum at startup. The default is true in a cluster.");
+    define(
+        "tidelog.default.cluster.id",
+        STRING,
+        null,
+        "Replaces a missing `cluster.id` on a new node of a cluster, with a warning. The [container image](../start/container.md) sets it.");
     define(
         "tidelog.cluster.enable",
         BOOLEAN,

@@ -31,7 +31,15 @@ public record ClusterSettings(
     Optional<String> rack) {
 
   /** A listener of other nodes, and what a connection to it uses. */
-  public record Route(String listener, SecurityProtocol protocol, String saslMechanism) {}
+  public record Route(String listener, SecurityProtocol protocol, String saslMechanism) {
+    public boolean usesSasl() {
+      return protocol == SecurityProtocol.SASL_PLAINTEXT || protocol == SecurityProtocol.SASL_SSL;
+    }
+
+    public boolean usesTls() {
+      return protocol == SecurityProtocol.SSL || protocol == SecurityProtocol.SASL_SSL;
+    }
+  }
 
   public boolean isBroker() {
     return !brokerEndpoints.isEmpty();
@@ -46,6 +54,21 @@ public record ClusterSettings(
     return bootstrapServers.isEmpty() ? List.copyOf(voters.values()) : bootstrapServers;
   }
 
+  /** The address at which other nodes reach this controller. */
+  public InetSocketAddress ownControllerAddress() {
+    Endpoint own = controllerEndpoints.get(0);
+    return voters.getOrDefault(nodeId, InetSocketAddress.createUnresolved(own.host(), own.port()));
+  }
+
+  /** Whether this node advertises a controller listener at this address. */
+  public boolean advertises(InetSocketAddress address) {
+    return controllerEndpoints.stream()
+        .anyMatch(
+            own ->
+                own.host().equalsIgnoreCase(address.getHostString())
+                    && own.port() == address.getPort());
+  }
+
   /** {@link #controllers} as HOST:PORT, for messages. */
   public String quorumAddresses() {
     return controllers().stream()
@@ -58,7 +81,10 @@ public record ClusterSettings(
     return whyCluster(explicit) != null;
   }
 
-  /** The name of the first setting that asks for a cluster; null if none does. */
+  /**
+   * The name of the first setting that asks for a cluster; null if none does. If a single bootstrap
+   * server is another node, {@code BrokerSettings} adds tidelog.cluster.enable.
+   */
   public static String whyCluster(Map<String, String> explicit) {
     List<String> roles = items(explicit.getOrDefault("process.roles", "broker,controller"));
     if (roles.size() != 2 || !roles.contains("broker") || !roles.contains("controller")) {

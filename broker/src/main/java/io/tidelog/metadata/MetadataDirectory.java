@@ -15,11 +15,14 @@ import java.nio.ByteBuffer;
 import java.nio.charset.StandardCharsets;
 import java.nio.file.Path;
 import java.util.ArrayList;
+import java.util.HashMap;
 import java.util.List;
+import java.util.Map;
 import java.util.Set;
 import java.util.TreeSet;
 import java.util.regex.Matcher;
 import java.util.regex.Pattern;
+import org.apache.kafka.common.metadata.FeatureLevelRecord;
 import org.apache.kafka.server.common.ApiMessageAndVersion;
 
 /**
@@ -99,6 +102,35 @@ public record MetadataDirectory(Disk disk, Path path) {
   boolean hasLog() throws IOException {
     return disk.list(path).stream()
         .anyMatch(name -> SegmentFiles.baseOffset(name, SegmentFiles.LOG).isPresent());
+  }
+
+  /** Whether the log has any record. Formatting and a failed election leave none. */
+  public boolean hasRecords() throws IOException {
+    if (!disk.isDirectory(path)) {
+      return false;
+    }
+    for (String name : disk.list(path)) {
+      if (name.endsWith(SegmentFiles.LOG) && disk.sizeBytes(path.resolve(name)) > 0) {
+        return true;
+      }
+    }
+    return snapshots().stream().anyMatch(snapshot -> snapshot.endOffset() > 0);
+  }
+
+  /** The feature levels that {@code kafka-storage format} chose for a new log; may be empty. */
+  public Map<String, Short> formattedFeatures() throws IOException {
+    MetadataReplay replay = new MetadataReplay();
+    if (disk.exists(path.resolve(SnapshotName.BOOTSTRAP.fileName()))) {
+      readSnapshot(SnapshotName.BOOTSTRAP, replay);
+    }
+    Map<String, Short> levels = new HashMap<>();
+    for (ApiMessageAndVersion record :
+        replay.bootstrap().isEmpty() ? readBootstrapFile() : replay.bootstrap()) {
+      if (record.message() instanceof FeatureLevelRecord level) {
+        levels.put(level.name(), level.featureLevel());
+      }
+    }
+    return levels;
   }
 
   /** Files of snapshots that were never finished. */

@@ -4,11 +4,13 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import io.tidelog.config.ClusterSettings;
+import java.nio.file.Path;
 import java.util.HashMap;
 import java.util.Map;
 import org.apache.kafka.common.Endpoint;
 import org.apache.kafka.common.security.auth.SecurityProtocol;
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
 
@@ -59,6 +61,79 @@ class ClusterParserTest {
     assertThat(settings.server().integer("offsets.topic.replication.factor")).isEqualTo(3);
     assertThat(BrokerSettings.defaults().server().integer("offsets.topic.replication.factor"))
         .isEqualTo(1);
+  }
+
+  @ParameterizedTest
+  @CsvSource(
+      delimiter = '|',
+      value = {
+        "127.0.0.11:9093 | 127.0.0.12:9093 | | id | true",
+        "127.0.0.11:9093 | 127.0.0.12:9093 | | | true",
+        "127.0.0.1:9093 | 127.0.0.1:9193 | | id | true",
+        "localhost:9093 | :9193 | | id | true",
+        "192.0.2.1:9093 | :9093 | | id | true",
+        "192.0.2.1:9093 | :9093 | 192.0.2.2:9093 | id | true",
+        "192.0.2.1:9093 | :9093 | 192.0.2.1:9093 | id | false",
+        "127.0.0.11:9093 | 127.0.0.11:9093 | | id | false",
+        "127.0.0.1:9093 | :9093 | | id | false",
+        "localhost:9093 | 127.0.0.12:9093 | | id | false",
+        "localhost:9093 | :9193 | | | false",
+      })
+  void one_bootstrap_server_makes_a_node_of_a_cluster_if_it_is_another_node(
+      String server, String own, String advertised, String id, boolean joins, @TempDir Path data) {
+    Map<String, String> values = combined();
+    values.remove("controller.quorum.voters");
+    values.put("controller.quorum.bootstrap.servers", server);
+    values.put("listeners", "PLAINTEXT://127.0.0.1:7001,CONTROLLER://" + own);
+    values.put("advertised.listeners", advertised == null ? "" : "CONTROLLER://" + advertised);
+    values.put("cluster.id", id == null ? "" : id);
+    values.put("log.dirs", data.toString());
+
+    BrokerSettings settings = BrokerSettings.of(values);
+
+    assertThat(settings.cluster() != null).isEqualTo(joins);
+    assertThat(settings.server().isCluster()).isEqualTo(joins);
+  }
+
+  @Test
+  void a_dedicated_controller_accepts_the_listener_settings_of_the_brokers() {
+    Map<String, String> values = combined();
+    values.put("process.roles", "controller");
+    values.put("listeners", "CONTROLLER://:7002");
+    values.put("advertised.listeners", "INTERNAL://node1:7001");
+    values.put("listener.security.protocol.map", "CONTROLLER:PLAINTEXT,INTERNAL:SSL");
+    values.put("inter.broker.listener.name", "INTERNAL");
+    values.put("ssl.client.auth", "required");
+
+    assertThat(BrokerSettings.of(values).cluster().isBroker()).isFalse();
+  }
+
+  @ParameterizedTest
+  @CsvSource(
+      delimiter = '|',
+      value = {
+        "CONTROLLER:SASL_SSL | SCRAM-SHA-512 | cannot log in to each other with SCRAM",
+        "CONTROLLER:SASL_SSL | OAUTHBEARER | listener CONTROLLER has in sasl.enabled.mechanisms: PLAIN",
+        "CONTROLLER:SASL_SSL | | sasl.mechanism.controller.protocol is not set",
+        "CONTROLLER:SSL,PLAINTEXT:SASL_SSL | | sasl.mechanism.inter.broker.protocol is not set",
+      })
+  void a_mechanism_with_which_the_nodes_cannot_log_in_is_rejected(
+      String protocols, String mechanism, String expected) {
+    Map<String, String> values = combined();
+    values.put("listener.security.protocol.map", protocols);
+    values.put("sasl.enabled.mechanisms", "PLAIN,SCRAM-SHA-512");
+    if (mechanism != null) {
+      values.put("sasl.mechanism.controller.protocol", mechanism);
+    }
+
+    assertThatThrownBy(() -> BrokerSettings.of(values)).hasMessageContaining(expected);
+  }
+
+  @Test
+  void an_error_does_not_quote_a_value_that_was_never_set() {
+    assertThatThrownBy(() -> with("listeners", "SASL_SSL://:7001,CONTROLLER://:7002"))
+        .hasMessageStartingWith("listener.security.protocol.map is not set")
+        .hasMessageNotContaining("PLAINTEXT:PLAINTEXT");
   }
 
   @Test

@@ -4,6 +4,7 @@ import io.tidelog.broker.BrokerStartException;
 import io.tidelog.checkpoint.PartitionFolder;
 import io.tidelog.cluster.controller.Bootstrap;
 import io.tidelog.cluster.net.NodeContext;
+import io.tidelog.cluster.net.Reply;
 import io.tidelog.cluster.net.RequestSender;
 import io.tidelog.cluster.raft.VoteGuard;
 import io.tidelog.config.ClusterSettings;
@@ -19,7 +20,7 @@ import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.OptionalInt;
-import org.apache.kafka.common.Endpoint;
+import java.util.Set;
 import org.apache.kafka.common.Node;
 import org.apache.kafka.common.Uuid;
 import org.apache.kafka.common.internals.Topic;
@@ -68,7 +69,7 @@ final class FirstVoter {
     if (others.remove(context.nodeId()) == null) {
       others.clear();
     }
-    boolean isEmpty = !hasRecords(log);
+    boolean isEmpty = !log.hasRecords();
     boolean isDynamic = cluster.isController() && cluster.voters().isEmpty();
     if (isDynamic && isEmpty && !isFormatted(log)) {
       foundQuorumIfNew();
@@ -85,9 +86,8 @@ final class FirstVoter {
 
   /** Writes the first voter set, if this node is the first of a quorum that does not exist yet. */
   private void foundQuorumIfNew() throws IOException {
-    Endpoint own = cluster.controllerEndpoints().get(0);
     InetSocketAddress first = cluster.bootstrapServers().get(0);
-    if (!first.getHostString().equalsIgnoreCase(own.host()) || first.getPort() != own.port()) {
+    if (!isFirst()) {
       LOG.info(
           "Controller {} has no metadata log and joins the quorum at {}. A new quorum starts at the controller that advertises the first of these addresses.",
           context.nodeId(),
@@ -100,17 +100,16 @@ final class FirstVoter {
     }
   }
 
-  /** A controller that waited for a leader in vain has left an empty segment. */
-  private boolean hasRecords(MetadataDirectory log) throws IOException {
-    if (!disk.isDirectory(log.path())) {
-      return false;
-    }
-    for (String name : disk.list(log.path())) {
-      if (name.endsWith(".log") && disk.sizeBytes(log.path().resolve(name)) > 0) {
-        return true;
-      }
-    }
-    return log.snapshots().stream().anyMatch(snapshot -> snapshot.endOffset() > 0);
+  /**
+   * The settings may give the first address under another name than the advertised one. That only
+   * counts if other controllers are listed, because they confirm that the quorum is new.
+   */
+  private boolean isFirst() {
+    List<InetSocketAddress> servers = cluster.bootstrapServers();
+    return cluster.advertises(servers.get(0))
+        || (Set.copyOf(servers).size() > 1
+            && servers.stream().noneMatch(cluster::advertises)
+            && context.host().listensAsControllerAt(servers.get(0)));
   }
 
   private boolean isFormatted(MetadataDirectory log) throws IOException {
@@ -151,12 +150,11 @@ final class FirstVoter {
             context.time(),
             context.fatal())) {
       while (true) {
+        List<String> problems = new ArrayList<>();
         for (Node node : List.copyOf(silent)) {
-          OptionalInt epoch =
-              wait.await(
-                  sender
-                      .send(node, epochRequest(), TIMEOUT_MS)
-                      .handle((response, failure) -> epochIn(response)));
+          Reply reply = wait.await(Reply.to(sender, node, epochRequest(), TIMEOUT_MS));
+          reply.problem().ifPresent(problems::add);
+          OptionalInt epoch = epochIn(reply.response());
           if (epoch.orElse(0) > 0) {
             return false;
           }
@@ -171,7 +169,8 @@ final class FirstVoter {
             subject,
             "It has no metadata log, and starts a new quorum only if they have none either. "
                 + RequestSender.addressOf(silent.get(0))
-                + " has not responded.");
+                + " has not responded. "
+                + String.join(" ", problems));
         wait.pause(RETRY_MS);
       }
     }

@@ -12,9 +12,14 @@ import io.tidelog.cluster.fetch.Fetchers;
 import io.tidelog.cluster.net.Connector;
 import io.tidelog.cluster.net.NodeClients;
 import io.tidelog.cluster.net.NodeContext;
+import io.tidelog.cluster.net.Reply;
+import io.tidelog.cluster.net.Sender;
 import io.tidelog.cluster.raft.MetadataSource;
+import io.tidelog.cluster.raft.QuorumJoin;
 import io.tidelog.cluster.raft.RaftNode;
 import io.tidelog.cluster.raft.VoteGuard;
+import io.tidelog.config.ClusterSettings;
+import io.tidelog.metadata.MetadataDirectory;
 import io.tidelog.metadata.NodeIdentity;
 import io.tidelog.replica.CombinedNode;
 import io.tidelog.replica.MetadataCache;
@@ -22,18 +27,22 @@ import io.tidelog.security.acl.AccessControl;
 import io.tidelog.store.LogStore;
 import java.io.Closeable;
 import java.io.IOException;
+import java.net.InetSocketAddress;
 import java.nio.file.Path;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
+import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ScheduledExecutorService;
 import java.util.concurrent.TimeUnit;
 import org.apache.kafka.common.DirectoryId;
 import org.apache.kafka.common.Endpoint;
+import org.apache.kafka.common.Node;
 import org.apache.kafka.common.Uuid;
 import org.apache.kafka.common.errors.RetriableException;
 import org.apache.kafka.common.metrics.Metrics;
 import org.apache.kafka.common.protocol.Errors;
+import org.apache.kafka.common.requests.ApiVersionsRequest;
 import org.apache.kafka.common.utils.Time;
 import org.apache.kafka.common.utils.Utils;
 import org.apache.kafka.common.utils.internals.ThreadUtils;
@@ -47,6 +56,8 @@ import org.slf4j.LoggerFactory;
 class KraftNode implements ClusterMember {
   private static final Logger LOG = LoggerFactory.getLogger(KraftNode.class);
   private static final long RETRY_MS = 100;
+  private static final long LOGIN_MS = 2000;
+  private static final long WARNING_INTERVAL_MS = 15_000;
 
   private final ClusterHost host;
   private final Time time;
@@ -60,8 +71,12 @@ class KraftNode implements ClusterMember {
   private MetadataSource raft;
 
   /** Null without the broker role. */
-  private KraftControl control;
+  private volatile KraftControl control;
 
+  /** Whether this is a controller without metadata that has found no other one with any. */
+  private boolean isNewCluster;
+
+  private CompletableFuture<Void> joined = CompletableFuture.completedFuture(null);
   private volatile boolean isHandingOver;
 
   KraftNode(ClusterHost host) {
@@ -78,8 +93,11 @@ class KraftNode implements ClusterMember {
 
   @Override
   public NodeIdentity start() throws IOException {
-    NodeClients clients = new NodeClients(host.settings(), host.cluster(), time);
+    NodeClients clients = new NodeClients(host, time);
     directories = parts.add(new NodeDirectories(host));
+    if (directories.isNew()) {
+      host.checkCertificates();
+    }
     probeQuorum(clients);
     NodeIdentity identity = directories.open();
     context =
@@ -88,14 +106,21 @@ class KraftNode implements ClusterMember {
     raft = joinQuorum();
     if (host.cluster().isBroker()) {
       control = parts.add(new KraftControl(context, raft));
+    } else {
+      context.after(WARNING_INTERVAL_MS, this::warnUntilLeader);
     }
     return identity;
   }
 
   /** Asks the controllers whether this node may join. A simulation has no quorum to ask. */
   void probeQuorum(NodeClients clients) throws IOException {
+    MetadataDirectory log = MetadataDirectory.in(host.around().disk(), directories.metadata());
     try (QuorumProbe probe = new QuorumProbe(host, directories.clusterId(), clients, wait, time)) {
-      probe.check(directories.isNew());
+      boolean hasMetadata = probe.check(directories.isNew());
+      isNewCluster = host.cluster().isController() && !hasMetadata && !log.hasRecords();
+    }
+    if (isNewCluster) {
+      Rejections.checkFormatted(host, directories.metadata(), log.formattedFeatures());
     }
   }
 
@@ -104,10 +129,51 @@ class KraftNode implements ClusterMember {
     VoteGuard votes = new FirstVoter(context, directories.metadata(), wait).prepare();
     RaftNode node = parts.add(new RaftNode(context, directories.metadata(), votes));
     if (host.cluster().isController()) {
-      parts.add(ControllerNode.start(context, node));
+      parts.add(
+          ControllerNode.start(context, node, () -> control == null ? -1 : control.brokerEpoch()));
     }
     parts.add(() -> node.resign(isHandingOver));
+    if (host.cluster().isController()) {
+      checkOwnController();
+      Uuid directoryId = context.identity().directoryIds().get(directories.metadata());
+      joined = parts.add(new QuorumJoin(context, node, directoryId)).settled();
+    }
     return node;
+  }
+
+  /** In an existing cluster, ACLs may grant what the settings alone do not. */
+  private void checkOwnController() throws BrokerStartException {
+    ClusterSettings cluster = host.cluster();
+    boolean hasAuthorizer =
+        !host.settings().explicit().getOrDefault("authorizer.class.name", "").isEmpty();
+    if (isNewCluster
+        && cluster.controllers().size() > 1
+        && (hasAuthorizer || cluster.toControllers().usesSasl())) {
+      try (QuorumProbe probe =
+          new QuorumProbe(host, context.clusterId(), context.clients(), wait, time)) {
+        probe.requireOwnControllerAccepts();
+      }
+    }
+  }
+
+  /** A dedicated controller starts without a quorum, so no wait explains why there is none. */
+  private void warnUntilLeader() {
+    if (raft.image().features().isEmpty()) {
+      LOG.warn("Node {} is waiting for {}. {}", context.nodeId(), quorum(), whyNoLeader());
+      context.after(WARNING_INTERVAL_MS, this::warnUntilLeader);
+    }
+  }
+
+  private String whyNoLeader() {
+    ClusterSettings cluster = host.cluster();
+    String problems = raft.problems();
+    if (isNewCluster && cluster.voters().isEmpty() && cluster.controllers().size() > 1) {
+      InetSocketAddress own = cluster.ownControllerAddress();
+      return "%s A new quorum starts when all of these controllers run, at the one that advertises the first address. This one advertises %s."
+          .formatted(problems, Utils.formatAddress(own.getHostString(), own.getPort()))
+          .trim();
+    }
+    return problems + Rejections.hintAtSingleNode(cluster, problems);
   }
 
   private ScheduledExecutorService startTimer() {
@@ -129,8 +195,7 @@ class KraftNode implements ClusterMember {
 
   @Override
   public MetadataImage awaitMetadata() throws IOException {
-    wait.expect(quorum());
-    MetadataImage image = wait.await(control.caughtUp());
+    MetadataImage image = wait.await(control.caughtUp(), quorum(), this::whyNoLeader);
     Rejections.checkFeatures(host, image.features());
     directories.setAsideDuplicates(context.identity(), image);
     directories.unlockDataDirectories();
@@ -212,7 +277,11 @@ class KraftNode implements ClusterMember {
       } else if (error.exception() instanceof RetriableException
           || error == Errors.CLUSTER_AUTHORIZATION_FAILED) {
         duplicateUntilMs = Long.MAX_VALUE;
-        wait.explain(quorum(), "The registration failed with " + error + ".");
+        String advice =
+            error == Errors.CLUSTER_AUTHORIZATION_FAILED
+                ? "Add the principal of the nodes to super.users."
+                : raft.problems();
+        wait.explain(quorum(), "The registration failed with " + error + ". " + advice);
       } else {
         Rejections.checkFeatures(host, raft.image().features());
         throw BrokerStartException.of(
@@ -233,13 +302,37 @@ class KraftNode implements ClusterMember {
     if (node.access().isEnforced()) {
       control.warnIfControllerHasNoAuthorizer();
     }
+    TopicDefaults.compare(host, control, raft.image());
     return serving;
   }
 
   @Override
   public void unfence() throws IOException {
+    checkOwnLogin();
     wait.expect(quorum() + " to unfence it");
     wait.await(control.unfence());
+    // Whoever sees all nodes ready may stop one.
+    wait.expect(quorum() + " to make it a voter");
+    wait.await(joined);
+  }
+
+  /** Brokers share their logins, so one that rejects its own could not replicate. */
+  private void checkOwnLogin() throws BrokerStartException {
+    ClusterSettings.Route route = host.cluster().interBroker();
+    Node self = context.clients().broker(raft.image(), context.nodeId()).orElse(null);
+    if (!route.usesSasl() || self == null) {
+      return;
+    }
+    try (Sender sender = connector.toBrokers(context, context.threadPrefix() + "login")) {
+      Reply reply = wait.await(Reply.to(sender, self, new ApiVersionsRequest.Builder(), LOGIN_MS));
+      if (reply.isDenied()) {
+        BrokerStartException rejection = Rejections.rejectsItself(route, reply);
+        if (route.saslMechanism().equals("PLAIN")) {
+          throw rejection;
+        }
+        LOG.warn(rejection.getMessage()); // A SCRAM user can be added through the running cluster.
+      }
+    }
   }
 
   @Override
@@ -247,9 +340,10 @@ class KraftNode implements ClusterMember {
     if (control != null) {
       return control.whyNotReady();
     }
-    return raft.leader().isPresent() && !raft.image().features().isEmpty()
-        ? Optional.empty()
-        : raft.whyNotVoting().or(() -> Optional.of("The controller quorum has no leader."));
+    if (raft.leader().isEmpty() || raft.image().features().isEmpty()) {
+      return Optional.of(("The controller quorum has no leader. " + raft.problems()).trim());
+    }
+    return joined.isDone() ? Optional.empty() : Optional.of("The controller is not a voter yet.");
   }
 
   @Override

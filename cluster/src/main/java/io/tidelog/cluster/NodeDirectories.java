@@ -31,12 +31,15 @@ import java.util.Set;
 import java.util.stream.Stream;
 import org.apache.kafka.image.ClusterImage;
 import org.apache.kafka.image.MetadataImage;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
 
 /**
  * The data directories and the metadata directory of a node of a cluster: validation, locks and
  * identity.
  */
 final class NodeDirectories implements Closeable {
+  private static final Logger LOG = LoggerFactory.getLogger(NodeDirectories.class);
   private static final String LOCK = ".lock";
 
   private final ClusterHost host;
@@ -49,6 +52,7 @@ final class NodeDirectories implements Closeable {
   private final Map<Path, String> unusable = new LinkedHashMap<>();
   private final Path metadata;
   private final Optional<NodeIdentity> found;
+  private final String clusterId;
   private final Map<Path, DiskLock> locks = new HashMap<>();
 
   /** Validates the directories, and changes nothing. */
@@ -67,15 +71,28 @@ final class NodeDirectories implements Closeable {
     }
     this.found =
         new StartupValidator(disk, all(), host.settings()).admitToCluster(cluster.nodeId());
-    if (found.isEmpty() && host.settings().clusterId().isEmpty()) {
+    this.clusterId = found.isPresent() ? found.get().clusterId() : newClusterId();
+    if (found.isPresent()) {
+      requireOwnHistory();
+    }
+  }
+
+  private String newClusterId() throws BrokerStartException {
+    if (host.settings().clusterId().isPresent()) {
+      return host.settings().clusterId().get();
+    }
+    String fallback = host.settings().explicit().getOrDefault("tidelog.default.cluster.id", "");
+    if (fallback.isEmpty()) {
       throw BrokerStartException.of(
           StartupError.INVALID_SETTING,
           "%s is a new directory, so cluster.id must be set: the same on all nodes, such as %s for a new cluster."
               .formatted(metadata, Ids.next(host.around().random())));
     }
-    if (found.isPresent()) {
-      requireOwnHistory();
-    }
+    LOG.warn(
+        "CLUSTER_ID is not set, so this node takes the default id {}. Nothing then keeps it from joining another cluster with that id. Give a new cluster its own, such as {}.",
+        fallback,
+        Ids.next(host.around().random()));
+    return fallback;
   }
 
   private List<Path> all() {
@@ -206,7 +223,7 @@ final class NodeDirectories implements Closeable {
   }
 
   String clusterId() {
-    return found.map(NodeIdentity::clusterId).or(host.settings()::clusterId).orElseThrow();
+    return clusterId;
   }
 
   /** The directory that holds {@code __cluster_metadata-0}. */

@@ -3,6 +3,7 @@ package io.tidelog.cluster;
 import io.tidelog.broker.BrokerStartException;
 import io.tidelog.broker.ClusterHost;
 import io.tidelog.cluster.net.NodeClients;
+import io.tidelog.cluster.net.Reply;
 import io.tidelog.cluster.net.RequestSender;
 import io.tidelog.config.ClusterSettings;
 import java.io.Closeable;
@@ -17,14 +18,12 @@ import java.util.stream.Collectors;
 import org.apache.kafka.clients.admin.EndpointType;
 import org.apache.kafka.common.Node;
 import org.apache.kafka.common.Uuid;
-import org.apache.kafka.common.errors.RetriableException;
 import org.apache.kafka.common.message.BrokerRegistrationRequestData;
 import org.apache.kafka.common.message.DescribeClusterRequestData;
 import org.apache.kafka.common.message.FetchRequestData;
 import org.apache.kafka.common.protocol.ApiKeys;
 import org.apache.kafka.common.protocol.Errors;
 import org.apache.kafka.common.requests.AbstractRequest;
-import org.apache.kafka.common.requests.AbstractResponse;
 import org.apache.kafka.common.requests.ApiVersionsRequest;
 import org.apache.kafka.common.requests.ApiVersionsResponse;
 import org.apache.kafka.common.requests.BrokerRegistrationRequest;
@@ -34,6 +33,8 @@ import org.apache.kafka.common.requests.FetchRequest;
 import org.apache.kafka.common.utils.Time;
 import org.apache.kafka.server.common.MetadataVersion;
 import org.apache.kafka.server.fault.FaultHandlerException;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
 
 /**
  * Asks the controllers whether this node fits their cluster, before it writes any file. No request
@@ -43,6 +44,7 @@ import org.apache.kafka.server.fault.FaultHandlerException;
  * quorum may need its vote.
  */
 final class QuorumProbe implements Closeable {
+  private static final Logger LOG = LoggerFactory.getLogger(QuorumProbe.class);
   private static final int TIMEOUT_MS = 2000;
   private static final long RETRY_MS = 200;
 
@@ -52,34 +54,6 @@ final class QuorumProbe implements Closeable {
   private final StartupWait wait;
   private final RequestSender sender;
   private final List<Node> controllers = new ArrayList<>();
-
-  /** A response, or why there is none. */
-  private record Reply(Node node, AbstractResponse response, Throwable failure) {
-    boolean has(Errors error) {
-      return response != null && response.errorCounts().containsKey(error);
-    }
-
-    /** For a response to ApiVersions. */
-    boolean isFromBrokerListener() {
-      return response instanceof ApiVersionsResponse versions
-          && has(Errors.NONE)
-          && versions.apiVersion(ApiKeys.VOTE.id) == null;
-    }
-
-    /** Null if the controller accepts this node. */
-    String problem() {
-      String address = RequestSender.addressOf(node);
-      if (failure != null) {
-        return failure instanceof RetriableException
-            ? failure.getMessage()
-            : address + ": " + failure.getMessage();
-      }
-      if (has(Errors.CLUSTER_AUTHORIZATION_FAILED)) {
-        return address + " denies this node the ClusterAction permission.";
-      }
-      return has(Errors.INCONSISTENT_CLUSTER_ID) ? address + " belongs to another cluster." : null;
-    }
-  }
 
   QuorumProbe(
       ClusterHost host, String clusterId, NodeClients clients, StartupWait wait, Time time) {
@@ -92,13 +66,7 @@ final class QuorumProbe implements Closeable {
         new RequestSender(
             name, () -> clients.toControllers(name, TIMEOUT_MS), time, FaultHandlerException::new);
     for (InetSocketAddress address : cluster.controllers()) {
-      boolean isOwn =
-          cluster.controllerEndpoints().stream()
-              .anyMatch(
-                  own ->
-                      own.host().equals(address.getHostString())
-                          && own.port() == address.getPort());
-      if (!isOwn) {
+      if (!cluster.advertises(address)) {
         controllers.add(
             new Node(-1 - controllers.size(), address.getHostString(), address.getPort()));
       }
@@ -107,17 +75,19 @@ final class QuorumProbe implements Closeable {
 
   /**
    * @param isNew whether the node's directories have no identity yet
+   * @return whether a controller has metadata, so that the cluster is not new
    */
-  void check(boolean isNew) throws BrokerStartException {
+  boolean check(boolean isNew) throws BrokerStartException {
     requireFreeVoterId();
     List<Node> accepting = findControllers(isNew);
     if (accepting.isEmpty()) {
-      return;
+      return false;
     }
     List<Reply> replies = ask(accepting, ApiVersionsRequest.Builder::new);
-    if (isNew && replies.stream().allMatch(Reply::isFromBrokerListener)) {
+    if (isNew && replies.stream().allMatch(QuorumProbe::isFromBrokerListener)) {
       throw Rejections.brokerListener(RequestSender.addressOf(accepting.get(0)));
     }
+    boolean hasMetadata = false;
     for (Reply reply : replies) {
       if (reply.response() instanceof ApiVersionsResponse versions) {
         Map<String, Short> levels = new HashMap<>();
@@ -126,27 +96,62 @@ final class QuorumProbe implements Closeable {
             .finalizedFeatures()
             .forEach(each -> levels.put(each.name(), each.maxVersionLevel()));
         Rejections.checkFeatures(host, levels);
+        hasMetadata |= levels.containsKey(MetadataVersion.FEATURE_NAME);
       }
     }
     // A directory that has an identity is most likely this broker after a restart.
     if (isNew && cluster.isBroker()) {
       requireFreeNodeId(accepting);
     }
+    return hasMetadata;
+  }
+
+  private static boolean isFromBrokerListener(Reply reply) {
+    return reply.response() instanceof ApiVersionsResponse versions
+        && reply.has(Errors.NONE)
+        && versions.apiVersion(ApiKeys.VOTE.id) == null;
+  }
+
+  /**
+   * Controllers share their security settings, so one that rejects itself will be rejected by the
+   * others, and a new quorum would never elect a leader. Call it when the listeners are open.
+   */
+  void requireOwnControllerAccepts() throws BrokerStartException {
+    Reply reply = ask(List.of(ownController()), this::emptyFetch).get(0);
+    if (reply.isDenied()) {
+      throw Rejections.rejectsItself(cluster.toControllers(), reply);
+    }
+  }
+
+  private Node ownController() {
+    InetSocketAddress address = cluster.ownControllerAddress();
+    return new Node(cluster.nodeId(), address.getHostString(), address.getPort());
   }
 
   /**
    * This node does not listen yet, so a controller at its address in controller.quorum.voters is
-   * another process. Two voters with one id could vote twice in an election.
+   * another process. Two voters with one id could vote twice in an election. But the name may also
+   * be stale, and lead to another voter.
    */
   private void requireFreeVoterId() throws BrokerStartException {
-    InetSocketAddress address = cluster.voters().get(cluster.nodeId());
-    if (address == null) {
+    if (!cluster.voters().containsKey(cluster.nodeId())) {
       return;
     }
-    Node voter = new Node(cluster.nodeId(), address.getHostString(), address.getPort());
+    List<Node> own = List.of(ownController());
     wait.expect("the controller quorum at " + cluster.quorumAddresses());
-    if (ask(List.of(voter), this::emptyFetch).get(0).problem() == null) {
-      throw Rejections.duplicateVoter(voter.id(), RequestSender.addressOf(voter));
+    if (ask(own, this::emptyFetch).get(0).problem().isPresent()) {
+      return;
+    }
+    // A node describes only its own broker configs, which is the one way to learn its id.
+    Reply reply = ask(own, () -> TopicDefaults.request(cluster.nodeId())).get(0);
+    String address = RequestSender.addressOf(reply.node());
+    if (reply.has(Errors.INVALID_REQUEST)) {
+      LOG.warn(
+          "{} is the address of voter {}, but leads to a controller with another id. The other nodes reach this one when the name is current.",
+          address,
+          cluster.nodeId());
+    } else if (reply.failure() == null) {
+      throw Rejections.duplicateVoter(cluster.nodeId(), address, reply.has(Errors.NONE));
     }
   }
 
@@ -162,7 +167,7 @@ final class QuorumProbe implements Closeable {
     while (true) {
       List<Reply> replies = ask(controllers, this::emptyFetch);
       List<Node> accepting =
-          replies.stream().filter(reply -> reply.problem() == null).map(Reply::node).toList();
+          replies.stream().filter(reply -> reply.problem().isEmpty()).map(Reply::node).toList();
       List<Reply> foreign =
           replies.stream().filter(reply -> reply.has(Errors.INCONSISTENT_CLUSTER_ID)).toList();
       // One misconfigured controller must not keep an established voter from starting.
@@ -173,7 +178,11 @@ final class QuorumProbe implements Closeable {
       if (!accepting.isEmpty() || cluster.isController()) {
         return accepting;
       }
-      wait.explain(subject, replies.stream().map(Reply::problem).collect(Collectors.joining(" ")));
+      String problems =
+          replies.stream()
+              .flatMap(each -> each.problem().stream())
+              .collect(Collectors.joining(" "));
+      wait.explain(subject, problems + Rejections.hintAtSingleNode(cluster, problems));
       wait.pause(RETRY_MS);
     }
   }
@@ -220,10 +229,7 @@ final class QuorumProbe implements Closeable {
       throws BrokerStartException {
     List<CompletableFuture<Reply>> sent = new ArrayList<>();
     for (Node node : nodes) {
-      sent.add(
-          sender
-              .send(node, request.get(), TIMEOUT_MS)
-              .handle((response, failure) -> new Reply(node, response, failure)));
+      sent.add(Reply.to(sender, node, request.get(), TIMEOUT_MS));
     }
     List<Reply> replies = new ArrayList<>();
     for (CompletableFuture<Reply> reply : sent) {

@@ -3,9 +3,12 @@ package io.tidelog.cluster;
 import io.tidelog.broker.BrokerStartException;
 import io.tidelog.broker.ClusterHost;
 import io.tidelog.broker.StartupError;
+import io.tidelog.cluster.net.Reply;
+import io.tidelog.config.ClusterSettings;
 import io.tidelog.config.Printable;
 import io.tidelog.config.ServerSettings;
 import io.tidelog.protocol.BrokerFacts;
+import java.nio.file.Path;
 import java.util.HashMap;
 import java.util.Map;
 import java.util.TreeMap;
@@ -24,6 +27,28 @@ final class Rejections {
    */
   static void checkFeatures(ClusterHost host, Map<String, Short> finalized)
       throws BrokerStartException {
+    check(
+        host,
+        finalized,
+        "The cluster has",
+        "turn them off with: kafka-features.sh --bootstrap-controller %s disable --feature %s"
+            .formatted(host.cluster().quorumAddresses(), SHARE_VERSION));
+  }
+
+  /** Checks the levels with which a formatted directory would start a new cluster. */
+  static void checkFormatted(ClusterHost host, Path directory, Map<String, Short> levels)
+      throws BrokerStartException {
+    check(
+        host,
+        levels,
+        directory + " was formatted with",
+        "empty it and format it with --feature %s=0, or set cluster.id and do not format it."
+            .formatted(SHARE_VERSION));
+  }
+
+  private static void check(
+      ClusterHost host, Map<String, Short> finalized, String subject, String withoutShareGroups)
+      throws BrokerStartException {
     for (Map.Entry<String, Short> feature : new TreeMap<>(finalized).entrySet()) {
       BrokerFacts.FeatureRange range =
           host.supportedFeatures()
@@ -35,11 +60,14 @@ final class Rejections {
       throw BrokerStartException.of(
           StartupError.UNSUPPORTED_FEATURE,
           feature.getKey().equals(SHARE_VERSION)
-              ? "The cluster has share groups on, which Tidelog does not support; turn them off with: kafka-features.sh --bootstrap-controller %s disable --feature %s"
-                  .formatted(host.cluster().quorumAddresses(), SHARE_VERSION)
-              : "The cluster has %s at level %d, but this release supports levels %d to %d."
+              ? subject + " share groups on, which Tidelog does not support; " + withoutShareGroups
+              : "%s %s at level %d, but this release supports levels %d to %d."
                   .formatted(
-                      Printable.of(feature.getKey()), level, range.lowest(), range.highest()));
+                      subject,
+                      Printable.of(feature.getKey()),
+                      level,
+                      range.lowest(),
+                      range.highest()));
     }
   }
 
@@ -76,11 +104,31 @@ final class Rejections {
             .formatted(address));
   }
 
-  static BrokerStartException duplicateVoter(int nodeId, String address) {
+  /** The only controller may be a single node, which looks like a node that is down. */
+  static String hintAtSingleNode(ClusterSettings cluster, String problems) {
+    return cluster.controllers().size() == 1 && problems.contains("Cannot connect")
+        ? " If a Tidelog node with both roles runs there, it is a single node, which opens no controller listener. Run `tidelog cluster grow` on it, or start it with tidelog.cluster.enable=true and an empty directory."
+        : "";
+  }
+
+  static BrokerStartException rejectsItself(ClusterSettings.Route route, Reply reply) {
+    return BrokerStartException.of(
+        StartupError.INVALID_SETTING,
+        "Listener %s rejects its own node, so the nodes would reject each other. %s"
+            .formatted(route.listener(), reply.problem().orElseThrow()));
+  }
+
+  /**
+   * @param isCertain false if the controller did not reveal its id
+   */
+  static BrokerStartException duplicateVoter(int nodeId, String address, boolean isCertain) {
+    String doubt =
+        " It denies this node DescribeConfigs, so it may also be another voter behind a stale name; then start this node again.";
     return BrokerStartException.of(
         StartupError.DUPLICATE_NODE_ID,
         "Another controller of the cluster is running with node.id=%d at %s; stop it, or give this node another id and an empty directory."
-            .formatted(nodeId, address));
+                .formatted(nodeId, address)
+            + (isCertain ? "" : doubt));
   }
 
   /**

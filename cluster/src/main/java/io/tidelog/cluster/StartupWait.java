@@ -6,6 +6,7 @@ import io.tidelog.broker.StartupError;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ExecutionException;
 import java.util.concurrent.TimeoutException;
+import java.util.function.Supplier;
 import org.apache.kafka.common.utils.Time;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
@@ -17,6 +18,7 @@ final class StartupWait {
   private static final Logger LOG = LoggerFactory.getLogger(StartupWait.class);
 
   private static final long POLL_MS = 50;
+  private static final long EXPLANATION_MS = 250;
   private static final long FIRST_WARNING_MS = 3000;
   private static final long WARNING_INTERVAL_MS = 15_000;
 
@@ -41,6 +43,17 @@ final class StartupWait {
     reason =
         ("Node " + host.cluster().nodeId() + " is waiting for " + subject + ". " + problem).trim();
     host.waiting(reason);
+  }
+
+  /** Waits for a future that does not fail, and keeps the explanation current. */
+  <T> T await(CompletableFuture<T> future, String subject, Supplier<String> problem)
+      throws BrokerStartException {
+    expect(subject);
+    while (!future.isDone()) {
+      explain(subject, problem.get());
+      await(future, nowMs() + EXPLANATION_MS);
+    }
+    return await(future);
   }
 
   /** Waits for a future that does not fail. */

@@ -83,6 +83,25 @@ class ContainerEntryIT {
   }
 
   @Test
+  void a_node_of_a_cluster_without_cluster_id_takes_that_of_kafkas_image() throws Exception {
+    String controller = "127.0.0.1:" + Ports.free();
+    shell
+        .set("KAFKA_NODE_ID", 1)
+        .set("KAFKA_PROCESS_ROLES", "controller")
+        .set("KAFKA_LISTENERS", "CONTROLLER://" + controller)
+        .set("KAFKA_CONTROLLER_LISTENER_NAMES", "CONTROLLER")
+        .set("KAFKA_CONTROLLER_QUORUM_VOTERS", "1@" + controller);
+
+    Shell.Run run = shell.start(entry);
+
+    assertThat(run.line()).contains(" is ready");
+    assertThat(run.stop()).isZero();
+    assertThat(root.resolve("var/lib/kafka/data/meta.properties"))
+        .content()
+        .contains("cluster.id=5L6g3nShT-eMCtK--X86sw");
+  }
+
+  @Test
   void a_wrong_mounted_file_ends_it_without_the_line_that_tools_wait_for() throws Exception {
     mount("listeners=PLAINTEXT://127.0.0.1:0\nnum.partitions=many\n");
 

@@ -5,16 +5,19 @@ import io.tidelog.config.Printable;
 import io.tidelog.net.ListenerSecurity;
 import io.tidelog.replica.MetadataCache;
 import java.io.Closeable;
+import java.security.cert.X509Certificate;
 import java.time.InstantSource;
 import java.util.ArrayList;
 import java.util.HashMap;
-import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Objects;
 import java.util.Set;
+import java.util.TreeMap;
 import java.util.concurrent.ConcurrentHashMap;
+import java.util.concurrent.ConcurrentSkipListMap;
 import java.util.function.Supplier;
+import javax.net.ssl.SSLEngine;
 import org.apache.kafka.common.config.SslConfigs;
 import org.apache.kafka.common.errors.InvalidRequestException;
 import org.apache.kafka.common.security.auth.SecurityProtocol;
@@ -32,7 +35,7 @@ public final class Authentication implements Closeable {
   private final Map<String, String> settings;
   private final InstantSource clock;
   private final Workers workers = new Workers();
-  private final Map<String, SecureListener> listeners = new LinkedHashMap<>();
+  private final Map<String, SecureListener> listeners = new ConcurrentSkipListMap<>();
 
   /** The dynamic configs that startup applied and that only a restart can change, by name. */
   private final Map<String, Stored> untilRestart = new ConcurrentHashMap<>();
@@ -46,19 +49,31 @@ public final class Authentication implements Closeable {
     this.clock = clock;
   }
 
+  /** Opens listeners that only clients use. */
+  public static Authentication open(
+      Map<String, SecurityProtocol> protocols, Map<String, String> settings, InstantSource clock)
+      throws SecuritySettingException {
+    return open(protocols, Map.of(), settings, clock);
+  }
+
   /**
    * Loads the stores, JAAS configurations and plugins of these listeners.
    *
    * @param protocols the security protocol of each listener to secure, by name
+   * @param betweenNodes those of the listeners that nodes connect to
    * @param settings all settings of the broker
    */
   public static Authentication open(
-      Map<String, SecurityProtocol> protocols, Map<String, String> settings, InstantSource clock)
+      Map<String, SecurityProtocol> protocols,
+      Map<String, NodeUse> betweenNodes,
+      Map<String, String> settings,
+      InstantSource clock)
       throws SecuritySettingException {
     Authentication all = new Authentication(settings, clock);
     try {
       for (Map.Entry<String, SecurityProtocol> listener : protocols.entrySet()) {
-        all.open(new ListenerConfig(listener.getKey(), listener.getValue(), settings));
+        NodeUse use = betweenNodes.getOrDefault(listener.getKey(), NodeUse.NONE);
+        all.open(new ListenerConfig(listener.getKey(), listener.getValue(), use, settings));
       }
       return all;
     } catch (SecuritySettingException | RuntimeException e) {
@@ -189,6 +204,25 @@ public final class Authentication implements Closeable {
     return Objects.requireNonNull(listeners.get(listener), listener);
   }
 
+  /** Checks that the nodes would accept each other's current certificates. */
+  public void checkBetweenNodes() throws SecuritySettingException {
+    for (SecureListener listener : listeners.values()) {
+      listener.checkBetweenNodes();
+    }
+  }
+
+  /** The certificates that each listener depends on, by name; none without TLS. */
+  public Map<String, List<X509Certificate>> certificates() {
+    Map<String, List<X509Certificate>> all = new TreeMap<>();
+    listeners.forEach((name, listener) -> all.put(name, listener.certificates()));
+    return all;
+  }
+
+  /** An engine for a connection to another node's listener, with this listener's current stores. */
+  public SSLEngine newClientEngine(String listener, String host, int port) {
+    return listeners.get(listener).newClientEngine(host, port);
+  }
+
   /** Whether every client of this listener must prove who it is. */
   public boolean authenticatesClients(String listener) {
     return listeners.get(listener).authenticatesClients();
@@ -254,7 +288,8 @@ public final class Authentication implements Closeable {
       merged.put(name, value);
     }
     try {
-      action.accept(new ListenerConfig(current.listener(), current.protocol(), merged));
+      action.accept(
+          new ListenerConfig(current.listener(), current.protocol(), current.nodeUse(), merged));
     } catch (SecuritySettingException | RuntimeException e) {
       if (references.isEmpty()) {
         throw e;

@@ -32,15 +32,23 @@ final class ListenerConfig {
 
   private final String listener;
   private final SecurityProtocol protocol;
+  private final NodeUse nodeUse;
   private final String prefix;
   private final Map<String, String> settings;
   private final Map<String, Object> values;
 
+  ListenerConfig(String listener, SecurityProtocol protocol, Map<String, String> settings)
+      throws SecuritySettingException {
+    this(listener, protocol, NodeUse.NONE, settings);
+  }
+
   /**
    * @param settings all settings of the broker
    */
-  ListenerConfig(String listener, SecurityProtocol protocol, Map<String, String> settings)
+  ListenerConfig(
+      String listener, SecurityProtocol protocol, NodeUse nodeUse, Map<String, String> settings)
       throws SecuritySettingException {
+    this.nodeUse = nodeUse;
     this.listener = listener;
     this.protocol = protocol;
     this.prefix = new ListenerName(listener).configPrefix();
@@ -95,6 +103,10 @@ final class ListenerConfig {
 
   SecurityProtocol protocol() {
     return protocol;
+  }
+
+  NodeUse nodeUse() {
+    return nodeUse;
   }
 
   /** A new map, in the form that Kafka's classes and plugins are configured with. */

@@ -5,6 +5,7 @@ import io.tidelog.net.ListenerSecurity;
 import io.tidelog.net.RejectedLogins;
 import io.tidelog.protocol.Peer;
 import java.net.InetAddress;
+import java.security.cert.X509Certificate;
 import java.time.InstantSource;
 import java.util.LinkedHashMap;
 import java.util.List;
@@ -60,7 +61,9 @@ final class SecureListener implements ListenerSecurity, AutoCloseable {
     try {
       if (listener.usesTls()) {
         listener.tls = new TlsContext(config);
-        listener.warnAboutClientAuth();
+        if (config.nodeUse().isOpened()) {
+          listener.warnAboutClientAuth();
+        }
       }
       if (listener.usesSasl()) {
         listener.openMechanisms(image, clock);
@@ -180,6 +183,20 @@ final class SecureListener implements ListenerSecurity, AutoCloseable {
   @Override
   public SSLEngine newEngine(Peer peer) {
     return tls.newEngine(peer);
+  }
+
+  void checkBetweenNodes() throws SecuritySettingException {
+    if (tls != null) {
+      tls.checkBetweenNodes();
+    }
+  }
+
+  List<X509Certificate> certificates() {
+    return tls == null ? List.of() : tls.certificates();
+  }
+
+  SSLEngine newClientEngine(String host, int port) {
+    return tls.newClientEngine(host, port);
   }
 
   @Override

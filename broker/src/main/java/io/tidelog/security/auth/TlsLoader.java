@@ -2,6 +2,8 @@ package io.tidelog.security.auth;
 
 import io.tidelog.config.Printable;
 import java.io.IOException;
+import java.io.InputStream;
+import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
 import java.nio.file.InvalidPathException;
 import java.nio.file.Path;
@@ -16,6 +18,7 @@ import java.security.cert.X509Certificate;
 import java.util.Collections;
 import java.util.List;
 import java.util.Map;
+import java.util.regex.Pattern;
 import javax.net.ssl.SSLEngine;
 import org.apache.kafka.common.config.types.Password;
 import org.apache.kafka.common.network.ConnectionMode;
@@ -39,6 +42,9 @@ final class TlsLoader {
   private static final String TRUSTSTORE_PASSWORD = "ssl.truststore.password";
   private static final String ENGINE_FACTORY = "ssl.engine.factory.class";
 
+  private static final Pattern TRADITIONAL_KEY = Pattern.compile("BEGIN (RSA|EC|DSA) PRIVATE KEY");
+  private static final int MAX_PEM_BYTES = 1 << 20;
+
   /** A signature algorithm for each kind of key whose match with its certificate is checked. */
   private static final Map<String, String> SIGNATURES =
       Map.of("RSA", "SHA256withRSA", "EC", "SHA256withECDSA");
@@ -49,7 +55,10 @@ final class TlsLoader {
     this.config = config;
   }
 
-  SslFactory load() throws SecuritySettingException {
+  /**
+   * @param isRenewal false at startup, when a stored dynamic config may still replace the stores
+   */
+  SslFactory load(boolean isRenewal) throws SecuritySettingException {
     if (!isSet(ENGINE_FACTORY)) {
       checkReadable(KEYSTORE);
       checkReadable(TRUSTSTORE);
@@ -65,10 +74,20 @@ final class TlsLoader {
         checkKeys(factory.sslEngineFactory().keystore());
       }
       checkEngine(factory);
+      if (isRenewal) {
+        checkBetweenNodes(factory);
+      }
       return factory;
     } catch (SecuritySettingException e) {
       factory.close();
       throw e;
+    }
+  }
+
+  /** Checks that nodes with these stores would accept each other, if they use this listener. */
+  void checkBetweenNodes(SslFactory factory) throws SecuritySettingException {
+    if (config.nodeUse().ownHost() != null) {
+      TrialHandshake.run(factory, factory, config, config.nameOf(keySetting()));
     }
   }
 
@@ -99,6 +118,11 @@ final class TlsLoader {
       return config.invalid("ssl.protocol, ssl.provider or an ssl.*.algorithm setting", failure);
     }
     boolean isKeystore = !loadsWithout("ssl.truststore.");
+    if (isKeystore && TRADITIONAL_KEY.matcher(keyText()).find()) {
+      return config.invalid(
+          config.nameOf(keySetting()),
+          "the private key is in PKCS #1 or SEC 1 format, expected PKCS #8. Convert it with: openssl pkcs8 -topk8 -nocrypt -in KEY_FILE");
+    }
     for (Throwable cause = failure; cause != null; cause = cause.getCause()) {
       // KeyStore.load reports a wrong password in this way.
       if (cause instanceof IOException && cause.getCause() instanceof UnrecoverableKeyException) {
@@ -122,6 +146,18 @@ final class TlsLoader {
                 config.get(type, String.class)));
   }
 
+  /** The key setting, or the start of the key store file; empty if it cannot be read. */
+  private String keyText() {
+    if (isSet(KEY) || !isSet(KEYSTORE)) {
+      return isSet(KEY) ? config.get(KEY, Password.class).value() : "";
+    }
+    try (InputStream file = Files.newInputStream(Path.of(config.get(KEYSTORE, String.class)))) {
+      return new String(file.readNBytes(MAX_PEM_BYTES), StandardCharsets.ISO_8859_1);
+    } catch (IOException reportedByCaller) {
+      return "";
+    }
+  }
+
   private boolean loadsWithout(String... prefixes) {
     Map<String, Object> values = config.values();
     for (String prefix : prefixes) {
@@ -139,8 +175,9 @@ final class TlsLoader {
     String setting = config.nameOf(keySetting());
     if (store == null) {
       // A key manager of another provider, such as SPIFFE's, brings its own keys.
-      if (List.of("SunX509", "PKIX")
-          .contains(config.get("ssl.keymanager.algorithm", String.class))) {
+      if (config.nodeUse().isOpened()
+          && List.of("SunX509", "PKIX")
+              .contains(config.get("ssl.keymanager.algorithm", String.class))) {
         throw new SecuritySettingException(
             config.listener(),
             config.protocol() + " needs a certificate. Set " + KEYSTORE + " or " + KEY + ".");

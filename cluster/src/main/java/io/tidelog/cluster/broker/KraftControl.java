@@ -253,6 +253,11 @@ public final class KraftControl implements ClusterControl {
   }
 
   @Override
+  public List<Integer> voters() {
+    return raft.voters();
+  }
+
+  @Override
   public short kraftVersion() {
     return raft.kraftVersion();
   }

@@ -11,6 +11,7 @@ import java.util.concurrent.ExecutorService;
 import java.util.concurrent.SynchronousQueue;
 import java.util.concurrent.ThreadPoolExecutor;
 import java.util.concurrent.TimeUnit;
+import java.util.function.LongSupplier;
 import java.util.function.Supplier;
 import org.apache.kafka.common.errors.NotControllerException;
 import org.apache.kafka.common.message.BrokerHeartbeatRequestData;
@@ -42,6 +43,7 @@ final class BrokerSessions implements Closeable {
   private final QuorumController controller;
   private final ControllerImage image;
   private final Clock clock;
+  private final LongSupplier ownBrokerEpoch;
   private final PortProbe ports;
   private final FailureDetector detector;
 
@@ -49,7 +51,12 @@ final class BrokerSessions implements Closeable {
   private final ExecutorService probes;
 
   BrokerSessions(
-      NodeContext context, QuorumController controller, ControllerImage image, Clock clock) {
+      NodeContext context,
+      QuorumController controller,
+      ControllerImage image,
+      Clock clock,
+      LongSupplier ownBrokerEpoch) {
+    this.ownBrokerEpoch = ownBrokerEpoch;
     this.context = context;
     this.controller = controller;
     this.image = image;
@@ -115,6 +122,9 @@ final class BrokerSessions implements Closeable {
   }
 
   private void fence(BrokerRegistration broker) {
+    if (broker.id() == context.nodeId() && broker.epoch() == ownBrokerEpoch.getAsLong()) {
+      return; // This node is shutting down, and has closed its broker listeners first.
+    }
     if (!broker.fenced()) {
       LOG.warn(
           "Fencing broker {}: its heartbeat is overdue and its port accepts no connection",

@@ -12,6 +12,7 @@ import java.util.List;
 import java.util.Map;
 import java.util.OptionalLong;
 import java.util.concurrent.TimeUnit;
+import java.util.function.LongSupplier;
 import org.apache.kafka.common.utils.Time;
 import org.apache.kafka.common.utils.Utils;
 import org.apache.kafka.controller.QuorumController;
@@ -25,12 +26,14 @@ public final class ControllerNode {
   /**
    * Starts the controller and opens its listeners. It does not wait for the quorum.
    *
+   * @param ownBrokerEpoch of the broker in this process; -1 if none has registered
    * @return stops the controller. Call it after the Raft client has resigned.
    */
-  public static Closeable start(NodeContext context, RaftNode raft) throws IOException {
+  public static Closeable start(NodeContext context, RaftNode raft, LongSupplier ownBrokerEpoch)
+      throws IOException {
     Parts parts = new Parts();
     try {
-      assemble(context, raft, parts);
+      assemble(context, raft, ownBrokerEpoch, parts);
       return parts;
     } catch (IOException | RuntimeException e) {
       Utils.closeQuietly(parts, "the controller");
@@ -38,7 +41,9 @@ public final class ControllerNode {
     }
   }
 
-  private static void assemble(NodeContext context, RaftNode raft, Parts parts) throws IOException {
+  private static void assemble(
+      NodeContext context, RaftNode raft, LongSupplier ownBrokerEpoch, Parts parts)
+      throws IOException {
     AccessControl access = context.host().openAuthorizer(context.identity());
     ControllerImage image = new ControllerImage(context, raft);
     TokenCache tokens = new TokenCache(context);
@@ -47,7 +52,8 @@ public final class ControllerNode {
     QuorumController controller = build(context, raft, image, tokens, clock);
     parts.add(() -> Utils.closeQuietly(controller, "the controller"));
     access.authorizer().ifPresent(authorizer -> image.feed(authorizer, controller));
-    BrokerSessions sessions = parts.add(new BrokerSessions(context, controller, image, clock));
+    BrokerSessions sessions =
+        parts.add(new BrokerSessions(context, controller, image, clock, ownBrokerEpoch));
     image.cache().addListener(parts.add(new ControllerRegistrar(context, raft)));
     ControllerApis apis = new ControllerApis(context, raft, controller, image, sessions, access);
     parts.add(context.host().listenAsController(apis, image.cache()));
@@ -85,6 +91,8 @@ public final class ControllerNode {
             .setConfigSchema(ControllerConfigs.schema())
             .setConfigurationValidator(new ControllerConfigs(image.cache()))
             .setStaticConfig(Map.copyOf(settings.explicit()))
+            // Kafka logs an error for each event that waits 2 s, as all do without a majority.
+            .setControllerPerformanceAlwaysLogThresholdMs(TimeUnit.DAYS.toMillis(1))
             .setDefaultNumPartitions(settings.partitions())
             .setDefaultReplicationFactor((short) settings.integer("default.replication.factor"))
             .setSessionTimeoutNs(

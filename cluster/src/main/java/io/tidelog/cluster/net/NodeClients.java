@@ -1,6 +1,7 @@
 package io.tidelog.cluster.net;
 
 import io.tidelog.broker.BrokerStartException;
+import io.tidelog.broker.ClusterHost;
 import io.tidelog.broker.StartupError;
 import io.tidelog.config.ClusterSettings;
 import io.tidelog.config.ConfigProviders;
@@ -8,7 +9,6 @@ import io.tidelog.config.ServerSettings;
 import java.util.HashMap;
 import java.util.Map;
 import java.util.Optional;
-import java.util.concurrent.atomic.AtomicLong;
 import org.apache.kafka.clients.ApiVersions;
 import org.apache.kafka.clients.BootstrapConfiguration;
 import org.apache.kafka.clients.ManualMetadataUpdater;
@@ -46,19 +46,18 @@ public final class NodeClients {
   /** Below the ten minutes after which a listener closes an idle connection. */
   private static final long MAX_IDLE_MS = 540_000;
 
+  private final ClusterHost host;
   private final ServerSettings settings;
   private final ClusterSettings cluster;
   private final Time time;
-  private final AtomicLong dynamicVersion = new AtomicLong();
-  private volatile Map<String, String> dynamic = Map.of();
 
   /**
-   * @throws BrokerStartException if a key store or a JAAS configuration cannot be used
+   * @throws BrokerStartException if a JAAS configuration cannot be used
    */
-  public NodeClients(ServerSettings settings, ClusterSettings cluster, Time time)
-      throws BrokerStartException {
-    this.settings = settings;
-    this.cluster = cluster;
+  public NodeClients(ClusterHost host, Time time) throws BrokerStartException {
+    this.host = host;
+    this.settings = host.settings();
+    this.cluster = host.cluster();
     this.time = time;
     check(cluster.toControllers(), "sasl.mechanism.controller.protocol");
     if (cluster.isBroker()) {
@@ -73,15 +72,21 @@ public final class NodeClients {
     } catch (RuntimeException e) {
       // Kafka's JAAS parser quotes the word that it stopped at, which may be part of a password.
       String problem = String.valueOf(e.getMessage()).replaceAll("(?s) '.*'", "");
+      if (problem.startsWith("Could not find a")) {
+        String prefix =
+            new ListenerName(route.listener()).saslMechanismConfigPrefix(route.saslMechanism());
+        problem = "it has no JAAS configuration. Set " + prefix + "sasl.jaas.config.";
+      }
+      boolean isSet = settings.explicit().containsKey(mechanismSetting);
+      String mechanism =
+          (isSet ? "" : "the default ") + mechanismSetting + "=" + route.saslMechanism();
       throw BrokerStartException.of(
           StartupError.INVALID_SETTING,
           "This node cannot connect to listener %s of other nodes with %s%s: %s"
               .formatted(
                   route.listener(),
                   route.protocol(),
-                  route.protocol().name().startsWith("SASL")
-                      ? " and " + mechanismSetting + "=" + route.saslMechanism()
-                      : "",
+                  route.usesSasl() ? " and " + mechanism : "",
                   problem));
     }
   }
@@ -155,38 +160,19 @@ public final class NodeClients {
       plain.configure(Map.of());
       return plain;
     }
-    ChannelBuilder secure =
-        ChannelBuilders.clientChannelBuilder(
-            route.protocol(),
-            JaasContext.Type.SERVER,
-            securityConfig(settings.explicit()),
-            listener,
-            route.saslMechanism(),
-            time,
-            log);
-    return route.protocol() == SecurityProtocol.SASL_PLAINTEXT
-        ? secure
-        : new RenewingChannels(secure, dynamicVersion::get, () -> withDynamicStores(listener));
-  }
-
-  /** Takes this node's dynamic broker configs. New connections load the stores that they name. */
-  public void reconfigure(Map<String, String> configs) {
-    dynamic = configs;
-    dynamicVersion.incrementAndGet();
-  }
-
-  private Map<String, ?> withDynamicStores(ListenerName listener) {
-    Map<String, String> values = new HashMap<>(settings.explicit());
-    dynamic.forEach(
-        (name, value) -> {
-          if (SslConfigs.RECONFIGURABLE_CONFIGS.stream().anyMatch(name::endsWith)) {
-            values.put(name, value);
-          }
-        });
-    if (values.containsKey(ConfigProviders.SETTING)) {
-      values.putAll(ConfigProviders.resolve(values));
-    }
-    return securityConfig(values).valuesWithPrefixOverride(listener.configPrefix());
+    Map<String, Object> values = new HashMap<>(settings.explicit());
+    values.remove(listener.configPrefix() + SslConfigs.SSL_ENGINE_FACTORY_CLASS_CONFIG);
+    values.put(SslConfigs.SSL_ENGINE_FACTORY_CLASS_CONFIG, ListenerStores.class);
+    ListenerStores.Engines engines = (peer, port) -> host.newClientEngine(route, peer, port);
+    values.put(ListenerStores.CONFIG, engines);
+    return ChannelBuilders.clientChannelBuilder(
+        route.protocol(),
+        JaasContext.Type.SERVER,
+        securityConfig(values),
+        listener,
+        route.saslMechanism(),
+        time,
+        log);
   }
 
   /** Serializes the principals of a listener's clients for the controller. Not thread-safe. */
@@ -198,8 +184,8 @@ public final class NodeClients {
         null);
   }
 
-  private static AbstractConfig securityConfig(Map<String, String> resolved) {
-    Map<String, String> values = new HashMap<>(resolved);
+  private static AbstractConfig securityConfig(Map<String, ?> resolved) {
+    Map<String, Object> values = new HashMap<>(resolved);
     values.remove(ConfigProviders.SETTING);
     return new AbstractConfig(BrokerSecurityConfigs.CONFIG_DEF, values, false);
   }

@@ -1,5 +1,7 @@
 package io.tidelog.cluster.net;
 
+import java.net.InetAddress;
+import java.net.UnknownHostException;
 import java.util.ArrayDeque;
 import java.util.ArrayList;
 import java.util.Deque;
@@ -173,15 +175,22 @@ public final class RequestSender implements Sender {
           continue;
         }
         AuthenticationException rejection = network.authenticationException(node);
-        fail(
-            call,
-            rejection != null
-                ? rejection
-                : new NetworkException("Cannot connect to " + addressOf(node) + "."));
+        fail(call, rejection != null ? rejection : unreachable(node));
       }
       all.remove();
     }
     return waitMs;
+  }
+
+  /** The client has just looked the name up, so the JVM has the result cached. */
+  private static NetworkException unreachable(Node node) {
+    String problem = "Cannot connect to " + addressOf(node);
+    try {
+      InetAddress.getAllByName(node.host());
+      return new NetworkException(problem + ".");
+    } catch (UnknownHostException e) {
+      return new NetworkException(problem + ": the name does not resolve.", e);
+    }
   }
 
   private void transmit(NetworkClient network, Call call, int timeoutMs) {

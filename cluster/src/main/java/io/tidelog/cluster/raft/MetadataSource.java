@@ -1,5 +1,6 @@
 package io.tidelog.cluster.raft;
 
+import java.util.List;
 import java.util.Optional;
 import org.apache.kafka.common.Node;
 import org.apache.kafka.image.MetadataImage;
@@ -16,9 +17,14 @@ public interface MetadataSource {
 
   LeaderAndEpoch leaderAndEpoch();
 
-  /** What a voter that started with an empty log waits for, as a sentence. */
-  default Optional<String> whyNotVoting() {
-    return Optional.empty();
+  /** What may keep this node from following a leader, as sentences; empty if nothing is known. */
+  default String problems() {
+    return "";
+  }
+
+  /** The ids of the voters, ascending; empty if they are unknown. */
+  default List<Integer> voters() {
+    return List.of();
   }
 
   /** The level of kraft.version, which is not in the image. */

@@ -1,22 +1,23 @@
 package io.tidelog.cluster.raft;
 
 import io.tidelog.cluster.net.NodeContext;
+import io.tidelog.cluster.net.Reply;
 import io.tidelog.cluster.net.RequestSender;
+import io.tidelog.protocol.PeerFaults;
 import java.util.Map;
+import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
+import java.util.concurrent.ConcurrentSkipListMap;
 import java.util.concurrent.atomic.AtomicInteger;
 import java.util.function.BiConsumer;
 import org.apache.kafka.common.Node;
-import org.apache.kafka.common.errors.AuthenticationException;
 import org.apache.kafka.common.errors.UnsupportedVersionException;
-import org.apache.kafka.common.message.AddRaftVoterRequestData;
 import org.apache.kafka.common.message.ApiVersionsRequestData;
 import org.apache.kafka.common.message.BeginQuorumEpochRequestData;
 import org.apache.kafka.common.message.EndQuorumEpochRequestData;
 import org.apache.kafka.common.message.FetchRequestData;
 import org.apache.kafka.common.message.FetchSnapshotRequestData;
-import org.apache.kafka.common.message.RemoveRaftVoterRequestData;
 import org.apache.kafka.common.message.UpdateRaftVoterRequestData;
 import org.apache.kafka.common.message.VoteRequestData;
 import org.apache.kafka.common.network.ListenerName;
@@ -25,13 +26,11 @@ import org.apache.kafka.common.protocol.ApiMessage;
 import org.apache.kafka.common.protocol.Errors;
 import org.apache.kafka.common.requests.AbstractRequest;
 import org.apache.kafka.common.requests.AbstractResponse;
-import org.apache.kafka.common.requests.AddRaftVoterRequest;
 import org.apache.kafka.common.requests.ApiVersionsRequest;
 import org.apache.kafka.common.requests.BeginQuorumEpochRequest;
 import org.apache.kafka.common.requests.EndQuorumEpochRequest;
 import org.apache.kafka.common.requests.FetchRequest;
 import org.apache.kafka.common.requests.FetchSnapshotRequest;
-import org.apache.kafka.common.requests.RemoveRaftVoterRequest;
 import org.apache.kafka.common.requests.UpdateRaftVoterRequest;
 import org.apache.kafka.common.requests.VoteRequest;
 import org.apache.kafka.raft.NetworkChannel;
@@ -44,7 +43,6 @@ import org.slf4j.LoggerFactory;
 /** Carries the Raft client's requests to the other voters. */
 final class RaftChannel implements NetworkChannel {
   private static final Logger LOG = LoggerFactory.getLogger(RaftChannel.class);
-  private static final long WARNING_INTERVAL_MS = 30_000;
 
   private final NodeContext context;
   private final int requestTimeoutMs;
@@ -52,11 +50,15 @@ final class RaftChannel implements NetworkChannel {
   private final RequestSender sender;
   private final AtomicInteger correlationIds = new AtomicInteger();
   private volatile BiConsumer<Node, Throwable> observer = (node, failure) -> {};
-  private volatile long nextWarningMs = Long.MIN_VALUE;
+  private final PeerFaults warnings;
+
+  /** By address. */
+  private final Map<String, String> problems = new ConcurrentSkipListMap<>();
 
   RaftChannel(NodeContext context, int requestTimeoutMs, VoteGuard votes) {
     this.votes = votes;
     this.context = context;
+    this.warnings = new PeerFaults(LOG::warn, context.time()::nanoseconds);
     this.requestTimeoutMs = requestTimeoutMs;
     this.sender =
         new RequestSender(
@@ -108,31 +110,32 @@ final class RaftChannel implements NetworkChannel {
     if (failure instanceof UnsupportedVersionException) {
       return RaftUtil.errorResponse(api, Errors.UNSUPPORTED_VERSION);
     }
-    if (failure instanceof AuthenticationException) {
-      warn(request, "the login failed: " + failure.getMessage());
-    } else if (failure == null) {
-      Map<Errors, Integer> errors = response.errorCounts();
-      if (errors.containsKey(Errors.CLUSTER_AUTHORIZATION_FAILED)) {
-        warn(request, "this node's principal lacks the ClusterAction permission.");
-      } else if (errors.containsKey(Errors.INCONSISTENT_CLUSTER_ID)) {
-        warn(request, "its cluster.id is not " + context.clusterId() + ".");
-      } else {
-        votes.received(request.data(), response.data());
-        return response.data();
-      }
+    Node node = request.destination();
+    if (node == null) {
+      return RaftUtil.errorResponse(api, Errors.BROKER_NOT_AVAILABLE);
+    }
+    String address = RequestSender.addressOf(node);
+    Reply reply = new Reply(node, response, failure);
+    Optional<String> problem = reply.problem();
+    if (problem.isEmpty()) {
+      problems.remove(address);
+      votes.received(request.data(), response.data());
+      return response.data();
+    }
+    problems.put(address, problem.get());
+    long repeats = reply.isOutage() ? -1 : warnings.admit(address, "rejections");
+    if (repeats >= 0) {
+      LOG.warn(
+          "A request to a controller failed. {}{}",
+          problem.get(),
+          repeats == 0 ? "" : " (" + repeats + " more since the last such line)");
     }
     return RaftUtil.errorResponse(api, Errors.BROKER_NOT_AVAILABLE);
   }
 
-  private void warn(RaftRequest.Outbound request, String problem) {
-    long nowMs = context.time().hiResClockMs();
-    if (nowMs >= nextWarningMs) {
-      nextWarningMs = nowMs + WARNING_INTERVAL_MS;
-      LOG.warn(
-          "Controller {} rejects this node: {}",
-          RequestSender.addressOf(request.destination()),
-          problem);
-    }
+  /** Why the last request to each controller failed, as sentences; empty if none did. */
+  String problems() {
+    return String.join(" ", problems.values());
   }
 
   private static AbstractRequest.Builder<?> builder(ApiMessage data) {
@@ -144,9 +147,6 @@ final class RaftChannel implements NetworkChannel {
       case BEGIN_QUORUM_EPOCH ->
           new BeginQuorumEpochRequest.Builder((BeginQuorumEpochRequestData) data);
       case END_QUORUM_EPOCH -> new EndQuorumEpochRequest.Builder((EndQuorumEpochRequestData) data);
-      case ADD_RAFT_VOTER -> new AddRaftVoterRequest.Builder((AddRaftVoterRequestData) data);
-      case REMOVE_RAFT_VOTER ->
-          new RemoveRaftVoterRequest.Builder((RemoveRaftVoterRequestData) data);
       case UPDATE_RAFT_VOTER ->
           new UpdateRaftVoterRequest.Builder((UpdateRaftVoterRequestData) data);
       case API_VERSIONS ->

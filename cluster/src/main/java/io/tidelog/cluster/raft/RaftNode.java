@@ -17,6 +17,8 @@ import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 import java.util.OptionalInt;
+import java.util.Set;
+import java.util.TreeSet;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.Future;
 import java.util.concurrent.TimeUnit;
@@ -27,7 +29,6 @@ import org.apache.kafka.common.TopicPartition;
 import org.apache.kafka.common.Uuid;
 import org.apache.kafka.common.config.AbstractConfig;
 import org.apache.kafka.common.config.ConfigDef;
-import org.apache.kafka.common.config.ConfigResource;
 import org.apache.kafka.common.errors.TimeoutException;
 import org.apache.kafka.common.internals.Topic;
 import org.apache.kafka.common.network.ListenerName;
@@ -74,6 +75,7 @@ public final class RaftNode implements MetadataSource, Closeable {
   private final VoteGuard votes;
   private final QuorumConfig quorumConfig;
   private final ListenerName listener;
+  private final RaftChannel channel;
   private final KafkaRaftClient<ApiMessageAndVersion> client;
   private final MetadataLoader loader;
   private final Thread thread;
@@ -95,6 +97,7 @@ public final class RaftNode implements MetadataSource, Closeable {
     this.listener = new ListenerName(context.cluster().toControllers().listener());
     try {
       quorumConfig = new QuorumConfig(config(QuorumConfig.CONFIG_DEF));
+      channel = new RaftChannel(context, quorumConfig.requestTimeoutMs(), votes);
       client = openClient(context.identity().directoryIds().get(directory));
       loader = openLoader();
     } catch (IOException | RuntimeException e) {
@@ -121,6 +124,7 @@ public final class RaftNode implements MetadataSource, Closeable {
         values.put(name, value);
       }
     }
+    values.remove(QuorumConfig.QUORUM_AUTO_JOIN_ENABLE_CONFIG); // QuorumJoin replaces it.
     return new AbstractConfig(definition, values, false);
   }
 
@@ -141,14 +145,7 @@ public final class RaftNode implements MetadataSource, Closeable {
             new MetadataLogConfig(config(MetadataLogConfig.CONFIG_DEF)),
             context.nodeId());
     closeLater(log);
-    RaftChannel channel = new RaftChannel(context, quorumConfig.requestTimeoutMs(), votes);
     closeLater(channel);
-    Map<ListenerName, InetSocketAddress> endpoints = new HashMap<>();
-    for (Endpoint endpoint : cluster.controllerEndpoints()) {
-      endpoints.put(
-          new ListenerName(endpoint.listener()),
-          InetSocketAddress.createUnresolved(endpoint.host(), endpoint.port()));
-    }
     KafkaRaftClient<ApiMessageAndVersion> opened =
         new KafkaRaftClient<>(
             OptionalInt.of(context.nodeId()),
@@ -162,7 +159,7 @@ public final class RaftNode implements MetadataSource, Closeable {
             cluster.isController(),
             context.clusterId(),
             cluster.bootstrapServers(),
-            Endpoints.fromInetSocketAddresses(endpoints),
+            endpointsOf(cluster),
             Feature.KRAFT_VERSION.supportedVersionRange(),
             quorumConfig);
     closeLater(opened);
@@ -176,6 +173,16 @@ public final class RaftNode implements MetadataSource, Closeable {
       channel.observe(new LeaderWatch(context, opened, listener)::requestEnded);
     }
     return opened;
+  }
+
+  static Endpoints endpointsOf(ClusterSettings cluster) {
+    Map<ListenerName, InetSocketAddress> endpoints = new HashMap<>();
+    for (Endpoint endpoint : cluster.controllerEndpoints()) {
+      endpoints.put(
+          new ListenerName(endpoint.listener()),
+          InetSocketAddress.createUnresolved(endpoint.host(), endpoint.port()));
+    }
+    return Endpoints.fromInetSocketAddresses(endpoints);
   }
 
   private <T> CompletableFuture<T> failAfter(long timeoutMs) {
@@ -224,11 +231,6 @@ public final class RaftNode implements MetadataSource, Closeable {
           public void onMetadataUpdate(
               MetadataDelta delta, MetadataImage next, LoaderManifest manifest) {
             image = next;
-            ConfigResource self =
-                new ConfigResource(ConfigResource.Type.BROKER, Integer.toString(context.nodeId()));
-            if (delta.configsDelta() != null && delta.configsDelta().changes().containsKey(self)) {
-              context.clients().reconfigure(next.configs().configMapForResource(self));
-            }
           }
 
           @Override
@@ -264,8 +266,8 @@ public final class RaftNode implements MetadataSource, Closeable {
   }
 
   @Override
-  public Optional<String> whyNotVoting() {
-    return votes.whyNotVoting();
+  public String problems() {
+    return (votes.whyNotVoting().orElse("") + " " + channel.problems()).trim();
   }
 
   public MetadataLoader loader() {
@@ -306,6 +308,19 @@ public final class RaftNode implements MetadataSource, Closeable {
   public Optional<Node> leader() {
     OptionalInt id = client.leaderAndEpoch().leaderId();
     return id.isPresent() ? client.voterNode(id.getAsInt(), listener) : Optional.empty();
+  }
+
+  /** The Raft client does not list its voters, but says whether an id is one. */
+  @Override
+  public List<Integer> voters() {
+    Set<Integer> ids = new TreeSet<>(image.cluster().controllers().keySet());
+    ids.addAll(context.cluster().voters().keySet());
+    return ids.stream().filter(id -> client.voterNode(id, listener).isPresent()).toList();
+  }
+
+  /** Whether this node's log lists its id among the voters, with any directory id. */
+  boolean hasVoterId() {
+    return client.voterNode(context.nodeId(), listener).isPresent();
   }
 
   /** Serves a request of one of the Raft APIs. */
