@@ -6,6 +6,7 @@ import java.util.ArrayList;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
+import org.apache.kafka.common.Uuid;
 import org.apache.kafka.common.errors.InvalidRequestException;
 import org.apache.kafka.common.protocol.ByteBufferAccessor;
 import org.apache.kafka.common.utils.Utils;
@@ -50,8 +51,19 @@ final class CountingReader extends ByteBufferAccessor {
   /** Null until the request has many elements. */
   private CpuBudget cpu;
 
-  /** The different strings of each hash code; null until the request has many elements. */
-  private Map<Integer, List<String>> stringsByHash;
+  /** The different strings and ids of each hash code; null until the request has many elements. */
+  private Map<Integer, List<Object>> namesByHash;
+
+  /** The different topics for each hash code of a topic and a partition; null like the above. */
+  private Map<Integer, List<Object>> topicsByHash;
+
+  /** The last string or id, and the one before the current array. */
+  private Object lastName = "";
+
+  private Object arrayName = "";
+
+  /** Partitions of one topic never collide, so a request with few names needs no check of them. */
+  private int checkedNames;
 
   /** Null once it has run. */
   private Runnable beforeLongArray;
@@ -81,7 +93,17 @@ final class CountingReader extends ByteBufferAccessor {
   public int readInt() {
     countField();
     lastLength = super.readInt();
+    if (checkedNames > KeyCollisions.FEW_KEYS) {
+      checkPartition(lastLength);
+    }
     return lastLength;
+  }
+
+  @Override
+  public Uuid readUuid() {
+    Uuid id = super.readUuid();
+    checkName(id);
+    return id;
   }
 
   @Override
@@ -97,6 +119,7 @@ final class CountingReader extends ByteBufferAccessor {
     int remaining = super.remaining();
     // The caller rejects a longer array as malformed.
     if (lastLength > 0 && lastLength <= remaining) {
+      arrayName = lastName;
       int nameBytes = Math.max(requestNameBytes, lastStringBytes);
       count(lastLength, (long) lastLength * Math.max(0, nameBytes - USUAL_NAME_BYTES));
     }
@@ -118,9 +141,7 @@ final class CountingReader extends ByteBufferAccessor {
     countField();
     String text = super.readString(size);
     checkWritable(text);
-    if (stringsByHash != null) {
-      checkHash(text);
-    }
+    checkName(text);
     lastStringBytes = size;
     if (elements == 0) {
       requestNameBytes = Math.max(requestNameBytes, size);
@@ -128,15 +149,36 @@ final class CountingReader extends ByteBufferAccessor {
     return text;
   }
 
-  /** Handlers keep names in hash maps, where such strings take quadratic time. */
-  private void checkHash(String text) {
-    List<String> same = stringsByHash.computeIfAbsent(text.hashCode(), hash -> new ArrayList<>(1));
-    if (!same.contains(text)) {
-      same.add(text);
+  /** Handlers keep names in hash maps, where equal hash codes take quadratic time. */
+  private void checkName(Object name) {
+    lastName = name;
+    if (namesByHash == null) {
+      return;
     }
-    if (same.size() > MAX_SAME_HASH) {
-      throw new InvalidRequestException("many of its strings have the same hash code");
+    checkedNames++;
+    if (add(namesByHash, name.hashCode(), name) > MAX_SAME_HASH) {
+      throw new InvalidRequestException("many of its strings or ids have the same hash code");
     }
+  }
+
+  /**
+   * The same holds for Kafka's TopicPartition and TopicIdPartition, whose hash codes a client can
+   * make equal through the index. Any number in an array may be one. Numbered topics collide too.
+   */
+  private void checkPartition(int index) {
+    int topic = arrayName instanceof Uuid ? 31 * arrayName.hashCode() : arrayName.hashCode();
+    if (add(topicsByHash, topic + 31 * index, arrayName) > KeyCollisions.FEW_KEYS) {
+      throw new InvalidRequestException("many of its partitions have the same hash code");
+    }
+  }
+
+  /** Returns the number of different names with this hash code. */
+  private static int add(Map<Integer, List<Object>> byHash, int hash, Object name) {
+    List<Object> same = byHash.computeIfAbsent(hash, first -> new ArrayList<>(1));
+    if (!same.contains(name)) {
+      same.add(name);
+    }
+    return same.size();
   }
 
   /** A byte that is not UTF-8 grows to three, and no response or record could hold the result. */
@@ -169,7 +211,8 @@ final class CountingReader extends ByteBufferAccessor {
       throw new Exceeded(limits.memoryBytes(), "needs at least " + heapBytes() + " bytes of heap");
     }
     if (cpu == null && elements > KeyCollisions.FEW_KEYS) {
-      stringsByHash = new HashMap<>();
+      namesByHash = new HashMap<>();
+      topicsByHash = new HashMap<>();
       cpu = new CpuBudget(BASE_CPU_MS, CPU_NANOS_PER_FIELD);
     }
     if (moreElements > KeyCollisions.FEW_KEYS && beforeLongArray != null) {

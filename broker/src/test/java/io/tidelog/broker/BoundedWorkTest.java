@@ -14,13 +14,16 @@ import java.util.Map;
 import java.util.Set;
 import java.util.function.IntFunction;
 import java.util.stream.IntStream;
+import org.apache.kafka.common.TopicPartition;
 import org.apache.kafka.common.Uuid;
 import org.apache.kafka.common.message.ConsumerGroupHeartbeatRequestData;
 import org.apache.kafka.common.message.CreateTopicsRequestData;
 import org.apache.kafka.common.message.DeleteRecordsRequestData;
 import org.apache.kafka.common.message.DescribeProducersRequestData;
 import org.apache.kafka.common.message.DescribeTopicPartitionsRequestData;
+import org.apache.kafka.common.message.FetchRequestData;
 import org.apache.kafka.common.message.JoinGroupRequestData;
+import org.apache.kafka.common.message.ListOffsetsRequestData;
 import org.apache.kafka.common.message.ListTransactionsRequestData;
 import org.apache.kafka.common.message.MetadataRequestData;
 import org.apache.kafka.common.message.OffsetCommitRequestData;
@@ -187,6 +190,52 @@ class BoundedWorkTest {
       client.sendFrame(frame.flip());
       assertThat(client.isClosedByBroker()).isTrue();
     }
+  }
+
+  @Test
+  void partitions_with_equal_hash_codes_close_the_connection_and_numbered_ones_do_not()
+      throws IOException {
+    var numbered = new ListOffsetsRequestData().setReplicaId(-1);
+    var colliding = new ListOffsetsRequestData().setReplicaId(-1);
+    int inverseOf31 = -1108378657;
+    for (int i = 0; i < 1_000; i++) {
+      String name = "topic-" + i;
+      int index = -name.hashCode() * inverseOf31;
+      assertThat(new TopicPartition(name, index)).hasSameHashCodeAs(new TopicPartition("", 0));
+      numbered.topics().add(offsets(name, IntStream.range(0, 100)));
+      colliding.topics().add(offsets(name, IntStream.of(index)));
+    }
+    assertThat(errorsOf(numbered)).containsExactly(Errors.UNKNOWN_TOPIC_OR_PARTITION);
+    assertThat(closesConnection(colliding)).isTrue();
+  }
+
+  private static ListOffsetsRequestData.ListOffsetsTopic offsets(String name, IntStream indexes) {
+    return new ListOffsetsRequestData.ListOffsetsTopic()
+        .setName(name)
+        .setPartitions(
+            indexes
+                .mapToObj(
+                    i -> new ListOffsetsRequestData.ListOffsetsPartition().setPartitionIndex(i))
+                .toList());
+  }
+
+  @Test
+  void topic_ids_with_equal_hash_codes_close_the_connection() throws IOException {
+    assertThat(errorsOf(fetch(i -> new Uuid(1, i)))).contains(Errors.UNKNOWN_TOPIC_ID);
+    assertThat(closesConnection(fetch(i -> new Uuid(i, i)))).isTrue();
+  }
+
+  private static FetchRequestData fetch(IntFunction<Uuid> id) {
+    var request = new FetchRequestData();
+    for (int i = 1; i <= 1_000; i++) {
+      request
+          .topics()
+          .add(
+              new FetchRequestData.FetchTopic()
+                  .setTopicId(id.apply(i))
+                  .setPartitions(List.of(new FetchRequestData.FetchPartition())));
+    }
+    return request;
   }
 
   private static DescribeTopicPartitionsRequestData describe(List<String> names) {

@@ -25,12 +25,19 @@ final class FetchedPartition {
   private static final long NOT_SENT = -1;
 
   /**
-   * Identifies a partition.
+   * Identifies a partition. The order keeps a session's hash map fast when hash codes collide.
    *
    * @param topic "" if the request uses topic ids
    * @param topicId zero if the request uses topic names
    */
-  record Key(String topic, Uuid topicId, int index) {
+  record Key(String topic, Uuid topicId, int index) implements Comparable<Key> {
+    @Override
+    public int compareTo(Key other) {
+      int order = topicId.compareTo(other.topicId);
+      order = order != 0 ? order : topic.compareTo(other.topic);
+      return order != 0 ? order : Integer.compare(index, other.index);
+    }
+
     boolean isSameTopic(Key other) {
       return topicId.equals(other.topicId) && topic.equals(other.topic);
     }
