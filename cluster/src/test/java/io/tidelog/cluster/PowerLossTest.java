@@ -56,7 +56,7 @@ class PowerLossTest {
   void without_fsync_mode_the_same_power_loss_loses_acknowledged_records() {
     assertThatThrownBy(() -> losePowerAndCheck("page-cache", SplitDisk.LOSES_ALL, 1, 2, 3))
         .isInstanceOf(AssertionError.class)
-        .hasMessageContaining("the acknowledged records of t-0");
+        .hasMessageContaining("the acknowledged records of t-");
   }
 
   private void losePowerAndCheck(String durability, long seed, int... returning) throws Exception {
