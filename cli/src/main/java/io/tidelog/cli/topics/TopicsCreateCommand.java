@@ -4,6 +4,7 @@ import io.tidelog.cli.client.BrokerAdmin;
 import io.tidelog.cli.client.BrokerOptions;
 import io.tidelog.cli.client.OutputOptions;
 import io.tidelog.cli.terminal.ExitCode;
+import io.tidelog.cli.terminal.Output;
 import io.tidelog.cli.terminal.Row;
 import io.tidelog.cli.terminal.Streams;
 import java.util.LinkedHashMap;
@@ -11,8 +12,13 @@ import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 import java.util.concurrent.Callable;
+import java.util.concurrent.TimeUnit;
+import java.util.concurrent.locks.LockSupport;
 import org.apache.kafka.clients.admin.CreateTopicsResult;
+import org.apache.kafka.clients.admin.DescribeTopicsOptions;
 import org.apache.kafka.clients.admin.NewTopic;
+import org.apache.kafka.clients.admin.TopicDescription;
+import org.apache.kafka.common.errors.ApiException;
 import picocli.CommandLine.Command;
 import picocli.CommandLine.Mixin;
 import picocli.CommandLine.Option;
@@ -28,6 +34,10 @@ import picocli.CommandLine.Parameters;
       "  tidelog topics create prices --partitions 3 --config cleanup.policy=compact"
     })
 final class TopicsCreateCommand implements Callable<Integer> {
+  private static final int MAX_POLLS = 5;
+  private static final long POLL_MS = 200;
+  private static final DescribeTopicsOptions BRIEFLY = new DescribeTopicsOptions().timeoutMs(2000);
+
   private final Streams streams;
 
   @Parameters(paramLabel = "NAME", description = "The topic.")
@@ -77,17 +87,58 @@ final class TopicsCreateCommand implements Callable<Integer> {
       // A user who may create a topic but not describe its configs gets no details in the response.
       Optional<Integer> created = admin.awaitIfAuthorized(what, result.numPartitions(name));
       Row row = Row.of("topic").with("name", name);
-      if (created.isPresent()) {
-        row.with("topicId", admin.await(what, result.topicId(name)).toString())
-            .with("partitions", created.get())
-            .with("replicationFactor", admin.await(what, result.replicationFactor(name)));
+      Output output = format.open(streams);
+      if (created.isEmpty()) {
+        output.result(row.with("status", "created"), "Created " + name);
+        return ExitCode.OK;
       }
-      format
-          .open(streams)
-          .result(
-              row.with("status", "created"),
-              "Created " + name + created.map(count -> ", partitions: " + count).orElse(""));
+      int replicas = admin.await(what, result.replicationFactor(name));
+      boolean isCluster =
+          admin
+              .awaitUnless(ApiException.class, what, admin.admin().describeCluster().nodes())
+              .filter(brokers -> brokers.size() > 1)
+              .isPresent();
+      List<Row> placed = output.isJson() || output.isForReading() ? placed(admin) : List.of();
+      output.result(
+          row.with("topicId", admin.await(what, result.topicId(name)).toString())
+              .with("partitions", created.get())
+              .with("replicationFactor", replicas)
+              .with("status", "created")
+              .with("assignments", placed),
+          "Created %s, partitions: %d".formatted(name, created.get())
+              + (isCluster || output.isForReading() ? ", replication factor: " + replicas : ""));
+      if (output.isForReading()) {
+        output.table(placed);
+      }
+      if (isCluster && replicas == 1 && replicationFactor == null) {
+        output.note(
+            "The topic has one replica, so each partition is offline while its broker is down. Set default.replication.factor on the controllers, or use --replication-factor.");
+      }
     }
     return ExitCode.OK;
+  }
+
+  /** Empty if it cannot be described. The topic exists by now, so that is no failure. */
+  private List<Row> placed(BrokerAdmin admin) {
+    for (int polls = 0; polls < MAX_POLLS; polls++) {
+      // Another broker than the one that forwarded the request may not know the topic yet.
+      Optional<TopicDescription> topic =
+          admin.awaitUnless(
+              ApiException.class,
+              name + " could not be described",
+              admin.admin().describeTopics(List.of(name), BRIEFLY).topicNameValues().get(name));
+      if (topic.isPresent()) {
+        return topic.get().partitions().stream()
+            .map(
+                info ->
+                    Row.under("partition")
+                        .with("partition", info.partition())
+                        .with("replicas", TopicsDescribeCommand.ids(info.replicas()))
+                        .with("isr", TopicsDescribeCommand.ids(info.isr())))
+            .toList();
+      }
+      LockSupport.parkNanos(TimeUnit.MILLISECONDS.toNanos(POLL_MS));
+    }
+    return List.of();
   }
 }

@@ -17,6 +17,7 @@ import java.util.concurrent.Callable;
 import org.apache.kafka.clients.admin.ConfigEntry;
 import org.apache.kafka.clients.admin.OffsetSpec;
 import org.apache.kafka.clients.admin.TopicDescription;
+import org.apache.kafka.common.Node;
 import org.apache.kafka.common.TopicPartition;
 import org.apache.kafka.common.TopicPartitionInfo;
 import org.apache.kafka.common.config.ConfigResource;
@@ -27,7 +28,10 @@ import picocli.CommandLine.Parameters;
 /** {@code tidelog topics describe}. */
 @Command(
     name = "describe",
-    description = {"Print the partitions, offsets and non-default configs of topics.", ""},
+    description = {
+      "Print the partitions, replicas, offsets and non-default configs of topics.",
+      ""
+    },
     footer = {"", "Example:", "  tidelog topics describe orders"})
 final class TopicsDescribeCommand implements Callable<Integer> {
   private static final String WHAT = "topics could not be described";
@@ -66,7 +70,8 @@ final class TopicsDescribeCommand implements Callable<Integer> {
                 .with("name", name)
                 .with("topicId", topic.topicId().toString())
                 .with("partitions", topic.partitions().size())
-                .with("internal", topic.isInternal())));
+                .with("internal", topic.isInternal())
+                .with("replicationFactor", replicationFactor(topic))));
     List<TopicPartition> online =
         topic.partitions().stream()
             .filter(info -> info.leader() != null && !info.leader().isEmpty())
@@ -83,7 +88,9 @@ final class TopicsDescribeCommand implements Callable<Integer> {
               .with("partition", info.partition())
               .with("leader", first.containsKey(partition) ? info.leader().id() : "none")
               .with("firstOffset", first.get(partition))
-              .with("nextOffset", next.get(partition)));
+              .with("nextOffset", next.get(partition))
+              .with("replicas", ids(info.replicas()))
+              .with("isr", ids(info.isr())));
     }
     output.table(partitions, "topic");
     output.unquotedTable(
@@ -96,6 +103,15 @@ final class TopicsDescribeCommand implements Callable<Integer> {
                         .with("value", entry.value()))
             .toList(),
         "topic");
+  }
+
+  /** The lowest, because a partition has more replicas while it moves. */
+  private static int replicationFactor(TopicDescription topic) {
+    return topic.partitions().stream().mapToInt(info -> info.replicas().size()).min().orElse(0);
+  }
+
+  static List<Integer> ids(List<Node> brokers) {
+    return brokers.stream().map(Node::id).toList();
   }
 
   private static List<ConfigEntry> settings(BrokerAdmin admin, String name) {

@@ -228,7 +228,7 @@ class ClientCommandsTest {
     assertThat(runOk("topics", "describe", "orders").lines())
         .satisfies(lines -> assertThat(lines.get(0)).startsWith("topic name=orders topicId="))
         .contains(
-            "  partition topic=orders partition=2 leader=1 firstOffset=0 nextOffset=2",
+            "  partition topic=orders partition=2 leader=1 firstOffset=0 nextOffset=2 replicas=[1] isr=[1]",
             "  setting topic=orders name=retention.ms value=9999999");
 
     CommandRun again = run("topics", "create", "orders");
