@@ -8,12 +8,21 @@ import io.tidelog.cli.client.ExecuteOption;
 import io.tidelog.cli.terminal.CommandException;
 import io.tidelog.cli.terminal.ExitCode;
 import io.tidelog.cli.terminal.Output;
+import io.tidelog.cli.terminal.Row;
 import io.tidelog.cli.terminal.Streams;
+import io.tidelog.config.SettingsFile;
 import io.tidelog.disk.NioDisk;
 import java.io.IOException;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.nio.file.StandardCopyOption;
+import java.util.ArrayList;
+import java.util.LinkedHashMap;
+import java.util.List;
 import java.util.Map;
 import java.util.TreeMap;
 import java.util.concurrent.Callable;
+import java.util.stream.Collectors;
 import picocli.CommandLine.Command;
 import picocli.CommandLine.Mixin;
 import picocli.CommandLine.Option;
@@ -25,14 +34,16 @@ import picocli.CommandLine.Parameters;
     description = {
       "Make a stopped single node the first node of a cluster.",
       "",
-      "It prints the settings to add to the node's file. The topics and their records stay where they"
-          + " are. An interrupted run can be repeated.",
+      "With --add-nodes, it writes a settings file for this node and for each new one, with three"
+          + " replicas as the default. Without, it prints the settings to add to this node's file."
+          + " The topics and their records stay where they are. An interrupted run can be repeated.",
       ""
     },
     footer = {
       "",
       "Example:",
-      "  tidelog cluster grow server.properties --controller node1:9093 --execute"
+      "  tidelog cluster grow server.properties --controller node1:9093 \\",
+      "    --add-nodes node2,node3 --execute"
     })
 final class ClusterGrowCommand implements Callable<Integer> {
   private final Streams streams;
@@ -59,6 +70,20 @@ final class ClusterGrowCommand implements Callable<Integer> {
       description = "The address at which other nodes will reach its controller.")
   private String controller;
 
+  @Option(
+      names = "--add-nodes",
+      split = ",",
+      paramLabel = "HOST",
+      description = "The hosts of the two new nodes, which use this node's ports.")
+  private List<String> newHosts;
+
+  @Option(
+      names = "--out",
+      paramLabel = "DIR",
+      defaultValue = "cluster",
+      description = "Where --add-nodes writes HOST/server.properties (default: ${DEFAULT-VALUE}).")
+  private Path out;
+
   @Mixin private ExecuteOption execute;
 
   ClusterGrowCommand(Streams streams) {
@@ -68,13 +93,14 @@ final class ClusterGrowCommand implements Callable<Integer> {
   @Override
   public Integer call() {
     BrokerSettings single = read(file, data, listen, Map.of());
-    Map<String, String> settings;
+    Output output = new Output(streams, false);
     try {
       ClusterGrowth growth = new ClusterGrowth(new NioDisk(), single, controller);
-      if (execute.isSet()) {
-        growth.run();
+      if (newHosts == null) {
+        printSettings(single, growth, output);
+      } else {
+        writeFiles(single, growth, output);
       }
-      settings = new TreeMap<>(growth.settings());
     } catch (InvalidSettingException e) {
       throw CommandException.usage(ServeSettings.withCode(e.error(), e.getMessage()));
     } catch (BrokerStartException e) {
@@ -82,18 +108,80 @@ final class ClusterGrowCommand implements Callable<Integer> {
     } catch (IOException e) {
       throw CommandException.failed(e.getMessage());
     }
+    return ExitCode.OK;
+  }
+
+  private void printSettings(BrokerSettings single, ClusterGrowth growth, Output output)
+      throws IOException {
+    if (execute.isSet()) {
+      growth.run();
+    }
+    Map<String, String> settings = new TreeMap<>(growth.settings());
     if (data != null) {
-      settings.put("log.dirs", single.dataDirectories().get(0).toAbsolutePath().toString());
+      settings.put("log.dirs", dataDirectories(single));
     }
     streams.out().print(asProperties(settings));
-    Output output = new Output(streams, false);
+    output.note(
+        "With only these settings, new topics still get one replica. Run this command with --add-nodes to get complete files for three nodes (see docs/operate/nodes.md).");
     execute.noteDryRun(output, "record this node as the first voter");
-    if (execute.isSet()) {
-      output.note(
-          "Start the node with these settings. A further node needs the same with its own node.id, listeners, advertised.listeners and log.dirs."
-              + " Then run tidelog cluster rebalance --replication-factor 3 --execute, and raise min.insync.replicas (see docs/operate/cluster.md).");
+  }
+
+  private void writeFiles(BrokerSettings single, ClusterGrowth growth, Output output)
+      throws IOException {
+    // As written, so that a reference to a config provider does not become its secret.
+    Map<String, String> first =
+        new TreeMap<>(file == null ? Map.of() : SettingsFile.read(Path.of(file)));
+    if (listen != null) {
+      first.remove("advertised.listeners");
     }
-    return ExitCode.OK;
+    first.putAll(growth.settings());
+    first.put("log.dirs", dataDirectories(single));
+    Map<Path, String> files = new LinkedHashMap<>();
+    List<Row> rows = new ArrayList<>();
+    List<String> ids = new ArrayList<>();
+    for (var node : GrownSettings.of(first, newHosts, out.toAbsolutePath()).entrySet()) {
+      Map<String, String> settings = node.getValue();
+      Path path = out.resolve(node.getKey()).resolve("server.properties");
+      String text = asProperties(settings);
+      if (Files.exists(path) && !Files.readString(path).equals(text)) {
+        throw CommandException.usage(
+            path + " exists and has other settings. Remove it, or choose another --out.");
+      }
+      ids.add(Integer.toString(BrokerSettings.of(settings).nodeId().orElseThrow()));
+      files.put(path, text);
+      rows.add(
+          Row.of("node")
+              .with("nodeId", Integer.valueOf(settings.get("node.id")))
+              .with("host", node.getKey())
+              .with("file", path.toString())
+              .with("data", settings.get("log.dirs")));
+    }
+    output.table(rows);
+    execute.noteDryRun(output, "record this node as the first voter and write these files");
+    if (execute.isSet()) {
+      growth.run();
+      files.forEach(ClusterGrowCommand::write);
+      output.note(
+          "Start each node with its new file, this one too. Then run: tidelog cluster add-node %s %s --replication-factor 3 --execute"
+              .formatted(ids.get(1), ids.get(2)));
+    }
+  }
+
+  /** Only the owner can read a temporary file, and the settings may hold passwords. */
+  private static void write(Path path, String text) {
+    try {
+      Path staged = Files.createTempFile(Files.createDirectories(path.getParent()), "server", null);
+      Files.move(Files.writeString(staged, text), path, StandardCopyOption.ATOMIC_MOVE);
+    } catch (IOException e) {
+      throw CommandException.failed(
+          "%s could not be written (%s). Run this command again.".formatted(path, e));
+    }
+  }
+
+  private static String dataDirectories(BrokerSettings single) {
+    return single.dataDirectories().stream()
+        .map(directory -> directory.toAbsolutePath().toString())
+        .collect(Collectors.joining(","));
   }
 
   /** The settings that {@code tidelog serve} would have with these options. */

@@ -1,0 +1,138 @@
+package io.tidelog.cli;
+
+import io.tidelog.cli.terminal.CommandException;
+import io.tidelog.config.ClusterSettings;
+import java.nio.file.Path;
+import java.util.ArrayList;
+import java.util.LinkedHashMap;
+import java.util.List;
+import java.util.Locale;
+import java.util.Map;
+import java.util.Set;
+import java.util.TreeMap;
+import java.util.regex.Pattern;
+import java.util.stream.Collectors;
+import org.apache.kafka.common.utils.Utils;
+
+/**
+ * Derives the complete settings of three nodes from those of a single node. It does no I/O. Each
+ * node gets all that needs a restart to change, so none has to restart later.
+ */
+final class GrownSettings {
+  private static final int NODES = 3;
+  private static final String LISTENERS = "listeners";
+  private static final String ADVERTISED = "advertised.listeners";
+  private static final Pattern HOST = Pattern.compile("[A-Za-z0-9][A-Za-z0-9_.-]{0,252}");
+  private static final Pattern LOOPBACK = Pattern.compile("(?i)localhost|127\\..*|::1");
+  private static final Set<String> WILDCARDS = Set.of("", "0.0.0.0", "::", "0:0:0:0:0:0:0:0");
+
+  private GrownSettings() {}
+
+  /**
+   * The settings by host, the grown node first.
+   *
+   * @param first the grown node's own settings, with those that make it the first voter
+   * @param out the absolute directory below which the new nodes keep their data
+   */
+  static Map<String, Map<String, String>> of(
+      Map<String, String> first, List<String> newHosts, Path out) {
+    String controller = first.get("controller.quorum.bootstrap.servers");
+    List<String> hosts = new ArrayList<>(List.of(hostOf(controller)));
+    hosts.addAll(newHosts);
+    if (hosts.size() != NODES
+        || hosts.stream().map(host -> host.toLowerCase(Locale.ROOT)).distinct().count() != NODES
+        || !hosts.stream().allMatch(HOST.asMatchPredicate())) {
+      throw CommandException.usage(
+          "--add-nodes expects two host names or IPv4 addresses without ports, different from each other and from the host of --controller.");
+    }
+    if (out.toString().contains(",")) {
+      throw CommandException.usage(
+          "--out is " + out + ", but log.dirs cannot hold a path with a comma.");
+    }
+    Map<String, String> common = replicated(first);
+    common.put(
+        "controller.quorum.bootstrap.servers",
+        hosts.stream().map(host -> withHost(controller, host)).collect(Collectors.joining(",")));
+    requireReachable(common, newHosts);
+    Map<String, Map<String, String>> byHost = new LinkedHashMap<>();
+    byHost.put(hosts.get(0), common);
+    long firstId = Long.parseLong(first.get("node.id"));
+    for (int i = 1; i < NODES; i++) {
+      byHost.put(hosts.get(i), forNewNode(common, firstId + i, hosts.get(i), out));
+    }
+    return byHost;
+  }
+
+  private static Map<String, String> replicated(Map<String, String> first) {
+    Map<String, String> settings = new TreeMap<>(first);
+    // A minimum of 2 would reject writes while the first replicas are copied. add-node sets it.
+    settings
+        .keySet()
+        .removeAll(
+            Set.of("min.insync.replicas", "controller.quorum.voters", "broker.id", "log.dir"));
+    settings.put("default.replication.factor", "3");
+    settings.put("offsets.topic.replication.factor", "3");
+    settings.put("transaction.state.log.replication.factor", "3");
+    settings.put("transaction.state.log.min.isr", "2");
+    // A single node ignores what it advertises for a controller, which is often localhost.
+    String controller = first.get("controller.listener.names") + "://";
+    settings.computeIfPresent(
+        ADVERTISED,
+        (name, list) -> {
+          List<String> kept = ClusterSettings.items(list);
+          kept.removeIf(each -> each.regionMatches(true, 0, controller, 0, controller.length()));
+          return kept.isEmpty() ? null : String.join(",", kept);
+        });
+    return settings;
+  }
+
+  private static void requireReachable(Map<String, String> settings, List<String> newHosts) {
+    if (newHosts.stream().allMatch(LOOPBACK.asMatchPredicate())) {
+      return;
+    }
+    for (String name : List.of(LISTENERS, ADVERTISED)) {
+      for (String listener : ClusterSettings.items(settings.getOrDefault(name, ""))) {
+        if (LOOPBACK.matcher(hostOf(listener)).matches()) {
+          throw CommandException.usage(
+              "%s has %s, which the other nodes cannot reach. Use this machine's host name there."
+                  .formatted(name, listener));
+        }
+      }
+    }
+  }
+
+  private static Map<String, String> forNewNode(
+      Map<String, String> common, long id, String host, Path out) {
+    Map<String, String> settings = new TreeMap<>(common);
+    settings.put("node.id", Long.toString(id));
+    settings.put("log.dirs", out.resolve(host).resolve("data").toString());
+    settings.remove("metadata.log.dir");
+    for (String name : List.of(LISTENERS, ADVERTISED)) {
+      settings.computeIfPresent(
+          name,
+          (key, list) ->
+              ClusterSettings.items(list).stream()
+                  .map(each -> WILDCARDS.contains(hostOf(each)) ? each : withHost(each, host))
+                  .collect(Collectors.joining(",")));
+    }
+    for (String name : List.of("tidelog.console.address", "tidelog.metrics.address")) {
+      settings.computeIfPresent(
+          name,
+          (key, address) ->
+              WILDCARDS.contains(hostOf(address)) || LOOPBACK.matcher(hostOf(address)).matches()
+                  ? address
+                  : withHost(address, host));
+    }
+    return settings;
+  }
+
+  /** Of HOST:PORT or NAME://HOST:PORT. */
+  private static String hostOf(String address) {
+    String host = Utils.getHost(address.strip().replaceFirst("^.*://", ""));
+    return host == null ? "" : host;
+  }
+
+  private static String withHost(String address, String host) {
+    return address.strip().replaceFirst("^(.*://)?.*:", "$1" + host + ":");
+  }
+}
