@@ -98,6 +98,13 @@ class IncompleteDrainTest {
         drain("--broker-wait=1"),
         "Waiting up to 1 s for broker 2",
         "Broker 2 is not running, so late-0 cannot move");
+
+    assertThat(CommandRun.of("cluster", "cancel-moves", "--bootstrap", address(1)).out())
+        .contains("topic=late partition=0 from=[1] to=[2] status=planned");
+    assertThat(
+            CommandRun.of("cluster", "cancel-moves", "--execute", "--bootstrap", address(1)).out())
+        .contains("status=done");
+    assertThat(admin.listPartitionReassignments().reassignments().get()).isEmpty();
   }
 
   private static void assertFails(CommandRun run, String... messages) {

@@ -8,7 +8,7 @@ import picocli.CommandLine.Command;
 @Command(
     name = "cluster",
     synopsisSubcommandLabel = "COMMAND",
-    description = {"Start, grow and describe a cluster, and move its partitions.", ""},
+    description = {"Start and describe a cluster, change its nodes, and move its partitions.", ""},
     footer = {"", "Examples:", "  tidelog cluster up --nodes 3", "  tidelog cluster describe"})
 public final class ClusterCommand {
   private ClusterCommand() {}
@@ -17,8 +17,14 @@ public final class ClusterCommand {
   public static CommandLine commandLine(Streams streams) {
     return new CommandLine(new ClusterCommand())
         .addSubcommand(new ClusterDescribeCommand(streams))
+        .addSubcommand(new CanStopCommand(streams))
+        .addSubcommand(new AddNodeCommand(streams))
+        .addSubcommand(new RemoveNodeCommand(streams))
+        .addSubcommand(new ReplaceDiskCommand(streams))
+        .addSubcommand(new ElectLeadersCommand(streams))
         .addSubcommand(new RebalanceCommand(streams))
         .addSubcommand(new DrainCommand(streams))
+        .addSubcommand(new CancelMovesCommand(streams))
         .addSubcommand(new GiveUpCommand(streams));
   }
 }

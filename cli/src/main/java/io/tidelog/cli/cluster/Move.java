@@ -1,7 +1,9 @@
 package io.tidelog.cli.cluster;
 
+import io.tidelog.cli.terminal.Row;
 import java.util.List;
 import org.apache.kafka.clients.admin.PartitionReassignment;
+import org.apache.kafka.common.TopicPartition;
 
 /** The replicas of a partition before and after a reassignment. */
 record Move(List<Integer> from, List<Integer> to) {
@@ -21,6 +23,14 @@ record Move(List<Integer> from, List<Integer> to) {
   List<Integer> stoppedBrokers(List<Integer> running) {
     List<Integer> targets = without(added(), running);
     return targets.isEmpty() && from.stream().noneMatch(running::contains) ? from : targets;
+  }
+
+  Row row(TopicPartition partition) {
+    return Row.of("move")
+        .with("topic", partition.topic())
+        .with("partition", partition.partition())
+        .with("from", from)
+        .with("to", to);
   }
 
   private static List<Integer> without(List<Integer> all, List<Integer> some) {

@@ -3,6 +3,7 @@ package io.tidelog.cli.cluster;
 import io.tidelog.cli.client.Partitions;
 import io.tidelog.cli.terminal.CommandException;
 import java.util.Collection;
+import java.util.Comparator;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
@@ -13,6 +14,7 @@ import java.util.function.Consumer;
 import java.util.function.LongSupplier;
 import java.util.stream.Collectors;
 import org.apache.kafka.common.TopicPartition;
+import org.apache.kafka.common.internals.Topic;
 
 /** Reports what the running moves wait for, and gives up on a broker that does not return. */
 final class MoveWatch {
@@ -53,7 +55,7 @@ final class MoveWatch {
                 .formatted(waitSeconds, id, names(needing(id, moves, running))));
       } else if (nowNs - sinceNs >= TimeUnit.SECONDS.toNanos(waitSeconds)) {
         throw CommandException.failed(
-            "Broker %d is not running, so %s cannot move. Start it, or cancel the moves with kafka-reassign-partitions.sh --cancel. Then run this command again."
+            "Broker %d is not running, so %s cannot move. Start it, or run tidelog cluster cancel-moves. Then run this command again."
                 .formatted(id, names(needing(id, moves, running))));
       }
     }
@@ -73,10 +75,12 @@ final class MoveWatch {
         .toList();
   }
 
-  /** The first few partitions, and the number of the others. */
+  /** The first few partitions, users' topics first, and the number of the others. */
   static String names(Collection<TopicPartition> partitions) {
     return partitions.stream()
-            .sorted(Partitions.ORDER)
+            .sorted(
+                Comparator.comparing((TopicPartition each) -> Topic.isInternal(each.topic()))
+                    .thenComparing(Partitions.ORDER))
             .limit(MAX_NAMES)
             .map(TopicPartition::toString)
             .collect(Collectors.joining(", "))

@@ -12,30 +12,33 @@ import io.tidelog.cli.terminal.Progress;
 import io.tidelog.cli.terminal.Row;
 import io.tidelog.cli.terminal.Streams;
 import java.util.ArrayDeque;
+import java.util.ArrayList;
 import java.util.Deque;
 import java.util.HashMap;
 import java.util.HashSet;
-import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 import java.util.Set;
 import java.util.TreeMap;
-import java.util.concurrent.TimeUnit;
-import java.util.concurrent.locks.LockSupport;
+import java.util.TreeSet;
+import java.util.function.Function;
 import org.apache.kafka.clients.admin.NewPartitionReassignment;
 import org.apache.kafka.clients.admin.TopicDescription;
-import org.apache.kafka.common.ElectionType;
 import org.apache.kafka.common.Node;
 import org.apache.kafka.common.TopicPartition;
 import org.apache.kafka.common.TopicPartitionInfo;
+import org.apache.kafka.common.config.ConfigResource;
+import org.apache.kafka.common.errors.ApiException;
 import picocli.CommandLine.Mixin;
 import picocli.CommandLine.Option;
 
-/** What rebalance and drain share: the options, and printing and carrying out a plan. */
+/**
+ * What the commands that move partitions share: the options, and printing and carrying out a plan.
+ */
 final class Reassignment {
-  private static final long POLL_MS = 200;
   private static final int MAX_AT_ONCE = 1000;
+  private static final String CARRY_OUT = "carry out this plan";
 
   @Option(
       names = "--at-once",
@@ -57,25 +60,49 @@ final class Reassignment {
       paramLabel = "SECONDS",
       defaultValue = "300",
       description =
-          "How long to wait for a stopped broker that a move needs (default: ${DEFAULT-VALUE}).")
+          "How long to wait for a stopped node that is needed (default: ${DEFAULT-VALUE}).")
   private int brokerWaitSeconds;
 
   @Mixin private ExecuteOption execute;
   @Mixin private OutputOptions format;
   @Mixin private BrokerOptions broker;
 
-  /** Makes a plan from the running brokers and the replicas of all partitions. */
+  /** The part of a command that differs. Its methods run in this order. */
   interface Planner {
-    ReplicaPlan plan(List<Node> brokers, Map<TopicPartition, List<Integer>> replicas);
-
     /** Runs before anything is planned or moved. */
-    default void checkBefore(BrokerAdmin admin) {}
+    default void checkBefore(BrokerAdmin admin, Output output) {}
+
+    /** Plans from the running brokers, and the replicas and sizes of all partitions. */
+    ReplicaPlan plan(
+        List<Node> brokers,
+        Map<TopicPartition, List<Integer>> replicas,
+        Map<TopicPartition, Long> sizes);
+
+    /** Plans what follows the moves and {@link #checkAfter}. */
+    default List<Step> stepsAfter(BrokerAdmin admin) {
+      return List.of();
+    }
 
     /** Runs when the moves of these partitions have ended, before success is reported. */
     default void checkAfter(BrokerAdmin admin, Set<TopicPartition> moved) {}
+
+    /** Says what is left to do, after a run with --execute. */
+    void conclude(BrokerAdmin admin, Output output);
   }
 
-  int run(Streams streams, Planner planner) {
+  BrokerOptions broker() {
+    return broker;
+  }
+
+  boolean isExecuting() {
+    return execute.isSet();
+  }
+
+  int waitSeconds() {
+    return brokerWaitSeconds;
+  }
+
+  private void checkOptions() {
     if (atOnce < 1 || atOnce > MAX_AT_ONCE) {
       throw CommandException.usage(
           "--at-once is " + atOnce + ", expected 1 to " + MAX_AT_ONCE + ".");
@@ -84,31 +111,19 @@ final class Reassignment {
       throw CommandException.usage(
           "--broker-wait is " + brokerWaitSeconds + ", expected at least 1.");
     }
+  }
+
+  int run(Streams streams, Planner planner) {
+    checkOptions();
     Optional<Long> bytesPerSecond = Optional.ofNullable(rate).map(Throttle::parseRate);
     Output output = format.open(streams);
     try (BrokerAdmin admin = BrokerAdmin.open(broker)) {
-      planner.checkBefore(admin);
+      planner.checkBefore(admin, output);
       Optional<Throttle> throttle = bytesPerSecond.map(limit -> new Throttle(admin, limit));
-      Map<TopicPartition, Move> resumed = moving(admin);
-      if (execute.isSet()) {
-        if (throttle.isEmpty() && Throttle.isSet(admin)) {
-          output.note(
-              "The brokers have a replication throttle, which stays. Add --throttle to replace it and remove it at the end.");
-        }
-        if (!resumed.isEmpty()) {
-          output.note("Waiting for " + resumed.size() + " partition(s) that are already moving.");
-          streams.out().flush();
-          throttle.ifPresent(limit -> limit.apply(resumed));
-          move(admin, resumed, Map.of(), throttle, streams, output);
-        }
-        // Before planning, which may fail or find nothing left to do.
-        throttle.ifPresent(Throttle::remove);
-      } else if (!resumed.isEmpty()) {
-        output.note(
-            resumed.size() + " partition(s) are still moving. This plan follows their moves.");
-      }
-      Map<TopicPartition, Move> changes = plan(admin, planner, resumed);
-      output.table(changes.entrySet().stream().map(Reassignment::row).toList());
+      Map<TopicPartition, Move> resumed = resume(admin, throttle, streams, output);
+      Map<TopicPartition, Move> changes = plan(admin, planner, resumed, output);
+      List<Step> steps = planner.stepsAfter(admin);
+      Step.print(steps, output);
       streams.out().flush();
       if (execute.isSet()) {
         if (!changes.isEmpty()) {
@@ -126,11 +141,54 @@ final class Reassignment {
                 : "No other partition needs to move.");
       } else if (execute.isSet()) {
         output.note("Moved " + changes.size() + " partition(s).");
-      } else {
-        execute.noteDryRun(output, "move these partitions");
+      }
+      if (execute.isSet()) {
+        Step.run(steps, streams, output);
+        planner.conclude(admin, output);
+      } else if (!changes.isEmpty() || !steps.isEmpty()) {
+        execute.noteDryRun(output, steps.isEmpty() ? "move these partitions" : CARRY_OUT);
       }
     }
     return ExitCode.OK;
+  }
+
+  /** For a plan without moves. */
+  int runSteps(Streams streams, Function<BrokerAdmin, List<Step>> planner) {
+    checkOptions();
+    Output output = format.open(streams);
+    try (BrokerAdmin admin = BrokerAdmin.open(broker)) {
+      List<Step> steps = planner.apply(admin);
+      Step.print(steps, output);
+      execute.noteDryRun(output, CARRY_OUT);
+      if (execute.isSet()) {
+        Step.run(steps, streams, output);
+      }
+    }
+    return ExitCode.OK;
+  }
+
+  /** Returns the moves that were under way. With --execute, they have ended by then. */
+  private Map<TopicPartition, Move> resume(
+      BrokerAdmin admin, Optional<Throttle> throttle, Streams streams, Output output) {
+    Map<TopicPartition, Move> resumed = moving(admin);
+    if (execute.isSet()) {
+      if (throttle.isEmpty() && Throttle.isSet(admin)) {
+        output.note(
+            "The brokers have a replication throttle, which stays. Add --throttle to replace it and remove it at the end.");
+      }
+      if (!resumed.isEmpty()) {
+        output.note("Waiting for " + resumed.size() + " partition(s) that are already moving.");
+        streams.out().flush();
+        throttle.ifPresent(limit -> limit.apply(resumed));
+        move(admin, resumed, Map.of(), throttle, streams, output);
+      }
+      // Before planning, which may fail or find nothing left to do.
+      throttle.ifPresent(Throttle::remove);
+    } else if (!resumed.isEmpty()) {
+      output.note(
+          resumed.size() + " partition(s) are still moving. This plan follows their moves.");
+    }
+    return resumed;
   }
 
   /** The replicas of all partitions that the user may describe. */
@@ -146,35 +204,61 @@ final class Reassignment {
     return replicas;
   }
 
-  /** A broker's metadata may not show yet that the resumed moves have ended. */
+  /** Plans the moves, and prints them. */
   private static Map<TopicPartition, Move> plan(
-      BrokerAdmin admin, Planner planner, Map<TopicPartition, Move> resumed) {
+      BrokerAdmin admin, Planner planner, Map<TopicPartition, Move> resumed, Output output) {
     Map<TopicPartition, List<Integer>> replicas = replicas(admin);
+    // A broker's metadata may not show yet that the resumed moves have ended.
     resumed.forEach((partition, move) -> replicas.replace(partition, move.to()));
-    ReplicaPlan plan = planner.plan(brokers(admin), replicas);
-    Map<TopicPartition, Move> changes = new LinkedHashMap<>();
-    plan.changes()
-        .forEach(
-            (partition, next) ->
-                changes.put(partition, new Move(plan.replicasBefore(partition), next)));
+    List<Node> brokers = brokers(admin);
+    Set<Integer> silent = new TreeSet<>(brokers.stream().map(Node::id).toList());
+    var directories = DiskUse.directories(admin, silent);
+    silent.removeAll(directories.keySet());
+    if (!silent.isEmpty()) {
+      output.note("The brokers " + silent + " did not report their sizes and free space.");
+    }
+    DiskUse disks = DiskUse.of(directories);
+    Map<TopicPartition, Move> changes = planner.plan(brokers, replicas, disks.sizes()).changes();
+    disks.requireSpace(changes);
+    output.table(
+        changes.entrySet().stream()
+            .map(each -> row(each.getKey(), each.getValue(), disks))
+            .toList());
+    warnOfRejectedWrites(admin, changes, output);
     return changes;
   }
 
+  /** min.insync.replicas is capped at the number of replicas, and a move adds one at its start. */
+  private static void warnOfRejectedWrites(
+      BrokerAdmin admin, Map<TopicPartition, Move> changes, Output output) {
+    List<TopicPartition> copied = new ArrayList<>(changes.keySet());
+    copied.removeIf(partition -> changes.get(partition).added().isEmpty());
+    List<ConfigResource> topics =
+        copied.stream().map(TopicPartition::topic).distinct().map(Configs::topic).toList();
+    Map<String, String> minIsr =
+        Configs.read(admin, topics, "min.insync.replicas", ApiException.class);
+    copied.removeIf(
+        each ->
+            changes.get(each).from().size()
+                >= Integer.parseInt(minIsr.getOrDefault(each.topic(), "1")));
+    if (!copied.isEmpty()) {
+      output.note(
+          "While they are copied, %s reject acks=all, because they have fewer replicas than min.insync.replicas."
+              .formatted(MoveWatch.names(copied)));
+    }
+  }
+
   /** The running brokers. */
-  private static List<Node> brokers(BrokerAdmin admin) {
+  static List<Node> brokers(BrokerAdmin admin) {
     return List.copyOf(
         admin.await("the brokers could not be listed", admin.admin().describeCluster().nodes()));
   }
 
-  private static Row row(Map.Entry<TopicPartition, Move> change) {
-    return Row.of("move")
-        .with("topic", change.getKey().topic())
-        .with("partition", change.getKey().partition())
-        .with("from", change.getValue().from())
-        .with("to", change.getValue().to());
+  private static Row row(TopicPartition partition, Move move, DiskUse disks) {
+    return move.row(partition).with("copiedBytes", disks.sizeOf(partition) * move.added().size());
   }
 
-  private static Map<TopicPartition, Move> moving(BrokerAdmin admin) {
+  static Map<TopicPartition, Move> moving(BrokerAdmin admin) {
     Map<TopicPartition, Move> moves = new HashMap<>();
     admin
         .await(
@@ -214,7 +298,7 @@ final class Reassignment {
           next.put(partition, Optional.of(new NewPartitionReassignment(move.to())));
         }
         if (next.isEmpty()) {
-          LockSupport.parkNanos(TimeUnit.MILLISECONDS.toNanos(POLL_MS));
+          Polling.pause();
         } else {
           throttle.ifPresent(limit -> limit.apply(started));
           admin.await(
@@ -223,13 +307,8 @@ final class Reassignment {
         }
         Set<TopicPartition> arrived = new HashSet<>(started.keySet());
         arrived.removeAll(moving(admin).keySet());
-        if (!arrived.isEmpty()) {
-          // A partition that gets no new leader now gets it at the controller's next balancing.
-          admin.await(
-              "the preferred leaders could not be elected",
-              admin.admin().electLeaders(ElectionType.PREFERRED, arrived).partitions());
-          started.keySet().removeAll(arrived);
-        }
+        Election.electPreferred(admin, arrived);
+        started.keySet().removeAll(arrived);
         watch.check(started, brokers(admin).stream().map(Node::id).toList());
         progress.at(total - waiting.size() - started.size(), total);
       }

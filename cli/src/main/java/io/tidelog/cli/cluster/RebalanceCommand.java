@@ -1,6 +1,8 @@
 package io.tidelog.cli.cluster;
 
+import io.tidelog.cli.client.BrokerAdmin;
 import io.tidelog.cli.terminal.CommandException;
+import io.tidelog.cli.terminal.Output;
 import io.tidelog.cli.terminal.Streams;
 import java.util.List;
 import java.util.Map;
@@ -17,11 +19,11 @@ import picocli.CommandLine.Option;
 @Command(
     name = "rebalance",
     description = {
-      "Spread the replicas and the leaders of all partitions evenly over the brokers.",
+      "Spread each topic's replicas and leaders, and the bytes, evenly over the brokers.",
       ""
     },
     footer = {"", "Example:", "  tidelog cluster rebalance --replication-factor 3 --execute"})
-final class RebalanceCommand implements Callable<Integer> {
+final class RebalanceCommand implements Callable<Integer>, Reassignment.Planner {
   private final Streams streams;
 
   @Option(
@@ -38,10 +40,35 @@ final class RebalanceCommand implements Callable<Integer> {
 
   @Override
   public Integer call() {
-    return reassignment.run(streams, this::plan);
+    return reassignment.run(streams, this);
   }
 
-  private ReplicaPlan plan(List<Node> brokers, Map<TopicPartition, List<Integer>> replicas) {
+  @Override
+  public ReplicaPlan plan(
+      List<Node> brokers,
+      Map<TopicPartition, List<Integer>> replicas,
+      Map<TopicPartition, Long> sizes) {
+    return balanced(brokers, replicas, sizes, replicationFactor);
+  }
+
+  @Override
+  public List<Step> stepsAfter(BrokerAdmin admin) {
+    return Election.misplaced(admin).isEmpty() ? List.of() : List.of(Election.step(admin));
+  }
+
+  @Override
+  public void conclude(BrokerAdmin admin, Output output) {
+    if (replicationFactor != null) {
+      ReplicatedDefaults.warn(admin, replicationFactor, output);
+    }
+  }
+
+  /** An even plan, in which each partition has at least the replication factor, if there is one. */
+  static ReplicaPlan balanced(
+      List<Node> brokers,
+      Map<TopicPartition, List<Integer>> replicas,
+      Map<TopicPartition, Long> sizes,
+      Integer replicationFactor) {
     Set<Integer> stopped = new TreeSet<>();
     replicas.values().forEach(stopped::addAll);
     brokers.forEach(broker -> stopped.remove(broker.id()));
@@ -49,9 +76,9 @@ final class RebalanceCommand implements Callable<Integer> {
       throw CommandException.failed(
           "The brokers "
               + stopped
-              + " hold replicas but are not running. Start them, or run tidelog cluster drain.");
+              + " hold replicas but are not running. Start them, or run tidelog cluster remove-node.");
     }
-    ReplicaPlan plan = new ReplicaPlan(brokers, replicas);
+    ReplicaPlan plan = new ReplicaPlan(brokers, replicas, sizes);
     if (replicationFactor != null) {
       if (replicationFactor < 1 || replicationFactor > brokers.size()) {
         throw CommandException.usage(

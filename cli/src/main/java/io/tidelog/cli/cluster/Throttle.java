@@ -81,7 +81,7 @@ final class Throttle {
     senders.forEach(
         (name, entries) ->
             changes.put(
-                topic(name),
+                Configs.topic(name),
                 List.of(
                     set(LEADER_REPLICAS, String.join(",", entries)),
                     set(FOLLOWER_REPLICAS, String.join(",", receivers.get(name))))));
@@ -110,7 +110,7 @@ final class Throttle {
             .await(
                 what, admin.admin().listTopics(new ListTopicsOptions().listInternal(true)).names())
             .stream()
-            .map(Throttle::topic)
+            .map(Configs::topic)
             .toList();
     Map<ConfigResource, Collection<AlterConfigOp>> changes = new HashMap<>();
     admin
@@ -169,10 +169,6 @@ final class Throttle {
         .stream()
         .map(node -> new ConfigResource(ConfigResource.Type.BROKER, node.idString()))
         .toList();
-  }
-
-  private static ConfigResource topic(String name) {
-    return new ConfigResource(ConfigResource.Type.TOPIC, name);
   }
 
   private static AlterConfigOp set(String name, String value) {

@@ -2,9 +2,12 @@
  * Job: the {@code tidelog cluster} commands that talk to running brokers, and {@code tidelog
  * health}.
  *
- * <p>Start reading at: {@link io.tidelog.cli.cluster.HealthCommand}.
+ * <p>Start reading at: {@link io.tidelog.cli.cluster.Reassignment}, which prints and carries out a
+ * plan. {@link io.tidelog.cli.cluster.Safety} and {@link io.tidelog.cli.cluster.ReplicaPlan}
+ * decide.
  *
- * <p>Uses: cli.client, cli.terminal, replica, log, producer, checkpoint, Kafka's clients, picocli.
+ * <p>Uses: cli.client, cli.terminal, health, replica, log, producer, checkpoint, Kafka's clients,
+ * picocli.
  *
  * <p>Threads: the main thread.
  */

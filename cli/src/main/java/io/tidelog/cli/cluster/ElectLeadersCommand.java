@@ -1,0 +1,147 @@
+package io.tidelog.cli.cluster;
+
+import io.tidelog.cli.client.BrokerAdmin;
+import io.tidelog.cli.client.BrokerOptions;
+import io.tidelog.cli.client.ExecuteOption;
+import io.tidelog.cli.client.OutputOptions;
+import io.tidelog.cli.client.Partitions;
+import io.tidelog.cli.terminal.CommandException;
+import io.tidelog.cli.terminal.ExitCode;
+import io.tidelog.cli.terminal.Output;
+import io.tidelog.cli.terminal.Row;
+import io.tidelog.cli.terminal.Streams;
+import java.util.ArrayList;
+import java.util.LinkedHashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.Optional;
+import java.util.Set;
+import java.util.concurrent.Callable;
+import org.apache.kafka.common.ElectionType;
+import org.apache.kafka.common.Node;
+import org.apache.kafka.common.TopicPartition;
+import org.apache.kafka.common.errors.ElectionNotNeededException;
+import picocli.CommandLine.Command;
+import picocli.CommandLine.Mixin;
+import picocli.CommandLine.Option;
+
+/** {@code tidelog cluster elect-leaders}. */
+@Command(
+    name = "elect-leaders",
+    description = {"Give partitions back to their preferred leaders, or force an election.", ""},
+    footer = {
+      "",
+      "Examples:",
+      "  tidelog cluster elect-leaders --execute",
+      "  tidelog cluster elect-leaders --unclean --topic orders --partition 0"
+    })
+final class ElectLeadersCommand implements Callable<Integer> {
+  private final Streams streams;
+
+  @Option(names = "--topic", paramLabel = "NAME", description = "The topic (default: all).")
+  private String topic;
+
+  @Option(
+      names = "--partition",
+      paramLabel = "N",
+      description = "A partition of the topic (default: all). Repeatable.")
+  private List<Integer> numbers = new ArrayList<>();
+
+  @Option(
+      names = "--unclean",
+      description =
+          "Elect an out-of-sync replica where there is no leader. This can lose acknowledged"
+              + " records. Needs --topic.")
+  private boolean isUnclean;
+
+  @Mixin private ExecuteOption execute;
+  @Mixin private OutputOptions format;
+  @Mixin private BrokerOptions broker;
+
+  ElectLeadersCommand(Streams streams) {
+    this.streams = streams;
+  }
+
+  @Override
+  public Integer call() {
+    if (topic == null && (isUnclean || !numbers.isEmpty())) {
+      throw CommandException.usage((isUnclean ? "--unclean" : "--partition") + " needs --topic.");
+    }
+    Output output = format.open(streams);
+    try (BrokerAdmin admin = BrokerAdmin.open(broker)) {
+      Map<TopicPartition, Row> plan = new LinkedHashMap<>();
+      List<TopicPartition> impossible = new ArrayList<>();
+      for (Election election : needed(admin)) {
+        if (election.candidate() == null) {
+          impossible.add(election.partition());
+        } else {
+          plan.put(election.partition(), row(election));
+        }
+      }
+      if (!plan.isEmpty()) {
+        elect(admin, plan, output);
+      } else if (impossible.isEmpty()) {
+        output.note(
+            isUnclean ? "These partitions have a leader." : "The preferred replicas already lead.");
+      }
+      if (isUnclean && !impossible.isEmpty()) {
+        throw CommandException.failed(
+            "No replica of " + MoveWatch.names(impossible) + " is running. Start one.");
+      } else if (!impossible.isEmpty()) {
+        output.note(
+            "The preferred replica of %s is not in sync, so it cannot lead yet."
+                .formatted(MoveWatch.names(impossible)));
+      }
+    }
+    return ExitCode.OK;
+  }
+
+  private ElectionType type() {
+    return isUnclean ? ElectionType.UNCLEAN : ElectionType.PREFERRED;
+  }
+
+  private List<Election> needed(BrokerAdmin admin) {
+    Partitions partitions = new Partitions(admin);
+    List<Integer> running = Reassignment.brokers(admin).stream().map(Node::id).toList();
+    if (topic == null) {
+      return Election.needed(type(), partitions.describeAll(), running);
+    }
+    Set<TopicPartition> wanted = Set.copyOf(partitions.of(topic, numbers));
+    return Election.needed(type(), List.of(partitions.describe(topic)), running).stream()
+        .filter(election -> wanted.contains(election.partition()))
+        .toList();
+  }
+
+  private Row row(Election election) {
+    Row row =
+        Row.of("election")
+            .with("topic", election.partition().topic())
+            .with("partition", election.partition().partition())
+            .with("leader", election.leader())
+            .with("newLeader", election.candidate());
+    return isUnclean ? row.with("completeReplicas", election.complete()) : row;
+  }
+
+  private void elect(BrokerAdmin admin, Map<TopicPartition, Row> plan, Output output) {
+    if (isUnclean) {
+      output.note(
+          "An unclean election loses every record that the new leader lacks, also acknowledged ones. The complete replicas delete those records when they return, and new records reuse the offsets. How many cannot be known while those brokers are down. To lose nothing, start one of them instead.");
+    }
+    Map<TopicPartition, Optional<Throwable>> results =
+        execute.isSet()
+            ? admin.await(
+                "the leaders could not be elected",
+                admin.admin().electLeaders(type(), plan.keySet()).partitions())
+            : Map.of();
+    execute.report(
+        output,
+        plan,
+        partition -> {
+          Throwable failure = results.getOrDefault(partition, Optional.empty()).orElse(null);
+          if (failure != null && !(failure instanceof ElectionNotNeededException)) {
+            throw broker.failure(partition + " got no new leader", failure);
+          }
+        },
+        "elect these leaders");
+  }
+}

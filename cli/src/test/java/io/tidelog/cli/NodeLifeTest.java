@@ -1,0 +1,355 @@
+package io.tidelog.cli;
+
+import static org.assertj.core.api.Assertions.assertThat;
+import static org.awaitility.Awaitility.await;
+
+import io.tidelog.broker.Broker;
+import io.tidelog.broker.BrokerSettings;
+import io.tidelog.cli.terminal.ExitCode;
+import io.tidelog.testkit.Ports;
+import java.io.IOException;
+import java.io.UncheckedIOException;
+import java.nio.charset.StandardCharsets;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.time.Duration;
+import java.util.ArrayList;
+import java.util.HashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.ConcurrentSkipListMap;
+import java.util.stream.Collectors;
+import java.util.stream.IntStream;
+import org.apache.kafka.clients.admin.Admin;
+import org.apache.kafka.clients.admin.DescribeClusterOptions;
+import org.apache.kafka.clients.admin.NewTopic;
+import org.apache.kafka.clients.admin.QuorumInfo;
+import org.apache.kafka.common.Node;
+import org.apache.kafka.common.utils.Utils;
+import org.awaitility.core.ThrowingRunnable;
+import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Tag;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.io.TempDir;
+
+/** The commands that change nodes, on nodes in this process. Node N listens on 127.0.0.N. */
+class NodeLifeTest {
+  @TempDir Path directory;
+  private int port;
+  private final Map<Integer, Broker> running = new ConcurrentSkipListMap<>();
+
+  @BeforeEach
+  void choosePorts() throws IOException {
+    port = Ports.firstOfFree(2);
+  }
+
+  @AfterEach
+  void stopAll() {
+    running.values().stream()
+        .map(node -> onNewThread(node::closeWithoutHandover))
+        .toList()
+        .forEach(CompletableFuture::join);
+  }
+
+  @Test
+  void a_grown_node_ends_with_replicated_defaults_and_a_removed_node_is_no_voter()
+      throws Exception {
+    growToThree();
+
+    assertThat(ok("topics create fresh")).contains("replication factor: 3");
+    assertThat(ok("topics create other --json"))
+        .containsPattern("\"replicas\":\\[\\d,\\d,\\d],\"isr\":\\[\\d,\\d,\\d]");
+    eventually(
+        () -> {
+          assertThat(ok("topics describe orders"))
+              .contains("replicationFactor=3", "leader=1", "leader=2", "leader=3")
+              .containsPattern("replicas=\\[2,\\d,\\d] isr=\\[\\d,\\d,\\d]");
+          for (String topic : List.of("fresh", "__transaction_state")) {
+            assertThat(ok("configs describe --all --topic " + topic))
+                .containsPattern("name=min.insync.replicas \\S+ value=2");
+          }
+        });
+    assertThat(ok("cluster can-stop 1 --wait 60")).contains("Node 1 can be stopped now.");
+    assertThat(refused("cluster can-stop 1 2")).contains("reason=quorum");
+    assertThat(run("cluster can-stop 9").exitCode()).isEqualTo(ExitCode.USAGE);
+    assertThat(refused("cluster remove-node 1 --execute")).contains("Add a broker first");
+
+    start(Map.of(4, combined(4, false)));
+    assertThat(ok("cluster remove-node 1")).contains("action=remove-voter", "Nothing was changed");
+    assertMembers(List.of(1, 2, 3, 4), List.of(1, 2, 3, 4));
+    // As tidelog serve does when its node is unregistered.
+    CompletableFuture<Void> stopped =
+        running.get(1).failure().thenCompose(why -> onNewThread(() -> stop(1)));
+    ok("cluster remove-node 1 --execute");
+    stopped.join();
+    assertMembers(List.of(2, 3, 4), List.of(2, 3, 4));
+    assertThat(ok("cluster remove-node 1 --execute")).contains("neither a broker nor a voter");
+
+    stop(2);
+    produce("orders", "after");
+    assertThat(ok("consume orders --exit-at-end").lines()).contains("before", "after");
+    assertThat(refused("cluster can-stop 3")).contains("reason=quorum", "reason=min-isr");
+    assertThat(refused("cluster remove-node 3 --execute")).contains("no majority");
+  }
+
+  private void growToThree() throws Exception {
+    Path file = directory.resolve("single.properties");
+    Files.writeString(
+        file,
+        "listeners=PLAINTEXT://%s\nlog.dirs=%s\ntransaction.state.log.num.partitions=1\n"
+            .formatted(address(1), directory.resolve("data-1")));
+    start(Map.of(1, ClusterGrowCommand.read(file.toString(), null, null, Map.of())));
+    ok("topics create orders --partitions 3");
+    produce("orders", "before");
+    try (Admin admin = Admin.create(Map.of("bootstrap.servers", address(1)))) {
+      admin.fenceProducers(List.of("payments")).all().get();
+    }
+    assertThat(refused("cluster can-stop 1 --wait 600")).contains("reason=only-replica");
+    ok("cluster can-stop 1 --accept-downtime");
+    stop(1);
+
+    Path out = directory.resolve("cluster");
+    String grow =
+        "cluster grow %s --controller %s --add-nodes 127.0.0.2,127.0.0.3 --out %s"
+            .formatted(file, controller(1), out);
+    assertThat(CommandRun.of(grow.split(" ", -1)).out()).contains("nodeId=3 host=127.0.0.3");
+    assertThat(out).doesNotExist();
+    for (int run = 0; run < 2; run++) {
+      assertThat(CommandRun.of((grow + " --execute").split(" ", -1)).err())
+          .contains("add-node 2 3 --replication-factor 3 --execute");
+    }
+    Map<Integer, BrokerSettings> nodes = new HashMap<>();
+    for (int id = 1; id <= 3; id++) {
+      String written = out.resolve("127.0.0." + id).resolve("server.properties").toString();
+      nodes.put(id, ClusterGrowCommand.read(written, null, null, Map.of()));
+    }
+    start(nodes);
+    assertThat(ok("cluster add-node 2 3 --replication-factor 3 --execute"))
+        .contains("voters [1, 2, 3] survives 1 failure")
+        .doesNotContain("still get one replica");
+  }
+
+  @Test
+  @Tag("long")
+  void a_disk_is_replaced_and_a_dead_node_removed_without_losing_a_record() throws Exception {
+    startThree(false);
+    create("orders", List.of(2, 1, 3));
+    create("single", List.of(2));
+    assertThat(refused("cluster add-node 4")).contains("[4] have not joined");
+
+    assertThat(ok("cluster replace-disk 2 --execute"))
+        .contains("move topic=single", "Stop it now")
+        .doesNotContain("move topic=orders");
+    stop(2);
+    assertThat(refused("cluster replace-disk 3 --execute")).contains("no majority");
+    assertThat(refused("cluster replace-disk 2 --finish --broker-wait 1 --execute"))
+        .contains("Node 2 is not running");
+    Utils.delete(directory.resolve("data-2").toFile());
+    start(Map.of(2, combined(2, false)));
+    ok("cluster replace-disk 2 --finish --execute");
+    eventually(() -> assertThat(ok("topics describe orders")).contains("leader=2"));
+    ok("cluster can-stop 3 --accept-downtime --wait 60");
+
+    start(Map.of(4, combined(4, false)));
+    create("stranded", List.of(3));
+    ok("cluster drain 3 --execute");
+    create("lost", List.of(3));
+    stop(3);
+    eventually(() -> assertThat(refused("cluster remove-node 3")).contains("no leader for lost-0"));
+    ok("topics delete lost");
+    eventually(() -> ok("cluster remove-node 3"));
+    ok("cluster remove-node 3 --execute");
+    assertMembers(List.of(1, 2, 4), List.of(1, 2, 4));
+    for (String topic : List.of("orders", "single", "stranded")) {
+      assertThat(ok("consume " + topic + " --exit-at-end")).startsWith("first\n");
+    }
+  }
+
+  @Test
+  @Tag("long")
+  void a_voter_leaves_a_static_quorum_only_if_the_quorum_may_become_dynamic() throws Exception {
+    startThree(true);
+    create("orders", List.of(3));
+
+    assertThat(refused("cluster remove-node 3 --execute")).contains("--make-quorum-dynamic");
+    assertThat(ok("topics describe orders")).contains("replicas=[3]");
+
+    assertThat(
+            refused(
+                "cluster remove-node 3 --make-quorum-dynamic --wait-for-stop --broker-wait 10 --execute"))
+        .contains("Node 3 is still running");
+    assertMembers(List.of(1, 2, 3), List.of(1, 2));
+    stop(3);
+    ok("cluster remove-node 3 --wait-for-stop --execute");
+    assertMembers(List.of(1, 2), List.of(1, 2));
+
+    // The files still list three static voters.
+    stop(2);
+    start(Map.of(2, combined(2, true)));
+    assertMembers(List.of(1, 2), List.of(1, 2));
+  }
+
+  @Test
+  @Tag("long")
+  void leaders_return_to_preferred_replicas_and_an_unclean_election_needs_a_topic()
+      throws Exception {
+    startThree(false);
+    Map<String, String> brokerOnly = new HashMap<>(combined(4, false).explicit());
+    brokerOnly.put("process.roles", "broker");
+    brokerOnly.put("listeners", "PLAINTEXT://" + address(4));
+    brokerOnly.remove("controller.quorum.auto.join.enable");
+    start(Map.of(4, BrokerSettings.of(brokerOnly)));
+    create("orders", List.of(4, 3));
+
+    stop(4);
+    eventually(() -> assertThat(ok("cluster elect-leaders --execute")).contains("not in sync"));
+    start(Map.of(4, BrokerSettings.of(brokerOnly)));
+    eventually(
+        () ->
+            assertThat(ok("cluster elect-leaders"))
+                .contains("partition=0 leader=3 newLeader=4 status=planned"));
+    assertThat(ok("cluster elect-leaders --topic orders --execute")).contains("status=done");
+    eventually(() -> assertThat(ok("topics describe orders")).contains("leader=4"));
+
+    stop(3);
+    produce("orders", "only on 4");
+    assertThat(refused("cluster can-stop 4 --accept-downtime")).contains("reason=last-in-sync");
+    stop(4);
+    start(Map.of(3, combined(3, false)));
+    assertThat(run("cluster elect-leaders --unclean --execute").exitCode())
+        .isEqualTo(ExitCode.USAGE);
+    eventually(
+        () ->
+            assertThat(ok("cluster elect-leaders --unclean --topic orders"))
+                .contains("newLeader=3 completeReplicas=[4] status=planned", "loses every record"));
+    assertThat(ok("topics describe orders")).contains("leader=none");
+    ok("cluster elect-leaders --unclean --topic orders --execute");
+    eventually(() -> assertThat(ok("consume orders --exit-at-end")).isEqualTo("first\n"));
+  }
+
+  private String address(int id) {
+    return "127.0.0." + id + ":" + port;
+  }
+
+  private String controller(int id) {
+    return "127.0.0." + id + ":" + (port + 1);
+  }
+
+  /** A node of a cluster whose first controllers are 1, 2 and 3. */
+  private BrokerSettings combined(int id, boolean isStatic) {
+    Map<String, String> settings = new HashMap<>();
+    running.values().stream()
+        .findFirst()
+        .ifPresentOrElse(
+            node -> settings.put("cluster.id", node.clusterId()),
+            () -> settings.put("cluster.id", "MkU3OEVBNTcwNTJENDM2Qk"));
+    settings.put("node.id", "" + id);
+    settings.put("process.roles", "broker,controller");
+    settings.put("listeners", "PLAINTEXT://" + address(id) + ",CONTROLLER://" + controller(id));
+    settings.put("controller.listener.names", "CONTROLLER");
+    settings.put("controller.quorum.auto.join.enable", "" + !isStatic);
+    settings.put(
+        isStatic ? "controller.quorum.voters" : "controller.quorum.bootstrap.servers",
+        IntStream.rangeClosed(1, 3)
+            .mapToObj(voter -> (isStatic ? voter + "@" : "") + controller(voter))
+            .collect(Collectors.joining(",")));
+    settings.put("default.replication.factor", "3");
+    settings.put("auto.leader.rebalance.enable", "false");
+    settings.put("log.dirs", directory.resolve("data-" + id).toString());
+    return BrokerSettings.of(settings);
+  }
+
+  private void startThree(boolean isStatic) {
+    start(Map.of(1, combined(1, isStatic), 2, combined(2, isStatic), 3, combined(3, isStatic)));
+    assertMembers(List.of(1, 2, 3), List.of(1, 2, 3));
+  }
+
+  private void start(Map<Integer, BrokerSettings> nodes) {
+    nodes.keySet().stream()
+        .map(id -> onNewThread(() -> running.put(id, Broker.start(nodes.get(id)))))
+        .toList()
+        .forEach(CompletableFuture::join);
+  }
+
+  private void stop(int id) throws IOException {
+    running.remove(id).close();
+  }
+
+  private interface Work {
+    void run() throws IOException;
+  }
+
+  private static CompletableFuture<Void> onNewThread(Work work) {
+    return CompletableFuture.runAsync(
+        () -> {
+          try {
+            work.run();
+          } catch (IOException e) {
+            throw new UncheckedIOException(e);
+          }
+        },
+        task -> new Thread(task).start());
+  }
+
+  private String bootstrap() {
+    return running.keySet().stream().map(this::address).collect(Collectors.joining(","));
+  }
+
+  private void create(String topic, List<Integer> replicas) throws Exception {
+    try (Admin admin = Admin.create(Map.of("bootstrap.servers", bootstrap()))) {
+      admin.createTopics(List.of(new NewTopic(topic, Map.of(0, replicas)))).all().get();
+    }
+    eventually(
+        () ->
+            assertThat(running.values())
+                .allMatch(node -> node.internals().node().cache().find(topic).isPresent()));
+    produce(topic, "first");
+  }
+
+  private void assertMembers(List<Integer> brokers, List<Integer> voters) {
+    try (Admin admin = Admin.create(Map.of("bootstrap.servers", bootstrap()))) {
+      DescribeClusterOptions all = new DescribeClusterOptions().includeFencedBrokers(true);
+      eventually(
+          () -> {
+            assertThat(admin.describeCluster(all).nodes().get())
+                .map(Node::id)
+                .containsExactlyInAnyOrderElementsOf(brokers);
+            assertThat(admin.describeMetadataQuorum().quorumInfo().get().voters())
+                .map(QuorumInfo.ReplicaState::replicaId)
+                .containsExactlyInAnyOrderElementsOf(voters);
+          });
+    }
+  }
+
+  private static void eventually(ThrowingRunnable assertion) {
+    await().atMost(Duration.ofMinutes(1)).pollDelay(Duration.ZERO).untilAsserted(assertion);
+  }
+
+  private void produce(String topic, String line) {
+    byte[] input = (line + "\n").getBytes(StandardCharsets.UTF_8);
+    CommandRun run = CommandRun.withInput(input, "produce", topic, "--bootstrap", bootstrap());
+    assertThat(run.exitCode()).as(run.err()).isZero();
+  }
+
+  private CommandRun run(String line) {
+    List<String> words = new ArrayList<>(List.of(line.split(" ", -1)));
+    words.addAll(List.of("--bootstrap", bootstrap()));
+    return CommandRun.of(words.toArray(String[]::new));
+  }
+
+  private String outputOf(String line, int exitCode) {
+    CommandRun run = run(line);
+    assertThat(run.exitCode()).as("%s%n%s%s", line, run.out(), run.err()).isEqualTo(exitCode);
+    return run.out() + run.err();
+  }
+
+  private String ok(String line) {
+    return outputOf(line, ExitCode.OK);
+  }
+
+  private String refused(String line) {
+    return outputOf(line, ExitCode.FAILED);
+  }
+}
