@@ -169,6 +169,9 @@ public final class UsersCommand {
         out.note(
             "This takes effect when a new cluster first starts. Do the same on each of its controllers before that.");
       }
+      if (!name.matches("\\p{ASCII}+")) {
+        out.note("This user cannot log in, because Kafka's SCRAM takes only ASCII names.");
+      }
       List<String> names = user.mechanisms().stream().map(ScramMechanism::mechanismName).toList();
       out.result(
           Row.of("user").with("name", name).with("mechanisms", names),

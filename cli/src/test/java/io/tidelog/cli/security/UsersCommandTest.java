@@ -59,6 +59,12 @@ class UsersCommandTest {
   }
 
   @Test
+  void a_name_that_cannot_log_in_gets_a_warning() {
+    assertThat(add("zoë").err()).contains("only ASCII names");
+    assertThat(add("zoe").err()).isEmpty();
+  }
+
+  @Test
   void a_new_directory_is_private() throws IOException {
     assertThat(add("admin").exitCode()).isZero();
 
