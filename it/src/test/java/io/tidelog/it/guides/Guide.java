@@ -43,6 +43,7 @@ final class Guide implements AutoCloseable {
   private static final Pattern SERVE = Pattern.compile("\\S*tidelog serve\\b.*");
   private static final Pattern NODE = Pattern.compile("\\bnode[1-9]\\b");
   private static final String READY = "Tidelog is ready";
+  private static final String REMOVED = "no longer registered";
   private static final int PORT = 9092;
   private static final Duration LIMIT = Duration.ofMinutes(5);
 
@@ -213,13 +214,13 @@ final class Guide implements AutoCloseable {
     }
   }
 
-  /** A node that has already stopped itself, as a removed one does, may have any exit code. */
+  /** A removed node stops itself with an error. Any other must run, and shut down cleanly. */
   private void stop(List<String> names) throws IOException, InterruptedException {
-    List<String> running = names.stream().filter(name -> node(name).process().isAlive()).toList();
-    running.forEach(name -> node(name).process().destroy());
-    for (String name : running) {
+    names.forEach(name -> node(name).process().destroy());
+    for (String name : names) {
       Process process = node(name).process();
-      assertThat(process.waitFor(LIMIT.toSeconds(), TimeUnit.SECONDS) && process.exitValue() == 0)
+      boolean hasEnded = process.waitFor(LIMIT.toSeconds(), TimeUnit.SECONDS);
+      assertThat(hasEnded && (process.exitValue() == 0 || log(name).contains(REMOVED)))
           .withFailMessage("%s did not shut down cleanly:%n%s", name, log(name))
           .isTrue();
     }

@@ -1,0 +1,56 @@
+package io.tidelog.it.guides;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import io.tidelog.it.cluster.ReleasedBuild;
+import java.nio.file.Path;
+import java.util.concurrent.TimeUnit;
+import org.junit.jupiter.api.Tag;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.Timeout;
+import org.junit.jupiter.api.io.CleanupMode;
+import org.junit.jupiter.api.io.TempDir;
+
+@Tag("long")
+@Timeout(value = 20, unit = TimeUnit.MINUTES)
+class UpgradeGuideIT {
+  private static final String PAGE = "operate/upgrade.md";
+
+  @Test
+  void a_released_cluster_is_upgraded_and_goes_back_with_all_that_each_version_stored(
+      @TempDir(cleanup = CleanupMode.ON_SUCCESS) Path root) throws Exception {
+    try (Guide guide = new Guide(root)) {
+      guide.install("old/bin/tidelog", ReleasedBuild.jar().toString());
+      guide.install("new/bin/tidelog", System.getProperty("java.class.path"));
+      guide.run(
+          """
+          tidelog init --secure --nodes node1,node2,node3 cluster
+          old/bin/tidelog serve cluster/node1/server.properties
+          old/bin/tidelog serve cluster/node2/server.properties
+          old/bin/tidelog serve cluster/node3/server.properties
+          export TIDELOG_COMMAND_CONFIG=cluster/client.properties
+          echo old | old/bin/tidelog produce orders
+          """);
+
+      guide.follow(PAGE, "Upgrade a cluster");
+      guide.run(
+          """
+          echo new | tidelog produce orders
+          tidelog groups reset billing --topic orders --to 1 --execute
+          tidelog users add alice --password secret
+          """);
+      guide.assertSurvivesLossOf("node1");
+      guide.run("new/bin/tidelog serve cluster/node1/server.properties");
+
+      guide.follow(PAGE, "Go back");
+
+      assertThat(guide.run("old/bin/tidelog consume orders --exit-at-end 2>/dev/null"))
+          .isEqualTo("old\nnew\n");
+      assertThat(
+              guide.run("old/bin/tidelog consume orders --group billing --exit-at-end 2>/dev/null"))
+          .isEqualTo("new\n");
+      assertThat(guide.run("old/bin/tidelog users list")).contains("name=alice");
+      guide.assertSurvivesLossOf("node2");
+    }
+  }
+}
