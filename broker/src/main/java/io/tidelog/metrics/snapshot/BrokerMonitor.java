@@ -168,7 +168,7 @@ public final class BrokerMonitor {
 
   /** The use of each budget and limit. */
   public List<BudgetUse> budgets() {
-    return Budgets.of(cache.limits(), metrics);
+    return Budgets.of(cache, metrics);
   }
 
   /** The caches of open segments and index pages. */
