@@ -292,7 +292,7 @@ class ClusterPagesTest {
       browser.type(browser.field("Password"), "admin-secret");
       browser.clickText("Log in");
       browser.awaitText("[aria-label=Nodes] tbody tr:first-child", "active controller");
-      browser.awaitText("[aria-label=Nodes] tbody tr:last-child", "fenced");
+      browser.awaitText("[aria-label=Nodes] tbody tr:last-child", "down");
       browser.screenshot("cluster");
 
       browser.clickText("orders-0");

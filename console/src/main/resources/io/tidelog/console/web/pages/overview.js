@@ -22,14 +22,15 @@ import {
   useQuery,
   useSession
 } from '../kit/index.js'
+import { Findings, HealthBadge, PassedChecks, useHealth } from './health.js'
 import { TopicLink } from './links.js'
 import { usePolling } from './lists.js'
-import { UnavailableNotice } from './replicas.js'
+import { formatSum } from './missing.js'
 
 /**
  * @typedef {import('./types.js').TopicRow} TopicRow
  * @typedef {{clusterId: string | null, nodeId: number | null, topics: number, partitions: number, sizeBytes: number,
- *   largestTopics: TopicRow[], warnings: string[], unavailable: import('./types.js').Unavailable[]}} Totals
+ *   largestTopics: TopicRow[], warnings: string[], missing: import('./types.js').Missing[]}} Totals
  * @typedef {{time: number, bytesIn: number, bytesOut: number, recordsIn: number, produceRequests: number,
  *   fetchRequests: number, otherRequests: number, produceP50: number | null, produceP99: number | null}} Sample
  * @typedef {{name: string, requests: number, errors: number, p50: number | null, p99: number | null}} ApiRow
@@ -53,7 +54,7 @@ const formatByteRate = (bytes) => formatRate(bytes, 'B')
 const TOPIC_COLUMNS = [
   { title: 'Topic', cell: (row) => html`<${TopicLink} topic=${row.name} />` },
   { title: 'Partitions', numeric: true, wide: true, cell: (row) => formatCount(row.partitions) },
-  { title: 'Size', numeric: true, cell: (row) => formatBytes(row.sizeBytes) }
+  { title: 'Size', numeric: true, cell: (row) => formatSum(row.sizeBytes, row.unknownPartitions, formatBytes) }
 ]
 
 /** @type {import('../kit/index.js').Column<ApiRow>[]} */
@@ -66,23 +67,28 @@ const API_COLUMNS = [
 ]
 
 export function Overview() {
-  const isLive = useSession().mode === 'broker'
+  const { mode, inCluster } = useSession()
+  const isLive = mode === 'broker'
   const totals = useApi('/api/overview', usePolling(5000))
   const broker = useApi(isLive && totals.data?.mayDescribeCluster ? '/api/broker' : null, { everyMs: 5000 })
   /** @type {BrokerState | undefined} */
   const state = broker.data ?? undefined
-  const badges = state && html`<${Badge} tone=${state.ready ? 'good' : 'bad'}>${state.ready ? 'Ready' : 'Not ready'}<//>`
+  const health = useHealth()
+  const isUnready = state && !state.ready
+  const badges = isUnready && health.data?.status === 'ok' ? html`<${Badge} tone="bad">Not ready<//>` : html`<${HealthBadge} of=${health} />`
   const actions = html`<${Button} href="/broker" icon="file">Broker configs<//>`
   return html`<${Page} title="Overview" badges=${badges} actions=${actions}>
+    <${Findings} of=${health} />
+    ${isUnready && html`<${Notice} tone="bad" title="This node is not ready">${state.status}<//>`}
+    <${PassedChecks} of=${health} />
     <${Async} of=${totals}>
       ${(/** @type {Totals & {mayDescribeCluster: boolean}} */ data) => html`<div class="stack">
         ${data.warnings.map((warning) => html`<${Notice} tone="warn">${warning}<//>`)}
-        ${data.unavailable.map((one) => html`<${UnavailableNotice} of=${one} />`)}
-        ${state && !state.ready && html`<${Notice} tone="bad" title="The broker is not ready">${state.status}<//>`}
         <${Stats}>
           <${Stat} label="Topics" value=${formatCount(data.topics)} />
           <${Stat} label="Partitions" value=${formatCount(data.partitions)} />
-          <${Stat} label="Size on disk" value=${formatBytes(data.sizeBytes)} />
+          <${Stat} label="Size" value=${formatSum(data.sizeBytes, data.missing.length, formatBytes)}
+            hint=${inCluster && 'One replica of each partition'} />
           ${state && html`<${Stat} label="Connections"
             value=${formatCount(state.listeners.reduce((sum, one) => sum + one.connections, 0))} />`}
           ${state && html`<${Stat} label="Uptime" value=${formatDuration(state.now - state.started)} />`}
@@ -110,12 +116,13 @@ export function Overview() {
 }
 
 function Traffic() {
+  const { inCluster, nodeId } = useSession()
   const [query, setQuery] = useQuery()
   const minutes = WINDOWS.find(({ value }) => value === query.minutes)?.value ?? '5'
   const traffic = useApi('/api/broker/traffic', { everyMs: 2000 })
   return html`<section class="stack" aria-label="Traffic">
     <div class="row">
-      <h2 class="grow section-title">Traffic</h2>
+      <h2 class="grow section-title">${inCluster ? `Traffic of node ${nodeId}` : 'Traffic'}</h2>
       <${Segmented} label="Time range" options=${WINDOWS} value=${minutes}
         onChange=${(/** @type {string} */ value) => setQuery({ minutes: value })} />
     </div>
