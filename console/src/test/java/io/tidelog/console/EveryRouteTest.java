@@ -227,7 +227,11 @@ class EveryRouteTest {
   void the_manual_names_every_route() throws IOException {
     StringBuilder manual = new StringBuilder();
     for (String page :
-        List.of("reference/console-api", "operate/console-storage", "operate/metrics")) {
+        List.of(
+            "reference/console-api",
+            "operate/console-storage",
+            "operate/metrics",
+            "secure/console-security")) {
       manual.append(Files.readString(Path.of("../docs", page + ".md")));
     }
     String text = manual.toString().replace(" P/", " /api/topics/{topic}/partitions/{partition}/");

@@ -1,21 +1,17 @@
 package io.tidelog.cli.security;
 
 import static org.apache.kafka.common.acl.AclOperation.ALL;
-import static org.apache.kafka.common.acl.AclOperation.CREATE;
-import static org.apache.kafka.common.acl.AclOperation.DESCRIBE;
-import static org.apache.kafka.common.acl.AclOperation.READ;
-import static org.apache.kafka.common.acl.AclOperation.WRITE;
 
 import io.tidelog.cli.terminal.CommandException;
+import io.tidelog.security.acl.AclSyntax;
 import io.tidelog.text.Escape;
-import java.net.InetAddress;
-import java.net.UnknownHostException;
 import java.util.ArrayList;
 import java.util.Collection;
 import java.util.EnumSet;
 import java.util.LinkedHashSet;
 import java.util.List;
 import java.util.Locale;
+import java.util.Optional;
 import java.util.Set;
 import java.util.stream.Collectors;
 import org.apache.kafka.common.acl.AccessControlEntry;
@@ -27,13 +23,11 @@ import org.apache.kafka.common.resource.Resource;
 import org.apache.kafka.common.resource.ResourcePattern;
 import org.apache.kafka.common.resource.ResourcePatternFilter;
 import org.apache.kafka.common.resource.ResourceType;
-import org.apache.kafka.security.authorizer.AclEntry;
 import picocli.CommandLine.Option;
 
 /** The options that describe ACLs: the ones to add, or the ones to list or remove. */
 final class AclOptions {
   private static final String ANY = "*";
-  private static final String OCTET = "(25[0-5]|2[0-4][0-9]|1[0-9][0-9]|[1-9]?[0-9])";
 
   @Option(
       names = "--user",
@@ -184,7 +178,7 @@ final class AclOptions {
     }
     for (String principal : all) {
       require(
-          principal.matches("[^:]+:.+") && !principal.startsWith("user:"),
+          AclSyntax.isPrincipal(principal),
           "the principal is \"" + principal + "\", expected TYPE:NAME, such as User:alice");
     }
     return all;
@@ -224,28 +218,20 @@ final class AclOptions {
   private Set<AclOperation> operationsOn(ResourceType type) {
     Set<AclOperation> all = EnumSet.noneOf(AclOperation.class);
     operations.forEach(name -> all.add(operation(name)));
-    if (producer && type == ResourceType.TOPIC) {
-      all.addAll(List.of(WRITE, DESCRIBE, CREATE));
+    if (producer) {
+      all.addAll(AclSyntax.ofProducer(type));
     }
-    if (producer && type == ResourceType.TRANSACTIONAL_ID) {
-      all.addAll(List.of(WRITE, DESCRIBE));
-    }
-    if (consumer && type == ResourceType.TOPIC) {
-      all.addAll(List.of(READ, DESCRIBE));
-    }
-    if (consumer && type == ResourceType.GROUP) {
-      all.add(READ);
+    if (consumer) {
+      all.addAll(AclSyntax.ofConsumer(type));
     }
     return all;
   }
 
-  /** The broker would store an ACL that can never match, such as write on a group. */
   private Set<AclOperation> validOperationsOn(ResourcePattern resource) {
     ResourceType type = resource.resourceType();
     Set<AclOperation> wanted = operationsOn(type);
     require(!wanted.isEmpty(), "no operation is given for " + word(type) + " " + resource.name());
-    Set<AclOperation> valid = EnumSet.of(ALL);
-    valid.addAll(AclEntry.supportedOperations(type));
+    Set<AclOperation> valid = AclSyntax.operationsOn(type);
     for (AclOperation operation : wanted) {
       require(
           valid.contains(operation),
@@ -268,21 +254,10 @@ final class AclOptions {
         "--operation is \"%s\", expected one of %s".formatted(Escape.of(name), words(known)));
   }
 
-  /** The broker compares addresses as text, so a host name or a short IPv6 form never matches. */
   private String host() {
-    if (host == null || host.equals(ANY)) {
-      return ANY;
-    }
-    if (host.matches("(" + OCTET + "\\.){3}" + OCTET) || host.matches("[0-9A-Fa-f:.]+/[0-9]+")) {
-      return host;
-    }
-    String invalid = "--host is \"" + host + "\", expected an IP address or *";
-    require(host.matches("[0-9A-Fa-f]*:[0-9A-Fa-f:.]+"), invalid);
-    try {
-      return InetAddress.getByName("[" + host + "]").getHostAddress();
-    } catch (UnknownHostException e) {
-      throw CommandException.usage(invalid);
-    }
+    Optional<String> address = AclSyntax.host(host);
+    require(address.isPresent(), "--host is \"" + host + "\", expected an IP address or *");
+    return address.orElseThrow();
   }
 
   private static String word(Enum<?> constant) {

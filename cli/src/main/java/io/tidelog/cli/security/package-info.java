@@ -5,7 +5,7 @@
  * <p>Start reading at: {@link io.tidelog.cli.security.InitCommand}, then {@link
  * io.tidelog.cli.security.UsersCommand}.
  *
- * <p>Uses: text, cli.client, cli.terminal, broker, controller, config, metadata,
+ * <p>Uses: text, security.acl, cli.client, cli.terminal, broker, controller, config, metadata,
  * security.certificate, disk, Kafka's admin client, picocli.
  *
  * <p>Threads: each command runs on the main thread. The admin client has one of its own.

@@ -26,6 +26,9 @@ public final class Pages {
               }
               new TopicChangesApi(clusters, source.clock()).register(routes);
               new GroupChangesApi(clusters).register(routes);
+              new UsersApi(clusters, broker.settings()).register(routes);
+              new AclsApi(clusters, broker).register(routes);
+              new QuotasApi(clusters).register(routes);
             });
   }
 }

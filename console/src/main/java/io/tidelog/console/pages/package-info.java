@@ -1,11 +1,13 @@
 /**
- * Job: the JSON API of the console's pages for the overview, the cluster, topics, groups and
- * transactions. {@code docs/reference/console-api.md} describes each route.
+ * Job: the JSON API of the console's pages for the overview, the cluster, topics, groups,
+ * transactions, users, ACLs and quotas. {@code docs/reference/console-api.md} and {@code
+ * docs/secure/console-security.md} describe each route.
  *
  * <p>Start reading at: {@link io.tidelog.console.pages.Pages}.
  *
  * <p>Uses: console.records, console.backend, console.http, broker, replica, store, metrics,
- * metrics.snapshot, security.acl, inspect, log, producer, checkpoint, Kafka's records.
+ * metrics.snapshot, security.acl, protocol, inspect, log, producer, checkpoint, Kafka's records,
+ * messages and authorizer, slf4j.
  *
  * <p>Threads: the console's request threads. One of the broker's background threads samples the
  * traffic.

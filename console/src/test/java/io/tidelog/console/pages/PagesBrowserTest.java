@@ -67,12 +67,24 @@ class PagesBrowserTest {
     BROWSER.open(console.url("/"));
     BROWSER.awaitText(console.broker().clusterId());
     BROWSER.awaitText("receive_memory_bytes");
+    BROWSER.awaitText("summary", "checks passed");
     BROWSER.await("four graphs", () -> BROWSER.all(".chart canvas").size() == 4);
     BROWSER.awaitText(".chart figcaption", "B/s");
     BROWSER.screenshot("overview");
     BROWSER.clickText("Broker configs");
     BROWSER.awaitText("num.network.threads");
     BROWSER.screenshot("broker-configs");
+  }
+
+  @Test
+  void without_an_authorizer_or_scram_the_pages_say_so() {
+    BROWSER.open(console.url("/acls"));
+    BROWSER.awaitText("This broker has no authorizer");
+    assertThat(BROWSER.text("main")).doesNotContain("Add ACLs");
+    BROWSER.screenshot("acls-no-authorizer");
+    BROWSER.clickText("Users");
+    BROWSER.awaitText("No listener of this node accepts SCRAM");
+    BROWSER.screenshot("users-no-scram");
   }
 
   @Test
