@@ -74,7 +74,9 @@ public final class BrokerApis implements Closeable {
                 slow.offload(
                     TransactionApis.handlers(
                         node, transactions, groups, workers.compute()::executorFor)),
-                slow.offload(ConfigApis.handlers(node, config.groups(), transactions, around)),
+                slow.offload(
+                    ConfigApis.handlers(
+                        node, config.groups(), transactions, around, workers.disk()::executorFor)),
                 slow.offload(
                     AdminApis.handlers(
                         node, facts, address, around.disk(), around.clock(), background))));

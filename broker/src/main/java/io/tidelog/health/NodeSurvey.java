@@ -16,8 +16,10 @@ import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.RejectedExecutionException;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicBoolean;
+import org.apache.kafka.common.message.ApiVersionsResponseData;
 import org.apache.kafka.common.requests.AbstractRequest;
 import org.apache.kafka.common.requests.AbstractResponse;
+import org.apache.kafka.common.requests.ApiVersionsResponse;
 import org.apache.kafka.common.requests.DescribeConfigsRequest;
 import org.apache.kafka.common.requests.DescribeConfigsResponse;
 
@@ -173,9 +175,10 @@ public final class NodeSurvey implements AutoCloseable {
       if (to.id() != nodeId) {
         return cluster.sendToBroker(to.id(), request);
       }
-      return reporter
-          .respond(((DescribeConfigsRequest) request.build()).data(), topic -> true)
-          .thenApply(DescribeConfigsResponse::new);
+      return request.build() instanceof DescribeConfigsRequest configs
+          ? reporter.respond(configs.data(), topic -> true).thenApply(DescribeConfigsResponse::new)
+          : CompletableFuture.completedFuture(
+              new ApiVersionsResponse(new ApiVersionsResponseData()));
     }
 
     @Override

@@ -26,6 +26,7 @@ import org.apache.kafka.common.message.DescribeQuorumResponseData;
 import org.apache.kafka.common.protocol.Errors;
 import org.apache.kafka.common.requests.AbstractRequest;
 import org.apache.kafka.common.requests.AbstractResponse;
+import org.apache.kafka.common.requests.ApiVersionsRequest;
 import org.apache.kafka.common.requests.DescribeConfigsRequest;
 import org.apache.kafka.common.requests.DescribeConfigsResponse.ConfigSource;
 import org.apache.kafka.common.requests.DescribeLogDirsRequest;
@@ -81,10 +82,25 @@ public final class Survey {
       List<Facts.Broker> brokers,
       Function<Facts.Broker, CompletableFuture<NodeReport>> ask,
       CompletableFuture<?>... others) {
+    Map<Integer, CompletableFuture<?>> greetings = new HashMap<>();
     Map<Integer, CompletableFuture<NodeReport>> reports = new HashMap<>();
-    brokers.forEach(broker -> reports.put(broker.id(), ask.apply(broker)));
+    for (Facts.Broker broker : brokers) {
+      // An event loop responds to this one, so a broker whose workers are busy is not taken for
+      // dead.
+      greetings.put(broker.id(), nodes.send(broker, new ApiVersionsRequest.Builder()));
+      reports.put(broker.id(), ask.apply(broker));
+    }
     awaitAll(reports.values(), others);
-    return brokers.stream().map(one -> withResponse(one, reports.get(one.id()))).toList();
+    NodeReport none = NodeReport.of(Coverage.NONE);
+    return brokers.stream()
+        .map(
+            one -> {
+              NodeReport report = reports.get(one.id()).exceptionally(failure -> null).getNow(null);
+              return report != null
+                  ? one.with(null, report)
+                  : one.with(silenceOf(greetings.get(one.id())), none);
+            })
+        .toList();
   }
 
   /** Returns when all are done, or a short time after the first response. */
@@ -110,16 +126,13 @@ public final class Survey {
     }
   }
 
-  private static Facts.Broker withResponse(
-      Facts.Broker broker, CompletableFuture<NodeReport> response) {
-    NodeReport none = NodeReport.of(Coverage.NONE);
-    return response
+  /** Null if the broker has responded. */
+  private static String silenceOf(CompletableFuture<?> greeting) {
+    return greeting
         .handle(
-            (report, failure) ->
-                failure == null
-                    ? broker.with(null, report)
-                    : broker.with(reason(Errors.maybeUnwrapException(failure)), none))
-        .getNow(broker.with("no response in time", none));
+            (body, failure) ->
+                failure == null ? null : reason(Errors.maybeUnwrapException(failure)))
+        .getNow("no response in time");
   }
 
   private static String reason(Throwable failure) {
@@ -259,7 +272,11 @@ public final class Survey {
                 || tracked.contains(
                     new OpenTransaction(one.topic(), one.partition(), one.producerId(), -1)));
     if (!suspects.isEmpty()) {
-      suspects.retainAll(new HashSet<>(openOn(askAll(running, this::reportOf))));
+      List<Facts.Broker> leaders = askAll(running, this::reportOf);
+      if (!areComplete(leaders)) {
+        return null;
+      }
+      suspects.retainAll(new HashSet<>(openOn(leaders)));
     }
     return List.copyOf(suspects);
   }

@@ -163,11 +163,12 @@ class ClusterHealthTest {
         .contains(
             "broker 2 does not respond (no response in time)",
             "broker 3 does not respond (Cannot connect",
-            "no active controller",
+            "no active controller; it takes 2 of voters 1, 2, 3; no response from nodes 2, 3",
             "\"detail\":\"broker 1, ",
             "no report from brokers 2, 3");
     CommandRun described = views.run("cluster", "describe");
-    assertThat(described.out()).contains("directory broker=1", "feature=metadata.version");
+    assertThat(described.out())
+        .contains("voter=2 state=down", "directory broker=1", "feature=metadata.version");
     assertThat(described.err()).contains("no active controller", "broker 2 does not respond");
     assertThat(described.exitCode()).isEqualTo(ExitCode.FAILED);
   }

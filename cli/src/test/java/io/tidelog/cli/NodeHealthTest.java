@@ -18,10 +18,14 @@ import io.tidelog.replica.Partition;
 import io.tidelog.store.Surroundings;
 import io.tidelog.store.ThreadScheduler;
 import io.tidelog.testkit.Ports;
+import io.tidelog.testkit.security.TestAuthority;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
+import java.nio.file.StandardCopyOption;
+import java.time.Instant;
 import java.time.InstantSource;
+import java.time.temporal.ChronoUnit;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
@@ -184,6 +188,38 @@ class NodeHealthTest {
       views.show(ExitCode.OK);
       producer.commitTransaction();
     }
+  }
+
+  @Test
+  void a_certificate_warns_before_it_expires_and_until_its_file_is_replaced() throws Exception {
+    TestAuthority authority = new TestAuthority("CN=authority");
+    Path keys = directory.resolve("keys.pem");
+    authority.issue("CN=node").writeKeyStore(keys, "PEM");
+    HealthViews views =
+        start(
+            Map.of(
+                "listeners", "PLAINTEXT://%s,SSL://127.0.0.1:%d".formatted(address, port + 2),
+                "ssl.keystore.type", "PEM",
+                "ssl.keystore.location", keys.toString()));
+    assertThat(views.show(ExitCode.OK)).contains("the first expires at");
+
+    Instant soon = Instant.now().plusSeconds(3_600).truncatedTo(ChronoUnit.SECONDS);
+    replace(keys, authority.issue("CN=node", soon));
+    assertThat(views.show(ExitCode.OK, "certificate-expiring"))
+        .contains("listener SSL: CN=node expires at " + soon);
+
+    replace(keys, authority.issue("CN=node", Instant.now().minusSeconds(60)));
+    views.show(ExitCode.FAILED, "certificate-expired");
+
+    replace(keys, authority.issue("CN=node"));
+    views.show(ExitCode.OK);
+  }
+
+  private void replace(Path keys, TestAuthority.Identity next) throws Exception {
+    Files.move(
+        next.writeKeyStore(directory.resolve("next.pem"), "PEM"),
+        keys,
+        StandardCopyOption.ATOMIC_MOVE);
   }
 
   @Test

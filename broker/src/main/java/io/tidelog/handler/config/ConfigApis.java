@@ -7,6 +7,7 @@ import io.tidelog.coordinator.txn.Transactions;
 import io.tidelog.handler.common.ApiErrors;
 import io.tidelog.handler.common.Background;
 import io.tidelog.handler.common.ForwardingHandler;
+import io.tidelog.protocol.Request;
 import io.tidelog.protocol.RequestHandler;
 import io.tidelog.replica.CombinedNode;
 import io.tidelog.replica.Healer;
@@ -19,6 +20,7 @@ import java.util.LinkedHashMap;
 import java.util.Map;
 import java.util.Optional;
 import java.util.concurrent.Executor;
+import java.util.function.Function;
 import java.util.function.Supplier;
 import java.util.stream.Collectors;
 import org.apache.kafka.common.protocol.ApiKeys;
@@ -99,12 +101,14 @@ public final class ConfigApis {
       CombinedNode node,
       GroupSettings groupSettings,
       Transactions transactions,
-      Surroundings around) {
+      Surroundings around,
+      Function<Request, Executor> diskWorkers) {
     Map<ApiKeys, RequestHandler> handlers =
         new EnumMap<>(handlers(node, groupSettings, around.scheduler()::execute));
     handlers.compute(
         ApiKeys.DESCRIBE_CONFIGS,
-        (api, configs) -> new HealthReportHandler(node, transactions, around, configs));
+        (api, configs) ->
+            new HealthReportHandler(node, transactions, around, diskWorkers, configs));
     return handlers;
   }
 

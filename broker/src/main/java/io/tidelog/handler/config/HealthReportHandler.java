@@ -11,6 +11,8 @@ import io.tidelog.replica.CombinedNode;
 import io.tidelog.security.acl.AccessControl;
 import io.tidelog.security.acl.Permission;
 import io.tidelog.store.Surroundings;
+import java.util.concurrent.Executor;
+import java.util.function.Function;
 import java.util.function.Predicate;
 import org.apache.kafka.common.message.DescribeConfigsRequestData;
 import org.apache.kafka.common.requests.DescribeConfigsRequest;
@@ -18,10 +20,15 @@ import org.apache.kafka.common.requests.DescribeConfigsRequest;
 /**
  * Responds to a DescribeConfigs request for this broker's health report.
  *
+ * @param workers write the report, which waits for the disks
  * @param configs gets all other requests, and those of a client that may not have the report
  */
 record HealthReportHandler(
-    CombinedNode node, Transactions transactions, Surroundings around, RequestHandler configs)
+    CombinedNode node,
+    Transactions transactions,
+    Surroundings around,
+    Function<Request, Executor> workers,
+    RequestHandler configs)
     implements RequestHandler {
 
   @Override
@@ -32,9 +39,10 @@ record HealthReportHandler(
       configs.handle(request, responder);
     } else if (access.allowsQuietly(request, Permission.CLUSTER_ACTION)) {
       // Another node, which applies the ACLs of its own user.
-      respond(query, topic -> true, responder);
+      respond(request, query, topic -> true, responder);
     } else if (access.allowsQuietly(request, Permission.DESCRIBE_CLUSTER)) {
       respond(
+          request,
           query,
           topic -> access.allowsQuietly(request, Permission.DESCRIBE_TOPIC, topic),
           responder);
@@ -44,9 +52,12 @@ record HealthReportHandler(
   }
 
   private void respond(
-      DescribeConfigsRequestData query, Predicate<String> topics, Responder responder) {
+      Request request,
+      DescribeConfigsRequestData query,
+      Predicate<String> topics,
+      Responder responder) {
     Background.run(
-        around.scheduler()::execute,
+        workers.apply(request),
         responder,
         () ->
             responder.completeWhenDone(

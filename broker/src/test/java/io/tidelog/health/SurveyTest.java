@@ -1,0 +1,135 @@
+package io.tidelog.health;
+
+import static java.util.concurrent.CompletableFuture.completedFuture;
+import static org.assertj.core.api.Assertions.assertThat;
+
+import io.tidelog.health.Finding.Kind;
+import io.tidelog.health.NodeReport.Coverage;
+import io.tidelog.health.NodeReport.Damage;
+import io.tidelog.health.NodeReport.OpenTransaction;
+import java.util.ArrayDeque;
+import java.util.Deque;
+import java.util.List;
+import java.util.concurrent.CompletableFuture;
+import java.util.stream.IntStream;
+import org.apache.kafka.common.message.ApiVersionsResponseData;
+import org.apache.kafka.common.message.DescribeConfigsResponseData;
+import org.apache.kafka.common.message.DescribeLogDirsResponseData;
+import org.apache.kafka.common.message.DescribeLogDirsResponseData.DescribeLogDirsResult;
+import org.apache.kafka.common.requests.AbstractRequest;
+import org.apache.kafka.common.requests.AbstractResponse;
+import org.apache.kafka.common.requests.ApiVersionsResponse;
+import org.apache.kafka.common.requests.DescribeConfigsResponse;
+import org.apache.kafka.common.requests.DescribeLogDirsResponse;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.CsvSource;
+
+/** The races and the responses that a real broker does not produce on demand. */
+class SurveyTest {
+  private static final OpenTransaction OPEN = new OpenTransaction("orders", 0, 7, 42);
+
+  /** One broker gives these responses to DescribeConfigs in turn, and then no more. */
+  private static List<Finding> diagnose(DescribeConfigsResponseData... responses) {
+    Deque<DescribeConfigsResponseData> left = new ArrayDeque<>(List.of(responses));
+    Survey.Nodes broker =
+        new Survey.Nodes() {
+          @Override
+          public CompletableFuture<AbstractResponse> send(
+              Facts.Broker to, AbstractRequest.Builder<?> request) {
+            return switch (request.apiKey()) {
+              case API_VERSIONS ->
+                  completedFuture(new ApiVersionsResponse(new ApiVersionsResponseData()));
+              case DESCRIBE_LOG_DIRS ->
+                  completedFuture(
+                      new DescribeLogDirsResponse(
+                          new DescribeLogDirsResponseData()
+                              .setResults(
+                                  List.of(
+                                      new DescribeLogDirsResult()
+                                          .setLogDir("/data")
+                                          .setTotalBytes(100L << 30)
+                                          .setUsableBytes(64L << 20)))));
+              default ->
+                  left.isEmpty()
+                      ? new CompletableFuture<>()
+                      : completedFuture(new DescribeConfigsResponse(left.remove()));
+            };
+          }
+
+          @Override
+          public CompletableFuture<AbstractResponse> sendToController(
+              AbstractRequest.Builder<?> request) {
+            return CompletableFuture.failedFuture(new UnsupportedOperationException());
+          }
+        };
+    List<Facts.Broker> known = List.of(new Facts.Broker(1, null, -1, null, false));
+    return Diagnosis.of(new Survey(broker, 1, 1).take("id", known, List.of()));
+  }
+
+  private static DescribeConfigsResponseData report(List<Damage> damage, OpenTransaction... open) {
+    return ReportConfigs.response(
+        1,
+        new NodeReport(
+            Coverage.COMPLETE, 0, 1, List.of(1), List.of(), damage, List.of(open), List.of()));
+  }
+
+  private static DescribeConfigsResponseData open(OpenTransaction... open) {
+    return report(List.of(), open);
+  }
+
+  private static List<String> rows(List<Finding> findings) {
+    return findings.stream()
+        .map(one -> Finding.nameOf(one.check()) + " " + Finding.nameOf(one.status()))
+        .toList();
+  }
+
+  @ParameterizedTest
+  @CsvSource({"1, 1, 0", "2, 2, 0", "3, 3, 1", "3, 2, 0", "3, 1, -1", "4, 3, 0", "5, 5, 2"})
+  void a_quorum_needs_more_than_half_of_its_voters(int voters, int up, int survives) {
+    assertThat(Quorum.survives(voters, up)).isEqualTo(survives);
+  }
+
+  @Test
+  void a_transaction_that_ends_while_the_coordinator_is_asked_does_not_hang() {
+    assertThat(rows(diagnose(open(OPEN), open(), open()))).contains("transactions ok");
+    assertThat(rows(diagnose(open(OPEN), open(), open(OPEN)))).contains("transactions failed");
+  }
+
+  @Test
+  void a_transaction_is_neither_hanging_nor_ok_if_a_later_response_is_missing() {
+    assertThat(rows(diagnose(open(OPEN)))).contains("transactions skipped");
+    assertThat(rows(diagnose(open(OPEN), open()))).contains("transactions skipped");
+  }
+
+  @Test
+  void a_broker_whose_report_is_late_is_not_taken_for_dead() {
+    assertThat(rows(diagnose())).contains("brokers ok", "disk skipped");
+  }
+
+  @Test
+  void without_a_readable_report_the_disks_are_still_checked() {
+    DescribeConfigsResponseData malformed = open();
+    malformed.results().get(0).configs().get(0).setValue("yesterday");
+
+    for (var response : List.of(new DescribeConfigsResponseData(), malformed)) {
+      assertThat(rows(diagnose(response)))
+          .contains("brokers ok", "disk failed", "offsets skipped", "certificates skipped");
+    }
+  }
+
+  @Test
+  void many_findings_of_a_kind_are_summed_up_and_all_are_counted() {
+    List<Damage> damage =
+        IntStream.range(0, 25)
+            .mapToObj(index -> new Damage("orders", index, Damage.State.CORRUPT, "a\nb", List.of()))
+            .toList();
+
+    List<Finding> corrupt =
+        diagnose(report(damage)).stream().filter(one -> one.kind() != null).toList();
+
+    assertThat(corrupt).hasSize(11).allMatch(one -> one.kind() == Kind.CORRUPT_DATA);
+    assertThat(corrupt.get(0).detail()).isEqualTo("broker 1: orders-0 cannot read a b");
+    assertThat(corrupt.stream().mapToInt(Finding::count).sum()).isEqualTo(25);
+  }
+}
