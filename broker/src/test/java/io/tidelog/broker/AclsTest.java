@@ -39,6 +39,7 @@ import org.apache.kafka.common.protocol.Errors;
 import org.apache.kafka.common.record.internal.MemoryRecords;
 import org.apache.kafka.common.record.internal.SimpleRecord;
 import org.apache.kafka.common.requests.MetadataRequest;
+import org.apache.kafka.common.requests.WriteTxnMarkersRequest;
 import org.apache.kafka.common.resource.PatternType;
 import org.apache.kafka.common.resource.Resource;
 import org.apache.kafka.common.resource.ResourcePattern;
@@ -295,6 +296,20 @@ class AclsTest {
       }
       assertThat(log.linesWith("Topic:LITERAL:denied-")).hasSize(100);
       assertThat(log.linesWith("Suppressed 2900 log lines about denials of")).hasSize(1);
+    }
+  }
+
+  @Test
+  void a_node_that_is_denied_again_and_again_gets_one_line_and_a_count() throws Exception {
+    try (CapturedLog log = CapturedLog.start()) {
+      try (TestBroker broker = TestBroker.start(settings());
+          DataClient data = broker.dataClient()) {
+        for (int i = 0; i < 5; i++) {
+          data.wire().call(new WriteTxnMarkersRequest.Builder(List.of()).build());
+        }
+      }
+      assertThat(log.linesWith("operation = CLUSTER_ACTION")).hasSize(1);
+      assertThat(log.linesWith("Suppressed 4 log lines about ClusterAction denials")).hasSize(1);
     }
   }
 

@@ -108,6 +108,7 @@ class KraftNode implements ClusterMember {
       control = parts.add(new KraftControl(context, raft));
     } else {
       context.after(WARNING_INTERVAL_MS, this::warnUntilLeader);
+      joined = joined.thenRun(this::stopIfFeaturesAreUnsupported);
     }
     return identity;
   }
@@ -161,6 +162,15 @@ class KraftNode implements ClusterMember {
     if (raft.image().features().isEmpty()) {
       LOG.warn("Node {} is waiting for {}. {}", context.nodeId(), quorum(), whyNoLeader());
       context.after(WARNING_INTERVAL_MS, this::warnUntilLeader);
+    }
+  }
+
+  /** A dedicated controller has started before it knows the feature levels. */
+  private void stopIfFeaturesAreUnsupported() {
+    try {
+      Rejections.checkFeatures(host, raft.image().features());
+    } catch (BrokerStartException e) {
+      host.fail(e.getMessage(), null);
     }
   }
 

@@ -6,15 +6,18 @@ import static org.assertj.core.api.Assertions.assertThat;
 import io.tidelog.broker.Broker;
 import io.tidelog.broker.BrokerSettings;
 import io.tidelog.broker.StartupError;
+import io.tidelog.metadata.MetadataRecords;
 import io.tidelog.testkit.CapturedLog;
 import java.nio.file.Files;
 import java.nio.file.Path;
+import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 import org.apache.kafka.clients.admin.NewTopic;
 import org.apache.kafka.metadata.bootstrap.BootstrapMetadata;
 import org.apache.kafka.metadata.storage.Formatter;
+import org.apache.kafka.server.common.ApiMessageAndVersion;
 import org.apache.kafka.server.common.MetadataVersion;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
@@ -37,14 +40,19 @@ class ClusterSetupTest {
     return settings;
   }
 
-  private static void format(Path directory, int shareVersion) throws Exception {
+  /** Formats node 1 with these levels of share.version, one after the other. */
+  private static void format(Path directory, int... shareVersions) throws Exception {
+    List<ApiMessageAndVersion> records = new ArrayList<>();
+    records.add(
+        MetadataRecords.featureLevel(
+            MetadataVersion.FEATURE_NAME, MetadataVersion.LATEST_PRODUCTION.featureLevel()));
+    for (int level : shareVersions) {
+      records.add(MetadataRecords.featureLevel("share.version", (short) level));
+    }
     Files.createDirectories(directory);
     Formatter.writeBoostrapSnapshot(
         directory.toString(),
-        BootstrapMetadata.fromVersions(
-            MetadataVersion.LATEST_PRODUCTION,
-            Map.of("share.version", (short) shareVersion),
-            "a test"),
+        BootstrapMetadata.fromRecords(records, "a test"),
         Optional.empty(),
         (short) 0,
         "CONTROLLER");
@@ -71,6 +79,30 @@ class ClusterSetupTest {
       format(cluster.directory(1), 1);
 
       assertThat(cluster.start(1, cluster.settingsOf(1)).whyNotReady()).isEmpty();
+    }
+  }
+
+  @Test
+  void a_controller_replays_a_log_in_which_share_groups_were_on_for_a_while() throws Exception {
+    try (TestCluster cluster = new TestCluster(root, 1, Map.of())) {
+      format(cluster.directory(1), 1, 0);
+
+      assertThat(cluster.start(1, cluster.settingsOf(1)).whyNotReady()).isEmpty();
+    }
+  }
+
+  @Test
+  void a_controller_whose_log_still_has_share_groups_stops_and_says_how_to_turn_them_off()
+      throws Exception {
+    try (TestCluster cluster = new TestCluster(root, 1, Map.of())) {
+      format(cluster.directory(1), 1);
+      Path log = cluster.directory(1).resolve("__cluster_metadata-0");
+      Files.move(
+          log.resolve("00000000000000000000-0000000000.checkpoint"),
+          log.resolve("00000000000000000010-0000000001.checkpoint"));
+
+      assertThat(cluster.start(1, dedicated(cluster, 1)).failure().get())
+          .contains("disable --feature share.version");
     }
   }
 

@@ -25,13 +25,20 @@ final class AuditLog {
   private static final int MAX_NAME_CHARS = 500;
 
   private final PeerFaults denials = new PeerFaults(LOG::info, System::nanoTime, MAX_DENIALS);
+
+  /** A node that is denied repeats its request many times a second. */
+  private final PeerFaults ofNodes = new PeerFaults(LOG::info, System::nanoTime);
+
   private final AtomicBoolean isCountDue = new AtomicBoolean();
 
   void denied(AuthorizableRequestContext request, Permission permission, String resource) {
     if (!LOG.isInfoEnabled()) {
       return;
     }
-    long suppressed = denials.admit(ClientName.of(request), "denials");
+    long suppressed =
+        permission == Permission.CLUSTER_ACTION
+            ? ofNodes.admit(ClientName.of(request), "ClusterAction denials")
+            : denials.admit(ClientName.of(request), "denials");
     if (suppressed >= 0) {
       LOG.info(line(request, "Denied", permission, resource) + PeerFaults.suffix(suppressed));
     } else if (request instanceof Request kafka && isCountDue.compareAndSet(false, true)) {
@@ -51,6 +58,7 @@ final class AuditLog {
   void logSuppressed() {
     isCountDue.set(false);
     denials.logSuppressed();
+    ofNodes.logSuppressed();
   }
 
   static void allowed(AuthorizableRequestContext request, Permission permission, String resource) {

@@ -27,6 +27,7 @@ import org.apache.kafka.common.message.ExpireDelegationTokenRequestData;
 import org.apache.kafka.common.message.RenewDelegationTokenRequestData;
 import org.apache.kafka.common.message.UnregisterBrokerResponseData;
 import org.apache.kafka.common.message.UnregisterControllerResponseData;
+import org.apache.kafka.common.message.UpdateFeaturesRequestData;
 import org.apache.kafka.common.protocol.ApiKeys;
 import org.apache.kafka.common.protocol.ApiMessage;
 import org.apache.kafka.common.protocol.Errors;
@@ -41,6 +42,7 @@ import org.apache.kafka.common.requests.UnregisterBrokerRequest;
 import org.apache.kafka.common.requests.UnregisterControllerRequest;
 import org.apache.kafka.common.requests.UpdateFeaturesRequest;
 import org.apache.kafka.controller.QuorumController;
+import org.apache.kafka.server.common.ShareVersion;
 
 /** The admin APIs of a controller. */
 final class AdminHandlers {
@@ -156,8 +158,15 @@ final class AdminHandlers {
   }
 
   private CompletableFuture<? extends ApiMessage> updateFeatures(Request request) {
-    return controller.updateFeatures(
-        Contexts.of(request), request.body(UpdateFeaturesRequest.class).data());
+    UpdateFeaturesRequestData wanted = request.body(UpdateFeaturesRequest.class).data();
+    for (UpdateFeaturesRequestData.FeatureUpdateKey update : wanted.featureUpdates()) {
+      if (update.feature().equals(ShareVersion.FEATURE_NAME) && update.maxVersionLevel() > 0) {
+        return CompletableFuture.failedFuture(
+            Errors.INVALID_UPDATE_VERSION.exception(
+                "Tidelog does not support share groups, so share.version stays at 0."));
+      }
+    }
+    return controller.updateFeatures(Contexts.of(request), wanted);
   }
 
   private CompletableFuture<Map<ClientQuotaEntity, ApiError>> alterQuotas(
