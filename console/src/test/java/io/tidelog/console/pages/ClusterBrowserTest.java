@@ -101,7 +101,8 @@ class ClusterBrowserTest {
     settings.put("controller.listener.names", "CONTROLLER");
     settings.put(
         "controller.quorum.voters",
-        "1@127.0.0.1:%d,2@127.0.0.1:%d,3@127.0.0.1:%d".formatted(controllerPorts.toArray()));
+        "1@127.0.0.1:%d,2@127.0.0.1:%d,3@127.0.0.1:%d"
+            .formatted(controllerPorts.get(0), controllerPorts.get(1), controllerPorts.get(2)));
     settings.put("controller.quorum.append.linger.ms", "1");
     settings.put("controlled.shutdown.enable", Boolean.toString(id == 3));
     settings.put("default.replication.factor", "3");
@@ -311,13 +312,18 @@ class ClusterBrowserTest {
     logIn("/", "admin", "admin-secret");
     BROWSER.awaitText(BADGE, "Failing");
     BROWSER.awaitText(FINDINGS, "Quorum:");
+    BROWSER.awaitText(FINDINGS, "Unknown");
+    BROWSER.clickText("1 check passed");
     BROWSER.awaitText(".stats", "Topics");
     BROWSER.screenshot("no-quorum-overview");
 
     BROWSER.clickText("Cluster");
     BROWSER.awaitText(".stats", "No leader");
     assertThat(one.get("/api/cluster").json().at("/nodes/1/state").asText()).isEqualTo("unfenced");
-    assertThat(BROWSER.text(rowOf(2))).contains("down").doesNotContain("running").endsWith("0 4 4");
+    assertThat(BROWSER.text(rowOf(2)))
+        .contains("voter, down")
+        .doesNotContain("running")
+        .endsWith("0 4 4");
     assertThat(BROWSER.text(rowOf(1))).endsWith("unknown");
     assertThat(BROWSER.text("[aria-label=Nodes]")).doesNotContain("active controller");
     assertThat(BROWSER.text("main")).contains("may be out of date").doesNotContain("are in sync");

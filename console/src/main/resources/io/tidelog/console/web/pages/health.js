@@ -68,12 +68,13 @@ function Problem({ row: { status, check, detail, advice, topics = [] } }) {
   <//>`
 }
 
-/** @param {{of: Loaded}} props */
+/** A check has passed only if it did so on every node. @param {{of: Loaded}} props */
 export function PassedChecks({ of: { data } }) {
-  const rows = data ? withStatus(data, 'ok') : []
+  const all = data?.findings ?? []
+  const rows = all.filter((row) => all.every(({ check, status }) => check !== row.check || status === 'ok'))
   if (rows.length === 0) return null
   return html`<details>
-    <summary>${plural(rows.length, 'check')} passed</summary>
+    <summary>${plural(new Set(rows.map(({ check }) => check)).size, 'check')} passed</summary>
     <${Card} flush><${Table} label="Passed checks" rows=${rows} columns=${CHECK_COLUMNS} /><//>
   </details>`
 }

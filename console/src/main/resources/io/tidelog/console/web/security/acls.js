@@ -85,8 +85,8 @@ export function Acls() {
 
 function NoAuthorizer() {
   return html`<${Card}><${Empty} icon="lock" title="This broker has no authorizer">
-    Every client may do everything. To enforce ACLs, add these settings and restart the broker.
-    <pre class="code">${'authorizer.class.name=org.apache.kafka.metadata.authorizer.StandardAuthorizer\nsuper.users=User:admin'}</pre>
+    Every client may do everything. ACLs need clients that log in, and the settings <code>authorizer.class.name</code> and${' '}
+    <code>super.users</code>. <code>tidelog init --secure</code> sets that up for a new broker or cluster.
   <//><//>`
 }
 
@@ -170,7 +170,7 @@ function AddDialog({ principal: filtered = '', resources, onClose, onDone }) {
       )}
     </div>
     ${isOther &&
-    html`<div class="toolbar" role="group" aria-label="Operations">
+    html`<div class="checkboxes" role="group" aria-label="Operations">
       ${shown[0].operations.map(
         (one) => html`<${Checkbox} key=${one} label=${word(one)} checked=${operations.includes(one)}
           onChange=${(/** @type {boolean} */ on) => setOperations(on ? [...operations, one] : operations.filter((other) => other !== one))} />`
