@@ -73,7 +73,12 @@ final class SlowRequests {
     return switch (api) {
       case METADATA ->
           request -> isLarge(request) || describesMany(request) ? workers.compute() : null;
-      case LIST_OFFSETS, OFFSET_FOR_LEADER_EPOCH ->
+      // The last three build keyed responses, which take quadratic time for numbered entries.
+      case LIST_OFFSETS,
+          OFFSET_FOR_LEADER_EPOCH,
+          ADD_PARTITIONS_TO_TXN,
+          OFFSET_DELETE,
+          DELETE_GROUPS ->
           request -> isLarge(request) ? workers.compute() : null;
       // A few bytes of these requests can ask for thousands of entries.
       case DESCRIBE_TOPIC_PARTITIONS,

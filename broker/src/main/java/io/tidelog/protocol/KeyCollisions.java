@@ -19,8 +19,25 @@ final class KeyCollisions {
   private static final long MAX_PROBES = 500_000_000;
   private static final int FIRST_SLOTS = 5;
 
+  /** Enough for 12,000 consecutive partitions in a collection that starts empty. */
+  private static final long MAX_PARTITION_PROBES = 40_000_000;
+
+  private final long maxProbes;
   private long keys;
   private long spentProbes;
+
+  KeyCollisions() {
+    this(MAX_PROBES);
+  }
+
+  private KeyCollisions(long maxProbes) {
+    this.maxProbes = maxProbes;
+  }
+
+  /** For the partition indexes of a response, which need no allowance for numbered names. */
+  static KeyCollisions ofPartitions() {
+    return new KeyCollisions(MAX_PARTITION_PROBES);
+  }
 
   /** Checks a collection that is created for its size. It grows when its last key is added. */
   void checkSized(int[] hashes) {
@@ -58,7 +75,7 @@ final class KeyCollisions {
 
   private void spend(long probes) {
     spentProbes += probes;
-    if (spentProbes > Math.min(MAX_PROBES, BASE_PROBES + PROBES_PER_KEY * keys)) {
+    if (spentProbes > Math.min(maxProbes, BASE_PROBES + PROBES_PER_KEY * keys)) {
       throw new InvalidRequestException("hundreds of its elements have the same or colliding keys");
     }
   }

@@ -8,6 +8,7 @@ import java.util.Collection;
 import java.util.List;
 import java.util.Objects;
 import java.util.function.Function;
+import java.util.function.ToIntFunction;
 import org.apache.kafka.common.Uuid;
 import org.apache.kafka.common.message.AddPartitionsToTxnRequestData;
 import org.apache.kafka.common.message.AddPartitionsToTxnRequestData.AddPartitionsToTxnTopic;
@@ -24,6 +25,7 @@ final class ResponseKeys {
   private static final short FIRST_METADATA_WITH_IDS = 12;
 
   private final KeyCollisions collisions = new KeyCollisions();
+  private final KeyCollisions ofPartitions = KeyCollisions.ofPartitions();
 
   /**
    * Throws InvalidRequestException if the keys of the response, or of an error response, collide.
@@ -49,7 +51,9 @@ final class ResponseKeys {
       check(delete.groupsNames(), name -> name);
     } else if (request instanceof DeleteRecordsRequestData delete) {
       check(delete.topics(), topic -> topic.name());
-      delete.topics().forEach(topic -> check(topic.partitions(), each -> each.partitionIndex()));
+      delete
+          .topics()
+          .forEach(topic -> checkIndexes(topic.partitions(), each -> each.partitionIndex()));
     } else if (request instanceof OffsetDeleteRequestData delete) {
       // The response merges the entries that have the same topic.
       delete.topics().stream()
@@ -58,7 +62,7 @@ final class ResponseKeys {
                   topic -> topic.name(),
                   flatMapping(topic -> topic.partitions().stream(), toList())))
           .values()
-          .forEach(partitions -> check(partitions, each -> each.partitionIndex()));
+          .forEach(partitions -> checkIndexes(partitions, each -> each.partitionIndex()));
     }
   }
 
@@ -68,7 +72,11 @@ final class ResponseKeys {
             groupingBy(
                 topic -> topic.name(), flatMapping(topic -> topic.partitions().stream(), toList())))
         .values()
-        .forEach(partitions -> check(partitions, index -> index));
+        .forEach(partitions -> checkIndexes(partitions, index -> index));
+  }
+
+  private <T> void checkIndexes(List<T> partitions, ToIntFunction<T> indexOf) {
+    ofPartitions.checkGrowing(partitions.stream().mapToInt(indexOf).toArray());
   }
 
   private <T> void check(List<T> entries, Function<T, Object> keyOf) {

@@ -16,6 +16,7 @@ import java.util.function.IntFunction;
 import java.util.stream.IntStream;
 import org.apache.kafka.common.TopicPartition;
 import org.apache.kafka.common.Uuid;
+import org.apache.kafka.common.message.AddPartitionsToTxnRequestData;
 import org.apache.kafka.common.message.ConsumerGroupHeartbeatRequestData;
 import org.apache.kafka.common.message.CreateTopicsRequestData;
 import org.apache.kafka.common.message.DeleteRecordsRequestData;
@@ -217,6 +218,26 @@ class BoundedWorkTest {
                 .mapToObj(
                     i -> new ListOffsetsRequestData.ListOffsetsPartition().setPartitionIndex(i))
                 .toList());
+  }
+
+  @Test
+  void a_keyed_response_has_a_limit_on_the_partitions_of_a_topic() throws IOException {
+    assertThat(errorsOf(addPartitions(3_000))).contains(Errors.UNKNOWN_TOPIC_OR_PARTITION);
+    assertThat(closesConnection(addPartitions(12_500))).isTrue();
+  }
+
+  private static AddPartitionsToTxnRequestData addPartitions(int count) {
+    var transaction = new AddPartitionsToTxnRequestData.AddPartitionsToTxnTransaction();
+    transaction
+        .setTransactionalId("many")
+        .topics()
+        .add(
+            new AddPartitionsToTxnRequestData.AddPartitionsToTxnTopic()
+                .setName("words")
+                .setPartitions(IntStream.range(0, count).boxed().toList()));
+    var request = new AddPartitionsToTxnRequestData();
+    request.transactions().add(transaction);
+    return request;
   }
 
   @Test

@@ -30,8 +30,7 @@ final class LogCheck {
 
   /** An overloaded machine causes these, and the test asserts nothing about speed. */
   private static final Pattern SLOWNESS =
-      Pattern.compile(
-          "CoordinatorWriteEvent\\(|Unable to cleanup state for the deleted|Exceptionally slow");
+      Pattern.compile("CoordinatorWriteEvent\\(|Unable to cleanup state for the deleted");
 
   private LogCheck() {}
 
