@@ -96,7 +96,7 @@ public final class Diagnosis {
     Integer survives = quorum.survives();
     if (quorum.state() == Quorum.State.UNKNOWN) {
       skipped(Check.QUORUM, "not authorized to describe the quorum, or the brokers cannot");
-    } else if (quorum.state() == Quorum.State.NO_CONTROLLER || (survives != null && survives < 0)) {
+    } else if (quorum.state() == Quorum.State.NO_CONTROLLER) {
       noController(quorum);
     } else if (survives == null) {
       skipped(
@@ -199,9 +199,7 @@ public final class Diagnosis {
     String problem = "under-replicated";
     if (kind == Kind.OFFLINE_PARTITIONS) {
       problem = "without a leader that responds";
-      advice =
-          "Producers and consumers fail. %s If the in-sync replicas are gone for good, `tidelog cluster elect-leaders --unclean --topic %s` elects another and loses records."
-              .formatted(advice, affected.get(0).topic());
+      advice = "Producers and consumers fail. " + advice + otherLeader(affected);
     } else if (kind == Kind.UNDER_MIN_ISR) {
       problem = "below min.insync.replicas";
       advice = "Producers with acks=all fail. " + advice;
@@ -217,6 +215,23 @@ public final class Diagnosis {
             advice,
             missing,
             affected.stream().map(Partition::topic).distinct().limit(MAX_SHOWN).toList()));
+  }
+
+  /** Names an unclean election only where no other can help. */
+  private String otherLeader(List<Partition> offline) {
+    if (offline.stream().anyMatch(one -> !inSync(one).isEmpty())) {
+      return facts.quorum().state() == Quorum.State.NO_CONTROLLER
+          ? ""
+          : " An in-sync replica takes over when the controller has fenced the leader.";
+    }
+    return offline.stream()
+        .filter(one -> one.replicas().stream().anyMatch(up::contains))
+        .findFirst()
+        .map(
+            one ->
+                " If the in-sync replicas are gone for good, `tidelog cluster elect-leaders --unclean --topic %s` elects another and loses records."
+                    .formatted(one.topic()))
+        .orElse("");
   }
 
   private void checkReplicas() {
@@ -281,8 +296,8 @@ public final class Diagnosis {
           .sorted(Comparator.comparing(Damage::topic, USERS_FIRST).thenComparing(Damage::partition))
           .forEach(damage -> checkDamage(broker.id(), damage));
     }
-    okIfReported(Check.OFFSETS, "none are known to be corrupt or unavailable");
     skipUnreported(Check.OFFSETS, "corrupt or unavailable offsets");
+    ok(Check.OFFSETS, "none are known to be corrupt or unavailable");
   }
 
   private void checkDamage(int broker, Damage damage) {
@@ -327,8 +342,8 @@ public final class Diagnosis {
                     List.of(),
                     List.of(one.topic())))
         .forEach(found::add);
-    okIfReported(Check.TRANSACTIONS, "none is hanging");
     skipUnreported(Check.TRANSACTIONS, "hanging transactions");
+    ok(Check.TRANSACTIONS, "none is hanging");
   }
 
   private void checkCertificates() {
@@ -343,10 +358,10 @@ public final class Diagnosis {
       }
       listeners.forEach((certificate, names) -> checkCertificate(broker, certificate, names));
     }
+    skipUnreported(Check.CERTIFICATES, "certificates");
     if (firstExpiryMs != Long.MAX_VALUE) {
       ok(Check.CERTIFICATES, "the first expires at " + Instant.ofEpochMilli(firstExpiryMs));
     }
-    skipUnreported(Check.CERTIFICATES, "certificates");
   }
 
   private void checkCertificate(Broker broker, Certificate certificate, List<String> listeners) {
@@ -372,16 +387,10 @@ public final class Diagnosis {
     found.add(kind.found(1, detail, advice, List.of(broker), List.of()));
   }
 
-  /** Unless the check has found something. */
+  /** Unless the check has found something, or lacks some facts. */
   private void ok(Check check, String detail) {
     if (found.stream().noneMatch(finding -> finding.check() == check)) {
       found.add(Finding.of(check, Status.OK, detail));
-    }
-  }
-
-  private void okIfReported(Check check, String detail) {
-    if (!brokers(broker -> broker.report().isComplete()).isEmpty()) {
-      ok(check, detail);
     }
   }
 

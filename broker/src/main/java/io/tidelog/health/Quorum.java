@@ -77,7 +77,11 @@ public record Quorum(State state, Integer leader, List<Voter> voters, List<Integ
             .map(ReplicaState::replicaId)
             .sorted()
             .toList();
-    return new Quorum(State.ACTIVE, quorum.leaderId(), List.copyOf(voters), observers);
+    Quorum active = new Quorum(State.ACTIVE, quorum.leaderId(), List.copyOf(voters), observers);
+    // A leader resigns only a few seconds after it has lost its majority.
+    return active.survives() < 0
+        ? new Quorum(State.NO_CONTROLLER, null, active.voters(), observers)
+        : active;
   }
 
   /**

@@ -119,6 +119,25 @@ class SurveyTest {
   }
 
   @Test
+  void an_unclean_election_is_advised_only_if_no_replica_that_runs_is_in_sync() {
+    assertThat(adviceForDeadLeader(List.of(1, 2), List.of(1))).contains("--unclean --topic orders");
+    assertThat(adviceForDeadLeader(List.of(1, 2), List.of(1, 2))).doesNotContain("--unclean");
+    assertThat(adviceForDeadLeader(List.of(1), List.of(1))).doesNotContain("--unclean");
+  }
+
+  private static String adviceForDeadLeader(List<Integer> replicas, List<Integer> isr) {
+    List<Facts.Broker> brokers =
+        List.of(
+            new Facts.Broker(1, null, -1, null, true), new Facts.Broker(2, null, -1, null, false));
+    List<Facts.Partition> orders = List.of(new Facts.Partition("orders", 0, 1, replicas, isr, 1));
+    return Diagnosis.of(new Facts("id", brokers, orders, Quorum.UNKNOWN, List.of())).stream()
+        .filter(one -> one.kind() == Kind.OFFLINE_PARTITIONS)
+        .findFirst()
+        .orElseThrow()
+        .advice();
+  }
+
+  @Test
   void many_findings_of_a_kind_are_summed_up_and_all_are_counted() {
     List<Damage> damage =
         IntStream.range(0, 25)

@@ -153,7 +153,7 @@ public final class ClusterSurvey implements Survey.Nodes, AutoCloseable {
     bootstrap = first.join();
     // A slow login or a distant cluster gives the other nodes more time.
     long tookMs = TimeUnit.NANOSECONDS.toMillis(System.nanoTime() - startNanos);
-    long waitMs = Math.min(options.timeoutMs(), Math.max(MIN_WAIT_MS, 2 * tookMs));
+    long waitMs = Math.min(options.timeoutMs(), Math.max(MIN_WAIT_MS, tookMs));
     survey = new Survey(this, options.timeoutMs(), waitMs);
   }
 
