@@ -14,7 +14,6 @@ import java.nio.file.Files;
 import java.nio.file.Path;
 import java.nio.file.attribute.PosixFilePermissions;
 import java.time.Duration;
-import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
 import org.apache.kafka.clients.admin.NewTopic;
@@ -92,29 +91,9 @@ class ClusterPagesTest {
     }
   }
 
-  /** Nodes log in as admin, as the methods of {@link TestConsole} do. */
   private static TestConsole node(int id) throws IOException {
-    String controller = "127.0.0.1:" + controllerPort;
-    Map<String, String> settings = new HashMap<>();
-    settings.put("tidelog.cluster.enable", "true");
-    settings.put("tidelog.console.writable", "true");
-    settings.put("cluster.id", "MkU3OEVBNTcwNTJENDM2Qk");
-    settings.put("node.id", "" + id);
-    settings.put("process.roles", id == 1 ? "broker,controller" : "broker");
-    settings.put(
-        "listeners",
-        "SASL_PLAINTEXT://127.0.0.1:"
-            + Ports.free()
-            + (id == 1 ? ",CONTROLLER://" + controller : ""));
-    settings.put(
-        "listener.security.protocol.map", "SASL_PLAINTEXT:SASL_PLAINTEXT,CONTROLLER:PLAINTEXT");
-    settings.put("controller.listener.names", "CONTROLLER");
-    settings.put("controller.quorum.voters", "1@" + controller);
-    settings.put("controller.quorum.append.linger.ms", "1");
-    settings.put("inter.broker.listener.name", "SASL_PLAINTEXT");
-    settings.put("sasl.mechanism.inter.broker.protocol", "PLAIN");
-    settings.put("super.users", "User:admin;User:ANONYMOUS");
-    return TestConsole.secured(directory.resolve("node-" + id), settings);
+    return TestConsole.secured(
+        directory.resolve("node-" + id), TestNodes.settings(id, Ports.free(), controllerPort));
   }
 
   @AfterAll

@@ -19,7 +19,6 @@ import java.io.IOException;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.ArrayList;
-import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.function.Supplier;
@@ -105,31 +104,14 @@ class WholeClusterTest {
   }
 
   private static TestConsole node(int id) throws IOException {
-    String controller = "127.0.0.1:" + controllerPort;
     int port = Ports.free();
-    Map<String, String> settings = new HashMap<>();
+    Map<String, String> settings = TestNodes.settings(id, port, controllerPort);
     if (id == 3) {
       toThree = new Relay(port);
       settings.put("advertised.listeners", "SASL_PLAINTEXT://127.0.0.1:" + toThree.port());
     } else {
       settings.put(ConsoleSettings.ADDRESS, "127.0.0.1:" + Ports.free());
     }
-    settings.put("tidelog.cluster.enable", "true");
-    settings.put("tidelog.console.writable", "true");
-    settings.put("cluster.id", "MkU3OEVBNTcwNTJENDM2Qk");
-    settings.put("node.id", "" + id);
-    settings.put("process.roles", id == 1 ? "broker,controller" : "broker");
-    settings.put(
-        "listeners",
-        "SASL_PLAINTEXT://127.0.0.1:" + port + (id == 1 ? ",CONTROLLER://" + controller : ""));
-    settings.put(
-        "listener.security.protocol.map", "SASL_PLAINTEXT:SASL_PLAINTEXT,CONTROLLER:PLAINTEXT");
-    settings.put("controller.listener.names", "CONTROLLER");
-    settings.put("controller.quorum.voters", "1@" + controller);
-    settings.put("controller.quorum.append.linger.ms", "1");
-    settings.put("inter.broker.listener.name", "SASL_PLAINTEXT");
-    settings.put("sasl.mechanism.inter.broker.protocol", "PLAIN");
-    settings.put("super.users", "User:admin;User:ANONYMOUS");
     settings.put("offsets.topic.num.partitions", "2");
     return TestConsole.secured(directory.resolve("node-" + id), settings);
   }
