@@ -49,28 +49,35 @@ public final class ConsoleBench {
   /**
    * Measures.
    *
-   * @param args the launcher, its Java, the directory for results, and optionally {@code try} for a
-   *     short run that measures nothing
+   * @param args the launcher, its Java, the directory for results, optionally {@code cluster} for
+   *     three nodes instead, and optionally {@code try} for a short run that measures nothing
    */
   public static void main(String[] args) throws Exception {
     RunningServer.killAllAtExit();
     List<String> options = List.of(args).subList(OPTIONS_FROM, args.length);
-    boolean isTrial = options.equals(List.of("try"));
-    if (!isTrial && !options.isEmpty()) {
-      System.err.println("unknown arguments " + options + "; expected try");
+    boolean isTrial = options.contains("try");
+    boolean isCluster = options.contains("cluster");
+    if (!List.of("cluster", "try").containsAll(options)) {
+      System.err.println("unknown arguments " + options + "; expected cluster, try or both");
       System.exit(2);
     }
-    Report report = Report.begin(Path.of(args[1]), isTrial ? "console, try" : "console");
+    String kind = isCluster ? "console-cluster" : "console";
+    Report report = Report.begin(Path.of(args[1]), isTrial ? kind + ", try" : kind);
     ConsoleBench bench = new ConsoleBench(new TidelogServer(Path.of(args[0])), isTrial, report);
     try {
-      bench.measureStart();
-      bench.measureCpu();
-      new LargeBroker(bench.withConsole(Map.of("TIDELOG_HEAP", "256m")), isTrial, report).measure();
+      if (isCluster) {
+        new LargeCluster(Path.of(args[0]), isTrial, report).measure();
+      } else {
+        bench.measureStart();
+        bench.measureCpu();
+        new LargeBroker(bench.withConsole(Map.of("TIDELOG_HEAP", "256m")), isTrial, report)
+            .measure();
+      }
     } catch (Exception e) {
       report.failed("the run", e);
     }
     if (!isTrial && !report.isEmpty()) {
-      report.write(Path.of(args[2]), "console");
+      report.write(Path.of(args[2]), kind);
     }
     System.exit(report.isWhole() ? 0 : 1);
   }

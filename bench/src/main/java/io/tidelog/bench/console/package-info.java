@@ -1,6 +1,6 @@
 /**
  * Job: measures what metrics and the console cost a broker, and how fast they respond on a large
- * one.
+ * one and on a large cluster.
  *
  * <p>Start reading at: {@link io.tidelog.bench.console.ConsoleBench}.
  *
