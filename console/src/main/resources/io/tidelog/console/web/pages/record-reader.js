@@ -56,15 +56,22 @@ async function tail(params, signal, setState) {
   while (!signal.aborted) {
     if (!document.hidden) {
       const isFirst = after === undefined
-      const found = await readRecords({ ...params, after }, isFirst ? 50 : MAX_TAIL_RECORDS, signal, () => !isFirst)
-      after = found.head
-      setState((state) => ({
-        ...state,
-        busy: false,
-        missing: found.missing,
-        records: found.records.length === 0 ? state.records : found.records.concat(state.records).slice(0, MAX_TAIL_RECORDS),
-        skipped: state.skipped + (isFirst ? 0 : found.remaining)
-      }))
+      try {
+        const found = await readRecords({ ...params, after }, isFirst ? 50 : MAX_TAIL_RECORDS, signal, () => !isFirst)
+        after = found.head
+        setState((state) => ({
+          ...state,
+          busy: false,
+          error: undefined,
+          missing: found.missing,
+          records: found.records.length === 0 ? state.records : found.records.concat(state.records).slice(0, MAX_TAIL_RECORDS),
+          skipped: state.skipped + (isFirst ? 0 : found.remaining)
+        }))
+      } catch (error) {
+        // A missing leader returns or is replaced, and the tail then goes on where it was.
+        if (/** @type {{status?: number}} */ (error).status !== 503) throw error
+        setState((state) => ({ ...state, busy: false, error }))
+      }
     }
     await new Promise((resolve) => setTimeout(resolve, TAIL_INTERVAL_MS))
   }
