@@ -175,6 +175,7 @@ final class RemotePartition implements PartitionRecords {
             new FetchRequestData.FetchTopic()
                 .setTopic(name.topic())
                 .setPartitions(List.of(partition)));
+    topic.countFetch();
     FetchResponseData response =
         nodes
             .ask(leader, request, FETCH_VERSION, FetchResponseData.class, Nodes.READ_MS)

@@ -19,6 +19,9 @@ import org.apache.kafka.image.ConfigurationsImage;
 
 /** Some partitions of a topic whose records the user may read, for one request. Not thread-safe. */
 public final class TopicRecords {
+  /** Each fetch is a round trip, however few bytes it returns. */
+  private static final int ENOUGH_FETCHES = 200;
+
   private final String topic;
   private final Map<Integer, PartitionData> local;
   private final Map<Integer, RemotePartition> remote = new HashMap<>();
@@ -29,6 +32,7 @@ public final class TopicRecords {
       new HashMap<>();
 
   private Map<Integer, Long> bounds;
+  private int fetches;
 
   /** Null if all partitions are local. */
   private Nodes nodes;
@@ -94,6 +98,15 @@ public final class TopicRecords {
             .get(TopicConfig.MAX_MESSAGE_BYTES_CONFIG);
     return Math.min(
         Long.parseLong(limit.strip()), cache.settings().number("socket.request.max.bytes"));
+  }
+
+  void countFetch() {
+    fetches++;
+  }
+
+  /** Whether a scan that has made progress should end its page. */
+  public boolean hasFetchedEnough() {
+    return fetches >= ENOUGH_FETCHES;
   }
 
   /** Empty if its leader is missing. */

@@ -125,7 +125,8 @@ final class TopicScan {
         page.add(match);
         pageBytes += RecordView.shownBytes(match.sizeBytes(), query);
         hasAdvanced = true;
-      } else if ((hasAdvanced && budget.isSpent()) || isOverdue.getAsBoolean()) {
+      } else if ((hasAdvanced && (budget.isSpent() || topic.hasFetchedEnough()))
+          || isOverdue.getAsBoolean()) {
         break;
       } else {
         scan.scan();

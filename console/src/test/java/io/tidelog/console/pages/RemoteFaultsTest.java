@@ -13,6 +13,7 @@ import io.tidelog.testkit.Ports;
 import java.io.IOException;
 import java.nio.file.Path;
 import java.time.Duration;
+import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
 import org.apache.kafka.clients.admin.NewTopic;
@@ -22,7 +23,7 @@ import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
-/** The console of node 1, when node 2 has the data and cannot give it. */
+/** The console of node 1, when node 2 has the data and it is hard to get. */
 @Tag("long")
 class RemoteFaultsTest {
   private static final Map<Integer, List<Integer>> ON_TWO = Map.of(0, List.of(2));
@@ -56,7 +57,7 @@ class RemoteFaultsTest {
         Map.of(
             "listener.name.sasl_plaintext.plain.sasl.jaas.config",
             "org.apache.kafka.common.security.plain.PlainLoginModule required username=\"bob\""
-                + " password=\"bob-secret\" user_admin=\"admin-secret\";");
+                + " password=\"bob-secret\" user_admin=\"admin-secret\" user_bob=\"bob-secret\";");
     try (TestConsole one = node(1, asBob);
         TestConsole two = node(2, Map.of())) {
       create(two, new NewTopic("__consumer_offsets", ON_TWO));
@@ -80,6 +81,30 @@ class RemoteFaultsTest {
         TestConsole two = node(2, Map.of())) {
       create(two, new NewTopic("huge", ON_TWO).configs(Map.of("max.message.bytes", unlimited)));
       eventually(() -> assertError(one.get("/api/topics/huge/records"), 503, "max.message.bytes"));
+    }
+  }
+
+  @Test
+  void a_search_of_many_remote_partitions_takes_several_pages_and_misses_nothing()
+      throws IOException {
+    int partitions = 250;
+    Map<Integer, List<Integer>> replicas = new HashMap<>();
+    for (int index = 0; index < partitions; index++) {
+      replicas.put(index, List.of(2));
+    }
+    try (TestConsole one = node(1, Map.of());
+        TestConsole two = node(2, Map.of())) {
+      create(two, new NewTopic("wide", replicas).configs(Map.of("retention.ms", "-1")));
+      new Clients(two).sendNumbered("wide", partitions, partitions);
+      String search = "/api/topics/wide/records?q=v24";
+      eventually(
+          () -> {
+            assertThat(expect(200, one.get(search)).get("remaining").asInt()).isEqualTo(50);
+            assertThat(column(new Clients(one).allRecords(search), "/value/text"))
+                .hasSize(11)
+                .startsWith("v249")
+                .endsWith("v24");
+          });
     }
   }
 
