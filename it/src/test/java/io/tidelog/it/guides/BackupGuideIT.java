@@ -31,6 +31,11 @@ class BackupGuideIT {
           """);
 
       backUpAndRestore(guide, "A single node", "Restore a single node");
+
+      byte[] good = Files.readAllBytes(guide.file("backup.tar.gz"));
+      guide.run("printf X | dd of=data/kept-0/00000000000000000000.log bs=1 seek=68 conv=notrunc");
+      guide.follow(PAGE, "A single node");
+      assertThat(guide.file("backup.tar.gz")).hasBinaryContent(good);
     }
   }
 
@@ -65,7 +70,9 @@ class BackupGuideIT {
     assertThat(guide.run("tidelog topics list")).contains("kept").doesNotContain("later");
     assertThat(guide.run("tidelog consume kept --exit-at-end 2>/dev/null"))
         .isEqualTo("read\nunread\n");
-    assertThat(guide.run("tidelog consume kept --group billing --exit-at-end 2>/dev/null"))
+    assertThat(
+            guide.run(
+                "tidelog consume kept --group billing --timeout 60 --exit-at-end 2>/dev/null"))
         .isEqualTo("unread\n");
   }
 }
