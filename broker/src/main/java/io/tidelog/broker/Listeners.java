@@ -93,8 +93,8 @@ final class Listeners implements Closeable {
     String listener = cluster.toControllers().listener();
     if (!cluster.isController()) {
       uses.put(listener, new NodeUse(false, null));
-    } else if (cluster.isBroker() || cluster.controllers().size() > 1) {
-      // Brokers may have other stores than a controller that runs alone.
+    } else if (cluster.isBroker()) {
+      // A dedicated controller may trust only the other nodes' certificates, as in Kafka.
       uses.put(listener, new NodeUse(true, cluster.ownControllerAddress().getHostString()));
     }
     return uses;

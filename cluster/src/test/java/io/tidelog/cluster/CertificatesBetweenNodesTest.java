@@ -141,6 +141,18 @@ class CertificatesBetweenNodesTest {
   }
 
   @Test
+  void a_dedicated_controller_need_not_trust_its_own_certificate() throws Exception {
+    replaceKeyStore(other.issue(NODE));
+    try (TestCluster cluster = cluster(3)) {
+      Map<String, String> settings = cluster.settingsOf(1);
+      settings.put("process.roles", "controller");
+      settings.put("listeners", "CONTROLLER://" + cluster.controllerAddress(1));
+
+      assertThat(cluster.start(1, settings).failure()).isNotDone();
+    }
+  }
+
+  @Test
   void a_later_change_to_such_a_certificate_leaves_the_old_one_in_use() throws Exception {
     try (TestCluster cluster = cluster(1)) {
       cluster.start(1);
