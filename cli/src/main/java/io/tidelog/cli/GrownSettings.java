@@ -12,7 +12,6 @@ import java.util.Set;
 import java.util.TreeMap;
 import java.util.regex.Pattern;
 import java.util.stream.Collectors;
-import org.apache.kafka.common.utils.Utils;
 
 /**
  * Derives the complete settings of three nodes from those of a single node. It does no I/O. Each
@@ -128,8 +127,7 @@ final class GrownSettings {
 
   /** Of HOST:PORT or NAME://HOST:PORT. */
   private static String hostOf(String address) {
-    String host = Utils.getHost(address.strip().replaceFirst("^.*://", ""));
-    return host == null ? "" : host;
+    return address.strip().replaceFirst("^(?:.*://)?\\[?(.*?)]?:\\d+$", "$1");
   }
 
   private static String withHost(String address, String host) {

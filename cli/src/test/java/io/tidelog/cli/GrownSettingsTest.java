@@ -57,9 +57,10 @@ class GrownSettingsTest {
     assertThatThrownBy(() -> grow(hosts, Map.of())).hasMessageContaining("two host names");
   }
 
-  @Test
-  void a_node_that_listens_on_loopback_cannot_grow_to_other_machines() {
-    Map<String, String> own = Map.of("listeners", "PLAINTEXT://127.0.0.1:9092,CONTROLLER://a:9093");
+  @ParameterizedTest
+  @ValueSource(strings = {"127.0.0.1", "localhost", "[::1]"})
+  void a_node_that_listens_on_loopback_cannot_grow_to_other_machines(String host) {
+    Map<String, String> own = Map.of("listeners", "PLAINTEXT://" + host + ":1,CONTROLLER://a:9093");
 
     assertThatThrownBy(() -> grow("b,c", own)).hasMessageContaining("other nodes cannot reach");
   }

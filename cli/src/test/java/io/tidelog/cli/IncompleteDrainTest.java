@@ -66,6 +66,9 @@ class IncompleteDrainTest {
     untilAllBrokers(node -> node.cache().image().acls().acls().size() == 1);
 
     assertFails(drain("--broker-wait=60"), "may not describe all topics");
+    assertFails(
+        CommandRun.of("cluster", "remove-node", "2", "--bootstrap", address(1)),
+        "may not describe all topics");
 
     admin.deleteAcls(List.of(AclBindingFilter.ANY)).all().get();
     untilAllBrokers(node -> node.cache().image().acls().isEmpty());

@@ -71,27 +71,40 @@ class NodeLifeTest {
                 .containsPattern("name=min.insync.replicas \\S+ value=2");
           }
         });
-    assertThat(ok("cluster can-stop 1 --wait 60")).contains("Node 1 can be stopped now.");
-    assertThat(refused("cluster can-stop 1 2")).contains("reason=quorum");
-    assertThat(run("cluster can-stop 9").exitCode()).isEqualTo(ExitCode.USAGE);
-    assertThat(refused("cluster remove-node 1 --execute")).contains("Add a broker first");
 
     start(Map.of(4, combined(4, false)));
-    assertThat(ok("cluster remove-node 1")).contains("action=remove-voter", "Nothing was changed");
-    assertMembers(List.of(1, 2, 3, 4), List.of(1, 2, 3, 4));
     // As tidelog serve does when its node is unregistered.
     CompletableFuture<Void> stopped =
         running.get(1).failure().thenCompose(why -> onNewThread(() -> stop(1)));
     ok("cluster remove-node 1 --execute");
     stopped.join();
     assertMembers(List.of(2, 3, 4), List.of(2, 3, 4));
-    assertThat(ok("cluster remove-node 1 --execute")).contains("neither a broker nor a voter");
 
     stop(2);
     produce("orders", "after");
     assertThat(ok("consume orders --exit-at-end").lines()).contains("before", "after");
+  }
+
+  @Test
+  @Tag("long")
+  void a_plan_or_a_rejected_command_changes_nothing() throws Exception {
+    startThree(false);
+    create("orders", List.of(1, 2, 3));
+    ok("configs set --topic orders min.insync.replicas=2");
+
+    assertThat(ok("cluster can-stop 1 --wait 60")).contains("Node 1 can be stopped now.");
+    assertThat(refused("cluster can-stop 1 2")).contains("reason=quorum");
+    assertThat(run("cluster can-stop 9").exitCode()).isEqualTo(ExitCode.USAGE);
+    assertThat(ok("cluster remove-node 9 --execute")).contains("neither a broker nor a voter");
+    assertThat(refused("cluster remove-node 1 --execute")).contains("Add a broker first");
+    start(Map.of(4, combined(4, false)));
+    assertThat(ok("cluster remove-node 1")).contains("action=remove-voter", "Nothing was changed");
+
+    stop(2);
     assertThat(refused("cluster can-stop 3")).contains("reason=quorum", "reason=min-isr");
-    assertThat(refused("cluster remove-node 3 --execute")).contains("no majority");
+    assertThat(refused("cluster replace-disk 3 --execute")).contains("no majority");
+    assertMembers(List.of(1, 2, 3, 4), List.of(1, 2, 3, 4));
+    assertThat(ok("topics describe orders")).contains("replicas=[1,2,3]");
   }
 
   private void growToThree() throws Exception {
@@ -143,7 +156,7 @@ class NodeLifeTest {
         .contains("move topic=single", "Stop it now")
         .doesNotContain("move topic=orders");
     stop(2);
-    assertThat(refused("cluster replace-disk 3 --execute")).contains("no majority");
+    assertThat(refused("cluster remove-node 3 --execute")).contains("no majority");
     assertThat(refused("cluster replace-disk 2 --finish --broker-wait 1 --execute"))
         .contains("Node 2 is not running");
     Utils.delete(directory.resolve("data-2").toFile());
@@ -227,6 +240,40 @@ class NodeLifeTest {
     assertThat(ok("topics describe orders")).contains("leader=none");
     ok("cluster elect-leaders --unclean --topic orders --execute");
     eventually(() -> assertThat(ok("consume orders --exit-at-end")).isEqualTo("first\n"));
+  }
+
+  @Test
+  @Tag("long")
+  void a_dedicated_controller_comes_and_goes_and_nothing_is_safe_without_a_quorum()
+      throws Exception {
+    startThree(false);
+    Map<String, String> dedicated = new HashMap<>(combined(4, false).explicit());
+    dedicated.put("process.roles", "controller");
+    dedicated.put("listeners", "CONTROLLER://" + controller(4));
+    start(Map.of(4, BrokerSettings.of(dedicated)));
+    assertThat(ok("cluster add-node 4 --execute")).contains("voters [1, 2, 3, 4]");
+    ok("cluster can-stop 1 --wait 60");
+
+    // At once, while a report may still count it as up.
+    stop(4);
+    assertThat(refused("cluster can-stop 1")).contains("reason=quorum", "voters [4]");
+
+    start(Map.of(4, BrokerSettings.of(dedicated)));
+    ok("cluster can-stop 1 --wait 60");
+    assertThat(ok("cluster remove-node 4 --execute")).contains("Stop it, and run this command");
+    assertMembers(List.of(1, 2, 3), List.of(1, 2, 3));
+    stop(4);
+    ok("cluster remove-node 4 --execute");
+    try (Admin admin = Admin.create(Map.of("bootstrap.controllers", controller(1)))) {
+      eventually(() -> assertThat(admin.describeCluster().nodes().get()).hasSize(3));
+    }
+
+    stop(3);
+    stop(2);
+    // The last leader of the quorum may take a moment to resign.
+    assertThat(refused("cluster can-stop 1 --accept-downtime"))
+        .containsAnyOf("reason=quorum", "reason=unknown");
+    refused("cluster remove-node 3 --execute");
   }
 
   private String address(int id) {

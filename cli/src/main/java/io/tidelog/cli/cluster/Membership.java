@@ -34,7 +34,13 @@ record Membership(Set<Integer> brokers, Set<Integer> observers, Safety safety) {
   private static final int QUORUM_TIMEOUT_MS = 5000;
 
   /** A follower of the quorum fetches at least twice a second. */
-  private static final int FETCH_SECONDS = 2;
+  private static final int FETCH_SECONDS = 3;
+
+  /**
+   * The first fetch time that is seen is old. The second can be that of a node's last fetch, which
+   * the leader counts again when its wait ends. Only a third shows a running node.
+   */
+  private static final int FETCH_TIMES = 3;
 
   private static final Set<NodeReport.Coverage> UNREPORTED =
       Set.of(NodeReport.Coverage.DENIED, NodeReport.Coverage.NONE);
@@ -110,7 +116,7 @@ record Membership(Set<Integer> brokers, Set<Integer> observers, Safety safety) {
    * controller as up for a few seconds after its shutdown; a rolling restart must not.
    */
   static Set<Integer> fetching(BrokerAdmin admin, Set<Integer> nodes) {
-    Map<Integer, Long> firstSeenMs = new HashMap<>();
+    Map<Integer, Set<Long>> seenMs = new HashMap<>();
     Set<Integer> fetching = new TreeSet<>();
     Polling.until(
         FETCH_SECONDS,
@@ -125,7 +131,9 @@ record Membership(Set<Integer> brokers, Set<Integer> observers, Safety safety) {
                           each.replicaId(), each.lastFetchTimestamp().orElse(-1), Math::max));
           nowMs.forEach(
               (id, timeMs) -> {
-                if (timeMs > firstSeenMs.computeIfAbsent(id, first -> timeMs)) {
+                Set<Long> seen = seenMs.computeIfAbsent(id, first -> new HashSet<>());
+                seen.add(timeMs);
+                if (seen.size() >= FETCH_TIMES) {
                   fetching.add(id);
                 }
               });

@@ -165,16 +165,16 @@ final class ReplicaPlan {
   }
 
   /** One step between a broker with more of something and a broker with less. */
-  private interface Step {
+  private interface Shift {
     boolean take(Load from, Load to);
   }
 
   /** Takes one step, between the brokers that differ most among those that allow one. */
-  private boolean step(Comparator<Load> order, Step step) {
+  private boolean step(Comparator<Load> order, Shift shift) {
     List<Load> rising = brokers.values().stream().sorted(order).toList();
     for (int low = 0; low < rising.size(); low++) {
       for (int high = rising.size() - 1; high > low; high--) {
-        if (step.take(rising.get(high), rising.get(low))) {
+        if (shift.take(rising.get(high), rising.get(low))) {
           return true;
         }
       }

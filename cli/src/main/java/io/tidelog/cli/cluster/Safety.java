@@ -39,7 +39,7 @@ record Safety(
   List<Risk> ofStopping(Set<Integer> nodes) {
     List<Risk> risks = unknowns();
     if (!voters.isEmpty() && Quorum.survives(voters.size(), without(upVoters, nodes).size()) < 0) {
-      boolean isByDesign = Quorum.survives(voters.size(), without(voters, nodes).size()) < 0;
+      boolean isByDesign = upVoters.containsAll(without(voters, nodes));
       risks.add(new Risk("quorum", noMajority(voters, nodes), isByDesign));
     }
     add(

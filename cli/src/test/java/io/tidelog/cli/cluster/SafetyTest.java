@@ -42,6 +42,7 @@ class SafetyTest {
           123,   23,   '',      '',      ''
           123,   12,   quorum,  quorum,  quorum
           12,    12,   quorum*, '',      quorum
+          12,    1,    quorum,  quorum,  quorum
           1,     1,    quorum*, quorum,  quorum
           1234,  123,  quorum,  '',      quorum
           12345, 1234, '',      '',      ''
