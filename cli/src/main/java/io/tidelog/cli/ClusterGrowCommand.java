@@ -42,8 +42,7 @@ import picocli.CommandLine.Parameters;
     footer = {
       "",
       "Example:",
-      "  tidelog cluster grow server.properties --controller node1:9093 \\",
-      "    --add-nodes node2,node3 --execute"
+      "  tidelog cluster grow server.properties --controller node1:9093 --add-nodes node2,node3 --execute"
     })
 final class ClusterGrowCommand implements Callable<Integer> {
   private final Streams streams;

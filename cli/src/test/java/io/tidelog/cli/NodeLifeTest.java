@@ -9,6 +9,9 @@ import io.tidelog.cli.terminal.ExitCode;
 import io.tidelog.testkit.Ports;
 import java.io.IOException;
 import java.io.UncheckedIOException;
+import java.net.InetAddress;
+import java.net.ServerSocket;
+import java.net.Socket;
 import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -17,7 +20,10 @@ import java.util.ArrayList;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
+import java.util.Queue;
+import java.util.Set;
 import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.ConcurrentLinkedQueue;
 import java.util.concurrent.ConcurrentSkipListMap;
 import java.util.stream.Collectors;
 import java.util.stream.IntStream;
@@ -25,7 +31,9 @@ import org.apache.kafka.clients.admin.Admin;
 import org.apache.kafka.clients.admin.DescribeClusterOptions;
 import org.apache.kafka.clients.admin.NewTopic;
 import org.apache.kafka.clients.admin.QuorumInfo;
+import org.apache.kafka.clients.admin.RaftVoterEndpoint;
 import org.apache.kafka.common.Node;
+import org.apache.kafka.common.Uuid;
 import org.apache.kafka.common.utils.Utils;
 import org.awaitility.core.ThrowingRunnable;
 import org.junit.jupiter.api.AfterEach;
@@ -251,7 +259,8 @@ class NodeLifeTest {
     dedicated.put("process.roles", "controller");
     dedicated.put("listeners", "CONTROLLER://" + controller(4));
     start(Map.of(4, BrokerSettings.of(dedicated)));
-    assertThat(ok("cluster add-node 4 --execute")).contains("voters [1, 2, 3, 4]");
+    assertThat(ok("cluster add-node 4 --execute"))
+        .contains("voters [1, 2, 3, 4]", "," + controller(4) + " in every node's file");
     ok("cluster can-stop 1 --wait 60");
 
     // At once, while a report may still count it as up.
@@ -274,6 +283,115 @@ class NodeLifeTest {
     assertThat(refused("cluster can-stop 1 --accept-downtime"))
         .containsAnyOf("reason=quorum", "reason=unknown");
     refused("cluster remove-node 3 --execute");
+  }
+
+  private BrokerSettings combinedWith(int id, String name, String value) {
+    return combined(id, false).with(name, value);
+  }
+
+  @Test
+  @Tag("long")
+  void a_disk_is_replaced_only_if_the_node_finds_the_quorum_and_votes_again() throws Exception {
+    startThree(false);
+    stop(1);
+    start(Map.of(1, combinedWith(1, "controller.quorum.bootstrap.servers", controller(1))));
+    eventually(
+        () -> assertThat(refused("cluster replace-disk 1")).contains("lists no other voter"));
+
+    start(Map.of(4, combinedWith(4, "controller.quorum.auto.join.enable", "false")));
+    assertThat(refused("cluster replace-disk 4 --finish --broker-wait 1 --execute"))
+        .contains("has not joined the quorum");
+  }
+
+  @Test
+  @Tag("long")
+  void a_voter_that_adds_itself_again_before_it_stops_is_removed_again() throws Exception {
+    startThree(false);
+    start(Map.of(4, combined(4, false)));
+    try (Admin admin = Admin.create(Map.of("bootstrap.servers", address(1)))) {
+      Uuid directoryId =
+          admin.describeMetadataQuorum().quorumInfo().get().voters().stream()
+              .filter(voter -> voter.replicaId() == 4)
+              .findFirst()
+              .orElseThrow()
+              .replicaDirectoryId();
+      CompletableFuture<Void> removal =
+          onNewThread(() -> ok("cluster remove-node 4 --wait-for-stop --execute"));
+      assertMembers(List.of(1, 2, 3, 4), List.of(1, 2, 3));
+
+      // As Kafka's auto-join does.
+      var endpoints = Set.of(new RaftVoterEndpoint("CONTROLLER", "127.0.0.4", port + 1));
+      admin.addRaftVoter(4, directoryId, endpoints).all().get();
+      stop(4);
+      removal.join();
+    }
+    assertMembers(List.of(1, 2, 3), List.of(1, 2, 3));
+  }
+
+  @Test
+  @Tag("long")
+  void a_rebalance_fails_if_its_moves_are_cancelled() throws Exception {
+    startThree(false);
+    create("orders", List.of(1));
+    // At 1 KiB/s, the move would take an hour.
+    produce("orders", ("x".repeat(99_999) + "\n").repeat(40));
+    CompletableFuture<Void> rebalance =
+        onNewThread(
+            () ->
+                assertThat(
+                        refused("cluster rebalance --replication-factor 2 --throttle 1K --execute"))
+                    .contains("orders-0 were cancelled"));
+
+    eventually(() -> assertThat(ok("cluster cancel-moves --execute")).contains("status=done"));
+    rebalance.join();
+  }
+
+  @Test
+  @Tag("long")
+  void nothing_is_safe_by_the_metadata_of_a_broker_that_is_cut_off_from_the_quorum()
+      throws Exception {
+    Map<String, String> first = new HashMap<>(combined(1, true).explicit());
+    first.put("tidelog.cluster.enable", "true");
+    first.put("controller.quorum.voters", "1@" + controller(1));
+    start(Map.of(1, BrokerSettings.of(first)));
+    try (ServerSocket relay = new ServerSocket(0, 50, InetAddress.getLoopbackAddress())) {
+      Queue<Socket> links = new ConcurrentLinkedQueue<>();
+      CompletableFuture<Void> relaying = onNewThread(() -> relayToController(relay, links));
+      for (int id : List.of(2, 3)) {
+        Map<String, String> broker = new HashMap<>(first);
+        broker.put("node.id", "" + id);
+        broker.put("process.roles", "broker");
+        broker.put("listeners", "PLAINTEXT://" + address(id));
+        broker.put("log.dirs", directory.resolve("data-" + id).toString());
+        if (id == 3) {
+          broker.put("controller.quorum.voters", "1@127.0.0.1:" + relay.getLocalPort());
+        }
+        start(Map.of(id, BrokerSettings.of(broker)));
+      }
+      create("orders", List.of(2, 3));
+      ok("cluster can-stop 2 --wait 60");
+
+      Utils.closeQuietly(relay, "the relay");
+      relaying.exceptionally(closed -> null).join();
+      links.forEach(link -> Utils.closeQuietly(link, "a link"));
+
+      assertThat(CommandRun.of("cluster", "can-stop", "2", "--bootstrap", address(3)).out())
+          .contains("cannot reach the quorum", "cannot be stopped");
+      assertThat(CommandRun.of("cluster", "can-stop", "2", "--bootstrap", address(1)).out())
+          .contains("cannot be stopped");
+    }
+  }
+
+  /** Ends with an exception when the relay is closed. */
+  @SuppressWarnings("FutureReturnValueIgnored") // Each copy ends when its socket is closed.
+  private void relayToController(ServerSocket relay, Queue<Socket> links) throws IOException {
+    while (true) {
+      Socket near = relay.accept();
+      Socket far = new Socket("127.0.0.1", port + 1);
+      links.addAll(List.of(near, far));
+      onNewThread(() -> near.getInputStream().transferTo(far.getOutputStream()));
+      onNewThread(() -> far.getInputStream().transferTo(near.getOutputStream()));
+    }
   }
 
   private String address(int id) {

@@ -26,6 +26,7 @@ import org.apache.kafka.common.Node;
 import org.apache.kafka.common.config.ConfigResource;
 import org.apache.kafka.common.config.TopicConfig;
 import org.apache.kafka.common.errors.NetworkException;
+import org.apache.kafka.common.internals.Topic;
 import org.apache.kafka.common.message.DescribeClusterRequestData;
 import org.apache.kafka.common.message.DescribeClusterResponseData;
 import org.apache.kafka.common.message.DescribeConfigsRequestData;
@@ -43,6 +44,7 @@ import org.apache.kafka.common.requests.AbstractRequest;
 import org.apache.kafka.common.requests.AbstractResponse;
 import org.apache.kafka.common.requests.DescribeClusterRequest;
 import org.apache.kafka.common.requests.DescribeConfigsRequest;
+import org.apache.kafka.common.requests.DescribeQuorumRequest;
 import org.apache.kafka.common.requests.ListPartitionReassignmentsRequest;
 import org.apache.kafka.common.requests.MetadataRequest;
 import org.apache.kafka.common.utils.Time;
@@ -174,6 +176,22 @@ public final class ClusterSurvey implements Survey.Nodes, AutoCloseable {
         partitions(metadata, minIsr(configs), adding(metadata)),
         facts.quorum(),
         facts.hanging());
+  }
+
+  /**
+   * Whether the broker that supplies the metadata gets a response from the quorum. One that is cut
+   * off from it goes on serving what it knew.
+   */
+  public boolean reachesQuorum(long waitMs) {
+    return sendToController(
+            new DescribeQuorumRequest.Builder(
+                DescribeQuorumRequest.singletonRequest(Topic.CLUSTER_METADATA_TOPIC_PARTITION)))
+        .handle(
+            (response, failure) ->
+                failure == null
+                    && response.errorCounts().keySet().stream().allMatch(Errors.NONE::equals))
+        .completeOnTimeout(false, waitMs, TimeUnit.MILLISECONDS)
+        .join();
   }
 
   /** Metadata lacks the fenced brokers, and Kafka before 4.0 does not list them at all. */

@@ -5,12 +5,10 @@ import io.tidelog.cli.client.ClusterSurvey;
 import io.tidelog.cli.terminal.CommandException;
 import io.tidelog.cli.terminal.Output;
 import io.tidelog.cli.terminal.Streams;
-import io.tidelog.health.Facts;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
 import java.util.Set;
-import java.util.TreeSet;
 import java.util.concurrent.Callable;
 import org.apache.kafka.common.Node;
 import org.apache.kafka.common.TopicPartition;
@@ -79,22 +77,7 @@ final class AddNodeCommand implements Callable<Integer>, Reassignment.Planner {
   }
 
   private Set<Integer> missing(BrokerAdmin admin) {
-    Facts facts = ClusterSurvey.read(reassignment.broker());
-    Set<Integer> missing = new TreeSet<>(nodes);
-    missing.removeAll(Membership.upVoters(facts));
-    // A node with both roles must be a voter and an unfenced broker, which happen in any order.
-    for (Facts.Broker broker : facts.brokers()) {
-      if (nodes.contains(broker.id()) && !broker.isUp()) {
-        missing.add(broker.id());
-      } else if (missing.contains(broker.id()) && !isController(admin, broker.id())) {
-        missing.remove(broker.id());
-      }
-    }
-    return missing;
-  }
-
-  private static boolean isController(BrokerAdmin admin, int broker) {
-    return Configs.ofBroker(admin, broker, "process.roles").orElse("").contains("controller");
+    return Membership.notJoined(admin, ClusterSurvey.read(reassignment.broker()), nodes);
   }
 
   @Override
@@ -122,6 +105,19 @@ final class AddNodeCommand implements Callable<Integer>, Reassignment.Planner {
     if (replicationFactor != null) {
       ReplicatedDefaults.warn(admin, replicationFactor, output);
     }
-    output.note(Membership.describeQuorum(Membership.voters(admin).keySet()));
+    Set<Integer> voters = Membership.voters(admin).keySet();
+    output.note(Membership.describeQuorum(voters));
+    // The files that grow writes already list the first three.
+    if (nodes.stream().anyMatch(id -> voters.contains(id) && isUnlisted(admin, id))) {
+      Membership.noteBootstrapSetting(admin, output);
+    }
+  }
+
+  /** Whether some broker does not have this voter among its bootstrap servers. */
+  private static boolean isUnlisted(BrokerAdmin admin, int voter) {
+    List<String> addresses = Membership.voterAddresses(admin).getOrDefault(voter, List.of());
+    return Reassignment.brokers(admin).stream()
+        .flatMap(each -> Configs.ofBroker(admin, each.id(), Membership.BOOTSTRAP_SERVERS).stream())
+        .anyMatch(list -> !list.isEmpty() && addresses.stream().noneMatch(list::contains));
   }
 }

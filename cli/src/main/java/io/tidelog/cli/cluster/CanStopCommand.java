@@ -27,11 +27,7 @@ import picocli.CommandLine.Parameters;
           + " min.insync.replicas. It is 1 if not, or if that cannot be determined.",
       ""
     },
-    footer = {
-      "",
-      "Example:",
-      "  tidelog cluster can-stop 2 --wait 600 && systemctl restart tidelog"
-    })
+    footer = {"", "Example:", "  tidelog cluster can-stop 2 --wait 600"})
 final class CanStopCommand implements Callable<Integer> {
   private final Streams streams;
 

@@ -27,9 +27,6 @@ import picocli.CommandLine.Parameters;
     },
     footer = {"", "Example:", "  tidelog cluster drain 4 --throttle 50M --execute"})
 final class DrainCommand implements Callable<Integer>, Reassignment.Planner {
-  /** How long a broker's metadata may take to show the end of the moves. */
-  private static final int METADATA_SECONDS = 10;
-
   private final Streams streams;
 
   @Parameters(arity = "1..*", paramLabel = "BROKER", description = "The node ids of the brokers.")
@@ -77,7 +74,7 @@ final class DrainCommand implements Callable<Integer>, Reassignment.Planner {
     requireAllTopics(admin);
     Map<TopicPartition, List<Integer>> left = new HashMap<>();
     Polling.until(
-        METADATA_SECONDS,
+        Reassignment.METADATA_SECONDS,
         () -> {
           left.clear();
           left.putAll(Reassignment.replicas(admin));

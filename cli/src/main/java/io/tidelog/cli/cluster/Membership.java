@@ -4,6 +4,7 @@ import io.tidelog.cli.client.BrokerAdmin;
 import io.tidelog.cli.client.BrokerOptions;
 import io.tidelog.cli.client.ClusterSurvey;
 import io.tidelog.cli.terminal.CommandException;
+import io.tidelog.cli.terminal.Output;
 import io.tidelog.health.Facts;
 import io.tidelog.health.NodeReport;
 import io.tidelog.health.Quorum;
@@ -23,6 +24,7 @@ import org.apache.kafka.clients.admin.QuorumInfo;
 import org.apache.kafka.common.TopicPartition;
 import org.apache.kafka.common.Uuid;
 import org.apache.kafka.common.errors.ApiException;
+import org.apache.kafka.common.utils.Utils;
 
 /**
  * The nodes of a running cluster, and the input of {@link Safety}. It adds to the facts of {@code
@@ -31,10 +33,14 @@ import org.apache.kafka.common.errors.ApiException;
  * @param brokers the registered ones, also if they are fenced
  */
 record Membership(Set<Integer> brokers, Set<Integer> observers, Safety safety) {
+  static final String BOOTSTRAP_SERVERS = "controller.quorum.bootstrap.servers";
+
   private static final int QUORUM_TIMEOUT_MS = 5000;
 
   /** A follower of the quorum fetches at least twice a second. */
-  private static final int FETCH_SECONDS = 3;
+  private static final int UP_SECONDS = 6;
+
+  private static final int STOPPED_SECONDS = 3;
 
   /**
    * The first fetch time that is seen is old. The second can be that of a node's last fetch, which
@@ -46,27 +52,42 @@ record Membership(Set<Integer> brokers, Set<Integer> observers, Safety safety) {
       Set.of(NodeReport.Coverage.DENIED, NodeReport.Coverage.NONE);
 
   static Membership read(BrokerAdmin admin, BrokerOptions broker) {
-    Facts facts = ClusterSurvey.read(broker);
+    Facts facts;
+    boolean isCurrent;
+    try (ClusterSurvey survey = ClusterSurvey.open(broker)) {
+      facts = survey.facts();
+      isCurrent =
+          facts.quorum().state() == Quorum.State.ACTIVE && survey.reachesQuorum(QUORUM_TIMEOUT_MS);
+    }
     Set<Integer> brokers = ids(facts.brokers().stream().map(Facts.Broker::id));
     Set<Integer> observers = ids(facts.quorum().observers().stream());
-    if (facts.quorum().state() != Quorum.State.ACTIVE) {
+    if (!isCurrent) {
       String why =
-          facts.quorum().state() == Quorum.State.NO_CONTROLLER
-              ? "There is no active controller. `tidelog health` says what to do."
-              : "The state of the quorum is unknown. This needs Describe on the cluster.";
+          switch (facts.quorum().state()) {
+            case NO_CONTROLLER ->
+                "There is no active controller. `tidelog health` says what to do.";
+            case UNKNOWN ->
+                "The state of the quorum is unknown. This needs Describe on the cluster.";
+            case ACTIVE ->
+                "The broker that responded first cannot reach the quorum, so its metadata may be outdated. Name another with --bootstrap-server.";
+          };
       return new Membership(
           brokers,
           observers,
-          new Safety(Set.of(), Set.of(), Set.of(), List.of(), Set.of(), List.of(why)));
+          new Safety(Set.of(), Set.of(), Set.of(), List.of(), Set.of(), Set.of(), List.of(why)));
     }
     List<String> unknown = new ArrayList<>();
     if (HiddenTopics.mayExist(admin)) {
       unknown.add("This user may not describe all topics. This needs Describe on every topic.");
     }
     Set<TopicPartition> healing = new HashSet<>();
+    Set<Integer> unverified = new TreeSet<>();
     for (Facts.Broker each : facts.brokers()) {
       NodeReport report = each.report();
       report.damage().forEach(one -> healing.add(new TopicPartition(one.topic(), one.partition())));
+      if (report.coverage() == NodeReport.Coverage.DIRECTORIES) {
+        unverified.add(each.id());
+      }
       if (each.isUp() && UNREPORTED.contains(report.coverage())) {
         unknown.add(
             "Broker %d did not report its state. This needs DescribeConfigs on the cluster."
@@ -75,15 +96,22 @@ record Membership(Set<Integer> brokers, Set<Integer> observers, Safety safety) {
     }
     Set<Integer> up =
         ids(facts.brokers().stream().filter(Facts.Broker::isUp).map(Facts.Broker::id));
+    Set<Integer> upVoters = upVoters(facts);
+    // A broker that has lost the quorum still responds, and is about to be fenced.
+    Set<Integer> following =
+        fetching(admin, ids(Stream.concat(up.stream(), upVoters.stream())), UP_SECONDS);
+    up.retainAll(following);
+    upVoters.retainAll(following);
     return new Membership(
         brokers,
         observers,
         new Safety(
             ids(facts.quorum().voters().stream().map(Quorum.Voter::id)),
-            fetching(admin, upVoters(facts)),
+            upVoters,
             up,
             facts.partitions(),
             healing,
+            unverified,
             unknown));
   }
 
@@ -115,11 +143,11 @@ record Membership(Set<Integer> brokers, Set<Integer> observers, Safety safety) {
    * Those of the nodes that fetch the metadata log after this call has begun. A report may count a
    * controller as up for a few seconds after its shutdown; a rolling restart must not.
    */
-  static Set<Integer> fetching(BrokerAdmin admin, Set<Integer> nodes) {
+  private static Set<Integer> fetching(BrokerAdmin admin, Set<Integer> nodes, int seconds) {
     Map<Integer, Set<Long>> seenMs = new HashMap<>();
     Set<Integer> fetching = new TreeSet<>();
     Polling.until(
-        FETCH_SECONDS,
+        seconds,
         () -> {
           Map<Integer, Long> nowMs = new HashMap<>();
           quorum(admin).stream()
@@ -140,6 +168,62 @@ record Membership(Set<Integer> brokers, Set<Integer> observers, Safety safety) {
           return fetching.containsAll(nodes);
         });
     return fetching;
+  }
+
+  static boolean hasStoppedFetching(BrokerAdmin admin, int node) {
+    return fetching(admin, Set.of(node), STOPPED_SECONDS).isEmpty();
+  }
+
+  /** Those of the nodes that do not yet fill all their roles. */
+  static Set<Integer> notJoined(BrokerAdmin admin, Facts facts, Set<Integer> nodes) {
+    Set<Integer> missing = new TreeSet<>(nodes);
+    missing.removeAll(upVoters(facts));
+    // A node with both roles must be a voter and an unfenced broker, which happen in any order.
+    for (Facts.Broker broker : facts.brokers()) {
+      if (nodes.contains(broker.id()) && !broker.isUp()) {
+        missing.add(broker.id());
+      } else if (missing.contains(broker.id())
+          && Configs.ofBroker(admin, broker.id(), "process.roles")
+              .filter(roles -> !roles.contains("controller"))
+              .isPresent()) {
+        missing.remove(broker.id());
+      }
+    }
+    return missing;
+  }
+
+  /** HOST:PORT of each voter's controller listeners, by id; empty if no leader responds. */
+  static Map<Integer, List<String>> voterAddresses(BrokerAdmin admin) {
+    Map<Integer, List<String>> addresses = new TreeMap<>();
+    quorum(admin)
+        .map(QuorumInfo::nodes)
+        .orElse(Map.of())
+        .forEach(
+            (id, node) ->
+                addresses.put(
+                    id,
+                    node.endpoints().stream()
+                        .map(each -> Utils.formatAddress(each.host(), each.port()))
+                        .toList()));
+    addresses.values().removeIf(List::isEmpty);
+    return addresses;
+  }
+
+  /** The setting with which every node finds the present quorum. */
+  static String bootstrapSetting(Map<Integer, List<String>> voterAddresses) {
+    return voterAddresses.values().stream()
+        .map(addresses -> addresses.get(0))
+        .collect(Collectors.joining(",", BOOTSTRAP_SERVERS + "=", ""));
+  }
+
+  /** After a change of the voters. */
+  static void noteBootstrapSetting(BrokerAdmin admin, Output output) {
+    Map<Integer, List<String>> voters = voterAddresses(admin);
+    if (!voters.isEmpty()) {
+      output.note(
+          "Set %s in every node's file, in place of any controller.quorum.voters. It applies at the next startup."
+              .formatted(bootstrapSetting(voters)));
+    }
   }
 
   private static Optional<QuorumInfo> quorum(BrokerAdmin admin) {

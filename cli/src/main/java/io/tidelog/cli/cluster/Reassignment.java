@@ -30,6 +30,7 @@ import org.apache.kafka.common.TopicPartition;
 import org.apache.kafka.common.TopicPartitionInfo;
 import org.apache.kafka.common.config.ConfigResource;
 import org.apache.kafka.common.errors.ApiException;
+import org.apache.kafka.common.errors.UnknownTopicOrPartitionException;
 import picocli.CommandLine.Mixin;
 import picocli.CommandLine.Option;
 
@@ -37,6 +38,9 @@ import picocli.CommandLine.Option;
  * What the commands that move partitions share: the options, and printing and carrying out a plan.
  */
 final class Reassignment {
+  /** How long a broker's metadata may take to show the end of a move. */
+  static final int METADATA_SECONDS = 5;
+
   private static final int MAX_AT_ONCE = 1000;
   private static final String CARRY_OUT = "carry out this plan";
 
@@ -126,13 +130,16 @@ final class Reassignment {
       Step.print(steps, output);
       streams.out().flush();
       if (execute.isSet()) {
+        Set<TopicPartition> cancelled = Set.of();
         if (!changes.isEmpty()) {
-          move(admin, Map.of(), changes, throttle, streams, output);
+          cancelled = move(admin, Map.of(), changes, throttle, streams, output);
           throttle.ifPresent(Throttle::remove);
         }
         Set<TopicPartition> moved = new HashSet<>(resumed.keySet());
         moved.addAll(changes.keySet());
+        moved.removeAll(cancelled);
         planner.checkAfter(admin, moved);
+        requireNoneCancelled(cancelled);
       }
       if (changes.isEmpty()) {
         output.note(
@@ -180,7 +187,7 @@ final class Reassignment {
         output.note("Waiting for " + resumed.size() + " partition(s) that are already moving.");
         streams.out().flush();
         throttle.ifPresent(limit -> limit.apply(resumed));
-        move(admin, resumed, Map.of(), throttle, streams, output);
+        requireNoneCancelled(move(admin, resumed, Map.of(), throttle, streams, output));
       }
       // Before planning, which may fail or find nothing left to do.
       throttle.ifPresent(Throttle::remove);
@@ -268,8 +275,48 @@ final class Reassignment {
     return moves;
   }
 
-  /** Starts the planned moves, and returns when those and the running ones have ended. */
-  private void move(
+  private static void requireNoneCancelled(Set<TopicPartition> cancelled) {
+    if (!cancelled.isEmpty()) {
+      throw CommandException.failed(
+          "The moves of %s were cancelled or replaced, so no further ones were started. Run this command again to plan anew."
+              .formatted(MoveWatch.names(cancelled)));
+    }
+  }
+
+  /** Of moves that have ended, those that did not end at their target. */
+  private static Set<TopicPartition> missed(BrokerAdmin admin, Map<TopicPartition, Move> ended) {
+    Set<TopicPartition> missed = new HashSet<>(ended.keySet());
+    Polling.until(
+        METADATA_SECONDS,
+        () -> {
+          var topics =
+              admin
+                  .admin()
+                  .describeTopics(missed.stream().map(TopicPartition::topic).distinct().toList())
+                  .topicNameValues();
+          missed.removeIf(
+              each ->
+                  admin
+                      .awaitUnless(
+                          UnknownTopicOrPartitionException.class,
+                          each + " could not be described",
+                          topics.get(each.topic()))
+                      .stream()
+                      .flatMap(topic -> topic.partitions().stream())
+                      .filter(info -> info.partition() == each.partition())
+                      .map(info -> info.replicas().stream().map(Node::id).toList())
+                      .allMatch(ended.get(each).to()::equals));
+          return missed.isEmpty();
+        });
+    return missed;
+  }
+
+  /**
+   * Starts the planned moves, and waits until those and the running ones have ended.
+   *
+   * @return the partitions whose moves somebody has cancelled; no move starts after such a one
+   */
+  private Set<TopicPartition> move(
       BrokerAdmin admin,
       Map<TopicPartition, Move> running,
       Map<TopicPartition, Move> planned,
@@ -278,6 +325,7 @@ final class Reassignment {
       Output output) {
     Deque<TopicPartition> waiting = new ArrayDeque<>(planned.keySet());
     Map<TopicPartition, Move> started = new HashMap<>(running);
+    Set<TopicPartition> cancelled = new HashSet<>();
     long total = (long) running.size() + planned.size();
     try (Progress progress = Progress.of(streams, "partitions")) {
       MoveWatch watch =
@@ -305,13 +353,20 @@ final class Reassignment {
               "the partitions could not be reassigned",
               admin.admin().alterPartitionReassignments(next).all());
         }
-        Set<TopicPartition> arrived = new HashSet<>(started.keySet());
-        arrived.removeAll(moving(admin).keySet());
-        Election.electPreferred(admin, arrived);
-        started.keySet().removeAll(arrived);
+        Map<TopicPartition, Move> ended = new HashMap<>(started);
+        ended.keySet().removeAll(moving(admin).keySet());
+        if (!ended.isEmpty()) {
+          cancelled.addAll(missed(admin, ended));
+          Election.electPreferred(admin, ended.keySet());
+          started.keySet().removeAll(ended.keySet());
+        }
+        if (!cancelled.isEmpty()) {
+          waiting.clear();
+        }
         watch.check(started, brokers(admin).stream().map(Node::id).toList());
         progress.at(total - waiting.size() - started.size(), total);
       }
     }
+    return cancelled;
   }
 }

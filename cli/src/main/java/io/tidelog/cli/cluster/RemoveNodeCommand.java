@@ -63,6 +63,11 @@ final class RemoveNodeCommand implements Callable<Integer>, Reassignment.Planner
               + " runtime would restart the node, which would then join again.")
   private boolean awaitsStop;
 
+  @Option(
+      names = "--trust-other-replicas",
+      description = "Assume that the replicas on Kafka brokers and earlier releases are complete.")
+  private boolean trustsOthers;
+
   @Mixin private Reassignment reassignment;
 
   private Membership cluster;
@@ -103,7 +108,9 @@ final class RemoveNodeCommand implements Callable<Integer>, Reassignment.Planner
 
   private Membership requireSafe(BrokerAdmin admin) {
     Membership now = Membership.read(admin, reassignment.broker());
-    Risk.requireNone(now.safety().ofRemoving(node));
+    List<Risk> risks = new ArrayList<>(now.safety().ofRemoving(node));
+    risks.removeIf(risk -> trustsOthers && risk.reason().equals(Safety.UNVERIFIED));
+    Risk.requireNone(risks);
     return now;
   }
 
@@ -182,10 +189,14 @@ final class RemoveNodeCommand implements Callable<Integer>, Reassignment.Planner
             .all());
   }
 
-  /** The quorum takes one change at a time, and has no leader for a moment if this node led. */
   private void unseat(BrokerAdmin admin) {
     // The moves may have taken hours.
     requireSafe(admin);
+    removeVoter(admin);
+  }
+
+  /** The quorum takes one change at a time, and has no leader for a moment if this node led. */
+  private void removeVoter(BrokerAdmin admin) {
     boolean isRemoved =
         Polling.until(
             reassignment.waitSeconds(),
@@ -216,7 +227,7 @@ final class RemoveNodeCommand implements Callable<Integer>, Reassignment.Planner
 
   private boolean hasStopped(BrokerAdmin admin) {
     return Reassignment.brokers(admin).stream().noneMatch(broker -> broker.id() == node)
-        && Membership.fetching(admin, Set.of(node)).isEmpty();
+        && Membership.hasStoppedFetching(admin, node);
   }
 
   private void unregister(BrokerAdmin admin) {
@@ -233,6 +244,10 @@ final class RemoveNodeCommand implements Callable<Integer>, Reassignment.Planner
     // A controller registers again while it runs.
     if (!awaitsStop && cluster.safety().upBrokers().contains(node)) {
       Polling.until(SHUTDOWN_SECONDS, () -> hasStopped(admin));
+    }
+    // With auto-join, Kafka and earlier releases add themselves again for as long as they run.
+    if (awaitsStop || cluster.safety().upBrokers().contains(node)) {
+      removeVoter(admin);
     }
     tolerate(
         admin,
@@ -263,12 +278,8 @@ final class RemoveNodeCommand implements Callable<Integer>, Reassignment.Planner
       output.note(
           "Node %d is removed. Keep it stopped: if it starts, it joins again.".formatted(node));
     }
-    if (needsUpgrade) {
-      output.note(
-          "In each node's file, replace controller.quorum.voters with controller.quorum.bootstrap.servers.");
-    } else if (cluster.safety().voters().contains(node)) {
-      output.note(
-          "Remove its address from controller.quorum.bootstrap.servers in the other nodes' files. They need no restart.");
+    if (cluster.safety().voters().contains(node)) {
+      Membership.noteBootstrapSetting(admin, output);
     }
   }
 }

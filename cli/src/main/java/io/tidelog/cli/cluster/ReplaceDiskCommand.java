@@ -10,8 +10,10 @@ import io.tidelog.health.Facts;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
+import java.util.Optional;
 import java.util.Set;
 import java.util.concurrent.Callable;
+import java.util.regex.Pattern;
 import org.apache.kafka.common.Node;
 import org.apache.kafka.common.TopicPartition;
 import picocli.CommandLine.Command;
@@ -54,6 +56,11 @@ final class ReplaceDiskCommand implements Callable<Integer>, Reassignment.Planne
           "Accept that partitions with too few replicas reject acks=all until the node is in sync.")
   private boolean acceptsDowntime;
 
+  @Option(
+      names = "--trust-other-replicas",
+      description = "Assume that the replicas on Kafka brokers and earlier releases are complete.")
+  private boolean trustsOthers;
+
   @Mixin private Reassignment reassignment;
 
   /** The node's replicas that are not in sync, at the last look. */
@@ -72,7 +79,26 @@ final class ReplaceDiskCommand implements Callable<Integer>, Reassignment.Planne
 
   @Override
   public void checkBefore(BrokerAdmin admin, Output output) {
-    requireSafe(admin);
+    boolean isUp = requireSafe(admin).upBrokers().contains(node);
+    Map<Integer, List<String>> voters = Membership.voterAddresses(admin);
+    Optional<String> listed =
+        isUp ? Configs.ofBroker(admin, node, Membership.BOOTSTRAP_SERVERS) : Optional.empty();
+    if (listed.isEmpty()) {
+      output.note(
+          "The settings of node %d cannot be read. In a dynamic quorum its file must have %s, or it may start a second cluster."
+              .formatted(node, Membership.bootstrapSetting(voters)));
+    } else if (!listed.get().isEmpty() && !namesAnotherVoter(listed.get(), voters)) {
+      throw CommandException.failed(
+          "Node %d lists no other voter, so with an empty disk it would not find this cluster, and may start a second one. Set %s in its file, and restart it first."
+              .formatted(node, Membership.bootstrapSetting(voters)));
+    }
+  }
+
+  private boolean namesAnotherVoter(String list, Map<Integer, List<String>> voters) {
+    return voters.entrySet().stream()
+        .filter(voter -> voter.getKey() != node)
+        .flatMap(voter -> voter.getValue().stream())
+        .anyMatch(each -> list.matches("(?i)(.*[,/ ])?" + Pattern.quote(each) + " *(,.*)?"));
   }
 
   private Safety requireSafe(BrokerAdmin admin) {
@@ -80,6 +106,7 @@ final class ReplaceDiskCommand implements Callable<Integer>, Reassignment.Planne
     cluster.requireMember(node);
     List<Risk> risks = new ArrayList<>(cluster.safety().ofErasing(node));
     risks.removeIf(risk -> acceptsDowntime && risk.isByDesign());
+    risks.removeIf(risk -> trustsOthers && risk.reason().equals(Safety.UNVERIFIED));
     Risk.requireNone(risks);
     return cluster.safety();
   }
@@ -108,7 +135,13 @@ final class ReplaceDiskCommand implements Callable<Integer>, Reassignment.Planne
   }
 
   private List<Step> finishing(BrokerAdmin admin) {
-    Membership.read(admin, reassignment.broker()).requireMember(node);
+    Membership cluster = Membership.read(admin, reassignment.broker());
+    cluster.requireMember(node);
+    if (cluster.safety().voters().equals(Set.of(node))) {
+      throw CommandException.failed(
+          "Node %d is the only voter, so it has no cluster to copy from. If it had one, stop it, check %s in its file, and empty its disk again."
+              .formatted(node, Membership.BOOTSTRAP_SERVERS));
+    }
     return List.of(
         new Step("catch-up", "wait until node " + node + " is in sync", () -> catchUp(admin)),
         Election.step(admin));
@@ -118,7 +151,7 @@ final class ReplaceDiskCommand implements Callable<Integer>, Reassignment.Planne
   private void catchUp(BrokerAdmin admin) {
     try (Progress progress = Progress.of(streams, "partitions")) {
       while (true) {
-        if (!Polling.until(reassignment.waitSeconds(), () -> canCatchUp(progress))) {
+        if (!Polling.until(reassignment.waitSeconds(), () -> canCatchUp(admin, progress))) {
           throw CommandException.failed(whyStuck());
         }
         requireOnlineDirectories(admin);
@@ -130,15 +163,11 @@ final class ReplaceDiskCommand implements Callable<Integer>, Reassignment.Planne
     }
   }
 
-  private boolean canCatchUp(Progress progress) {
+  private boolean canCatchUp(BrokerAdmin admin, Progress progress) {
     Facts facts = ClusterSurvey.read(reassignment.broker());
     behind = List.of();
-    boolean isDown =
-        facts.quorum().voters().isEmpty()
-            || facts.brokers().stream().anyMatch(each -> each.id() == node && !each.isUp())
-            || (facts.quorum().voters().stream().anyMatch(each -> each.id() == node)
-                && !Membership.upVoters(facts).contains(node));
-    if (isDown) {
+    if (facts.quorum().voters().isEmpty()
+        || !Membership.notJoined(admin, facts, Set.of(node)).isEmpty()) {
       return false;
     }
     List<Facts.Partition> hosted =

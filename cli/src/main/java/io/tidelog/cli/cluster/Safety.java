@@ -25,6 +25,7 @@ import org.apache.kafka.common.TopicPartition;
  * @param upVoters the voters that follow the leader now
  * @param upBrokers the brokers that are unfenced and respond now
  * @param healing the partitions of which a replica lacks committed records
+ * @param unverified the brokers that cannot report that: Kafka and earlier releases
  * @param unknown sentences about what could not be determined
  */
 record Safety(
@@ -33,7 +34,10 @@ record Safety(
     Set<Integer> upBrokers,
     List<Facts.Partition> partitions,
     Set<TopicPartition> healing,
+    Set<Integer> unverified,
     List<String> unknown) {
+  /** The reason that the option --trust-other-replicas accepts. */
+  static final String UNVERIFIED = "unverified";
 
   /** The nodes stop together, and return with their data. */
   List<Risk> ofStopping(Set<Integer> nodes) {
@@ -159,6 +163,17 @@ record Safety(
                 + " may have. `tidelog health` says what to do.",
             false),
         each -> each.replicas().contains(node) && healing.contains(idOf(each)));
+    Set<Integer> others = without(unverified, Set.of(node));
+    add(
+        risks,
+        new Risk(
+            UNVERIFIED,
+            "The brokers "
+                + others
+                + " run Kafka or an earlier release, and do not report whether their replicas of %s lack records. Upgrade them, or add --trust-other-replicas.",
+            false),
+        each ->
+            each.replicas().contains(node) && each.replicas().stream().anyMatch(others::contains));
   }
 
   /** Adds the risk, with the names of the partitions in its detail, if any partition has it. */

@@ -53,7 +53,7 @@ class SafetyTest {
   void a_majority_of_the_voters_stays_up(
       String voters, String up, String stop, String remove, String erase) {
     assertRisks(
-        new Safety(set(voters), set(up), set(up), List.of(), Set.of(), List.of()),
+        new Safety(set(voters), set(up), set(up), List.of(), Set.of(), Set.of(), List.of()),
         stop,
         remove,
         erase);
@@ -93,7 +93,8 @@ class SafetyTest {
     Facts.Partition partition =
         new Facts.Partition("t", 0, leader, ids(replicas), ids(isr), minIsr);
     assertRisks(
-        new Safety(set("789"), set("789"), set(up), List.of(partition), Set.of(), List.of()),
+        new Safety(
+            set("789"), set("789"), set(up), List.of(partition), Set.of(), Set.of(), List.of()),
         stop,
         remove,
         erase);
@@ -104,7 +105,7 @@ class SafetyTest {
         List.of(
             new Facts.Partition("__consumer_offsets", 0, 1, ids("123"), ids("123"), 2),
             new Facts.Partition("t", 0, 1, ids("123"), ids("123"), 2));
-    return new Safety(set("123"), set("123"), set("123"), partitions, healing, unknown);
+    return new Safety(set("123"), set("123"), set("123"), partitions, healing, Set.of(), unknown);
   }
 
   @Test
@@ -123,5 +124,18 @@ class SafetyTest {
 
     assertThat(reasons(risks)).isEqualTo("quorum* too-few-replicas*");
     assertThat(Risk.details(risks)).contains("1 of the 3 voters", "t-0, __consumer_offsets-0");
+  }
+
+  @ParameterizedTest
+  @CsvSource({"2, unverified", "1, ''", "4, ''"})
+  void no_replica_is_deleted_while_another_cannot_report_that_it_is_complete(
+      String earlier, String reason) {
+    List<Facts.Partition> partitions = healthy(Set.of(), List.of()).partitions();
+    assertRisks(
+        new Safety(
+            set("123"), set("123"), set("123"), partitions, Set.of(), set(earlier), List.of()),
+        "",
+        reason,
+        reason);
   }
 }
