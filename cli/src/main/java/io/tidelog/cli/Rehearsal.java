@@ -141,6 +141,8 @@ public final class Rehearsal {
           "--bootstrap",
           address);
     }
+    // Its exit code also depends on this machine's disk.
+    Tidelog.run(silent(), action -> {}, "health", "--bootstrap", address);
   }
 
   private static void perform(String... args) {

@@ -7,6 +7,7 @@ import java.net.InetSocketAddress;
 import java.net.Socket;
 import java.net.SocketTimeoutException;
 import java.nio.ByteBuffer;
+import java.util.ArrayList;
 import java.util.Arrays;
 import java.util.List;
 import java.util.Locale;
@@ -15,6 +16,7 @@ import java.util.concurrent.BlockingQueue;
 import java.util.concurrent.LinkedBlockingQueue;
 import org.apache.kafka.clients.ClientUtils;
 import org.apache.kafka.common.config.ConfigException;
+import org.apache.kafka.common.utils.Utils;
 
 /**
  * Finds out what listens at the bootstrap address. Kafka's client retries a closed port or the
@@ -52,8 +54,11 @@ final class ListenerProbe {
   void requireBroker() {
     List<InetSocketAddress> addresses = addresses();
     BlockingQueue<Optional<String>> problems = new LinkedBlockingQueue<>();
+    List<Socket> sockets = new ArrayList<>();
     for (InetSocketAddress address : addresses) {
-      Thread thread = new Thread(() -> problems.add(problemOf(address)), "tidelog-probe");
+      Socket socket = new Socket();
+      sockets.add(socket);
+      Thread thread = new Thread(() -> problems.add(problemOf(socket, address)), "tidelog-probe");
       thread.setDaemon(true);
       thread.start();
     }
@@ -68,12 +73,15 @@ final class ListenerProbe {
       }
     } catch (InterruptedException e) {
       Thread.currentThread().interrupt();
+    } finally {
+      // At its exit, the JVM waits 300 ms for a thread that still reads from a node that hangs.
+      sockets.forEach(socket -> Utils.closeQuietly(socket, "probe"));
     }
     throw CommandException.unreachable(problem);
   }
 
-  private Optional<String> problemOf(InetSocketAddress address) {
-    try (Socket socket = new Socket()) {
+  private Optional<String> problemOf(Socket socket, InetSocketAddress address) {
+    try (socket) {
       socket.connect(address, CONNECT_TIMEOUT_MS);
       return protocol.endsWith("PLAINTEXT") ? mismatch(socket) : Optional.empty();
     } catch (IOException | RuntimeException e) {
