@@ -24,6 +24,7 @@ import java.util.Map;
 import java.util.Set;
 import java.util.function.Predicate;
 import java.util.stream.Collectors;
+import java.util.stream.Stream;
 import org.apache.kafka.common.internals.Topic;
 
 /** The rules of health: a pure function from facts to findings. */
@@ -54,6 +55,12 @@ public final class Diagnosis {
       all.checkQuorum();
     }
     all.checkPartitions();
+    all.checkFactor(Kind.NO_OFFSETS_TOPIC, Reporter.OFFSETS_FACTOR, "Consumer groups");
+    all.checkFactor(Kind.TOO_FEW_BROKERS, Reporter.TRANSACTIONS_FACTOR, "Transactions");
+    all.checkFactor(
+        Kind.TOO_FEW_BROKERS,
+        Reporter.DEFAULT_FACTOR,
+        "New topics with the default replication factor");
     if (facts.brokers().size() > 1) {
       all.checkReplicas();
     }
@@ -184,7 +191,12 @@ public final class Diagnosis {
         Comparator.comparing(Partition::topic, USERS_FIRST).thenComparingInt(Partition::index));
     List<Integer> missing =
         affected.stream()
-            .flatMap(one -> one.replicas().stream().filter(id -> !inSync(one).contains(id)))
+            .flatMap(
+                one ->
+                    Stream.concat(
+                            one.replicas().stream(),
+                            kind == Kind.UNDER_MIN_ISR ? one.adding().stream() : Stream.empty())
+                        .filter(id -> !inSync(one).contains(id)))
             .distinct()
             .sorted()
             .toList();
@@ -203,6 +215,10 @@ public final class Diagnosis {
     } else if (kind == Kind.UNDER_MIN_ISR) {
       problem = "below min.insync.replicas";
       advice = "Producers with acks=all fail. " + advice;
+      if (affected.stream().anyMatch(one -> one.replicas().size() < one.minIsr())) {
+        advice +=
+            " A reassignment is adding the replicas; `tidelog cluster cancel-moves` gives it up.";
+      }
     }
     found.add(
         kind.found(
@@ -234,6 +250,22 @@ public final class Diagnosis {
         .orElse("");
   }
 
+  /** The controller also places replicas on fenced brokers, so all registered ones count. */
+  private void checkFactor(Kind kind, String setting, String users) {
+    int registered = facts.brokers().size();
+    List<Integer> above =
+        brokers(one -> one.report().replicationFactors().getOrDefault(setting, 0) > registered);
+    if (!above.isEmpty()) {
+      String detail =
+          "%s on %s is more than the cluster's %s"
+              .formatted(setting, named("broker", above), counted(registered, "broker"));
+      String advice =
+          "%s fail, because the topic cannot be created. Add brokers, or set %s=%d and restart the nodes."
+              .formatted(users, setting, registered);
+      found.add(kind.found(1, detail, advice, above, List.of()));
+    }
+  }
+
   private void checkReplicas() {
     int wanted = Math.min(SAFE_REPLICAS, facts.brokers().size());
     List<String> topics =
@@ -250,7 +282,7 @@ public final class Diagnosis {
               topics.size(),
               "%s with too few replicas to survive the loss of a broker: %s"
                   .formatted(counted(topics.size(), "topic"), some(topics)),
-              "Run `tidelog cluster rebalance --replication-factor %d`, and set default.replication.factor=%d on the controllers."
+              "Run `tidelog cluster rebalance --replication-factor %d`, and set default.replication.factor=%d on the controllers. A topic with fewer replicas than min.insync.replicas rejects acks=all while it is copied."
                   .formatted(wanted, wanted),
               List.of(),
               topics.stream().limit(MAX_SHOWN).toList()));
@@ -323,7 +355,8 @@ public final class Diagnosis {
   private void checkTransactions() {
     if (facts.hanging() == null) {
       skipped(
-          Check.TRANSACTIONS, "some are open, but not every coordinator has said which it tracks");
+          Check.TRANSACTIONS,
+          "some are open, but not every coordinator has said which it tracks, or the user lacks Read on their topics");
       return;
     }
     facts.hanging().stream()

@@ -1,5 +1,6 @@
 package io.tidelog.health;
 
+import io.tidelog.health.NodeReport.OpenTransaction;
 import java.util.Collection;
 import java.util.List;
 import java.util.Map;
@@ -11,14 +12,14 @@ import java.util.function.Predicate;
  *
  * @param brokers the registered ones and those that hold replicas, by id
  * @param hanging the open transactions that no coordinator tracks; null if there are open ones, and
- *     a coordinator could not be asked
+ *     a coordinator could not be asked or the user may not read their topics
  */
 public record Facts(
     String clusterId,
     List<Broker> brokers,
     List<Partition> partitions,
     Quorum quorum,
-    List<NodeReport.OpenTransaction> hanging) {
+    List<OpenTransaction> hanging) {
 
   /**
    * A broker, and its response.
@@ -59,10 +60,28 @@ public record Facts(
    *
    * @param leader -1 if there is none
    * @param replicas without those that a reassignment adds
-   * @param minIsr min.insync.replicas, but at most the number of replicas; 0 if it is unknown
+   * @param minIsr min.insync.replicas, but at most the number of replicas, including those that are
+   *     added; 0 if it is unknown
    */
   public record Partition(
-      String topic, int index, int leader, List<Integer> replicas, List<Integer> isr, int minIsr) {
+      String topic,
+      int index,
+      int leader,
+      List<Integer> replicas,
+      List<Integer> adding,
+      List<Integer> isr,
+      int minIsr) {
+
+    /** A partition that is not being reassigned. */
+    public Partition(
+        String topic,
+        int index,
+        int leader,
+        List<Integer> replicas,
+        List<Integer> isr,
+        int minIsr) {
+      this(topic, index, leader, replicas, List.of(), isr, minIsr);
+    }
 
     public String name() {
       return topic + "-" + index;
@@ -90,15 +109,21 @@ public record Facts(
   }
 
   /** What a user with these permissions would have observed. */
-  public Facts seenBy(Predicate<String> mayDescribeTopic, boolean mayDescribeCluster) {
+  public Facts seenBy(
+      Predicate<String> mayDescribeTopic,
+      Predicate<String> mayReadTopic,
+      boolean mayDescribeCluster) {
     List<Broker> seen =
         brokers.stream()
             .map(
                 broker ->
                     broker.with(
-                        broker.silence(),
+                        // The cause may name an internal address or a failed login.
+                        mayDescribeCluster || !broker.isSilent()
+                            ? broker.silence()
+                            : "not authorized to see why",
                         mayDescribeCluster || broker.isSilent()
-                            ? broker.report().about(mayDescribeTopic)
+                            ? broker.report().about(mayDescribeTopic, mayReadTopic)
                             : NodeReport.of(NodeReport.Coverage.DENIED)))
             .toList();
     List<Partition> visible =
@@ -113,6 +138,12 @@ public record Facts(
         quorum,
         hanging == null
             ? null
-            : hanging.stream().filter(one -> mayDescribeTopic.test(one.topic())).toList());
+            : withoutHidden(OpenTransaction.seenBy(hanging, mayDescribeTopic, mayReadTopic)));
+  }
+
+  /** Null if only hidden ones are left, because then it is unknown whether any hangs. */
+  static List<OpenTransaction> withoutHidden(List<OpenTransaction> all) {
+    List<OpenTransaction> shown = all.stream().filter(one -> !one.isHidden()).toList();
+    return shown.isEmpty() && !all.isEmpty() ? null : shown;
   }
 }

@@ -1,6 +1,7 @@
 package io.tidelog.health;
 
 import java.util.List;
+import java.util.Map;
 import java.util.function.Predicate;
 
 /**
@@ -10,6 +11,7 @@ import java.util.function.Predicate;
  * @param controller the active controller; null if the broker has lost touch with the quorum
  * @param voters those in the broker's copy of the metadata log
  * @param open the transactions in its led partitions that have written nothing for a while
+ * @param replicationFactors those that topics are still to be created with, by the setting's name
  */
 public record NodeReport(
     Coverage coverage,
@@ -19,7 +21,8 @@ public record NodeReport(
     List<Directory> directories,
     List<Damage> damage,
     List<OpenTransaction> open,
-    List<Certificate> certificates) {
+    List<Certificate> certificates,
+    Map<String, Integer> replicationFactors) {
 
   /** How much a broker has reported. */
   public enum Coverage {
@@ -65,7 +68,21 @@ public record NodeReport(
   }
 
   /** A transaction that is open in a partition. */
-  public record OpenTransaction(String topic, int partition, long producerId, long startOffset) {}
+  public record OpenTransaction(String topic, int partition, long producerId, long startOffset) {
+    /** As in DescribeProducers, the producer and the offset need Read on the topic. */
+    static List<OpenTransaction> seenBy(
+        List<OpenTransaction> all, Predicate<String> mayDescribe, Predicate<String> mayRead) {
+      return all.stream()
+          .filter(one -> mayDescribe.test(one.topic))
+          .map(one -> mayRead.test(one.topic) ? one : new OpenTransaction(one.topic, -1, -1, -1))
+          .distinct()
+          .toList();
+    }
+
+    boolean isHidden() {
+      return producerId < 0;
+    }
+  }
 
   /** A certificate that a listener depends on. */
   public record Certificate(String listener, String subject, long notBeforeMs, long notAfterMs) {}
@@ -76,23 +93,24 @@ public record NodeReport(
 
   static NodeReport of(Coverage coverage, List<Directory> directories) {
     return new NodeReport(
-        coverage, 0, null, List.of(), directories, List.of(), List.of(), List.of());
+        coverage, 0, null, List.of(), directories, List.of(), List.of(), List.of(), Map.of());
   }
 
   public boolean isComplete() {
     return coverage == Coverage.COMPLETE;
   }
 
-  /** Leaves out the other topics. */
-  NodeReport about(Predicate<String> topics) {
+  /** Leaves out what a user with these permissions on topics may not see. */
+  NodeReport about(Predicate<String> mayDescribe, Predicate<String> mayRead) {
     return new NodeReport(
         coverage,
         nowMs,
         controller,
         voters,
         directories,
-        damage.stream().filter(one -> topics.test(one.topic())).toList(),
-        open.stream().filter(one -> topics.test(one.topic())).toList(),
-        certificates);
+        damage.stream().filter(one -> mayDescribe.test(one.topic())).toList(),
+        OpenTransaction.seenBy(open, mayDescribe, mayRead),
+        certificates,
+        replicationFactors);
   }
 }

@@ -33,6 +33,8 @@ public final class NodeSurvey implements AutoCloseable {
   /** Longer than any usual scrape interval. */
   private static final long MAX_AGE_NANOS = TimeUnit.MINUTES.toNanos(3);
 
+  private static final long SHARED_NANOS = TimeUnit.SECONDS.toNanos(1);
+
   private record Taken(Facts facts, long atNanos) {}
 
   private final MetadataCache cache;
@@ -63,6 +65,14 @@ public final class NodeSurvey implements AutoCloseable {
     Facts facts = survey.take(cache.node().clusterId(), brokers(partitions), partitions);
     last = new Taken(facts, platform.nanoTime());
     return facts;
+  }
+
+  /** Like {@link #now}, but callers share one survey while it runs and for a second after it. */
+  public synchronized Facts shared() {
+    Taken taken = last;
+    return taken != null && platform.nanoTime() - taken.atNanos() < SHARED_NANOS
+        ? taken.facts()
+        : now();
   }
 
   /**
@@ -136,8 +146,9 @@ public final class NodeSurvey implements AutoCloseable {
                 set.partition(),
                 set.leader(),
                 replicas,
+                set.adding(),
                 set.isr(),
-                Math.min(set.minIsr(), replicas.size())));
+                set.minIsr()));
       }
     }
     return all;
@@ -176,7 +187,9 @@ public final class NodeSurvey implements AutoCloseable {
         return cluster.sendToBroker(to.id(), request);
       }
       return request.build() instanceof DescribeConfigsRequest configs
-          ? reporter.respond(configs.data(), topic -> true).thenApply(DescribeConfigsResponse::new)
+          ? reporter
+              .respond(configs.data(), topic -> true, topic -> true)
+              .thenApply(DescribeConfigsResponse::new)
           : CompletableFuture.completedFuture(
               new ApiVersionsResponse(new ApiVersionsResponseData()));
     }

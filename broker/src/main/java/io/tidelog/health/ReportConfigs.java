@@ -28,6 +28,7 @@ import org.apache.kafka.common.message.DescribeConfigsResponseData.DescribeConfi
  * tidelog.health.damage       topic, partition, state, offsets, silent replicas
  * tidelog.health.open         topic, partition, producer id, start offset
  * tidelog.health.certificate  listener, subject, not before, not after
+ * tidelog.health.factor       setting, replication factor
  * </pre>
  */
 public final class ReportConfigs {
@@ -85,6 +86,7 @@ public final class ReportConfigs {
     for (Certificate c : report.certificates()) {
       all.add(config("certificate", c.listener(), c.subject(), c.notBeforeMs(), c.notAfterMs()));
     }
+    report.replicationFactors().forEach((name, factor) -> all.add(config("factor", name, factor)));
     return new DescribeConfigsResponseData()
         .setResults(
             List.of(
@@ -113,7 +115,9 @@ public final class ReportConfigs {
                     fields(configs, "directory").map(ReportConfigs::directory).toList(),
                     fields(configs, "damage").map(ReportConfigs::damage).toList(),
                     fields(configs, "open").map(ReportConfigs::open).toList(),
-                    fields(configs, "certificate").map(ReportConfigs::certificate).toList()));
+                    fields(configs, "certificate").map(ReportConfigs::certificate).toList(),
+                    fields(configs, "factor")
+                        .collect(Collectors.toMap(f -> f[0], f -> Integer.valueOf(f[1])))));
   }
 
   private static Directory directory(String[] f) {

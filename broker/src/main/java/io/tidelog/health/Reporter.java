@@ -16,7 +16,9 @@ import io.tidelog.store.Surroundings;
 import java.security.cert.X509Certificate;
 import java.util.ArrayList;
 import java.util.Comparator;
+import java.util.HashMap;
 import java.util.List;
+import java.util.Map;
 import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
 import java.util.function.Predicate;
@@ -36,6 +38,10 @@ public final class Reporter {
   /** Of the damaged replicas, and of the open transactions. */
   static final int MAX_ENTRIES = 1_000;
 
+  static final String OFFSETS_FACTOR = "offsets.topic.replication.factor";
+  static final String TRANSACTIONS_FACTOR = "transaction.state.log.replication.factor";
+  static final String DEFAULT_FACTOR = "default.replication.factor";
+
   private static final List<String> OPEN_STATES =
       List.of("Ongoing", "PrepareCommit", "PrepareAbort", "PrepareEpochFence");
 
@@ -51,14 +57,18 @@ public final class Reporter {
 
   /** Responds to a request for which {@link ReportConfigs#isAskedBy} holds. */
   public CompletableFuture<DescribeConfigsResponseData> respond(
-      DescribeConfigsRequestData request, Predicate<String> mayDescribeTopic) {
+      DescribeConfigsRequestData request,
+      Predicate<String> mayDescribe,
+      Predicate<String> mayRead) {
     List<String> keys = request.resources().get(0).configurationKeys();
     CompletableFuture<NodeReport> report =
         keys.get(0).equals(ReportConfigs.TRACKED)
-            ? tracked(keys.subList(1, keys.size()))
+            // The request names the producers, so even a hidden entry would reveal their topics.
+            ? tracked(keys.subList(1, keys.size())).thenApply(all -> all.about(mayRead, mayRead))
             : CompletableFuture.completedFuture(report(idleTransactions()));
     return report.thenApply(
-        all -> ReportConfigs.response(node.cache().node().nodeId(), all.about(mayDescribeTopic)));
+        all ->
+            ReportConfigs.response(node.cache().node().nodeId(), all.about(mayDescribe, mayRead)));
   }
 
   NodeReport report(List<OpenTransaction> open) {
@@ -76,7 +86,22 @@ public final class Reporter {
             .limit(MAX_ENTRIES)
             .toList(),
         open,
-        certificates());
+        certificates(),
+        cluster.isPresent() ? replicationFactors() : Map.of());
+  }
+
+  /** The broker decides if an internal topic exists, because a user may not be able to see it. */
+  private Map<String, Integer> replicationFactors() {
+    List<String> names = new ArrayList<>(List.of(DEFAULT_FACTOR));
+    if (node.cache().find(Topic.GROUP_METADATA_TOPIC_NAME).isEmpty()) {
+      names.add(OFFSETS_FACTOR);
+    }
+    if (node.cache().find(Topic.TRANSACTION_STATE_TOPIC_NAME).isEmpty()) {
+      names.add(TRANSACTIONS_FACTOR);
+    }
+    Map<String, Integer> factors = new HashMap<>();
+    names.forEach(name -> factors.put(name, node.cache().settings().integer(name)));
+    return factors;
   }
 
   /** A broker that is neither ready nor fenced has had no heartbeat for a session, or stops. */
@@ -200,7 +225,15 @@ public final class Reporter {
       }
     }
     return new NodeReport(
-        NodeReport.Coverage.COMPLETE, 0, null, List.of(), List.of(), List.of(), open, List.of());
+        NodeReport.Coverage.COMPLETE,
+        0,
+        null,
+        List.of(),
+        List.of(),
+        List.of(),
+        open,
+        List.of(),
+        Map.of());
   }
 
   private List<Certificate> certificates() {

@@ -240,8 +240,8 @@ public final class Survey {
    */
   private List<OpenTransaction> hanging(List<Facts.Broker> brokers) {
     List<OpenTransaction> suspects = new ArrayList<>(openOn(brokers));
-    if (suspects.isEmpty()) {
-      return List.of();
+    if (suspects.stream().allMatch(OpenTransaction::isHidden)) {
+      return Facts.withoutHidden(suspects);
     }
     List<Facts.Broker> running = brokers.stream().filter(one -> !one.isFenced()).toList();
     if (!areComplete(running)) {
@@ -249,6 +249,7 @@ public final class Survey {
     }
     List<String> producerIds =
         suspects.stream()
+            .filter(one -> !one.isHidden())
             .map(one -> Long.toString(one.producerId()))
             .distinct()
             .limit(Reporter.MAX_ENTRIES)
@@ -268,7 +269,7 @@ public final class Survey {
     Set<OpenTransaction> tracked = new HashSet<>(openOn(coordinators));
     suspects.removeIf(
         one ->
-            !asked.contains(Long.toString(one.producerId()))
+            !(one.isHidden() || asked.contains(Long.toString(one.producerId())))
                 || tracked.contains(
                     new OpenTransaction(one.topic(), one.partition(), one.producerId(), -1)));
     if (!suspects.isEmpty()) {
@@ -278,7 +279,7 @@ public final class Survey {
       }
       suspects.retainAll(new HashSet<>(openOn(leaders)));
     }
-    return List.copyOf(suspects);
+    return Facts.withoutHidden(suspects);
   }
 
   private static boolean areComplete(List<Facts.Broker> brokers) {

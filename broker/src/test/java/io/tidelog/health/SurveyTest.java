@@ -10,6 +10,7 @@ import io.tidelog.health.NodeReport.OpenTransaction;
 import java.util.ArrayDeque;
 import java.util.Deque;
 import java.util.List;
+import java.util.Map;
 import java.util.concurrent.CompletableFuture;
 import java.util.stream.IntStream;
 import org.apache.kafka.common.message.ApiVersionsResponseData;
@@ -71,7 +72,15 @@ class SurveyTest {
     return ReportConfigs.response(
         1,
         new NodeReport(
-            Coverage.COMPLETE, 0, 1, List.of(1), List.of(), damage, List.of(open), List.of()));
+            Coverage.COMPLETE,
+            0,
+            1,
+            List.of(1),
+            List.of(),
+            damage,
+            List.of(open),
+            List.of(),
+            Map.of()));
   }
 
   private static DescribeConfigsResponseData open(OpenTransaction... open) {
@@ -100,6 +109,30 @@ class SurveyTest {
   void a_transaction_is_neither_hanging_nor_ok_if_a_later_response_is_missing() {
     assertThat(rows(diagnose(open(OPEN)))).contains("transactions skipped");
     assertThat(rows(diagnose(open(OPEN), open()))).contains("transactions skipped");
+  }
+
+  @Test
+  void a_hidden_transaction_is_unknown_and_does_not_hide_another_that_hangs() {
+    OpenTransaction hidden = new OpenTransaction("wages", -1, -1, -1);
+    var both = open(hidden, OPEN);
+
+    assertThat(rows(diagnose(open(hidden)))).contains("transactions skipped");
+    assertThat(rows(diagnose(both, open(), open(hidden)))).contains("transactions skipped");
+    assertThat(rows(diagnose(both, open(), both))).containsOnlyOnce("transactions failed");
+  }
+
+  @Test
+  void why_a_broker_is_silent_needs_describe_on_the_cluster() {
+    Facts.Broker silent =
+        new Facts.Broker(1, null, -1, null, false)
+            .with("Cannot connect to inner:9094", NodeReport.of(Coverage.NONE));
+    Facts facts = new Facts("id", List.of(silent), List.of(), Quorum.UNKNOWN, List.of());
+
+    assertThat(Diagnosis.of(facts.seenBy(topic -> true, topic -> true, true)).toString())
+        .contains("inner:9094");
+    assertThat(Diagnosis.of(facts.seenBy(topic -> true, topic -> true, false)).toString())
+        .contains("broker 1 does not respond")
+        .doesNotContain("inner");
   }
 
   @Test

@@ -17,11 +17,14 @@ import java.util.ArrayList;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
+import java.util.Optional;
 import java.util.concurrent.ExecutorService;
 import java.util.concurrent.Executors;
 import java.util.concurrent.Future;
 import org.apache.kafka.clients.admin.Admin;
+import org.apache.kafka.clients.admin.NewPartitionReassignment;
 import org.apache.kafka.clients.admin.NewTopic;
+import org.apache.kafka.common.TopicPartition;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
@@ -109,6 +112,8 @@ class ClusterHealthTest {
 
       admin.deleteTopics(List.of("lonely", "strict")).all().get();
       views.show(ExitCode.OK, "broker-down", "voter-down", "quorum-at-risk", "under-replicated");
+
+      a_move_that_stops_acks_all_fails_and_names_the_new_replica(views, admin);
     }
     nodes.get(1).closeWithoutHandover();
     try (ServerSocket hanging = new ServerSocket(port + 1, 500, InetAddress.getLoopbackAddress())) {
@@ -155,6 +160,28 @@ class ClusterHealthTest {
         });
   }
 
+  /** Broker 3 is down, so the move does not end. */
+  private static void a_move_that_stops_acks_all_fails_and_names_the_new_replica(
+      HealthViews views, Admin admin) throws Exception {
+    admin.createTopics(List.of(topic("moving", 2, 1))).all().get();
+    var move = Optional.of(new NewPartitionReassignment(List.of(1, 3)));
+    admin.alterPartitionReassignments(Map.of(new TopicPartition("moving", 0), move)).all().get();
+
+    String printed =
+        views.show(
+            ExitCode.FAILED,
+            "broker-down",
+            "voter-down",
+            "quorum-at-risk",
+            "under-min-isr",
+            "under-replicated",
+            "too-few-replicas");
+
+    assertThat(printed)
+        .contains("1 below min.insync.replicas: moving-0", "fail. Start broker 3. A reassignment");
+    admin.deleteTopics(List.of("moving")).all().get();
+  }
+
   private static void without_a_quorum_the_other_checks_work_and_the_silent_nodes_are_named(
       HealthViews views) {
     String printed = views.show(ExitCode.FAILED, "broker-down", "no-controller", "under-min-isr");
@@ -175,8 +202,18 @@ class ClusterHealthTest {
 
   @Test
   @Tag("long")
-  void a_stopped_voter_without_a_broker_is_named() throws Exception {
+  void one_broker_is_too_few_for_the_defaults_and_a_stopped_voter_is_named() throws Exception {
     HealthViews views = start(1);
+    assertThat(views.show(ExitCode.FAILED, "no-offsets-topic", "too-few-brokers"))
+        .contains(
+            "Consumer groups fail", "offsets.topic.replication.factor=1", "Transactions fail");
+    try (Admin admin = Admin.create(Map.of("bootstrap.servers", address(1)))) {
+      admin
+          .createTopics(
+              List.of(topic("__consumer_offsets", 1, 1), topic("__transaction_state", 1, 1)))
+          .all()
+          .get();
+    }
     views.show(ExitCode.OK);
 
     nodes.get(2).close();

@@ -30,6 +30,7 @@ import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.SplittableRandom;
+import java.util.concurrent.atomic.AtomicInteger;
 import org.apache.kafka.clients.admin.Admin;
 import org.apache.kafka.clients.admin.NewTopic;
 import org.apache.kafka.clients.producer.KafkaProducer;
@@ -59,6 +60,7 @@ class NodeHealthTest {
   private int port;
   private String address;
   private volatile long freeMib = DISK_MIB / 2;
+  private final AtomicInteger spaceQueries = new AtomicInteger();
   private Broker broker;
   private Console console;
 
@@ -85,6 +87,7 @@ class NodeHealthTest {
 
           @Override
           public long usableBytes(Path path) {
+            spaceQueries.incrementAndGet();
             return freeMib << 20;
           }
         };
@@ -239,7 +242,8 @@ class NodeHealthTest {
             "listeners", "SASL_PLAINTEXT://" + address,
             "sasl.enabled.mechanisms", "PLAIN",
             "listener.name.sasl_plaintext.plain.sasl.jaas.config",
-                jaas("user_admin=\"secret\" user_alice=\"secret\" user_bob=\"secret\""),
+                jaas(
+                    "user_admin=\"secret\" user_alice=\"secret\" user_bob=\"secret\" user_carol=\"secret\""),
             "authorizer.class.name", "org.apache.kafka.metadata.authorizer.StandardAuthorizer",
             "super.users", "User:admin"));
     try (Admin admin = Admin.create(new HashMap<>(client("admin")))) {
@@ -252,7 +256,9 @@ class NodeHealthTest {
           .createAcls(
               List.of(
                   mayDescribe("alice", ResourceType.CLUSTER, "kafka-cluster"),
-                  mayDescribe("alice", ResourceType.TOPIC, "orders"),
+                  may("alice", AclOperation.READ, ResourceType.TOPIC, "orders"),
+                  mayDescribe("carol", ResourceType.CLUSTER, "kafka-cluster"),
+                  mayDescribe("carol", ResourceType.TOPIC, "orders"),
                   mayDescribe("bob", ResourceType.TOPIC, "orders")))
           .all()
           .get();
@@ -265,19 +271,37 @@ class NodeHealthTest {
     for (String seen : List.of(alice.run("health").out(), alice.api().toString())) {
       assertThat(seen).contains("hangs in orders-0", "1 online").doesNotContain("wages");
     }
+    HealthViews carol = as("carol");
+    for (String seen : List.of(carol.run("health").out(), carol.api().toString())) {
+      assertThat(seen).contains("lacks Read").doesNotContain("producer 777", "none is hanging");
+    }
     HealthViews bob = as("bob");
     for (String seen : List.of(bob.run("health").out(), bob.api().toString())) {
       assertThat(seen)
           .contains("1 online", "not authorized to describe the data directories")
           .doesNotContain("wages", "hangs", directory.toString());
     }
+    calls_without_describe_on_the_cluster_share_a_survey(bob);
+  }
+
+  private void calls_without_describe_on_the_cluster_share_a_survey(HealthViews user) {
+    HealthViews.eventually(
+        () -> {
+          int before = spaceQueries.get();
+          user.api();
+          assertThat(spaceQueries).hasValue(before);
+        });
   }
 
   private static AclBinding mayDescribe(String user, ResourceType type, String name) {
+    return may(user, AclOperation.DESCRIBE, type, name);
+  }
+
+  private static AclBinding may(
+      String user, AclOperation operation, ResourceType type, String name) {
     return new AclBinding(
         new ResourcePattern(type, name, PatternType.LITERAL),
-        new AccessControlEntry(
-            "User:" + user, "*", AclOperation.DESCRIBE, AclPermissionType.ALLOW));
+        new AccessControlEntry("User:" + user, "*", operation, AclPermissionType.ALLOW));
   }
 
   private static String jaas(String options) {

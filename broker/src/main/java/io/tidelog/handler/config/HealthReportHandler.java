@@ -39,12 +39,13 @@ record HealthReportHandler(
       configs.handle(request, responder);
     } else if (access.allowsQuietly(request, Permission.CLUSTER_ACTION)) {
       // Another node, which applies the ACLs of its own user.
-      respond(request, query, topic -> true, responder);
+      respond(request, query, topic -> true, topic -> true, responder);
     } else if (access.allowsQuietly(request, Permission.DESCRIBE_CLUSTER)) {
       respond(
           request,
           query,
           topic -> access.allowsQuietly(request, Permission.DESCRIBE_TOPIC, topic),
+          topic -> access.allowsQuietly(request, Permission.READ_TOPIC, topic),
           responder);
     } else {
       configs.handle(request, responder);
@@ -54,13 +55,14 @@ record HealthReportHandler(
   private void respond(
       Request request,
       DescribeConfigsRequestData query,
-      Predicate<String> topics,
+      Predicate<String> mayDescribe,
+      Predicate<String> mayRead,
       Responder responder) {
     Background.run(
         workers.apply(request),
         responder,
         () ->
             responder.completeWhenDone(
-                new Reporter(node, transactions, around).respond(query, topics)));
+                new Reporter(node, transactions, around).respond(query, mayDescribe, mayRead)));
   }
 }

@@ -97,7 +97,8 @@ public final class ApiRules {
               DESCRIBE_CLUSTER_CONFIGS,
               DESCRIBE_TOPIC,
               DESCRIBE_CLUSTER,
-              CLUSTER_ACTION);
+              CLUSTER_ACTION,
+              READ_TOPIC);
       case INCREMENTAL_ALTER_CONFIGS ->
           handlerChecks(
               ALTER_TOPIC_CONFIGS, ALTER_GROUP_CONFIGS, ALTER_CLUSTER_CONFIGS, ALTER_CLUSTER);

@@ -279,18 +279,19 @@ public final class ClusterSurvey implements Survey.Nodes, AutoCloseable {
     for (var topic : metadata.topics()) {
       for (var one : topic.partitions()) {
         List<Integer> replicas = new ArrayList<>(one.replicaNodes());
-        replicas.removeAll(
-            adding.getOrDefault(topic.name() + "-" + one.partitionIndex(), List.of()));
+        int assigned = replicas.size();
+        List<Integer> added =
+            adding.getOrDefault(topic.name() + "-" + one.partitionIndex(), List.of());
+        replicas.removeAll(added);
         all.add(
             new Facts.Partition(
                 topic.name(),
                 one.partitionIndex(),
                 one.leaderId(),
                 List.copyOf(replicas),
+                added,
                 one.isrNodes(),
-                replicas.size() == 1
-                    ? 1
-                    : Math.min(replicas.size(), minIsr.getOrDefault(topic.name(), 0))));
+                assigned == 1 ? 1 : Math.min(assigned, minIsr.getOrDefault(topic.name(), 0))));
       }
     }
     return all;

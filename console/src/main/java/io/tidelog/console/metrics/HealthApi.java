@@ -36,12 +36,14 @@ final class HealthApi {
 
   static Health of(NodeSurvey survey, User user) {
     Map<String, Boolean> shown = new HashMap<>();
+    boolean mayDescribeCluster = user.may(Permission.DESCRIBE_CLUSTER);
+    // A report makes a broker scan its replicas. Other users must not cause that with each call.
     Facts facts =
-        survey
-            .now()
+        (mayDescribeCluster ? survey.now() : survey.shared())
             .seenBy(
                 topic -> shown.computeIfAbsent(topic, t -> user.may(Permission.DESCRIBE_TOPIC, t)),
-                user.may(Permission.DESCRIBE_CLUSTER));
+                topic -> user.may(Permission.READ_TOPIC, topic),
+                mayDescribeCluster);
     List<Finding> findings = Diagnosis.of(facts);
     Quorum quorum = facts.quorum();
     return new Health(
