@@ -1,6 +1,7 @@
 package io.tidelog.broker;
 
 import io.tidelog.checkpoint.TopicPartition;
+import io.tidelog.config.ClusterSettings;
 import io.tidelog.config.Limits;
 import io.tidelog.config.RemovedConfigs;
 import io.tidelog.config.ServerSettings;
@@ -15,6 +16,7 @@ import io.tidelog.metadata.StartupValidator;
 import io.tidelog.metrics.BrokerMetrics;
 import io.tidelog.net.Server;
 import io.tidelog.protocol.Dispatcher;
+import io.tidelog.protocol.Request;
 import io.tidelog.quota.ConnectionQuotas;
 import io.tidelog.quota.Quotas;
 import io.tidelog.replica.CombinedNode;
@@ -222,7 +224,7 @@ public final class Broker implements AutoCloseable {
         new BrokerHooks.Components(store, node, transactions, groups, metrics);
     Dispatcher routing = apis.dispatcher();
     Dispatcher dispatcher = hooks.beforeListening(components, routing);
-    Quotas quotas = Quotas.over(node.cache(), around.clock(), dispatcher);
+    Quotas quotas = Quotas.over(node.cache(), around.clock(), request -> isFromNode(request, settings.cluster(), access), dispatcher);
     BrokerInternals internals =
         new BrokerInternals(
             settings, around, components, routing, quotas, listeners.byName(), connections);
@@ -240,6 +242,17 @@ public final class Broker implements AutoCloseable {
     LOG.info("Node {} started with data directories {}", identity.nodeId(), store.directories());
     Broker broker = new Broker(identity.clusterId(), internals, member, waits, parts, addresses);
     return broker.stoppedBy(fault, around);
+  }
+
+  /**
+   * No quota applies to another node, because its console has already charged the user. The client
+   * id tells a node from a client with the same principal; only the permission proves anything.
+   */
+  private static boolean isFromNode(Request request, ClusterSettings cluster, AccessControl access) {
+    return cluster != null
+        && request.clientId().startsWith(ClusterSettings.CLIENT_ID_PREFIX)
+        && request.listenerName().equalsIgnoreCase(cluster.interBroker().listener())
+        && access.authorizer().map(authorizer -> authorizer.mayActAsNode(request)).orElse(true);
   }
 
   /** As in Kafka, a node stops when its metadata directory or its last data directory fails. */

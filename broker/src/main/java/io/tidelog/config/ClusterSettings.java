@@ -30,6 +30,9 @@ public record ClusterSettings(
     List<InetSocketAddress> bootstrapServers,
     Optional<String> rack) {
 
+  /** Begins the client ids of a node, and the names of its threads. */
+  public static final String CLIENT_ID_PREFIX = "tidelog-node-";
+
   /** A listener of other nodes, and what a connection to it uses. */
   public record Route(String listener, SecurityProtocol protocol, String saslMechanism) {
     public boolean usesSasl() {

@@ -66,4 +66,7 @@ public interface ClusterControl extends ControlPlane {
    */
   CompletableFuture<AbstractResponse> sendToBroker(
       int brokerId, AbstractRequest.Builder<?> request);
+
+  /** Like {@link #sendToBroker}, but on other connections, so that no user can delay healing. */
+  CompletableFuture<AbstractResponse> sendForUser(int brokerId, AbstractRequest.Builder<?> request);
 }

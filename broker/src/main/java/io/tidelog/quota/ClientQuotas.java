@@ -6,6 +6,7 @@ import io.tidelog.protocol.Request;
 import io.tidelog.protocol.Responder;
 import java.time.InstantSource;
 import java.util.List;
+import java.util.function.Predicate;
 import org.apache.kafka.common.protocol.ApiKeys;
 import org.apache.kafka.common.requests.FetchRequest;
 import org.apache.kafka.image.ClientQuotasImage;
@@ -18,8 +19,10 @@ final class ClientQuotas {
   private final ClientQuota fetch;
   private final ClientQuota requestTime;
   private final ClientQuota mutations;
+  private final Predicate<Request> isExempt;
 
-  ClientQuotas(ServerSettings settings, InstantSource clock) {
+  ClientQuotas(ServerSettings settings, InstantSource clock, Predicate<Request> isExempt) {
+    this.isExempt = isExempt;
     int windows = settings.integer("quota.window.num");
     int seconds = settings.integer("quota.window.size.seconds");
     TokenBucket.Policy bytes = TokenBucket.Policy.ofBytes(windows, seconds);
@@ -41,11 +44,6 @@ final class ClientQuotas {
     for (ClientQuota quota : List.of(produce, fetch, requestTime, mutations)) {
       quota.update(image);
     }
-  }
-
-  /** A default quota must not slow replication, which has its own throttle. */
-  private static boolean isReplication(Request request) {
-    return request.body() instanceof FetchRequest fetch && fetch.isFromFollower();
   }
 
   /** See {@link Quotas#record}. */
@@ -72,7 +70,7 @@ final class ClientQuotas {
         };
     ClientQuota.Account time =
         MeteredRequest.isTimeExempt(request) ? null : requestTime.of(request);
-    if ((usage == null && time == null) || isReplication(request)) {
+    if ((usage == null && time == null) || isExempt.test(request)) {
       next.dispatch(request, responder);
     } else {
       new MeteredRequest(request, responder, usage, time).dispatchTo(next);

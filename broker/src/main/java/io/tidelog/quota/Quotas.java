@@ -8,6 +8,7 @@ import io.tidelog.protocol.SupportedApis;
 import io.tidelog.replica.MetadataCache;
 import io.tidelog.replica.TopicsListener;
 import java.time.InstantSource;
+import java.util.function.Predicate;
 import org.apache.kafka.common.protocol.ApiKeys;
 import org.apache.kafka.image.ClientQuotasImage;
 import org.apache.kafka.image.MetadataDelta;
@@ -20,12 +21,14 @@ import org.apache.kafka.image.MetadataImage;
 public final class Quotas implements Dispatcher, TopicsListener {
   private final MetadataCache cache;
   private final InstantSource clock;
+  private final Predicate<Request> isExempt;
   private final Dispatcher next;
 
   /** Null while no quota is set. */
   private volatile ClientQuotas clients;
 
-  private Quotas(MetadataCache cache, InstantSource clock, Dispatcher next) {
+  private Quotas(MetadataCache cache, InstantSource clock, Predicate<Request> isExempt, Dispatcher next) {
+    this.isExempt = isExempt;
     this.cache = cache;
     this.clock = clock;
     this.next = next;
@@ -34,9 +37,11 @@ public final class Quotas implements Dispatcher, TopicsListener {
   /**
    * Enforces the quotas of the cache's image, and follows their changes. Call it before any
    * listener opens.
+   *
+   * @param isExempt is tested only for a request to which a quota would apply
    */
-  public static Quotas over(MetadataCache cache, InstantSource clock, Dispatcher next) {
-    Quotas quotas = new Quotas(cache, clock, next);
+  public static Quotas over(MetadataCache cache, InstantSource clock, Predicate<Request> isExempt, Dispatcher next) {
+    Quotas quotas = new Quotas(cache, clock, isExempt, next);
     quotas.updateQuotas(cache.image().clientQuotas());
     cache.addListener(quotas);
     return quotas;
@@ -90,7 +95,7 @@ public final class Quotas implements Dispatcher, TopicsListener {
       clients = null;
       return;
     }
-    ClientQuotas updated = clients == null ? new ClientQuotas(cache.settings(), clock) : clients;
+    ClientQuotas updated = clients == null ? new ClientQuotas(cache.settings(), clock, isExempt) : clients;
     updated.update(image);
     clients = updated;
   }

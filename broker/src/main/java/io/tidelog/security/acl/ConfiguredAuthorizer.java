@@ -17,6 +17,7 @@ import org.apache.kafka.common.acl.AclOperation;
 import org.apache.kafka.common.internals.Plugin;
 import org.apache.kafka.common.metrics.Metrics;
 import org.apache.kafka.common.resource.PatternType;
+import org.apache.kafka.common.resource.Resource;
 import org.apache.kafka.common.resource.ResourcePattern;
 import org.apache.kafka.common.resource.ResourceType;
 import org.apache.kafka.common.utils.Utils;
@@ -207,6 +208,11 @@ public final class ConfiguredAuthorizer implements AccessControl, Closeable {
       audit.denied(user, permission, resource);
     }
     return isAllowed;
+  }
+
+  /** Whether the client has ClusterAction, whatever its API. It is not audited. */
+  public boolean mayActAsNode(Request request) {
+    return ask(request, Permission.CLUSTER_ACTION, Resource.CLUSTER_NAME, false);
   }
 
   private boolean audited(

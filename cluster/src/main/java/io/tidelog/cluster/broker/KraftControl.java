@@ -19,7 +19,7 @@ import io.tidelog.protocol.Request;
 import io.tidelog.replica.CombinedNode;
 import io.tidelog.store.LogStore;
 import java.nio.file.Path;
-import java.util.EnumMap;
+import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
@@ -39,7 +39,6 @@ import org.apache.kafka.common.message.AllocateProducerIdsRequestData;
 import org.apache.kafka.common.message.AllocateProducerIdsResponseData;
 import org.apache.kafka.common.message.AlterPartitionRequestData;
 import org.apache.kafka.common.message.AlterPartitionResponseData;
-import org.apache.kafka.common.protocol.ApiKeys;
 import org.apache.kafka.common.protocol.Errors;
 import org.apache.kafka.common.requests.AbstractRequest;
 import org.apache.kafka.common.requests.AbstractResponse;
@@ -81,7 +80,7 @@ public final class KraftControl implements ClusterControl {
   private final ConfigAlteration configs;
 
   /** Guarded by itself, like the flag. */
-  private final Map<ApiKeys, Sender> toBrokers = new EnumMap<>(ApiKeys.class);
+  private final Map<String, Sender> toBrokers = new HashMap<>();
 
   private boolean isClosed;
   private volatile DirectoryAssignments directories;
@@ -296,6 +295,17 @@ public final class KraftControl implements ClusterControl {
   @Override
   public CompletableFuture<AbstractResponse> sendToBroker(
       int brokerId, AbstractRequest.Builder<?> request) {
+    return send(request.apiKey().name, brokerId, request);
+  }
+
+  @Override
+  public CompletableFuture<AbstractResponse> sendForUser(
+      int brokerId, AbstractRequest.Builder<?> request) {
+    return send("console-" + request.apiKey().name, brokerId, request);
+  }
+
+  private CompletableFuture<AbstractResponse> send(
+      String senderName, int brokerId, AbstractRequest.Builder<?> request) {
     Optional<Node> node = context.clients().broker(feed.current(), brokerId);
     Sender sender;
     synchronized (toBrokers) {
@@ -306,13 +316,13 @@ public final class KraftControl implements ClusterControl {
                     ? "This node is shutting down."
                     : "Broker " + brokerId + " has no known address."));
       }
-      sender = toBrokers.computeIfAbsent(request.apiKey(), this::newSender);
+      sender = toBrokers.computeIfAbsent(senderName, this::newSender);
     }
     return sender.send(node.get(), request, BROKER_REQUEST_MS);
   }
 
-  private Sender newSender(ApiKeys api) {
-    return context.connector().toBrokers(context, context.threadPrefix() + api.name);
+  private Sender newSender(String name) {
+    return context.connector().toBrokers(context, context.threadPrefix() + name);
   }
 
   @Override

@@ -47,6 +47,7 @@ final class ControllerApis implements Dispatcher {
         Quotas.over(
             image.cache(),
             context.around().clock(),
+            request -> false,
             new ControllerDispatcher(
                 image, access, List.of(raftHandlers, nodes, forClients.apply(true))));
     direct =
@@ -58,7 +59,7 @@ final class ControllerApis implements Dispatcher {
                 forClients.apply(false),
                 nodes,
                 Map.of(ApiKeys.ENVELOPE, new EnvelopeHandler(context, controller, forwarded))));
-    metered = Quotas.over(image.cache(), context.around().clock(), direct);
+    metered = Quotas.over(image.cache(), context.around().clock(), request -> false, direct);
   }
 
   @Override

@@ -53,7 +53,7 @@ public record NodeContext(
   }
 
   public String threadPrefix() {
-    return "tidelog-node-" + nodeId() + "-";
+    return ClusterSettings.CLIENT_ID_PREFIX + nodeId() + "-";
   }
 
   /** Stops this node cleanly, from another thread. Kafka's own handler would halt the JVM. */

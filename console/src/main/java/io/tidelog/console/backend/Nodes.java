@@ -213,7 +213,7 @@ final class Nodes {
           }
         };
     CompletableFuture<AbstractResponse> response =
-        control.orElseThrow().sendToBroker(node, builder);
+        control.orElseThrow().sendForUser(node, builder);
     response.thenRun(() -> lastResponseNanos.put(node, System.nanoTime()));
     return response;
   }

@@ -19,6 +19,7 @@ import java.io.IOException;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.ArrayList;
+import java.util.Collections;
 import java.util.List;
 import java.util.Map;
 import java.util.function.Supplier;
@@ -30,11 +31,14 @@ import org.apache.kafka.common.acl.AccessControlEntry;
 import org.apache.kafka.common.acl.AclBinding;
 import org.apache.kafka.common.acl.AclOperation;
 import org.apache.kafka.common.acl.AclPermissionType;
+import org.apache.kafka.common.message.FetchRequestData;
 import org.apache.kafka.common.quota.ClientQuotaAlteration;
 import org.apache.kafka.common.quota.ClientQuotaEntity;
+import org.apache.kafka.common.requests.FetchRequest;
 import org.apache.kafka.common.resource.PatternType;
 import org.apache.kafka.common.resource.ResourcePattern;
 import org.apache.kafka.common.resource.ResourceType;
+import org.apache.kafka.common.security.plain.PlainLoginModule;
 import org.awaitility.core.ThrowingRunnable;
 import org.junit.jupiter.api.AfterAll;
 import org.junit.jupiter.api.BeforeAll;
@@ -360,6 +364,76 @@ class WholeClusterTest {
 
     assertThat(expect(200, complete(() -> bob.get(search))).get("records")).isEmpty();
     assertError(bob.get(search), 429, "consumer_byte_rate");
+  }
+
+  @Test
+  void a_default_quota_throttles_no_node_but_each_client_that_resembles_one() {
+    allow("bob", AclOperation.WRITE, ResourceType.TOPIC, "scratch");
+    setDefaultQuota(500.0);
+    try {
+      assertThrottled("admin", "shares-the-principal");
+      assertThrottled("bob", "tidelog-node-1-Produce");
+      for (int search = 0; search < 3; search++) {
+        assertThat(get(one, "/api/topics/orders/records?q=nothing").get("missing")).isEmpty();
+      }
+    } finally {
+      setDefaultQuota(null);
+    }
+  }
+
+  /** For all but admin's console. Null removes it. */
+  private static void setDefaultQuota(Double rate) {
+    ClientQuotaEntity everyone =
+        new ClientQuotaEntity(Collections.singletonMap(ClientQuotaEntity.USER, null));
+    ClientQuotaEntity console =
+        new ClientQuotaEntity(
+            Map.of(ClientQuotaEntity.USER, "admin", ClientQuotaEntity.CLIENT_ID, "tidelog-console"));
+    var rates =
+        List.of(
+            new ClientQuotaAlteration.Op("producer_byte_rate", rate),
+            new ClientQuotaAlteration.Op("consumer_byte_rate", rate));
+    var plenty = List.of(new ClientQuotaAlteration.Op("consumer_byte_rate", 1e12));
+    var changes =
+        List.of(
+            new ClientQuotaAlteration(console, plenty), new ClientQuotaAlteration(everyone, rates));
+    join(two.admin().alterClientQuotas(changes).all());
+    for (TestConsole node : List.of(one, two, three)) {
+      var cache = node.broker().internals().node().cache();
+      eventually(
+          () ->
+              assertThat(cache.image().clientQuotas().entities().containsKey(everyone))
+                  .isEqualTo(rate != null));
+    }
+  }
+
+  private static void assertThrottled(String user, String clientId) {
+    String login =
+        "%s required username=\"%s\" password=\"%2$s-secret\";"
+            .formatted(PlainLoginModule.class.getName(), user);
+    try (var producer = clients.producer(Map.of("client.id", clientId, "sasl.jaas.config", login))) {
+      join(producer.send(new ProducerRecord<>("scratch", "v".repeat(10_000))));
+      assertThat(producer.metrics().values())
+          .filteredOn(metric -> metric.metricName().name().equals("produce-throttle-time-max"))
+          .singleElement()
+          .matches(metric -> (double) metric.metricValue() > 0, clientId + " is throttled");
+    }
+  }
+
+  @Test
+  void the_console_does_not_share_the_connection_that_healing_fetches_on() {
+    var atEnd = new FetchRequestData.FetchPartition().setFetchOffset(300).setPartitionMaxBytes(1);
+    var fetch = new FetchRequestData().setMinBytes(1).setMaxWaitMs(29_000);
+    var node = one.broker().internals().node();
+    fetch
+        .topics()
+        .add(
+            new FetchRequestData.FetchTopic()
+                .setTopicId(node.cache().image().topics().getTopic("orders").id())
+                .setPartitions(List.of(atEnd)));
+    var waiting = node.cluster().orElseThrow().sendToBroker(2, new FetchRequest.SimpleBuilder(fetch));
+
+    assertThat(get(one, "/api/topics/orders/records").get("records")).isNotEmpty();
+    assertThat(waiting).isNotDone();
   }
 
   /** The response in which only node 3 is missing. */
