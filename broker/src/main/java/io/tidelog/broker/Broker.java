@@ -224,7 +224,12 @@ public final class Broker implements AutoCloseable {
         new BrokerHooks.Components(store, node, transactions, groups, metrics);
     Dispatcher routing = apis.dispatcher();
     Dispatcher dispatcher = hooks.beforeListening(components, routing);
-    Quotas quotas = Quotas.over(node.cache(), around.clock(), request -> isFromNode(request, settings.cluster(), access), dispatcher);
+    Quotas quotas =
+        Quotas.over(
+            node.cache(),
+            around.clock(),
+            request -> isFromNode(request, settings.cluster(), access),
+            dispatcher);
     BrokerInternals internals =
         new BrokerInternals(
             settings, around, components, routing, quotas, listeners.byName(), connections);
@@ -248,7 +253,8 @@ public final class Broker implements AutoCloseable {
    * No quota applies to another node, because its console has already charged the user. The client
    * id tells a node from a client with the same principal; only the permission proves anything.
    */
-  private static boolean isFromNode(Request request, ClusterSettings cluster, AccessControl access) {
+  private static boolean isFromNode(
+      Request request, ClusterSettings cluster, AccessControl access) {
     return cluster != null
         && request.clientId().startsWith(ClusterSettings.CLIENT_ID_PREFIX)
         && request.listenerName().equalsIgnoreCase(cluster.interBroker().listener())

@@ -27,7 +27,8 @@ public final class Quotas implements Dispatcher, TopicsListener {
   /** Null while no quota is set. */
   private volatile ClientQuotas clients;
 
-  private Quotas(MetadataCache cache, InstantSource clock, Predicate<Request> isExempt, Dispatcher next) {
+  private Quotas(
+      MetadataCache cache, InstantSource clock, Predicate<Request> isExempt, Dispatcher next) {
     this.isExempt = isExempt;
     this.cache = cache;
     this.clock = clock;
@@ -40,7 +41,8 @@ public final class Quotas implements Dispatcher, TopicsListener {
    *
    * @param isExempt is tested only for a request to which a quota would apply
    */
-  public static Quotas over(MetadataCache cache, InstantSource clock, Predicate<Request> isExempt, Dispatcher next) {
+  public static Quotas over(
+      MetadataCache cache, InstantSource clock, Predicate<Request> isExempt, Dispatcher next) {
     Quotas quotas = new Quotas(cache, clock, isExempt, next);
     quotas.updateQuotas(cache.image().clientQuotas());
     cache.addListener(quotas);
@@ -95,7 +97,8 @@ public final class Quotas implements Dispatcher, TopicsListener {
       clients = null;
       return;
     }
-    ClientQuotas updated = clients == null ? new ClientQuotas(cache.settings(), clock, isExempt) : clients;
+    ClientQuotas updated =
+        clients == null ? new ClientQuotas(cache.settings(), clock, isExempt) : clients;
     updated.update(image);
     clients = updated;
   }

@@ -40,7 +40,8 @@ class MeteredRequestTest {
   private static final RequestDecoder DECODER = new RequestDecoder(Frames.everything());
 
   private final SimClock clock = new SimClock();
-  private final ClientQuotas quotas = new ClientQuotas(new ServerSettings(Map.of()), clock, request -> false);
+  private final ClientQuotas quotas =
+      new ClientQuotas(new ServerSettings(Map.of()), clock, request -> false);
   private long loopNanos;
 
   @ParameterizedTest

@@ -9,6 +9,7 @@ import static io.tidelog.cli.security.InitFiles.SERVER;
 import static java.nio.charset.StandardCharsets.US_ASCII;
 
 import io.tidelog.cli.terminal.CommandException;
+import io.tidelog.config.ClusterSettings;
 import io.tidelog.controller.CredentialAlteration;
 import io.tidelog.disk.NioDisk;
 import io.tidelog.metadata.BootstrapFile;
@@ -23,7 +24,13 @@ import java.time.Duration;
 import java.time.Instant;
 import java.time.InstantSource;
 import java.util.ArrayList;
+import java.util.LinkedHashSet;
 import java.util.List;
+import java.util.Map;
+import java.util.Set;
+import java.util.TreeMap;
+import java.util.regex.Matcher;
+import java.util.regex.Pattern;
 import org.apache.kafka.common.metadata.UserScramCredentialRecord;
 
 /**
@@ -35,6 +42,8 @@ final class ClusterInit {
 
   private static final Duration AUTHORITY_VALIDITY = Duration.ofDays(3650);
   private static final int MAX_KEY_BYTES = 1 << 16;
+  private static final Pattern CONTROLLERS =
+      Pattern.compile("(?m)^controller\\.quorum\\.bootstrap\\.servers=([^\\\\\\r\\n]+)$");
 
   private final Path directory;
   private final ClusterLayout layout;
@@ -110,6 +119,8 @@ final class ClusterInit {
     // The layout comes first, so that a failure cannot leave two directories with one node id.
     List<String> names = new ArrayList<>(List.of(ClusterLayout.FILE));
     names.addAll(directories(hosts));
+    Map<String, String> edited = settingsThatList(layout.controllersAmong(hosts));
+    names.addAll(edited.keySet());
     NewFiles.write(
         directory,
         names,
@@ -118,20 +129,68 @@ final class ClusterInit {
           for (String host : hosts) {
             writeNode(files, host, List.of());
           }
+          for (Map.Entry<String, String> file : edited.entrySet()) {
+            Files.setPosixFilePermissions(
+                files.add(file.getKey(), file.getValue()),
+                Files.getPosixFilePermissions(directory.resolve(file.getKey())));
+          }
         });
     return names;
   }
 
+  /**
+   * The new text of each settings file here that lacks one of these controllers. A node that lists
+   * only removed controllers could not find the quorum.
+   */
+  private Map<String, String> settingsThatList(String addresses) {
+    Map<String, String> edited = new TreeMap<>();
+    for (String host : addresses.isEmpty() ? List.<String>of() : layout.hosts()) {
+      Path file = directory.resolve(fileOf(host, SERVER));
+      String text;
+      try {
+        text = Files.isSymbolicLink(file) ? "" : Files.readString(file);
+      } catch (IOException absentOrUnreadable) {
+        continue; // The command asks the operator to edit all other files.
+      }
+      Matcher line = CONTROLLERS.matcher(text);
+      if (line.find()) {
+        Set<String> all = new LinkedHashSet<>(ClusterSettings.items(line.group(1)));
+        if (all.addAll(ClusterSettings.items(addresses))) {
+          StoppedBroker.requireOwner(file.getParent());
+          edited.put(
+              fileOf(host, SERVER),
+              text.substring(0, line.start(1))
+                  + String.join(",", all)
+                  + text.substring(line.end()));
+        }
+      }
+    }
+    return edited;
+  }
+
+  /** The hosts without a directory here. A removed node must not get a new key. */
+  List<String> absentHosts() {
+    return layout.hosts().stream()
+        .filter(host -> !Files.isDirectory(directory.resolve(directoryOf(host))))
+        .toList();
+  }
+
   List<String> renew() {
     readAuthority();
-    directories(layout.hosts())
-        .forEach(name -> StoppedBroker.requireOwner(directory.resolve(name)));
-    List<String> names = layout.hosts().stream().map(host -> fileOf(host, NODE_KEY)).toList();
+    List<String> hosts = new ArrayList<>(layout.hosts());
+    hosts.removeAll(absentHosts());
+    if (hosts.isEmpty()) {
+      throw CommandException.usage(
+          "no node's directory is beside %s; create an empty one for each node that needs a key"
+              .formatted(directory.resolve(ClusterLayout.FILE)));
+    }
+    directories(hosts).forEach(name -> StoppedBroker.requireOwner(directory.resolve(name)));
+    List<String> names = hosts.stream().map(host -> fileOf(host, NODE_KEY)).toList();
     NewFiles.write(
         directory,
         names,
         files -> {
-          for (String host : layout.hosts()) {
+          for (String host : hosts) {
             writeKey(files, host);
           }
         });

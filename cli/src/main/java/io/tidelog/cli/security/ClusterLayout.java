@@ -43,6 +43,9 @@ record ClusterLayout(
   /** The same for all nodes, so that a new node needs no change of the others' super.users. */
   static final String NODE_SUBJECT = "CN=tidelog-node";
 
+  /** As a settings file escapes it. No SCRAM user can log in with it, because it is not ASCII. */
+  private static final String NODE_USER = "tidelog\\u00b7node";
+
   private static final int MAX_NODES = 1000;
 
   ClusterLayout {
@@ -173,6 +176,11 @@ record ClusterLayout(
     return addresses(hosts, port);
   }
 
+  /** The controller addresses of those of these hosts that are controllers. */
+  String controllersAmong(List<String> some) {
+    return addresses(some.stream().filter(controllers::contains).toList(), port + 1);
+  }
+
   private static String addresses(List<String> hosts, int port) {
     return hosts.stream()
         .map(host -> InitFiles.address(host, port))
@@ -242,11 +250,15 @@ record ClusterLayout(
         listener.security.protocol.map=SASL_SSL:SASL_SSL,INTERNAL:SSL,CONTROLLER:SSL
         inter.broker.listener.name=INTERNAL
         listener.name.internal.ssl.client.auth=required
-        %s%s"""
+        %s# The nodes' user name is not ASCII, so that no SCRAM user can log in with it.
+        ssl.principal.mapping.rules=RULE:^%s$/%s/,DEFAULT
+        %s"""
         .formatted(
             escaped(home.resolve(NODE_KEY)),
             escaped(home.resolve(AUTHORITY)),
             isController ? "listener.name.controller.ssl.client.auth=required\n" : "",
-            InitFiles.logins("User:" + admin + ";User:" + NODE_SUBJECT));
+            NODE_SUBJECT,
+            NODE_USER,
+            InitFiles.logins("User:" + admin + ";User:" + NODE_USER));
   }
 }

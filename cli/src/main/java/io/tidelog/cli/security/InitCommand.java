@@ -36,7 +36,7 @@ import picocli.CommandLine.Spec;
       "",
       "With --nodes it writes a directory for each node, to be copied to its host. With --secure it"
           + " also creates certificates, an admin user with a random password, and a client"
-          + " properties file for that user. Only --renew overwrites a node's file.",
+          + " properties file for that user. Only --renew and --add-node change a node's files.",
       ""
     },
     footer = {
@@ -223,6 +223,12 @@ public final class InitCommand implements Callable<Integer> {
     ClusterLayout layout = ClusterLayout.read(directory).with(added, voters);
     ClusterInit init = initOf(layout);
     reportNodes(out, init, init.add(added), layout, added);
+    String addresses = layout.controllersAmong(added);
+    if (!addresses.isEmpty()) {
+      out.note(
+          "On every other node's host, add %s to controller.quorum.bootstrap.servers, or copy its new %s there. No restart is needed."
+              .formatted(addresses, SERVER));
+    }
   }
 
   private void renew(Output out) {
@@ -233,13 +239,19 @@ public final class InitCommand implements Callable<Integer> {
     }
     ClusterInit init = initOf(layout);
     List<String> written = init.renew();
+    List<String> skipped = init.absentHosts();
     report(
         out,
-        Row.of("init").with("certificatesExpire", init.expiry()),
+        Row.of("init").with("certificatesExpire", init.expiry()).with("skipped", skipped),
         written,
         "Put each file in the place of the old one on its host. No restart is needed.",
         List.of());
     noteExpiry(out, init);
+    if (!skipped.isEmpty()) {
+      out.note(
+          "Not renewed, because they have no directory here: %s. For one that is still a node, create its directory and renew again."
+              .formatted(String.join(", ", skipped)));
+    }
   }
 
   private ClusterInit initOf(ClusterLayout layout) {

@@ -1,6 +1,7 @@
 package io.tidelog.cli.security;
 
 import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import io.tidelog.broker.BrokerSettings;
 import io.tidelog.cli.CommandRun;
@@ -15,7 +16,11 @@ import java.util.List;
 import java.util.Map;
 import java.util.TreeMap;
 import java.util.stream.Stream;
+import javax.security.sasl.SaslException;
 import org.apache.kafka.common.metadata.UserScramCredentialRecord;
+import org.apache.kafka.common.security.scram.internals.ScramFormatter;
+import org.apache.kafka.common.security.scram.internals.ScramMessages.ClientFirstMessage;
+import org.apache.kafka.common.security.ssl.SslPrincipalMapper;
 import org.apache.kafka.metadata.bootstrap.BootstrapMetadata;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
@@ -120,15 +125,15 @@ class ClusterInitTest {
   }
 
   @Test
-  void an_added_node_gets_the_next_id_and_changes_no_other_node() throws IOException {
+  void an_added_node_gets_the_next_id_and_a_broker_changes_no_other_node() throws IOException {
     succeed("--nodes a,b,c --secure");
     Map<String, String> before = files();
     before.remove("init.properties");
 
     succeed("--add-node D");
+    assertThat(files()).containsAllEntriesOf(before);
     succeed("--add-node 2001:db8::5 --controllers 2001:db8::5");
 
-    assertThat(files()).containsAllEntriesOf(before);
     assertThat(settingsOf("d"))
         .containsEntry("cluster.id", settingsOf("a").get("cluster.id"))
         .containsEntry("node.id", "4")
@@ -138,6 +143,60 @@ class ClusterInitTest {
         .containsEntry(
             "controller.quorum.bootstrap.servers", "a:9093,b:9093,c:9093,[2001:db8::5]:9093");
     assertThat(directory.resolve("d/authority.pem")).hasContent(before.get("authority.pem"));
+  }
+
+  @Test
+  void an_added_controller_is_listed_in_the_other_nodes_files_which_keep_their_edits()
+      throws IOException {
+    succeed("--nodes a,b,c");
+    Path file = directory.resolve("a/server.properties");
+    String edited = Files.readString(file).replace(",c:9093", "") + "num.io.threads=3\n";
+    Files.setPosixFilePermissions(Files.writeString(file, edited), NewFiles.PRIVATE);
+    Files.move(directory.resolve("c"), directory.resolve("removed"));
+
+    CommandRun run = succeed("--add-node d,e --controllers d");
+
+    assertThat(file).hasContent(edited.replace(",b:9093", ",b:9093,d:9093"));
+    assertThat(Files.getPosixFilePermissions(file)).isEqualTo(NewFiles.PRIVATE);
+    assertThat(settingsOf("b").get("controller.quorum.bootstrap.servers")).endsWith(",d:9093");
+    assertThat(directory.resolve("c")).doesNotExist();
+    assertThat(run.out() + run.err()).contains("add d:9093 to controller.quorum.bootstrap.servers");
+  }
+
+  @Test
+  void no_scram_login_can_carry_the_name_that_makes_a_node_a_super_user() throws IOException {
+    succeed("--nodes a,b,c --secure");
+    Map<String, String> settings = settingsOf("a");
+
+    String node =
+        SslPrincipalMapper.fromRules(settings.get("ssl.principal.mapping.rules"))
+            .getName(ClusterLayout.NODE_SUBJECT);
+
+    assertThat(settings).containsEntry("super.users", "User:admin;User:" + node);
+    assertThat(scramLoginOf(ClusterLayout.NODE_SUBJECT).saslName()).isNotEmpty();
+    assertThatThrownBy(() -> scramLoginOf(node)).isInstanceOf(SaslException.class);
+  }
+
+  private static ClientFirstMessage scramLoginOf(String user) throws SaslException {
+    String message = "n,,n=" + ScramFormatter.saslName(user) + ",r=nonce";
+    return new ClientFirstMessage(message.getBytes(StandardCharsets.UTF_8));
+  }
+
+  @Test
+  void a_renewal_names_a_node_without_a_directory_and_gives_it_no_key() throws IOException {
+    succeed("--nodes a,b,c --secure");
+    Files.move(directory.resolve("b"), directory.resolve("removed-b"));
+
+    CommandRun run = succeed("--renew");
+
+    assertThat(directory.resolve("b")).doesNotExist();
+    assertThat(run.out() + run.err()).contains("c/node.pem", "no directory here: b.");
+    Files.move(directory.resolve("a"), directory.resolve("removed-a"));
+    Files.move(directory.resolve("c"), directory.resolve("removed-c"));
+    assertThat(init("--renew").exitCode()).isEqualTo(ExitCode.USAGE);
+    Files.createDirectory(directory.resolve("a"));
+    succeed("--renew");
+    assertThat(directory.resolve("a/node.pem")).exists();
   }
 
   @Test

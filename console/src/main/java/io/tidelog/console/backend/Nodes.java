@@ -212,8 +212,7 @@ final class Nodes {
             return AbstractRequest.parseRequest(apiKey(), agreed, bytes).request;
           }
         };
-    CompletableFuture<AbstractResponse> response =
-        control.orElseThrow().sendForUser(node, builder);
+    CompletableFuture<AbstractResponse> response = control.orElseThrow().sendForUser(node, builder);
     response.thenRun(() -> lastResponseNanos.put(node, System.nanoTime()));
     return response;
   }

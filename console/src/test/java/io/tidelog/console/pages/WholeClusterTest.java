@@ -387,7 +387,8 @@ class WholeClusterTest {
         new ClientQuotaEntity(Collections.singletonMap(ClientQuotaEntity.USER, null));
     ClientQuotaEntity console =
         new ClientQuotaEntity(
-            Map.of(ClientQuotaEntity.USER, "admin", ClientQuotaEntity.CLIENT_ID, "tidelog-console"));
+            Map.of(
+                ClientQuotaEntity.USER, "admin", ClientQuotaEntity.CLIENT_ID, "tidelog-console"));
     var rates =
         List.of(
             new ClientQuotaAlteration.Op("producer_byte_rate", rate),
@@ -410,7 +411,8 @@ class WholeClusterTest {
     String login =
         "%s required username=\"%s\" password=\"%2$s-secret\";"
             .formatted(PlainLoginModule.class.getName(), user);
-    try (var producer = clients.producer(Map.of("client.id", clientId, "sasl.jaas.config", login))) {
+    try (var producer =
+        clients.producer(Map.of("client.id", clientId, "sasl.jaas.config", login))) {
       join(producer.send(new ProducerRecord<>("scratch", "v".repeat(10_000))));
       assertThat(producer.metrics().values())
           .filteredOn(metric -> metric.metricName().name().equals("produce-throttle-time-max"))
@@ -430,7 +432,8 @@ class WholeClusterTest {
             new FetchRequestData.FetchTopic()
                 .setTopicId(node.cache().image().topics().getTopic("orders").id())
                 .setPartitions(List.of(atEnd)));
-    var waiting = node.cluster().orElseThrow().sendToBroker(2, new FetchRequest.SimpleBuilder(fetch));
+    var waiting =
+        node.cluster().orElseThrow().sendToBroker(2, new FetchRequest.SimpleBuilder(fetch));
 
     assertThat(get(one, "/api/topics/orders/records").get("records")).isNotEmpty();
     assertThat(waiting).isNotDone();
