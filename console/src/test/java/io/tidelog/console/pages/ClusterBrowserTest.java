@@ -335,6 +335,7 @@ class ClusterBrowserTest {
     BROWSER.screenshot("no-quorum-groups");
     BROWSER.open(one.url("/topics/payments"));
     BROWSER.awaitText("main", "Node 2");
+    BROWSER.awaitText("main", "shown as they last were");
     BROWSER.screenshot("no-quorum-records");
     BROWSER.clickText("Users");
     BROWSER.awaitText("There are no SCRAM users");

@@ -60,6 +60,14 @@ export function Findings({ of: { data, error, loading, reload }, checks }) {
   </section>`
 }
 
+/** For the pages that show leaders and ISRs from this broker's metadata. */
+export function StaleMetadata() {
+  if (useHealth().data?.quorum?.state !== 'no-controller') return null
+  return html`<${Notice} tone="bad" title="There is no active controller">
+    Leaders and in-sync replicas are shown as they last were. A partition whose leader is down is offline.
+  <//>`
+}
+
 /** @param {{row: Finding}} props */
 function Problem({ row: { status, check, detail, advice, topics = [] } }) {
   return html`<${Notice} tone=${status === 'failed' ? 'bad' : 'warn'} title=${`${capitalized(check)}: ${detail}`}>

@@ -19,6 +19,7 @@ import {
 } from '../kit/index.js'
 import { TopicConfigs } from './configs.js'
 import { GroupList } from './groups.js'
+import { StaleMetadata } from './health.js'
 import { logUrl, recordsUrl, topicUrl } from './links.js'
 import { Pager, useList, usePolling } from './lists.js'
 import { formatSum, MissingNodes } from './missing.js'
@@ -80,6 +81,7 @@ export function Topic({ params: { topic: name } }) {
     badges=${topic && html`<${TopicBadges} topic=${topic} />`}>
     <${Async} of=${result}>
       ${(/** @type {TopicRow} */ data) => html`<div class="stack">
+        ${data.replicationFactor !== null && html`<${StaleMetadata} />`}
         <${Tabs} label="Topic" tabs=${tabs} value=${tab}
           onChange=${(/** @type {string} */ id) => navigate(topicUrl(name, id === 'records' ? undefined : id))} />
         ${tab === 'records' && html`<${Records} key=${changes} topic=${data} />`}

@@ -16,6 +16,7 @@ import {
   useSession,
   useState
 } from '../kit/index.js'
+import { StaleMetadata } from './health.js'
 import { TopicLink } from './links.js'
 import { Pager, useList, usePolling } from './lists.js'
 import { formatSum, MissingNodes } from './missing.js'
@@ -53,6 +54,7 @@ export function Topics() {
   const actions = writable && html`<${Button} kind="primary" icon="plus" onClick=${() => setCreating(true)}>Create topic<//>`
   return html`<${Page} title="Topics" subtitle=${topics.data && plural(topics.data.total, 'topic')} actions=${actions}>
     <div class="stack">
+      ${inCluster && html`<${StaleMetadata} />`}
       <${MissingNodes} missing=${topics.data?.missing} />
       <div class="toolbar">
         <${SearchBox} label="Filter topics" value=${list.query.q ?? ''} onChange=${(/** @type {string} */ q) => list.filter({ q })} />
