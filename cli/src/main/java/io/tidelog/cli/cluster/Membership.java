@@ -54,10 +54,22 @@ record Membership(Set<Integer> brokers, Set<Integer> observers, Safety safety) {
   static Membership read(BrokerAdmin admin, BrokerOptions broker) {
     Facts facts;
     boolean isCurrent;
+    Set<Integer> following = Set.of();
     try (ClusterSurvey survey = ClusterSurvey.open(broker)) {
       facts = survey.facts();
       isCurrent =
           facts.quorum().state() == Quorum.State.ACTIVE && survey.reachesQuorum(QUORUM_TIMEOUT_MS);
+      if (isCurrent) {
+        // A broker that has lost the quorum still responds, and is about to be fenced.
+        following =
+            fetching(
+                admin,
+                ids(Stream.concat(upBrokers(facts).stream(), upVoters(facts).stream())),
+                UP_SECONDS);
+        // The source may have regained the quorum only during these checks, with outdated ISRs.
+        facts = survey.facts();
+        isCurrent = facts.quorum().state() == Quorum.State.ACTIVE;
+      }
     }
     Set<Integer> brokers = ids(facts.brokers().stream().map(Facts.Broker::id));
     Set<Integer> observers = ids(facts.quorum().observers().stream());
@@ -94,12 +106,8 @@ record Membership(Set<Integer> brokers, Set<Integer> observers, Safety safety) {
                 .formatted(each.id()));
       }
     }
-    Set<Integer> up =
-        ids(facts.brokers().stream().filter(Facts.Broker::isUp).map(Facts.Broker::id));
+    Set<Integer> up = upBrokers(facts);
     Set<Integer> upVoters = upVoters(facts);
-    // A broker that has lost the quorum still responds, and is about to be fenced.
-    Set<Integer> following =
-        fetching(admin, ids(Stream.concat(up.stream(), upVoters.stream())), UP_SECONDS);
     up.retainAll(following);
     upVoters.retainAll(following);
     return new Membership(
@@ -130,6 +138,10 @@ record Membership(Set<Integer> brokers, Set<Integer> observers, Safety safety) {
           "This cluster has no node %d. Its brokers are %s, and its voters %s."
               .formatted(node, brokers, safety.voters()));
     }
+  }
+
+  private static Set<Integer> upBrokers(Facts facts) {
+    return ids(facts.brokers().stream().filter(Facts.Broker::isUp).map(Facts.Broker::id));
   }
 
   static Set<Integer> upVoters(Facts facts) {
