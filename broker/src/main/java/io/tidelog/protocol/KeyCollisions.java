@@ -57,14 +57,21 @@ final class KeyCollisions {
 
   private void fill(int[] hashes, int count, int slots, boolean grows) {
     int[] probesOfSlot = new int[slots];
+    // A used slot points to a later one of its run, so the estimate need not repeat the probes.
+    int[] later = new int[slots];
     for (int i = 0; i < count; i++) {
-      int slot = (hashes[i] & Integer.MAX_VALUE) % slots;
-      int probes = 1;
-      for (; probesOfSlot[slot] != 0; probes++) {
-        slot = slot + 1 == slots ? 0 : slot + 1;
+      int home = (hashes[i] & Integer.MAX_VALUE) % slots;
+      int free = home;
+      while (probesOfSlot[free] != 0) {
+        int next = later[free];
+        if (probesOfSlot[next] != 0) {
+          later[free] = later[next];
+        }
+        free = later[free];
       }
-      probesOfSlot[slot] = probes;
-      spend(probes);
+      later[free] = (free + 1) % slots;
+      probesOfSlot[free] = Math.floorMod(free - home, slots) + 1;
+      spend(probesOfSlot[free]);
     }
     long run = 0;
     for (int slot = 0; grows && slot < slots; slot++) {
