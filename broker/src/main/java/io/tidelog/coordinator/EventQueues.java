@@ -28,6 +28,12 @@ public final class EventQueues implements CoordinatorEventProcessor {
   /** The write, its flush and the new high watermark. Then other partitions get the thread. */
   private static final int EVENTS_PER_TURN = 3;
 
+  /**
+   * The class, not public, of the runtime's own work, such as a load. Nobody waits for such an
+   * event, and failing it would only log an error for each partition at a normal shutdown.
+   */
+  private static final String INTERNAL_EVENT = "CoordinatorInternalEvent";
+
   private final Map<Integer, PartitionQueue> queues = new ConcurrentHashMap<>();
   private final Platform platform;
   private final Platform.Pool pool;
@@ -83,7 +89,7 @@ public final class EventQueues implements CoordinatorEventProcessor {
     return known != null ? known : queues.computeIfAbsent(partition, key -> new PartitionQueue());
   }
 
-  /** Waits for the running events, even if it is interrupted, and fails all others. */
+  /** Waits for the running events, even if it is interrupted, and fails the waiting requests. */
   @Override
   public void close() {
     isClosed = true;
@@ -108,11 +114,11 @@ public final class EventQueues implements CoordinatorEventProcessor {
 
   private void run(CoordinatorEvent event) {
     try {
-      if (isClosed) {
+      if (!isClosed) {
+        event.run();
+      } else if (!event.getClass().getSimpleName().equals(INTERNAL_EVENT)) {
         // Clients retry NOT_COORDINATOR, but not UNKNOWN_SERVER_ERROR.
         event.complete(new NotCoordinatorException("The coordinator is shutting down."));
-      } else {
-        event.run();
       }
     } catch (Throwable thrown) {
       LOG.error("{} of a coordinator failed", event, thrown);

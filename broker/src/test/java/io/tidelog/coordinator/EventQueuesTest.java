@@ -13,6 +13,7 @@ import java.util.stream.IntStream;
 import org.apache.kafka.common.TopicPartition;
 import org.apache.kafka.common.errors.NotCoordinatorException;
 import org.apache.kafka.coordinator.common.runtime.CoordinatorEvent;
+import org.apache.kafka.coordinator.common.runtime.CoordinatorRuntime;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Test;
 
@@ -165,10 +166,35 @@ class EventQueuesTest {
     assertThat(unguarded[0]).isEqualTo(seen.size() * perCaller);
   }
 
+  /** Has the name of the class of Kafka's runtime, which logs an error if it is failed. */
+  private record CoordinatorInternalEvent(Event event) implements CoordinatorEvent {
+    @Override
+    public TopicPartition key() {
+      return event.key();
+    }
+
+    @Override
+    public void run() {
+      event.run();
+    }
+
+    @Override
+    public void complete(Throwable failure) {
+      event.complete(failure);
+    }
+
+    @Override
+    public long createdTimeMs() {
+      return 0;
+    }
+  }
+
   @Test
-  void shutdown_waits_for_the_running_event_and_fails_the_others() {
+  void shutdown_waits_for_the_running_event_fails_requests_and_drops_internal_events() {
     Event running = block(0);
     Event waiting = add(0, () -> {});
+    Event internal = new Event(0, () -> {});
+    queues.enqueueLast(new CoordinatorInternalEvent(internal));
     CompletableFuture<Void> closed = CompletableFuture.runAsync(queues::close);
     assertThatThrownBy(
             () -> {
@@ -182,5 +208,9 @@ class EventQueuesTest {
     closed.join();
     assertThat(running.thread).isCompleted();
     assertThatThrownBy(waiting.thread::join).hasCauseInstanceOf(NotCoordinatorException.class);
+    assertThat(internal.thread).isNotDone();
+    assertThat(CoordinatorRuntime.class.getDeclaredClasses())
+        .extracting(Class::getSimpleName)
+        .contains(CoordinatorInternalEvent.class.getSimpleName());
   }
 }
