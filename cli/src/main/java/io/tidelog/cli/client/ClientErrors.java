@@ -4,6 +4,8 @@ import io.tidelog.cli.terminal.CommandException;
 import java.nio.file.NoSuchFileException;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.Optional;
+import java.util.regex.Matcher;
 import java.util.regex.Pattern;
 import javax.security.auth.login.LoginException;
 import org.apache.kafka.common.errors.AuthenticationException;
@@ -21,6 +23,15 @@ final class ClientErrors {
   private static final Pattern JAAS_SYNTAX = Pattern.compile("JAAS config|(?i)login module");
   private static final Pattern WRAPPER =
       Pattern.compile("Failed to (construct kafka|create new) .*|[a-z]+\\.[\\w.]+Exception\\b.*");
+
+  /** How the admin client prints its own request in a timeout, which tells a user nothing. */
+  private static final Pattern ADMIN_CALL = Pattern.compile("\\bCall[(:]|callName=");
+
+  /** How the commands name a failed change, as opposed to a failed read. */
+  private static final Pattern CHANGE =
+      Pattern.compile(
+          "could not be (aborted|added|cancelled|changed|created|deleted|elected|made|reassigned"
+              + "|removed|set|unregistered)\\b");
 
   private final String bootstrap;
   private final ListenerProbe probe;
@@ -50,11 +61,7 @@ final class ClientErrors {
     if (thrown instanceof TimeoutException
         || thrown instanceof DisconnectException
         || thrown instanceof NetworkException) {
-      return CommandException.unreachable(
-          "%s: %s"
-              .formatted(
-                  what,
-                  probe.explainTimeout(message(thrown), !(thrown instanceof NetworkException))));
+      return CommandException.unreachable(noResponse(what, thrown));
     }
     if (thrown instanceof UnknownTopicOrPartitionException) {
       return CommandException.failed(what + ": the topic or partition does not exist");
@@ -65,6 +72,24 @@ final class ClientErrors {
             ? "; `tidelog health` names the damage and says what to do"
             : "";
     return CommandException.failed(what + ": " + message(thrown) + advice);
+  }
+
+  private String noResponse(String what, Throwable thrown) {
+    Optional<String> mismatch = probe.explainTimeout();
+    if (mismatch.isPresent()) {
+      return what + ": " + mismatch.get();
+    }
+    Matcher change = CHANGE.matcher(what);
+    boolean isChange = change.find();
+    return "%s: %s%s%s; %s`tidelog health` shows whether a broker or the quorum is down"
+        .formatted(
+            isChange ? change.replaceFirst("may not have been $1") : what,
+            thrown instanceof TimeoutException ? "the request timed out" : "there was no response",
+            ADMIN_CALL.matcher(message(thrown)).find() ? "" : " (" + message(thrown) + ")",
+            isChange ? ", but the change may still take effect" : "",
+            probe.mayNeedLogin()
+                ? "if the listener expects a login, set security.protocol=SASL_SSL; otherwise "
+                : "");
   }
 
   private String handshakeFailure(Throwable thrown) {

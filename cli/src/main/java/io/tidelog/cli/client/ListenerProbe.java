@@ -119,17 +119,16 @@ final class ListenerProbe {
   }
 
   /** Explains a timeout. Only now may a TLS listener get a plaintext request, which it logs. */
-  String explainTimeout(String detail, boolean hasWaited) {
-    if (protocol.endsWith("SSL") && respondsToPlaintext()) {
-      return "the listener at %s does not use TLS; check security.protocol".formatted(bootstrap);
-    }
-    return "%s (%s)%s"
-        .formatted(
-            hasWaited ? noResponse() : "no response from " + bootstrap,
-            detail,
-            protocol.equals("SSL")
-                ? "; if the listener expects a login, set security.protocol=SASL_SSL"
-                : "");
+  Optional<String> explainTimeout() {
+    return protocol.endsWith("SSL") && respondsToPlaintext()
+        ? Optional.of(
+            "the listener at %s does not use TLS; check security.protocol".formatted(bootstrap))
+        : Optional.empty();
+  }
+
+  /** Behind TLS, the probe cannot see that a listener expects a login. */
+  boolean mayNeedLogin() {
+    return protocol.equals("SSL");
   }
 
   private boolean respondsToPlaintext() {

@@ -14,6 +14,7 @@ import java.nio.file.Path;
 import java.util.Map;
 import java.util.concurrent.CompletableFuture;
 import org.apache.kafka.common.KafkaException;
+import org.apache.kafka.common.errors.TimeoutException;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 import picocli.CommandLine;
@@ -93,6 +94,20 @@ class BrokerOptionsTest {
 
     assertThat(options.failure("not set", new KafkaException("bad value 'open sesame'")))
         .hasMessage("not set: bad value '[hidden]'");
+  }
+
+  @Test
+  void a_change_that_has_timed_out_may_still_take_effect() {
+    BrokerOptions options = options(Map.of());
+    var timeout = new TimeoutException("Call(callName=createTopics, deadlineMs=1) timed out at 2");
+    String advice = "; `tidelog health` shows whether a broker or the quorum is down";
+
+    assertThat(options.failure("orders could not be created", timeout))
+        .hasMessage(
+            "orders may not have been created: the request timed out, but the change may still take effect"
+                + advice);
+    assertThat(options.failure("orders could not be described", timeout))
+        .hasMessage("orders could not be described: the request timed out" + advice);
   }
 
   @Test
