@@ -138,7 +138,8 @@ final class ClusterGrowCommand implements Callable<Integer> {
     Map<Path, String> files = new LinkedHashMap<>();
     List<Row> rows = new ArrayList<>();
     List<String> ids = new ArrayList<>();
-    for (var node : GrownSettings.of(first, newHosts, out.toAbsolutePath()).entrySet()) {
+    var nodes = GrownSettings.of(first, newHosts, out.toAbsolutePath()).entrySet();
+    for (var node : nodes) {
       Map<String, String> settings = node.getValue();
       Path path = out.resolve(node.getKey()).resolve("server.properties");
       String text = asProperties(settings);
@@ -160,9 +161,10 @@ final class ClusterGrowCommand implements Callable<Integer> {
     if (execute.isSet()) {
       growth.run();
       files.forEach(ClusterGrowCommand::write);
+      var grown = nodes.iterator().next();
       output.note(
-          "Start each node with its new file, this one too. Then run: tidelog cluster add-node %s %s --replication-factor 3 --execute"
-              .formatted(ids.get(1), ids.get(2)));
+          "Start each node with its new file, this one too. Then run: tidelog cluster add-node %s %s --replication-factor 3 --bootstrap-server %s --execute"
+              .formatted(ids.get(1), ids.get(2), GrownSettings.bootstrapServer(grown.getKey(), grown.getValue())));
     }
   }
 

@@ -12,6 +12,7 @@ import java.util.Set;
 import java.util.TreeMap;
 import java.util.regex.Pattern;
 import java.util.stream.Collectors;
+import java.util.stream.Stream;
 
 /**
  * Derives the complete settings of three nodes from those of a single node. It does no I/O. Each
@@ -123,6 +124,17 @@ final class GrownSettings {
                   : withHost(address, host));
     }
     return settings;
+  }
+
+  /** HOST:PORT of the first listener of the node on this host. */
+  static String bootstrapServer(String host, Map<String, String> settings) {
+    String listener =
+        Stream.of(ADVERTISED, LISTENERS)
+            .flatMap(name -> ClusterSettings.items(settings.getOrDefault(name, "")).stream())
+            .findFirst()
+            .orElseThrow();
+    return (WILDCARDS.contains(hostOf(listener)) ? withHost(listener, host) : listener)
+        .replaceFirst("^.*://", "");
   }
 
   /** Of HOST:PORT or NAME://HOST:PORT. */

@@ -103,13 +103,21 @@ class NodeLifeTest {
     assertThat(ok("cluster can-stop 1 --wait 60")).contains("Node 1 can be stopped now.");
     assertThat(refused("cluster can-stop 1 2")).contains("reason=quorum");
     assertThat(run("cluster can-stop 9").exitCode()).isEqualTo(ExitCode.USAGE);
-    assertThat(ok("cluster remove-node 9 --execute")).contains("neither a broker nor a voter");
+    for (String line : List.of("cluster remove-node 9", "cluster remove-node 9 --execute")) {
+      assertThat(outputOf(line, ExitCode.USAGE))
+          .contains("no node 9. Its brokers are [1, 2, 3]")
+          .doesNotContain("action=");
+    }
+    assertThat(ok("cluster replace-disk 1")).contains("Nothing was changed. Add --execute");
     assertThat(refused("cluster remove-node 1 --execute")).contains("Add a broker first");
     start(Map.of(4, combined(4, false)));
     assertThat(ok("cluster remove-node 1")).contains("action=remove-voter", "Nothing was changed");
 
     stop(2);
     assertThat(refused("cluster can-stop 3")).contains("reason=quorum", "reason=min-isr");
+    assertThat(run("cluster can-stop 2").err()).contains("Node 2 is already down");
+    assertThat(refused("cluster replace-disk 2 --execute")).contains("add --lists-other-voter");
+    assertThat(ok("cluster replace-disk 2 --lists-other-voter")).contains("Nothing was changed");
     assertThat(refused("cluster replace-disk 3 --execute")).contains("no majority");
     assertMembers(List.of(1, 2, 3, 4), List.of(1, 2, 3, 4));
     assertThat(ok("topics describe orders")).contains("replicas=[1,2,3]");
@@ -139,7 +147,7 @@ class NodeLifeTest {
     assertThat(out).doesNotExist();
     for (int run = 0; run < 2; run++) {
       assertThat(CommandRun.of((grow + " --execute").split(" ", -1)).err())
-          .contains("add-node 2 3 --replication-factor 3 --execute");
+          .contains("add-node 2 3 --replication-factor 3 --bootstrap-server " + address(1) + " --execute");
     }
     Map<Integer, BrokerSettings> nodes = new HashMap<>();
     for (int id = 1; id <= 3; id++) {
@@ -158,7 +166,7 @@ class NodeLifeTest {
     startThree(false);
     create("orders", List.of(2, 1, 3));
     create("single", List.of(2));
-    assertThat(refused("cluster add-node 4")).contains("[4] have not joined");
+    assertThat(refused("cluster add-node 4")).contains("[4] have not joined", "brokers are [1, 2, 3]");
 
     assertThat(ok("cluster replace-disk 2 --execute"))
         .contains("move topic=single", "Stop it now")
@@ -169,7 +177,7 @@ class NodeLifeTest {
         .contains("Node 2 is not running");
     Utils.delete(directory.resolve("data-2").toFile());
     start(Map.of(2, combined(2, false)));
-    ok("cluster replace-disk 2 --finish --execute");
+    assertThat(ok("cluster replace-disk 2 --finish --execute")).contains("The disk is replaced");
     eventually(() -> assertThat(ok("topics describe orders")).contains("leader=2"));
     ok("cluster can-stop 3 --accept-downtime --wait 60");
 

@@ -5,6 +5,8 @@ import io.tidelog.cli.client.ClusterSurvey;
 import io.tidelog.cli.terminal.CommandException;
 import io.tidelog.cli.terminal.Output;
 import io.tidelog.cli.terminal.Streams;
+import io.tidelog.health.Facts;
+import io.tidelog.health.Quorum;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
@@ -59,13 +61,20 @@ final class AddNodeCommand implements Callable<Integer>, Reassignment.Planner {
 
   @Override
   public void checkBefore(BrokerAdmin admin, Output output) {
-    if (missing(admin).isEmpty()) {
+    Facts facts = ClusterSurvey.read(reassignment.broker());
+    Set<Integer> missing = Membership.notJoined(admin, facts, nodes);
+    if (missing.isEmpty()) {
       return;
     }
+    output.note(
+        "This cluster's brokers are %s, and its voters %s."
+            .formatted(
+                facts.brokers().stream().map(Facts.Broker::id).sorted().toList(),
+                facts.quorum().voters().stream().map(Quorum.Voter::id).sorted().toList()));
     if (reassignment.isExecuting()) {
       output.note(
           "Waiting up to %d s for the nodes %s to join."
-              .formatted(reassignment.waitSeconds(), missing(admin)));
+              .formatted(reassignment.waitSeconds(), missing));
       streams.out().flush();
       if (Polling.until(reassignment.waitSeconds(), () -> missing(admin).isEmpty())) {
         return;

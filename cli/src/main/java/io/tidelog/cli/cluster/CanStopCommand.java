@@ -56,6 +56,9 @@ final class CanStopCommand implements Callable<Integer> {
 
   private List<Risk> risks = List.of();
 
+  /** Those of the nodes that were down at the last look. */
+  private List<Integer> down = List.of();
+
   CanStopCommand(Streams streams) {
     this.streams = streams;
   }
@@ -77,6 +80,7 @@ final class CanStopCommand implements Callable<Integer> {
                         .with("accepted", isAccepted(risk))
                         .with("detail", risk.detail()))
             .toList());
+    down.forEach(id -> output.note("Node " + id + " is already down, or cut off from the quorum."));
     String subject = nodes.size() == 1 ? "Node " + nodes.iterator().next() : "Nodes " + ids();
     output.result(
         Row.of("verdict").with("nodes", ids()).with("status", isSafe ? "safe" : "unsafe"),
@@ -111,10 +115,20 @@ final class CanStopCommand implements Callable<Integer> {
 
   /** Connects anew, because the only known broker may be the one that is restarting. */
   private List<Risk> assess() {
+    down = List.of();
     try (BrokerAdmin admin = BrokerAdmin.open(broker)) {
       Membership cluster = Membership.read(admin, broker);
       nodes.forEach(cluster::requireMember);
-      return cluster.safety().ofStopping(nodes);
+      Safety safety = cluster.safety();
+      // Without a quorum, nothing is known about who is up.
+      if (!safety.voters().isEmpty()) {
+        down =
+            ids().stream()
+                .filter(cluster::isMember)
+                .filter(id -> !safety.upBrokers().contains(id) && !safety.upVoters().contains(id))
+                .toList();
+      }
+      return safety.ofStopping(nodes);
     } catch (CommandException e) {
       if (e.exitCode() == ExitCode.USAGE) {
         throw e;

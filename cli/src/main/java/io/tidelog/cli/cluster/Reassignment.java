@@ -90,6 +90,11 @@ final class Reassignment {
     /** Runs when the moves of these partitions have ended, before success is reported. */
     default void checkAfter(BrokerAdmin admin, Set<TopicPartition> moved) {}
 
+    /** What --execute does if the plan is empty, for a command that then still has a result. */
+    default Optional<String> actionWithoutPlan() {
+      return Optional.empty();
+    }
+
     /** Says what is left to do, after a run with --execute. */
     void conclude(BrokerAdmin admin, Output output);
   }
@@ -154,13 +159,15 @@ final class Reassignment {
         planner.conclude(admin, output);
       } else if (!changes.isEmpty() || !steps.isEmpty()) {
         execute.noteDryRun(output, steps.isEmpty() ? "move these partitions" : CARRY_OUT);
+      } else {
+        planner.actionWithoutPlan().ifPresent(action -> execute.noteDryRun(output, action));
       }
     }
     return ExitCode.OK;
   }
 
   /** For a plan without moves. */
-  int runSteps(Streams streams, Function<BrokerAdmin, List<Step>> planner) {
+  int runSteps(Streams streams, Function<BrokerAdmin, List<Step>> planner, String conclusion) {
     checkOptions();
     Output output = format.open(streams);
     try (BrokerAdmin admin = BrokerAdmin.open(broker)) {
@@ -169,6 +176,7 @@ final class Reassignment {
       execute.noteDryRun(output, CARRY_OUT);
       if (execute.isSet()) {
         Step.run(steps, streams, output);
+        output.note(conclusion);
       }
     }
     return ExitCode.OK;

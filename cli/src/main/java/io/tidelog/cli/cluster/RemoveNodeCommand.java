@@ -90,6 +90,7 @@ final class RemoveNodeCommand implements Callable<Integer>, Reassignment.Planner
     cluster = requireSafe(admin);
     Safety safety = cluster.safety();
     if (!cluster.isMember(node)) {
+      requireLeftover(admin, output);
       output.note("Node " + node + " is neither a broker nor a voter of this cluster.");
     }
     if (!safety.voters().contains(node)) {
@@ -106,6 +107,22 @@ final class RemoveNodeCommand implements Callable<Integer>, Reassignment.Planner
     output.note("Afterwards: " + Membership.describeQuorum(rest));
   }
 
+  /** Rejects a mistyped id, but not that of a node whose removal was interrupted. */
+  private void requireLeftover(BrokerAdmin admin, Output output) {
+    if (cluster.observers().contains(node)
+        || Reassignment.replicas(admin).values().stream().anyMatch(ids -> ids.contains(node))) {
+      return;
+    }
+    // A broker cannot list the registered controllers, so only the attempt finds a stopped one.
+    if (!reassignment.isExecuting()) {
+      output.note("A stopped controller that is no longer a voter is found only with --execute.");
+    } else if (tryUnregisterController(admin)) {
+      output.note("Controller " + node + " was still registered, and is now removed.");
+      return;
+    }
+    cluster.requireMember(node);
+  }
+
   private Membership requireSafe(BrokerAdmin admin) {
     Membership now = Membership.read(admin, reassignment.broker());
     List<Risk> risks = new ArrayList<>(now.safety().ofRemoving(node));
@@ -114,7 +131,7 @@ final class RemoveNodeCommand implements Callable<Integer>, Reassignment.Planner
     return now;
   }
 
-  private static boolean isDynamic(BrokerAdmin admin) {
+  static boolean isDynamic(BrokerAdmin admin) {
     FinalizedVersionRange level =
         admin
             .await(
@@ -249,20 +266,26 @@ final class RemoveNodeCommand implements Callable<Integer>, Reassignment.Planner
     if (awaitsStop || cluster.safety().upBrokers().contains(node)) {
       removeVoter(admin);
     }
-    tolerate(
+    tryUnregisterController(admin);
+  }
+
+  private boolean tryUnregisterController(BrokerAdmin admin) {
+    return tolerate(
         admin,
         "controller " + node + " could not be unregistered",
         admin.admin().unregisterController(node).all(),
         List.of(ControllerIdNotRegisteredException.class, UnsupportedVersionException.class));
   }
 
-  private static void tolerate(
+  /** Returns whether the request has succeeded. */
+  private static boolean tolerate(
       BrokerAdmin admin, String what, KafkaFuture<Void> response, List<Class<?>> tolerated) {
     Throwable failure =
         response.toCompletionStage().handle((done, e) -> e).toCompletableFuture().join();
     if (tolerated.stream().noneMatch(type -> type.isInstance(failure))) {
       admin.await(what, response);
     }
+    return failure == null;
   }
 
   @Override

@@ -61,6 +61,13 @@ final class ReplaceDiskCommand implements Callable<Integer>, Reassignment.Planne
       description = "Assume that the replicas on Kafka brokers and earlier releases are complete.")
   private boolean trustsOthers;
 
+  @Option(
+      names = "--lists-other-voter",
+      description =
+          "Confirm that controller.quorum.bootstrap.servers in the node's file lists another"
+              + " current voter. Needed for a voter that is stopped or is no broker.")
+  private boolean listsOtherVoter;
+
   @Mixin private Reassignment reassignment;
 
   /** The node's replicas that are not in sync, at the last look. */
@@ -73,20 +80,23 @@ final class ReplaceDiskCommand implements Callable<Integer>, Reassignment.Planne
   @Override
   public Integer call() {
     return isFinishing
-        ? reassignment.runSteps(streams, this::finishing)
+        ? reassignment.runSteps(streams, this::finishing, "Node %d is in sync. The disk is replaced, and the old one is no longer needed.".formatted(node))
         : reassignment.run(streams, this);
   }
 
   @Override
   public void checkBefore(BrokerAdmin admin, Output output) {
-    boolean isUp = requireSafe(admin).upBrokers().contains(node);
+    Safety safety = requireSafe(admin);
+    boolean isUp = safety.upBrokers().contains(node);
     Map<Integer, List<String>> voters = Membership.voterAddresses(admin);
     Optional<String> listed =
         isUp ? Configs.ofBroker(admin, node, Membership.BOOTSTRAP_SERVERS) : Optional.empty();
     if (listed.isEmpty()) {
-      output.note(
-          "The settings of node %d cannot be read. In a dynamic quorum its file must have %s, or it may start a second cluster."
-              .formatted(node, Membership.bootstrapSetting(voters)));
+      if (!listsOtherVoter && safety.voters().contains(node) && RemoveNodeCommand.isDynamic(admin)) {
+        throw CommandException.failed(
+            "The settings of voter %d cannot be read. If it lists no other voter, it may start a second cluster on an empty disk. Set %s in its file, and add --lists-other-voter."
+                .formatted(node, Membership.bootstrapSetting(voters)));
+      }
     } else if (!listed.get().isEmpty() && !namesAnotherVoter(listed.get(), voters)) {
       throw CommandException.failed(
           "Node %d lists no other voter, so with an empty disk it would not find this cluster, and may start a second one. Set %s in its file, and restart it first."
@@ -125,6 +135,11 @@ final class ReplaceDiskCommand implements Callable<Integer>, Reassignment.Planne
     if (!moved.isEmpty()) {
       requireSafe(admin);
     }
+  }
+
+  @Override
+  public Optional<String> actionWithoutPlan() {
+    return Optional.of("check again and get the next steps");
   }
 
   @Override

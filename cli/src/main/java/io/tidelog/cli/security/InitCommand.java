@@ -223,6 +223,10 @@ public final class InitCommand implements Callable<Integer> {
     ClusterLayout layout = ClusterLayout.read(directory).with(added, voters);
     ClusterInit init = initOf(layout);
     reportNodes(out, init, init.add(added), layout, added);
+    List<String> ids = added.stream().map(host -> "" + (layout.hosts().indexOf(host) + 1)).toList();
+    out.note(
+        "Then move partitions there: tidelog cluster add-node %s --execute %s"
+            .formatted(String.join(" ", ids), clientOption()));
     String addresses = layout.controllersAmong(added);
     if (!addresses.isEmpty()) {
       out.note(
