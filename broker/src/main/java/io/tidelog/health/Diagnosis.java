@@ -90,8 +90,13 @@ public final class Diagnosis {
       found.add(Kind.NO_BROKER.found(1, detail, advice, down, List.of()));
     } else if (!down.isEmpty()) {
       String advice =
-          "Start %s, or look for the cause in the log. Remove a node that is gone for good with `tidelog cluster remove-node %d`."
-              .formatted(named("broker", down), down.get(0));
+          "Start %s, or look for the cause in the log.".formatted(named("broker", down));
+      // A removal needs a controller.
+      if (facts.quorum().state() != Quorum.State.NO_CONTROLLER) {
+        advice +=
+            " Remove a node that is gone for good with `tidelog cluster remove-node %d`."
+                .formatted(down.get(0));
+      }
       found.add(Kind.BROKER_DOWN.found(down.size(), detail, advice, down, List.of()));
     }
     ok(Check.BROKERS, detail);

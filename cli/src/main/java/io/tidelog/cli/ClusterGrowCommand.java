@@ -164,7 +164,10 @@ final class ClusterGrowCommand implements Callable<Integer> {
       var grown = nodes.iterator().next();
       output.note(
           "Start each node with its new file, this one too. Then run: tidelog cluster add-node %s %s --replication-factor 3 --bootstrap-server %s --execute"
-              .formatted(ids.get(1), ids.get(2), GrownSettings.bootstrapServer(grown.getKey(), grown.getValue())));
+              .formatted(
+                  ids.get(1),
+                  ids.get(2),
+                  GrownSettings.bootstrapServer(grown.getKey(), grown.getValue())));
     }
   }
 

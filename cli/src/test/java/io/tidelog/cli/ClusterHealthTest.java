@@ -192,10 +192,12 @@ class ClusterHealthTest {
             "broker 3 does not respond (Cannot connect",
             "no active controller; it takes 2 of voters 1, 2, 3; no response from nodes 2, 3",
             "\"detail\":\"broker 1, ",
-            "no report from brokers 2, 3");
+            "no report from brokers 2, 3")
+        .doesNotContain("remove-node");
     CommandRun described = views.run("cluster", "describe");
     assertThat(described.out())
-        .contains("voter=2 state=down", "directory broker=1", "feature=metadata.version");
+        .contains("voter=2 state=down", "directory broker=1", "feature=metadata.version")
+        .containsPattern("broker=2 .*state=down replicas=([1-9]\\d*) outOfSync=\\1 ");
     assertThat(described.err()).contains("no active controller", "broker 2 does not respond");
     assertThat(described.exitCode()).isEqualTo(ExitCode.FAILED);
   }

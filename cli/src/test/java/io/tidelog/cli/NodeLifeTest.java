@@ -147,7 +147,10 @@ class NodeLifeTest {
     assertThat(out).doesNotExist();
     for (int run = 0; run < 2; run++) {
       assertThat(CommandRun.of((grow + " --execute").split(" ", -1)).err())
-          .contains("add-node 2 3 --replication-factor 3 --bootstrap-server " + address(1) + " --execute");
+          .contains(
+              "add-node 2 3 --replication-factor 3 --bootstrap-server "
+                  + address(1)
+                  + " --execute");
     }
     Map<Integer, BrokerSettings> nodes = new HashMap<>();
     for (int id = 1; id <= 3; id++) {
@@ -166,7 +169,8 @@ class NodeLifeTest {
     startThree(false);
     create("orders", List.of(2, 1, 3));
     create("single", List.of(2));
-    assertThat(refused("cluster add-node 4")).contains("[4] have not joined", "brokers are [1, 2, 3]");
+    assertThat(refused("cluster add-node 4"))
+        .contains("[4] have not joined", "brokers are [1, 2, 3]");
 
     assertThat(ok("cluster replace-disk 2 --execute"))
         .contains("move topic=single", "Stop it now")

@@ -117,7 +117,9 @@ final class ClusterDescribeCommand implements Callable<Integer> {
         .with("replicas", count(facts, one -> one.replicas().contains(id)))
         .with(
             "outOfSync",
-            count(facts, one -> one.replicas().contains(id) && !one.isr().contains(id)))
+            count(
+                facts,
+                one -> one.replicas().contains(id) && !(node.isUp() && one.isr().contains(id))))
         .with("leaders", count(facts, one -> one.leader() == id));
   }
 

@@ -80,7 +80,11 @@ final class ReplaceDiskCommand implements Callable<Integer>, Reassignment.Planne
   @Override
   public Integer call() {
     return isFinishing
-        ? reassignment.runSteps(streams, this::finishing, "Node %d is in sync. The disk is replaced, and the old one is no longer needed.".formatted(node))
+        ? reassignment.runSteps(
+            streams,
+            this::finishing,
+            "Node %d is in sync. The disk is replaced, and the old one is no longer needed."
+                .formatted(node))
         : reassignment.run(streams, this);
   }
 
@@ -92,7 +96,9 @@ final class ReplaceDiskCommand implements Callable<Integer>, Reassignment.Planne
     Optional<String> listed =
         isUp ? Configs.ofBroker(admin, node, Membership.BOOTSTRAP_SERVERS) : Optional.empty();
     if (listed.isEmpty()) {
-      if (!listsOtherVoter && safety.voters().contains(node) && RemoveNodeCommand.isDynamic(admin)) {
+      if (!listsOtherVoter
+          && safety.voters().contains(node)
+          && RemoveNodeCommand.isDynamic(admin)) {
         throw CommandException.failed(
             "The settings of voter %d cannot be read. If it lists no other voter, it may start a second cluster on an empty disk. Set %s in its file, and add --lists-other-voter."
                 .formatted(node, Membership.bootstrapSetting(voters)));

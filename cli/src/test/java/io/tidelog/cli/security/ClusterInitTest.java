@@ -160,7 +160,10 @@ class ClusterInitTest {
     assertThat(Files.getPosixFilePermissions(file)).isEqualTo(NewFiles.PRIVATE);
     assertThat(settingsOf("b").get("controller.quorum.bootstrap.servers")).endsWith(",d:9093");
     assertThat(directory.resolve("c")).doesNotExist();
-    assertThat(run.out() + run.err()).contains("add d:9093 to controller.quorum.bootstrap.servers", "tidelog cluster add-node 4 5 --execute --command-config ");
+    assertThat(run.out() + run.err())
+        .contains(
+            "add d:9093 to controller.quorum.bootstrap.servers",
+            "tidelog cluster add-node 4 5 --execute --command-config ");
   }
 
   @Test
