@@ -222,7 +222,7 @@ final class ClusterUpCommand implements Callable<Integer> {
     Map<String, String> common = new TreeMap<>();
     String replicas = Integer.toString(Math.min(count, DEFAULT_NODES));
     String minIsr = count < DEFAULT_NODES ? "1" : "2";
-    common.put("cluster.id", Ids.next(new SplittableRandom()).toString());
+    common.put("cluster.id", String.valueOf(Ids.next(new SplittableRandom())));
     common.put("tidelog.cluster.enable", "true");
     common.put("controller.listener.names", "CONTROLLER");
     common.put(
