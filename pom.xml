@@ -21,7 +21,9 @@
     <module>record</module>
     <module>storage</module>
     <module>broker</module>
+    <module>tiered</module>
     <module>cluster</module>
+    <module>schemas</module>
     <module>console</module>
     <module>cli</module>
     <module>embedded</module>
@@ -42,6 +44,7 @@
     <errorprone.version>2.42.0</errorprone.version>
     <googleformat.version>1.28.0</googleformat.version>
     <spring.version>6.2.19</spring.version>
+    <aws.version>2.59.7</aws.version>
     <jackson.version>2.21.7</jackson.version>
     <!-- A short run is quicker without the optimizing compiler and the verifier. `./dev test long` has both. -->
     <test.jit>-XX:TieredStopAtLevel=1 -XX:+UnlockDiagnosticVMOptions -XX:-BytecodeVerificationRemote</test.jit>
@@ -70,6 +73,8 @@
       <dependency><groupId>io.tidelog</groupId><artifactId>tidelog-testkit</artifactId><version>${project.version}</version></dependency>
       <dependency><groupId>io.tidelog</groupId><artifactId>tidelog-broker</artifactId><version>${project.version}</version></dependency>
       <dependency><groupId>io.tidelog</groupId><artifactId>tidelog-cluster</artifactId><version>${project.version}</version></dependency>
+      <dependency><groupId>io.tidelog</groupId><artifactId>tidelog-tiered</artifactId><version>${project.version}</version></dependency>
+      <dependency><groupId>io.tidelog</groupId><artifactId>tidelog-schemas</artifactId><version>${project.version}</version></dependency>
       <dependency><groupId>io.tidelog</groupId><artifactId>tidelog-console</artifactId><version>${project.version}</version></dependency>
       <dependency><groupId>io.tidelog</groupId><artifactId>tidelog-cli</artifactId><version>${project.version}</version></dependency>
       <dependency><groupId>io.tidelog</groupId><artifactId>tidelog-embedded</artifactId><version>${project.version}</version></dependency>
@@ -78,6 +83,7 @@
       <dependency><groupId>org.springframework</groupId><artifactId>spring-context</artifactId><version>${spring.version}</version></dependency>
       <dependency><groupId>org.apache.kafka</groupId><artifactId>kafka-clients</artifactId><version>${kafka.version}</version></dependency>
       <dependency><groupId>org.apache.kafka</groupId><artifactId>kafka-storage</artifactId><version>${kafka.version}</version></dependency>
+      <dependency><groupId>org.apache.kafka</groupId><artifactId>kafka-storage-api</artifactId><version>${kafka.version}</version></dependency>
       <dependency><groupId>org.apache.kafka</groupId><artifactId>kafka-metadata</artifactId><version>${kafka.version}</version></dependency>
       <dependency><groupId>org.apache.kafka</groupId><artifactId>kafka-raft</artifactId><version>${kafka.version}</version></dependency>
       <dependency><groupId>org.apache.kafka</groupId><artifactId>kafka-server-common</artifactId><version>${kafka.version}</version></dependency>
@@ -100,6 +106,18 @@
       <dependency><groupId>com.fasterxml.jackson.core</groupId><artifactId>jackson-databind</artifactId><version>${jackson.version}</version></dependency>
       <dependency><groupId>org.apache.httpcomponents.core5</groupId><artifactId>httpcore5</artifactId><version>5.4.4</version></dependency>
       <dependency><groupId>com.google.re2j</groupId><artifactId>re2j</artifactId><version>1.8</version></dependency>
+      <dependency>
+        <groupId>software.amazon.awssdk</groupId><artifactId>s3</artifactId><version>${aws.version}</version>
+        <exclusions>
+          <exclusion><groupId>software.amazon.awssdk</groupId><artifactId>netty-nio-client</artifactId></exclusion>
+          <exclusion><groupId>software.amazon.awssdk</groupId><artifactId>apache-client</artifactId></exclusion>
+          <exclusion><groupId>software.amazon.awssdk</groupId><artifactId>apache5-client</artifactId></exclusion>
+        </exclusions>
+      </dependency>
+      <dependency><groupId>software.amazon.awssdk</groupId><artifactId>url-connection-client</artifactId><version>${aws.version}</version></dependency>
+      <dependency><groupId>org.apache.avro</groupId><artifactId>avro</artifactId><version>1.12.2</version></dependency>
+      <dependency><groupId>com.google.protobuf</groupId><artifactId>protobuf-java</artifactId><version>4.36.2</version></dependency>
+      <dependency><groupId>com.squareup.wire</groupId><artifactId>wire-schema-jvm</artifactId><version>7.2.2</version></dependency>
       <dependency><groupId>com.github.luben</groupId><artifactId>zstd-jni</artifactId><version>${zstd.version}</version></dependency>
       <dependency><groupId>at.yawk.lz4</groupId><artifactId>lz4-java</artifactId><version>${lz4.version}</version></dependency>
       <dependency><groupId>org.xerial.snappy</groupId><artifactId>snappy-java</artifactId><version>${snappy.version}</version></dependency>

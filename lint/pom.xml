@@ -26,6 +26,11 @@
     <dependency><groupId>org.slf4j</groupId><artifactId>slf4j-simple</artifactId></dependency>
     <dependency><groupId>org.apache.httpcomponents.core5</groupId><artifactId>httpcore5</artifactId></dependency>
     <dependency><groupId>info.picocli</groupId><artifactId>picocli</artifactId></dependency>
+    <dependency><groupId>software.amazon.awssdk</groupId><artifactId>s3</artifactId></dependency>
+    <dependency><groupId>software.amazon.awssdk</groupId><artifactId>url-connection-client</artifactId></dependency>
+    <dependency><groupId>org.apache.avro</groupId><artifactId>avro</artifactId></dependency>
+    <dependency><groupId>com.google.protobuf</groupId><artifactId>protobuf-java</artifactId></dependency>
+    <dependency><groupId>com.squareup.wire</groupId><artifactId>wire-schema-jvm</artifactId></dependency>
     <dependency><groupId>org.awaitility</groupId><artifactId>awaitility</artifactId></dependency>
     <dependency><groupId>org.bitbucket.b_c</groupId><artifactId>jose4j</artifactId></dependency>
     <dependency><groupId>org.bouncycastle</groupId><artifactId>bcpkix-jdk18on</artifactId></dependency>
@@ -56,8 +61,12 @@
             <root>${project.basedir}/../storage/src/test/java</root>
             <root>${project.basedir}/../broker/src/main/java</root>
             <root>${project.basedir}/../broker/src/test/java</root>
+            <root>${project.basedir}/../tiered/src/main/java</root>
+            <root>${project.basedir}/../tiered/src/test/java</root>
             <root>${project.basedir}/../cluster/src/main/java</root>
             <root>${project.basedir}/../cluster/src/test/java</root>
+            <root>${project.basedir}/../schemas/src/main/java</root>
+            <root>${project.basedir}/../schemas/src/test/java</root>
             <root>${project.basedir}/../console/src/main/java</root>
             <root>${project.basedir}/../console/src/test/java</root>
             <root>${project.basedir}/../cli/src/main/java</root>
