@@ -16,6 +16,7 @@ import io.tidelog.cli.records.ProduceCommand;
 import io.tidelog.cli.repair.RepairCommand;
 import io.tidelog.cli.security.AclsCommand;
 import io.tidelog.cli.security.InitCommand;
+import io.tidelog.cli.security.ProfilesCommand;
 import io.tidelog.cli.security.QuotasCommand;
 import io.tidelog.cli.security.TokensCommand;
 import io.tidelog.cli.security.UsersCommand;
@@ -98,12 +99,13 @@ final class Program {
     commands.put("serve", () -> new ServeCommand(streams, stop));
     commands.put(
         "console", () -> new ConsoleCommand(new NioDisk(), InstantSource.system(), streams, stop));
-    commands.put("topics", () -> TopicsCommand.commandLine(streams));
+    commands.put("topics", () -> TopicsCommand.commandLine(InstantSource.system(), streams));
     commands.put("produce", () -> new ProduceCommand(streams));
-    commands.put("consume", () -> new ConsumeCommand(streams, stop));
-    commands.put("groups", () -> GroupsCommand.commandLine(streams));
+    commands.put("consume", () -> new ConsumeCommand(InstantSource.system(), streams, stop));
+    commands.put("groups", () -> GroupsCommand.commandLine(InstantSource.system(), streams));
     commands.put("configs", () -> ConfigsCommand.commandLine(streams));
     commands.put("transactions", () -> TransactionsCommand.commandLine(streams));
+    commands.put("profiles", () -> ProfilesCommand.commandLine(streams));
     commands.put("users", () -> UsersCommand.commandLine(InstantSource.system(), streams));
     commands.put("acls", () -> AclsCommand.commandLine(streams));
     commands.put("quotas", () -> QuotasCommand.commandLine(streams));

@@ -53,6 +53,7 @@ class CliDocTest {
       | --- | --- |
       | `TIDELOG_BOOTSTRAP_SERVER` | The default of `--bootstrap-server`. |
       | `TIDELOG_COMMAND_CONFIG` | The default client properties file. |
+      | `TIDELOG_PROFILE` | The default of `--profile`. |
       | `TIDELOG_LOG_LEVEL`, `TIDELOG_LOG_FORMAT` | The defaults for the [broker's log](../start/running.md#logging). |
 
       The launcher reads `TIDELOG_HEAP`, `TIDELOG_JAVA_OPTS`, `JAVA_HOME` and [a few more](../start/install.md#add-jars-and-jvm-options).

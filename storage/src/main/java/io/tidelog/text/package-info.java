@@ -1,5 +1,5 @@
 /**
- * Job: makes text from clients and files safe for logs, metrics and terminals.
+ * Job: makes text from clients and files safe for logs, metrics and terminals, and suggests names.
  *
  * <p>Start reading at: {@link io.tidelog.text.Escape}.
  *

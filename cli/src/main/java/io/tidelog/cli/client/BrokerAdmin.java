@@ -9,6 +9,7 @@ import org.apache.kafka.clients.admin.Admin;
 import org.apache.kafka.common.KafkaFuture;
 import org.apache.kafka.common.config.SaslConfigs;
 import org.apache.kafka.common.errors.AuthorizationException;
+import org.apache.kafka.common.security.plain.PlainLoginModule;
 import org.apache.kafka.common.security.scram.ScramLoginModule;
 
 /** Kafka's admin client, with its failures translated into one sentence. */
@@ -29,9 +30,7 @@ public final class BrokerAdmin implements AutoCloseable {
   /** Connects as a SCRAM user, in place of the login that the options give. */
   public static BrokerAdmin openAs(
       BrokerOptions broker, String mechanism, String user, String password) {
-    String jaas =
-        "%s required username=\"%s\" password=\"%s\";"
-            .formatted(ScramLoginModule.class.getName(), quoted(user), quoted(password));
+    String jaas = jaas(mechanism, user, password);
     broker.hideSecretsOf(Map.of(SaslConfigs.SASL_JAAS_CONFIG, jaas));
     Admin admin =
         broker.connect(
@@ -43,6 +42,13 @@ public final class BrokerAdmin implements AutoCloseable {
               return Admin.create(settings);
             });
     return new BrokerAdmin(admin, broker);
+  }
+
+  /** The sasl.jaas.config of a login with PLAIN or SCRAM. */
+  public static String jaas(String mechanism, String user, String password) {
+    Class<?> module = mechanism.equals("PLAIN") ? PlainLoginModule.class : ScramLoginModule.class;
+    return "%s required username=\"%s\" password=\"%s\";"
+        .formatted(module.getName(), quoted(user), quoted(password));
   }
 
   private static String quoted(String text) {

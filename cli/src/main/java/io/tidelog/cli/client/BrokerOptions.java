@@ -18,6 +18,7 @@ import picocli.CommandLine.Option;
 public final class BrokerOptions {
   static final String ADDRESS_VARIABLE = "TIDELOG_BOOTSTRAP_SERVER";
   static final String FILE_VARIABLE = "TIDELOG_COMMAND_CONFIG";
+  static final String PROFILE_VARIABLE = "TIDELOG_PROFILE";
   private static final String DEFAULT_ADDRESS = "127.0.0.1:9092";
   private static final String SERVERS = CommonClientConfigs.BOOTSTRAP_SERVERS_CONFIG;
   private static final int MAX_TIMEOUT_SECONDS = 1_000_000;
@@ -25,7 +26,7 @@ public final class BrokerOptions {
   private static final boolean HAS_URL_LIST = System.getProperty(URL_LIST_PROPERTY) != null;
 
   @Option(
-      names = {"--bootstrap-server", "--bootstrap"},
+      names = {"-b", "--bootstrap-server", "--bootstrap"},
       paramLabel = "HOST:PORT",
       description =
           "Comma-separated broker addresses (default: "
@@ -40,6 +41,12 @@ public final class BrokerOptions {
       paramLabel = "FILE",
       description = "A client properties file, for TLS and SASL (default: " + FILE_VARIABLE + ").")
   private Path file;
+
+  @Option(
+      names = "--profile",
+      paramLabel = "NAME",
+      description = "The saved address and login to use (default: " + PROFILE_VARIABLE + ").")
+  private String profile;
 
   @Option(
       names = "--timeout",
@@ -72,10 +79,10 @@ public final class BrokerOptions {
     return TimeUnit.SECONDS.toMillis(timeoutSeconds);
   }
 
-  /** The broker's address. Whatever the command line names wins over the environment. */
+  /** The broker's address. A profile, and what the command line names, win over the variables. */
   public String bootstrap() {
     return Optional.ofNullable(clientSettings.getOrDefault(SERVERS, bootstrap))
-        .or(() -> file == null ? Optional.empty() : property(SERVERS))
+        .or(() -> file == null && profile().isEmpty() ? Optional.empty() : property(SERVERS))
         .or(() -> variable(ADDRESS_VARIABLE))
         .or(() -> property(SERVERS))
         .orElse(DEFAULT_ADDRESS);
@@ -85,6 +92,13 @@ public final class BrokerOptions {
   public Optional<String> property(String name) {
     return Optional.ofNullable(clientSettings.getOrDefault(name, fromFile().get(name)))
         .map(String::strip);
+  }
+
+  /** The configs of the properties file or profile, and of {@code --client}. */
+  public Map<String, String> properties() {
+    Map<String, String> all = new LinkedHashMap<>(fromFile());
+    all.putAll(clientSettings);
+    return all;
   }
 
   /** Keeps the values of those configs that hold secrets out of all later error messages. */
@@ -161,7 +175,9 @@ public final class BrokerOptions {
   }
 
   private Map<String, String> fromFile() {
-    if (fromFile == null) {
+    if (fromFile == null && profile().isPresent()) {
+      fromFile = Profiles.of(environment).read(profile().get());
+    } else if (fromFile == null) {
       fromFile =
           Optional.ofNullable(file)
               .or(() -> variable(FILE_VARIABLE).map(Path::of))
@@ -169,6 +185,14 @@ public final class BrokerOptions {
               .orElse(Map.of());
     }
     return fromFile;
+  }
+
+  private Optional<String> profile() {
+    if (profile != null && file != null) {
+      throw CommandException.usage("--profile cannot be used with --command-config");
+    }
+    return Optional.ofNullable(profile)
+        .or(() -> file == null ? variable(PROFILE_VARIABLE) : Optional.empty());
   }
 
   private Optional<String> variable(String name) {

@@ -1,20 +1,25 @@
 package io.tidelog.cli.client;
 
 import io.tidelog.cli.terminal.CommandException;
+import io.tidelog.config.TopicConfigs;
+import io.tidelog.text.Suggestion;
 import java.nio.file.NoSuchFileException;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Optional;
+import java.util.TreeSet;
 import java.util.regex.Matcher;
 import java.util.regex.Pattern;
 import javax.security.auth.login.LoginException;
 import org.apache.kafka.common.errors.AuthenticationException;
 import org.apache.kafka.common.errors.AuthorizationException;
 import org.apache.kafka.common.errors.DisconnectException;
+import org.apache.kafka.common.errors.GroupAuthorizationException;
 import org.apache.kafka.common.errors.IllegalSaslStateException;
 import org.apache.kafka.common.errors.NetworkException;
 import org.apache.kafka.common.errors.SslAuthenticationException;
 import org.apache.kafka.common.errors.TimeoutException;
+import org.apache.kafka.common.errors.TopicAuthorizationException;
 import org.apache.kafka.common.errors.UnknownTopicOrPartitionException;
 
 /** Translates the exceptions of Kafka's clients into one sentence without secrets. */
@@ -23,6 +28,9 @@ final class ClientErrors {
   private static final Pattern JAAS_SYNTAX = Pattern.compile("JAAS config|(?i)login module");
   private static final Pattern WRAPPER =
       Pattern.compile("Failed to (construct kafka|create new) .*|[a-z]+\\.[\\w.]+Exception\\b.*");
+
+  private static final Pattern UNKNOWN_CONFIG =
+      Pattern.compile("Unknown topic config name: ([^,\\s]+)");
 
   /** How the admin client prints its own request in a timeout, which tells a user nothing. */
   private static final Pattern ADMIN_CALL = Pattern.compile("\\bCall[(:]|callName=");
@@ -55,7 +63,8 @@ final class ClientErrors {
             "the login at %s failed (%s); check sasl.mechanism and sasl.jaas.config"
                 .formatted(bootstrap, message(cause)));
       } else if (cause instanceof AuthorizationException) {
-        return CommandException.failed("%s: not authorized (%s)".formatted(what, message(cause)));
+        return CommandException.failed(
+            "%s: not authorized (%s)%s".formatted(what, message(cause), permission(what, cause)));
       }
     }
     if (thrown instanceof TimeoutException
@@ -71,7 +80,31 @@ final class ClientErrors {
         message(thrown).startsWith("Encountered corrupt message")
             ? "; `tidelog health` names the damage and says what to do"
             : "";
-    return CommandException.failed(what + ": " + message(thrown) + advice);
+    return CommandException.failed(what + ": " + message(thrown) + advice + meant(thrown));
+  }
+
+  /** The ACL that a consumer or a producer lacks. */
+  private static String permission(String what, Throwable denied) {
+    String operation =
+        what.contains("could not be read")
+            ? "READ"
+            : what.contains("could not be sent") ? "WRITE" : null;
+    String resource = null;
+    if (denied instanceof GroupAuthorizationException group && group.groupId() != null) {
+      resource = "group " + group.groupId();
+    } else if (denied instanceof TopicAuthorizationException topic
+        && !topic.unauthorizedTopics().isEmpty()) {
+      resource = "topic " + String.join(", ", new TreeSet<>(topic.unauthorizedTopics()));
+    }
+    return operation == null || resource == null
+        ? ""
+        : "; the user needs %s on the %s, which `tidelog acls add` grants"
+            .formatted(operation, resource);
+  }
+
+  private String meant(Throwable thrown) {
+    Matcher unknown = UNKNOWN_CONFIG.matcher(message(thrown));
+    return unknown.find() ? Suggestion.hint(unknown.group(1), TopicConfigs.keys().keySet()) : "";
   }
 
   private String noResponse(String what, Throwable thrown) {

@@ -18,12 +18,13 @@ import java.util.Map;
 import java.util.Properties;
 
 /** Reads a client properties file. No message quotes the file, because it holds passwords. */
-final class ClientPropertiesFile {
+public final class ClientPropertiesFile {
   private static final int MAX_BYTES = 4 << 20;
 
   private ClientPropertiesFile() {}
 
-  static Map<String, String> read(Path file) {
+  /** Its configs. */
+  public static Map<String, String> read(Path file) {
     String name = "client properties file " + file;
     Properties properties = new Properties();
     try (InputStream in = Files.newInputStream(file)) {

@@ -3,6 +3,7 @@ package io.tidelog.cli.client;
 import io.tidelog.cli.terminal.CommandException;
 import io.tidelog.cli.terminal.Output;
 import io.tidelog.cli.terminal.Row;
+import io.tidelog.text.Suggestion;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Locale;
@@ -22,6 +23,11 @@ import org.apache.kafka.common.config.ConfigResource;
  * @param unset the configs that return to their defaults
  */
 public record ConfigChange(ConfigResource resource, Map<String, String> set, List<String> unset) {
+
+  /** Converts durations and sizes that have a unit, which brokers reject. */
+  public ConfigChange {
+    set = Quantities.inConfigs(set);
+  }
 
   /** A resource as messages name it, such as "topic orders". */
   public static String label(ConfigResource resource) {
@@ -50,8 +56,12 @@ public record ConfigChange(ConfigResource resource, Map<String, String> set, Lis
       for (String name : unset) {
         if (known.get(name) == null) {
           throw CommandException.failed(
-              "%s has no config %s; `tidelog configs describe --all` lists the names"
-                  .formatted(label(resource), name));
+              "%s has no config %s; `tidelog configs describe --all` lists the names%s"
+                  .formatted(
+                      label(resource),
+                      name,
+                      Suggestion.hint(
+                          name, known.entries().stream().map(ConfigEntry::name).toList())));
         }
       }
     }

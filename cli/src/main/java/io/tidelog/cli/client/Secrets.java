@@ -10,7 +10,8 @@ import java.util.regex.Pattern;
 /** The secrets that a command was given, so that messages of clients and brokers can omit them. */
 final class Secrets {
   private static final Pattern SECRET_NAME =
-      Pattern.compile("(?i).*(password|secret|passphrase|jaas\\.config|keystore\\.key)");
+      Pattern.compile(
+          "(?i).*(password|secret|passphrase|jaas\\.config|keystore\\.key|user\\.info|auth\\.token)");
   private static final Pattern JAAS_SECRET =
       Pattern.compile("(?i)(?:password|secret|user_[^\\s=]+)\\s*=\\s*(?:\"([^\"]*)|([^\\s;]+))");
 

@@ -1,10 +1,10 @@
 /**
- * Job: what the commands that connect to a broker share: options, the admin client, offset lookups
- * and error messages. They use only Kafka's protocol, so they also work with Kafka.
+ * Job: what the commands that connect to a broker share: options, profiles, the admin client,
+ * offset lookups and error messages. They use only Kafka's protocol, so they also work with Kafka.
  *
  * <p>Start reading at: {@link io.tidelog.cli.client.BrokerOptions}.
  *
- * <p>Uses: cli.terminal, cluster.net, health, Kafka's clients, picocli.
+ * <p>Uses: cli.terminal, cluster.net, config, health, text, Kafka's clients, picocli.
  *
  * <p>Threads: the main thread. A survey and the probe of several addresses have their own.
  */

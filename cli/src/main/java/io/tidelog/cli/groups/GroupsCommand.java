@@ -1,6 +1,7 @@
 package io.tidelog.cli.groups;
 
 import io.tidelog.cli.terminal.Streams;
+import java.time.InstantSource;
 import picocli.CommandLine;
 import picocli.CommandLine.Command;
 
@@ -14,11 +15,11 @@ public final class GroupsCommand {
   private GroupsCommand() {}
 
   /** This command with its subcommands. */
-  public static CommandLine commandLine(Streams streams) {
+  public static CommandLine commandLine(InstantSource clock, Streams streams) {
     return new CommandLine(new GroupsCommand())
         .addSubcommand(new GroupsListCommand(streams))
         .addSubcommand(new GroupsDescribeCommand(streams))
-        .addSubcommand(new GroupsResetCommand(streams))
+        .addSubcommand(new GroupsResetCommand(clock, streams))
         .addSubcommand(new GroupsDeleteCommand(streams));
   }
 }

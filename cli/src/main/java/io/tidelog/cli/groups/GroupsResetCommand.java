@@ -13,6 +13,7 @@ import io.tidelog.cli.terminal.Row;
 import io.tidelog.cli.terminal.Streams;
 import io.tidelog.inspect.OffsetReset;
 import java.time.Instant;
+import java.time.InstantSource;
 import java.util.ArrayList;
 import java.util.Arrays;
 import java.util.HashMap;
@@ -50,6 +51,7 @@ final class GroupsResetCommand implements Callable<Integer> {
   /** September 2001 in epoch milliseconds. Few logs reach such an offset. */
   private static final long LIKELY_TIMESTAMP = 1_000_000_000_000L;
 
+  private final InstantSource clock;
   private final Streams streams;
 
   @Parameters(paramLabel = "NAME", description = "The group. It is created if it does not exist.")
@@ -78,7 +80,8 @@ final class GroupsResetCommand implements Callable<Integer> {
   @Mixin private OutputOptions format;
   @Mixin private BrokerOptions broker;
 
-  GroupsResetCommand(Streams streams) {
+  GroupsResetCommand(InstantSource clock, Streams streams) {
+    this.clock = clock;
     this.streams = streams;
   }
 
@@ -87,7 +90,7 @@ final class GroupsResetCommand implements Callable<Integer> {
     if ((to == null) == (shift == null)) {
       throw CommandException.usage("expected either --to or --shift-by");
     }
-    StartingPoint position = to == null ? null : StartingPoint.parse("--to", to);
+    StartingPoint position = to == null ? null : StartingPoint.parse("--to", to, clock);
     for (String topic : topics) {
       if (!topic.matches("[^:]+(:\\d{1,9}(,\\d{1,9})*+)?")) {
         throw CommandException.usage(

@@ -6,6 +6,7 @@ import io.tidelog.cli.terminal.CommandException;
 import io.tidelog.cli.terminal.ExitCode;
 import io.tidelog.cli.terminal.StopRequest;
 import io.tidelog.cli.terminal.Streams;
+import java.time.InstantSource;
 import java.util.HashMap;
 import java.util.Map;
 import java.util.concurrent.Callable;
@@ -33,6 +34,7 @@ import picocli.CommandLine.Parameters;
 public final class ConsumeCommand implements Callable<Integer> {
   private static final int TAIL_FETCH_WAIT_MS = 100;
 
+  private final InstantSource clock;
   private final Streams streams;
   private final StopRequest stop;
 
@@ -101,7 +103,8 @@ public final class ConsumeCommand implements Callable<Integer> {
 
   @Mixin private BrokerOptions broker;
 
-  public ConsumeCommand(Streams streams, StopRequest stop) {
+  public ConsumeCommand(InstantSource clock, Streams streams, StopRequest stop) {
+    this.clock = clock;
     this.streams = streams;
     this.stop = stop;
   }
@@ -145,7 +148,7 @@ public final class ConsumeCommand implements Callable<Integer> {
     if (tail != null && (from != null || group != null)) {
       throw CommandException.usage("--tail cannot be used with --from or --group");
     }
-    StartingPoint start = StartingPoint.parse("--from", from == null ? "beginning" : from);
+    StartingPoint start = StartingPoint.parse("--from", from == null ? "beginning" : from, clock);
     if (group != null && partition != null) {
       throw CommandException.usage(
           "--partition cannot be used with --group: the group assigns the partitions");

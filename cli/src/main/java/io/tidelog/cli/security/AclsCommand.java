@@ -9,12 +9,14 @@ import io.tidelog.cli.terminal.ExitCode;
 import io.tidelog.cli.terminal.Output;
 import io.tidelog.cli.terminal.Row;
 import io.tidelog.cli.terminal.Streams;
+import io.tidelog.text.Suggestion;
 import java.util.Comparator;
 import java.util.List;
 import java.util.concurrent.Callable;
 import java.util.function.Predicate;
 import org.apache.kafka.common.acl.AclBinding;
 import org.apache.kafka.common.acl.AclBindingFilter;
+import org.apache.kafka.common.errors.ApiException;
 import picocli.CommandLine;
 import picocli.CommandLine.Command;
 import picocli.CommandLine.Mixin;
@@ -123,11 +125,37 @@ public final class AclsCommand {
     @Override
     public Integer call() {
       List<AclBinding> bindings = acls.bindings();
+      Output out = format.open(streams);
       try (BrokerAdmin admin = BrokerAdmin.open(broker)) {
         admin.await("the ACLs could not be added", admin.admin().createAcls(bindings).all());
+        out.table(bindings.stream().sorted(ORDER).map(AclsCommand::row).toList());
+        admin
+            .awaitUnless(
+                ApiException.class,
+                "the users could not be listed",
+                admin.admin().describeUserScramCredentials().users())
+            .ifPresent(users -> noteUnknown(bindings, users, out));
       }
-      format.open(streams).table(bindings.stream().sorted(ORDER).map(AclsCommand::row).toList());
       return ExitCode.OK;
+    }
+
+    /** No error, because a broker cannot list the users of certificates, PLAIN or OAuth. */
+    private static void noteUnknown(List<AclBinding> bindings, List<String> users, Output out) {
+      bindings.stream()
+          .map(acl -> acl.entry().principal())
+          .distinct()
+          .filter(principal -> principal.matches("User:(?!\\*$|ANONYMOUS$)[^=]*"))
+          .map(principal -> principal.substring("User:".length()))
+          .filter(name -> !users.contains(name))
+          .forEach(
+              name ->
+                  out.note(
+                      "The user %s does not exist, unless it logs in without SCRAM%s"
+                          .formatted(
+                              name,
+                              Suggestion.closest(name, users)
+                                  .map(meant -> ". Did you mean " + meant + "?")
+                                  .orElse(". `tidelog users add` creates it."))));
     }
   }
 

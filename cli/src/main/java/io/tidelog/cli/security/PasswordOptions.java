@@ -32,6 +32,10 @@ final class PasswordOptions {
       description = "The password. Other users of this machine can see it in the process list.")
   private String password;
 
+  boolean isGiven() {
+    return file != null || password != null;
+  }
+
   String read(Streams streams, String user) {
     if (file != null && password != null) {
       throw CommandException.usage("expected either --password or --password-file, not both");

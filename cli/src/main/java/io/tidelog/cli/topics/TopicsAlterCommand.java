@@ -35,7 +35,7 @@ import picocli.CommandLine.Parameters;
       "",
       "Examples:",
       "  tidelog topics alter orders --partitions 6",
-      "  tidelog topics alter orders --config retention.ms=86400000 --unset retention.bytes"
+      "  tidelog topics alter orders --config retention.ms=1d --unset retention.bytes"
     })
 final class TopicsAlterCommand implements Callable<Integer> {
   private final Streams streams;
@@ -44,7 +44,7 @@ final class TopicsAlterCommand implements Callable<Integer> {
   private String name;
 
   @Option(
-      names = "--partitions",
+      names = {"-p", "--partitions"},
       paramLabel = "N",
       description = "The new number of partitions. It cannot be lowered.")
   private Integer partitions;

@@ -1,6 +1,7 @@
 package io.tidelog.cli.topics;
 
 import io.tidelog.cli.terminal.Streams;
+import java.time.InstantSource;
 import picocli.CommandLine;
 import picocli.CommandLine.Command;
 
@@ -17,13 +18,13 @@ public final class TopicsCommand {
   private TopicsCommand() {}
 
   /** This command with its subcommands. */
-  public static CommandLine commandLine(Streams streams) {
+  public static CommandLine commandLine(InstantSource clock, Streams streams) {
     return new CommandLine(new TopicsCommand())
         .addSubcommand(new TopicsListCommand(streams))
         .addSubcommand(new TopicsCreateCommand(streams))
         .addSubcommand(new TopicsDescribeCommand(streams))
         .addSubcommand(new TopicsAlterCommand(streams))
         .addSubcommand(new TopicsDeleteCommand(streams))
-        .addSubcommand(new TopicsDeleteRecordsCommand(streams));
+        .addSubcommand(new TopicsDeleteRecordsCommand(clock, streams));
   }
 }

@@ -3,6 +3,7 @@ package io.tidelog.cli.topics;
 import io.tidelog.cli.client.BrokerAdmin;
 import io.tidelog.cli.client.BrokerOptions;
 import io.tidelog.cli.client.OutputOptions;
+import io.tidelog.cli.client.Quantities;
 import io.tidelog.cli.terminal.ExitCode;
 import io.tidelog.cli.terminal.Output;
 import io.tidelog.cli.terminal.Row;
@@ -44,13 +45,13 @@ final class TopicsCreateCommand implements Callable<Integer> {
   private String name;
 
   @Option(
-      names = "--partitions",
+      names = {"-p", "--partitions"},
       paramLabel = "N",
       description = "The number of partitions (default: the broker's num.partitions).")
   private Integer partitions;
 
   @Option(
-      names = "--replication-factor",
+      names = {"-r", "--replication-factor"},
       paramLabel = "N",
       description =
           "The replicas per partition (default: the broker's default.replication.factor).")
@@ -59,7 +60,7 @@ final class TopicsCreateCommand implements Callable<Integer> {
   @Option(
       names = "--config",
       paramLabel = "NAME=VALUE",
-      description = "A topic config, such as retention.ms=3600000. Repeatable.")
+      description = "A topic config, such as retention.ms=7d. Repeatable.")
   private Map<String, String> settings = new LinkedHashMap<>();
 
   @Mixin private OutputOptions format;
@@ -81,7 +82,7 @@ final class TopicsCreateCommand implements Callable<Integer> {
                               name,
                               Optional.ofNullable(partitions),
                               Optional.ofNullable(replicationFactor))
-                          .configs(settings)));
+                          .configs(Quantities.inConfigs(settings))));
       String what = name + " could not be created";
       admin.await(what, result.all());
       // A user who may create a topic but not describe its configs gets no details in the response.

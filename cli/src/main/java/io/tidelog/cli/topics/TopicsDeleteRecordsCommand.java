@@ -11,6 +11,7 @@ import io.tidelog.cli.terminal.ExitCode;
 import io.tidelog.cli.terminal.Output;
 import io.tidelog.cli.terminal.Row;
 import io.tidelog.cli.terminal.Streams;
+import java.time.InstantSource;
 import java.util.ArrayList;
 import java.util.HashMap;
 import java.util.LinkedHashMap;
@@ -44,6 +45,7 @@ import picocli.CommandLine.Parameters;
       "  tidelog topics delete-records orders --partition 0 --before 1500 --execute"
     })
 final class TopicsDeleteRecordsCommand implements Callable<Integer> {
+  private final InstantSource clock;
   private final Streams streams;
 
   @Parameters(paramLabel = "NAME", description = "The topic.")
@@ -58,7 +60,7 @@ final class TopicsDeleteRecordsCommand implements Callable<Integer> {
   private String before;
 
   @Option(
-      names = "--partition",
+      names = {"-p", "--partition"},
       paramLabel = "N",
       split = ",",
       description =
@@ -69,13 +71,14 @@ final class TopicsDeleteRecordsCommand implements Callable<Integer> {
   @Mixin private OutputOptions format;
   @Mixin private BrokerOptions broker;
 
-  TopicsDeleteRecordsCommand(Streams streams) {
+  TopicsDeleteRecordsCommand(InstantSource clock, Streams streams) {
+    this.clock = clock;
     this.streams = streams;
   }
 
   @Override
   public Integer call() {
-    StartingPoint position = StartingPoint.parse("--before", before);
+    StartingPoint position = StartingPoint.parse("--before", before, clock);
     Output output = format.open(streams);
     try (BrokerAdmin admin = BrokerAdmin.open(broker)) {
       Partitions lookup = new Partitions(admin);
