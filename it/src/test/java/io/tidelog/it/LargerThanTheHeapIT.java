@@ -20,10 +20,12 @@ import org.apache.kafka.clients.producer.ProducerRecord;
 import org.apache.kafka.common.TopicPartition;
 import org.apache.kafka.common.serialization.ByteArrayDeserializer;
 import org.apache.kafka.common.serialization.ByteArraySerializer;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
 /** A log ten times the heap: its bytes stay in the page cache and leave by sendfile. */
+@Tag("long")
 class LargerThanTheHeapIT {
   private static final int MEGABYTES = 640;
   private static final int RECORD_BYTES = 16 * 1024;

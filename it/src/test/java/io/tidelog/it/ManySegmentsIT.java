@@ -38,6 +38,7 @@ import org.apache.kafka.common.record.internal.SimpleRecord;
 import org.apache.kafka.common.requests.FetchRequest;
 import org.apache.kafka.common.requests.FetchResponse;
 import org.apache.kafka.common.requests.ProduceRequest;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.extension.AnnotatedElementContext;
@@ -49,6 +50,7 @@ import org.junit.jupiter.api.io.TempDirFactory;
  * Far more partitions and segments than the broker may open files, with a heap of 256 MiB. The long
  * run has 10,000 partitions and 100,000 segments under {@code ulimit -n 1024}.
  */
+@Tag("long")
 class ManySegmentsIT {
   private static final boolean IS_LONG = Sample.isLongRun();
   private static final int OPEN_FILES = IS_LONG ? 1024 : 256;

@@ -7,6 +7,7 @@ import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.List;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
@@ -14,6 +15,7 @@ import org.junit.jupiter.api.io.TempDir;
  * A large file of real lines goes in through strangers' producers and comes back the same through
  * strangers' consumers, also after a restart.
  */
+@Tag("long")
 class RealInputIT {
   private static final List<String> CODECS = List.of("none", "gzip", "snappy", "lz4", "zstd");
 

@@ -26,6 +26,7 @@ import org.junit.jupiter.api.io.TempDir;
 
 /** Nodes lose files, whole disks and free space, under idempotent and exactly-once load. */
 @Timeout(value = 10, unit = TimeUnit.MINUTES)
+@Tag("long")
 class DiskLossIT {
   private static final int DISK_MEGABYTES = 48;
   private static final long RESERVED_BYTES = 8 << 20;
@@ -85,7 +86,6 @@ class DiskLossIT {
 
   /** The clean-shutdown marker claims that nothing is lost. */
   @Test
-  @Tag("long")
   void files_that_are_deleted_after_a_clean_shutdown_are_fetched_again() throws Exception {
     for (Role role : Role.values()) {
       int id = nodes.nodeOf(role, 0);
@@ -105,7 +105,6 @@ class DiskLossIT {
 
   /** The metadata log is on that disk too, so the node may stop itself. */
   @Test
-  @Tag("long")
   void a_follower_whose_disk_is_full_to_the_last_byte_holds_up_nobody_and_catches_up()
       throws Exception {
     int id = nodes.nodeOf(Role.ACTIVE_CONTROLLER, 0);

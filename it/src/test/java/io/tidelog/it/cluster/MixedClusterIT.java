@@ -24,6 +24,7 @@ import org.apache.kafka.common.config.ConfigResource;
 import org.apache.kafka.common.serialization.StringSerializer;
 import org.junit.jupiter.api.AfterAll;
 import org.junit.jupiter.api.BeforeAll;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
@@ -127,6 +128,7 @@ class MixedClusterIT {
 
   @ParameterizedTest(name = "from node {0}")
   @CsvSource({"1,2", "2,1"})
+  @Tag("long")
   void a_partition_whose_first_records_are_deleted_moves_and_comes_back(int from, int to)
       throws Exception {
     ClusterPartition partition = ClusterPartition.create(cluster, "from-" + from, Map.of(), from);
@@ -159,6 +161,7 @@ class MixedClusterIT {
   }
 
   @Test
+  @Tag("long")
   void the_follower_throttle_holds_back_a_reassignment_but_no_other_partition() throws Exception {
     setFollowerRate(AlterConfigOp.OpType.SET);
     ClusterPartition moved =
@@ -190,6 +193,7 @@ class MixedClusterIT {
   }
 
   @Test
+  @Tag("long")
   void a_topic_that_is_created_again_starts_empty_on_the_follower() throws Exception {
     send(ClusterPartition.create(cluster, "again", BOTH_IN_SYNC, KAFKA, TIDELOG), "old");
     cluster.admin().deleteTopics(List.of("again")).all().get();
