@@ -4,6 +4,7 @@ import io.tidelog.config.ConfigLookup;
 import io.tidelog.config.Limits;
 import io.tidelog.config.ServerSettings;
 import io.tidelog.metadata.NodeIdentity;
+import io.tidelog.metrics.Probes;
 import io.tidelog.metrics.TopicTraffic;
 import java.util.Collection;
 import java.util.LinkedHashSet;
@@ -34,6 +35,7 @@ public final class MetadataCache {
   private final Map<Uuid, Topic> byId = new ConcurrentHashMap<>();
   private final List<TopicsListener> listeners = new CopyOnWriteArrayList<>();
   private final TopicTraffic totalTraffic = new TopicTraffic();
+  private final Probes probes = new Probes();
 
   /** Oldest first. Guarded by this. */
   private final Set<String> deletedNames = new LinkedHashSet<>();
@@ -103,6 +105,10 @@ public final class MetadataCache {
   /** The traffic of all topics, including deleted ones. */
   public TopicTraffic totalTraffic() {
     return totalTraffic;
+  }
+
+  public Probes probes() {
+    return probes;
   }
 
   /** The counters of a known topic, or new ones. */
