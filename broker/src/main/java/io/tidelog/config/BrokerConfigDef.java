@@ -348,6 +348,21 @@ public final class BrokerConfigDef {
         null,
         "The listener whose login and TLS the console uses. The default is the strictest one.");
     define(
+        "tidelog.console.schema.registry.url",
+        STRING,
+        null,
+        "The URL of the schema registry with which the console decodes records.");
+    define(
+        "tidelog.console.schema.registry.config",
+        STRING,
+        null,
+        "A properties file with the login and the TLS settings for that registry.");
+    define(
+        "tidelog.console.schema.files",
+        LIST,
+        null,
+        "Schema files for the console, each as `TOPIC=FILE` or `TOPIC:key=FILE`.");
+    define(
         "tidelog.metrics.address",
         STRING,
         null,
