@@ -1,0 +1,16 @@
+/**
+ * Job: segments as objects, in the layout of Aiven's plugin, behind Kafka's {@code
+ * RemoteStorageManager}. With the package tiered.store it is also the plugin for Apache Kafka, so
+ * it must not use the engine.
+ *
+ * <p>Start reading at: {@link io.tidelog.tiered.layout.TidelogRemoteStorageManager}, then {@link
+ * io.tidelog.tiered.layout.Manifest}.
+ *
+ * <p>Uses: tiered.store, disk.
+ *
+ * <p>Threads: none of its own. Every call blocks its caller, and any number may run at once.
+ */
+@Internal
+package io.tidelog.tiered.layout;
+
+import io.tidelog.disk.Internal;

@@ -1,0 +1,15 @@
+/**
+ * Job: reads batches and indexes from any {@code RemoteStorageManager}, checks them, and downloads
+ * ahead of sequential readers into a bounded cache on disk.
+ *
+ * <p>Start reading at: {@link io.tidelog.tiered.read.RemoteReader}.
+ *
+ * <p>Uses: store, segment, record, record.compress, disk.
+ *
+ * <p>Threads: {@code tidelog-remote-read-N} run the reads, and {@code tidelog-remote-ahead-N}
+ * download ahead of them. A read waits only for a download that is running.
+ */
+@Internal
+package io.tidelog.tiered.read;
+
+import io.tidelog.disk.Internal;

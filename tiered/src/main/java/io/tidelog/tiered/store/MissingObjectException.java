@@ -1,0 +1,12 @@
+package io.tidelog.tiered.store;
+
+import java.io.IOException;
+
+/** The store responded that an object does not exist. */
+public final class MissingObjectException extends IOException {
+  private static final long serialVersionUID = 1L;
+
+  public MissingObjectException(String location, String key) {
+    super("The object " + location + "/" + key + " does not exist");
+  }
+}
