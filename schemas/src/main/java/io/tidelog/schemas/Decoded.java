@@ -1,0 +1,26 @@
+package io.tidelog.schemas;
+
+import io.tidelog.schemas.format.Decoding;
+import io.tidelog.schemas.format.Schema;
+import java.util.List;
+
+/**
+ * A key or a value as JSON, or why it is not.
+ *
+ * @param json compact UTF-8 on one line; null on failure
+ * @param error a lower-case clause that may hold users' text; null on success
+ * @param id null without a prefix
+ * @param schema null if none was found
+ * @param name the full name of the record or message, or null
+ * @param fields null unless they were asked for and there is a schema
+ * @param work what it took, in units that compare with bytes
+ */
+@SuppressWarnings("ArrayRecordComponent") // It is never compared, and a copy would cost time.
+public record Decoded(
+    byte[] json,
+    String error,
+    Integer id,
+    Schema schema,
+    String name,
+    List<Decoding.Field> fields,
+    long work) {}

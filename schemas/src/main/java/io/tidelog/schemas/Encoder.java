@@ -1,0 +1,35 @@
+package io.tidelog.schemas;
+
+import io.tidelog.schemas.format.JsonValue;
+import io.tidelog.schemas.format.Schema;
+import io.tidelog.schemas.format.SchemaException;
+import java.io.ByteArrayOutputStream;
+import java.io.IOException;
+import java.io.UncheckedIOException;
+import java.nio.ByteBuffer;
+
+/** Turns JSON into the bytes of a key or a value. It takes what decoding writes. */
+public final class Encoder {
+  private final byte[] prefix;
+  private final Schema.Writer writer;
+
+  /**
+   * @param id null for no prefix
+   */
+  Encoder(Schema schema, Integer id, String message) throws SchemaException {
+    this.prefix =
+        id == null ? new byte[0] : ByteBuffer.allocate(Schemas.PREFIX_BYTES).putInt(1, id).array();
+    this.writer = schema.writer(id != null, message);
+  }
+
+  public byte[] encode(byte[] json) throws SchemaException {
+    ByteArrayOutputStream out = new ByteArrayOutputStream();
+    out.writeBytes(prefix);
+    try {
+      writer.write(JsonValue.parse(json), out);
+    } catch (IOException e) {
+      throw new UncheckedIOException(e);
+    }
+    return out.toByteArray();
+  }
+}

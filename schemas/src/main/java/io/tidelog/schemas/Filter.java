@@ -1,0 +1,35 @@
+package io.tidelog.schemas;
+
+import java.nio.ByteBuffer;
+import java.util.List;
+
+/** A condition on a record's fields, such as {@code value.status = "FAILED"}. */
+public interface Filter {
+  /** A record. A method is only called if the filter needs its result, and maybe more than once. */
+  interface Input {
+    /** Its JSON if it was decoded, or else its bytes; null for null. */
+    ByteBuffer key();
+
+    /** As {@link #key}. */
+    ByteBuffer value();
+
+    /** The values of the headers with this name. A value may be null. */
+    List<ByteBuffer> headers(String name);
+
+    int partition();
+
+    long offset();
+
+    long timestamp();
+  }
+
+  /**
+   * @throws IllegalArgumentException with a clause that names the column and gives an example
+   */
+  static Filter parse(String text) {
+    return new FilterParser(text).parse();
+  }
+
+  /** Does not move the buffers. */
+  boolean matches(Input record);
+}

@@ -1,0 +1,261 @@
+package io.tidelog.schemas;
+
+import io.tidelog.schemas.format.Decoding;
+import io.tidelog.schemas.format.Schema;
+import io.tidelog.schemas.format.SchemaException;
+import io.tidelog.schemas.source.Registered;
+import io.tidelog.schemas.source.SchemaSource;
+import java.io.IOException;
+import java.nio.ByteBuffer;
+import java.time.InstantSource;
+import java.util.ArrayList;
+import java.util.HashSet;
+import java.util.LinkedHashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.Optional;
+import java.util.Set;
+
+/**
+ * Finds the schema of a key or a value, and decodes it. Confluent's prefix is a zero byte and the
+ * schema's id in four bytes, big-endian.
+ */
+public final class Schemas implements AutoCloseable {
+  public static final int PREFIX_BYTES = 5;
+
+  /** A parsed schema takes about ten times its text. */
+  private static final long MAX_CACHED_CHARS = Schema.MAX_CHARS;
+
+  private static final int LOOK_UP_WORK = 64 << 10;
+
+  /** All that a parsed schema depends on. */
+  private record Texts(String type, String text, Map<String, String> references) {}
+
+  /** Either a schema or an error. */
+  private record Result(int id, Schema schema, String error, long chars, long untilMs) {}
+
+  private interface LookUp {
+    Optional<Registered> in(SchemaSource source) throws IOException;
+  }
+
+  private final List<SchemaSource> sources = new ArrayList<>();
+  private final InstantSource clock;
+  private final Cache<Texts, Result> parsed;
+  private final Cache<Integer, Result> byId = new Cache<>(MAX_CACHED_CHARS);
+
+  /**
+   * @param sources in the order in which they are asked
+   */
+  public Schemas(List<SchemaSource> sources, InstantSource clock) {
+    this(clock, new Cache<>(MAX_CACHED_CHARS));
+    sources.forEach(source -> this.sources.add(new CachedSource(source, clock)));
+  }
+
+  private Schemas(InstantSource clock, Cache<Texts, Result> parsed) {
+    this.clock = clock;
+    this.parsed = parsed;
+  }
+
+  /** These sources and one more. What only the new source has stays unknown to this object. */
+  public Schemas and(SchemaSource last) {
+    Schemas more = new Schemas(clock, parsed);
+    more.sources.addAll(sources);
+    more.sources.add(new CachedSource(last, clock));
+    return more;
+  }
+
+  /** Null if there is no prefix. Ids start at 1, so a small 64-bit number is none. */
+  private static Integer id(ByteBuffer bytes) {
+    if (bytes.remaining() < PREFIX_BYTES || bytes.get(bytes.position()) != 0) {
+      return null;
+    }
+    int id = 0;
+    for (int i = 1; i < PREFIX_BYTES; i++) {
+      id = id << 8 | (bytes.get(bytes.position() + i) & 0xff);
+    }
+    return id > 0 ? id : null;
+  }
+
+  /**
+   * Never throws, and does not move the buffer.
+   *
+   * @param file is tried first; may be null
+   * @return null for null, and if there is neither a prefix nor a file
+   */
+  public Decoded decode(ByteBuffer bytes, SchemaFile file) {
+    return decode(bytes, file, false);
+  }
+
+  /** As {@link #decode}, with the places of the first fields. */
+  public Decoded locate(ByteBuffer bytes) {
+    return decode(bytes, null, true);
+  }
+
+  private Decoded decode(ByteBuffer buffer, SchemaFile file, boolean findsFields) {
+    Integer id = buffer == null ? null : id(buffer);
+    if (buffer == null || (id == null && file == null)) {
+      return null;
+    }
+    if (buffer.remaining() > Decoding.MAX_BYTES) {
+      String error = "it has more than " + Decoding.MAX_BYTES + " bytes";
+      return new Decoded(null, error, id, null, null, null, 0);
+    }
+    Decoded byFile = null;
+    if (file != null) {
+      byFile = run(buffer, id, file.schema, file.message, false, 0);
+      if (byFile.error() != null && id != null) {
+        // Avro without a prefix can start with a zero too.
+        Decoded whole = run(buffer, null, file.schema, file.message, false, 0);
+        byFile = whole.error() == null ? whole : byFile;
+      }
+      if (byFile.error() == null || id == null) {
+        return byFile;
+      }
+    }
+    Result found = byId.get(id);
+    long work = 0;
+    if (found == null || clock.millis() >= found.untilMs) {
+      found = find("schema " + id, id, source -> source.byId(id));
+      byId.put(id, found, found.chars);
+      work = LOOK_UP_WORK + found.chars;
+    }
+    if (found.schema == null) {
+      return byFile != null ? byFile : new Decoded(null, found.error, id, null, null, null, work);
+    }
+    return run(buffer, id, found.schema, null, findsFields, work);
+  }
+
+  private static Decoded run(
+      ByteBuffer buffer,
+      Integer id,
+      Schema schema,
+      String message,
+      boolean findsFields,
+      long work) {
+    byte[] bytes = new byte[buffer.remaining()];
+    buffer.get(buffer.position(), bytes);
+    Decoding decoding = new Decoding(bytes, id == null ? 0 : PREFIX_BYTES, findsFields);
+    byte[] json = null;
+    String error = null;
+    try {
+      json = decoding.run(schema, message);
+    } catch (SchemaException e) {
+      error =
+          "it does not match " + (id == null ? "the schema" : "its schema") + ": " + e.getMessage();
+    }
+    return new Decoded(
+        json, error, id, schema, decoding.name(), decoding.fields(), work + decoding.work());
+  }
+
+  /**
+   * @param version a number, or {@link SchemaSource#LATEST}
+   * @param message the name of a Protobuf message; null for the first
+   */
+  public Encoder encoder(String subject, int version, String message) throws SchemaException {
+    return encoder(
+        find(describe(subject, version), 0, source -> source.bySubject(subject, version)), message);
+  }
+
+  public Encoder encoder(int id, String message) throws SchemaException {
+    return encoder(find("schema " + id, id, source -> source.byId(id)), message);
+  }
+
+  private static Encoder encoder(Result found, String message) throws SchemaException {
+    if (found.schema == null) {
+      throw new SchemaException(found.error);
+    }
+    return new Encoder(found.schema, found.id, message);
+  }
+
+  private static String describe(String subject, int version) {
+    return (version == SchemaSource.LATEST ? "" : "version " + version + " of ")
+        + "subject "
+        + subject;
+  }
+
+  private Result find(String what, int usualId, LookUp lookUp) {
+    List<String> problems = new ArrayList<>();
+    for (SchemaSource source : sources) {
+      try {
+        Optional<Registered> found = lookUp.in(source);
+        if (found.isPresent()) {
+          Result result = parse(found.get(), source);
+          if (result.schema != null) {
+            int id = usualId > 0 ? usualId : found.get().id();
+            return new Result(
+                id, result.schema, null, result.chars, clock.millis() + CachedSource.KEEP_MS);
+          }
+          problems.add(result.error);
+          break;
+        }
+        problems.add("it is not in " + source.name());
+      } catch (IOException | SchemaException e) {
+        problems.add(e.getMessage());
+      }
+    }
+    String reasons = problems.isEmpty() ? "no registry is set" : String.join("; ", problems);
+    String error = what + " is not available: " + reasons;
+    return new Result(0, null, error, error.length(), clock.millis() + CachedSource.RETRY_MS);
+  }
+
+  private Result parse(Registered schema, SchemaSource source) throws IOException, SchemaException {
+    Map<String, String> references = new LinkedHashMap<>();
+    long chars = addReferences(schema, source, new HashSet<>(), references, 0);
+    Texts texts = new Texts(schema.type(), schema.text(), references);
+    Result result = parsed.get(texts);
+    if (result == null) {
+      try {
+        Schema parsedSchema = Schema.parse(type(schema), schema.text(), references, name -> null);
+        result = new Result(0, parsedSchema, null, chars, 0);
+      } catch (SchemaException e) {
+        result = new Result(0, null, e.getMessage(), chars, 0);
+      }
+      parsed.put(texts, result, chars);
+    }
+    return result;
+  }
+
+  private static Schema.Type type(Registered schema) throws SchemaException {
+    try {
+      return schema.type().isEmpty()
+          ? Schema.Type.of(schema.text())
+          : Schema.Type.valueOf(schema.type());
+    } catch (IllegalArgumentException e) {
+      throw new SchemaException("it has the unknown type " + schema.type());
+    }
+  }
+
+  /** Adds each reference after those that it needs. Returns the characters so far. */
+  private static long addReferences(
+      Registered schema,
+      SchemaSource source,
+      Set<String> seen,
+      Map<String, String> texts,
+      long charsBefore)
+      throws IOException, SchemaException {
+    long chars = charsBefore + schema.weight();
+    if (chars > Schema.MAX_CHARS || seen.size() > Schema.MAX_REFERENCES) {
+      throw new SchemaException(
+          "with its references it has more than %d characters or %d schemas"
+              .formatted(Schema.MAX_CHARS, Schema.MAX_REFERENCES));
+    }
+    for (Registered.Reference reference : schema.references()) {
+      if (seen.add(reference.name())) {
+        Optional<Registered> found = source.bySubject(reference.subject(), reference.version());
+        if (found.isEmpty()) {
+          throw new SchemaException(
+              "it refers to %s, which is not in %s"
+                  .formatted(describe(reference.subject(), reference.version()), source.name()));
+        }
+        chars = addReferences(found.get(), source, seen, texts, chars);
+        texts.put(reference.name(), found.get().text());
+      }
+    }
+    return chars;
+  }
+
+  @Override
+  public void close() {
+    sources.forEach(SchemaSource::close);
+  }
+}

@@ -1,0 +1,178 @@
+package io.tidelog.schemas.format;
+
+import com.fasterxml.jackson.core.JsonFactory;
+import com.fasterxml.jackson.core.JsonProcessingException;
+import com.fasterxml.jackson.core.StreamReadConstraints;
+import com.fasterxml.jackson.databind.DeserializationFeature;
+import com.fasterxml.jackson.databind.JsonNode;
+import com.fasterxml.jackson.databind.cfg.JsonNodeFeature;
+import com.fasterxml.jackson.databind.json.JsonMapper;
+import java.io.IOException;
+import java.math.BigDecimal;
+import java.math.BigInteger;
+import java.util.Base64;
+import java.util.List;
+
+/** A part of a JSON text that is being encoded or validated. It knows its path, for errors. */
+public final class JsonValue {
+  static final int MAX_DIGITS = 1000;
+
+  static final JsonMapper MAPPER =
+      JsonMapper.builder(
+              JsonFactory.builder()
+                  .disable(JsonFactory.Feature.INTERN_FIELD_NAMES)
+                  .streamReadConstraints(
+                      StreamReadConstraints.builder()
+                          .maxNestingDepth(Decoding.MAX_DEPTH)
+                          .maxTokenCount(3L * Decoding.MAX_VALUES)
+                          .build())
+                  .build())
+          .enable(DeserializationFeature.USE_BIG_DECIMAL_FOR_FLOATS)
+          .enable(DeserializationFeature.FAIL_ON_TRAILING_TOKENS)
+          .disable(JsonNodeFeature.STRIP_TRAILING_BIGDECIMAL_ZEROES)
+          .build();
+
+  private static final int MAX_SHOWN_CHARS = 60;
+
+  final JsonNode node;
+
+  /** The whole text; null for a part. */
+  final byte[] text;
+
+  private final JsonValue parent;
+
+  /** A field's name, or an index. */
+  private final Object step;
+
+  private JsonValue(JsonNode node, byte[] text, JsonValue parent, Object step) {
+    this.node = node;
+    this.text = text;
+    this.parent = parent;
+    this.step = step;
+  }
+
+  public static JsonValue parse(byte[] text) throws SchemaException {
+    if (text.length > Decoding.MAX_BYTES) {
+      throw new SchemaException("the JSON has more than " + Decoding.MAX_BYTES + " bytes");
+    }
+    try {
+      JsonNode node = MAPPER.readTree(text);
+      if (node.isMissingNode()) {
+        throw new SchemaException("it is empty, expected JSON");
+      }
+      return new JsonValue(node, text, null, null);
+    } catch (JsonProcessingException e) {
+      throw new SchemaException("it is not JSON: " + e.getOriginalMessage());
+    } catch (IOException | NumberFormatException e) {
+      throw new SchemaException("it is not JSON: " + e.getMessage());
+    }
+  }
+
+  JsonValue field(String name) {
+    return field(name, node.path(name));
+  }
+
+  JsonValue field(String name, JsonNode value) {
+    return new JsonValue(value, null, this, name);
+  }
+
+  JsonValue element(int index) {
+    return new JsonValue(node.get(index), null, this, index);
+  }
+
+  List<String> names(String expected) throws SchemaException {
+    require(node.isObject(), expected);
+    return node.propertyStream().map(field -> field.getKey()).toList();
+  }
+
+  int length() throws SchemaException {
+    require(node.isArray(), "an array");
+    return node.size();
+  }
+
+  String string() throws SchemaException {
+    require(node.isTextual(), "a string");
+    return node.textValue();
+  }
+
+  boolean bool() throws SchemaException {
+    require(node.isBoolean(), "true or false");
+    return node.booleanValue();
+  }
+
+  byte[] base64() throws SchemaException {
+    require(node.isTextual(), "bytes in Base64");
+    try {
+      return Base64.getDecoder().decode(node.textValue().replace('-', '+').replace('_', '/'));
+    } catch (IllegalArgumentException e) {
+      throw expected("bytes in Base64");
+    }
+  }
+
+  /** Also takes a number in a string, which is how JavaScript keeps all its digits. */
+  BigDecimal number(String expected) throws SchemaException {
+    require(
+        node.isNumber() || (node.isTextual() && node.textValue().length() <= MAX_DIGITS), expected);
+    try {
+      BigDecimal number = node.isNumber() ? node.decimalValue() : new BigDecimal(node.textValue());
+      require(Math.abs((long) number.scale()) <= MAX_DIGITS, expected);
+      return number;
+    } catch (NumberFormatException e) {
+      throw expected(expected);
+    }
+  }
+
+  long integer(int bits, boolean isSigned, String expected) throws SchemaException {
+    try {
+      BigInteger value = number(expected).toBigIntegerExact();
+      require(
+          isSigned ? value.bitLength() < bits : value.signum() >= 0 && value.bitLength() <= bits,
+          expected);
+      return value.longValue();
+    } catch (ArithmeticException e) {
+      throw expected(expected);
+    }
+  }
+
+  double floating(boolean isSingle) throws SchemaException {
+    if (node.isTextual() && List.of("NaN", "Infinity", "-Infinity").contains(node.textValue())) {
+      return Double.parseDouble(node.textValue());
+    }
+    String expected = isSingle ? "a float" : "a double";
+    BigDecimal number = number(expected);
+    double value = isSingle ? number.floatValue() : number.doubleValue();
+    require(Double.isFinite(value), expected);
+    return value;
+  }
+
+  void require(boolean holds, String expected) throws SchemaException {
+    if (!holds) {
+      throw expected(expected);
+    }
+  }
+
+  SchemaException expected(String expected) {
+    String found =
+        switch (node.getNodeType()) {
+          case MISSING -> "missing";
+          case OBJECT -> "an object";
+          case ARRAY -> "an array";
+          case STRING -> '"' + SchemaException.shorten(node.textValue(), MAX_SHOWN_CHARS) + '"';
+          default -> SchemaException.shorten(node.asText(), MAX_SHOWN_CHARS);
+        };
+    return problem("is " + found + ", expected " + expected);
+  }
+
+  SchemaException problem(String predicate) {
+    StringBuilder path = new StringBuilder();
+    for (JsonValue at = this; at.parent != null; at = at.parent) {
+      String name = SchemaException.shorten(at.step.toString(), MAX_SHOWN_CHARS);
+      path.insert(
+          0,
+          at.step instanceof Integer
+              ? "[" + name + "]"
+              : (at.parent.parent == null ? name : "." + name));
+    }
+    return new SchemaException((parent == null ? "the JSON" : path) + " " + predicate);
+  }
+}

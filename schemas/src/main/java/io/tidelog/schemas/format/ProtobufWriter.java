@@ -1,0 +1,197 @@
+package io.tidelog.schemas.format;
+
+import com.fasterxml.jackson.databind.node.BooleanNode;
+import com.fasterxml.jackson.databind.node.TextNode;
+import com.google.protobuf.ByteString;
+import com.google.protobuf.Descriptors.Descriptor;
+import com.google.protobuf.Descriptors.EnumDescriptor;
+import com.google.protobuf.Descriptors.EnumValueDescriptor;
+import com.google.protobuf.Descriptors.FieldDescriptor;
+import com.google.protobuf.DynamicMessage;
+import com.google.protobuf.InvalidProtocolBufferException;
+import com.google.protobuf.UnknownFieldSet;
+import java.math.BigDecimal;
+import java.time.DateTimeException;
+import java.time.Instant;
+import java.time.OffsetDateTime;
+import java.util.List;
+import java.util.Map;
+
+/** Builds a Protobuf message from JSON. */
+final class ProtobufWriter {
+  private final Map<String, Descriptor> types;
+
+  ProtobufWriter(Map<String, Descriptor> types) {
+    this.types = types;
+  }
+
+  DynamicMessage message(Descriptor type, JsonValue value) throws SchemaException {
+    DynamicMessage.Builder message = DynamicMessage.newBuilder(type);
+    String name = ProtobufSchema.wellKnownName(type);
+    if (name.equals("wrapper") || name.equals("Struct") || name.equals("ListValue")) {
+      set(message, type.findFieldByNumber(1), value);
+    } else if (name.equals("Value")) {
+      int kind =
+          switch (value.node.getNodeType()) {
+            case NUMBER -> 2;
+            case STRING -> 3;
+            case BOOLEAN -> 4;
+            case OBJECT -> 5;
+            case ARRAY -> 6;
+            default -> 1;
+          };
+      set(message, type.findFieldByNumber(kind), value);
+    } else if ((name.equals("Timestamp") || name.equals("Duration")) && !value.node.isObject()) {
+      setTime(message, name.equals("Duration"), value);
+    } else if (name.equals("Any") && value.node.has("@type")) {
+      String url = value.field("@type").string();
+      Descriptor packed = types.get(url.substring(url.lastIndexOf('/') + 1));
+      value.field("@type").require(packed != null, "a message of the schema or its imports");
+      DynamicMessage content =
+          ProtobufSchema.wellKnownName(packed).isEmpty()
+              ? fields(DynamicMessage.newBuilder(packed), value, true)
+              : message(packed, value.field("value"));
+      message.setField(type.findFieldByNumber(1), url);
+      message.setField(type.findFieldByNumber(2), content.toByteString());
+    } else {
+      return fields(message, value, false);
+    }
+    return message.buildPartial();
+  }
+
+  private DynamicMessage fields(DynamicMessage.Builder message, JsonValue value, boolean isPacked)
+      throws SchemaException {
+    Descriptor type = message.getDescriptorForType();
+    for (String name : value.names("an object")) {
+      JsonValue part = value.field(name);
+      if (name.equals(ProtobufReader.UNKNOWN)) {
+        try {
+          message.setUnknownFields(UnknownFieldSet.parseFrom(part.base64()));
+        } catch (InvalidProtocolBufferException e) {
+          throw part.expected("Protobuf fields in Base64");
+        }
+      } else if (!isPacked || !name.equals("@type")) {
+        FieldDescriptor field = find(type, name, part);
+        if (part.node.isNull() && !takesNull(field)) {
+          continue;
+        }
+        if (field.getContainingOneof() != null && message.hasOneof(field.getContainingOneof())) {
+          throw part.problem(
+              "is a second field of the oneof " + field.getContainingOneof().getName());
+        }
+        set(message, field, part);
+      }
+    }
+    for (FieldDescriptor field : type.getFields()) {
+      if (field.isRequired() && !message.hasField(field)) {
+        throw value.field(field.getName()).problem("is missing, and is required");
+      }
+    }
+    return message.buildPartial();
+  }
+
+  private static boolean takesNull(FieldDescriptor field) {
+    return !field.isRepeated()
+        && field.getJavaType() == FieldDescriptor.JavaType.MESSAGE
+        && ProtobufSchema.wellKnownName(field.getMessageType()).equals("Value");
+  }
+
+  private static FieldDescriptor find(Descriptor type, String name, JsonValue part)
+      throws SchemaException {
+    FieldDescriptor named = type.findFieldByName(name);
+    if (named != null) {
+      return named;
+    }
+    for (FieldDescriptor field : type.getFields()) {
+      if (field.getJsonName().equals(name)) {
+        return field;
+      }
+    }
+    List<String> known = type.getFields().stream().map(FieldDescriptor::getName).toList();
+    throw part.problem(
+        "is not a field of %s, which has %s".formatted(type.getName(), String.join(", ", known)));
+  }
+
+  private void set(DynamicMessage.Builder message, FieldDescriptor field, JsonValue value)
+      throws SchemaException {
+    if (field.isMapField()) {
+      FieldDescriptor keyField = field.getMessageType().findFieldByNumber(1);
+      FieldDescriptor valueField = field.getMessageType().findFieldByNumber(2);
+      for (String key : value.names("an object")) {
+        boolean isBoolean =
+            keyField.getType() == FieldDescriptor.Type.BOOL
+                && (key.equals("true") || key.equals("false"));
+        JsonValue keyValue =
+            value.field(
+                key, isBoolean ? BooleanNode.valueOf(key.equals("true")) : new TextNode(key));
+        message.addRepeatedField(
+            field,
+            DynamicMessage.newBuilder(field.getMessageType())
+                .setField(keyField, single(keyField, keyValue))
+                .setField(valueField, single(valueField, value.field(key)))
+                .buildPartial());
+      }
+    } else if (field.isRepeated()) {
+      for (int i = 0; i < value.length(); i++) {
+        message.addRepeatedField(field, single(field, value.element(i)));
+      }
+    } else {
+      message.setField(field, single(field, value));
+    }
+  }
+
+  private Object single(FieldDescriptor field, JsonValue value) throws SchemaException {
+    return switch (field.getType()) {
+      case INT32, SINT32, SFIXED32 -> (int) value.integer(32, true, "an int32");
+      case UINT32, FIXED32 -> (int) value.integer(32, false, "a uint32");
+      case INT64, SINT64, SFIXED64 -> value.integer(64, true, "an int64");
+      case UINT64, FIXED64 -> value.integer(64, false, "a uint64");
+      case FLOAT -> (float) value.floating(true);
+      case DOUBLE -> value.floating(false);
+      case BOOL -> value.bool();
+      case STRING -> value.string();
+      case BYTES -> ByteString.copyFrom(value.base64());
+      case ENUM -> constant(field.getEnumType(), value);
+      case MESSAGE, GROUP -> message(field.getMessageType(), value);
+    };
+  }
+
+  private static EnumValueDescriptor constant(EnumDescriptor type, JsonValue value)
+      throws SchemaException {
+    if (value.node.isInt()) {
+      return type.findValueByNumberCreatingIfUnknown(value.node.intValue());
+    }
+    EnumValueDescriptor known =
+        type.findValueByName(value.node.isNull() ? "NULL_VALUE" : value.node.asText());
+    if (known == null) {
+      List<String> names = type.getValues().stream().map(EnumValueDescriptor::getName).toList();
+      throw value.expected("one of " + String.join(", ", names));
+    }
+    return known;
+  }
+
+  private static void setTime(DynamicMessage.Builder message, boolean isDuration, JsonValue value)
+      throws SchemaException {
+    String expected =
+        isDuration ? "a duration such as \"1.5s\"" : "a time such as \"2024-05-31T12:00:00Z\"";
+    String text = value.node.asText();
+    long seconds;
+    int nanos;
+    if (isDuration) {
+      value.require(text.matches("-?\\d{1,12}(\\.\\d{1,9})?s"), expected);
+      BigDecimal exact = new BigDecimal(text.substring(0, text.length() - 1));
+      seconds = exact.longValue();
+      nanos = exact.remainder(BigDecimal.ONE).movePointRight(9).intValue();
+    } else {
+      try {
+        Instant instant = OffsetDateTime.parse(text).toInstant();
+        seconds = instant.getEpochSecond();
+        nanos = instant.getNano();
+      } catch (DateTimeException e) {
+        throw value.expected(expected);
+      }
+    }
+    message.setField(message.getDescriptorForType().findFieldByNumber(1), seconds);
+    message.setField(message.getDescriptorForType().findFieldByNumber(2), nanos);
+  }
+}

@@ -1,0 +1,244 @@
+package io.tidelog.schemas.source;
+
+import java.io.ByteArrayOutputStream;
+import java.io.IOException;
+import java.io.InputStream;
+import java.net.HttpURLConnection;
+import java.net.Proxy;
+import java.net.URI;
+import java.net.URISyntaxException;
+import java.net.URLEncoder;
+import java.nio.charset.StandardCharsets;
+import java.util.ArrayList;
+import java.util.Base64;
+import java.util.HashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.Optional;
+import java.util.concurrent.TimeUnit;
+import javax.net.ssl.HttpsURLConnection;
+import javax.net.ssl.SSLSocketFactory;
+import org.apache.kafka.common.KafkaException;
+import org.apache.kafka.common.config.ConfigDef;
+import org.apache.kafka.common.security.ssl.DefaultSslEngineFactory;
+
+/**
+ * A registry with Confluent's REST API. The settings have the names that Confluent's clients use.
+ *
+ * <p>Only the configured addresses are contacted. No redirect is followed and no proxy is used, and
+ * a subject, which may come from another schema, is always one segment of the path.
+ */
+public final class Registry implements SchemaSource {
+  public static final String URL = "schema.registry.url";
+  public static final String USER_INFO = "basic.auth.user.info";
+  public static final String TOKEN = "bearer.auth.token";
+
+  private static final String PREFIX = "schema.registry.";
+  private static final int CONNECT_TIMEOUT_MS = 3000;
+  private static final int READ_TIMEOUT_MS = 5000;
+
+  /**
+   * @param url has no password, and no slash at its end
+   * @param authorization null without a login
+   */
+  private record Address(String url, String authorization) {}
+
+  private final List<Address> addresses = new ArrayList<>();
+
+  /** Null for the JDK's trusted certificates. */
+  private final SSLSocketFactory tls;
+
+  private final boolean checksHostName;
+
+  /** The address that responded last. */
+  private volatile int preferred;
+
+  private Registry(Map<String, String> settings) {
+    String userInfo = settings.getOrDefault(USER_INFO, settings.get(PREFIX + USER_INFO));
+    String token = settings.getOrDefault(TOKEN, settings.get(PREFIX + TOKEN));
+    for (String url : settings.get(URL).split(",", -1)) {
+      addresses.add(address(url.strip(), userInfo, token));
+    }
+    Map<String, String> ssl = new HashMap<>();
+    settings.forEach(
+        (name, value) -> {
+          if (name.startsWith(PREFIX + "ssl.")) {
+            ssl.put(name.substring(PREFIX.length()), value);
+          }
+        });
+    this.tls = ssl.isEmpty() ? null : tls(ssl);
+    this.checksHostName =
+        !ssl.getOrDefault("ssl.endpoint.identification.algorithm", "https").isBlank();
+  }
+
+  /**
+   * Empty without {@link #URL}. It reads the key stores, and contacts nothing.
+   *
+   * @throws IllegalArgumentException with a sentence, if a setting is invalid
+   */
+  public static Optional<SchemaSource> of(Map<String, String> settings) {
+    return settings.getOrDefault(URL, "").isBlank()
+        ? Optional.empty()
+        : Optional.of(new Registry(settings));
+  }
+
+  /** Whether a client's setting is for the registry, and not for Kafka. */
+  public static boolean isSetting(String name) {
+    return name.startsWith(PREFIX)
+        || name.startsWith("basic.auth.")
+        || name.startsWith("bearer.auth.");
+  }
+
+  private static Address address(String text, String userInfo, String token) {
+    // The text is not repeated, because it may hold a password.
+    String invalid = "The registry's URL is invalid: expected one such as http://localhost:8081.";
+    URI url;
+    try {
+      url = new URI(text.contains("://") ? text : "http://" + text);
+    } catch (URISyntaxException e) {
+      throw new IllegalArgumentException(invalid);
+    }
+    // Not getHost(), which is null for a name with an underscore, as containers have.
+    String authority = url.getAuthority() == null ? "" : url.getAuthority();
+    int at = authority.lastIndexOf('@');
+    String host = authority.substring(at + 1);
+    if (!List.of("http", "https").contains(url.getScheme())
+        || !host.matches("([\\w.-]+|\\[[\\w:.]+])(:\\d{1,5})?")
+        || url.getPort() > 65_535
+        || url.getRawQuery() != null
+        || url.getRawFragment() != null) {
+      throw new IllegalArgumentException(invalid);
+    }
+    String login = userInfo != null && !userInfo.isEmpty() ? userInfo : null;
+    login = login == null && at >= 0 ? authority.substring(0, at) : login;
+    if (login != null && !login.contains(":")) {
+      throw new IllegalArgumentException(
+          "The registry's login is invalid: expected USER:PASSWORD.");
+    }
+    String authorization = null;
+    if (token != null && !token.isBlank()) {
+      if (!token.strip().matches("[!-~]+")) {
+        throw new IllegalArgumentException(
+            "The registry's token has a space or a special character.");
+      }
+      authorization = "Bearer " + token.strip();
+    } else if (login != null) {
+      authorization =
+          "Basic " + Base64.getEncoder().encodeToString(login.getBytes(StandardCharsets.UTF_8));
+    }
+    return new Address(
+        url.getScheme() + "://" + host + url.getRawPath().replaceAll("/+$", ""), authorization);
+  }
+
+  private static SSLSocketFactory tls(Map<String, String> ssl) {
+    for (String store : List.of("ssl.truststore.", "ssl.keystore.")) {
+      if (ssl.getOrDefault(store + "location", "").matches(".*\\.(pem|crt)")) {
+        ssl.putIfAbsent(store + "type", "PEM");
+      }
+    }
+    try (DefaultSslEngineFactory factory = new DefaultSslEngineFactory()) {
+      factory.configure(new ConfigDef().withClientSslSupport().parse(ssl));
+      return factory.sslContext().getSocketFactory();
+    } catch (KafkaException e) {
+      throw new IllegalArgumentException(
+          "The settings %sssl.* are invalid: %s".formatted(PREFIX, e.getMessage()), e);
+    }
+  }
+
+  @Override
+  public String name() {
+    return "the registry at " + addresses.get(preferred).url;
+  }
+
+  @Override
+  public Optional<Registered> byId(int id) throws IOException {
+    return get("/schemas/ids/" + id, id);
+  }
+
+  @Override
+  public Optional<Registered> bySubject(String subject, int version) throws IOException {
+    if (subject.replace(".", "").isEmpty()) {
+      return Optional.empty();
+    }
+    String segment = URLEncoder.encode(subject, StandardCharsets.UTF_8).replace("+", "%20");
+    // A schema may refer to a version that has since been deleted softly.
+    String which = version == LATEST ? "latest" : version + "?deleted=true";
+    return get("/subjects/" + segment + "/versions/" + which, 0);
+  }
+
+  private Optional<Registered> get(String path, int id) throws IOException {
+    IOException failure = null;
+    int first = preferred;
+    for (int i = 0; i < addresses.size(); i++) {
+      int index = (first + i) % addresses.size();
+      try {
+        Optional<Registered> found = get(addresses.get(index), path, id);
+        preferred = index;
+        return found;
+      } catch (IOException | IllegalArgumentException e) {
+        String reason =
+            e.getClass() == IOException.class
+                ? e.getMessage()
+                : "cannot be reached (%s: %s)"
+                    .formatted(e.getClass().getSimpleName(), e.getMessage());
+        failure = new IOException("the registry at " + addresses.get(index).url + " " + reason, e);
+      }
+    }
+    throw failure;
+  }
+
+  private Optional<Registered> get(Address address, String path, int id) throws IOException {
+    HttpURLConnection http =
+        (HttpURLConnection) URI.create(address.url + path).toURL().openConnection(Proxy.NO_PROXY);
+    http.setInstanceFollowRedirects(false);
+    http.setConnectTimeout(CONNECT_TIMEOUT_MS);
+    http.setReadTimeout(READ_TIMEOUT_MS);
+    http.setRequestProperty("Accept", "application/vnd.schemaregistry.v1+json, application/json");
+    if (address.authorization != null) {
+      http.setRequestProperty("Authorization", address.authorization);
+    }
+    if (http instanceof HttpsURLConnection https && tls != null) {
+      https.setSSLSocketFactory(tls);
+      if (!checksHostName) {
+        https.setHostnameVerifier((host, session) -> !checksHostName);
+      }
+    }
+    try {
+      int status = http.getResponseCode();
+      if (status == HttpURLConnection.HTTP_NOT_FOUND) {
+        return Optional.empty();
+      }
+      if (status != HttpURLConnection.HTTP_OK) {
+        throw new IOException("responded with status " + status + advice(status));
+      }
+      return Optional.of(
+          Registered.of(Registered.tree(body(http.getInputStream())), id)
+              .orElseThrow(() -> new IOException("responded with something other than a schema")));
+    } finally {
+      http.disconnect();
+    }
+  }
+
+  private static String advice(int status) {
+    if (status == 401 || status == 403) {
+      return "; check " + USER_INFO + " or " + TOKEN;
+    }
+    return status / 100 == 3 ? "; redirects are not followed, so give the final URL" : "";
+  }
+
+  private static byte[] body(InputStream in) throws IOException {
+    long deadline = System.nanoTime() + TimeUnit.MILLISECONDS.toNanos(READ_TIMEOUT_MS);
+    ByteArrayOutputStream body = new ByteArrayOutputStream();
+    byte[] piece = new byte[8192];
+    for (int count = in.read(piece); count >= 0; count = in.read(piece)) {
+      body.write(piece, 0, count);
+      if (body.size() > Registered.MAX_BYTES) {
+        throw new IOException("responded with more than " + Registered.MAX_BYTES + " bytes");
+      }
+      if (System.nanoTime() - deadline > 0) {
+        throw new IOException("responds too slowly");
+      }
+    }
+    return body.toByteArray();
+  }
+}

@@ -1,0 +1,159 @@
+package io.tidelog.schemas.source;
+
+import com.fasterxml.jackson.databind.JsonNode;
+import java.io.IOException;
+import java.util.HashMap;
+import java.util.Map;
+import java.util.NavigableMap;
+import java.util.Optional;
+import java.util.TreeMap;
+import java.util.function.Predicate;
+import java.util.function.Supplier;
+import org.apache.kafka.clients.consumer.Consumer;
+
+/**
+ * An index of the topic in which Confluent's registry and Karapace keep their schemas. It holds
+ * only offsets. Each look-up reads the text through the caller's own {@link Log}, so users with
+ * different ACLs can share an index.
+ */
+public final class SchemasTopic {
+  public static final String NAME = "_schemas";
+
+  /** Ids and versions, each with one more for every 64 characters of a new subject. */
+  static final int MAX_ENTRIES = 400_000;
+
+  /** The topic's first partition. */
+  public interface Log {
+    /** Passes on the records from an offset, until the log ends or the visitor returns false. */
+    void read(long offset, Visitor visitor) throws IOException;
+
+    default void close() {}
+  }
+
+  /** Takes a record. The key and the value may be null. */
+  public interface Visitor {
+    boolean visit(long offset, byte[] key, byte[] value);
+  }
+
+  private record Version(long offset, boolean isDeleted) {}
+
+  private final Map<Integer, Long> ids = new HashMap<>();
+  private final Map<String, NavigableMap<Integer, Version>> subjects = new HashMap<>();
+  private long entries;
+  private long next;
+
+  /** Makes a consumer at the first look-up. It needs no group, and should not create topics. */
+  public static SchemaSource through(Supplier<Consumer<byte[], byte[]>> consumers) {
+    return new SchemasTopic().in(new ConsumedLog(consumers));
+  }
+
+  public SchemaSource in(Log log) {
+    return new SchemaSource() {
+      @Override
+      public String name() {
+        return "the topic " + NAME;
+      }
+
+      @Override
+      public Optional<Registered> byId(int id) throws IOException {
+        return find(log, false, () -> ids.get(id), value -> value.path("id").asInt() == id);
+      }
+
+      @Override
+      public Optional<Registered> bySubject(String subject, int version) throws IOException {
+        return find(
+            log,
+            version == LATEST,
+            () -> offsetOf(subject, version),
+            value ->
+                value.path("subject").asText().equals(subject)
+                    && (version == LATEST || value.path("version").asInt() == version));
+      }
+
+      @Override
+      public void close() {
+        log.close();
+      }
+    };
+  }
+
+  private Long offsetOf(String subject, int wanted) {
+    for (var version : subjects.getOrDefault(subject, new TreeMap<>()).descendingMap().entrySet()) {
+      if (wanted == SchemaSource.LATEST
+          ? !version.getValue().isDeleted
+          : version.getKey() == wanted) {
+        return version.getValue().offset;
+      }
+    }
+    return null;
+  }
+
+  /** Compaction may have removed an indexed record. Then the topic is indexed again. */
+  private synchronized Optional<Registered> find(
+      Log log, boolean needsEnd, Supplier<Long> offset, Predicate<JsonNode> isWanted)
+      throws IOException {
+    for (int attempt = 0; attempt < 2; attempt++) {
+      if (needsEnd || offset.get() == null) {
+        log.read(next, this::add);
+        if (entries >= MAX_ENTRIES && (needsEnd || offset.get() == null)) {
+          throw new IOException(
+              "the topic %s has more than %d ids and versions".formatted(NAME, MAX_ENTRIES));
+        }
+      }
+      if (offset.get() == null) {
+        break;
+      }
+      byte[][] found = new byte[1][];
+      log.read(
+          offset.get(),
+          (at, key, value) -> {
+            found[0] = value;
+            return false;
+          });
+      JsonNode value = Registered.tree(found[0]);
+      if (isWanted.test(value)) {
+        return Registered.of(value, 0);
+      }
+      ids.clear();
+      subjects.clear();
+      entries = 0;
+      next = 0;
+    }
+    return Optional.empty();
+  }
+
+  /** Ignores what it does not understand, such as the records of a subject's configuration. */
+  private boolean add(long offset, byte[] keyBytes, byte[] valueBytes) {
+    if (entries >= MAX_ENTRIES) {
+      return false;
+    }
+    next = offset + 1;
+    JsonNode key = Registered.tree(keyBytes);
+    JsonNode value = Registered.tree(valueBytes);
+    String subject = key.path("subject").asText();
+    String type = key.path("keytype").asText();
+    if (type.equals("SCHEMA") && value.path("schema").isTextual()) {
+      entries += subjects.containsKey(subject) ? 0 : 1 + subject.length() / 64;
+      Version version = new Version(offset, value.path("deleted").asBoolean());
+      var versions = subjects.computeIfAbsent(subject, unused -> new TreeMap<>());
+      entries += versions.put(key.path("version").asInt(), version) == null ? 1 : 0;
+      // A subject such as ":.staging:orders" is in another context, which has its own ids.
+      if (!subject.startsWith(":.")) {
+        entries += ids.put(value.path("id").asInt(), offset) == null ? 1 : 0;
+      }
+    } else if (type.equals("SCHEMA") && valueBytes == null && subjects.containsKey(subject)) {
+      subjects.get(subject).computeIfPresent(key.path("version").asInt(), SchemasTopic::deleted);
+    } else if (type.equals("DELETE_SUBJECT") && subjects.containsKey(subject)) {
+      subjects
+          .get(subject)
+          .headMap(value.path("version").asInt(), true)
+          .replaceAll(SchemasTopic::deleted);
+    }
+    return true;
+  }
+
+  /** Old records may still need it, so it can be found as long as the topic has it. */
+  private static Version deleted(int unusedNumber, Version version) {
+    return new Version(version.offset, true);
+  }
+}
