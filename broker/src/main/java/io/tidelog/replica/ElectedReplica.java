@@ -11,5 +11,9 @@ import org.apache.kafka.metadata.PartitionRegistration;
  * @param isSettled set by the {@link Healer} when it is known where the log ends
  */
 record ElectedReplica(
-    int index, PartitionRegistration state, PartitionLog log, AtomicBoolean isSettled)
+    int index,
+    PartitionRegistration state,
+    PartitionLog log,
+    AtomicBoolean isSettled,
+    RemoteLogs remote)
     implements Partition {}

@@ -6,5 +6,5 @@ import org.apache.kafka.metadata.PartitionRegistration;
 
 /** A partition that this broker copies from its leader. */
 public record FollowerReplica(
-    int index, PartitionRegistration state, PartitionLog log, Follower follower)
+    int index, PartitionRegistration state, PartitionLog log, Follower follower, RemoteLogs remote)
     implements Partition {}

@@ -310,7 +310,7 @@ public final class Healer {
     EndSearch search = new EndSearch(partition.log(), reader, partition.leaderEpoch());
     return search
         .ask(sourcesOf(partition.state()))
-        .thenApply(
+        .thenCompose(
             step(
                 silent -> {
                   boolean mayLead =
@@ -321,9 +321,14 @@ public final class Healer {
                           || ordered.stream().anyMatch(range -> range.end() == Long.MAX_VALUE);
                   if (!mayLead) {
                     healing.searched(new LogHealing.Search(List.of(), silent, -1));
-                    return List.of();
+                    return CompletableFuture.completedFuture(List.of());
                   }
+                  boolean isTiered = cache.remote().covers(partition.log());
                   OffsetRange gained = search.settle();
+                  if (isTiered) {
+                    healing
+                        .doubtEnd(); // Until the remote log is compared too, also after a restart.
+                  }
                   if (gained.end() > gained.start()) {
                     LOG.warn(
                         "{} was elected without {}, and restores them from another replica",
@@ -331,10 +336,25 @@ public final class Healer {
                         gained.describe());
                   }
                   healing.searched(LogHealing.Search.NONE);
-                  ((ElectedReplica) partition).isSettled().set(true);
-                  giveRoles.accept(topic.id());
-                  return List.of();
+                  return settleRemote(partition)
+                      .thenApply(
+                          step(
+                              settled -> {
+                                if (isTiered) {
+                                  healing.endIsKnown();
+                                }
+                                ((ElectedReplica) partition).isSettled().set(true);
+                                giveRoles.accept(topic.id());
+                                return List.of();
+                              }));
                 }));
+  }
+
+  /** The remote store may have records that no reachable replica has. */
+  private CompletableFuture<Void> settleRemote(Partition partition) {
+    return cache.remote().covers(partition.log())
+        ? cache.remote().call(tier -> tier.settle(partition.log(), partition.leaderEpoch()))
+        : CompletableFuture.completedFuture(null);
   }
 
   private CompletableFuture<List<OffsetRange>> heal(

@@ -14,8 +14,14 @@ import org.apache.kafka.common.protocol.Errors;
 import org.apache.kafka.metadata.PartitionRegistration;
 
 /** A partition that this broker leads in a cluster. */
-public record LeaderReplica(int index, PartitionRegistration state, PartitionLog log, Leader leader)
+public record LeaderReplica(
+    int index, PartitionRegistration state, PartitionLog log, Leader leader, RemoteLogs remote)
     implements Partition {
+  /** Without a remote store. */
+  public LeaderReplica(int index, PartitionRegistration state, PartitionLog log, Leader leader) {
+    this(index, state, log, leader, RemoteLogs.NONE);
+  }
+
   @Override
   public boolean isLeader() {
     return true;
@@ -23,12 +29,12 @@ public record LeaderReplica(int index, PartitionRegistration state, PartitionLog
 
   @Override
   public boolean isStillLeader() {
-    return log.replica().ledEpoch() == state.leaderEpoch;
+    return log.replica().ledEpoch() == state.leaderEpoch && !log.isHeld();
   }
 
   @Override
   public boolean isFenced() {
-    return !isStillLeader() || log.isClosed();
+    return log.replica().ledEpoch() != state.leaderEpoch || log.isClosed();
   }
 
   @Override
@@ -79,7 +85,7 @@ public record LeaderReplica(int index, PartitionRegistration state, PartitionLog
     EpochEnd end = Partition.super.divergence(lastFetchedEpoch, fetchOffset);
     OffsetRange lost = end == null ? null : log.healing().rangeAfter(end.endOffset() - 1);
     if (lost != null && lost.start() < fetchOffset && !isLostEverywhere(lost.start())) {
-      boolean isAtStart = lost.start() == end.endOffset() && lost.start() == offsets().start();
+      boolean isAtStart = lost.start() == end.endOffset() && lost.start() == offsets().localStart();
       if (isAtStart || (end.epoch() < lastFetchedEpoch && lost.start() < end.endOffset())) {
         throw Errors.REPLICA_NOT_AVAILABLE.exception();
       }

@@ -131,7 +131,8 @@ final class LocalLogs {
    *
    * @throws IOException if a log cannot be created; then none is
    */
-  Topic open(TopicImage topic, LogSettings settings, TopicTraffic traffic, int nodeId)
+  Topic open(
+      TopicImage topic, LogSettings settings, TopicTraffic traffic, int nodeId, RemoteLogs remote)
       throws IOException {
     create(missing(topic, settings));
     List<Partition> partitions = new ArrayList<>();
@@ -142,7 +143,7 @@ final class LocalLogs {
       log.limitSegments(limits.segments());
       // Leader epochs in a log never decrease, even if the metadata has an older one.
       int leaderEpoch = Math.max(topic.partitions().get(index).leaderEpoch, log.latestEpoch());
-      partitions.add(new SoleReplica(index, nodeId, leaderEpoch, log));
+      partitions.add(new SoleReplica(index, nodeId, leaderEpoch, log, remote));
     }
     return new Topic(topic.name(), topic.id(), partitions, traffic);
   }

@@ -31,6 +31,7 @@ public final class MetadataCache {
   private final ServerSettings settings;
   private final ConfigLookup configs;
   private final Limits limits;
+  private final RemoteLogs remote;
   private final Map<String, Topic> byName = new ConcurrentHashMap<>();
   private final Map<Uuid, Topic> byId = new ConcurrentHashMap<>();
   private final List<TopicsListener> listeners = new CopyOnWriteArrayList<>();
@@ -45,6 +46,7 @@ public final class MetadataCache {
 
   public MetadataCache(NodeIdentity node, ServerSettings settings, Limits limits) {
     this.limits = limits;
+    this.remote = new RemoteLogs(false);
     this.node = node;
     this.settings = settings;
     this.configs = new ConfigLookup(settings.explicit(), node.nodeId());
@@ -105,6 +107,10 @@ public final class MetadataCache {
   /** The traffic of all topics, including deleted ones. */
   public TopicTraffic totalTraffic() {
     return totalTraffic;
+  }
+
+  public RemoteLogs remote() {
+    return remote;
   }
 
   public Probes probes() {

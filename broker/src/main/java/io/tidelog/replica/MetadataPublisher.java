@@ -45,6 +45,11 @@ final class MetadataPublisher implements ChangePublisher {
     for (TopicImage topic : image.topics().topicsById().values()) {
       open(topic, image);
     }
+    for (Topic topic : cache.all()) {
+      for (Partition partition : topic.partitions()) {
+        cache.remote().holdIfLost(partition.log());
+      }
+    }
     logs.reportStrays(image);
     cleaner.follow(image.configs());
     cache.setImage(image);
@@ -85,7 +90,9 @@ final class MetadataPublisher implements ChangePublisher {
 
   private void open(TopicImage topic, MetadataImage image) throws IOException {
     LogSettings settings = logSettings(image, topic.name());
-    cache.put(logs.open(topic, settings, cache.trafficOf(topic.id()), cache.node().nodeId()));
+    cache.put(
+        logs.open(
+            topic, settings, cache.trafficOf(topic.id()), cache.node().nodeId(), cache.remote()));
   }
 
   private void applyConfigs(MetadataDelta delta, MetadataImage next) {

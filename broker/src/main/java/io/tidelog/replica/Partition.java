@@ -147,6 +147,9 @@ public sealed interface Partition
   }
 
   default Appended appendMarker(EndTransactionMarker marker) throws IOException {
+    if (log().isHeld()) {
+      throw Errors.NOT_LEADER_OR_FOLLOWER.exception();
+    }
     return log().appendMarker(marker, leaderEpoch());
   }
 
@@ -329,5 +332,43 @@ public sealed interface Partition
 
   default int load(LogSlice slice, long offset, int maxAheadBytes) {
     return log().load(slice, offset, maxAheadBytes);
+  }
+
+  // ---- Tiered storage
+
+  /** The broker's remote store. */
+  default RemoteLogs remote() {
+    return RemoteLogs.NONE;
+  }
+
+  /** Whether only the remote store has this offset. {@link #read} rejects it as out of range. */
+  default boolean isRemote(long offset) {
+    LogView view = offsets();
+    return offset < view.localStart() && offset >= view.start();
+  }
+
+  /**
+   * Reads at least one batch from the remote store, without blocking. The result is empty above the
+   * fetch quota or the memory limit, and must be released. Cancel the future to stop waiting.
+   */
+  default CompletableFuture<LogSlice> readRemote(long offset, int maxBytes, ReadUpTo bound) {
+    return remote().call(tier -> tier.read(log(), offset, maxBytes, bound));
+  }
+
+  /**
+   * Like {@link #offsetAtTime}, below the local start offset. A result here precedes a local one.
+   * Search the local records first, or a segment that is deleted in between is missed.
+   */
+  default CompletableFuture<OffsetAtTime> searchRemote(long timestampMs) {
+    return isRemote(offsets().start())
+        ? remote().call(tier -> tier.search(log(), timestampMs))
+        : CompletableFuture.completedFuture(OffsetAtTime.NONE);
+  }
+
+  /** The last offset of this log that is in the remote store, or -1. */
+  default CompletableFuture<Long> lastUploaded() {
+    return remote().covers(log())
+        ? remote().call(tier -> tier.lastUploaded(log()))
+        : CompletableFuture.completedFuture(-1L);
   }
 }

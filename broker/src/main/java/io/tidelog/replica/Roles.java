@@ -54,6 +54,10 @@ final class Roles implements LeaderHost {
     int epoch = state.leaderEpoch;
     if (log != null && !log.isClosed()) {
       setSole(log, state.replicas.length == 1);
+      if (state.replicas.length == 1
+          && (old == null || !old.isLocal() || old instanceof ElectedReplica)) {
+        cache.remote().holdIfLost(log);
+      }
     }
     boolean isSettled =
         continues(old, state, log)
@@ -80,15 +84,19 @@ final class Roles implements LeaderHost {
     try {
       if (state.leader == nodeId) {
         if (!isSettled && mayLackLastRecords(old, state, log)) {
-          return new ElectedReplica(index, state, log, new AtomicBoolean());
+          return new ElectedReplica(index, state, log, new AtomicBoolean(), cache.remote());
         }
-        return new LeaderReplica(index, state, log, Leader.begin(log, nodeId, state, minIsr, this));
+        return new LeaderReplica(
+            index, state, log, Leader.begin(log, nodeId, state, minIsr, this), cache.remote());
       }
       // One fetch would bring a closed log back into the ISR, where it would hold up every produce.
       if (state.leader >= 0 && !log.isClosed()) {
         Follower follower = Follower.begin(log, epoch);
+        if (log.isHeld()) {
+          log.tier().release();
+        }
         follower.setInIsr(Replicas.contains(state.isr, nodeId));
-        return new FollowerReplica(index, state, log, follower);
+        return new FollowerReplica(index, state, log, follower, cache.remote());
       }
     } catch (LogClosedException | FencedLogException failed) {
       LOG.error("A replica has no role in leader epoch {}: {}", epoch, failed.getMessage());
@@ -138,13 +146,13 @@ final class Roles implements LeaderHost {
 
   private static Partition withState(Partition old, PartitionRegistration state) {
     if (old instanceof ElectedReplica elected) {
-      return new ElectedReplica(old.index(), state, old.log(), elected.isSettled());
+      return new ElectedReplica(old.index(), state, old.log(), elected.isSettled(), old.remote());
     }
     if (old instanceof LeaderReplica led) {
-      return new LeaderReplica(old.index(), state, old.log(), led.leader());
+      return new LeaderReplica(old.index(), state, old.log(), led.leader(), old.remote());
     }
     if (old instanceof FollowerReplica following) {
-      return new FollowerReplica(old.index(), state, old.log(), following.follower());
+      return new FollowerReplica(old.index(), state, old.log(), following.follower(), old.remote());
     }
     return old.isLocal()
         ? new IdleReplica(old.index(), state, old.log())

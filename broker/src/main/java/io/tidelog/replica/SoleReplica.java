@@ -9,8 +9,14 @@ import org.apache.kafka.metadata.LeaderRecoveryState;
 import org.apache.kafka.metadata.PartitionRegistration;
 
 /** A partition of a single node, which always leads. */
-public record SoleReplica(int index, int nodeId, int leaderEpoch, PartitionLog log)
+public record SoleReplica(
+    int index, int nodeId, int leaderEpoch, PartitionLog log, RemoteLogs remote)
     implements Partition {
+  /** Without a remote store. */
+  public SoleReplica(int index, int nodeId, int leaderEpoch, PartitionLog log) {
+    this(index, nodeId, leaderEpoch, log, RemoteLogs.NONE);
+  }
+
   /** Not the stored state, which may have an older epoch than the log or name other brokers. */
   @Override
   public PartitionRegistration state() {
@@ -32,7 +38,12 @@ public record SoleReplica(int index, int nodeId, int leaderEpoch, PartitionLog l
 
   @Override
   public boolean isStillLeader() {
-    return true;
+    return !log.isHeld();
+  }
+
+  @Override
+  public boolean isFenced() {
+    return false;
   }
 
   @Override

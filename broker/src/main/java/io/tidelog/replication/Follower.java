@@ -6,6 +6,7 @@ import io.tidelog.log.FencedLogException;
 import io.tidelog.log.LogChangedException;
 import io.tidelog.log.LogClosedException;
 import io.tidelog.log.LogHealing;
+import io.tidelog.log.LogTier.RemoteEnd;
 import io.tidelog.log.LogView;
 import io.tidelog.log.NoRoomException;
 import io.tidelog.log.PartitionLog;
@@ -54,6 +55,8 @@ public final class Follower {
     BACK_OFF,
     /** Ask the leader for its earliest and latest offsets, and call {@link #onLeaderOffsets}. */
     LIST_OFFSETS,
+    /** Find the remote segment before the leader's local log, and call {@link #onRemoteEnd}. */
+    ASK_REMOTE,
     /** The leader epoch has ended. */
     STOP
   }
@@ -181,7 +184,8 @@ public final class Follower {
     boolean isFromLeader =
         error == Errors.NONE
             || error == Errors.CORRUPT_MESSAGE
-            || error == Errors.OFFSET_OUT_OF_RANGE;
+            || error == Errors.OFFSET_OUT_OF_RANGE
+            || error == Errors.OFFSET_MOVED_TO_TIERED_STORAGE;
     if (isFromLeader && log.healing().hasOpenEnd()) {
       dropOpenEnd();
       if (fetchOffset != position()) {
@@ -285,6 +289,9 @@ public final class Follower {
     if (error == Errors.OFFSET_OUT_OF_RANGE) {
       return Next.LIST_OFFSETS;
     }
+    if (error == Errors.OFFSET_MOVED_TO_TIERED_STORAGE) {
+      return Next.ASK_REMOTE;
+    }
     long end = log.view().end();
     if (error == Errors.CORRUPT_MESSAGE
         && lacking != null
@@ -350,6 +357,26 @@ public final class Follower {
               .formatted(leaderStart, leaderEnd, position, lastFetchedEpoch()));
     }
     return Next.FETCH;
+  }
+
+  /** Continues after {@link Next#ASK_REMOTE}. */
+  public Next onRemoteEnd(long leaderStart, RemoteEnd remote) throws IOException {
+    return run(
+        () -> {
+          long last = remote.offset() - 1;
+          int epoch = remote.epochs().get(remote.epochs().size() - 1).epoch();
+          if (log.view().end() > last && log.epochAt(last) == epoch) {
+            // The controller may count on its later records.
+            return backOff("it waits until its own lost offsets are restored");
+          }
+          LOG.info(
+              "{}: continuing at offset {}, after a remote segment; the log ended at {}",
+              log.topicPartition(),
+              remote.offset(),
+              log.view().end());
+          log.replica().restartAfter(leaderEpoch, leaderStart, remote);
+          return Next.FETCH;
+        });
   }
 
   private void truncate(long offset, String reason) throws IOException {

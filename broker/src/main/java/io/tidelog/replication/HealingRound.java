@@ -220,8 +220,8 @@ public final class HealingRound {
   /** Retention has deleted these offsets elsewhere, and would have deleted them here. */
   private void followDeletion() throws IOException {
     LogView view = log.view();
-    OffsetRange first = healing.rangeAfter(view.start());
-    if (first != null && first.start() == view.start()) {
+    OffsetRange first = healing.rangeAfter(view.localStart());
+    if (first != null && first.start() == view.localStart()) {
       log.advanceStart(Math.min(Math.min(deletedBelow, first.end()), view.highWatermark()));
     }
   }

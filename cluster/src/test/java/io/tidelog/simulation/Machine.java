@@ -143,7 +143,9 @@ final class Machine {
               events.count("store: " + kind);
             });
     try {
-      broker = Broker.start(sim.scenario.settingsOf(id), around, new Hooks(starting));
+      broker =
+          Broker.start(
+              sim.scenario.settingsOf(id, sim.workload.settings()), around, new Hooks(starting));
     } catch (BrokerStartException e) {
       exited(starting, e.getMessage());
       return;

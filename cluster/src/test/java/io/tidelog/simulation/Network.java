@@ -156,7 +156,7 @@ final class Network {
 
     private void write(ApiMessage body) {
       dispatched.remove(this);
-      if (body instanceof FetchResponseData fetch && !load(fetch)) {
+      if ((body instanceof FetchResponseData fetch && !load(fetch)) || !sim.workload.load(body)) {
         breakAfter(latencyMs());
         return;
       }

@@ -117,8 +117,8 @@ record Scenario(
   }
 
   /** Timeouts are about a tenth of the defaults. No socket is opened at these addresses. */
-  BrokerSettings settingsOf(int id) {
-    Map<String, String> values = new HashMap<>();
+  BrokerSettings settingsOf(int id, Map<String, String> more) {
+    Map<String, String> values = new HashMap<>(more);
     values.put("node.id", Integer.toString(id));
     values.put("cluster.id", CLUSTER_ID);
     values.put("process.roles", "broker");

@@ -122,6 +122,10 @@ final class SimController {
     return response;
   }
 
+  void write(List<ApiMessage> records) {
+    kafka.write(records);
+  }
+
   MetadataImage image() {
     return last.image;
   }

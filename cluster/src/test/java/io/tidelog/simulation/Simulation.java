@@ -55,6 +55,9 @@ final class Simulation {
   /** No producer begins a batch or a transaction until then. */
   long quietUntilMs;
 
+  /** Set it before {@link #run}. */
+  Workload workload = Workload.NONE;
+
   private final List<PlainProducer> producers = new ArrayList<>();
   private final List<TransactionalProducer> transactional = new ArrayList<>();
   private final List<Reader> readers = new ArrayList<>();
@@ -84,10 +87,12 @@ final class Simulation {
     try {
       startCluster();
       startClients();
+      workload.start();
       runFaults();
       operator.run();
       checkWrites();
       checkRecovery();
+      await(workload::awaited, () -> workload.awaited() == null);
       for (int turn = 0; turn < REPLICAS; turn++) {
         checkReplicas(turn);
       }
@@ -100,7 +105,9 @@ final class Simulation {
     controller.start();
     machines.forEach(Machine::start);
     await("the brokers to start", () -> machines.stream().allMatch(Machine::isServing));
-    for (Scenario.TopicPlan topic : scenario.topics()) {
+    List<Scenario.TopicPlan> topics = new ArrayList<>(workload.topics());
+    topics.addAll(scenario.topics());
+    for (Scenario.TopicPlan topic : topics) {
       List<List<Integer>> assignments = new ArrayList<>();
       for (int index = 0; index < topic.partitions(); index++) {
         int first = events.random.nextInt(machines.size());

@@ -57,7 +57,7 @@ final class AbortedCheck {
 
   /** Entries below the log start offset are never used, and compaction drops them. */
   private List<AbortedTransaction> visible(List<AbortedTransaction> all) {
-    return all.stream().filter(aborted -> aborted.lastOffset() >= view.start()).toList();
+    return all.stream().filter(aborted -> aborted.lastOffset() >= view.localStart()).toList();
   }
 
   /** The entries of the index; none if the file was truncated or removed while open. */

@@ -24,7 +24,7 @@ public final class ColdCheck {
    */
   public int step(int maxBytes) throws IOException {
     LogView view = log.view();
-    next = Math.max(next, view.start());
+    next = Math.max(next, view.localStart());
     int index = view.floor(next);
     Segment segment = view.segment(index);
     if (index == view.segmentCount() - 1 || !segment.pin()) {

@@ -181,6 +181,18 @@ public final class LeaderEpochs {
     }
   }
 
+  /** Adds the epochs of another replica for the offsets before the earliest one. */
+  void prepend(List<EpochEntry> earlier) {
+    List<EpochEntry> now = entries;
+    List<EpochEntry> all = new ArrayList<>(earlier);
+    if (!now.isEmpty()) {
+      all.removeIf(entry -> entry.startOffset() >= begin() || entry.epoch() > now.get(0).epoch());
+    }
+    int last = all.isEmpty() ? -1 : all.get(all.size() - 1).epoch();
+    now.stream().filter(entry -> entry.epoch() > last).forEach(all::add);
+    entries = List.copyOf(all);
+  }
+
   /** Whether the file matches the entries in memory. */
   synchronized boolean isSaved() {
     return entries.equals(saved);

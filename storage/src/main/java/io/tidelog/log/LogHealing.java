@@ -150,7 +150,8 @@ public final class LogHealing {
    */
   void beginLeading() {
     long offsets = ranges().stream().mapToLong(range -> range.end() - range.start()).sum();
-    long mostToCopy = log.settings().compacts() ? log.view().end() - log.view().start() : offsets;
+    long mostToCopy =
+        log.settings().compacts() ? log.view().end() - log.view().localStart() : offsets;
     holdsProducers = !isSole() && offsets > 0 && mostToCopy <= MAX_AWAITED_OFFSETS;
   }
 
@@ -223,7 +224,7 @@ public final class LogHealing {
       return null; // It may lack a segment that was restored.
     }
     long bound = view.bound(request.upTo());
-    if (next == null || offset < view.start() || offset >= bound) {
+    if (next == null || offset < view.localStart() || offset >= bound) {
       return reader.read(view, request);
     }
     long limit = needsOutcomes && offset < next.start() ? undecidedFrom(next) : next.start();
@@ -308,7 +309,7 @@ public final class LogHealing {
     if (known != null && known.view.hasRetiredSegment()) {
       known = null;
     }
-    long from = known == null ? view.start() : Math.max(view.start(), known.view.end());
+    long from = known == null ? view.localStart() : Math.max(view.localStart(), known.view.end());
     long[] next = {from};
     long[] to = {known == null ? 0 : known.to};
     for (int i = view.floor(from); i < view.segmentCount(); i++) {

@@ -17,6 +17,7 @@ import io.tidelog.segment.LogPart;
 import io.tidelog.segment.Segment;
 import io.tidelog.segment.TxnIndex;
 import java.io.IOException;
+import java.nio.ByteBuffer;
 import java.util.ArrayList;
 import java.util.Collection;
 import java.util.HashMap;
@@ -154,7 +155,7 @@ public final class LogProducers {
     }
     snapshots.deleteAt(snapshots.offsetsAfter(view.active().baseOffset()));
     long synced = syncedTo;
-    restore(segments, new OffsetRange(view.start(), view.end()), cutoffMs, repairs);
+    restore(segments, new OffsetRange(view.localStart(), view.end()), cutoffMs, repairs);
     syncedTo = synced;
   }
 
@@ -432,6 +433,16 @@ public final class LogProducers {
   public void writeSnapshot(long offset) throws IOException {
     takeSnapshot(offset);
     syncSnapshots();
+  }
+
+  /** Durably stores the snapshot of another replica. */
+  void putSnapshot(long offset, ByteBuffer contents) throws IOException {
+    snapshots.put(offset, contents);
+  }
+
+  /** Whether the snapshot at an offset exists and is valid. */
+  boolean hasValidSnapshot(long offset) throws IOException {
+    return snapshots.at(offset).isPresent();
   }
 
   /** Syncs the snapshots written since the last call. */

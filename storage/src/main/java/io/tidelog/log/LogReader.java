@@ -69,8 +69,8 @@ final class LogReader {
    * the segment was retired meanwhile.
    */
   LogSlice read(LogView view, Request request) throws IOException {
-    if (request.offset < view.start() || request.offset > view.end()) {
-      throw new OffsetOutOfRangeException(name, request.offset, view.start(), view.end());
+    if (request.offset < view.localStart() || request.offset > view.end()) {
+      throw new OffsetOutOfRangeException(name, request.offset, view.localStart(), view.end());
     }
     return request.offset >= request.bound(view)
         ? LogSlice.EMPTY

@@ -247,8 +247,9 @@ public final class LogReplica {
         leaderEpoch,
         () -> {
           OffsetRange lost = log.healing().rangeAfter(offset - 1);
-          if (offset < log.view().start()) {
-            log.restart(offset);
+          if (offset < log.view().localStart()) {
+            // A higher log start offset would hide the remote records, should this replica lead.
+            log.restart(Math.min(offset, log.view().start()));
           } else if (lost == null || lost.start() >= offset) {
             log.truncate(offset);
           } else { // The lost offsets below it may be committed, so they stay on record.
@@ -262,6 +263,12 @@ public final class LogReplica {
   /** Durably deletes all records and continues at an offset, which may be below the start. */
   public void restartAt(int leaderEpoch, long offset) throws IOException {
     asFollower(leaderEpoch, () -> log.restart(offset));
+  }
+
+  /** Durably deletes all local records, and continues after a remote segment. */
+  public void restartAfter(int leaderEpoch, long start, LogTier.RemoteEnd remote)
+      throws IOException {
+    asFollower(leaderEpoch, () -> log.restart(Math.min(start, remote.offset()), remote));
   }
 
   /**

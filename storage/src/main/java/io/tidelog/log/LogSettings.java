@@ -1,5 +1,6 @@
 package io.tidelog.log;
 
+import io.tidelog.disk.Internal;
 import io.tidelog.record.BatchRules;
 import io.tidelog.record.Compression;
 import io.tidelog.record.Packing;
@@ -56,10 +57,12 @@ public final class LogSettings {
   private final long producerIdExpirationMs;
   private final CompactionSettings compaction;
   private final boolean endsAtDamage;
+  private final boolean isTiered;
   private final BatchRules clientRules;
   private final BatchRules coordinatorRules;
 
-  private LogSettings(Map<String, String> given, boolean endsAtDamage) {
+  private LogSettings(Map<String, String> given, boolean endsAtDamage, boolean isTiered) {
+    this.isTiered = isTiered;
     this.endsAtDamage = endsAtDamage;
     values = new TreeMap<>(NAMES);
     values.putAll(given);
@@ -104,7 +107,7 @@ public final class LogSettings {
         new BatchRules(
             new BatchRules.TimestampRule(timestampType, timestampBeforeMaxMs, timestampAfterMaxMs),
             new BatchRules.SizeRule(Math.min(maxMessageBytes, segmentBytes), unpackLimits),
-            compression.map(Packing::of),
+            compression.map(this::packing),
             compacts ? BatchRules.KeyRule.REQUIRED : BatchRules.KeyRule.OPTIONAL,
             depth);
     coordinatorRules =
@@ -127,7 +130,7 @@ public final class LogSettings {
         throw new IllegalArgumentException("unknown log setting " + name);
       }
     }
-    return new LogSettings(values, false);
+    return new LogSettings(values, false, false);
   }
 
   /**
@@ -135,7 +138,22 @@ public final class LogSettings {
    * suits records that are meaningless without their predecessors.
    */
   public LogSettings endingAtDamage() {
-    return new LogSettings(values, true);
+    return new LogSettings(values, true, isTiered);
+  }
+
+  /**
+   * Returns a copy for a log whose oldest records may be only in a remote store. Its start offset
+   * may be below its first segment, and retention deletes only the segments below that offset.
+   */
+  @Internal
+  public LogSettings withTiering() {
+    return new LogSettings(values, endsAtDamage, true);
+  }
+
+  /** See {@link #withTiering}. */
+  @Internal
+  public boolean isTiered() {
+    return isTiered;
   }
 
   /** Whether recovery after a crash truncates the log at its first corrupt range. */
@@ -161,6 +179,9 @@ public final class LogSettings {
     names.put("message.timestamp.before.max.ms", Long.toString(Long.MAX_VALUE));
     names.put("message.timestamp.after.max.ms", "3600000");
     names.put("compression.type", "producer");
+    names.put("compression.gzip.level", "-1");
+    names.put("compression.lz4.level", "9");
+    names.put("compression.zstd.level", "3");
     names.put("cleanup.policy", "delete");
     names.put("min.cleanable.dirty.ratio", "0.5");
     names.put("min.compaction.lag.ms", "0");
@@ -263,7 +284,7 @@ public final class LogSettings {
     }
     Map<String, String> changed = new TreeMap<>(values);
     changed.put("tidelog.durability", "fsync");
-    return new LogSettings(changed, endsAtDamage);
+    return new LogSettings(changed, endsAtDamage, isTiered);
   }
 
   public Durability durability() {
@@ -346,6 +367,19 @@ public final class LogSettings {
       case "LogAppendTime" -> TimestampType.LOG_APPEND_TIME;
       default -> throw new IllegalArgumentException(text);
     };
+  }
+
+  /** A level that the codec lacks means its default, because releases started with any level. */
+  private Packing packing(Compression compression) {
+    String level =
+        values.get("compression." + compression.name().toLowerCase(Locale.ROOT) + ".level");
+    try {
+      return level == null
+          ? Packing.of(compression)
+          : new Packing(compression, Integer.parseInt(level.trim()));
+    } catch (IllegalArgumentException noSuchLevel) {
+      return Packing.of(compression);
+    }
   }
 
   private static Optional<Compression> compression(String text) {

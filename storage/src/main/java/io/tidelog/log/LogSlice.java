@@ -10,19 +10,25 @@ import java.nio.ByteBuffer;
 import java.nio.channels.WritableByteChannel;
 import java.util.List;
 import java.util.Objects;
+import java.util.concurrent.atomic.AtomicInteger;
 
 /**
- * Consecutive whole batches in one segment file. The segment stays readable until the slice is
- * released, even if the log deletes it. For one thread at a time.
+ * Consecutive whole batches in one segment file, or on the heap. The segment stays readable until
+ * the slice is released, even if the log deletes it. For one thread at a time.
  */
 public final class LogSlice {
   /** No batches; needs no release. */
   public static final LogSlice EMPTY = new LogSlice(null, 0, 0, List.of());
 
+  private static final int MAX_HEAP_WRITE_BYTES = 256 << 10;
+
   private Segment segment;
 
   /** Null unless the lookup has read these bytes already. */
   private PrefetchBuffer prefetched;
+
+  /** Null unless the batches are on the heap and the slice is not released. */
+  private Heap heap;
 
   private final int position;
   private final int sizeBytes;
@@ -33,6 +39,33 @@ public final class LogSlice {
     this.position = position;
     this.sizeBytes = sizeBytes;
     this.aborted = aborted;
+  }
+
+  private record Heap(ByteBuffer bytes, AtomicInteger slices, Runnable released) {}
+
+  /**
+   * Creates a slice of batches that are not in a local segment.
+   *
+   * @param released runs when it and all its {@linkplain #share shares} are released
+   */
+  @Internal
+  public static LogSlice onHeap(
+      ByteBuffer batches, List<AbortedTransaction> aborted, Runnable released) {
+    LogSlice slice = new LogSlice(null, 0, batches.remaining(), aborted);
+    slice.heap = new Heap(batches.slice(), new AtomicInteger(1), released);
+    return slice;
+  }
+
+  /** The same batches with a release of their own. Only for an empty slice or one on the heap. */
+  @Internal
+  public LogSlice share() {
+    if (sizeBytes == 0) {
+      return EMPTY;
+    }
+    LogSlice other = new LogSlice(null, 0, sizeBytes, aborted);
+    heap.slices.incrementAndGet();
+    other.heap = heap;
+    return other;
   }
 
   /** Creates a slice that takes over the caller's pin on the segment. */
@@ -80,6 +113,10 @@ public final class LogSlice {
   public long transferTo(long from, long count, WritableByteChannel target) throws IOException {
     Objects.checkFromIndexSize(from, count, sizeBytes);
     releasePrefetched();
+    if (heap != null) { // The JDK copies what it is given to a direct buffer.
+      return target.write(
+          heap.bytes.slice((int) from, (int) Math.min(count, MAX_HEAP_WRITE_BYTES)));
+    }
     return count == 0 ? 0 : segment.transferTo(position + from, count, target);
   }
 
@@ -91,6 +128,11 @@ public final class LogSlice {
     try {
       if (!target.hasRemaining()) {
         return 0;
+      }
+      if (heap != null) {
+        int count = target.remaining();
+        target.put(heap.bytes.slice((int) from, count));
+        return count;
       }
       return prefetched == null
           ? segment.read(target, position + from)
@@ -122,6 +164,13 @@ public final class LogSlice {
   /** Unpins the segment. Calling it again has no effect. */
   public void release() {
     releasePrefetched();
+    if (heap != null) {
+      Heap shared = heap;
+      heap = null;
+      if (shared.slices.decrementAndGet() == 0) {
+        shared.released.run();
+      }
+    }
     Segment held = segment;
     segment = null;
     if (held != null) {

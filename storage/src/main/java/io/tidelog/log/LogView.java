@@ -67,6 +67,12 @@ public final class LogView {
     return start;
   }
 
+  /** The first offset in the segments. It is above the log start offset only in a tiered log. */
+  @Internal
+  public long localStart() {
+    return Math.max(start, segments.get(0).baseOffset());
+  }
+
   /** Last stable offset: where a read_committed reader stops. */
   public long stable() {
     return stable;

@@ -183,7 +183,7 @@ public final class LostRanges {
     if (known != null
         && known.reports == reports
         && known.segments == view.segmentList()
-        && known.start == view.start()
+        && known.start == view.localStart()
         && known.missing == nowMissing) {
       return known.ranges;
     }
@@ -198,8 +198,8 @@ public final class LostRanges {
       }
     }
     List<OffsetRange> ranges =
-        without(without(merged(all), 0, view.start()), view.end(), Long.MAX_VALUE);
-    cached = new Cached(reports, view.segmentList(), view.start(), nowMissing, ranges);
+        without(without(merged(all), 0, view.localStart()), view.end(), Long.MAX_VALUE);
+    cached = new Cached(reports, view.segmentList(), view.localStart(), nowMissing, ranges);
     return ranges;
   }
 

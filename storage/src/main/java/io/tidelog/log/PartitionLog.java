@@ -99,6 +99,9 @@ public final class PartitionLog implements Appender {
   /** A new log start offset that is being checkpointed and is not published yet. */
   private volatile long pendingStart = NO_PENDING_START;
 
+  /** See {@link LogTier#hold}. */
+  private volatile boolean isHeld;
+
   private boolean isReleased;
 
   /**
@@ -531,6 +534,10 @@ public final class PartitionLog implements Appender {
     if (replica != null) {
       replica.requireRole(Kind.LEADER, offer.leaderEpoch());
     }
+    if (isHeld && offer.isFromClient()) {
+      throw new FencedLogException(
+          topicPartition() + " may lack records that are in the remote store");
+    }
     if (mustWaitForRestore(offer)) {
       throw new FencedLogException(topicPartition() + " is restoring the state of its producers");
     }
@@ -900,7 +907,7 @@ public final class PartitionLog implements Appender {
   List<AbortedTransaction> abortedBetween(long from, long upTo) throws IOException {
     return query(
         now -> {
-          long first = Math.max(from, now.start());
+          long first = Math.max(from, now.localStart());
           return abortedSearch.between(now, now.floor(first), first, upTo);
         });
   }
@@ -1042,7 +1049,7 @@ public final class PartitionLog implements Appender {
   private void publishStart(long start) {
     lock.lock();
     try {
-      OffsetRange lostRange = healing == null ? null : healing.rangeAfter(view.start());
+      OffsetRange lostRange = healing == null ? null : healing.rangeAfter(view.localStart());
       publish(view.withStart(start));
       epochs.advanceTo(start);
       if (lostRange != null && lostRange.start() < start) {
@@ -1078,7 +1085,7 @@ public final class PartitionLog implements Appender {
 
   void truncate(long offset) throws IOException {
     LogView before = view;
-    if (offset < before.start()) {
+    if (offset < before.localStart()) {
       throw outOfRange(offset, before.end());
     }
     if (offset >= before.end()) {
@@ -1136,7 +1143,7 @@ public final class PartitionLog implements Appender {
       remaining[remaining.length - 1] = reopened;
       producers.restore(
           List.of(remaining),
-          new OffsetRange(after.start(), after.end()),
+          new OffsetRange(after.localStart(), after.end()),
           producerCutoffMs(),
           host::repaired);
       around.disk().syncDirectory(before.directory());
@@ -1284,36 +1291,141 @@ public final class PartitionLog implements Appender {
 
   /** A crash leaves a prefix of the old log, or an empty log at the old or the new start offset. */
   void restart(long offset) throws IOException {
+    restart(offset, new LogTier.RemoteEnd(offset, List.of(), null));
+  }
+
+  /** Like {@link #restart(long)}, with the offsets from {@code start} on in a remote store. */
+  void restart(long start, LogTier.RemoteEnd remote) throws IOException {
     LogView before = view;
+    long offset = remote.offset();
     requireSpaceToFinish();
     flusher.truncateTo(before.start(), 0);
     host.saveRecoveryPoint(this);
-    host.cutting(this, Math.min(offset, before.start()));
+    host.cutting(this, Math.min(start, before.start()));
     try {
       disposal.setAside(
           before.segmentList(), SegmentDisposal.Order.NEWEST_FIRST, settings.fileDeleteDelayMs());
       producers.clear();
       epochs.truncateTo(0);
       epochs.save();
-      lost.remove(0, LostRanges.UNKNOWN_END);
-      healing.changed();
+      if (lost != null) {
+        lost.remove(0, LostRanges.UNKNOWN_END);
+        healing.changed();
+      }
       around.disk().syncDirectory(before.directory());
-      flusher.truncateTo(offset, 0);
+      flusher.truncateTo(start, 0);
       host.saveRecoveryPoint(this);
-      pendingStart = offset;
+      pendingStart = start;
       host.saveStart(this);
+      if (remote.producers() != null) { // Durable before the segment that depends on them.
+        epochs.prepend(remote.epochs());
+        epochs.advanceTo(start);
+        epochs.save();
+        producers.putSnapshot(offset, remote.producers());
+      }
       Segment empty = Segment.create(segmentSetting(before.directory()), offset);
-      publishRestarted(viewOf(new Segment[] {empty}, offset, offset, offset));
+      if (remote.producers() != null) {
+        producers.restore(
+            List.of(empty), new OffsetRange(offset, offset), producerCutoffMs(), host::repaired);
+      }
+      publishRestarted(viewOf(new Segment[] {empty}, start, offset, offset));
       empty.syncLog();
       around.disk().syncDirectory(before.directory());
       flusher.restarted(view);
-      replicaHost.saveHighWatermark(this);
+      if (replicaHost != null) {
+        replicaHost.saveHighWatermark(this);
+      }
     } catch (IOException e) {
       fail(e);
       throw e;
     } finally {
       pendingStart = NO_PENDING_START;
     }
+  }
+
+  // ---- Tiered storage
+
+  /** What a remote store needs of this log. */
+  @Internal
+  public LogTier tier() {
+    return new LogTier(this);
+  }
+
+  /** See {@link LogTier#hold}. */
+  @Internal
+  public boolean isHeld() {
+    return isHeld;
+  }
+
+  void setHeld(boolean held) {
+    isHeld = held;
+  }
+
+  /** Deletes the sealed segments that end at or below an offset, and keeps the log start offset. */
+  int offloadBelow(long offset, LogView seen) throws IOException {
+    int count = 0;
+    flushLock.lock();
+    try {
+      LogView now = openView();
+      while (count < Math.min(now.segmentCount(), seen.segmentCount()) - 1
+          && now.segment(count) == seen.segment(count)
+          && now.endOf(count) <= Math.min(offset, now.stable())) {
+        count++;
+      }
+      if (count == 0) {
+        return 0;
+      }
+      long firstKept = now.segment(count).baseOffset();
+      if (recoveryPoint() < firstKept) {
+        sync(); // Recovery could not rebuild the epochs and the snapshot without these segments.
+      }
+      int dropped = count;
+      holding(lock, () -> publish(view.withoutOldest(dropped)));
+      // No checkpoint has the local start offset, so a crash must leave no gap.
+      disposal.setAside(now.segmentList().subList(0, count), SegmentDisposal.Order.OLDEST_FIRST, 0);
+      holding(lock, () -> producers.dropSnapshotsBelow(firstKept));
+    } finally {
+      flushLock.unlock();
+    }
+    notifyListeners();
+    return count;
+  }
+
+  /** Makes the transaction index and the last snapshot of a sealed segment right. */
+  void completeSideFiles(LogView at, int index) throws IOException {
+    long end = at.endOf(index);
+    Segment segment = at.segment(index);
+    if (!segment.aborted().isChecked()) {
+      checkTxnIndex(segment, false);
+    }
+    if (!producers.hasValidSnapshot(end)) {
+      exclusively(
+          () -> {
+            if (at.hasRetiredSegment()) {
+              throw SegmentPatch.changed(this);
+            }
+            producers.dropSnapshotsAt(List.of(end));
+            producers.before(end, at.segmentList().subList(0, index + 1)).writeSnapshot(end);
+          });
+    }
+  }
+
+  /**
+   * Records the offsets from the remote log's end to the first segment as missing. Call it {@link
+   * #exclusively}.
+   */
+  void reachBackTo(LogTier.RemoteEnd remote) throws IOException {
+    LogView before = view;
+    lost.addMissing(remote.offset(), before.localStart());
+    if (remote.producers() != null) {
+      producers.putSnapshot(remote.offset(), remote.producers());
+    }
+    Segment empty = Segment.create(segmentSetting(directory()), remote.offset());
+    empty.seal();
+    List<Segment> segments = new ArrayList<>(before.segmentList());
+    segments.add(0, empty);
+    publish(before.withSegments(segments.toArray(Segment[]::new)));
+    healing.changed();
   }
 
   // ---- Lost ranges
@@ -1337,7 +1449,7 @@ public final class PartitionLog implements Appender {
   @Internal
   public boolean hasMissingOffsets() {
     LogView now = view;
-    return healing != null && healing.hasMissingIn(new OffsetRange(now.start(), now.end()));
+    return healing != null && healing.hasMissingIn(new OffsetRange(now.localStart(), now.end()));
   }
 
   /** Whether compaction must wait: a lost marker may make a committed transaction look aborted. */
@@ -1350,7 +1462,7 @@ public final class PartitionLog implements Appender {
   @Internal
   public boolean isMissing(long offset) {
     return healing != null
-        && offset >= view.start()
+        && offset >= view.localStart()
         && healing.hasMissingIn(new OffsetRange(offset, offset + 1));
   }
 

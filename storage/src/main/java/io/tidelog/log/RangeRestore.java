@@ -112,7 +112,7 @@ public final class RangeRestore implements Closeable {
     if (method == Method.PREFIX) {
       long to = Math.max(lost.end(), healing.compactedTo());
       LogView view = healing.sealedTo(to);
-      for (long from = view.start(); from < to; from = range().end()) {
+      for (long from = view.localStart(); from < to; from = range().end()) {
         patches.add(new SegmentPatch(log, view, from, to));
       }
       return !patches.isEmpty();
@@ -372,7 +372,7 @@ public final class RangeRestore implements Closeable {
     if (!epochs.isEmpty() && epoch < epochs.get(epochs.size() - 1).epoch()) {
       return false;
     }
-    boolean isFirst = lost.start() == log.view().start();
+    boolean isFirst = lost.start() == log.view().localStart();
     boolean mayFit =
         offset >= lost.start() && (epoch > expected || isFirst) && epoch <= log.epochAt(lost.end());
     boolean isProven =

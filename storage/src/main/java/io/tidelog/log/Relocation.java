@@ -84,7 +84,7 @@ public final class Relocation implements Closeable {
     this.around = around;
     this.disk = around.disk();
     this.copy = copy;
-    this.progress = new Progress(0, log.view().start());
+    this.progress = new Progress(0, log.view().localStart());
   }
 
   /**
@@ -183,7 +183,7 @@ public final class Relocation implements Closeable {
       bytes += size;
     }
     long to = firstMissing(view).orElse(view.active()).baseOffset();
-    progress = new Progress(bytes, Math.max(to, view.start()));
+    progress = new Progress(bytes, Math.max(to, view.localStart()));
   }
 
   /**

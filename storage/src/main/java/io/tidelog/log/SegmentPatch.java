@@ -107,7 +107,7 @@ final class SegmentPatch implements Closeable {
       from = Math.min(from, Math.max(writtenTo, part.firstOffset()));
       to = Math.max(to, Math.min(segmentEnd, part.endOffset()));
     }
-    from = Math.max(from, view.start());
+    from = Math.max(from, view.localStart());
     baseOffset = isNewSegment() ? writtenTo : segment.baseOffset();
   }
 

@@ -74,7 +74,7 @@ final class TimeSearch {
 
   private OffsetAtTime first(long timestampMs, Claim claim) throws IOException {
     OffsetAtTime found = OffsetAtTime.NONE;
-    for (int i = view.floor(view.start());
+    for (int i = view.floor(view.localStart());
         i < view.segmentCount() && OffsetAtTime.NONE.equals(found);
         i++) {
       Extent extent = view.extent(i);
@@ -84,8 +84,8 @@ final class TimeSearch {
   }
 
   private OffsetAtTime first(SoundWalk walk, long timestampMs) throws IOException {
-    OffsetAtTime byHead = BatchTimes.firstByHead(walk.batch(), timestampMs, view.start());
-    return byHead != null ? byHead : times.first(walk.soundBatch(), timestampMs, view.start());
+    OffsetAtTime byHead = BatchTimes.firstByHead(walk.batch(), timestampMs, view.localStart());
+    return byHead != null ? byHead : times.first(walk.soundBatch(), timestampMs, view.localStart());
   }
 
   private OffsetAtTime first(Segment segment, Extent extent, long timestampMs, Claim claim)
@@ -93,10 +93,10 @@ final class TimeSearch {
     OffsetAtTime found = OffsetAtTime.NONE;
     if (segment.maxTimestamp() >= timestampMs) {
       SoundWalk walk =
-          segment.batches().walkForTimestamp(timestampMs, view.start(), extent, window);
+          segment.batches().walkForTimestamp(timestampMs, view.localStart(), extent, window);
       while (OffsetAtTime.NONE.equals(found) && walk.next()) {
         if (walk.batch().maxTimestamp() >= timestampMs
-            && walk.batch().lastOffset() >= view.start()) {
+            && walk.batch().lastOffset() >= view.localStart()) {
           found = claim.in(walk);
         }
       }
@@ -106,7 +106,7 @@ final class TimeSearch {
 
   /** The first record that has the largest timestamp of the log. */
   OffsetAtTime latest() throws IOException {
-    IntPredicate holdsStart = index -> view.segment(index).baseOffset() < view.start();
+    IntPredicate holdsStart = index -> view.segment(index).baseOffset() < view.localStart();
     OffsetAtTime found = latest(holdsStart);
     // The active segment's largest timestamp may come from a batch that is not in the view.
     found =
@@ -120,8 +120,8 @@ final class TimeSearch {
   private OffsetAtTime latest(IntPredicate isToBeRead) throws IOException {
     long largest = RecordBatch.NO_TIMESTAMP;
     boolean isAllRead = true;
-    for (int i = view.floor(view.start()); i < view.segmentCount(); i++) {
-      long from = Math.max(view.start(), view.segment(i).baseOffset());
+    for (int i = view.floor(view.localStart()); i < view.segmentCount(); i++) {
+      long from = Math.max(view.localStart(), view.segment(i).baseOffset());
       Extent extent = view.extent(i);
       isAllRead &= isToBeRead.test(i);
       Question<Long> largestOfSegment =
@@ -145,7 +145,9 @@ final class TimeSearch {
   }
 
   private OffsetAtTime ofHeader(RecordBatch batch) {
-    return batch.recordCount() == 0 ? OffsetAtTime.NONE : BatchTimes.ofHeader(batch, view.start());
+    return batch.recordCount() == 0
+        ? OffsetAtTime.NONE
+        : BatchTimes.ofHeader(batch, view.localStart());
   }
 
   /** The start offset may be inside a segment, and inside a batch. */

@@ -51,6 +51,6 @@ record TruncationPlan(LogView view, long fileEnd) {
 
   private static TruncationPlan at(LogView before, int last, int position, long boundary) {
     return new TruncationPlan(
-        before.cutAt(last, position, Math.max(boundary, before.start())), boundary);
+        before.cutAt(last, position, Math.max(boundary, before.localStart())), boundary);
   }
 }

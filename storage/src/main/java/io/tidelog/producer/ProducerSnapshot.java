@@ -2,6 +2,7 @@ package io.tidelog.producer;
 
 import io.tidelog.disk.Disk;
 import io.tidelog.disk.DiskFile;
+import io.tidelog.disk.Internal;
 import io.tidelog.record.Layout;
 import java.io.IOException;
 import java.nio.ByteBuffer;
@@ -101,6 +102,20 @@ public final class ProducerSnapshot {
       opened.read(contents, 0);
       return decode(file, contents.flip());
     }
+  }
+
+  /**
+   * Checks a snapshot that is not in a file.
+   *
+   * @param name for the error
+   */
+  @Internal
+  public static void check(Path name, ByteBuffer contents) throws CorruptSnapshotException {
+    if (contents.remaining() < HEADER_BYTES) {
+      throw new CorruptSnapshotException(
+          name, 0, contents.remaining() + " bytes", HEADER_BYTES + " or more");
+    }
+    decode(name, contents.slice());
   }
 
   private static List<ProducerState> decode(Path file, ByteBuffer contents)

@@ -4,6 +4,7 @@ import io.tidelog.disk.Disk;
 import io.tidelog.disk.DiskFile;
 import io.tidelog.disk.Internal;
 import java.io.IOException;
+import java.nio.ByteBuffer;
 import java.nio.file.FileAlreadyExistsException;
 import java.nio.file.NoSuchFileException;
 import java.nio.file.Path;
@@ -101,8 +102,19 @@ public final class ProducerSnapshots {
     if (offset == 0 || offsets.contains(offset)) {
       return;
     }
+    write(offset, ProducerSnapshot.encode(states.all()));
+  }
+
+  /** Durably writes a snapshot that comes from another replica, in the place of any other. */
+  @Internal
+  public void put(long offset, ByteBuffer contents) throws IOException {
+    write(offset, contents.duplicate());
+    sync(offset);
+  }
+
+  private void write(long offset, ByteBuffer contents) throws IOException {
     try (DiskFile file = create(path(offset))) {
-      file.write(ProducerSnapshot.encode(states.all()), 0);
+      file.write(contents, 0);
     } catch (IOException e) {
       takeBack(offset, e);
       throw e;

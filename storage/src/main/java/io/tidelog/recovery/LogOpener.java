@@ -49,7 +49,8 @@ public final class LogOpener {
     boolean isGone =
         listing.logs().isEmpty() && !listing.names().contains(LeaderEpochCheckpoint.FILE_NAME);
     KnownState state = isGone ? known.durableTo(known.reached()) : known;
-    Listing whole = MissingRanges.keepStart(listing, state.ofReplica(), setting, lost);
+    Listing whole =
+        MissingRanges.keepStart(listing, state.ofReplica(), setting, lost, settings.isTiered());
     if (isGone && known.stop() != KnownState.Stop.CLEAN) {
       lost.addMissing(state.recoveryPoint(), Long.MAX_VALUE);
     }
@@ -69,9 +70,13 @@ public final class LogOpener {
       throws IOException {
     Consumer<String> warnings = around.host()::repaired;
     PartitionDirectory directory = new PartitionDirectory(listing);
+    KnownState saved = lost == null ? known : known.ofReplica();
+    long remoteStart =
+        settings.isTiered()
+            ? TieredStart.of(LogStartOffsetResolver.resolve(directory, saved))
+            : Long.MAX_VALUE;
     KnownState state =
-        LogStartOffsetResolver.reconcile(
-            directory, lost == null ? known : known.ofReplica(), warnings);
+        LogStartOffsetResolver.reconcile(directory, saved, settings.isTiered(), warnings);
     TopicPartition partition = identity.topicPartition();
     Segment.Setting setting = around.segmentSetting(identity.directory(), settings);
     LossReport losses = new LossReport(around.disk(), identity.directory(), state, warnings, lost);
@@ -105,8 +110,9 @@ public final class LogOpener {
       }
       OffsetRange offsets = new OffsetRange(start, end);
       epochRecovery.complete(segments, offsets);
-      epochs.truncateTo(end, start);
-      epochs.advanceTo(start);
+      long logStart = Math.min(start, remoteStart);
+      epochs.truncateTo(end, logStart);
+      epochs.advanceTo(logStart);
       aborted.check(segments, end);
       long highWatermark = end;
       if (lost != null) {
@@ -129,7 +135,8 @@ public final class LogOpener {
           identity,
           around,
           settings,
-          new LogContents(segments, start, end, durableTo, epochs, producers, highWatermark, lost));
+          new LogContents(
+              segments, logStart, end, durableTo, epochs, producers, highWatermark, lost));
     } catch (IOException | RuntimeException e) {
       for (Segment segment : segments) {
         segment.unpin();

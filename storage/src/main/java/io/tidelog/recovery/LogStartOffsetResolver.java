@@ -60,14 +60,16 @@ public final class LogStartOffsetResolver {
    *     one could expose deleted records, and the higher one could hide live ones
    */
   static KnownState reconcile(
-      PartitionDirectory directory, KnownState known, Consumer<String> warnings)
+      PartitionDirectory directory, KnownState known, boolean isTiered, Consumer<String> warnings)
       throws IOException {
     LogStartOffsetResolver resolver = new LogStartOffsetResolver(directory, known);
     HeardStart start = resolver.resolve();
     if (start.ruling() == Ruling.CONTRADICTED && known.stop() == KnownState.Stop.CLEAN) {
       throw resolver.conflict(start);
     }
-    resolver.report(start, warnings);
+    if (!isTiered || start.start() > start.firstLog()) {
+      resolver.report(start, warnings);
+    }
     return resolver.withPossibleRecoveryPoint(warnings).startingAt(start);
   }
 

@@ -27,12 +27,13 @@ final class MissingRanges {
    * @return the files afterwards
    */
   static Listing keepStart(
-      Listing listing, KnownState known, Segment.Setting setting, LostRanges lost)
+      Listing listing, KnownState known, Segment.Setting setting, LostRanges lost, boolean isTiered)
       throws IOException {
     long start = Math.max(0, known.start());
     if (!listing.logs().isEmpty()) {
       HeardStart heard = LogStartOffsetResolver.resolve(new PartitionDirectory(listing), known);
-      if (!heard.lacksLogs()) {
+      if (!heard.lacksLogs() || isTiered) { // Only the remote log shows what a tiered one lacks.
+
         return listing;
       }
       start = heard.missingFrom();

@@ -68,6 +68,12 @@ final class RetentionPass {
         Retention.deletable(
             segments, sizeBytes, view.offsets(), log.settings(), around.clock().millis());
     int count = condemned.size();
+    // The owner of the remote log applies retention, by raising the log start offset.
+    while (count > 0
+        && log.settings().isTiered()
+        && condemned.get(count - 1).reason() != Verdict.Reason.START_OFFSET) {
+      count--;
+    }
     // A missing range at the end of a segment is newer than it, so it goes with the next one.
     while (count > 0 && log.isMissing(condemned.get(count - 1).endOffset() - 1)) {
       count--;

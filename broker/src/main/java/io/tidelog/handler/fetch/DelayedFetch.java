@@ -41,6 +41,14 @@ final class DelayedFetch implements FetchedPartitions.Waiter {
   private EventLoop.Timeout timeout;
   private boolean isDone;
 
+  /** Null unless the fetch has remote reads. It waits for those even if it has enough bytes. */
+  private EventLoop.Timeout remoteTimeout;
+
+  private boolean isRemoteExpired;
+
+  /** Whether a remote read had not ended when the current pass began. */
+  private boolean wasRemotePending = true;
+
   /** Whether the timeout was shortened, because a follower has new offsets to learn. */
   private boolean isHurried;
 
@@ -84,6 +92,7 @@ final class DelayedFetch implements FetchedPartitions.Waiter {
     responder.whenAbandoned(this::abandon);
     context.partitions().setWaiter(this);
     mayHaveMissedAppend = true; // The first pass watches no log.
+    params.remote().whenRead(this::logChanged);
     continueWith(first);
   }
 
@@ -118,6 +127,7 @@ final class DelayedFetch implements FetchedPartitions.Waiter {
     }
     mayHaveMissedAppend = reading != null;
     if (reading == null) {
+      wasRemotePending = !params.remote().isUsed() || params.remote().isPending();
       FetchPass pass = context.newPass(params, errors);
       continueWith(isExpired ? pass.read() : pass.readAndWatch());
     }
@@ -136,6 +146,11 @@ final class DelayedFetch implements FetchedPartitions.Waiter {
               request,
               () -> pass.readDeferred(readers::shouldYield),
               failure -> returnToLoop(pass, failure));
+    } else if (awaitsRemote()) {
+      pass.discard();
+      if (mayHaveMissedAppend) {
+        tryComplete();
+      }
     } else if (pass.isSatisfied() || isExpired || purgatory.isClosed) {
       complete(pass);
     } else {
@@ -149,6 +164,22 @@ final class DelayedFetch implements FetchedPartitions.Waiter {
         tryComplete();
       }
     }
+  }
+
+  private boolean awaitsRemote() {
+    if (!params.remote().isUsed() || !wasRemotePending || isRemoteExpired || purgatory.isClosed) {
+      return false;
+    }
+    if (remoteTimeout == null) {
+      remoteTimeout =
+          loop.schedule(
+              () -> {
+                isRemoteExpired = true;
+                tryComplete();
+              },
+              params.cache().settings().number("remote.fetch.max.wait.ms"));
+    }
+    return true;
   }
 
   private int hurriedMs() {
@@ -197,6 +228,10 @@ final class DelayedFetch implements FetchedPartitions.Waiter {
     isDone = true;
     purgatory.fetches.remove(this);
     timeout.cancel();
+    if (remoteTimeout != null) {
+      remoteTimeout.cancel();
+    }
+    params.remote().release();
     context.partitions().removeWaiter(this);
   }
 }

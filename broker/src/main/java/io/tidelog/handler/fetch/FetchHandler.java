@@ -121,12 +121,13 @@ final class FetchHandler implements RequestHandler {
             cache,
             address,
             access.isEnforced() ? new FetchAccess(access, request) : null,
-            replicas);
+            replicas,
+            new RemoteReads());
     context.partitions().lookUp(cache, params.bound());
     FetchPass pass = context.newPass(params, errors).readFirst();
     boolean isFinal =
         pass.isSatisfied() || params.maxWaitMs() <= 0 || context.partitions().count() == 0;
-    if (isFinal && !pass.hasDeferred()) {
+    if (isFinal && !pass.hasDeferred() && !params.remote().isUsed()) {
       responder.complete(context.complete(pass));
     } else {
       new DelayedFetch(context, params, errors, purgatory, readers, request, responder).start(pass);

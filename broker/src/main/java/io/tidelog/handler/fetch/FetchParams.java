@@ -24,7 +24,8 @@ record FetchParams(
     MetadataCache cache,
     AdvertisedAddress address,
     FetchAccess access,
-    ReplicaReads replicas) {
+    ReplicaReads replicas,
+    RemoteReads remote) {
   private static final short FIRST_VERSION_WITH_FOLLOWER_READS = 11;
   static final short FIRST_VERSION_WITH_TOPIC_IDS = 13;
 

@@ -303,6 +303,11 @@ final class FetchPass {
               : Errors.OFFSET_OUT_OF_RANGE);
       return;
     }
+    boolean isRemote = diverging == null && offset < view.localStart();
+    if (isRemote && params.isFromFollower()) {
+      addError(partition, Errors.OFFSET_MOVED_TO_TIERED_STORAGE);
+      return;
+    }
     int preferred = FetchResponse.INVALID_PREFERRED_REPLICA_ID;
     if (diverging == null) {
       if (reportsProgress) {
@@ -337,7 +342,9 @@ final class FetchPass {
       // The slice is empty if the last offsets of the log are lost. The fetch then waits for the
       // next append: an invented empty batch would make some clients loop.
       PartitionRead read = new PartitionRead(source, requested, params.bound(), data);
-      if (!tryRead(read)) {
+      if (isRemote) {
+        takeRemote(partition, read);
+      } else if (!tryRead(read)) {
         deferred = deferred.isEmpty() ? new ArrayList<>() : deferred;
         deferred.add(new Deferred(partition, read, mustInclude, included.size()));
         included.add(new Included(partition, data));
@@ -374,6 +381,12 @@ final class FetchPass {
   private boolean isThrottled(FetchedPartition partition) {
     return params.isFromFollower()
         && params.replicas().mustPause(partition.found(), params.request().replicaId());
+  }
+
+  private void takeRemote(FetchedPartition partition, PartitionRead read) throws IOException {
+    bytes +=
+        read.takeRemote(
+            params.remote().of(partition, read, params.maxBytes()), bytes, params.maxBytes());
   }
 
   /** Returns false if a worker must read. Reads keep their order, which the byte limit needs. */

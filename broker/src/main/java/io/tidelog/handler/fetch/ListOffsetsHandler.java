@@ -14,8 +14,11 @@ import io.tidelog.replica.Partition;
 import io.tidelog.security.acl.AccessControl;
 import io.tidelog.security.acl.Permission;
 import java.io.IOException;
+import java.util.ArrayList;
 import java.util.HashSet;
+import java.util.List;
 import java.util.Set;
+import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.Executor;
 import org.apache.kafka.common.TopicPartition;
 import org.apache.kafka.common.message.ListOffsetsRequestData;
@@ -55,9 +58,9 @@ final class ListOffsetsHandler implements RequestHandler {
     ListOffsetsRequest requested = request.body(ListOffsetsRequest.class);
     Isolation.check(requested.data().isolationLevel());
     if (searches(requested.data())) {
-      Background.run(diskWork, responder, () -> responder.complete(respond(request)));
+      Background.run(diskWork, responder, () -> respond(request, responder));
     } else {
-      responder.complete(respond(request));
+      respond(request, responder);
     }
   }
 
@@ -73,7 +76,8 @@ final class ListOffsetsHandler implements RequestHandler {
     return false;
   }
 
-  private ListOffsetsResponseData respond(Request request) {
+  private void respond(Request request, Responder responder) {
+    List<CompletableFuture<?>> remote = new ArrayList<>();
     ListOffsetsRequest requested = request.body(ListOffsetsRequest.class);
     ListOffsetsResponseData response = new ListOffsetsResponseData();
     Set<TopicPartition> reported = new HashSet<>();
@@ -88,17 +92,29 @@ final class ListOffsetsHandler implements RequestHandler {
               .partitions()
               .add(unknown(partition).setErrorCode(Errors.TOPIC_AUTHORIZATION_FAILED.code()));
         } else if (!requested.duplicatePartitions().contains(name)) {
-          results.partitions().add(respond(requested, topic.name(), partition));
+          results.partitions().add(respond(requested, topic.name(), partition, remote));
         } else if (reported.add(name)) {
           results.partitions().add(unknown(partition).setErrorCode(Errors.INVALID_REQUEST.code()));
         }
       }
     }
-    return response;
+    if (remote.isEmpty()) {
+      responder.complete(response);
+    } else {
+      CompletableFuture<?> unused =
+          CompletableFuture.allOf(remote.toArray(CompletableFuture<?>[]::new))
+              .whenComplete((done, failure) -> responder.complete(response));
+    }
   }
 
+  /**
+   * @param remote gets the lookup in the remote store, if any, which may still change the result
+   */
   private ListOffsetsPartitionResponse respond(
-      ListOffsetsRequest requested, String topic, ListOffsetsPartition partition) {
+      ListOffsetsRequest requested,
+      String topic,
+      ListOffsetsPartition partition,
+      List<CompletableFuture<?>> remote) {
     int index = partition.partitionIndex();
     ListOffsetsPartitionResponse response = unknown(partition);
     if (requested.version() < firstVersionWith(partition.timestamp())) {
@@ -125,14 +141,67 @@ final class ListOffsetsHandler implements RequestHandler {
                 ? Errors.OFFSET_NOT_AVAILABLE.code()
                 : Errors.LEADER_NOT_AVAILABLE.code());
       }
-      response.setTimestamp(result.timestampMs()).setOffset(result.offset());
-      if (requested.version() >= FIRST_VERSION_WITH_LEADER_EPOCH) {
-        response.setLeaderEpoch(result.leaderEpoch());
+      set(response, result, requested.version());
+      CompletableFuture<OffsetAtTime> lookup = findRemote(found.partition(), partition.timestamp());
+      if (lookup != null) {
+        remote.add(amend(response, lookup, found, requested.version()));
       }
       return response;
     } catch (IOException | RuntimeException thrown) {
       return response.setErrorCode(errors.ofConsumerRead(thrown, found).code());
     }
+  }
+
+  private static void set(
+      ListOffsetsPartitionResponse response, OffsetAtTime result, short version) {
+    response.setTimestamp(result.timestampMs()).setOffset(result.offset());
+    if (version >= FIRST_VERSION_WITH_LEADER_EPOCH) {
+      response.setLeaderEpoch(result.leaderEpoch());
+    }
+  }
+
+  private CompletableFuture<?> amend(
+      ListOffsetsPartitionResponse response,
+      CompletableFuture<OffsetAtTime> lookup,
+      PartitionLookup found,
+      short version) {
+    return lookup.whenComplete(
+        (result, failure) -> {
+          if (failure != null) {
+            set(response, OffsetAtTime.NONE, version);
+            Throwable cause = Errors.maybeUnwrapException(failure);
+            response.setErrorCode(
+                errors.of(cause instanceof Exception e ? e : new IOException(cause), found).code());
+          } else if (result.offset() >= 0) {
+            set(response, result, version);
+          }
+        });
+  }
+
+  /** Null if the remote store has no part in the result. */
+  private static CompletableFuture<OffsetAtTime> findRemote(Partition partition, long timestamp) {
+    if (timestamp >= 0) {
+      return partition.isRemote(partition.offsets().start())
+          ? partition.searchRemote(timestamp)
+          : null;
+    }
+    if (timestamp > ListOffsetsRequest.LATEST_TIERED_TIMESTAMP) {
+      return null;
+    }
+    return partition
+        .lastUploaded()
+        .thenApply(
+            last -> {
+              LogView view = partition.offsets();
+              long offset =
+                  timestamp == ListOffsetsRequest.LATEST_TIERED_TIMESTAMP
+                      ? last
+                      : Math.max(last + 1, view.start());
+              // As in Kafka, there is no pending offset while no record is pending.
+              return !partition.settings().isTiered() || offset < 0 || offset >= view.end()
+                  ? OffsetAtTime.NONE
+                  : new OffsetAtTime(offset, -1, partition.epochAt(offset));
+            });
   }
 
   /** A new leader's high watermark may be below one that the previous leader has returned. */
@@ -181,19 +250,20 @@ final class ListOffsetsHandler implements RequestHandler {
     return switch ((int) timestamp) {
       case (int) ListOffsetsRequest.LATEST_TIMESTAMP ->
           new OffsetAtTime(view.bound(bound), -1, partition.leaderEpoch());
-      case (int) ListOffsetsRequest.EARLIEST_TIMESTAMP,
-          (int) ListOffsetsRequest.EARLIEST_LOCAL_TIMESTAMP ->
-          new OffsetAtTime(view.start(), -1, epochOfStart(partition, view));
+      case (int) ListOffsetsRequest.EARLIEST_TIMESTAMP -> first(partition, view.start(), view);
+      case (int) ListOffsetsRequest.EARLIEST_LOCAL_TIMESTAMP ->
+          first(partition, view.localStart(), view);
       case (int) ListOffsetsRequest.MAX_TIMESTAMP ->
           below(view.bound(bound), partition.offsetOfMaxTimestamp());
-      // There is no tiered storage.
+
       default -> OffsetAtTime.NONE;
     };
   }
 
   /** An empty log starts with the current leader epoch. */
-  private static int epochOfStart(Partition partition, LogView view) {
-    return view.start() == view.end() ? partition.leaderEpoch() : partition.epochAt(view.start());
+  private static OffsetAtTime first(Partition partition, long offset, LogView view) {
+    return new OffsetAtTime(
+        offset, -1, offset == view.end() ? partition.leaderEpoch() : partition.epochAt(offset));
   }
 
   private static OffsetAtTime below(long bound, OffsetAtTime found) {

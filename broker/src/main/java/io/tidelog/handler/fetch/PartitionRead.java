@@ -3,6 +3,7 @@ package io.tidelog.handler.fetch;
 import io.tidelog.disk.WouldBlockException;
 import io.tidelog.log.LogSlice;
 import io.tidelog.log.LogView;
+import io.tidelog.log.OffsetOutOfRangeException;
 import io.tidelog.log.ReadUpTo;
 import io.tidelog.protocol.SliceRecords;
 import io.tidelog.replica.Partition;
@@ -29,8 +30,26 @@ record PartitionRead(
     int limit = limit(usedBytes, maxBytes);
     return usedBytes > 0 && limit <= 0
         ? 0
-        : take(partition.tryRead(requested.fetchOffset(), limit, bound), usedBytes, limit)
-            .sizeBytes();
+        : take(readLocal(limit, false), usedBytes, limit).sizeBytes();
+  }
+
+  /** Like {@link #tryRead}, for records that were read from the remote store. */
+  int takeRemote(LogSlice slice, int usedBytes, int maxBytes) {
+    return take(slice, usedBytes, limit(usedBytes, maxBytes)).sizeBytes();
+  }
+
+  private LogSlice readLocal(int limit, boolean mayBlock) throws IOException {
+    long offset = requested.fetchOffset();
+    try {
+      return mayBlock
+          ? partition.read(offset, limit, bound)
+          : partition.tryRead(offset, limit, bound);
+    } catch (OffsetOutOfRangeException e) {
+      if (partition.isRemote(offset)) {
+        return LogSlice.EMPTY; // Its segment was just deleted, and the next pass finds that.
+      }
+      throw e;
+    }
   }
 
   /** Like {@link #tryRead}, on a worker. The slice belongs to the response. */
@@ -39,7 +58,7 @@ record PartitionRead(
     if (usedBytes > 0 && limit <= 0) {
       return LogSlice.EMPTY;
     }
-    LogSlice slice = take(partition.read(requested.fetchOffset(), limit, bound), usedBytes, limit);
+    LogSlice slice = take(readLocal(limit, true), usedBytes, limit);
     // The log may have grown while this waited, and the offsets must cover the records.
     setOffsets(data, partition.offsets());
     return slice;

@@ -1,6 +1,10 @@
 package io.tidelog.cluster.fetch;
 
+import io.tidelog.log.LogTier.RemoteEnd;
+import io.tidelog.log.PartitionLog;
+import java.io.IOException;
 import java.util.Optional;
+import java.util.concurrent.CompletableFuture;
 import org.apache.kafka.common.Node;
 import org.apache.kafka.common.message.FetchRequestData;
 
@@ -26,6 +30,17 @@ interface FetchHost {
   boolean isThrottleExceeded();
 
   void recordThrottled(long bytes);
+
+  /** follower.fetch.last.tiered.offset.enable. */
+  default boolean skipsUploadedSegments() {
+    return false;
+  }
+
+  /** See {@link io.tidelog.replica.RemoteTier#endOf}. */
+  default CompletableFuture<RemoteEnd> remoteEnd(
+      PartitionLog log, int leaderEpoch, long offset, int attempt) {
+    return CompletableFuture.failedFuture(new IOException("This broker has no remote store"));
+  }
 
   /** A request from this broker as a follower, with no partition yet. */
   default FetchRequestData newFetch(short version) {

@@ -13,6 +13,8 @@ import java.util.Map;
 import java.util.PriorityQueue;
 import java.util.Queue;
 import java.util.Set;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.CompletionException;
 import java.util.concurrent.ConcurrentLinkedQueue;
 import java.util.function.BooleanSupplier;
 import java.util.function.Function;
@@ -39,6 +41,7 @@ import org.slf4j.LoggerFactory;
 public final class Fetcher {
   private static final Logger LOG = LoggerFactory.getLogger(Fetcher.class);
   private static final long THROTTLE_CHECK_MS = 100;
+  private static final long REMOTE_CHECK_MS = 50;
   private static final long POSITION_CHECK_MS = 1000;
   private static final long IDLE_MS = 60_000;
   private static final Pause NO_PAUSE = new Pause(0);
@@ -63,6 +66,7 @@ public final class Fetcher {
       new PriorityQueue<>(Comparator.comparingLong(partition -> partition.resumeAtMs));
   private final List<FollowedPartition> fetched = new ArrayList<>();
   private final List<FollowedPartition> outOfRange = new ArrayList<>();
+  private final List<FollowedPartition> inRemoteStore = new ArrayList<>();
   private Node leader;
   private long nowMs;
   private long responses;
@@ -190,6 +194,9 @@ public final class Fetcher {
   }
 
   private void resume(FollowedPartition partition) {
+    if (partition.restart != null && !restart(partition)) {
+      return;
+    }
     if (isThrottled(partition) && host.isThrottleExceeded()) {
       pause(partition, THROTTLE_CHECK_MS);
       return;
@@ -200,6 +207,32 @@ public final class Fetcher {
     } catch (RuntimeException e) {
       failed(partition, e);
     }
+  }
+
+  /** Continues after the remote log, and returns false if the partition is paused instead. */
+  private boolean restart(FollowedPartition partition) {
+    CompletableFuture<TieredOffsets.Restart> found = partition.restart;
+    if (!found.isDone()) {
+      pause(partition, REMOTE_CHECK_MS);
+      return false;
+    }
+    partition.restart = null;
+    try {
+      Follower.Next next =
+          partition.follower.onRemoteEnd(found.join().logStartOffset(), found.join().remote());
+      if (next == Follower.Next.FETCH) {
+        return true;
+      }
+      follow(partition, next, Errors.OFFSET_MOVED_TO_TIERED_STORAGE);
+    } catch (CompletionException e) {
+      backOff(
+          partition,
+          "its next records are in the remote store. " + e.getCause().getMessage(),
+          false);
+    } catch (IOException | RuntimeException e) {
+      failed(partition, e);
+    }
+    return false;
   }
 
   /** As in Kafka, the throttle never holds back a replica that has caught up. */
@@ -236,7 +269,12 @@ public final class Fetcher {
     }
     succeeded();
     apply(response);
-    return outOfRange.isEmpty() ? NO_PAUSE : listOffsets();
+    Step next = outOfRange.isEmpty() ? NO_PAUSE : listOffsets();
+    if (!inRemoteStore.isEmpty()) {
+      next = TieredOffsets.ask(leader, host, inRemoteStore, next);
+      inRemoteStore.clear();
+    }
+    return next;
   }
 
   /**
@@ -290,6 +328,10 @@ public final class Fetcher {
   private void follow(FollowedPartition partition, Follower.Next next, Errors error) {
     switch (next) {
       case LIST_OFFSETS -> outOfRange.add(partition);
+      case ASK_REMOTE -> {
+        inRemoteStore.add(partition);
+        pause(partition, 0);
+      }
       case STOP -> drop(partition);
       default -> backOff(partition, partition.follower.problem(), error == Errors.NONE);
     }

@@ -3,6 +3,8 @@ package io.tidelog.cluster.fetch;
 import io.tidelog.cluster.fetch.FollowedPartition.Key;
 import io.tidelog.cluster.net.NodeContext;
 import io.tidelog.controller.ClusterControl;
+import io.tidelog.log.LogTier.RemoteEnd;
+import io.tidelog.log.PartitionLog;
 import io.tidelog.replica.CombinedNode;
 import io.tidelog.replica.FollowerReplica;
 import io.tidelog.replica.MetadataCache;
@@ -18,6 +20,7 @@ import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
+import java.util.concurrent.CompletableFuture;
 import org.apache.kafka.common.Node;
 import org.apache.kafka.image.MetadataImage;
 
@@ -218,6 +221,22 @@ public final class Fetchers implements ReplicaListener, Closeable {
     @Override
     public void recordThrottled(long bytes) {
       throttle.record(bytes);
+    }
+
+    @Override
+    public boolean skipsUploadedSegments() {
+      return Boolean.parseBoolean(
+          cache
+              .configs()
+              .serverValues(cache.configs().altered(cache.image().configs()))
+              .getOrDefault("follower.fetch.last.tiered.offset.enable", "")
+              .trim());
+    }
+
+    @Override
+    public CompletableFuture<RemoteEnd> remoteEnd(
+        PartitionLog log, int leaderEpoch, long offset, int attempt) {
+      return cache.remote().call(tier -> tier.endOf(log, leaderEpoch, offset, attempt));
     }
   }
 }

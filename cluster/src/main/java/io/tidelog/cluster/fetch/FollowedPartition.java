@@ -1,6 +1,7 @@
 package io.tidelog.cluster.fetch;
 
 import io.tidelog.replication.Follower;
+import java.util.concurrent.CompletableFuture;
 import org.apache.kafka.common.Uuid;
 
 /** A partition in one leader epoch. Only the thread of its fetcher uses the mutable fields. */
@@ -26,6 +27,11 @@ final class FollowedPartition {
 
   /** While it is paused: when it is fetched again. */
   long resumeAtMs;
+
+  /** Not null while it waits for the remote store. */
+  CompletableFuture<TieredOffsets.Restart> restart;
+
+  int restarts;
 
   FollowedPartition(Key key, String topic, Follower follower) {
     this.key = key;

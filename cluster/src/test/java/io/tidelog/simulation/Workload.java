@@ -1,0 +1,32 @@
+package io.tidelog.simulation;
+
+import java.util.List;
+import java.util.Map;
+import org.apache.kafka.common.protocol.ApiMessage;
+
+/** Clients with their own topics and checks, beside those that every simulation has. */
+interface Workload {
+  Workload NONE = new Workload() {};
+
+  /** Further settings of each broker. */
+  default Map<String, String> settings() {
+    return Map.of();
+  }
+
+  default List<Scenario.TopicPlan> topics() {
+    return List.of();
+  }
+
+  /** The topics exist, and the faults have not begun. */
+  default void start() {}
+
+  /** Reads the file slices of a response. Returns whether all came whole. */
+  default boolean load(ApiMessage response) {
+    return true;
+  }
+
+  /** What it still waits for after the faults have stopped; null if nothing. */
+  default String awaited() {
+    return null;
+  }
+}
