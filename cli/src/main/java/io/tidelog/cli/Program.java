@@ -100,7 +100,7 @@ final class Program {
     commands.put(
         "console", () -> new ConsoleCommand(new NioDisk(), InstantSource.system(), streams, stop));
     commands.put("topics", () -> TopicsCommand.commandLine(InstantSource.system(), streams));
-    commands.put("produce", () -> new ProduceCommand(streams));
+    commands.put("produce", () -> new ProduceCommand(InstantSource.system(), streams));
     commands.put("consume", () -> new ConsumeCommand(InstantSource.system(), streams, stop));
     commands.put("groups", () -> GroupsCommand.commandLine(InstantSource.system(), streams));
     commands.put("configs", () -> ConfigsCommand.commandLine(streams));

@@ -146,17 +146,27 @@ public final class Rehearsal {
   }
 
   private static void perform(String... args) {
-    int exitCode = Tidelog.run(silent(), action -> {}, args);
+    ByteArrayOutputStream err = new ByteArrayOutputStream();
+    int exitCode =
+        Tidelog.run(silent(new PrintStream(err, true, StandardCharsets.UTF_8)), action -> {}, args);
     if (exitCode != ExitCode.OK) {
-      throw new IllegalStateException("a command ended with exit code " + exitCode);
+      throw new IllegalStateException(
+          "a command ended with exit code "
+              + exitCode
+              + ": "
+              + err.toString(StandardCharsets.UTF_8));
     }
   }
 
   private static Streams silent() {
+    return silent(System.err);
+  }
+
+  private static Streams silent(PrintStream err) {
     return new Streams(
         new ByteArrayInputStream(LINES),
         new PrintStream(new ByteArrayOutputStream(), false, StandardCharsets.UTF_8),
-        System.err,
+        err,
         Streams.ErrorOutput.REDIRECTED);
   }
 }

@@ -101,6 +101,11 @@ public final class BrokerOptions {
     return all;
   }
 
+  /** The configs of {@code --client} alone. */
+  public Map<String, String> clientOptions() {
+    return new LinkedHashMap<>(clientSettings);
+  }
+
   /** Keeps the values of those configs that hold secrets out of all later error messages. */
   public void hideSecretsOf(Map<String, String> configs) {
     secrets.addFrom(configs);

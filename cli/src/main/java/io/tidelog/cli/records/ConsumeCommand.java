@@ -1,20 +1,31 @@
 package io.tidelog.cli.records;
 
+import io.tidelog.cli.client.BrokerAdmin;
 import io.tidelog.cli.client.BrokerOptions;
+import io.tidelog.cli.client.Partitions;
+import io.tidelog.cli.client.Quantities;
 import io.tidelog.cli.client.StartingPoint;
 import io.tidelog.cli.terminal.CommandException;
 import io.tidelog.cli.terminal.ExitCode;
+import io.tidelog.cli.terminal.Progress;
 import io.tidelog.cli.terminal.StopRequest;
 import io.tidelog.cli.terminal.Streams;
+import java.time.Instant;
 import java.time.InstantSource;
-import java.util.HashMap;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Locale;
 import java.util.Map;
 import java.util.concurrent.Callable;
+import java.util.function.Consumer;
+import java.util.function.Predicate;
+import java.util.stream.Stream;
+import org.apache.kafka.clients.consumer.AcknowledgeType;
 import org.apache.kafka.clients.consumer.ConsumerConfig;
 import org.apache.kafka.clients.consumer.KafkaConsumer;
+import org.apache.kafka.clients.consumer.KafkaShareConsumer;
 import org.apache.kafka.common.KafkaException;
 import org.apache.kafka.common.errors.WakeupException;
-import org.apache.kafka.common.serialization.ByteArrayDeserializer;
 import picocli.CommandLine.Command;
 import picocli.CommandLine.Mixin;
 import picocli.CommandLine.Option;
@@ -23,13 +34,21 @@ import picocli.CommandLine.Parameters;
 /** {@code tidelog consume}: shows records as lines. */
 @Command(
     name = "consume",
-    description = {"Print the records of a topic, one per line, until interrupted.", ""},
+    description = {
+      "Print the records of topics, one per line, until interrupted.",
+      "",
+      "A terminal gets decoded records, and other binary data in hexadecimal. A pipe gets the stored bytes.",
+      ""
+    },
     footer = {
       "",
       "Examples:",
       "  tidelog consume orders --exit-at-end",
       "  tidelog consume orders --tail 10 --exit-at-end",
-      "  tidelog consume orders --group billing --format json"
+      "  tidelog consume orders --group billing --format json",
+      "  tidelog consume orders refunds --from -2h --to -1h --decode",
+      "  tidelog consume orders --filter value.status=FAILED --template '{time},{value.id}'",
+      "  tidelog consume jobs --share-group workers --count 1"
     })
 public final class ConsumeCommand implements Callable<Integer> {
   private static final int TAIL_FETCH_WAIT_MS = 100;
@@ -38,18 +57,32 @@ public final class ConsumeCommand implements Callable<Integer> {
   private final Streams streams;
   private final StopRequest stop;
 
-  @Parameters(paramLabel = "TOPIC", description = "The topic to read.")
-  private String topic;
+  private List<String> topics;
+
+  @Parameters(index = "0", paramLabel = "TOPIC", description = "The topic to read.")
+  private String firstTopic;
+
+  @Parameters(index = "1..*", arity = "0..*", paramLabel = "TOPIC", description = "More topics.")
+  private List<String> moreTopics = List.of();
 
   @Option(
       names = "--from",
       paramLabel = "WHERE",
       description = {
-        "Where to start: beginning, end, an offset, or a time such as 2024-05-31T12:00:00 (default:"
+        "Where to start: beginning, end, an offset, or a time such as -1h or 2024-05-31T12:00:00 (default:"
             + " beginning). With --group only beginning and end are allowed, and they apply"
             + " to partitions without a committed offset."
       })
   private String from;
+
+  @Option(names = "--from-beginning", hidden = true)
+  private boolean isFromBeginning;
+
+  @Option(
+      names = "--to",
+      paramLabel = "WHERE",
+      description = "Exit before this offset or time, such as now or +5m, or at the end.")
+  private String to;
 
   @Option(
       names = "--tail",
@@ -58,21 +91,69 @@ public final class ConsumeCommand implements Callable<Integer> {
   private Integer tail;
 
   @Option(
-      names = "--group",
+      names = {"-g", "--group"},
       paramLabel = "NAME",
       description = "Join this consumer group and commit offsets.")
   private String group;
 
-  @Option(names = "--partition", paramLabel = "N", description = "Read this partition only.")
+  @Option(
+      names = "--share-group",
+      paramLabel = "NAME",
+      description =
+          "Join this share group and acknowledge each printed record. A new group starts at the end,"
+              + " unless its config share.auto.offset.reset says otherwise.")
+  private String shareGroup;
+
+  @Option(
+      names = "--ack",
+      paramLabel = "TYPE",
+      description = "accept, release or reject, for --share-group (default: accept).")
+  private String ack;
+
+  @Option(
+      names = {"-p", "--partition"},
+      paramLabel = "N",
+      description = "Read this partition only.")
   private Integer partition;
 
-  @Option(names = "--count", paramLabel = "N", description = "Exit after N records.")
+  @Option(
+      names = {"-n", "--count"},
+      paramLabel = "N",
+      description = "Exit after printing N records.")
   private Long count;
 
   @Option(
-      names = "--exit-at-end",
+      names = {"-e", "--exit-at-end"},
       description = "Exit at the end offsets that the topic had when the command started.")
   private boolean exitAtEnd;
+
+  @Option(
+      names = "--idle-timeout",
+      paramLabel = "DURATION",
+      description = "Exit when no record has arrived for this long, such as 10s.")
+  private String idleTimeout;
+
+  @Option(
+      names = "--filter",
+      paramLabel = "EXPRESSION",
+      description =
+          "Print only the records that match, such as 'value.status = \"FAILED\"'. Repeatable; all must match.")
+  private List<String> filters = new ArrayList<>();
+
+  @Option(
+      names = "--decode",
+      negatable = true,
+      description =
+          "Print Avro, Protobuf and JSON Schema data as JSON (default: on a terminal, and with --registry or a schema file).")
+  private Boolean decode;
+
+  @Option(
+      names = "--template",
+      paramLabel = "TEXT",
+      description =
+          "Print this for each record, with {topic}, {partition}, {offset}, {timestamp}, {time}, {deliveryCount},"
+              + " {key}, {value}, {headers.NAME} and fields such as {value.items[0].sku} filled in.")
+  private String template;
 
   @Option(
       names = "--format",
@@ -101,6 +182,7 @@ public final class ConsumeCommand implements Callable<Integer> {
       description = "The text printed for a null key or value (default: empty).")
   private String nullText;
 
+  @Mixin private SchemaOptions schemas;
   @Mixin private BrokerOptions broker;
 
   public ConsumeCommand(InstantSource clock, Streams streams, StopRequest stop) {
@@ -111,31 +193,146 @@ public final class ConsumeCommand implements Callable<Integer> {
 
   @Override
   public Integer call() {
+    topics =
+        Stream.concat(Stream.of(firstTopic), moreTopics.stream())
+            .flatMap(list -> Stream.of(list.split(",")))
+            .distinct()
+            .toList();
     StartingPoint start = check();
-    RecordFormat recordFormat = recordFormat();
+    Reading.Until until = new Reading.Until(end(start), exitAtEnd);
+    Printing.Limits limits = new Printing.Limits(count == null ? Long.MAX_VALUE : count, idleMs());
+    boolean isDecoded = decode != null ? decode : streams.isOutTerminal() || schemas.isGiven();
+    RecordFormat recordFormat =
+        recordFormat(new Display(nullText, streams.isOutTerminal(), isDecoded));
+    Predicate<Consumed> filter = filters.isEmpty() ? record -> true : RecordFilter.of(filters);
+    try (Progress progress = Progress.ofOutput(streams, "records")) {
+      Warnings warnings = new Warnings("consume", streams, progress);
+      // On a terminal the reason is printed with the record, unless that is not shown whole.
+      boolean showsReasons = streams.isOutTerminal() && filters.isEmpty() && template == null;
+      Consumer<String> undecoded = showsReasons ? reason -> {} : warnings::print;
+      try (Decoding decoding = new Decoding(schemas, broker, clock, isDecoded, undecoded)) {
+        Printing printing = new Printing(streams, progress, decoding, filter, recordFormat, limits);
+        return shareGroup == null
+            ? read(start, until, printing, warnings)
+            : readShared(limits.count(), printing, warnings);
+      }
+    } catch (WakeupException stopped) {
+      return ExitCode.OK;
+    } catch (KafkaException e) {
+      throw broker.failure(String.join(", ", topics) + " could not be read", e);
+    }
+  }
+
+  private int read(StartingPoint start, Reading.Until until, Printing printing, Warnings warnings) {
     try (KafkaConsumer<byte[], byte[]> consumer = consumer(start)) {
       stop.whenAsked(consumer::wakeup);
-      Reading reading = new Reading(consumer, broker, streams, recordFormat);
+      Reading reading = new Reading(consumer, broker, clock, warnings, until);
       if (group == null) {
-        reading.assign(topic, partition, start);
+        reading.assign(topics, partition, start);
         if (tail != null) {
           reading.seekToTail(tail);
         }
       } else {
-        reading.join(topic);
+        reading.join(topics);
       }
-      reading.run(
-          count == null ? Long.MAX_VALUE : count,
-          exitAtEnd ? Reading.AtEnd.STOP : Reading.AtEnd.WAIT_FOR_MORE);
-    } catch (WakeupException stopped) {
-      return ExitCode.OK;
-    } catch (KafkaException e) {
-      throw broker.failure(topic + " could not be read", e);
+      reading.run(printing);
     }
     return ExitCode.OK;
   }
 
+  private int readShared(long most, Printing printing, Warnings warnings) {
+    // A share consumer would wait for a mistyped topic for ever.
+    try (BrokerAdmin admin = BrokerAdmin.open(broker)) {
+      topics.forEach(new Partitions(admin)::describe);
+    }
+    try (KafkaShareConsumer<byte[], byte[]> consumer =
+        broker.connect(
+            ShareReading.settings(shareGroup, most),
+            properties -> {
+              ShareReading.foreignSettings().stream()
+                  .filter(name -> !broker.clientOptions().containsKey(name))
+                  .forEach(properties::remove);
+              return new KafkaShareConsumer<>(properties);
+            })) {
+      AcknowledgeType type =
+          ack == null
+              ? AcknowledgeType.ACCEPT
+              : AcknowledgeType.valueOf(ack.toUpperCase(Locale.ROOT));
+      ShareReading reading = new ShareReading(consumer, type, warnings);
+      stop.whenAsked(reading::stop);
+      boolean isAcknowledged = reading.run(topics, printing);
+      if (printing.printed() == 0 && streams.isOutTerminal()) {
+        warnings.print(
+            "no record was delivered. A new share group starts at the end of a topic; `tidelog groups reset` moves it.");
+      }
+      return isAcknowledged ? ExitCode.OK : ExitCode.FAILED;
+    }
+  }
+
+  private void checkSharing() {
+    if (shareGroup == null) {
+      if (ack != null) {
+        throw CommandException.usage("--ack needs --share-group");
+      }
+    } else if (ack != null && !List.of("accept", "release", "reject").contains(ack)) {
+      throw CommandException.usage("--ack is \"" + ack + "\", expected accept, release or reject");
+    } else if (group != null || partition != null) {
+      throw CommandException.usage("--share-group cannot be used with --group or --partition");
+    } else if (from != null || tail != null) {
+      throw CommandException.usage(
+          "--share-group cannot be used with --from or --tail; `tidelog groups reset` sets where the group starts");
+    } else if (to != null || exitAtEnd) {
+      throw CommandException.usage(
+          "--share-group cannot be used with --to or --exit-at-end; use --count or --idle-timeout");
+    } else if (!filters.isEmpty()) {
+      throw CommandException.usage(
+          "--share-group cannot be used with --filter: it would take records from the group without printing them");
+    }
+  }
+
+  /** Null without --to. */
+  private StartingPoint end(StartingPoint start) {
+    if (to == null) {
+      return null;
+    }
+    StartingPoint end = StartingPoint.parse("--to", to, clock);
+    if (end.kind() == StartingPoint.Kind.BEGINNING) {
+      throw CommandException.usage("--to must be end, an offset or a time");
+    } else if (end.kind() == start.kind() && end.number() < start.number()) {
+      throw CommandException.usage(
+          end.kind() == StartingPoint.Kind.OFFSET
+              ? "--to is before --from"
+              : "--to (%s) is before --from (%s)"
+                  .formatted(
+                      Instant.ofEpochMilli(end.number()), Instant.ofEpochMilli(start.number())));
+    }
+    return end;
+  }
+
+  private long idleMs() {
+    if (idleTimeout == null) {
+      return Long.MAX_VALUE;
+    }
+    long idleMs = Quantities.millis(idleTimeout).orElse(0);
+    if (idleMs == 0) {
+      throw CommandException.usage(
+          "--idle-timeout is \"" + idleTimeout + "\", expected a duration such as 500ms or 10s");
+    }
+    return idleMs;
+  }
+
   private StartingPoint check() {
+    if (topics.isEmpty()) {
+      throw CommandException.usage("expected a topic");
+    }
+    if (isFromBeginning && from != null) {
+      throw CommandException.usage("--from-beginning cannot be used with --from");
+    }
+    from = isFromBeginning ? "beginning" : from;
+    checkSharing();
+    if (template != null && (json || format != null)) {
+      throw CommandException.usage("--template cannot be used with --format or --json");
+    }
     if (count != null && count < 0) {
       throw CommandException.usage("--count is " + count + ", expected 0 or more");
     }
@@ -161,11 +358,14 @@ public final class ConsumeCommand implements Callable<Integer> {
     return start;
   }
 
-  private RecordFormat recordFormat() {
-    LineFormat line = LineFormat.of(null, nullText);
+  private RecordFormat recordFormat(Display display) {
+    if (template != null) {
+      return new Template(streams.out(), display, template);
+    }
     return switch (format != null ? format : json ? "json" : "value") {
-      case "value" -> RecordFormat.value(streams.out(), line);
-      case "key-value" -> RecordFormat.keyValue(streams.out(), line, Separator.bytes(keySeparator));
+      case "value" -> RecordFormat.value(streams.out(), display);
+      case "key-value" ->
+          RecordFormat.keyValue(streams.out(), display, Separator.bytes(keySeparator));
       case "text" -> RecordFormat.text(streams.out());
       case "json" -> RecordFormat.json(streams.out());
       default ->
@@ -175,18 +375,13 @@ public final class ConsumeCommand implements Callable<Integer> {
   }
 
   private KafkaConsumer<byte[], byte[]> consumer(StartingPoint start) {
-    Map<String, Object> settings = new HashMap<>();
-    settings.put(ConsumerConfig.KEY_DESERIALIZER_CLASS_CONFIG, ByteArrayDeserializer.class);
-    settings.put(ConsumerConfig.VALUE_DESERIALIZER_CLASS_CONFIG, ByteArrayDeserializer.class);
-    settings.put(ConsumerConfig.ENABLE_AUTO_COMMIT_CONFIG, false);
-    settings.put(ConsumerConfig.ALLOW_AUTO_CREATE_TOPICS_CONFIG, false);
-    settings.put(
-        ConsumerConfig.AUTO_OFFSET_RESET_CONFIG,
-        switch (start.kind()) {
-          case BEGINNING, TIME -> "earliest";
-          case END -> "latest";
-          case OFFSET -> "none";
-        });
+    Map<String, Object> settings =
+        Reading.consumerSettings(
+            switch (start.kind()) {
+              case BEGINNING, TIME -> "earliest";
+              case END -> "latest";
+              case OFFSET -> "none";
+            });
     if (group != null) {
       settings.put(ConsumerConfig.GROUP_ID_CONFIG, group);
     }

@@ -4,64 +4,121 @@ import static java.nio.charset.StandardCharsets.UTF_8;
 
 import com.fasterxml.jackson.core.JsonFactory;
 import com.fasterxml.jackson.core.JsonParser;
-import com.fasterxml.jackson.core.JsonProcessingException;
 import com.fasterxml.jackson.core.JsonToken;
 import com.fasterxml.jackson.core.StreamReadFeature;
-import io.tidelog.cli.terminal.Payload;
+import io.tidelog.cli.terminal.JsonLine;
 import java.io.IOException;
-import java.io.UncheckedIOException;
-import java.nio.ByteBuffer;
+import java.nio.charset.Charset;
+import java.time.Instant;
+import java.time.OffsetDateTime;
+import java.time.format.DateTimeParseException;
 import java.util.ArrayList;
 import java.util.Base64;
 import java.util.HashSet;
 import java.util.List;
 import java.util.Set;
+import java.util.function.Consumer;
+import java.util.regex.Pattern;
 import org.apache.kafka.common.header.Header;
 import org.apache.kafka.common.header.internals.RecordHeader;
 
 /**
- * Parses the lines that {@code consume --format json} prints, and shorter ones that people write.
+ * Parses one record as {@code consume --format json}, the console's download or {@code kcat -J}
+ * writes it, or the shorter form that people write.
  */
 final class JsonFormat {
-  private static final String EXAMPLE = "{\"key\":\"k\",\"value\":\"v\"}";
+  static final String EXAMPLE = "{\"key\":\"k\",\"value\":\"v\"}";
   private static final JsonFactory JSON =
       JsonFactory.builder().enable(StreamReadFeature.STRICT_DUPLICATE_DETECTION).build();
+  private static final Pattern KCAT =
+      Pattern.compile("\\{\"topic\":\"[^\"]*\",\"partition\":\\d+,\"offset\":\\d+,\"tstype\":");
+
+  /** As seconds these are the years 2001 to 2286; as milliseconds, a few weeks of 1970. */
+  private static final long MIN_SECONDS = 1_000_000_000L;
+
+  private static final long MAX_SECONDS = 9_999_999_999L;
 
   private final String text;
+  private final Charset charset;
   private final JsonParser parser;
+  private final Rules rules;
 
-  /** The key and value of a record or of a header. */
+  /** The console wraps each key and value in an object, which elsewhere would be the data. */
+  private final boolean isDownload;
+
+  /**
+   * What the options say.
+   *
+   * @param isRaw whether to accept a timestamp that looks like seconds
+   * @param leftOut is told the kind of each entry that is not sent
+   */
+  record Rules(Encoding encoding, boolean isRaw, Consumer<String> leftOut) {}
+
+  /** The key or the value of a record or of a header. */
+  private static final class Field {
+    byte[] bytes;
+
+    /** What a schema encodes, if that is not {@link #bytes}. */
+    String json;
+  }
+
   private static final class Pair {
     final Set<String> given = new HashSet<>();
-    byte[] key;
-    byte[] value;
+    final Field key = new Field();
+    final Field value = new Field();
+
+    Field named(String field) {
+      return field.startsWith("key") ? key : value;
+    }
   }
 
-  private JsonFormat(String text, JsonParser parser) {
+  private JsonFormat(String text, Charset charset, JsonParser parser, Rules rules)
+      throws IOException {
     this.text = text;
+    this.charset = charset;
     this.parser = parser;
+    this.rules = rules;
+    this.isDownload = text.contains("\"timestampType\"") && hasField(text, "timestampType");
   }
 
-  static Input parse(byte[] line) throws InvalidLineException {
-    String text =
-        Payload.text(ByteBuffer.wrap(line))
-            .orElseThrow(
-                () -> new InvalidLineException("is not UTF-8; put other bytes into valueBase64"));
-    // A space in place of a byte order mark keeps the column numbers.
-    text = text.startsWith("\ufeff") ? " " + text.substring(1) : text;
+  static boolean isOfKcat(String text) {
+    return KCAT.matcher(text).lookingAt();
+  }
+
+  /**
+   * The record that an object describes; null for one that consumers do not receive.
+   *
+   * @param charset turns strings into the bytes that they stand for
+   */
+  static Input parse(String text, Charset charset, Rules rules)
+      throws IOException, InvalidLineException {
     try (JsonParser parser = JSON.createParser(text)) {
-      return new JsonFormat(text, parser).readRecord();
-    } catch (JsonProcessingException e) {
-      throw new InvalidLineException(
-          "%s%s, expected one object per line such as %s"
-              .formatted(
-                  e.getOriginalMessage().startsWith("Duplicate")
-                      ? "repeats a field"
-                      : "is not valid JSON",
-                  e.getLocation() == null ? "" : " at column " + e.getLocation().getColumnNr(),
-                  EXAMPLE));
-    } catch (IOException e) {
-      throw new UncheckedIOException(e);
+      return new JsonFormat(text, charset, parser, rules).readRecord();
+    }
+  }
+
+  /** A record whose value is this JSON value. */
+  static Input parseValue(String text, Rules rules) throws IOException, InvalidLineException {
+    try (JsonParser parser = JSON.createParser(text)) {
+      boolean isNull = parser.nextToken() == JsonToken.VALUE_NULL;
+      parser.skipChildren();
+      parser.nextToken();
+      byte[] value = isNull ? null : onOneLine(text).getBytes(UTF_8);
+      return new Input(null, rules.encoding().ofJson(Side.VALUE, value), List.of(), null, null);
+    }
+  }
+
+  private static boolean hasField(String text, String name) throws IOException {
+    try (JsonParser parser = JSON.createParser(text)) {
+      parser.nextToken();
+      for (String field = parser.nextFieldName(); field != null; field = parser.nextFieldName()) {
+        if (field.equals(name)) {
+          return true;
+        }
+        parser.nextToken();
+        parser.skipChildren();
+      }
+      return false;
     }
   }
 
@@ -73,33 +130,109 @@ final class JsonFormat {
     List<Header> headers = List.of();
     Long partition = null;
     Long timestamp = null;
+    Long headerCount = null;
+    boolean wasStored = false;
+    String skipped = null;
     for (String field = nextField(); field != null; field = nextField()) {
       switch (field) {
         case "key", "keyBase64", "value", "valueBase64" -> read(field, pair);
+        case "payload" -> read("value", pair);
+        case "keyDecoded", "valueDecoded" -> pair.named(field).json = currentJson();
         case "headers" -> headers = readHeaders();
+        case "headerCount" -> headerCount = number(field, 0, Integer.MAX_VALUE, "a number");
         case "partition" -> partition = number(field, 0, Integer.MAX_VALUE, "a partition number");
-        case "timestamp" ->
-            timestamp = number(field, -1, Long.MAX_VALUE, "milliseconds since the epoch");
-        case "kind", "topic", "offset" -> parser.skipChildren();
-        default ->
-            throw new InvalidLineException(
-                "has the unknown field \"%s\", expected key, keyBase64, value, valueBase64, headers, partition or timestamp"
-                    .formatted(field));
+        case "timestamp", "ts" -> timestamp = timestamp(field);
+        case "offset" -> wasStored = true;
+        case "kind", "transaction" -> skipped = skipped == null ? skippedKind(field) : skipped;
+        case "topic",
+            "deliveryCount",
+            "keySchemaId",
+            "valueSchemaId",
+            "keyError",
+            "valueError" -> {}
+        case "tstype", "broker", "key_schema_id", "value_schema_id" -> {}
+        default -> requireDownload(field);
       }
+      parser.skipChildren();
     }
-    if (parser.nextToken() != null) {
-      throw new InvalidLineException("has more than one JSON value, expected one object per line");
-    }
-    if (!pair.given.contains("value")) {
+    if (skipped != null) {
+      rules.leftOut().accept(skipped);
+      return null;
+    } else if (!pair.given.contains("value") && pair.value.json == null) {
       throw new InvalidLineException("has no value; write \"value\":null for a tombstone");
+    } else if (headerCount != null && headerCount != headers.size()) {
+      throw incomplete("has only %d of its %d headers".formatted(headers.size(), headerCount));
+    } else if (!wasStored && timestamp != null) {
+      requireMilliseconds(timestamp);
     }
     return new Input(
-        pair.key,
-        pair.value,
+        encoded(Side.KEY, pair),
+        encoded(Side.VALUE, pair),
         headers,
         partition == null ? null : Integer.valueOf(partition.intValue()),
         // Records of message format 0 have timestamp -1, which a producer cannot send.
         timestamp == null || timestamp < 0 ? null : timestamp);
+  }
+
+  private void requireDownload(String field) throws InvalidLineException {
+    if (!isDownload) {
+      throw new InvalidLineException(
+          ("has the unknown field \"%s\", expected key, keyBase64, value, valueBase64, headers, partition or timestamp"
+                  + " (--format json-value sends the whole object as the value)")
+              .formatted(field));
+    }
+  }
+
+  /** The console also lists what is no record for a consumer. */
+  private String skippedKind(String field) throws IOException, InvalidLineException {
+    String kind = parser.getText();
+    if (!isDownload
+        && (kind.equals("corrupt") || kind.equals("unsupported"))
+        && hasField(text, "lastOffset")) {
+      throw InvalidLineException.ofWholeInput(
+          "stands for records that the console could not read; remove it to send the others");
+    } else if (isDownload && field.equals("kind")) {
+      return kind.equals("control") ? "transaction markers" : null;
+    }
+    if (field.equals("transaction")) {
+      requireDownload(field);
+    }
+    return isDownload && kind.equals("aborted") ? "aborted records" : null;
+  }
+
+  private byte[] encoded(Side side, Pair pair) throws InvalidLineException {
+    Field field = side.of(pair.key, pair.value);
+    if (field.json != null && rules.encoding().has(side)) {
+      return rules.encoding().ofJson(side, field.json.getBytes(UTF_8));
+    } else if (field.json != null && !pair.given.contains(side.word())) {
+      throw new InvalidLineException(
+          "has only %sDecoded, which needs %s".formatted(side.word(), side.option("encode")));
+    }
+    return rules.encoding().ofText(side, field.bytes);
+  }
+
+  private Long timestamp(String field) throws IOException, InvalidLineException {
+    String expected = "milliseconds since the epoch, or a time such as \"2024-05-31T12:00:00Z\"";
+    if (parser.currentToken() != JsonToken.VALUE_STRING) {
+      return number(field, -1, Long.MAX_VALUE, expected);
+    }
+    try {
+      long timestamp = OffsetDateTime.parse(parser.getText()).toInstant().toEpochMilli();
+      if (timestamp >= 0) {
+        return timestamp;
+      }
+      throw invalid(field, "a time after 1970");
+    } catch (DateTimeParseException | ArithmeticException notATime) {
+      throw invalid(field, expected);
+    }
+  }
+
+  private void requireMilliseconds(long timestamp) throws InvalidLineException {
+    if (!rules.isRaw() && timestamp >= MIN_SECONDS && timestamp <= MAX_SECONDS) {
+      throw InvalidLineException.ofWholeInput(
+          "has the timestamp %d, which is %s; expected milliseconds, such as %d000 (--raw sends it as it is)"
+              .formatted(timestamp, Instant.ofEpochMilli(timestamp), timestamp));
+    }
   }
 
   /** Moves to the value of the next field and returns its name; null at the end of the object. */
@@ -117,11 +250,14 @@ final class JsonFormat {
       throw new InvalidLineException(
           "has both %s and %sBase64, expected one".formatted(name, name));
     }
-    byte[] bytes = name.equals(field) ? bytes(field) : base64(field);
-    if (name.equals("key")) {
-      pair.key = bytes;
-    } else {
-      pair.value = bytes;
+    Field target = pair.named(name);
+    target.bytes = name.equals(field) ? bytes(field) : base64(field);
+    if (rules.encoding().has(Side.KEY) || rules.encoding().has(Side.VALUE)) {
+      // "12" is a string for the schema, while a string that holds an object is that object.
+      boolean isString = name.equals(field) && parser.currentToken() == JsonToken.VALUE_STRING;
+      if (isString && target.json == null && !parser.getText().matches("(?s)\\s*[{\\[].*")) {
+        target.json = JsonLine.of(parser.getText());
+      }
     }
   }
 
@@ -130,21 +266,74 @@ final class JsonFormat {
     JsonToken token = parser.currentToken();
     if (token == JsonToken.VALUE_NULL) {
       return null;
+    } else if (isDownload && token == JsonToken.START_OBJECT) {
+      return downloaded(field);
     }
-    if (token.isScalarValue()) {
-      return utf8(field, parser.getText());
-    }
-    int start = (int) parser.currentTokenLocation().getCharOffset();
-    parser.skipChildren();
-    return utf8(field, text.substring(start, (int) parser.currentLocation().getCharOffset()));
+    return toBytes(field, token.isScalarValue() ? parser.getText() : source(text, parser));
   }
 
-  private static byte[] utf8(String field, String value) throws InvalidLineException {
+  private byte[] downloaded(String field) throws IOException, InvalidLineException {
+    byte[] bytes = null;
+    for (String part = nextField(); part != null; part = nextField()) {
+      if (part.equals("text")) {
+        bytes = toBytes(field, parser.getText());
+      } else if (part.equals("base64")) {
+        bytes = base64(field);
+      } else if (part.equals("truncated") && parser.currentToken() == JsonToken.VALUE_TRUE) {
+        throw incomplete("has only the start of its " + field);
+      }
+      parser.skipChildren();
+    }
+    if (bytes == null) {
+      throw invalid(field, "text or base64 in it");
+    }
+    return bytes;
+  }
+
+  private static InvalidLineException incomplete(String problem) {
+    return InvalidLineException.ofWholeInput(
+        problem + " (`tidelog consume --json` writes whole records)");
+  }
+
+  private String currentJson() throws IOException {
+    if (parser.currentToken() == JsonToken.VALUE_STRING) {
+      return JsonLine.of(parser.getText());
+    }
+    return parser.currentToken().isScalarValue() ? parser.getText() : source(text, parser);
+  }
+
+  /** Passes over the object or array that the parser is at, and returns it as written. */
+  static String source(String text, JsonParser parser) throws IOException {
+    int start = (int) parser.currentTokenLocation().getCharOffset();
+    parser.skipChildren();
+    return onOneLine(text.substring(start, (int) parser.currentLocation().getCharOffset()));
+  }
+
+  /** Undoes pretty-printing. Numbers and escapes stay as written, and so does a single line. */
+  private static String onOneLine(String json) {
+    if (json.indexOf('\n') < 0 && json.indexOf('\r') < 0) {
+      return json;
+    }
+    StringBuilder compact = new StringBuilder(json.length());
+    boolean isInString = false;
+    boolean isEscaped = false;
+    for (int i = 0; i < json.length(); i++) {
+      char c = json.charAt(i);
+      if (isInString || c > ' ') {
+        compact.append(c);
+      }
+      isInString ^= c == '"' && !isEscaped;
+      isEscaped = c == '\\' && !isEscaped;
+    }
+    return compact.toString();
+  }
+
+  private byte[] toBytes(String field, String value) throws InvalidLineException {
     if (value.codePoints().anyMatch(c -> Character.getType(c) == Character.SURROGATE)) {
       throw new InvalidLineException(
           "has an unpaired surrogate in %s, which UTF-8 cannot encode".formatted(field));
     }
-    return value.getBytes(UTF_8);
+    return value.getBytes(charset);
   }
 
   private byte[] base64(String field) throws IOException, InvalidLineException {
@@ -179,7 +368,8 @@ final class JsonFormat {
     List<Header> headers = new ArrayList<>();
     if (parser.currentToken() == JsonToken.START_OBJECT) {
       for (String name = nextField(); name != null; name = nextField()) {
-        headers.add(new RecordHeader(new String(utf8("headers", name), UTF_8), bytes("headers")));
+        headers.add(
+            new RecordHeader(new String(toBytes("headers", name), UTF_8), bytes("headers")));
       }
     } else if (parser.currentToken() == JsonToken.START_ARRAY) {
       while (parser.nextToken() != JsonToken.END_ARRAY) {
@@ -192,7 +382,14 @@ final class JsonFormat {
   }
 
   private Header readHeader() throws IOException, InvalidLineException {
-    if (parser.currentToken() != JsonToken.START_OBJECT) {
+    if (parser.currentToken() == JsonToken.VALUE_STRING) {
+      // kcat lists names and values in turn.
+      String name = new String(bytes("headers"), UTF_8);
+      if (!parser.nextToken().isScalarValue()) {
+        throw invalidHeaders();
+      }
+      return new RecordHeader(name, bytes("headers"));
+    } else if (parser.currentToken() != JsonToken.START_OBJECT) {
       throw invalidHeaders();
     }
     Pair pair = new Pair();
@@ -202,10 +399,10 @@ final class JsonFormat {
         default -> throw invalidHeaders();
       }
     }
-    if (pair.key == null) {
+    if (pair.key.bytes == null) {
       throw invalidHeaders();
     }
-    return new RecordHeader(new String(pair.key, UTF_8), pair.value);
+    return new RecordHeader(new String(pair.key.bytes, UTF_8), pair.value.bytes);
   }
 
   private static InvalidLineException invalidHeaders() {

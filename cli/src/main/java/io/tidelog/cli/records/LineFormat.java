@@ -70,14 +70,6 @@ final class LineFormat {
     return -1;
   }
 
-  /** The bytes that show a key or a value. */
-  byte[] show(byte[] bytes) {
-    if (bytes != null) {
-      return bytes;
-    }
-    return nullText == null ? new byte[0] : nullText;
-  }
-
   private static byte[] utf8(String text) {
     return text == null ? null : text.getBytes(StandardCharsets.UTF_8);
   }

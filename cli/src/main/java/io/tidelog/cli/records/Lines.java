@@ -50,6 +50,11 @@ final class Lines {
     return number;
   }
 
+  /** Whether the input ended within the line that was read last. */
+  boolean isAtEnd() {
+    return end == 0;
+  }
+
   private byte[] counted() {
     number++;
     return line.toByteArray();

@@ -9,14 +9,20 @@ import io.tidelog.cli.terminal.Progress;
 import io.tidelog.cli.terminal.Streams;
 import java.io.IOException;
 import java.io.InputStream;
+import java.nio.charset.Charset;
 import java.nio.file.Files;
 import java.nio.file.NoSuchFileException;
 import java.nio.file.Path;
+import java.time.InstantSource;
 import java.util.ArrayList;
 import java.util.HashMap;
+import java.util.HashSet;
 import java.util.List;
 import java.util.Map;
+import java.util.Set;
+import java.util.TreeMap;
 import java.util.concurrent.Callable;
+import java.util.function.Consumer;
 import org.apache.kafka.clients.producer.KafkaProducer;
 import org.apache.kafka.clients.producer.ProducerConfig;
 import org.apache.kafka.common.header.Header;
@@ -34,6 +40,7 @@ import picocli.CommandLine.Parameters;
       "Send each input line as a record.",
       "",
       "The line feed is removed. All other bytes are sent unchanged, unless --text is given. A line may have 16 MiB.",
+      "Files are checked before anything is sent.",
       ""
     },
     footer = {
@@ -41,7 +48,8 @@ import picocli.CommandLine.Parameters;
       "Examples:",
       "  echo hello | tidelog produce orders",
       "  tidelog produce prices prices.txt --key-separator : --null NULL",
-      "  tidelog produce copy orders.jsonl --format json"
+      "  tidelog produce copy orders.jsonl --format json",
+      "  tidelog produce orders order.json --encode --registry http://localhost:8081"
     })
 public final class ProduceCommand implements Callable<Integer> {
   static final int MAX_LINE_BYTES = 16 << 20;
@@ -49,7 +57,16 @@ public final class ProduceCommand implements Callable<Integer> {
   private static final int OVERHEAD_BYTES = 64 * 1024;
   private static final Path STANDARD_INPUT = Path.of("-");
 
+  private final InstantSource clock;
   private final Streams streams;
+
+  /** The input is read twice, and each warning is printed once. */
+  private final Set<String> warned = new HashSet<>();
+
+  private final Map<String, Long> leftOut = new TreeMap<>();
+  private Warnings warnings;
+  private Encoding encoding;
+  private Charset text;
 
   @Parameters(index = "0", paramLabel = "TOPIC", description = "The topic to write to.")
   private String topic;
@@ -65,8 +82,9 @@ public final class ProduceCommand implements Callable<Integer> {
       names = "--format",
       paramLabel = "FORMAT",
       description =
-          "value, key-value, or json as consume prints it, with key, value, headers, timestamp and"
-              + " partition (default: key-value with --key-separator, otherwise value).")
+          "value or key-value for lines; json-value for JSON values in any layout; json for objects with key,"
+              + " value, headers, timestamp and partition, as consume, the console and kcat -J write them"
+              + " (default: key-value with --key-separator, json-value with a schema, otherwise value).")
   private String format;
 
   @Option(names = "--json", description = "The same as --format json.")
@@ -79,7 +97,22 @@ public final class ProduceCommand implements Callable<Integer> {
   private boolean isText;
 
   @Option(
-      names = "--header",
+      names = "--encoding",
+      paramLabel = "NAME",
+      description = "Like --text, and convert from this encoding, such as windows-1252.")
+  private String encodingName;
+
+  @Option(names = "--skip-empty", description = "Leave out blank lines.")
+  private boolean skipsEmpty;
+
+  @Option(
+      names = "--raw",
+      description =
+          "Also send what looks like a mistake, such as UTF-16, lines of pretty-printed JSON or timestamps in seconds.")
+  private boolean isRaw;
+
+  @Option(
+      names = {"-H", "--header"},
       paramLabel = "NAME=VALUE",
       description = "Add a header to every record. NAME alone gives a null value. Repeatable.")
   private List<String> headerOptions = new ArrayList<>();
@@ -98,7 +131,7 @@ public final class ProduceCommand implements Callable<Integer> {
   private String nullText;
 
   @Option(
-      names = "--partition",
+      names = {"-p", "--partition"},
       paramLabel = "N",
       description = "Send to this partition (default: chosen by Kafka's partitioner).")
   private Integer partition;
@@ -118,21 +151,35 @@ public final class ProduceCommand implements Callable<Integer> {
       description = "The acknowledgements to wait for (default: all).")
   private String acks;
 
+  @Mixin private EncodingOptions schemas;
   @Mixin private BrokerOptions broker;
 
-  public ProduceCommand(Streams streams) {
+  public ProduceCommand(InstantSource clock, Streams streams) {
+    this.clock = clock;
     this.streams = streams;
   }
 
   @Override
   public Integer call() {
     check();
-    try (Sending sending = new Sending(topic, broker, producer());
-        Progress progress = Progress.of(streams, "records")) {
-      for (Path file : files) {
-        send(file, sending, progress);
+    try (Progress progress =
+        files.contains(STANDARD_INPUT)
+            ? Progress.ofInput(streams, "records")
+            : Progress.of(streams, "records")) {
+      warnings = new Warnings("produce", streams, progress);
+      try (Sending sending = new Sending(topic, broker, producer(), warnings)) {
+        encoding = schemas.open(topic, broker, clock);
+        for (Path file : files) {
+          if (isRegular(file)) {
+            read(file, sending, in -> rehearse(input(file, in, kind -> {}), sending));
+          }
+        }
+        for (Path file : files) {
+          read(file, sending, in -> send(file, checked(file, in, sending), sending, progress));
+        }
+        sending.finish();
       }
-      sending.finish();
+      leftOut.forEach((kind, count) -> warnings.print("left out %s: %,d".formatted(kind, count)));
     }
     return ExitCode.OK;
   }
@@ -141,20 +188,35 @@ public final class ProduceCommand implements Callable<Integer> {
     if (json && format != null && !format.equals("json")) {
       throw CommandException.usage("--json cannot be used with --format " + format);
     }
-    if (format == null) {
-      format = json ? "json" : keySeparator == null ? "value" : "key-value";
+    schemas.check();
+    if (format == null && (json || keySeparator != null)) {
+      format = json ? "json" : "key-value";
+    } else if (format == null) {
+      format = schemas.has(Side.VALUE) && nullText == null ? "json-value" : "value";
     }
-    if (!List.of("value", "key-value", "json").contains(format)) {
+    if (!List.of("value", "key-value", "json-value", "json").contains(format)) {
       throw CommandException.usage(
-          "--format is \"" + format + "\", expected value, key-value or json");
+          "--format is \"" + format + "\", expected value, key-value, json-value or json");
+    }
+    if (schemas.has(Side.KEY) && !format.equals("key-value") && !format.equals("json")) {
+      throw CommandException.usage("a schema for keys needs --key-separator or --format json");
+    }
+    try {
+      boolean isUtf8 = isText || (schemas.has(Side.VALUE) && !format.startsWith("json"));
+      text = encodingName != null ? Charset.forName(encodingName) : isUtf8 ? UTF_8 : null;
+    } catch (IllegalArgumentException unknown) {
+      throw CommandException.usage(
+          "--encoding is \"%s\", expected one such as windows-1252, ISO-8859-1 or UTF-16LE"
+              .formatted(encodingName));
     }
     if (format.equals("key-value")) {
       keySeparator = keySeparator == null ? ":" : keySeparator;
     } else if (keySeparator != null) {
       throw CommandException.usage("--key-separator cannot be used with --format " + format);
     }
-    if (format.equals("json") && nullText != null) {
-      throw CommandException.usage("--null cannot be used with --format json, which has null");
+    if (format.startsWith("json") && nullText != null) {
+      throw CommandException.usage(
+          "--null cannot be used with --format " + format + ", which has null");
     }
     if (compression == null) {
       compression = broker.property(ProducerConfig.COMPRESSION_TYPE_CONFIG).orElse("none");
@@ -196,29 +258,97 @@ public final class ProduceCommand implements Callable<Integer> {
     return broker.connect(settings, properties -> new KafkaProducer<>(properties));
   }
 
-  private void send(Path file, Sending sending, Progress progress) {
-    String name = file.equals(STANDARD_INPUT) ? "standard input" : file.toString();
-    List<Header> headers = headerOptions.stream().map(ProduceCommand::header).toList();
+  /** Something that is done with an open input. */
+  private interface Pass {
+    void over(InputStream in) throws IOException, InvalidLineException;
+  }
+
+  private static boolean isRegular(Path file) {
+    // On macOS, opening /dev/stdin twice shares one position.
+    return !file.equals(STANDARD_INPUT) && !file.startsWith("/dev") && Files.isRegularFile(file);
+  }
+
+  private void read(Path file, Sending sending, Pass pass) {
     try (InputStream in = file.equals(STANDARD_INPUT) ? streams.in() : Files.newInputStream(file)) {
-      RecordInput input =
-          new RecordInput(
-              name,
-              in,
-              isText,
-              format.equals("json") ? null : LineFormat.of(keySeparator, nullText),
-              streams.err());
-      for (Input record = input.next(); record != null; record = input.next()) {
-        if (record.partition() != null && partition == null && !repartition) {
-          sending.requirePartition(record.partition(), input.place());
-        }
-        sending.send(withOptions(record, headers), input.place());
-        progress.at(sending.acknowledged());
-      }
+      pass.over(in);
     } catch (InvalidLineException invalid) {
       throw sending.stopped(invalid.getMessage());
     } catch (IOException e) {
       throw unreadable(file, e);
     }
+  }
+
+  private RecordInput input(Path file, InputStream in, Consumer<String> onLeftOut)
+      throws IOException {
+    String name = file.equals(STANDARD_INPUT) ? "standard input" : file.toString();
+    if (format.startsWith("json")) {
+      JsonFormat.Rules rules = new JsonFormat.Rules(encoding, isRaw, onLeftOut);
+      return new JsonInput(name, in, text, format.equals("json-value"), rules);
+    }
+    return new LineInput(
+        name,
+        in,
+        LineFormat.of(keySeparator, nullText),
+        new LineInput.Rules(text, isRaw, skipsEmpty),
+        encoding,
+        warning -> {
+          if (warned.add(warning)) {
+            warnings.print(warning);
+          }
+        });
+  }
+
+  /** Reads all records and sends none. */
+  private void rehearse(RecordInput input, Sending sending)
+      throws IOException, InvalidLineException {
+    int highest = -1;
+    String place = null;
+    for (Input record = input.next(); record != null; record = input.next()) {
+      if (keepsPartition(record) && record.partition() > highest) {
+        highest = record.partition();
+        place = input.place();
+      }
+    }
+    if (place != null) {
+      sending.requirePartition(highest, place);
+    }
+  }
+
+  /** Checks what has arrived of a pipe. A file has been checked already. */
+  private InputStream checked(Path file, InputStream in, Sending sending)
+      throws IOException, InvalidLineException {
+    if (isRegular(file)) {
+      return in;
+    }
+    Lookahead ahead = new Lookahead(in);
+    try {
+      rehearse(input(file, ahead.start(), kind -> {}), sending);
+    } catch (Lookahead.EndException sofar) {
+      return ahead.all();
+    } catch (InvalidLineException invalid) {
+      // Scripts may count on the lines before an invalid one being sent.
+      if (invalid.concernsAll()) {
+        throw invalid;
+      }
+    }
+    return ahead.all();
+  }
+
+  private void send(Path file, InputStream in, Sending sending, Progress progress)
+      throws IOException, InvalidLineException {
+    List<Header> headers = headerOptions.stream().map(ProduceCommand::header).toList();
+    RecordInput input = input(file, in, kind -> leftOut.merge(kind, 1L, Long::sum));
+    for (Input record = input.next(); record != null; record = input.next()) {
+      if (keepsPartition(record)) {
+        sending.requirePartition(record.partition(), input.place());
+      }
+      sending.send(withOptions(record, headers), input.place());
+      progress.at(sending.acknowledged());
+    }
+  }
+
+  private boolean keepsPartition(Input record) {
+    return record.partition() != null && partition == null && !repartition;
   }
 
   private Input withOptions(Input record, List<Header> added) {

@@ -3,25 +3,26 @@ package io.tidelog.cli.records;
 import io.tidelog.cli.client.BrokerOptions;
 import io.tidelog.cli.client.StartingPoint;
 import io.tidelog.cli.terminal.CommandException;
-import io.tidelog.cli.terminal.Progress;
-import io.tidelog.cli.terminal.Streams;
+import io.tidelog.text.Suggestion;
 import java.time.Duration;
+import java.time.InstantSource;
 import java.util.Collection;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.concurrent.TimeUnit;
+import org.apache.kafka.clients.consumer.ConsumerConfig;
 import org.apache.kafka.clients.consumer.ConsumerRebalanceListener;
 import org.apache.kafka.clients.consumer.ConsumerRecord;
 import org.apache.kafka.clients.consumer.ConsumerRecords;
 import org.apache.kafka.clients.consumer.KafkaConsumer;
 import org.apache.kafka.clients.consumer.OffsetAndMetadata;
-import org.apache.kafka.clients.consumer.OffsetAndTimestamp;
 import org.apache.kafka.common.KafkaException;
 import org.apache.kafka.common.PartitionInfo;
 import org.apache.kafka.common.TopicPartition;
 import org.apache.kafka.common.errors.InterruptException;
 import org.apache.kafka.common.errors.WakeupException;
+import org.apache.kafka.common.serialization.ByteArrayDeserializer;
 
 /**
  * Reads records and writes each to the output, until it has enough, is at the end, is woken up or
@@ -30,30 +31,52 @@ import org.apache.kafka.common.errors.WakeupException;
 final class Reading {
   private static final Duration POLL = Duration.ofMillis(200);
 
-  /** What to do where the topic ended when reading began. */
-  enum AtEnd {
-    STOP,
-    WAIT_FOR_MORE
-  }
-
   private final KafkaConsumer<byte[], byte[]> consumer;
   private final BrokerOptions broker;
-  private final Streams streams;
-  private final RecordFormat format;
+  private final InstantSource clock;
+  private final Warnings warnings;
+  private final Until until;
+
+  /** The end offsets when the partitions were assigned. */
   private final Map<TopicPartition, Long> ends = new HashMap<>();
+
+  /** The first offset that is not printed; absent without --to, and until its time has come. */
+  private final Map<TopicPartition, Long> limits = new HashMap<>();
+
   private final Map<TopicPartition, OffsetAndMetadata> written = new HashMap<>();
   private boolean isMember;
   private boolean hasPartitions;
 
+  /**
+   * Where reading stops.
+   *
+   * @param to null for no such position
+   * @param atEnd whether to stop where the topic ended when reading began
+   */
+  record Until(StartingPoint to, boolean atEnd) {}
+
   Reading(
       KafkaConsumer<byte[], byte[]> consumer,
       BrokerOptions broker,
-      Streams streams,
-      RecordFormat format) {
+      InstantSource clock,
+      Warnings warnings,
+      Until until) {
     this.consumer = consumer;
     this.broker = broker;
-    this.streams = streams;
-    this.format = format;
+    this.clock = clock;
+    this.warnings = warnings;
+    this.until = until;
+  }
+
+  /** The configs of a consumer that changes nothing on its own. */
+  static Map<String, Object> consumerSettings(String offsetReset) {
+    Map<String, Object> settings = new HashMap<>();
+    settings.put(ConsumerConfig.KEY_DESERIALIZER_CLASS_CONFIG, ByteArrayDeserializer.class);
+    settings.put(ConsumerConfig.VALUE_DESERIALIZER_CLASS_CONFIG, ByteArrayDeserializer.class);
+    settings.put(ConsumerConfig.ENABLE_AUTO_COMMIT_CONFIG, false);
+    settings.put(ConsumerConfig.ALLOW_AUTO_CREATE_TOPICS_CONFIG, false);
+    settings.put(ConsumerConfig.AUTO_OFFSET_RESET_CONFIG, offsetReset);
+    return settings;
   }
 
   /**
@@ -61,8 +84,9 @@ final class Reading {
    *
    * @param partition null for all
    */
-  void assign(String topic, Integer partition, StartingPoint start) {
-    List<TopicPartition> partitions = partitionsOf(topic, partition);
+  void assign(List<String> topics, Integer partition, StartingPoint start) {
+    List<TopicPartition> partitions =
+        topics.stream().flatMap(topic -> partitionsOf(topic, partition).stream()).toList();
     consumer.assign(partitions);
     ends.putAll(consumer.endOffsets(partitions));
     hasPartitions = true;
@@ -70,7 +94,7 @@ final class Reading {
       case BEGINNING -> consumer.seekToBeginning(partitions);
       case END -> consumer.seekToEnd(partitions);
       case OFFSET -> seekToOffset(partitions, start.number());
-      case TIME -> seekToTime(partitions, start.number());
+      case TIME -> offsetsAt(partitions, start.number()).forEach(consumer::seek);
     }
   }
 
@@ -95,8 +119,9 @@ final class Reading {
             .toList();
     if (wanted.isEmpty()) {
       throw CommandException.failed(
-          partition == null
-              ? "topic " + topic + " does not exist"
+          known.isEmpty()
+              ? "topic %s does not exist%s"
+                  .formatted(topic, Suggestion.hint(topic, consumer.listTopics().keySet()))
               : "%s has no partition %d; its partition count is %d"
                   .formatted(topic, partition, known.size()));
     }
@@ -117,25 +142,27 @@ final class Reading {
     }
   }
 
-  private void seekToTime(List<TopicPartition> partitions, long timeMs) {
+  /** The first offset at or after a time, or the end if there is none. */
+  private Map<TopicPartition, Long> offsetsAt(List<TopicPartition> partitions, long timeMs) {
+    Map<TopicPartition, Long> offsets = new HashMap<>(consumer.endOffsets(partitions));
     Map<TopicPartition, Long> times = new HashMap<>();
     partitions.forEach(p -> times.put(p, timeMs));
-    Map<TopicPartition, OffsetAndTimestamp> found = consumer.offsetsForTimes(times);
-    for (TopicPartition partition : partitions) {
-      OffsetAndTimestamp first = found.get(partition);
-      if (first == null) {
-        consumer.seekToEnd(List.of(partition));
-      } else {
-        consumer.seek(partition, first.offset());
-      }
-    }
+    consumer
+        .offsetsForTimes(times)
+        .forEach(
+            (partition, first) -> {
+              if (first != null) {
+                offsets.put(partition, first.offset());
+              }
+            });
+    return offsets;
   }
 
   /** Reads as a member of the group that the consumer was made for. */
-  void join(String topic) {
+  void join(List<String> topics) {
     isMember = true;
     consumer.subscribe(
-        List.of(topic),
+        topics,
         new ConsumerRebalanceListener() {
           @Override
           public void onPartitionsAssigned(Collection<TopicPartition> partitions) {
@@ -151,47 +178,78 @@ final class Reading {
   }
 
   /** Reads and writes until there is a reason to stop. */
-  void run(long count, AtEnd atEnd) {
-    try (Progress progress = Progress.of(streams, "records")) {
-      long left = count;
-      long quietSince = System.nanoTime();
-      while (left > 0 && !(atEnd == AtEnd.STOP && isAtEnd())) {
-        ConsumerRecords<byte[], byte[]> records = consumer.poll(POLL);
-        left -= write(records, left);
-        progress.at(count - left);
-        if (!records.isEmpty()) {
-          quietSince = System.nanoTime();
-        } else if (atEnd == AtEnd.STOP && isOverdue(quietSince)) {
-          warnOfMissingTail();
-          return;
-        }
-        if (streams.out().checkError()) {
-          return;
-        }
-        commit();
+  void run(Printing printing) {
+    printing.restartWait();
+    while (!printing.isDone()) {
+      findLimits();
+      if (isAtEnd()) {
+        return;
       }
-    } catch (WakeupException asked) {
-      streams.out().flush();
-    } catch (InterruptException e) {
-      throw e;
-    } catch (KafkaException e) {
-      throw broker.failure("the topic could not be read", e);
+      ConsumerRecords<byte[], byte[]> records = consumer.poll(POLL);
+      findLimits();
+      for (TopicPartition partition : records.partitions()) {
+        write(partition, records.records(partition), printing);
+      }
+      if (!printing.flush()) {
+        return;
+      }
+      commit();
+      if (printing.quietMs() > broker.timeoutMs() && expectsNothingNew()) {
+        warnOfMissingTail();
+        return;
+      }
     }
   }
 
-  private long write(ConsumerRecords<byte[], byte[]> records, long most) {
-    long done = 0;
+  private void findLimits() {
+    StartingPoint to = until.to();
+    if (to == null || (to.kind() == StartingPoint.Kind.TIME && clock.millis() < to.number())) {
+      return;
+    }
+    List<TopicPartition> open =
+        consumer.assignment().stream().filter(p -> !limits.containsKey(p)).toList();
+    if (to.kind() == StartingPoint.Kind.TIME && !open.isEmpty()) {
+      limits.putAll(offsetsAt(open, to.number()));
+    } else {
+      open.forEach(
+          p -> limits.put(p, to.kind() == StartingPoint.Kind.END ? ends.get(p) : to.number()));
+    }
+  }
+
+  private void write(
+      TopicPartition partition, List<ConsumerRecord<byte[], byte[]>> records, Printing printing) {
+    long limit = limitOf(partition);
+    long next = -1;
     for (ConsumerRecord<byte[], byte[]> record : records) {
-      if (done == most) {
+      if (record.offset() >= limit) {
+        consumer.pause(List.of(partition));
+        break;
+      } else if (!printing.offer(record)) {
         break;
       }
-      format.write(record);
-      written.put(
-          new TopicPartition(record.topic(), record.partition()),
-          new OffsetAndMetadata(record.offset() + 1));
-      done++;
+      next = record.offset() + 1;
     }
-    return done;
+    if (next >= 0) {
+      written.put(partition, new OffsetAndMetadata(next));
+    }
+  }
+
+  private long limitOf(TopicPartition partition) {
+    Long limit = limits.get(partition);
+    return limit == null ? Long.MAX_VALUE : limit;
+  }
+
+  private long stopOf(TopicPartition partition) {
+    return Math.min(
+        limitOf(partition),
+        until.atEnd() ? ends.getOrDefault(partition, Long.MAX_VALUE) : Long.MAX_VALUE);
+  }
+
+  /** Whether all that is still to be printed was in the log when reading began. */
+  private boolean expectsNothingNew() {
+    return until.atEnd()
+        || (!limits.isEmpty()
+            && consumer.assignment().stream().allMatch(p -> stopOf(p) <= ends.getOrDefault(p, 0L)));
   }
 
   private void commit() {
@@ -203,13 +261,9 @@ final class Reading {
 
   /** With the consumer group protocol, a member's first assignment can be empty. */
   private boolean isAtEnd() {
-    return !consumer.assignment().isEmpty()
-        && consumer.assignment().stream()
-            .allMatch(p -> consumer.position(p) >= ends.getOrDefault(p, Long.MAX_VALUE));
-  }
-
-  private boolean isOverdue(long quietSinceNs) {
-    return TimeUnit.NANOSECONDS.toMillis(System.nanoTime() - quietSinceNs) > broker.timeoutMs();
+    return (until.atEnd() || !limits.isEmpty())
+        && !consumer.assignment().isEmpty()
+        && consumer.assignment().stream().allMatch(p -> consumer.position(p) >= stopOf(p));
   }
 
   /**
@@ -224,13 +278,11 @@ final class Reading {
     }
     for (TopicPartition partition : consumer.endOffsets(consumer.assignment()).keySet()) {
       long position = consumer.position(partition);
-      long end = ends.getOrDefault(partition, position);
+      long end = Math.min(limitOf(partition), ends.getOrDefault(partition, position));
       if (position < end) {
-        streams
-            .err()
-            .println(
-                "tidelog consume: the broker returned no records for offsets %d to %d of %s; they may be lost. Run `tidelog verify`."
-                    .formatted(position, end - 1, partition));
+        warnings.print(
+            "the broker returned no records for offsets %d to %d of %s; they may be lost. Run `tidelog verify`."
+                .formatted(position, end - 1, partition));
       }
     }
   }

@@ -1,8 +1,13 @@
 package io.tidelog.cli.records;
 
+import io.tidelog.cli.client.BrokerAdmin;
 import io.tidelog.cli.client.BrokerOptions;
 import io.tidelog.cli.terminal.CommandException;
+import io.tidelog.text.Suggestion;
 import java.time.Duration;
+import java.util.List;
+import java.util.Optional;
+import java.util.concurrent.ExecutionException;
 import java.util.concurrent.atomic.AtomicLong;
 import java.util.concurrent.atomic.AtomicReference;
 import org.apache.kafka.clients.producer.KafkaProducer;
@@ -10,6 +15,8 @@ import org.apache.kafka.clients.producer.ProducerRecord;
 import org.apache.kafka.common.KafkaException;
 import org.apache.kafka.common.errors.InterruptException;
 import org.apache.kafka.common.errors.RecordTooLargeException;
+import org.apache.kafka.common.errors.TimeoutException;
+import org.apache.kafka.common.errors.UnknownTopicOrPartitionException;
 import org.apache.kafka.common.header.Header;
 
 /**
@@ -23,6 +30,7 @@ final class Sending implements AutoCloseable {
   private final String topic;
   private final BrokerOptions broker;
   private final KafkaProducer<byte[], byte[]> producer;
+  private final Warnings warnings;
   private int partitionCount;
   private boolean wasLarge;
   private final AtomicLong acknowledged = new AtomicLong();
@@ -31,7 +39,12 @@ final class Sending implements AutoCloseable {
   /** A record that was not stored, and why. */
   private record Failed(String place, Exception cause) {}
 
-  Sending(String topic, BrokerOptions broker, KafkaProducer<byte[], byte[]> producer) {
+  Sending(
+      String topic,
+      BrokerOptions broker,
+      KafkaProducer<byte[], byte[]> producer,
+      Warnings warnings) {
+    this.warnings = warnings;
     this.topic = topic;
     this.broker = broker;
     this.producer = producer;
@@ -49,6 +62,9 @@ final class Sending implements AutoCloseable {
    * @throws CommandException if this record, or an earlier one, could not be stored
    */
   void send(Input record, String place) {
+    if (partitionCount == 0) {
+      findTopic(place);
+    }
     // A small record can join the batch of a large one. If the broker rejects that batch as too
     // large, the producer splits it into the same batch again until its timeout.
     boolean isLarge = sizeOf(record) > BATCH_BYTES;
@@ -92,16 +108,54 @@ final class Sending implements AutoCloseable {
     return bytes == null ? 0 : bytes.length;
   }
 
-  /** The producer would wait for a missing partition until its timeout. */
-  void requirePartition(int partition, String place) {
-    if (partition < partitionCount) {
-      return;
+  /** Says so if the producer's first request creates the topic, whose name may be mistyped. */
+  private void findTopic(String place) {
+    Optional<String> hintIfMissing = Optional.empty();
+    try (BrokerAdmin admin = BrokerAdmin.open(broker)) {
+      try {
+        admin.admin().describeTopics(List.of(topic)).allTopicNames().get();
+      } catch (ExecutionException e) {
+        if (e.getCause() instanceof UnknownTopicOrPartitionException) {
+          hintIfMissing =
+              Optional.of(
+                  Suggestion.hint(
+                      topic,
+                      admin.await(
+                          "the topics could not be listed", admin.admin().listTopics().names())));
+        } else if (e.getCause() instanceof TimeoutException timeout) {
+          fail(
+              place, timeout); // The producer would wait as long again. It reports all else itself.
+        }
+      } catch (InterruptedException e) {
+        throw new InterruptException(e);
+      }
     }
     try {
       partitionCount = producer.partitionsFor(topic).size();
+    } catch (TimeoutException e) {
+      if (hintIfMissing.isPresent()) {
+        throw CommandException.unreachable(
+            "topic %s does not exist, and the broker did not create it (`tidelog topics create` does)%s"
+                .formatted(topic, hintIfMissing.get()));
+      }
+      fail(place, e);
     } catch (KafkaException e) {
-      firstFailure.compareAndSet(null, new Failed(place, e));
-      requireNoFailure();
+      fail(place, e);
+    }
+    hintIfMissing.ifPresent(
+        hint ->
+            warnings.print("created the topic %s, which did not exist%s".formatted(topic, hint)));
+  }
+
+  private void fail(String place, Exception cause) {
+    firstFailure.compareAndSet(null, new Failed(place, cause));
+    requireNoFailure();
+  }
+
+  /** The producer would wait for a missing partition until its timeout. */
+  void requirePartition(int partition, String place) {
+    if (partition >= partitionCount) {
+      findTopic(place);
     }
     if (partition >= partitionCount) {
       throw stopped(
@@ -120,7 +174,9 @@ final class Sending implements AutoCloseable {
   CommandException stopped(String why) {
     finish();
     return CommandException.failed(
-        "%s; the %,d records before it were sent".formatted(why, acknowledged()));
+        acknowledged() == 0
+            ? why + "; nothing was sent"
+            : "%s; the %,d records before it were sent".formatted(why, acknowledged()));
   }
 
   private void requireNoFailure() {

@@ -1,46 +1,87 @@
 package io.tidelog.cli.records;
 
+import static java.nio.charset.StandardCharsets.ISO_8859_1;
 import static java.nio.charset.StandardCharsets.UTF_8;
 
-import java.io.BufferedInputStream;
+import io.tidelog.cli.terminal.Payload;
 import java.io.IOException;
 import java.io.InputStream;
 import java.io.PushbackInputStream;
 import java.nio.ByteBuffer;
-import java.nio.ByteOrder;
 import java.nio.CharBuffer;
-import java.nio.charset.CharacterCodingException;
+import java.nio.charset.Charset;
+import java.nio.charset.CharsetDecoder;
 import java.util.ArrayList;
 import java.util.Arrays;
 import java.util.List;
 import java.util.Optional;
+import java.util.regex.Pattern;
 
-/** Recognizes and converts what Windows programs write: byte order marks, UTF-16 and CRLF. */
+/** Recognizes and converts what editors write: byte order marks, other encodings and line ends. */
 final class TextInput {
-  private static final byte[] UTF_8_MARK = {(byte) 0xef, (byte) 0xbb, (byte) 0xbf};
-  private static final byte[] UTF_16LE_MARK = {(byte) 0xff, (byte) 0xfe};
-  private static final byte[] UTF_16BE_MARK = {(byte) 0xfe, (byte) 0xff};
+  /** The mark of UTF-32LE starts with that of UTF-16LE, so it comes first. */
+  private static final List<String> MARKED =
+      List.of("UTF-32LE", "UTF-32BE", "UTF-16LE", "UTF-16BE", "UTF-8");
+
+  private static final int MAX_MARK_BYTES = 4;
+  private static final int SAMPLE_BYTES = 16;
+  private static final Pattern UNMARKED_LE = Pattern.compile("([ -~\\t\\r]\\x00){2,}");
+  private static final Pattern UNMARKED_BE = Pattern.compile("(\\x00[ -~\\t\\r]){2,}\\x00?");
 
   private TextInput() {}
 
-  /** Whether the input that starts with this line is UTF-16. */
-  static boolean isUtf16(byte[] firstLine) {
-    return startsWith(firstLine, UTF_16LE_MARK) || startsWith(firstLine, UTF_16BE_MARK);
+  /** The encoding whose byte order mark the input starts with. */
+  static Optional<String> markedEncoding(byte[] firstLine) {
+    return MARKED.stream().filter(name -> startsWith(firstLine, mark(name))).findFirst();
   }
 
-  /** What {@code --text} would convert in an input, judged by its first line. */
-  static Optional<String> peculiarity(byte[] firstLine) {
-    if (isUtf16(firstLine)) {
-      return Optional.of("is UTF-16");
+  /** UTF-16 without a mark shows as ASCII characters that alternate with zeros. */
+  static Optional<String> unmarkedEncoding(byte[] firstLine) {
+    String start = new String(firstLine, 0, Math.min(firstLine.length, SAMPLE_BYTES), ISO_8859_1);
+    if (UNMARKED_LE.matcher(start).matches()) {
+      return Optional.of("UTF-16LE");
     }
+    return UNMARKED_BE.matcher(start).matches() ? Optional.of("UTF-16BE") : Optional.empty();
+  }
+
+  /** What {@code --text} would remove from UTF-8, judged by its first line. */
+  static Optional<String> peculiarity(byte[] firstLine) {
     List<String> found = new ArrayList<>();
-    if (startsWith(firstLine, UTF_8_MARK)) {
+    if (startsWith(firstLine, mark("UTF-8"))) {
       found.add("starts with a byte order mark");
     }
     if (endsWithCarriageReturn(firstLine)) {
       found.add("has CRLF line endings");
     }
     return found.isEmpty() ? Optional.empty() : Optional.of(String.join(" and ", found));
+  }
+
+  /** Whether a line has no control characters, as text has, but is not UTF-8. */
+  static boolean isOtherText(byte[] line) {
+    boolean isAscii = true;
+    for (byte b : line) {
+      if (isControl(b)) {
+        return false;
+      }
+      isAscii &= b >= 0;
+    }
+    return !isAscii && Payload.text(ByteBuffer.wrap(line)).isEmpty();
+  }
+
+  /** Whether an input without any line feed is text whose lines end in carriage returns. */
+  static boolean hasCarriageReturnLines(byte[] all) {
+    boolean hasBreak = false;
+    for (int i = 0; i < all.length; i++) {
+      if (isControl(all[i])) {
+        return false;
+      }
+      hasBreak |= all[i] == '\r' && i < all.length - 1;
+    }
+    return hasBreak;
+  }
+
+  private static boolean isControl(byte b) {
+    return b >= 0 && b < ' ' && b != '\t' && b != '\r';
   }
 
   static boolean endsWithCarriageReturn(byte[] line) {
@@ -51,16 +92,24 @@ final class TextInput {
     return endsWithCarriageReturn(line) ? Arrays.copyOf(line, line.length - 1) : line;
   }
 
-  /** The input without its byte order mark, and as UTF-8 if the mark says UTF-16. */
-  static InputStream decoded(InputStream raw) throws IOException {
-    PushbackInputStream in = new PushbackInputStream(raw, UTF_8_MARK.length);
-    if (skip(in, UTF_16LE_MARK)) {
-      return new Utf16Input(in, ByteOrder.LITTLE_ENDIAN);
-    } else if (skip(in, UTF_16BE_MARK)) {
-      return new Utf16Input(in, ByteOrder.BIG_ENDIAN);
+  /**
+   * The input as UTF-8 without a byte order mark. Reading it throws {@link NotTextException} at
+   * bytes that the encoding lacks.
+   *
+   * @param unmarked the encoding if there is no mark; null to pass such input unchanged
+   */
+  static InputStream decoded(InputStream raw, Charset unmarked) throws IOException {
+    PushbackInputStream in = new PushbackInputStream(raw, MAX_MARK_BYTES);
+    for (String name : MARKED) {
+      if (skip(in, mark(name))) {
+        return new Converted(in, Charset.forName(name));
+      }
     }
-    skip(in, UTF_8_MARK);
-    return in;
+    return unmarked == null ? in : new Converted(in, unmarked);
+  }
+
+  private static byte[] mark(String encoding) {
+    return "\ufeff".getBytes(Charset.forName(encoding));
   }
 
   /** Reads no further than the first difference, because a terminal may have only one line yet. */
@@ -82,17 +131,44 @@ final class TextInput {
     return line.length >= mark.length && Arrays.equals(line, 0, mark.length, mark, 0, mark.length);
   }
 
-  /** Converts one line at a time, so that every line before invalid input is delivered. */
-  private static final class Utf16Input extends InputStream {
-    private static final int CHUNK_CHARS = 8_192;
+  /** The input has bytes that are invalid in its encoding. */
+  static final class NotTextException extends IOException {
+    private static final long serialVersionUID = 1L;
+
+    private final String encoding;
+
+    NotTextException(Charset encoding) {
+      this.encoding = encoding.name().replaceFirst("(?<=UTF-\\d\\d)[LB]E", "");
+    }
+
+    InvalidLineException at(String place) {
+      return encoding.equals("UTF-8")
+          ? notUtf8().at(place)
+          : new InvalidLineException(place + " is not valid " + encoding);
+    }
+  }
+
+  static InvalidLineException notUtf8() {
+    return InvalidLineException.ofWholeInput(
+        "is not UTF-8 (name its encoding, such as --encoding windows-1252)");
+  }
+
+  /** Delivers all that precedes invalid input, which a Reader would drop. */
+  private static final class Converted extends InputStream {
+    private static final int CHUNK_BYTES = 64 * 1024;
 
     private final InputStream in;
-    private final boolean isLittleEndian;
+    private final CharsetDecoder decoder;
+    private final ByteBuffer raw = ByteBuffer.allocate(CHUNK_BYTES);
+    private final CharBuffer chars;
     private ByteBuffer converted = ByteBuffer.allocate(0);
+    private boolean isAtEnd;
+    private boolean isInvalid;
 
-    Utf16Input(InputStream in, ByteOrder order) {
-      this.in = new BufferedInputStream(in);
-      this.isLittleEndian = order.equals(ByteOrder.LITTLE_ENDIAN);
+    Converted(InputStream in, Charset encoding) {
+      this.in = in;
+      this.decoder = encoding.newDecoder();
+      this.chars = CharBuffer.allocate(CHUNK_BYTES * (int) Math.ceil(decoder.maxCharsPerByte()));
     }
 
     @Override
@@ -111,31 +187,20 @@ final class TextInput {
     }
 
     private boolean fill() throws IOException {
-      if (!converted.hasRemaining()) {
-        StringBuilder chunk = new StringBuilder();
-        for (int unit = nextUnit(); unit >= 0; unit = nextUnit()) {
-          chunk.append((char) unit);
-          if (unit == '\n'
-              || (chunk.length() >= CHUNK_CHARS && !Character.isHighSurrogate((char) unit))
-              || chunk.length() > CHUNK_CHARS) {
-            break;
-          }
+      while (!converted.hasRemaining()) {
+        if (isInvalid) {
+          throw new NotTextException(decoder.charset());
+        } else if (isAtEnd) {
+          return false;
         }
-        converted = UTF_8.newEncoder().encode(CharBuffer.wrap(chunk));
+        int count = in.read(raw.array(), raw.position(), raw.remaining());
+        isAtEnd = count < 0;
+        raw.position(raw.position() + Math.max(0, count)).flip();
+        isInvalid = decoder.decode(raw, chars.clear(), isAtEnd).isError();
+        raw.compact();
+        converted = UTF_8.encode(chars.flip());
       }
-      return converted.hasRemaining();
-    }
-
-    private int nextUnit() throws IOException {
-      int first = in.read();
-      if (first < 0) {
-        return -1;
-      }
-      int second = in.read();
-      if (second < 0) {
-        throw new CharacterCodingException();
-      }
-      return isLittleEndian ? (second << 8) | first : (first << 8) | second;
+      return true;
     }
   }
 }

@@ -11,6 +11,14 @@ import java.util.Map;
 public final class JsonLine {
   private final StringBuilder line = new StringBuilder();
 
+  /** A value that is compact JSON already. */
+  public record Raw(String json) {
+    @Override
+    public String toString() {
+      return Escape.ofData(json);
+    }
+  }
+
   private JsonLine() {}
 
   /** The JSON text of a value. */
@@ -25,7 +33,10 @@ public final class JsonLine {
       appendMap(map);
     } else if (value instanceof List<?> list) {
       appendList(list);
-    } else if (value == null || value instanceof Number || value instanceof Boolean) {
+    } else if (value == null
+        || value instanceof Number
+        || value instanceof Boolean
+        || value instanceof Raw) {
       line.append(value);
     } else {
       appendText(value.toString());

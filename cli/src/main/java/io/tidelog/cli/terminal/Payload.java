@@ -1,5 +1,6 @@
 package io.tidelog.cli.terminal;
 
+import io.tidelog.text.Escape;
 import java.nio.ByteBuffer;
 import java.nio.charset.CharacterCodingException;
 import java.nio.charset.StandardCharsets;
@@ -29,6 +30,26 @@ public final class Payload {
       return "null";
     }
     return text(bytes).map(JsonLine::of).orElseGet(() -> "0x" + hex(bytes));
+  }
+
+  /** The bytes as they are if they are text, and otherwise {@code 0x} and hexadecimal digits. */
+  public static String textOrHex(ByteBuffer bytes) {
+    return text(bytes).filter(text -> text.indexOf(0) < 0).orElseGet(() -> "0x" + hex(bytes));
+  }
+
+  /** Like {@link #textOrHex}, and escapes what could control a terminal. Lines and tabs stay. */
+  public static String forTerminal(ByteBuffer bytes) {
+    StringBuilder shown = new StringBuilder();
+    String text = textOrHex(bytes).replace("\r\n", "\n");
+    for (int i = 0; i < text.length(); i++) {
+      char c = text.charAt(i);
+      if (c != '\n' && c != '\t' && Escape.isNeededInData(c)) {
+        shown.append(Escape.of(c));
+      } else {
+        shown.append(c);
+      }
+    }
+    return shown.toString();
   }
 
   /**

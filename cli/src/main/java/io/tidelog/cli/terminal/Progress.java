@@ -1,6 +1,9 @@
 package io.tidelog.cli.terminal;
 
+import java.io.IOException;
 import java.io.PrintStream;
+import java.nio.file.Files;
+import java.nio.file.Path;
 import java.util.concurrent.TimeUnit;
 import java.util.function.LongSupplier;
 
@@ -12,6 +15,9 @@ public final class Progress implements AutoCloseable {
   private static final long FIRST_AFTER_NS = TimeUnit.SECONDS.toNanos(1);
   private static final long EVERY_NS = TimeUnit.MILLISECONDS.toNanos(300);
   private static final String ERASE_LINE = "\r\033[K";
+  private static final int FILE_TYPE = 0xf000;
+  private static final int REGULAR_FILE = 0x8000;
+  private static final int CHARACTER_DEVICE = 0x2000;
 
   private final PrintStream err;
   private final Streams.ErrorOutput errors;
@@ -20,9 +26,10 @@ public final class Progress implements AutoCloseable {
   private long nextNs;
   private boolean isShown;
 
-  private Progress(Streams streams, LongSupplier nanoClock, String unit) {
-    this.err = streams.err();
-    this.errors = streams.errors();
+  private Progress(
+      PrintStream err, Streams.ErrorOutput errors, LongSupplier nanoClock, String unit) {
+    this.err = err;
+    this.errors = errors;
     this.nanoClock = nanoClock;
     this.unit = unit;
     this.nextNs = nanoClock.getAsLong() + FIRST_AFTER_NS;
@@ -38,7 +45,31 @@ public final class Progress implements AutoCloseable {
   }
 
   static Progress of(Streams streams, LongSupplier nanoClock, String unit) {
-    return new Progress(streams, nanoClock, unit);
+    return new Progress(streams.err(), streams.errors(), nanoClock, unit);
+  }
+
+  /** Counts only if the output goes to a file: what goes into a pipe may reach the terminal. */
+  public static Progress ofOutput(Streams streams, String unit) {
+    return of(streams, unit, !streams.isOutTerminal() && typeOf("/dev/stdout") == REGULAR_FILE);
+  }
+
+  /** Counts unless the user types the input. */
+  public static Progress ofInput(Streams streams, String unit) {
+    return of(streams, unit, typeOf("/dev/stdin") != CHARACTER_DEVICE);
+  }
+
+  private static Progress of(Streams streams, String unit, boolean isTerminalFree) {
+    Streams.ErrorOutput errors = isTerminalFree ? streams.errors() : Streams.ErrorOutput.REDIRECTED;
+    return new Progress(streams.err(), errors, System::nanoTime, unit);
+  }
+
+  /** The file type in st_mode. What cannot be examined may be a terminal. */
+  private static int typeOf(String path) {
+    try {
+      return (Integer) Files.getAttribute(Path.of(path), "unix:mode") & FILE_TYPE;
+    } catch (IOException | UnsupportedOperationException unknown) {
+      return CHARACTER_DEVICE;
+    }
   }
 
   /** So much is done. */

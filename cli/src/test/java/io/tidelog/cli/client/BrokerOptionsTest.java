@@ -45,6 +45,27 @@ class BrokerOptionsTest {
   }
 
   @Test
+  void a_profile_wins_over_the_other_variables_and_loses_to_the_command_line() throws IOException {
+    Map<String, String> environment =
+        Map.of(
+            "XDG_CONFIG_HOME",
+            directory.toString(),
+            BrokerOptions.PROFILE_VARIABLE,
+            "dev",
+            BrokerOptions.ADDRESS_VARIABLE,
+            "variable:1");
+    Profiles.of(environment).write("dev", Map.of("bootstrap.servers", "dev:1"));
+    Profiles.of(environment).write("prod", Map.of("bootstrap.servers", "prod:1"));
+
+    assertThat(options(environment).bootstrap()).isEqualTo("dev:1");
+    assertThat(options(environment, "--profile", "prod").bootstrap()).isEqualTo("prod:1");
+    assertThat(options(environment, "-b", "flag:1").bootstrap()).isEqualTo("flag:1");
+    assertThat(
+            options(environment, "--command-config", file("bootstrap.servers=file:1")).bootstrap())
+        .isEqualTo("file:1");
+  }
+
+  @Test
   void a_missing_file_is_named() {
     CommandRun run = CommandRun.of("health", "--command-config", directory + "/none");
 
@@ -107,6 +128,9 @@ class BrokerOptionsTest {
             "orders may not have been created: the request timed out, but the change may still take effect"
                 + advice);
     assertThat(options.failure("orders could not be described", timeout))
+        .hasMessage("orders could not be described: the request timed out" + advice);
+    var unsent = new TimeoutException("Timed out waiting for a node assignment. Call: listNodes");
+    assertThat(options.failure("orders could not be described", unsent))
         .hasMessage("orders could not be described: the request timed out" + advice);
   }
 

@@ -64,7 +64,8 @@ class ClientCommandsTest {
     CommandRun run =
         CommandRun.withInput(
             lines.getBytes(StandardCharsets.UTF_8), withBootstrap(args.toArray(String[]::new)));
-    assertThat(run.err()).isEmpty();
+    assertThat(run.err().lines())
+        .allMatch(line -> line.matches(".*(created the topic|is empty).*"));
     assertThat(run.exitCode()).isEqualTo(ExitCode.OK);
   }
 
@@ -91,7 +92,8 @@ class ClientCommandsTest {
     byte[] lines = anyLines(codec.hashCode());
     Path file = Files.write(directory.resolve("lines"), lines);
 
-    runOk("produce", "bytes-" + codec, file.toString(), "--compression", codec);
+    assertThat(run("produce", "bytes-" + codec, file.toString(), "--compression", codec).exitCode())
+        .isZero();
     CommandRun consumed = runOk("consume", "bytes-" + codec, "--exit-at-end");
 
     assertThat(consumed.outBytes()).as("seed %d", codec.hashCode()).isEqualTo(lines);
@@ -134,7 +136,7 @@ class ClientCommandsTest {
 
     assertThat(run.exitCode()).isEqualTo(ExitCode.FAILED);
     assertThat(run.err())
-        .isEqualTo(
+        .endsWith(
             "tidelog produce: standard input line 2 has no \":\" between key and value; the 1"
                 + " records before it were sent\n");
     assertThat(runOk("consume", "unkeyed", "--exit-at-end").out()).isEqualTo("1\n");

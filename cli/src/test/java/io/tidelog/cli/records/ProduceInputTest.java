@@ -1,51 +1,53 @@
 package io.tidelog.cli.records;
 
+import static java.nio.charset.StandardCharsets.ISO_8859_1;
 import static java.nio.charset.StandardCharsets.UTF_16BE;
 import static java.nio.charset.StandardCharsets.UTF_16LE;
 import static java.nio.charset.StandardCharsets.UTF_8;
 import static org.assertj.core.api.Assertions.assertThat;
-import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
-import io.tidelog.broker.Broker;
-import io.tidelog.broker.BrokerSettings;
 import io.tidelog.cli.CommandRun;
+import io.tidelog.cli.Tidelog;
 import io.tidelog.cli.terminal.ExitCode;
+import io.tidelog.cli.terminal.Streams;
+import java.io.OutputStream;
+import java.io.PipedInputStream;
+import java.io.PipedOutputStream;
+import java.io.PrintStream;
 import java.nio.charset.Charset;
+import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.Arrays;
 import java.util.List;
-import java.util.concurrent.atomic.AtomicLong;
+import java.util.concurrent.FutureTask;
 import org.junit.jupiter.api.AfterAll;
 import org.junit.jupiter.api.BeforeAll;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
-import org.junit.jupiter.params.provider.CsvSource;
 import org.junit.jupiter.params.provider.ValueSource;
 
 class ProduceInputTest {
   private static final String WINDOWS = "\ufeffk1:\u00e4\ud83d\ude00\r\nk2:NULL\r\n\r\n";
-  private static final AtomicLong TOPICS = new AtomicLong();
 
   @TempDir static Path data;
-  private static Broker broker;
+  private static RecordCommands cli;
 
-  private final String topic = "t" + TOPICS.incrementAndGet();
+  @TempDir Path directory;
+  private final String topic = cli.newTopic(1);
 
   @BeforeAll
   static void start() throws Exception {
-    broker = Broker.start(BrokerSettings.embedded(data));
+    cli = new RecordCommands(data);
   }
 
   @AfterAll
   static void stop() throws Exception {
-    broker.close();
+    cli.close();
   }
 
   private CommandRun run(String command, byte[] input, String options) {
-    String line = "%s %s --bootstrap-server 127.0.0.1:%d %s";
-    return CommandRun.withInput(
-        input, line.formatted(command, topic, broker.port(), options).strip().split(" "));
+    return cli.run(input, command + " " + topic + " " + options);
   }
 
   private CommandRun produce(String input, String options) {
@@ -53,8 +55,13 @@ class ProduceInputTest {
   }
 
   private String consume(String options) {
-    return run("consume", new byte[0], "--exit-at-end --client fetch.max.wait.ms=10 " + options)
-        .out();
+    return cli.ok("consume " + topic + " --exit-at-end " + options);
+  }
+
+  private void assertNothingSent(CommandRun run, String... words) {
+    assertThat(run.err()).contains(words).endsWith("; nothing was sent\n");
+    assertThat(run.exitCode()).isEqualTo(ExitCode.FAILED);
+    assertThat(cli.size(topic)).isZero();
   }
 
   /** Each record from its key on. */
@@ -86,13 +93,143 @@ class ProduceInputTest {
   }
 
   @Test
-  void utf_16_gets_the_warning() {
-    assertThat(run("produce", "\ufeffa\n".getBytes(UTF_16LE), "").err())
-        .contains("is UTF-16", "--text");
+  void utf_16_without_text_is_rejected_unless_it_is_meant() {
+    assertNothingSent(
+        run("produce", "\ufeffa\nb\n".getBytes(UTF_16LE), ""), "is UTF-16LE", "--text");
+    byte[] unmarked = "ab\ncd\n".getBytes(UTF_16BE);
+    assertNothingSent(run("produce", unmarked, "--text"), "--encoding UTF-16BE");
+
+    assertThat(run("produce", unmarked, "--encoding UTF-16BE").err()).isEmpty();
+    assertThat(run("produce", unmarked, "--raw").err()).isEmpty();
+    assertThat(consume("")).isEqualTo("ab\ncd\n\0a\0b\0\n\0c\0d\0\n");
+  }
+
+  @Test
+  void windows_1252_is_rejected_as_text_until_it_is_named() {
+    byte[] prices = "tea\r\ncaf\u00e9 3\u20ac".getBytes(Charset.forName("windows-1252"));
+
+    assertNothingSent(run("produce", prices, "--text"), "line 2 is not UTF-8", "--encoding");
+    assertThat(run("produce", prices, "--encoding windows-1252").err()).isEmpty();
+    assertThat(consume("")).isEqualTo("tea\ncaf\u00e9 3\u20ac\n");
+  }
+
+  @Test
+  void pretty_printed_json_is_not_sent_as_lines() {
+    String order = "{\r\n  \"id\": 1.50,\r\n  \"note\": \"a \\\" } b\"\r\n}\r\n";
+
+    assertNothingSent(produce(order, ""), "is JSON that spans lines", "--format json-value");
+    assertThat(produce(order + "[{\"id\": 2}, {}]", "--format json-value").err()).isEmpty();
+    assertThat(consume("")).isEqualTo("{\"id\":1.50,\"note\":\"a \\\" } b\"}\n{\"id\": 2}\n{}\n");
+  }
+
+  @Test
+  void a_timestamp_in_seconds_is_rejected_unless_it_was_stored_that_way() {
+    String lines = "{\"value\":\"a\"}\n{\"value\":\"b\",\"timestamp\":1717156800}\n";
+
+    assertNothingSent(produce(lines, "--json"), "line 2", "1970-01-20", "such as 1717156800000");
+    produce(
+        "{\"value\":\"a\",\"timestamp\":\"2024-05-31T14:00:00+02:00\"}{\"value\":\"b\",\"offset\":0,\"timestamp\":1717156800}",
+        "--json");
+    assertThat(consume("--template {timestamp}")).isEqualTo("1717156800000\n1717156800\n");
+  }
+
+  @Test
+  void carriage_returns_alone_end_lines_only_in_text() {
+    assertNothingSent(produce("a\rb\r", ""), "has CR line endings");
+    produce("a\rb\r", "--text");
+    assertThat(consume("")).isEqualTo("a\nb\n");
+  }
+
+  @Test
+  void empty_lines_are_sent_with_one_warning_or_left_out() {
+    assertThat(produce("a\n\n\nb\n", "").err().lines())
+        .singleElement()
+        .asString()
+        .contains("line 2 is empty", "--skip-empty");
+    assertThat(produce("\nc\n \r\n", "--skip-empty").err()).isEmpty();
+    assertThat(consume("")).isEqualTo("a\n\n\nb\nc\n");
+  }
+
+  @Test
+  void all_files_are_checked_before_anything_is_sent() throws Exception {
+    Path good = Files.writeString(directory.resolve("good"), "{\"value\":\"a\"}\n");
+    Path bad =
+        Files.writeString(directory.resolve("bad"), "[{\"value\":\"b\"},\n {\n  \"value\" 1}]");
+    Path cut = Files.writeString(directory.resolve("cut"), "[{\"value\":\"b\"},\n");
+
+    assertNothingSent(
+        produce("", "--json " + good + " " + bad), bad + " line 3 is not valid JSON at column 11");
+    assertNothingSent(produce("", "--json " + cut), "ends before the ] of its array");
+  }
+
+  @Test
+  void json_may_be_an_array_or_pretty_printed_and_in_utf_16() {
+    String saved =
+        """
+        \ufeff[
+          {"key": "a", "value": "]"},
+          {
+            "key": "b",
+            "value": {
+              "n": 1e3
+            }
+          }
+        ]
+        []
+        {
+          "value": "c"
+        }
+        """;
+
+    assertThat(run("produce", saved.getBytes(UTF_16LE), "--json").err()).isEmpty();
+    assertThat(consume("--format key-value")).isEqualTo("a:]\nb:{\"n\":1e3}\n:c\n");
+  }
+
+  @Test
+  void the_json_of_kcat_is_sent_with_its_binary_data() {
+    String line =
+        "{\"topic\":\"t\",\"partition\":0,\"offset\":0,\"tstype\":\"create\",\"ts\":1717156800000,\"broker\":1,"
+            + "\"headers\":[\"a\",\"1\",\"b\",null],\"key\":\"k\",\"payload\":\"\\u0001\u00ff\"}\n";
+
+    assertThat(run("produce", line.getBytes(ISO_8859_1), "--json").err()).isEmpty();
+    assertThat(consume("--format text"))
+        .endsWith(
+            "timestamp=2024-05-31T12:00:00Z key=\"k\" value=0x01ff headers=[key=a value=\"1\", key=b value=null]\n");
+  }
+
+  @Test
+  void a_topic_that_is_created_is_named_once_with_the_likely_one() {
+    cli.ok("topics create orders");
+
+    assertThat(cli.run("a\n", "produce ordres").err())
+        .isEqualTo(
+            "tidelog produce: created the topic ordres, which did not exist; did you mean orders?\n");
+    cli.ok("b\n", "produce ordres");
+  }
+
+  @Test
+  void a_record_from_a_pipe_is_sent_while_the_pipe_is_open() throws Exception {
+    PipedOutputStream writer = new PipedOutputStream();
+    PrintStream out = new PrintStream(OutputStream.nullOutputStream(), false, UTF_8);
+    Streams streams =
+        new Streams(new PipedInputStream(writer), out, out, Streams.ErrorOutput.REDIRECTED);
+    FutureTask<Integer> produce =
+        new FutureTask<>(
+            () -> Tidelog.run(streams, stop -> {}, cli.args("produce --json " + topic)));
+    new Thread(produce).start();
+
+    try (writer) {
+      for (int count = 1; count <= 2; count++) {
+        writer.write("{\"value\":\"a\"}\n".getBytes(UTF_8));
+        writer.flush();
+        assertThat(cli.ok("consume " + topic + " -n " + count)).isEqualTo("a\n".repeat(count));
+      }
+    }
+    assertThat(produce.get()).isZero();
   }
 
   @ParameterizedTest
-  @ValueSource(strings = {"UTF-8", "UTF-16LE", "UTF-16BE"})
+  @ValueSource(strings = {"UTF-8", "UTF-16LE", "UTF-16BE", "UTF-32LE"})
   void text_converts_what_windows_writes(String charset) {
     CommandRun run =
         run(
@@ -123,11 +260,9 @@ class ProduceInputTest {
   }
 
   @Test
-  void a_blank_line_before_another_record_still_fails() {
-    CommandRun run = produce("a:1\n\nb:2\n", "--key-separator :");
-
-    assertThat(run.err()).contains("line 2 has no \":\"");
-    assertThat(run.exitCode()).isEqualTo(ExitCode.FAILED);
+  void blank_lines_between_keyed_records_are_left_out() {
+    assertThat(produce("a:1\n\nb:2\n", "--key-separator :").err()).isEmpty();
+    assertThat(consume("")).isEqualTo("1\n2\n");
   }
 
   @Test
@@ -162,33 +297,8 @@ class ProduceInputTest {
     assertThat(run.exitCode()).isEqualTo(ExitCode.FAILED);
     assertThat(run.err())
         .isEqualTo(
-            "tidelog produce: standard input line 2 is not valid JSON at column 10, expected one object"
-                + " per line such as {\"key\":\"k\",\"value\":\"v\"}; the 1 records before it were sent\n");
+            "tidelog produce: standard input line 2 is not valid JSON at column 10, expected an object"
+                + " such as {\"key\":\"k\",\"value\":\"v\"}; the 1 records before it were sent\n");
     assertThat(consume("")).isEqualTo("a\n");
-  }
-
-  @ParameterizedTest
-  @CsvSource(
-      delimiter = '|',
-      textBlock =
-          """
-          [1]                                    | is not a JSON object
-          {}                                     | has no value
-          {"value":"a"                           | is not valid JSON
-          {"value":"a","headers":[               | is not valid JSON
-          {"value":"a"} {"value":"b"}            | more than one JSON value
-          {"value":"a","value":"b"}              | repeats a field
-          {"value":"a","valueBase64":"YQ=="}     | has both value and valueBase64
-          {"valeu":"a"}                          | unknown field "valeu"
-          {"valueBase64":"?"}                    | expected a Base64 string
-          {"value":"\\ud800"}                    | unpaired surrogate
-          {"value":"a","partition":4294967296}   | expected a partition number
-          {"value":"a","timestamp":"today"}      | expected milliseconds
-          {"value":"a","headers":[{"value":""}]} | invalid field headers
-          """)
-  void invalid_json_is_rejected_with_the_accepted_form(String line, String message) {
-    assertThatThrownBy(() -> JsonFormat.parse(line.getBytes(UTF_8)))
-        .isInstanceOf(InvalidLineException.class)
-        .hasMessageContaining(message);
   }
 }

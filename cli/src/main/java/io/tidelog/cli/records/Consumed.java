@@ -1,0 +1,51 @@
+package io.tidelog.cli.records;
+
+import org.apache.kafka.clients.consumer.ConsumerRecord;
+
+/** A record that was read. Its key and value are each decoded once, when they are first needed. */
+final class Consumed {
+  private final ConsumerRecord<byte[], byte[]> record;
+  private final Decoding decoding;
+  private final Part[] parts = new Part[2];
+
+  /**
+   * A key or a value.
+   *
+   * @param bytes as stored
+   * @param json null unless a schema decoded the bytes
+   * @param schemaId null without a prefix
+   * @param error null unless decoding failed
+   */
+  @SuppressWarnings("ArrayRecordComponent") // never compared
+  record Part(byte[] bytes, byte[] json, Integer schemaId, String error) {
+    static Part plain(byte[] bytes) {
+      return new Part(bytes, null, null, null);
+    }
+
+    byte[] jsonOrBytes() {
+      return json == null ? bytes : json;
+    }
+  }
+
+  Consumed(ConsumerRecord<byte[], byte[]> record, Decoding decoding) {
+    this.record = record;
+    this.decoding = decoding;
+  }
+
+  ConsumerRecord<byte[], byte[]> record() {
+    return record;
+  }
+
+  /** Decoded if it has a schema. */
+  Part decoded(Side side) {
+    if (parts[side.ordinal()] == null) {
+      parts[side.ordinal()] = decoding.decode(record, side);
+    }
+    return parts[side.ordinal()];
+  }
+
+  /** Decoded only if the output is to be. */
+  Part shown(Side side) {
+    return decoding.isShown() ? decoded(side) : Part.plain(side.of(record.key(), record.value()));
+  }
+}

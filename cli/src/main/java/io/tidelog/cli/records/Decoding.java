@@ -1,0 +1,95 @@
+package io.tidelog.cli.records;
+
+import io.tidelog.cli.client.BrokerOptions;
+import io.tidelog.cli.terminal.CommandException;
+import io.tidelog.schemas.Decoded;
+import io.tidelog.schemas.SchemaFile;
+import io.tidelog.schemas.Schemas;
+import java.nio.ByteBuffer;
+import java.time.InstantSource;
+import java.util.function.Consumer;
+import org.apache.kafka.clients.consumer.ConsumerRecord;
+
+/** Decodes keys and values, and reports those that fail. Loads no decoder until one is needed. */
+final class Decoding implements AutoCloseable {
+  private static final int PREFIX_BYTES = 5;
+  private static final int MAX_WARNINGS = 20;
+
+  private final SchemaOptions options;
+  private final BrokerOptions broker;
+  private final InstantSource clock;
+  private final boolean isShown;
+  private final Consumer<String> warnings;
+  private final SchemaFile keyFile;
+  private final SchemaFile valueFile;
+  private Schemas schemas;
+  private long failures;
+
+  /**
+   * Reads the schema files.
+   *
+   * @param isShown whether the output is decoded, and not only what a filter sees
+   */
+  Decoding(
+      SchemaOptions options,
+      BrokerOptions broker,
+      InstantSource clock,
+      boolean isShown,
+      Consumer<String> warnings) {
+    for (Side side : Side.values()) {
+      if (options.message(side) != null && !options.hasFile(side)) {
+        throw CommandException.usage(side.option("message") + " needs " + side.option("schema"));
+      }
+    }
+    this.options = options;
+    this.broker = broker;
+    this.clock = clock;
+    this.isShown = isShown;
+    this.warnings = warnings;
+    this.keyFile = options.file(Side.KEY);
+    this.valueFile = options.file(Side.VALUE);
+    this.schemas = options.isGiven() ? options.open(broker, clock) : null;
+  }
+
+  boolean isShown() {
+    return isShown;
+  }
+
+  Consumed.Part decode(ConsumerRecord<byte[], byte[]> record, Side side) {
+    byte[] bytes = side.of(record.key(), record.value());
+    SchemaFile file = side == Side.KEY ? keyFile : valueFile;
+    if (bytes == null || (file == null && (bytes.length < PREFIX_BYTES || bytes[0] != 0))) {
+      return Consumed.Part.plain(bytes);
+    }
+    if (schemas == null) {
+      schemas = options.open(broker, clock);
+    }
+    Decoded decoded = schemas.decode(ByteBuffer.wrap(bytes), file);
+    if (decoded == null) {
+      return Consumed.Part.plain(bytes);
+    }
+    if (decoded.error() != null && ++failures <= MAX_WARNINGS) {
+      warnings.accept(
+          "the %s at offset %d of %s-%d was not decoded: %s"
+              .formatted(
+                  side.word(),
+                  record.offset(),
+                  record.topic(),
+                  record.partition(),
+                  decoded.error()));
+    }
+    return new Consumed.Part(bytes, decoded.json(), decoded.id(), decoded.error());
+  }
+
+  @Override
+  public void close() {
+    if (failures > MAX_WARNINGS) {
+      warnings.accept(
+          "%,d keys and values were not decoded; --json gives the reason for each"
+              .formatted(failures));
+    }
+    if (schemas != null) {
+      schemas.close();
+    }
+  }
+}

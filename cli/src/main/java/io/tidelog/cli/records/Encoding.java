@@ -1,0 +1,49 @@
+package io.tidelog.cli.records;
+
+import static java.nio.charset.StandardCharsets.UTF_8;
+
+import io.tidelog.cli.terminal.JsonLine;
+import io.tidelog.cli.terminal.Payload;
+import io.tidelog.schemas.Encoder;
+import io.tidelog.schemas.format.SchemaException;
+import java.nio.ByteBuffer;
+import java.util.Map;
+import java.util.Optional;
+
+/**
+ * Encodes keys and values with their schemas. Null, and a side without a schema, stay as they are.
+ */
+record Encoding(Map<Side, Encoder> encoders) {
+  static final Encoding NONE = new Encoding(Map.of());
+
+  boolean has(Side side) {
+    return encoders.containsKey(side);
+  }
+
+  byte[] ofJson(Side side, byte[] json) throws InvalidLineException {
+    if (json == null || !has(side)) {
+      return json;
+    }
+    try {
+      return encoders.get(side).encode(json);
+    } catch (SchemaException mismatch) {
+      throw InvalidLineException.ofWholeInput(
+          "has a %s that does not fit the schema: %s"
+              .formatted(side.word(), mismatch.getMessage()));
+    }
+  }
+
+  /** Text that is JSON, or else a string without quotes, as keys are usually written. */
+  byte[] ofText(Side side, byte[] bytes) throws InvalidLineException {
+    try {
+      return ofJson(side, bytes);
+    } catch (InvalidLineException notAsJson) {
+      Optional<String> word =
+          Payload.text(ByteBuffer.wrap(bytes)).filter(text -> !text.matches("(?s)\\s*[{\\[\"].*"));
+      if (word.isEmpty()) {
+        throw notAsJson;
+      }
+      return ofJson(side, JsonLine.of(word.get()).getBytes(UTF_8));
+    }
+  }
+}

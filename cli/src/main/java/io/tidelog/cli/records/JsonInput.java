@@ -1,0 +1,99 @@
+package io.tidelog.cli.records;
+
+import static java.nio.charset.StandardCharsets.ISO_8859_1;
+
+import com.fasterxml.jackson.core.JsonLocation;
+import com.fasterxml.jackson.core.JsonProcessingException;
+import com.fasterxml.jackson.core.exc.StreamConstraintsException;
+import io.tidelog.cli.terminal.Payload;
+import java.io.IOException;
+import java.io.InputStream;
+import java.nio.ByteBuffer;
+import java.nio.charset.Charset;
+import java.nio.charset.StandardCharsets;
+import java.util.Optional;
+
+/** Reads a record from each JSON value. */
+final class JsonInput implements RecordInput {
+  private final String name;
+  private final JsonValues values;
+  private final boolean isValueOnly;
+  private final JsonFormat.Rules rules;
+
+  /**
+   * Starts reading.
+   *
+   * @param text the encoding; null for UTF-8
+   * @param isValueOnly whether a JSON value is the record's value, and not its description
+   */
+  JsonInput(String name, InputStream in, Charset text, boolean isValueOnly, JsonFormat.Rules rules)
+      throws IOException {
+    this.name = name;
+    this.values = new JsonValues(TextInput.decoded(in, text));
+    this.isValueOnly = isValueOnly;
+    this.rules = rules;
+  }
+
+  @Override
+  public String place() {
+    return name + " line " + values.startLine();
+  }
+
+  @Override
+  public Input next() throws IOException, InvalidLineException {
+    try {
+      for (byte[] json = values.next(); json != null; json = values.next()) {
+        Input record = parse(json);
+        if (record != null) {
+          return record;
+        }
+      }
+      return null;
+    } catch (TextInput.NotTextException invalid) {
+      throw invalid.at(name + " line " + values.line());
+    } catch (JsonProcessingException invalid) {
+      throw located(syntaxError(invalid));
+    } catch (InvalidLineException invalid) {
+      throw located(invalid.at(place()));
+    }
+  }
+
+  private InvalidLineException located(InvalidLineException invalid) {
+    return isValueOnly || values.isInDocument()
+        ? InvalidLineException.ofWholeInput(invalid.getMessage())
+        : invalid;
+  }
+
+  private Input parse(byte[] json) throws IOException, InvalidLineException {
+    Optional<String> utf8 = Payload.text(ByteBuffer.wrap(json));
+    String text = utf8.orElseGet(() -> new String(json, ISO_8859_1));
+    // kcat copies binary data into its strings, so there each character stands for a byte.
+    if (utf8.isEmpty() && (isValueOnly || !JsonFormat.isOfKcat(text))) {
+      throw TextInput.notUtf8();
+    } else if (text.indexOf(0) >= 0) {
+      throw InvalidLineException.ofWholeInput(
+          "has zero bytes (if it is UTF-16, add --encoding UTF-16LE or UTF-16BE)");
+    }
+    return isValueOnly
+        ? JsonFormat.parseValue(text, rules)
+        : JsonFormat.parse(text, utf8.isEmpty() ? ISO_8859_1 : StandardCharsets.UTF_8, rules);
+  }
+
+  private InvalidLineException syntaxError(JsonProcessingException invalid) {
+    JsonLocation at = invalid.getLocation();
+    if (at == null || invalid instanceof StreamConstraintsException) {
+      return new InvalidLineException(
+          place() + " is nested too deeply, or has too long a number or name");
+    }
+    return new InvalidLineException(
+        "%s line %d %s at column %d%s"
+            .formatted(
+                name,
+                values.startLine() + at.getLineNr() - 1,
+                invalid.getOriginalMessage().startsWith("Duplicate")
+                    ? "repeats a field"
+                    : "is not valid JSON",
+                at.getColumnNr() + (at.getLineNr() == 1 ? values.startColumn() - 1 : 0),
+                isValueOnly ? "" : ", expected an object such as " + JsonFormat.EXAMPLE));
+  }
+}

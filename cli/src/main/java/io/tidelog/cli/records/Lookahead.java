@@ -1,0 +1,76 @@
+package io.tidelog.cli.records;
+
+import java.io.ByteArrayInputStream;
+import java.io.ByteArrayOutputStream;
+import java.io.IOException;
+import java.io.InputStream;
+import java.io.SequenceInputStream;
+
+/** What has already arrived on a pipe, so that it can be checked before any of it is sent. */
+final class Lookahead {
+  private static final int MAX_BYTES = 16 << 20;
+  private static final int CHUNK_BYTES = 64 * 1024;
+
+  private final InputStream in;
+  private final byte[] arrived;
+  private boolean isComplete;
+
+  /** Waits for the first bytes, and once more if they end within a line. */
+  Lookahead(InputStream in) throws IOException {
+    this.in = in;
+    ByteArrayOutputStream all = new ByteArrayOutputStream();
+    byte[] chunk = new byte[CHUNK_BYTES];
+    boolean isWithinLine = true;
+    int waits = 2;
+    while (all.size() < MAX_BYTES && (hasMore(in) || (isWithinLine && waits-- > 0))) {
+      int count = in.read(chunk);
+      if (count < 0) {
+        isComplete = true;
+        break;
+      }
+      waits = all.size() == 0 ? 1 : waits;
+      all.write(chunk, 0, count);
+      isWithinLine = chunk[count - 1] != '\n';
+    }
+    this.arrived = all.toByteArray();
+  }
+
+  private static boolean hasMore(InputStream in) {
+    try {
+      return in.available() > 0;
+    } catch (IOException cannotSeek) {
+      return false; // The stream of a channel cannot tell for a named pipe.
+    }
+  }
+
+  /** What has arrived. Reading further throws {@link EndException}, unless the input has ended. */
+  InputStream start() {
+    return followedBy(
+        new InputStream() {
+          @Override
+          public int read() throws IOException {
+            throw new EndException();
+          }
+
+          @Override
+          public int read(byte[] target, int offset, int length) throws IOException {
+            throw new EndException();
+          }
+        });
+  }
+
+  /** The whole input. */
+  InputStream all() {
+    return followedBy(in);
+  }
+
+  private InputStream followedBy(InputStream rest) {
+    InputStream start = new ByteArrayInputStream(arrived);
+    return isComplete ? start : new SequenceInputStream(start, rest);
+  }
+
+  /** The rest of the input has not arrived yet. */
+  static final class EndException extends IOException {
+    private static final long serialVersionUID = 1L;
+  }
+}

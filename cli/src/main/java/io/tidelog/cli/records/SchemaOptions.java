@@ -1,0 +1,101 @@
+package io.tidelog.cli.records;
+
+import io.tidelog.cli.client.BrokerOptions;
+import io.tidelog.cli.terminal.CommandException;
+import io.tidelog.schemas.SchemaFile;
+import io.tidelog.schemas.Schemas;
+import io.tidelog.schemas.format.SchemaException;
+import io.tidelog.schemas.source.Registry;
+import io.tidelog.schemas.source.SchemaSource;
+import io.tidelog.schemas.source.SchemasTopic;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.time.InstantSource;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Map;
+import org.apache.kafka.clients.consumer.ConsumerConfig;
+import org.apache.kafka.clients.consumer.KafkaConsumer;
+import picocli.CommandLine.Option;
+
+/** The options of produce and consume that say where schemas come from. */
+final class SchemaOptions {
+  private static final int FETCH_WAIT_MS = 20;
+
+  @Option(
+      names = "--registry",
+      paramLabel = "URL",
+      description =
+          "The schema registry (default: schema.registry.url of the profile or client configs). The"
+              + " topic _schemas is used without one.")
+  private String registry;
+
+  @Option(
+      names = "--schema",
+      paramLabel = "FILE",
+      description = "The schema of the values: an .avsc, .proto or .json file.")
+  private Path valueFile;
+
+  @Option(names = "--key-schema", paramLabel = "FILE", description = "The same for keys.")
+  private Path keyFile;
+
+  @Option(
+      names = "--message",
+      paramLabel = "NAME",
+      description = "The Protobuf message of the values (default: the schema's first).")
+  private String valueMessage;
+
+  @Option(names = "--key-message", paramLabel = "NAME", description = "The same for keys.")
+  private String keyMessage;
+
+  boolean isGiven() {
+    return registry != null || valueFile != null || keyFile != null;
+  }
+
+  boolean hasFile(Side side) {
+    return side.of(keyFile, valueFile) != null;
+  }
+
+  /** Null if none is named. */
+  String message(Side side) {
+    return side.of(keyMessage, valueMessage);
+  }
+
+  /** Null if none is named. */
+  SchemaFile file(Side side) {
+    Path file = side.of(keyFile, valueFile);
+    if (file != null && !Files.isReadable(file)) {
+      throw CommandException.unreachable(file + " does not exist or is not readable");
+    }
+    try {
+      return file == null ? null : SchemaFile.read(file, message(side));
+    } catch (SchemaException invalid) {
+      throw CommandException.usage(side.option("schema") + ": " + invalid.getMessage());
+    }
+  }
+
+  /** The registry, if there is one, and then the topic. Contacts neither yet. */
+  Schemas open(BrokerOptions broker, InstantSource clock) {
+    Map<String, String> settings = broker.properties();
+    if (registry != null) {
+      // A saved login belongs to the registry that it was saved with.
+      if (!settings.getOrDefault(Registry.URL, registry).equals(registry)) {
+        settings = broker.clientOptions();
+      }
+      settings.put(Registry.URL, registry);
+    }
+    List<SchemaSource> sources = new ArrayList<>();
+    try {
+      Registry.of(settings).ifPresent(sources::add);
+    } catch (IllegalArgumentException invalid) {
+      throw CommandException.usage(invalid.getMessage());
+    }
+    Map<String, Object> consumer = Reading.consumerSettings("earliest");
+    // Each look-up first waits for the pending fetch at the end of the log.
+    consumer.put(ConsumerConfig.FETCH_MAX_WAIT_MS_CONFIG, FETCH_WAIT_MS);
+    sources.add(
+        SchemasTopic.through(
+            () -> broker.connect(consumer, configs -> new KafkaConsumer<byte[], byte[]>(configs))));
+    return new Schemas(sources, clock);
+  }
+}

@@ -1,0 +1,144 @@
+package io.tidelog.cli.records;
+
+import static java.nio.charset.StandardCharsets.UTF_8;
+import static org.assertj.core.api.Assertions.assertThat;
+
+import io.tidelog.cli.RunningCommand;
+import io.tidelog.cli.Tidelog;
+import io.tidelog.cli.terminal.Streams;
+import java.io.ByteArrayOutputStream;
+import java.io.InputStream;
+import java.io.PrintStream;
+import java.nio.file.Path;
+import java.time.Duration;
+import java.time.Instant;
+import org.junit.jupiter.api.AfterAll;
+import org.junit.jupiter.api.BeforeAll;
+import org.junit.jupiter.api.Tag;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.io.TempDir;
+
+class ConsumeTest {
+  @TempDir static Path data;
+  private static RecordCommands cli;
+
+  private final String topic = cli.newTopic(1);
+
+  @BeforeAll
+  static void start() throws Exception {
+    cli = new RecordCommands(data);
+  }
+
+  @AfterAll
+  static void stop() throws Exception {
+    cli.close();
+  }
+
+  private String consume(String options) {
+    return cli.ok("consume " + topic + " " + options);
+  }
+
+  @Test
+  void the_short_options_of_other_tools_work() {
+    cli.ok("topics create short -p 2 --config retention.ms=7d --config segment.bytes=1GiB");
+    cli.ok("a\nb\n", "produce short -p 1 -H h=1");
+
+    assertThat(cli.ok("consume short --from-beginning -p 1 -n 1")).isEqualTo("a\n");
+    assertThat(cli.ok("topics describe short")).contains("value=604800000", "value=1073741824");
+    assertThat(cli.run("topics alter short --config retention.mss=1").err())
+        .contains("did you mean retention.ms?");
+    assertThat(cli.run("consume shrot").err()).contains("does not exist; did you mean short?");
+  }
+
+  @Test
+  void several_topics_are_read_between_relative_times() {
+    String other = cli.newTopic(2);
+    for (String each : new String[] {topic, other}) {
+      StringBuilder lines = new StringBuilder();
+      for (int minutes : new int[] {150, 90, 30}) {
+        Instant time = Instant.now().minus(Duration.ofMinutes(minutes));
+        lines.append("{\"value\":%d,\"timestamp\":\"%s\"}\n".formatted(minutes, time));
+      }
+      cli.ok(lines.toString(), "produce --json -p 0 " + each);
+    }
+
+    assertThat(consume(other + " --from -2h --to -1h --template {topic}:{value}").lines())
+        .containsExactlyInAnyOrder(topic + ":90", other + ":90");
+    assertThat(consume("--from 1h --to now")).isEqualTo("30\n");
+    assertThat(consume("--to -1d")).isEmpty();
+  }
+
+  @Test
+  void an_end_offset_is_not_printed_or_committed_and_is_waited_for() throws Exception {
+    cli.ok("0\n1\n2\n", "produce " + topic);
+
+    assertThat(consume("-g to --to 2")).isEqualTo("0\n1\n");
+    try (RunningCommand waiting = RunningCommand.start(cli.args("consume -g to --to 4 " + topic))) {
+      assertThat(waiting.nextLine()).isEqualTo("2");
+      cli.ok("3\n4\n", "produce " + topic);
+      assertThat(waiting.nextLine()).isEqualTo("3");
+      assertThat(waiting.exitCode()).isZero();
+      assertThat(waiting.nextLine()).isNull();
+    }
+  }
+
+  @Test
+  void the_count_applies_to_the_records_that_match_all_filters() {
+    cli.ok(
+        """
+        a|{"status": "OK", "n": 9}
+        b|{"status": "FAILED", "n": 1}
+        c|not JSON
+        d|{"status": "FAILED", "n": 7}
+        e|{"status": "FAILED", "n": 8}
+        """,
+        "produce --key-separator | -H from=shop " + topic);
+
+    assertThat(
+            consume(
+                "--filter 'value.status = \"FAILED\"' --filter value.n>5 --filter headers.from=shop -n 1 --template {key}"))
+        .isEqualTo("d\n");
+  }
+
+  @Test
+  void a_template_prints_fields_and_keeps_other_braces() {
+    cli.ok(
+        "{\"value\":{\"items\":[{\"sku\":\"x\",\"size\":{\"kg\":1.50}}]},\"headers\":{\"a.b\":\"1\"},\"timestamp\":1717156800001}\n{\"value\":\"text\",\"timestamp\":0}",
+        "produce --json " + topic);
+
+    assertThat(
+            consume(
+                "-e --null - --template '{\"at\":{offset}}\\t{time} {key} {headers.a.b} {value.items[0].sku} {value.items[0].size}'"))
+        .isEqualTo(
+            "{\"at\":0}\t2024-05-31T12:00:00.001Z - 1 x {\"kg\":1.50}\n{\"at\":1}\t1970-01-01T00:00:00Z - - - -\n");
+  }
+
+  @Test
+  void a_terminal_gets_no_binary_data_or_control_characters_and_a_pipe_gets_the_bytes() {
+    cli.ok(
+        "{\"keyBase64\":\"/wE=\",\"value\":\"\\u001b[2J\\u009b\\tb\\n\u00e4\",\"headers\":{\"h\":\"\\u0007\"}}",
+        "produce --json " + topic);
+
+    assertThat(cli.onTerminal("consume -e --format key-value " + topic).out())
+        .isEqualTo("0xff01:\\u001b[2J\\u009b\tb\n\u00e4\n");
+    assertThat(cli.onTerminal("consume -e --template {key}{headers.h} " + topic).out())
+        .isEqualTo("0xff01\\u0007\n");
+    assertThat(consume("-e")).isEqualTo("\033[2J\u009b\tb\n\u00e4\n");
+  }
+
+  /** The counter would appear after a second. */
+  @Test
+  @Tag("long")
+  void no_counter_is_printed_between_the_records_on_a_terminal() {
+    cli.ok("42\n", "produce " + topic);
+    ByteArrayOutputStream screen = new ByteArrayOutputStream();
+    PrintStream both = new PrintStream(screen, true, UTF_8);
+    Streams terminal =
+        new Streams(InputStream.nullInputStream(), both, both, Streams.ErrorOutput.TERMINAL, true);
+
+    assertThat(Tidelog.run(terminal, stop -> {}, cli.args("consume --idle-timeout 3s " + topic)))
+        .isZero();
+
+    assertThat(screen.toString(UTF_8)).isEqualTo("42\n");
+  }
+}

@@ -1,0 +1,178 @@
+package io.tidelog.cli.records;
+
+import static java.nio.charset.StandardCharsets.UTF_8;
+import static org.assertj.core.api.Assertions.assertThat;
+
+import com.sun.net.httpserver.HttpServer;
+import io.tidelog.cli.CommandRun;
+import io.tidelog.cli.terminal.ExitCode;
+import io.tidelog.cli.terminal.JsonLine;
+import java.net.InetAddress;
+import java.net.InetSocketAddress;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.util.HexFormat;
+import java.util.List;
+import java.util.Map;
+import java.util.concurrent.CopyOnWriteArrayList;
+import org.junit.jupiter.api.AfterAll;
+import org.junit.jupiter.api.BeforeAll;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.io.TempDir;
+
+/** The commands' use of schemas. The formats themselves are tested in their module. */
+class SchemaRecordsTest {
+  private static final String ORDER =
+      """
+      {"type":"record","name":"Order","fields":[{"name":"id","type":"long"},{"name":"status","type":"string"}]}""";
+  private static final String ORDER_JSON = "{\"id\":1,\"status\":\"OK\"}";
+
+  /** The prefix with id 7, then 1 and "OK" as Avro's specification encodes them. */
+  private static final String ORDER_HEX = "000000000702044f4b";
+
+  @TempDir static Path data;
+  private static RecordCommands cli;
+
+  @TempDir Path directory;
+  private final String topic = cli.newTopic(1);
+
+  @BeforeAll
+  static void start() throws Exception {
+    cli = new RecordCommands(data);
+    cli.ok("topics create _schemas --config cleanup.policy=compact");
+    register("order", 7, ORDER);
+    register("name", 8, "\"string\"");
+  }
+
+  private static void register(String subject, int id, String schema) {
+    Map<String, Object> key =
+        Map.of("keytype", "SCHEMA", "subject", subject, "version", 1, "magic", 1);
+    Map<String, Object> value =
+        Map.of("subject", subject, "version", 1, "id", id, "schema", schema, "deleted", false);
+    cli.ok(JsonLine.of(Map.of("key", key, "value", value)), "produce _schemas --json");
+  }
+
+  @AfterAll
+  static void stop() throws Exception {
+    cli.close();
+  }
+
+  private void store(String hex) {
+    assertThat(cli.run(HexFormat.of().parseHex(hex), "produce " + topic).err()).isEmpty();
+  }
+
+  private static String stored(String topic) {
+    return HexFormat.of().formatHex(cli.run("consume -e " + topic).outBytes());
+  }
+
+  @Test
+  void a_terminal_gets_decoded_values_and_a_pipe_only_with_decode() {
+    store(ORDER_HEX);
+
+    assertThat(cli.onTerminal("consume -e " + topic).out()).isEqualTo(ORDER_JSON + "\n");
+    assertThat(cli.onTerminal("consume -e --no-decode " + topic).out())
+        .isEqualTo("0x" + ORDER_HEX + "\n");
+    assertThat(stored(topic)).isEqualTo(ORDER_HEX + "0a");
+    assertThat(cli.ok("consume -e --decode --format text " + topic))
+        .endsWith(" value=" + ORDER_JSON + " valueSchemaId=7\n");
+    assertThat(cli.ok("consume -e --filter value.id=1 --template {value.status} " + topic))
+        .isEqualTo("OK\n");
+  }
+
+  @Test
+  void a_record_that_cannot_be_decoded_is_shown_as_bytes_with_the_reason_and_reading_goes_on() {
+    store("0000000063020a" + "0000000007020a" + ORDER_HEX);
+
+    CommandRun piped = cli.run("consume -e --decode " + topic);
+    assertThat(piped.lines()).containsExactly("0x000000006302", "0x000000000702", ORDER_JSON);
+    assertThat(piped.err().lines())
+        .hasSize(2)
+        .first()
+        .asString()
+        .contains("the value at offset 0 of " + topic + "-0 was not decoded", "99");
+    assertThat(piped.exitCode()).isZero();
+    assertThat(cli.onTerminal("consume -n 1 " + topic).out())
+        .matches("0x000000006302 \\(not decoded: .*99.*\\)\n");
+  }
+
+  @Test
+  void json_is_encoded_with_a_subject_and_nothing_is_sent_if_a_record_does_not_fit() {
+    register(topic + "-value", 7, ORDER);
+
+    CommandRun bad =
+        cli.run(ORDER_JSON + "\n{\"id\":\"x\",\"status\":\"\"}\n", "produce --encode " + topic);
+    assertThat(bad.err())
+        .contains("line 2 has a value that does not fit the schema", "id", "nothing was sent");
+    CommandRun unknown = cli.run(ORDER_JSON, "produce --subject none " + topic);
+    assertThat(unknown.err()).contains("the values cannot be encoded", "none");
+    assertThat(unknown.exitCode()).isEqualTo(ExitCode.FAILED);
+
+    cli.ok("[{\n \"status\": \"OK\",\n \"id\": 1\n}]", "produce --encode " + topic);
+    assertThat(stored(topic)).isEqualTo(ORDER_HEX + "0a");
+  }
+
+  @Test
+  void decoded_json_is_replayed_exactly_or_encoded_anew() throws Exception {
+    cli.ok(
+        "ann|" + ORDER_JSON + "\nbob|NULL\n",
+        "produce --key-separator | --null NULL --key-subject name --schema-id 7 " + topic);
+    String json = cli.ok("consume -e --decode --json " + topic);
+    assertThat(json)
+        .contains("\"keyDecoded\":\"ann\",\"keySchemaId\":8", "\"valueDecoded\":" + ORDER_JSON);
+    String copy = cli.newTopic(1);
+    String bare = cli.newTopic(1);
+    Path file = Files.writeString(directory.resolve("order.avsc"), ORDER);
+
+    cli.ok(json, "produce --json " + copy);
+    cli.ok(json, "produce --json --schema " + file + " " + bare);
+
+    assertThat(cli.ok("consume -e --decode --json " + copy)).isEqualTo(json.replace(topic, copy));
+    assertThat(stored(bare)).isEqualTo("02044f4b0a0a");
+  }
+
+  @Test
+  void a_schema_file_encodes_and_decodes_without_a_prefix() throws Exception {
+    Path file =
+        Files.writeString(
+            directory.resolve("shop.proto"),
+            "syntax = \"proto3\"; message First {} message Item { string sku = 2; }");
+    String options = " --schema " + file + " --message Item " + topic;
+
+    cli.ok("{\"sku\":\"x\"}", "produce" + options);
+
+    assertThat(stored(topic)).isEqualTo("1201780a");
+    assertThat(cli.ok("consume -e" + options)).isEqualTo("{\"sku\":\"x\"}\n");
+  }
+
+  @Test
+  void a_saved_login_goes_only_to_the_registry_that_it_was_saved_with() throws Exception {
+    store("000000002a02044f4b");
+    List<String> logins = new CopyOnWriteArrayList<>();
+    HttpServer registry =
+        HttpServer.create(new InetSocketAddress(InetAddress.getLoopbackAddress(), 0), 0);
+    registry.createContext(
+        "/",
+        exchange -> {
+          logins.add(String.valueOf(exchange.getRequestHeaders().getFirst("Authorization")));
+          byte[] body = JsonLine.of(Map.of("schema", ORDER)).getBytes(UTF_8);
+          exchange.sendResponseHeaders(200, body.length);
+          exchange.getResponseBody().write(body);
+          exchange.close();
+        });
+    registry.start();
+    try {
+      String url = "http://127.0.0.1:" + registry.getAddress().getPort();
+      Path file =
+          Files.writeString(
+              directory.resolve("client"),
+              "schema.registry.url=" + url + "\nbasic.auth.user.info=a:b");
+      String consume = "consume -e --decode --command-config " + file + " " + topic;
+
+      assertThat(cli.ok(consume)).isEqualTo(ORDER_JSON + "\n");
+      assertThat(cli.ok(consume + " --registry " + url + "/other")).isEqualTo(ORDER_JSON + "\n");
+      assertThat(logins).containsExactly("Basic YTpi", "null");
+    } finally {
+      registry.stop(0);
+    }
+  }
+}
