@@ -195,6 +195,40 @@ groups:
           summary: "Logins to the console of {{ $labels.instance }} keep failing."
           description: "The broker's log has the addresses of the clients."
 
+  - name: tidelog-share-groups
+    rules:
+      - alert: TidelogSharePartitionBlocked
+        expr: >-
+          tidelog_share_blocked_seconds{job="tidelog"} > 300
+          and on (job, consumergroup) kafka_consumergroup_members > 0
+        labels: {severity: warning}
+        annotations:
+          summary: "Group {{ $labels.consumergroup }} gets no new records from {{ $labels.topic }}-{{ $labels.partition }}."
+          description: "One unfinished record blocks the partition. Find it with tidelog groups in-flight."
+      - alert: TidelogDeadLettersStuck
+        expr: increase(tidelog_share_dead_letter_errors_total{job="tidelog"}[5m]) > 0
+        for: 10m
+        labels: {severity: warning}
+        annotations:
+          summary: "{{ $labels.instance }} cannot write dead letters."
+          description: "It keeps the records and tries again. tidelog health gives the reason."
+
+  - name: tidelog-tiered-storage
+    rules:
+      - alert: TidelogRemoteStoreFailing
+        expr: tidelog_remote_store_failing{job="tidelog"} == 1
+        for: 5m
+        labels: {severity: critical}
+        annotations:
+          summary: "{{ $labels.instance }} cannot use its remote store."
+          description: "Remote reads fail, and the local disk fills. tidelog health gives the store's message."
+      - alert: TidelogUploadsStuck
+        expr: tidelog_remote_upload_wait_seconds{job="tidelog", topic!=""} > 900
+        labels: {severity: warning}
+        annotations:
+          summary: "A partition of {{ $labels.topic }} has uploaded nothing for {{ $value | humanizeDuration }}."
+          description: "Its segments stay on the local disk. tidelog health gives the reason."
+
   - name: tidelog-limits
     rules:
       - alert: TidelogLimitAlmostReached

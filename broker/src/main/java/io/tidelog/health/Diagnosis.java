@@ -68,6 +68,7 @@ public final class Diagnosis {
     all.checkOffsets();
     all.checkTransactions();
     all.checkCertificates();
+    all.checkFeatures();
     return shortened(all.found).stream()
         .sorted(
             Comparator.comparing(Finding::check)
@@ -419,6 +420,45 @@ public final class Diagnosis {
                   Instant.ofEpochMilli(certificate.notAfterMs())),
           "Replace the store's file; the broker reloads it. `tidelog init --renew` renews the certificates that `tidelog init` wrote for a cluster.");
     }
+  }
+
+  private void checkFeatures() {
+    for (Broker broker : facts.brokers()) {
+      for (FeatureReport.Problem problem : broker.report().features().problems()) {
+        String detail = "broker %d: %s".formatted(broker.id(), problem.detail());
+        List<String> topics = problem.topic().isEmpty() ? List.of() : List.of(problem.topic());
+        found.add(
+            problem
+                .kind()
+                .found(1, detail, adviceFor(problem.kind()), List.of(broker.id()), topics));
+      }
+    }
+    checkIfUsed(
+        Check.SHARES,
+        "share partitions",
+        "no share partition is blocked, and no dead letter is stuck");
+    checkIfUsed(
+        Check.TIERING, "tiered storage", "the remote store responds, and no upload is stuck");
+  }
+
+  private void checkIfUsed(Check check, String what, String ifOk) {
+    if (!brokers(one -> one.report().features().used().contains(check)).isEmpty()) {
+      skipUnreported(check, what);
+      ok(check, ifOk);
+    }
+  }
+
+  private static String adviceFor(Kind kind) {
+    return switch (kind) {
+      case SHARE_PARTITION_BLOCKED ->
+          "The group gets no new records from the partition. `tidelog groups in-flight` shows who holds the record. Stop that consumer, or raise share.partition.max.record.locks.";
+      case DEAD_LETTERS_STUCK ->
+          "The broker keeps the records and tries again. Create or repair the dead-letter topic, or unset the group's errors.deadletterqueue.topic.name.";
+      case REMOTE_STORE_FAILING ->
+          "Produce and local reads go on, but remote reads fail and the disk fills. Check the store, its location and its credentials.";
+      default ->
+          "Local segments stay until they are uploaded, so the disk fills. Read the broker's log, and check the store and remote.log.manager.copy.max.bytes.per.second.";
+    };
   }
 
   private void onBroker(Kind kind, int broker, String detail, String advice) {

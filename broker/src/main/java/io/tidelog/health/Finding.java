@@ -31,7 +31,9 @@ public record Finding(
     DISK,
     OFFSETS,
     TRANSACTIONS,
-    CERTIFICATES
+    CERTIFICATES,
+    SHARES,
+    TIERING
   }
 
   /** From the best to the worst. */
@@ -66,7 +68,11 @@ public record Finding(
     REPLICA_UNHEALED(Check.OFFSETS, Status.WARNING),
     HANGING_TRANSACTION(Check.TRANSACTIONS, Status.FAILED),
     CERTIFICATE_EXPIRED(Check.CERTIFICATES, Status.FAILED),
-    CERTIFICATE_EXPIRING(Check.CERTIFICATES, Status.WARNING);
+    CERTIFICATE_EXPIRING(Check.CERTIFICATES, Status.WARNING),
+    SHARE_PARTITION_BLOCKED(Check.SHARES, Status.WARNING),
+    DEAD_LETTERS_STUCK(Check.SHARES, Status.WARNING),
+    REMOTE_STORE_FAILING(Check.TIERING, Status.WARNING),
+    UPLOADS_STUCK(Check.TIERING, Status.WARNING);
 
     private final Check check;
     private final Status status;

@@ -22,7 +22,8 @@ public record NodeReport(
     List<Damage> damage,
     List<OpenTransaction> open,
     List<Certificate> certificates,
-    Map<String, Integer> replicationFactors) {
+    Map<String, Integer> replicationFactors,
+    FeatureReport features) {
 
   /** How much a broker has reported. */
   public enum Coverage {
@@ -93,7 +94,16 @@ public record NodeReport(
 
   static NodeReport of(Coverage coverage, List<Directory> directories) {
     return new NodeReport(
-        coverage, 0, null, List.of(), directories, List.of(), List.of(), List.of(), Map.of());
+        coverage,
+        0,
+        null,
+        List.of(),
+        directories,
+        List.of(),
+        List.of(),
+        List.of(),
+        Map.of(),
+        FeatureReport.NONE);
   }
 
   public boolean isComplete() {
@@ -111,6 +121,7 @@ public record NodeReport(
         damage.stream().filter(one -> mayDescribe.test(one.topic())).toList(),
         OpenTransaction.seenBy(open, mayDescribe, mayRead),
         certificates,
-        replicationFactors);
+        replicationFactors,
+        features.about(mayDescribe));
   }
 }

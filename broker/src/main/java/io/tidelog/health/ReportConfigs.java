@@ -1,5 +1,6 @@
 package io.tidelog.health;
 
+import io.tidelog.health.FeatureReport.Problem;
 import io.tidelog.health.NodeReport.Certificate;
 import io.tidelog.health.NodeReport.Damage;
 import io.tidelog.health.NodeReport.Directory;
@@ -29,6 +30,8 @@ import org.apache.kafka.common.message.DescribeConfigsResponseData.DescribeConfi
  * tidelog.health.open         topic, partition, producer id, start offset
  * tidelog.health.certificate  listener, subject, not before, not after
  * tidelog.health.factor       setting, replication factor
+ * tidelog.health.uses         check
+ * tidelog.health.problem      finding, topic, detail
  * </pre>
  */
 public final class ReportConfigs {
@@ -87,6 +90,10 @@ public final class ReportConfigs {
       all.add(config("certificate", c.listener(), c.subject(), c.notBeforeMs(), c.notAfterMs()));
     }
     report.replicationFactors().forEach((name, factor) -> all.add(config("factor", name, factor)));
+    report.features().used().forEach(check -> all.add(config("uses", check)));
+    for (Problem p : report.features().problems()) {
+      all.add(config("problem", p.kind(), p.topic(), p.detail()));
+    }
     return new DescribeConfigsResponseData()
         .setResults(
             List.of(
@@ -117,7 +124,24 @@ public final class ReportConfigs {
                     fields(configs, "open").map(ReportConfigs::open).toList(),
                     fields(configs, "certificate").map(ReportConfigs::certificate).toList(),
                     fields(configs, "factor")
-                        .collect(Collectors.toMap(f -> f[0], f -> Integer.valueOf(f[1])))));
+                        .collect(Collectors.toMap(f -> f[0], f -> Integer.valueOf(f[1]))),
+                    features(configs)));
+  }
+
+  private static FeatureReport features(List<DescribeConfigsResourceResult> configs) {
+    return new FeatureReport(
+        fields(configs, "uses")
+            .flatMap(f -> known(Finding.Check.values(), f[0]))
+            .collect(Collectors.toSet()),
+        fields(configs, "problem")
+            .flatMap(
+                f -> known(Finding.Kind.values(), f[0]).map(kind -> new Problem(kind, f[1], f[2])))
+            .toList());
+  }
+
+  /** Leaves out a name of a later version. */
+  private static <T extends Enum<T>> Stream<T> known(T[] all, String name) {
+    return Stream.of(all).filter(one -> one.name().equals(name));
   }
 
   private static Directory directory(String[] f) {
@@ -142,7 +166,7 @@ public final class ReportConfigs {
     return new Certificate(f[0], f[1], Long.parseLong(f[2]), Long.parseLong(f[3]));
   }
 
-  private static DescribeConfigsResourceResult config(String kind, Object... fields) {
+  static DescribeConfigsResourceResult config(String kind, Object... fields) {
     String value =
         Stream.of(fields)
             .map(field -> field == null ? "" : field.toString().replace('\n', ' '))
@@ -155,7 +179,7 @@ public final class ReportConfigs {
   }
 
   /** A config that a user has stored under such a name is not read-only. */
-  private static Stream<String[]> fields(List<DescribeConfigsResourceResult> all, String kind) {
+  static Stream<String[]> fields(List<DescribeConfigsResourceResult> all, String kind) {
     return all.stream()
         .filter(config -> config.name().equals(PREFIX + kind) && config.readOnly())
         .map(config -> config.value().split("\n", -1));

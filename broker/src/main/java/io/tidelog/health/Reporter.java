@@ -87,7 +87,8 @@ public final class Reporter {
             .toList(),
         open,
         certificates(),
-        cluster.isPresent() ? replicationFactors() : Map.of());
+        cluster.isPresent() ? replicationFactors() : Map.of(),
+        FeatureReport.of(node.cache().probes()));
   }
 
   /** The broker decides if an internal topic exists, because a user may not be able to see it. */
@@ -233,7 +234,8 @@ public final class Reporter {
         List.of(),
         open,
         List.of(),
-        Map.of());
+        Map.of(),
+        FeatureReport.NONE);
   }
 
   private List<Certificate> certificates() {

@@ -57,4 +57,10 @@ public record ShareWindow(
   public boolean isBlocked() {
     return blockedMs >= 0;
   }
+
+  /** Whether the ranges lack some of the unfinished records. */
+  public boolean isTruncated() {
+    return ranges.stream().mapToLong(one -> one.lastOffset - one.firstOffset + 1).sum()
+        < acquired + available + delayed + archiving;
+  }
 }

@@ -80,7 +80,8 @@ class SurveyTest {
             damage,
             List.of(open),
             List.of(),
-            Map.of()));
+            Map.of(),
+            FeatureReport.NONE));
   }
 
   private static DescribeConfigsResponseData open(OpenTransaction... open) {

@@ -2,6 +2,7 @@ package io.tidelog.handler.config;
 
 import io.tidelog.coordinator.txn.Transactions;
 import io.tidelog.handler.common.Background;
+import io.tidelog.health.InFlight;
 import io.tidelog.health.ReportConfigs;
 import io.tidelog.health.Reporter;
 import io.tidelog.protocol.Request;
@@ -11,6 +12,7 @@ import io.tidelog.replica.CombinedNode;
 import io.tidelog.security.acl.AccessControl;
 import io.tidelog.security.acl.Permission;
 import io.tidelog.store.Surroundings;
+import java.util.Optional;
 import java.util.concurrent.Executor;
 import java.util.function.Function;
 import java.util.function.Predicate;
@@ -18,7 +20,8 @@ import org.apache.kafka.common.message.DescribeConfigsRequestData;
 import org.apache.kafka.common.requests.DescribeConfigsRequest;
 
 /**
- * Responds to a DescribeConfigs request for this broker's health report.
+ * Responds to a DescribeConfigs request for this broker's health report, or for the records that a
+ * share group has in flight.
  *
  * @param workers write the report, which waits for the disks
  * @param configs gets all other requests, and those of a client that may not have the report
@@ -35,7 +38,10 @@ record HealthReportHandler(
   public void handle(Request request, Responder responder) {
     DescribeConfigsRequestData query = request.body(DescribeConfigsRequest.class).data();
     AccessControl access = node.access();
-    if (!ReportConfigs.isAskedBy(query, node.cache().node().nodeId())) {
+    Optional<String> group = InFlight.groupOf(query);
+    if (group.isPresent()) {
+      inFlight(request, group.get(), responder);
+    } else if (!ReportConfigs.isAskedBy(query, node.cache().node().nodeId())) {
       configs.handle(request, responder);
     } else if (access.allowsQuietly(request, Permission.CLUSTER_ACTION)) {
       // Another node, which applies the ACLs of its own user.
@@ -50,6 +56,22 @@ record HealthReportHandler(
     } else {
       configs.handle(request, responder);
     }
+  }
+
+  /** It needs the permissions of DescribeShareGroupOffsets, unless another node asks. */
+  private void inFlight(Request request, String group, Responder responder) {
+    AccessControl access = node.access();
+    boolean isNode = access.allowsQuietly(request, Permission.CLUSTER_ACTION);
+    if (!isNode && !access.allowsQuietly(request, Permission.DESCRIBE_GROUP, group)) {
+      configs.handle(request, responder);
+      return;
+    }
+    Predicate<String> showsTopic =
+        topic -> isNode || access.allowsQuietly(request, Permission.DESCRIBE_TOPIC, topic);
+    Background.run(
+        workers.apply(request),
+        responder,
+        () -> responder.complete(InFlight.response(node.cache().probes(), group, showsTopic)));
   }
 
   private void respond(

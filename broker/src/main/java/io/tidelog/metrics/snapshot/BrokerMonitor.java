@@ -7,6 +7,7 @@ import io.tidelog.metrics.ApiStats;
 import io.tidelog.metrics.BrokerMetrics;
 import io.tidelog.metrics.Distribution;
 import io.tidelog.metrics.ListenerStats;
+import io.tidelog.metrics.Probes;
 import io.tidelog.metrics.Traffic;
 import io.tidelog.replica.CombinedNode;
 import io.tidelog.replica.MetadataCache;
@@ -51,6 +52,11 @@ public final class BrokerMonitor {
     this.transactions = transactions;
     this.groups = groups;
     this.metrics = metrics;
+  }
+
+  /** Share partitions and tiered storage, as far as they have started. */
+  public Probes probes() {
+    return cache.probes();
   }
 
   /** The traffic of all topics, including deleted ones. */

@@ -2,7 +2,9 @@ package io.tidelog.console.backend;
 
 import io.tidelog.inspect.GroupMember;
 import io.tidelog.inspect.GroupSummary;
+import io.tidelog.inspect.Lag;
 import io.tidelog.inspect.TransactionSummary;
+import io.tidelog.log.LogSettings;
 import java.io.IOException;
 import java.util.List;
 import java.util.Map;
@@ -16,6 +18,11 @@ interface Backend {
   List<TopicData> topics() throws IOException;
 
   Optional<TopicData> topic(String name) throws IOException;
+
+  /** The settings of a topic's logs, also without a local replica. */
+  default LogSettings settings(TopicData topic) {
+    return topic.partitions().get(0).settings();
+  }
 
   List<Config> topicConfigs(String topic) throws IOException;
 
@@ -32,6 +39,11 @@ interface Backend {
 
   /** By group id. A group whose coordinator is missing is absent. */
   Map<String, Map<TopicPartition, Long>> committed(List<String> groupIds) throws IOException;
+
+  /** Like {@link #committed}, for share groups. The lags lack the end offsets. */
+  default Map<String, Lag> startOffsets(List<String> groupIds) {
+    return Map.of();
+  }
 
   /** Empty without a broker. */
   default Optional<Nodes> nodes() {

@@ -9,6 +9,10 @@ import org.apache.kafka.clients.admin.AlterConfigOp.OpType;
 import org.apache.kafka.common.TopicPartition;
 import org.apache.kafka.common.compress.Compression;
 import org.apache.kafka.common.config.ConfigResource;
+import org.apache.kafka.common.message.AlterShareGroupOffsetsRequestData;
+import org.apache.kafka.common.message.AlterShareGroupOffsetsRequestData.AlterShareGroupOffsetsRequestPartition;
+import org.apache.kafka.common.message.AlterShareGroupOffsetsRequestData.AlterShareGroupOffsetsRequestTopic;
+import org.apache.kafka.common.message.AlterShareGroupOffsetsResponseData;
 import org.apache.kafka.common.message.CreatePartitionsRequestData;
 import org.apache.kafka.common.message.CreatePartitionsResponseData;
 import org.apache.kafka.common.message.CreateTopicsRequestData;
@@ -199,6 +203,35 @@ public final class Changes {
             "The offset of %s-%d was not committed"
                 .formatted(topic.name(), result.partitionIndex()),
             null);
+      }
+    }
+  }
+
+  /** Sets the start offsets of an empty share group, which forgets its records in flight. */
+  public void setStartOffsets(String groupId, Map<TopicPartition, Long> offsets) {
+    Map<String, AlterShareGroupOffsetsRequestTopic> topics = new TreeMap<>();
+    offsets.forEach(
+        (partition, offset) ->
+            topics
+                .computeIfAbsent(
+                    partition.topic(),
+                    name -> new AlterShareGroupOffsetsRequestTopic().setTopicName(name))
+                .partitions()
+                .add(
+                    new AlterShareGroupOffsetsRequestPartition()
+                        .setPartitionIndex(partition.partition())
+                        .setStartOffset(offset)));
+    var request = new AlterShareGroupOffsetsRequestData().setGroupId(groupId);
+    request.topics().addAll(topics.values());
+    var response =
+        nodes.change(stateOf(groupId), request, 0, AlterShareGroupOffsetsResponseData.class);
+    BrokerClient.check(response.errorCode(), "The offsets were not set", response.errorMessage());
+    for (var topic : response.responses()) {
+      for (var result : topic.partitions()) {
+        BrokerClient.check(
+            result.errorCode(),
+            "The offset of %s-%d was not set".formatted(topic.topicName(), result.partitionIndex()),
+            result.errorMessage());
       }
     }
   }

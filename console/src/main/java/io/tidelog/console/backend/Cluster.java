@@ -4,10 +4,12 @@ import io.tidelog.console.backend.Measures.Measure;
 import io.tidelog.console.backend.PartitionData.OpenTransaction;
 import io.tidelog.console.http.HttpException;
 import io.tidelog.console.http.User;
+import io.tidelog.health.InFlight;
 import io.tidelog.inspect.GroupMember;
 import io.tidelog.inspect.GroupSummary;
 import io.tidelog.inspect.Lag;
 import io.tidelog.inspect.TransactionSummary;
+import io.tidelog.metrics.ShareWindow;
 import io.tidelog.security.acl.Permission;
 import java.io.IOException;
 import java.util.ArrayList;
@@ -22,6 +24,7 @@ import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 import java.util.Set;
+import java.util.stream.Collectors;
 import org.apache.kafka.common.TopicPartition;
 
 /**
@@ -260,6 +263,11 @@ public final class Cluster {
     return held;
   }
 
+  /** Whether compaction removes records of a topic. Its offsets show that to any reader. */
+  public boolean isCompacted(TopicData topic) {
+    return backend.settings(topic).compacts();
+  }
+
   public List<Config> topicConfigs(String name) throws IOException {
     user.require(Permission.DESCRIBE_TOPIC_CONFIGS, name);
     if (backend.topic(name).isEmpty()) {
@@ -311,24 +319,55 @@ public final class Cluster {
 
   /** Fails with status 503 if the coordinator is missing. */
   public Map<TopicPartition, Long> committed(GroupSummary group) throws IOException {
-    Map<TopicPartition, Long> offsets = backend.committed(List.of(group.id())).get(group.id());
+    Lag offsets = offsets(List.of(group)).get(group.id());
     if (offsets == null) {
       throw nodes().unavailable();
     }
+    return offsets.committed();
+  }
+
+  /** By group id, without the end offsets. A group whose coordinator is missing is absent. */
+  private Map<String, Lag> offsets(List<GroupSummary> groups) throws IOException {
+    Map<Boolean, List<String>> ids =
+        groups.stream()
+            .collect(
+                Collectors.partitioningBy(
+                    group -> group.isShare() && backend.nodes().isPresent(),
+                    Collectors.mapping(GroupSummary::id, Collectors.toList())));
+    Map<String, Lag> offsets = new HashMap<>(backend.startOffsets(ids.get(true)));
+    backend
+        .committed(ids.get(false))
+        .forEach((id, committed) -> offsets.put(id, new Lag(committed, Map.of())));
     return offsets;
+  }
+
+  /** The unfinished records of a share group, in partition order. None without a broker. */
+  public List<ShareWindow> inFlight(GroupSummary group) throws IOException {
+    if (!group.isShare() || backend.nodes().isEmpty()) {
+      return List.of();
+    }
+    Set<TopicPartition> partitions = new HashSet<>(committed(group).keySet());
+    members(List.of(group))
+        .values()
+        .forEach(all -> all.forEach(one -> partitions.addAll(one.partitions())));
+    return new ShareQueries(nodes())
+        .inFlight(group.id(), partitions).stream()
+            .filter(window -> mayDescribe(window.topic()))
+            .sorted(InFlight.ORDER)
+            .toList();
   }
 
   /** The committed offsets and the lag of each group, by group id. */
   public Map<String, Lag> lags(List<GroupSummary> groups) throws IOException {
-    Map<String, Map<TopicPartition, Long>> committed =
-        backend.committed(groups.stream().map(GroupSummary::id).toList());
+    Map<String, Lag> offsets = offsets(groups);
     Set<TopicPartition> partitions = new HashSet<>();
-    committed.values().forEach(offsets -> partitions.addAll(offsets.keySet()));
+    offsets.values().forEach(lag -> partitions.addAll(lag.committed().keySet()));
     Map<TopicPartition, Long> ends =
         measure(sources(partitions, true), EnumSet.of(Measure.END)).all(Measure.END);
     Map<String, Lag> lags = new HashMap<>();
     for (GroupSummary group : groups) {
-      lags.put(group.id(), new Lag(committed.getOrDefault(group.id(), Map.of()), ends));
+      Lag known = offsets.getOrDefault(group.id(), new Lag(Map.of(), Map.of()));
+      lags.put(group.id(), new Lag(known.committed(), ends, known.reported()));
     }
     return lags;
   }

@@ -1,11 +1,14 @@
 package io.tidelog.console.backend;
 
+import io.tidelog.config.ConfigLookup;
 import io.tidelog.console.http.User;
 import io.tidelog.disk.Disk;
 import io.tidelog.inspect.GroupMember;
 import io.tidelog.inspect.GroupSummary;
 import io.tidelog.inspect.InternalRecords;
+import io.tidelog.inspect.Lag;
 import io.tidelog.inspect.TransactionSummary;
+import io.tidelog.log.LogSettings;
 import io.tidelog.metrics.snapshot.ReplicaSet;
 import io.tidelog.replica.CombinedNode;
 import io.tidelog.replica.MetadataCache;
@@ -40,6 +43,7 @@ import org.apache.kafka.common.message.OffsetFetchResponseData;
 import org.apache.kafka.common.message.StreamsGroupDescribeRequestData;
 import org.apache.kafka.common.message.StreamsGroupDescribeResponseData;
 import org.apache.kafka.common.protocol.Errors;
+import org.apache.kafka.image.ConfigurationsImage;
 
 /**
  * The running broker and its cluster, for one request. Topics come from the metadata cache;
@@ -96,6 +100,17 @@ final class LiveBackend implements Backend {
         partitions,
         topic.partitionCount(),
         ReplicaSet.of(cache, topic));
+  }
+
+  @Override
+  public LogSettings settings(TopicData topic) {
+    if (!topic.partitions().isEmpty()) {
+      return Backend.super.settings(topic);
+    }
+    ConfigurationsImage configs = cache.image().configs();
+    return cache
+        .configs()
+        .logSettings(configs, configs.configMapForResource(ConfigLookup.topic(topic.name())));
   }
 
   @Override
@@ -245,8 +260,25 @@ final class LiveBackend implements Backend {
                 0,
                 StreamsGroupDescribeResponseData.class,
                 (id, response) -> addMembers(response, members)));
+    byCoordinator(
+        InternalRecords.OFFSETS,
+        idsOfType(groups, "share"),
+        (coordinator, ids) -> new ShareQueries(nodes).members(round, coordinator, ids, members));
     round.await();
     return members;
+  }
+
+  @Override
+  public Map<String, Lag> startOffsets(List<String> groupIds) {
+    Map<String, Lag> lags = new HashMap<>();
+    // The coordinator asks other brokers in turn.
+    Nodes.Round round = nodes.round(Nodes.READ_MS);
+    byCoordinator(
+        InternalRecords.OFFSETS,
+        groupIds,
+        (coordinator, ids) -> new ShareQueries(nodes).startOffsets(round, coordinator, ids, lags));
+    round.await();
+    return lags;
   }
 
   private static List<String> idsOfType(List<GroupSummary> groups, String type) {

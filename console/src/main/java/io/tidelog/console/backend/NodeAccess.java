@@ -9,8 +9,10 @@ import static io.tidelog.security.acl.Permission.READ_TOPIC;
 import static io.tidelog.security.acl.Permission.WRITE_TOPIC;
 
 import io.tidelog.console.http.User;
+import io.tidelog.health.InFlight;
 import java.util.List;
 import java.util.stream.Stream;
+import org.apache.kafka.common.message.AlterShareGroupOffsetsRequestData;
 import org.apache.kafka.common.message.ConsumerGroupDescribeRequestData;
 import org.apache.kafka.common.message.ConsumerGroupDescribeResponseData;
 import org.apache.kafka.common.message.DeleteGroupsRequestData;
@@ -18,6 +20,8 @@ import org.apache.kafka.common.message.DescribeConfigsRequestData;
 import org.apache.kafka.common.message.DescribeGroupsRequestData;
 import org.apache.kafka.common.message.DescribeLogDirsRequestData;
 import org.apache.kafka.common.message.DescribeProducersRequestData;
+import org.apache.kafka.common.message.DescribeShareGroupOffsetsRequestData;
+import org.apache.kafka.common.message.DescribeShareGroupOffsetsResponseData;
 import org.apache.kafka.common.message.DescribeTransactionsRequestData;
 import org.apache.kafka.common.message.DescribeTransactionsResponseData;
 import org.apache.kafka.common.message.FetchRequestData;
@@ -30,6 +34,8 @@ import org.apache.kafka.common.message.OffsetCommitRequestData;
 import org.apache.kafka.common.message.OffsetFetchRequestData;
 import org.apache.kafka.common.message.OffsetFetchResponseData;
 import org.apache.kafka.common.message.ProduceRequestData;
+import org.apache.kafka.common.message.ShareGroupDescribeRequestData;
+import org.apache.kafka.common.message.ShareGroupDescribeResponseData;
 import org.apache.kafka.common.message.StreamsGroupDescribeRequestData;
 import org.apache.kafka.common.message.StreamsGroupDescribeResponseData;
 import org.apache.kafka.common.protocol.ApiKeys;
@@ -66,6 +72,17 @@ final class NodeAccess {
       groups.groupIds().forEach(id -> user.require(DESCRIBE_GROUP, id));
     } else if (request instanceof StreamsGroupDescribeRequestData groups) {
       groups.groupIds().forEach(id -> user.require(DESCRIBE_GROUP, id));
+    } else if (request instanceof ShareGroupDescribeRequestData groups) {
+      groups.groupIds().forEach(id -> user.require(DESCRIBE_GROUP, id));
+    } else if (request instanceof DescribeShareGroupOffsetsRequestData offsets) {
+      offsets.groups().forEach(group -> user.require(DESCRIBE_GROUP, group.groupId()));
+    } else if (request instanceof AlterShareGroupOffsetsRequestData reset) {
+      user.require(READ_GROUP, reset.groupId());
+      reset.topics().forEach(topic -> user.require(READ_TOPIC, topic.topicName()));
+    } else if (request instanceof DescribeConfigsRequestData configs
+        && InFlight.groupOf(configs).isPresent()) {
+      // Cluster leaves out the topics that the user may not describe.
+      user.require(DESCRIBE_GROUP, InFlight.groupOf(configs).get());
     } else if (request instanceof OffsetFetchRequestData offsets) {
       offsets.groups().forEach(group -> user.require(DESCRIBE_GROUP, group.groupId()));
     } else if (request instanceof OffsetCommitRequestData commit) {
@@ -98,6 +115,12 @@ final class NodeAccess {
       described.groups().removeIf(group -> !mayDescribe(user, topicsOf(group)));
     } else if (response instanceof StreamsGroupDescribeResponseData described) {
       described.groups().removeIf(group -> !mayDescribe(user, topicsOf(group)));
+    } else if (response instanceof ShareGroupDescribeResponseData described) {
+      described.groups().removeIf(group -> !mayDescribe(user, topicsOf(group)));
+    } else if (response instanceof DescribeShareGroupOffsetsResponseData offsets) {
+      for (var group : offsets.groups()) {
+        group.topics().removeIf(topic -> !user.may(DESCRIBE_TOPIC, topic.topicName()));
+      }
     } else if (response instanceof OffsetFetchResponseData offsets) {
       for (var group : offsets.groups()) {
         group.topics().removeIf(topic -> !user.may(DESCRIBE_TOPIC, topic.name()));
@@ -122,6 +145,12 @@ final class NodeAccess {
     return group.members().stream()
         .flatMap(member -> Stream.of(member.assignment(), member.targetAssignment()))
         .flatMap(assignment -> assignment.topicPartitions().stream())
+        .map(topic -> topic.topicName());
+  }
+
+  private static Stream<String> topicsOf(ShareGroupDescribeResponseData.DescribedGroup group) {
+    return group.members().stream()
+        .flatMap(member -> member.assignment().topicPartitions().stream())
         .map(topic -> topic.topicName());
   }
 

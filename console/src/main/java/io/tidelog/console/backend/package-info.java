@@ -5,7 +5,7 @@
  *
  * <p>Start reading at: {@link io.tidelog.console.backend.Cluster}.
  *
- * <p>Uses: quota, console.http, broker, controller, replica, replication, metrics.snapshot,
+ * <p>Uses: health, metrics, quota, console.http, broker, controller, replica, replication, metrics.snapshot,
  * metadata, config, security.acl, protocol, inspect, recovery, log, segment, producer, checkpoint,
  * record, record.compress, disk, Kafka's messages.
  *

@@ -9,6 +9,7 @@ import io.tidelog.explain.RetentionExplanation;
 import io.tidelog.explain.RetentionExplanation.Answer;
 import io.tidelog.log.LogSettings;
 import io.tidelog.log.LogView;
+import io.tidelog.metrics.RemoteProbe;
 import io.tidelog.producer.ActiveProducer;
 import io.tidelog.retention.Verdict;
 import io.tidelog.segment.SegmentFiles;
@@ -26,6 +27,11 @@ import java.util.OptionalLong;
 final class LogOverviews {
   static final int SEGMENTS_PER_PAGE = 10;
   static final int MAX_BLOCKS = 48;
+  private static final int MAX_REMOTE_BLOCKS = MAX_BLOCKS / 2;
+
+  /** The most states that the local segments of one log have. */
+  private static final int LOCAL_STRETCHES = 5;
+
   private static final int MAX_TRANSACTIONS = 100;
   private static final List<String> SUFFIXES =
       List.of(
@@ -49,7 +55,11 @@ final class LogOverviews {
     /** Compaction has passed over all of it. */
     CLEAN,
     /** Compaction has not passed over all of it. */
-    DIRTY
+    DIRTY,
+    /** It is in the remote store, and still on the local disk. */
+    UPLOADED,
+    /** It is only in the remote store. */
+    REMOTE
   }
 
   /** The last stable offset is null while the search for open transactions runs. */
@@ -99,6 +109,9 @@ final class LogOverviews {
       String why,
       String problem) {}
 
+  /** The segments in the remote store. They end below {@code endOffset}. */
+  record Remote(int segments, long sizeBytes, String endOffset, String localStartOffset) {}
+
   record Transaction(String producerId, short epoch, String firstOffset, long lastTimestamp) {}
 
   /**
@@ -107,6 +120,7 @@ final class LogOverviews {
    * @param compaction null if the topic is not compacted
    * @param openTransactions how many there are; null while the search runs
    * @param transactions the oldest of them; empty without Read on the topic
+   * @param remote null if no segment is in the remote store, and without a broker
    */
   record Overview(
       boolean live,
@@ -118,7 +132,8 @@ final class LogOverviews {
       Segments segments,
       Compaction compaction,
       Integer openTransactions,
-      List<Transaction> transactions) {}
+      List<Transaction> transactions,
+      Remote remote) {}
 
   LogOverviews(Source source) {
     this.source = source;
@@ -136,7 +151,14 @@ final class LogOverviews {
     LogView.Offsets offsets = withStable(log, open.orElse(List.of()));
     List<Answer> retention = RetentionExplanation.of(log.segments(), offsets, settings, nowMs);
     CompactionOutlook outlook = settings.compacts() ? outlook(log, offsets, settings, nowMs) : null;
-    Look look = new Look(log, retention, outlook, rights, nowMs);
+    List<RemoteProbe.Segment> remote =
+        source
+            .live()
+            .flatMap(broker -> broker.node().cache().probes().remote())
+            .map(probe -> probe.segments(log.partition().topic(), log.partition().partition()))
+            .orElse(List.of());
+    long remoteEnd = remote.stream().mapToLong(one -> one.endOffset() + 1).max().orElse(-1);
+    Look look = new Look(log, remote, remoteEnd, retention, outlook, rights, nowMs);
     return new Overview(
         log.live() != null,
         rights.read,
@@ -154,7 +176,14 @@ final class LogOverviews {
         open.orElse(List.of()).stream()
             .limit(rights.read ? MAX_TRANSACTIONS : 0)
             .map(LogOverviews::transaction)
-            .toList());
+            .toList(),
+        remote.isEmpty()
+            ? null
+            : new Remote(
+                remote.size(),
+                remote.stream().mapToLong(RemoteProbe.Segment::sizeBytes).sum(),
+                Long.toString(remoteEnd),
+                Long.toString(Math.max(offsets.start(), log.segments().get(0).baseOffset()))));
   }
 
   private static LogView.Offsets withStable(InspectedLog log, List<ActiveProducer> open) {
@@ -201,6 +230,8 @@ final class LogOverviews {
   /** The decisions about one log at one moment. */
   private record Look(
       InspectedLog log,
+      List<RemoteProbe.Segment> remote,
+      long remoteEnd,
       List<Answer> retention,
       CompactionOutlook outlook,
       Rights rights,
@@ -209,15 +240,35 @@ final class LogOverviews {
     List<Block> timeline() {
       int count = log.segments().size();
       // A change of state ends a block early, and each state occurs in one stretch.
-      int fullBlocks = MAX_BLOCKS - State.values().length;
+      List<Block> blocks = remoteBlocks();
+      int fullBlocks = MAX_BLOCKS - LOCAL_STRETCHES - blocks.size();
       int perBlock = (count + fullBlocks - 1) / fullBlocks;
-      List<Block> blocks = new ArrayList<>();
       int from = 0;
       for (int to = 1; to <= count; to++) {
         if (to == count || to - from == perBlock || state(to) != state(from)) {
           blocks.add(block(from, to));
           from = to;
         }
+      }
+      return blocks;
+    }
+
+    /** Segments of different leaders may overlap, so a block ends where the next one starts. */
+    private List<Block> remoteBlocks() {
+      long localStart = log.segments().get(0).baseOffset();
+      List<RemoteProbe.Segment> older =
+          remote.stream().filter(one -> one.startOffset() < localStart).toList();
+      int perBlock = (older.size() + MAX_REMOTE_BLOCKS - 1) / MAX_REMOTE_BLOCKS;
+      List<Block> blocks = new ArrayList<>();
+      for (int from = 0; from < older.size(); from += perBlock) {
+        int to = Math.min(older.size(), from + perBlock);
+        blocks.add(
+            new Block(
+                Long.toString(older.get(from).startOffset()),
+                Long.toString(to < older.size() ? older.get(to).startOffset() : localStart),
+                to - from,
+                older.subList(from, to).stream().mapToLong(RemoteProbe.Segment::sizeBytes).sum(),
+                State.REMOTE));
       }
       return blocks;
     }
@@ -236,6 +287,8 @@ final class LogOverviews {
       InspectedSegment segment = log.segments().get(index);
       if (log.isLast(segment)) {
         return State.ACTIVE;
+      } else if (log.endOf(segment) <= remoteEnd) {
+        return State.UPLOADED;
       } else if (retention.get(index).goesAtMs() <= nowMs) {
         return State.DELETABLE;
       } else if (outlook == null) {

@@ -100,6 +100,13 @@ final class Lookup {
       return trace(
           Outcome.NONE, "Offset %d is the log end offset: the next record gets it.".formatted(end));
     }
+    long localStart = log.segments().get(0).baseOffset();
+    if (offset < localStart) {
+      return trace(
+          Outcome.NONE,
+          "Offset %d is below the local log start offset %d, so a fetch reads it from the remote store."
+              .formatted(offset, localStart));
+    }
     for (int i = log.floor(offset); i < log.segments().size(); i++) {
       try (SegmentReader reader = enter(i)) {
         Trace found = scanForOffset(reader, searchOffsets(reader, offset), offset);
@@ -124,6 +131,13 @@ final class Lookup {
         corrupt = null;
       } else if (item.header() != null && item.header().baseOffset() > offset) {
         return corrupt != null ? lost(corrupt, offset) : afterGap(item, offset);
+      } else if (isRemoved(reader, item, offset)) {
+        return trace(
+            Outcome.FOUND,
+            "The batch at position %d spans offset %d, but has no record for it: compaction removed the record, or it was given up. A consumer continues at the next one."
+                .formatted(at, offset),
+            item,
+            offset);
       } else {
         String message =
             "Offset %d is in the %s at position %d."
@@ -132,6 +146,23 @@ final class Lookup {
       }
     }
     return corrupt == null ? null : lost(corrupt, offset);
+  }
+
+  /** False if the batch cannot be decoded. */
+  private static boolean isRemoved(SegmentReader reader, Item item, long offset)
+      throws IOException {
+    if (item.kind() != Kind.BATCH
+        || item.sizeBytes() > BatchContents.MAX_BYTES
+        || item.header().recordCount() > item.lastOffset() - item.header().baseOffset()) {
+      return false;
+    }
+    BatchContents contents = BatchContents.of(reader.read(item.position(), item.sizeBytes()));
+    try {
+      return item.header().recordCount() == 0
+          || contents.find(record -> record.offset() == offset) == null;
+    } catch (InvalidBatchException undecodable) {
+      return false;
+    }
   }
 
   private Trace afterGap(Item item, long offset) {
@@ -155,6 +186,22 @@ final class Lookup {
 
   /** Finds the first record whose timestamp is at or after a time, as ListOffsets does. */
   Trace ofTime(long timestampMs) throws IOException {
+    InspectedSegment first = log.segments().get(0);
+    Trace local = ofLocalTime(timestampMs);
+    return start >= first.baseOffset()
+        ? local
+        : new Trace(
+            local.outcome,
+            "ListOffsets searches the remote segments first. Of the local ones: " + local.message,
+            local.segment,
+            local.timeIndex,
+            local.offsetIndex,
+            local.scan,
+            local.batch,
+            local.offset);
+  }
+
+  private Trace ofLocalTime(long timestampMs) throws IOException {
     for (int i = log.floor(start); i < log.segments().size(); i++) {
       if (log.segments().get(i).maxTimestamp() >= timestampMs) {
         try (SegmentReader reader = enter(i)) {

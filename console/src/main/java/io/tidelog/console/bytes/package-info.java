@@ -6,7 +6,7 @@
  * <p>Start reading at: {@link io.tidelog.console.bytes.BytesRoutes}, then {@link
  * io.tidelog.console.bytes.ByteView} and {@link io.tidelog.console.bytes.Lookup}.
  *
- * <p>Uses: console.backend, console.http, broker, handler.common, security.acl, checkpoint,
+ * <p>Uses: metrics, replica, console.backend, console.http, broker, handler.common, security.acl, checkpoint,
  * compaction, explain, log, producer, recovery, segment, store, verify, record, record.compress,
  * disk, Kafka's error codes and compression streams, slf4j.
  *

@@ -55,6 +55,13 @@ final class Scraper {
     CoordinatorFamilies.writeGroups(
         out, monitor.groups(GROUPS_WAIT), id -> user.may(Permission.DESCRIBE_GROUP, id));
     CoordinatorFamilies.writeTransactions(out, monitor.transactions(TRANSACTIONS_WAIT));
+    if (monitor.probes().shares().isPresent()) {
+      ShareFamilies.write(
+          out, monitor.probes().shares().get(), id -> user.may(Permission.DESCRIBE_GROUP, id));
+    }
+    if (monitor.probes().remote().isPresent()) {
+      RemoteFamilies.write(out, monitor.probes().remote().get());
+    }
     StorageFamilies.write(out, monitor);
     BudgetFamilies.write(out, monitor);
     process.write(out);

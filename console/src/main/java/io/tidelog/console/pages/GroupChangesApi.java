@@ -206,7 +206,11 @@ final class GroupChangesApi {
       }
       offsets.put(new TopicPartition(name, index), one.offset());
     }
-    clusters.changesBy(call.user()).commitOffsets(group.id(), offsets);
+    if (group.isShare()) {
+      clusters.changesBy(call.user()).setStartOffsets(group.id(), offsets);
+    } else {
+      clusters.changesBy(call.user()).commitOffsets(group.id(), offsets);
+    }
     return null;
   }
 

@@ -10,6 +10,7 @@ import io.tidelog.console.http.Routes;
 import io.tidelog.inspect.GroupMember;
 import io.tidelog.inspect.GroupSummary;
 import io.tidelog.inspect.Lag;
+import io.tidelog.metrics.ShareWindow;
 import java.io.IOException;
 import java.util.ArrayList;
 import java.util.Comparator;
@@ -96,6 +97,8 @@ final class GroupsApi {
       int total,
       List<Missing> missing) {}
 
+  record InFlight(List<ShareWindow> partitions, int total, List<Missing> missing) {}
+
   GroupsApi(Clusters clusters) {
     this.clusters = clusters;
   }
@@ -112,6 +115,24 @@ final class GroupsApi {
             "partition or lag")
         .param("id", "The group id.")
         .example("/api/group?id=billing");
+    Listing.paged(
+            routes.get(
+                "/api/group/in-flight",
+                "Lists the unfinished records of a share group, by partition.",
+                this::inFlight))
+        .param("id", "The group id.")
+        .example("/api/group/in-flight?id=billing");
+  }
+
+  private InFlight inFlight(Call call) throws IOException {
+    Cluster cluster = clusters.of(call.user());
+    Listing listing = Listing.of(call);
+    GroupSummary group = cluster.group(call.text("id"));
+    List<ShareWindow> windows = cluster.inFlight(group);
+    // The partitions that need attention come first.
+    Comparator<ShareWindow> order =
+        Comparator.comparing(one -> one.deadLetterError() == null && !one.isBlocked());
+    return new InFlight(listing.pageOf(windows, order), windows.size(), cluster.missing());
   }
 
   private Groups list(Call call) throws IOException {
@@ -169,11 +190,10 @@ final class GroupsApi {
   }
 
   private static Lag inTopic(Lag lag, String topic) {
-    return new Lag(
+    return lag.in(
         lag.committed().entrySet().stream()
             .filter(entry -> entry.getKey().topic().equals(topic))
-            .collect(Collectors.toMap(Map.Entry::getKey, Map.Entry::getValue)),
-        lag.ends());
+            .collect(Collectors.toMap(Map.Entry::getKey, Map.Entry::getValue)));
   }
 
   private static long orLowest(Long lag) {
@@ -190,9 +210,10 @@ final class GroupsApi {
         Optional.ofNullable(cluster.members(List.of(group)).get(group.id()));
 
     Map<TopicPartition, GroupMember> owners = new HashMap<>();
-    members
-        .orElse(List.of())
-        .forEach(member -> member.partitions().forEach(partition -> owners.put(partition, member)));
+    for (GroupMember member : members.orElse(List.of())) {
+      // The partitions of a share group have no owner.
+      member.partitions().forEach(one -> owners.put(one, group.isShare() ? null : member));
+    }
     Set<TopicPartition> partitions = new TreeSet<>(Cluster.PARTITION_ORDER);
     partitions.addAll(owners.keySet());
     partitions.addAll(lag.committed().keySet());
@@ -247,8 +268,7 @@ final class GroupsApi {
                     .computeIfAbsent(partition.topic(), unused -> new HashMap<>())
                     .put(partition, offset));
     List<TopicLag> topics = new ArrayList<>();
-    committed.forEach(
-        (topic, offsets) -> topics.add(new TopicLag(topic, new Lag(offsets, lag.ends()).total())));
+    committed.forEach((topic, offsets) -> topics.add(new TopicLag(topic, lag.in(offsets).total())));
     return topics;
   }
 }

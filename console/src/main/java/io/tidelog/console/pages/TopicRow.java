@@ -33,7 +33,8 @@ record TopicRow(
     int offlinePartitions,
     int localPartitions,
     Integer replicationFactor,
-    long underReplicatedPartitions) {
+    long underReplicatedPartitions,
+    boolean compacted) {
 
   static List<TopicRow> of(Cluster cluster, List<TopicData> topics) throws IOException {
     Measures measures =
@@ -42,10 +43,10 @@ record TopicRow(
             Measure.START,
             Measure.END,
             Measure.SIZE);
-    return topics.stream().map(topic -> of(topic, measures)).toList();
+    return topics.stream().map(topic -> of(cluster, topic, measures)).toList();
   }
 
-  private static TopicRow of(TopicData topic, Measures measures) {
+  private static TopicRow of(Cluster cluster, TopicData topic, Measures measures) {
     long offsets = 0;
     long sizeBytes = 0;
     int unknown = 0;
@@ -76,7 +77,8 @@ record TopicRow(
         sets.isEmpty() ? offline : (int) sets.stream().filter(ReplicaSet::isOffline).count(),
         topic.partitions().size(),
         sets.stream().map(ReplicaSet::replicationFactor).min(Integer::compare).orElse(null),
-        sets.stream().filter(set -> !set.isOffline() && set.isUnderReplicated()).count());
+        sets.stream().filter(set -> !set.isOffline() && set.isUnderReplicated()).count(),
+        cluster.isCompacted(topic));
   }
 
   static boolean isOffline(PartitionData partition) {

@@ -1,10 +1,15 @@
 package io.tidelog.console.metrics;
 
+import static io.tidelog.metrics.ShareWindow.State.ACQUIRED;
+import static io.tidelog.metrics.ShareWindow.State.ARCHIVING;
+import static io.tidelog.metrics.ShareWindow.State.AVAILABLE;
 import static java.nio.charset.StandardCharsets.UTF_8;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import static org.awaitility.Awaitility.await;
 
+import com.fasterxml.jackson.databind.JsonNode;
+import io.tidelog.console.testing.FakeProbes;
 import io.tidelog.console.testing.TestConsole;
 import io.tidelog.log.ReadUpTo;
 import io.tidelog.metrics.LoopStats;
@@ -15,6 +20,7 @@ import java.net.URI;
 import java.net.URLConnection;
 import java.nio.file.Files;
 import java.nio.file.Path;
+import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
 import java.util.Set;
@@ -34,6 +40,7 @@ import org.apache.kafka.common.errors.AuthorizationException;
 import org.apache.kafka.common.security.plain.PlainLoginModule;
 import org.junit.jupiter.api.AfterAll;
 import org.junit.jupiter.api.BeforeAll;
+import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
@@ -58,6 +65,7 @@ class MetricsRoutesTest {
 
   @TempDir static Path data;
   private static TestConsole console;
+  private FakeProbes probes;
 
   @BeforeAll
   static void start() throws Exception {
@@ -91,6 +99,70 @@ class MetricsRoutesTest {
     assertThatThrownBy(() -> console.admin().deleteTopics(List.of("missing")).all().get())
         .hasMessageContaining("UnknownTopic");
     await().until(() -> scrape().contains("tidelog_consumergroup_metrics_complete 1"));
+  }
+
+  @BeforeEach
+  void reportFeatures() {
+    probes = FakeProbes.in(console);
+    probes.windows.add(FakeProbes.window("workers", ACQUIRED, 1_500, null));
+    probes.uploads.add(FakeProbes.uploads(0, 2_000, null));
+  }
+
+  private static List<String> findings(String check) {
+    List<String> rows = new ArrayList<>();
+    for (JsonNode one : console.get("/api/health/cluster").json().get("findings")) {
+      if (one.get("check").asText().equals(check)) {
+        rows.add(one.get("finding").asText("ok") + ": " + one.get("detail").asText());
+      }
+    }
+    return rows;
+  }
+
+  @Test
+  void tiered_storage_is_summed_by_topic_and_in_total() throws Exception {
+    probes.uploads.add(FakeProbes.uploads(1, 5_000, null));
+    probes.orders.copyErrors.add(3);
+    assertThat(scrape().lines())
+        .contains(
+            "kafka_server_brokertopicmetrics_remotecopyerrors_total 3",
+            "kafka_server_brokertopicmetrics_remotecopyerrors_total{topic=\"orders\"} 3",
+            "kafka_server_brokertopicmetrics_remotelogsizebytes{topic=\"orders\"} 800",
+            "tidelog_remote_upload_wait_seconds{topic=\"orders\"} 5",
+            "tidelog_remote_store_failing 0");
+  }
+
+  @Test
+  void health_reports_a_failing_store_and_only_the_uploads_that_have_waited_long()
+      throws Exception {
+    probes.uploads.add(FakeProbes.uploads(1, 59_000, "Slow down"));
+    probes.uploads.add(FakeProbes.uploads(2, 600_000, null));
+    assertThat(findings("tiering")).singleElement().asString().startsWith("ok: ");
+
+    probes.storeError = "The specified bucket\ndoes not exist";
+    probes.uploads.add(FakeProbes.uploads(3, 60_000, "Access Denied"));
+    probes.uploads.add(FakeProbes.uploads(4, 900_000, null));
+    assertThat(findings("tiering"))
+        .containsExactly(
+            "remote-store-failing: broker 1: the remote store fails: The specified bucket does not exist",
+            "uploads-stuck: broker 1: orders-3 has uploaded nothing for 1 min, and 3 MiB wait: Access Denied",
+            "uploads-stuck: broker 1: orders-4 has uploaded nothing for 15 min, and 3 MiB wait");
+    assertThat(scrape().lines())
+        .contains(
+            "tidelog_remote_store_failing 1",
+            "tidelog_health_findings{finding=\"uploads-stuck\",status=\"warning\"} 2");
+  }
+
+  @Test
+  void health_reports_a_long_block_and_a_stuck_dead_letter_but_not_a_group_without_consumers() {
+    probes.windows.add(FakeProbes.window("idle", AVAILABLE, 900_000, null));
+    assertThat(findings("shares")).singleElement().asString().startsWith("ok: ");
+
+    probes.windows.add(FakeProbes.window("held", ACQUIRED, 300_000, null));
+    probes.windows.add(FakeProbes.window("lost", ARCHIVING, -1, "No such topic."));
+    assertThat(findings("shares"))
+        .containsExactly(
+            "share-partition-blocked: broker 1: group held in orders-0 has waited for offset 7 for 5 min (acquired, delivery count 2)",
+            "dead-letters-stuck: broker 1: group lost in orders-0 cannot write dead letters: No such topic.");
   }
 
   @AfterAll

@@ -118,12 +118,13 @@ export function LogPage({ params }) {
   const content = (log) => {
     const { rows, selected } = log.segments
     const segment = rows.find((row) => row.baseOffset === selected) ?? rows[0]
+    const remote = log.remote ? ` on disk; ${plural(log.remote.segments, 'segment')}, ${formatBytes(log.remote.sizeBytes)} in the remote store` : ''
     const middle = (BigInt(log.offsets.logStart) + BigInt(log.offsets.logEnd)) / 2n
     return html`<div class="stack log-page">
       <${OffsetStats} log=${log} />
       <${Card}
         title="Timeline"
-        subtitle=${`${plural(log.segments.count, 'segment')}, ${formatBytes(log.sizeBytes)}`}
+        subtitle=${`${plural(log.segments.count, 'segment')}, ${formatBytes(log.sizeBytes)}${remote}`}
         actions=${log.readable && html`<${VerifyButton} verification=${verification} />`}
       >
         <${Timeline} log=${log} found=${trace?.offset ?? null} findings=${verification.status?.findings ?? []} onSelect=${onSelect} />

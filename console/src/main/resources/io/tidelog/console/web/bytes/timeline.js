@@ -6,6 +6,8 @@ import { SEVERITY_TONES, rangeOf } from './shared.js'
 
 /** @type {Record<import('./types.js').SegmentState, { label: string, tone: string }>} */
 export const STATES = {
+  REMOTE: { label: 'remote', tone: 'info' },
+  UPLOADED: { label: 'local and remote', tone: 'info' },
   CLOSED: { label: 'closed', tone: 'neutral' },
   CLEAN: { label: 'compacted', tone: 'info' },
   DIRTY: { label: 'dirty', tone: 'warn' },
@@ -51,6 +53,7 @@ export function Timeline({ log, found, findings, onSelect }) {
   const selected = indexOf(log.segments.selected)
   const marks = [
     { name: 'Log start offset', offset: offsets.logStart, kind: 'start' },
+    { name: 'Local log start offset', offset: log.remote?.localStartOffset, kind: 'start' },
     { name: 'First dirty offset', offset: log.compaction?.firstDirtyOffset, kind: 'dirty' },
     { name: 'Lookup', offset: found, kind: 'found' },
     { name: 'Last stable offset', offset: offsets.lastStable, kind: 'stable' },
@@ -95,6 +98,7 @@ export function Timeline({ log, found, findings, onSelect }) {
           title=${label}
           aria-label=${label}
           aria-pressed=${i === selected}
+          disabled=${block.state === 'REMOTE'}
           onClick=${() => onSelect(block.baseOffset)}
         >
           <b>${block.baseOffset}</b><small>${formatBytes(block.sizeBytes)}</small>

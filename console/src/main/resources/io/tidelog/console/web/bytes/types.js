@@ -47,7 +47,7 @@
  */
 
 /** @typedef {{ topic: string, partition: string }} Partition */
-/** @typedef {'ACTIVE' | 'CLOSED' | 'DELETABLE' | 'CLEAN' | 'DIRTY'} SegmentState */
+/** @typedef {'ACTIVE' | 'CLOSED' | 'DELETABLE' | 'CLEAN' | 'DIRTY' | 'UPLOADED' | 'REMOTE'} SegmentState */
 /** @typedef {{ baseOffset: string, endOffset: string, segments: number, sizeBytes: number, state: SegmentState }} Block */
 
 /**
@@ -89,6 +89,7 @@
  * @property {Compaction | null} compaction
  * @property {number | null} openTransactions
  * @property {Transaction[]} transactions
+ * @property {{ segments: number, sizeBytes: number, endOffset: string, localStartOffset: string } | null} remote
  */
 
 /** @typedef {{ entry: number, key: string, value: string, atMost: boolean }} Probe */

@@ -20,6 +20,7 @@ import {
 } from '../kit/index.js'
 import { DeleteGroupDialog, ResetDialog } from './group-dialogs.js'
 import { groupKind, groupName, GroupState, StoredGroupsNotice } from './groups.js'
+import { InFlight } from './in-flight.js'
 import { groupApi, PartitionList, recordsUrl, TopicLink } from './links.js'
 import { Pager, useList, usePolling } from './lists.js'
 import { formatSum, MissingNodes } from './missing.js'
@@ -79,6 +80,11 @@ const OFFSET_COLUMNS = [
   }
 ]
 
+/** A share group has a start offset, and any of its members may read a partition. */
+const SHARE_COLUMNS = OFFSET_COLUMNS.filter(({ title }) => title !== 'Consumer').map((column) =>
+  column.title === 'Committed' ? { ...column, title: 'Start offset' } : column
+)
+
 export function Group() {
   const [{ id = '' }] = useQuery()
   return html`<${GroupPage} key=${id} id=${id} />`
@@ -112,13 +118,15 @@ function GroupPage({ id }) {
           <${Stat} label="Type" value=${groupKind(data)} />
         <//>
         ${mode === 'broker' && html`<${LagGraph} group=${data} />`}
+        ${mode === 'broker' && data.type === 'share' && html`<${InFlight} group=${data} />`}
         <${Card} title="Members" flush>
           <${Table} label="Members" rows=${data.members ?? []} rowKey="id" columns=${MEMBER_COLUMNS}
             empty=${data.members ? 'The group has no members.' : 'The broker does not show you the members of this group.'} />
         <//>
         <${Card} title="Offsets" flush>
           <${Table} label="Offsets" rows=${data.offsets} rowKey=${(/** @type {OffsetRow} */ row) => `${row.topic}:${row.partition}`}
-            columns=${OFFSET_COLUMNS} empty="The group has no committed offsets." ...${list.table} />
+            columns=${data.type === 'share' ? SHARE_COLUMNS : OFFSET_COLUMNS}
+            empty="The group has no committed offsets." ...${list.table} />
           <${Pager} list=${list} total=${data.total} />
         <//>
       </div>`}

@@ -43,7 +43,7 @@ export function StoredGroupsNotice() {
 }
 
 export function Groups() {
-  return html`<${Page} title="Groups" subtitle="Lag is the end offset minus the committed offset."><${GroupList} /><//>`
+  return html`<${Page} title="Groups" subtitle="Lag is the number of offsets that a group has not committed or finished."><${GroupList} /><//>`
 }
 
 /** All groups, or those with a committed offset in one topic. @param {{topic?: string}} props */

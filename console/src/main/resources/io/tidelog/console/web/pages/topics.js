@@ -42,6 +42,7 @@ const CLUSTER_COLUMNS = [
 /** @param {{topic: TopicRow}} props */
 export function TopicBadges({ topic }) {
   return html`${topic.internal && html`<${Badge}>internal<//> `}
+    ${topic.compacted && html`<${Badge} tone="info">compacted<//> `}
     ${topic.offlinePartitions > 0 && html`<${Badge} tone="bad">${topic.offlinePartitions} offline<//> `}
     ${topic.underReplicatedPartitions > 0 && html`<${Badge} tone="warn">${topic.underReplicatedPartitions} under-replicated<//>`}`
 }
