@@ -4,6 +4,8 @@ import io.tidelog.cli.client.BrokerAdmin;
 import io.tidelog.cli.client.Partitions;
 import io.tidelog.cli.terminal.CommandException;
 import io.tidelog.cli.terminal.Row;
+import io.tidelog.inspect.Lag;
+import io.tidelog.text.Suggestion;
 import java.util.ArrayList;
 import java.util.Collection;
 import java.util.HashMap;
@@ -18,6 +20,8 @@ import org.apache.kafka.clients.admin.Admin;
 import org.apache.kafka.clients.admin.GroupListing;
 import org.apache.kafka.clients.admin.ListConsumerGroupOffsetsResult;
 import org.apache.kafka.clients.admin.ListConsumerGroupOffsetsSpec;
+import org.apache.kafka.clients.admin.ListShareGroupOffsetsResult;
+import org.apache.kafka.clients.admin.ListShareGroupOffsetsSpec;
 import org.apache.kafka.clients.admin.MemberDescription;
 import org.apache.kafka.clients.admin.ShareGroupDescription;
 import org.apache.kafka.clients.admin.StreamsGroupDescription;
@@ -43,6 +47,9 @@ final class Groups {
   private final BrokerAdmin admin;
   private final SortedMap<String, GroupListing> listings = new TreeMap<>();
 
+  /** By share group, from the last call of {@link #committed}. */
+  private final Map<String, Map<TopicPartition, Long>> shareLags = new HashMap<>();
+
   Groups(BrokerAdmin admin) {
     this.admin = admin;
     admin
@@ -58,7 +65,19 @@ final class Groups {
   void requireExisting(String group) {
     if (!listings.containsKey(group)) {
       throw CommandException.failed(
-          "group %s does not exist; `tidelog groups list` prints the groups".formatted(group));
+          "group %s does not exist; `tidelog groups list` prints the groups%s"
+              .formatted(group, Suggestion.hint(group, names())));
+    }
+  }
+
+  boolean isShare(String group) {
+    return listings.containsKey(group) && type(group) == GroupType.SHARE;
+  }
+
+  void requireShare(String group) {
+    requireExisting(group);
+    if (!isShare(group)) {
+      throw CommandException.failed("group %s is not a share group".formatted(group));
     }
   }
 
@@ -83,13 +102,18 @@ final class Groups {
     return listings.get(group).type().orElse(GroupType.CLASSIC);
   }
 
-  /** The committed offsets of each group. A group that does not exist has none. */
+  /**
+   * The committed offsets of each group, or its start offsets. One that does not exist has none.
+   */
   Map<String, Map<TopicPartition, Long>> committed(Collection<String> groups) {
     Map<String, ListConsumerGroupOffsetsSpec> wanted = new HashMap<>();
+    Map<String, ListShareGroupOffsetsSpec> shares = new HashMap<>();
     Map<String, Map<TopicPartition, Long>> committed = new HashMap<>();
     for (String group : groups) {
       committed.put(group, new TreeMap<>(Partitions.ORDER));
-      if (listings.containsKey(group) && type(group) != GroupType.SHARE) {
+      if (isShare(group)) {
+        shares.put(group, new ListShareGroupOffsetsSpec());
+      } else if (listings.containsKey(group)) {
         wanted.put(group, new ListConsumerGroupOffsetsSpec());
       }
     }
@@ -108,7 +132,35 @@ final class Groups {
                 }
               });
     }
+    if (!shares.isEmpty()) {
+      ListShareGroupOffsetsResult listed = admin.admin().listShareGroupOffsets(shares);
+      shares.keySet().forEach(group -> readStartOffsets(group, listed, committed.get(group)));
+    }
     return committed;
+  }
+
+  private void readStartOffsets(
+      String group, ListShareGroupOffsetsResult listed, Map<TopicPartition, Long> target) {
+    Map<TopicPartition, Long> lags = new HashMap<>();
+    admin
+        .awaitUnless(
+            GroupIdNotFoundException.class,
+            "the offsets of group " + group + " could not be listed",
+            listed.partitionsToOffsetInfo(group))
+        .orElse(Map.of())
+        .forEach(
+            (partition, info) -> {
+              if (info != null && info.startOffset() >= 0) {
+                target.put(partition, info.startOffset());
+                info.lag().ifPresent(lag -> lags.put(partition, lag));
+              }
+            });
+    shareLags.put(group, lags);
+  }
+
+  /** The lag of a group, from the offsets that {@link #committed} returned. */
+  Lag lag(String group, Map<TopicPartition, Long> committed, Map<TopicPartition, Long> ends) {
+    return new Lag(committed, ends, shareLags.getOrDefault(group, Map.of()));
   }
 
   /** The members of groups that exist. */

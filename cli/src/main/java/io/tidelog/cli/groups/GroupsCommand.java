@@ -9,7 +9,10 @@ import picocli.CommandLine.Command;
 @Command(
     name = "groups",
     synopsisSubcommandLabel = "COMMAND",
-    description = {"Show consumer groups and their lag, reset their offsets, or delete them.", ""},
+    description = {
+      "Show consumer and share groups and their lag, reset their offsets, or delete them.",
+      ""
+    },
     footer = {"", "Example:", "  tidelog groups describe billing"})
 public final class GroupsCommand {
   private GroupsCommand() {}
@@ -20,6 +23,8 @@ public final class GroupsCommand {
         .addSubcommand(new GroupsListCommand(streams))
         .addSubcommand(new GroupsDescribeCommand(streams))
         .addSubcommand(new GroupsResetCommand(clock, streams))
-        .addSubcommand(new GroupsDeleteCommand(streams));
+        .addSubcommand(new GroupsDeleteCommand(streams))
+        .addSubcommand(new GroupsInFlightCommand(clock, streams))
+        .addSubcommand(new GroupsReplayCommand(streams));
   }
 }

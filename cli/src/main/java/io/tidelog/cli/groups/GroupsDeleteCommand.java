@@ -68,7 +68,9 @@ final class GroupsDeleteCommand implements Callable<Integer> {
           group ->
               admin.await(
                   "group " + group + " could not be deleted",
-                  admin.admin().deleteConsumerGroups(List.of(group)).all()),
+                  groups.isShare(group)
+                      ? admin.admin().deleteShareGroups(List.of(group)).all()
+                      : admin.admin().deleteConsumerGroups(List.of(group)).all()),
           "delete these groups and their offsets");
     }
     return ExitCode.OK;

@@ -27,6 +27,8 @@ import picocli.CommandLine.Parameters;
     name = "describe",
     description = {
       "Print the committed offsets, the lag per partition and the members of groups.",
+      "",
+      "A share group has a start offset instead: that of its first unfinished record.",
       ""
     },
     footer = {"", "Example:", "  tidelog groups describe billing"})
@@ -61,17 +63,25 @@ final class GroupsDescribeCommand implements Callable<Integer> {
         partitions.addAll(owners.keySet());
         partitions.addAll(committed.get(group).keySet());
         Lag lag =
-            new Lag(committed.get(group), new Partitions(admin).availableEndOffsets(partitions));
+            groups.lag(
+                group, committed.get(group), new Partitions(admin).availableEndOffsets(partitions));
         output.table(
             List.of(
                 groups
                     .row(group)
                     .with("members", members.get(group).size())
                     .with("lag", lag.total())));
-        output.table(
-            partitions.stream().map(p -> partitionRow(group, p, lag, owners.get(p))).toList(),
-            "group",
-            "memberId");
+        if (groups.isShare(group)) {
+          output.table(
+              partitions.stream().map(p -> shareRow(group, p, lag, members.get(group))).toList(),
+              "group",
+              "committedOffset");
+        } else {
+          output.table(
+              partitions.stream().map(p -> partitionRow(group, p, lag, owners.get(p))).toList(),
+              "group",
+              "memberId");
+        }
         output.table(
             members.get(group).stream()
                 .sorted(Comparator.comparing(Groups.Member::id))
@@ -99,6 +109,16 @@ final class GroupsDescribeCommand implements Callable<Integer> {
     return owner == null
         ? row
         : row.with("clientId", owner.clientId()).with("memberId", owner.id());
+  }
+
+  /** Any number of members share a partition. */
+  private static Row shareRow(
+      String group, TopicPartition partition, Lag lag, List<Groups.Member> members) {
+    return partitionRow(group, partition, lag, null)
+        .with("startOffset", lag.committed().get(partition))
+        .with(
+            "members",
+            members.stream().filter(one -> one.partitions().contains(partition)).count());
   }
 
   private static Row memberRow(String group, Groups.Member member) {

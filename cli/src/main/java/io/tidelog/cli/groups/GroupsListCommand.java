@@ -8,7 +8,6 @@ import io.tidelog.cli.terminal.ExitCode;
 import io.tidelog.cli.terminal.Output;
 import io.tidelog.cli.terminal.Row;
 import io.tidelog.cli.terminal.Streams;
-import io.tidelog.inspect.Lag;
 import java.util.ArrayList;
 import java.util.HashSet;
 import java.util.List;
@@ -50,7 +49,7 @@ final class GroupsListCommand implements Callable<Integer> {
             groups
                 .row(group)
                 .with("members", members.get(group).size())
-                .with("lag", new Lag(committed.get(group), ends).total()));
+                .with("lag", groups.lag(group, committed.get(group), ends).total()));
       }
     }
     output.table(rows);

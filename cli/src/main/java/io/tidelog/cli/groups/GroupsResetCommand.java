@@ -12,6 +12,7 @@ import io.tidelog.cli.terminal.Output;
 import io.tidelog.cli.terminal.Row;
 import io.tidelog.cli.terminal.Streams;
 import io.tidelog.inspect.OffsetReset;
+import io.tidelog.text.Suggestion;
 import java.time.Instant;
 import java.time.InstantSource;
 import java.util.ArrayList;
@@ -20,12 +21,15 @@ import java.util.HashMap;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
+import java.util.Objects;
 import java.util.Set;
 import java.util.TreeSet;
 import java.util.concurrent.Callable;
-import org.apache.kafka.clients.admin.AlterConsumerGroupOffsetsResult;
+import java.util.function.Function;
+import java.util.stream.Stream;
 import org.apache.kafka.clients.admin.OffsetSpec;
 import org.apache.kafka.clients.consumer.OffsetAndMetadata;
+import org.apache.kafka.common.KafkaFuture;
 import org.apache.kafka.common.TopicPartition;
 import picocli.CommandLine.Command;
 import picocli.CommandLine.Mixin;
@@ -36,7 +40,7 @@ import picocli.CommandLine.Parameters;
 @Command(
     name = "reset",
     description = {
-      "Set the committed offsets of a group that has no active members.",
+      "Set the committed offsets of a group that has no active members, or the start offsets of a share group.",
       "",
       "Without --execute it only prints the plan. An offset outside a partition's log becomes its log start or end offset.",
       ""
@@ -60,8 +64,27 @@ final class GroupsResetCommand implements Callable<Integer> {
   @Option(
       names = "--to",
       paramLabel = "WHERE",
-      description = "beginning, end, an offset, or a time such as 2024-05-31T12:00:00.")
+      description = "beginning, end, an offset, or a time such as -1h or 2024-05-31T12:00:00.")
   private String to;
+
+  // The options of Kafka's tools.
+  @Option(
+      names = {"--to-earliest", "--to-beginning"},
+      hidden = true)
+  private boolean toEarliest;
+
+  @Option(
+      names = {"--to-latest", "--to-end"},
+      hidden = true)
+  private boolean toLatest;
+
+  @Option(
+      names = {"--to-offset", "--to-datetime", "--by-duration"},
+      hidden = true)
+  private String toValue;
+
+  @Option(names = "--share", description = "A group that does not exist becomes a share group.")
+  private boolean share;
 
   @Option(
       names = "--shift-by",
@@ -87,10 +110,15 @@ final class GroupsResetCommand implements Callable<Integer> {
 
   @Override
   public Integer call() {
-    if ((to == null) == (shift == null)) {
+    List<String> targets =
+        Stream.of(to, toValue, toEarliest ? "beginning" : null, toLatest ? "end" : null)
+            .filter(Objects::nonNull)
+            .toList();
+    if (targets.size() != (shift == null ? 1 : 0)) {
       throw CommandException.usage("expected either --to or --shift-by");
     }
-    StartingPoint position = to == null ? null : StartingPoint.parse("--to", to, clock);
+    StartingPoint position =
+        shift != null ? null : StartingPoint.parse("--to", targets.get(0), clock);
     for (String topic : topics) {
       if (!topic.matches("[^:]+(:\\d{1,9}(,\\d{1,9})*+)?")) {
         throw CommandException.usage(
@@ -103,6 +131,10 @@ final class GroupsResetCommand implements Callable<Integer> {
       if (topics.isEmpty()) {
         groups.requireExisting(group);
       }
+      boolean isNew = !groups.names().contains(group);
+      if (share && !isNew) {
+        groups.requireShare(group);
+      }
       groups.requireInactive(group);
       Map<TopicPartition, Long> committed = groups.committed(List.of(group)).get(group);
       Partitions lookup = new Partitions(admin);
@@ -112,11 +144,11 @@ final class GroupsResetCommand implements Callable<Integer> {
       Map<TopicPartition, Long> starts = lookup.offsets(partitions, OffsetSpec.earliest());
       Map<TopicPartition, Long> ends = lookup.offsets(partitions, OffsetSpec.latest());
       Map<TopicPartition, Row> plan = new LinkedHashMap<>();
-      Map<TopicPartition, OffsetAndMetadata> offsets = new HashMap<>();
+      Map<TopicPartition, Long> offsets = new HashMap<>();
       for (TopicPartition partition : partitions) {
         OffsetReset reset =
             OffsetReset.to(wanted.get(partition), starts.get(partition), ends.get(partition));
-        offsets.put(partition, new OffsetAndMetadata(reset.offset()));
+        offsets.put(partition, reset.offset());
         plan.put(
             partition,
             Row.of("reset")
@@ -138,18 +170,40 @@ final class GroupsResetCommand implements Callable<Integer> {
                 "Note: --to %d is an offset beyond the end of the log. For a time, write --to %s."
                     .formatted(position.number(), Instant.ofEpochMilli(position.number())));
       }
-      AlterConsumerGroupOffsetsResult result =
-          execute.isSet() ? admin.admin().alterConsumerGroupOffsets(group, offsets) : null;
+      Function<TopicPartition, KafkaFuture<Void>> result =
+          execute.isSet() ? alter(admin, share || groups.isShare(group), offsets) : null;
       execute.report(
           output,
           plan,
           partition ->
               admin.await(
                   "the offset of group %s in %s could not be set".formatted(group, partition),
-                  result.partitionResult(partition)),
+                  result.apply(partition)),
           "commit these offsets");
+      if (isNew) {
+        output.note(
+            (execute.isSet()
+                    ? "Created %s group %s, which did not exist%s"
+                    : "That creates %s group %s, which does not exist%s")
+                .formatted(
+                    share ? "share" : "consumer",
+                    group,
+                    Suggestion.closest(group, groups.names())
+                        .map(name -> "; did you mean " + name + "?")
+                        .orElse(".")));
+      }
     }
     return ExitCode.OK;
+  }
+
+  private Function<TopicPartition, KafkaFuture<Void>> alter(
+      BrokerAdmin admin, boolean isShare, Map<TopicPartition, Long> offsets) {
+    if (isShare) {
+      return admin.admin().alterShareGroupOffsets(group, offsets)::partitionResult;
+    }
+    Map<TopicPartition, OffsetAndMetadata> commits = new HashMap<>();
+    offsets.forEach((partition, offset) -> commits.put(partition, new OffsetAndMetadata(offset)));
+    return admin.admin().alterConsumerGroupOffsets(group, commits)::partitionResult;
   }
 
   private Set<TopicPartition> selected(Partitions lookup, Set<TopicPartition> committed) {

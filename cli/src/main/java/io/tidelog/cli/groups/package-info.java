@@ -1,9 +1,10 @@
 /**
- * Job: {@code tidelog groups}: members, lag and committed offsets.
+ * Job: {@code tidelog groups}: members, lag, committed offsets, and the records in flight and dead
+ * letters of share groups.
  *
  * <p>Start reading at: {@link io.tidelog.cli.groups.GroupsCommand}.
  *
- * <p>Uses: cli.client, cli.terminal, inspect, Kafka's clients, picocli.
+ * <p>Uses: cli.client, cli.terminal, health, inspect, metrics, text, Kafka's clients, picocli.
  *
  * <p>Threads: the main thread.
  */
