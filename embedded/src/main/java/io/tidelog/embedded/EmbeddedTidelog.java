@@ -6,6 +6,7 @@ import io.tidelog.embedded.bridge.NodeSpec;
 import io.tidelog.embedded.bridge.TopicSpec;
 import java.io.IOException;
 import java.io.UncheckedIOException;
+import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.time.Instant;
@@ -34,6 +35,7 @@ public final class EmbeddedTidelog implements AutoCloseable {
   private static final Duration MAX_ADVANCE = Duration.ofDays(36_500);
 
   private static final int MAX_NODES = 9;
+  private static final String REMOTE_LOCATION = "tidelog.remote.location";
 
   private final Node node;
   private final Scratch scratch;
@@ -143,15 +145,23 @@ public final class EmbeddedTidelog implements AutoCloseable {
     node.createTopic(new TopicSpec(name, partitions, configs));
   }
 
+  /**
+   * Sets configs of a group, which need not exist yet. A share group that should get the records
+   * from before its first member needs {@code share.auto.offset.reset=earliest}.
+   */
+  public void configureGroup(String name, Map<String, String> configs) {
+    node.configureGroup(Objects.requireNonNull(name, "name"), Map.copyOf(configs));
+  }
+
   /** The time on the broker's clock: the system's time plus all advances. */
   public Instant now() {
     return Instant.ofEpochMilli(node.nowMs());
   }
 
   /**
-   * Moves the broker's clock forward. When this returns, the retention, compaction, session
-   * timeouts and transaction timeouts that are due at the new time have happened. The clocks of
-   * clients do not move.
+   * Moves the broker's clock forward. When this returns, the retention, compaction, uploads,
+   * session timeouts and transaction timeouts that are due at the new time have happened, and the
+   * record locks and retry delays of share groups have ended. The clocks of clients do not move.
    *
    * @param duration from zero to 100 years
    */
@@ -220,6 +230,7 @@ public final class EmbeddedTidelog implements AutoCloseable {
     private Path dataDirectory;
     private int port;
     private int nodes = 1;
+    private boolean isTiered;
 
     private Builder() {}
 
@@ -295,6 +306,16 @@ public final class EmbeddedTidelog implements AutoCloseable {
       return this;
     }
 
+    /**
+     * Turns tiered storage on, for the topics with {@code remote.storage.enable=true}. The store is
+     * a directory that is kept as long as the data directory, and is named like it with {@code
+     * .remote} added. The setting {@code tidelog.remote.location} names another.
+     */
+    public Builder tieredStorage() {
+      isTiered = true;
+      return this;
+    }
+
     /** Requires TLS, with a new self-signed certificate. */
     public Builder tls() {
       keys = ListenerSecurity.KeySource.SELF_SIGNED;
@@ -359,6 +380,10 @@ public final class EmbeddedTidelog implements AutoCloseable {
             dataDirectory == null ? scratch.directory().resolve("data") : dataDirectory;
         ListenerSecurity security = ListenerSecurity.prepare(keys, passwords, scratch);
         Map<String, String> all = security.brokerSettings(superUsers, !acls.isEmpty());
+        if (isTiered && !settings.containsKey(REMOTE_LOCATION)) {
+          Path store = Files.createDirectories(Path.of(directory.normalize() + ".remote"));
+          all.put(REMOTE_LOCATION, store.toUri().toString());
+        }
         all.putAll(settings);
         NodeSpec spec =
             new NodeSpec(

@@ -18,7 +18,8 @@ record BrokerRequest(
     TidelogTest.Scope scope,
     int nodes,
     Map<String, String> settings,
-    Map<String, Integer> topics) {
+    Map<String, Integer> topics,
+    Map<String, Map<String, String>> groupConfigs) {
 
   /** Empty if the class has no annotation, even if an enclosing class has one. */
   static Optional<BrokerRequest> of(Class<?> type) {
@@ -30,7 +31,8 @@ record BrokerRequest(
                     annotation.scope(),
                     annotation.nodes(),
                     settings(type, annotation),
-                    topics(type, annotation)));
+                    topics(type, annotation),
+                    groupConfigs(type, annotation)));
   }
 
   /** Requests with equal keys share a broker. */
@@ -70,6 +72,24 @@ record BrokerRequest(
       }
     }
     return topics;
+  }
+
+  private static Map<String, Map<String, String>> groupConfigs(
+      Class<?> type, TidelogTest annotation) {
+    Map<String, Map<String, String>> groups = new LinkedHashMap<>();
+    for (String entry : annotation.groupConfigs()) {
+      // A group id and a value may both have a colon, as by_duration:PT1H does.
+      int equals = entry.indexOf('=');
+      int colon = entry.lastIndexOf(':', equals);
+      if (colon <= 0) {
+        throw invalid(
+            type, "group config \"%s\" must have the form group:name=value".formatted(entry));
+      }
+      groups
+          .computeIfAbsent(entry.substring(0, colon), first -> new LinkedHashMap<>())
+          .put(entry.substring(colon + 1, equals).strip(), entry.substring(equals + 1).strip());
+    }
+    return groups;
   }
 
   private static ExtensionConfigurationException invalid(Class<?> type, String problem) {

@@ -70,6 +70,7 @@ final class SharedBroker implements AutoCloseable, ExtensionContext.Store.Closea
       if (!prepared.contains(request.owner())) {
         reviveIfStopped();
         request.topics().forEach(broker::createTopic);
+        request.groupConfigs().forEach(broker::configureGroup);
         prepared.add(request.owner());
       }
       return broker;

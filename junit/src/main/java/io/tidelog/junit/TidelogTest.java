@@ -42,6 +42,12 @@ public @interface TidelogTest {
   /** Broker settings, each as {@code name=value}. */
   String[] settings() default {};
 
+  /**
+   * Configs of groups, each as {@code group:name=value}, such as {@code
+   * workers:share.auto.offset.reset=earliest}.
+   */
+  String[] groupConfigs() default {};
+
   /** Which tests share the broker. */
   Scope scope() default Scope.CLASS;
 

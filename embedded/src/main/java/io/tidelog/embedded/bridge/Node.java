@@ -1,6 +1,7 @@
 package io.tidelog.embedded.bridge;
 
 import java.util.List;
+import java.util.Map;
 
 /**
  * A broker in the isolated class loader, across its restarts. The methods match those of {@code
@@ -21,6 +22,8 @@ public interface Node {
   String consoleUrl();
 
   void createTopic(TopicSpec topic);
+
+  void configureGroup(String name, Map<String, String> configs);
 
   long nowMs();
 

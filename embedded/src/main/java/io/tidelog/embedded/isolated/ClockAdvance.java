@@ -3,6 +3,8 @@ package io.tidelog.embedded.isolated;
 import io.tidelog.broker.BrokerHooks;
 import io.tidelog.log.PartitionLog;
 import io.tidelog.log.SegmentInfo;
+import io.tidelog.metrics.RemoteProbe;
+import io.tidelog.metrics.ShareProbe;
 import io.tidelog.store.CompactionOutlook;
 import java.io.IOException;
 import java.io.UncheckedIOException;
@@ -33,9 +35,29 @@ record ClockAdvance(
     // An open transaction held back retention and compaction until now.
     if (!disk.isFull()) {
       compact();
+      broker.node().cache().probes().remote().ifPresent(this::tier);
+      broker.node().cache().probes().shares().ifPresent(ClockAdvance::awaitDeadLetters);
     }
     scheduler.runPeriodicTasks();
     Waiting.until("retention", scheduler::isIdle);
+  }
+
+  private void tier(RemoteProbe remote) {
+    for (PartitionLog log : broker.store().partitions()) {
+      if (log.settings().isTiered()) {
+        rollIfOld(log);
+      }
+    }
+    Waiting.until("the flush of closed segments", scheduler::isIdle);
+    Waiting.result("uploads", remote.runNow());
+  }
+
+  private static void awaitDeadLetters(ShareProbe shares) {
+    Waiting.until(
+        "dead letters",
+        () ->
+            shares.windows(group -> true, 0).stream()
+                .allMatch(one -> one.archiving() == 0 || one.deadLetterError() != null));
   }
 
   private void settleCoordinators() {
@@ -77,7 +99,7 @@ record ClockAdvance(
     }
   }
 
-  /** Kafka rolls at the next append. Without this, the last records would never be compacted. */
+  /** Kafka rolls at the next append. Without this, the last records would stay as they are. */
   private void rollIfOld(PartitionLog log) {
     List<SegmentInfo> segments = log.segmentInfos();
     SegmentInfo active = segments.get(segments.size() - 1);
@@ -115,7 +137,7 @@ record ClockAdvance(
 
   private static void failUnlessDeleted(PartitionLog log, IOException failure) {
     if (!log.isClosed()) {
-      throw new UncheckedIOException("Cannot compact " + log.topicPartition(), failure);
+      throw new UncheckedIOException("Cannot roll or compact " + log.topicPartition(), failure);
     }
   }
 }

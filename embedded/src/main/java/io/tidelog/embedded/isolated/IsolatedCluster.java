@@ -4,6 +4,7 @@ import io.tidelog.broker.Broker;
 import io.tidelog.broker.BrokerSettings;
 import io.tidelog.broker.Parts;
 import io.tidelog.checkpoint.MetaProperties;
+import io.tidelog.config.ConfigLookup;
 import io.tidelog.console.ConsoleSettings;
 import io.tidelog.disk.NioDisk;
 import io.tidelog.embedded.bridge.Node;
@@ -118,6 +119,8 @@ final class IsolatedCluster implements Node {
     settings.put("offsets.topic.replication.factor", replicas);
     settings.put("transaction.state.log.replication.factor", replicas);
     settings.put("transaction.state.log.min.isr", "1");
+    settings.put("share.coordinator.state.topic.replication.factor", replicas);
+    settings.put("share.coordinator.state.topic.min.isr", "1");
     settings.put("controller.quorum.append.linger.ms", "1");
     settings.putAll(spec.settings());
     settings.put("controller.listener.names", "CONTROLLER");
@@ -173,6 +176,19 @@ final class IsolatedCluster implements Node {
     anyRunning().createTopic(topic);
     awaitAll(
         "creating topic " + topic.name(), image -> image.topics().getTopic(topic.name()) != null);
+  }
+
+  @Override
+  public void configureGroup(String name, Map<String, String> configs) {
+    anyRunning().configureGroup(name, configs);
+    awaitAll(
+        "configuring group " + name,
+        image ->
+            image
+                .configs()
+                .configMapForResource(ConfigLookup.group(name))
+                .entrySet()
+                .containsAll(configs.entrySet()));
   }
 
   private void awaitAll(String what, Predicate<MetadataImage> condition) {

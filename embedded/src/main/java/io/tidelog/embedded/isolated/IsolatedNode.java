@@ -33,6 +33,7 @@ public final class IsolatedNode implements Node {
           "group.coordinator.threads", "1",
           "num.network.threads", "1",
           "offsets.topic.num.partitions", "1",
+          "share.coordinator.state.topic.num.partitions", "1",
           "transaction.state.log.num.partitions", "1");
 
   private final NodeSpec spec;
@@ -196,6 +197,11 @@ public final class IsolatedNode implements Node {
   @Override
   public synchronized void createTopic(TopicSpec topic) {
     context.run(() -> new Provisioning(running().components.node()).createTopic(topic));
+  }
+
+  @Override
+  public synchronized void configureGroup(String name, Map<String, String> configs) {
+    context.run(() -> new Provisioning(running().components.node()).configureGroup(name, configs));
   }
 
   /** Whether this broker is stopped, or has applied the metadata that this condition asks for. */

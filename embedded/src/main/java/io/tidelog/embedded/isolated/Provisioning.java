@@ -1,5 +1,8 @@
 package io.tidelog.embedded.isolated;
 
+import io.tidelog.config.ConfigEdit;
+import io.tidelog.config.ConfigLookup;
+import io.tidelog.controller.ClusterControl;
 import io.tidelog.controller.Controller;
 import io.tidelog.controller.NewTopic;
 import io.tidelog.controller.Outcome;
@@ -10,16 +13,24 @@ import io.tidelog.replica.CombinedNode;
 import io.tidelog.replica.Topic;
 import java.security.GeneralSecurityException;
 import java.util.EnumSet;
+import java.util.HashMap;
 import java.util.List;
+import java.util.Map;
 import java.util.Optional;
+import org.apache.kafka.clients.admin.AlterConfigOp;
+import org.apache.kafka.clients.admin.ConfigEntry;
 import org.apache.kafka.common.acl.AccessControlEntry;
 import org.apache.kafka.common.acl.AclBinding;
 import org.apache.kafka.common.acl.AclOperation;
 import org.apache.kafka.common.acl.AclPermissionType;
+import org.apache.kafka.common.config.ConfigResource;
 import org.apache.kafka.common.errors.ApiException;
 import org.apache.kafka.common.errors.TopicExistsException;
 import org.apache.kafka.common.message.AlterUserScramCredentialsRequestData;
 import org.apache.kafka.common.message.AlterUserScramCredentialsRequestData.ScramCredentialUpsertion;
+import org.apache.kafka.common.requests.ApiError;
+import org.apache.kafka.common.requests.IncrementalAlterConfigsRequest;
+import org.apache.kafka.common.requests.IncrementalAlterConfigsResponse;
 import org.apache.kafka.common.resource.PatternType;
 import org.apache.kafka.common.resource.Resource;
 import org.apache.kafka.common.resource.ResourcePattern;
@@ -58,6 +69,40 @@ record Provisioning(CombinedNode node) {
           "Cannot create topic %s with %d partitions: it exists with %d."
               .formatted(spec.name(), spec.partitions(), existing.get().partitionCount()));
     }
+  }
+
+  void configureGroup(String group, Map<String, String> configs) {
+    String what = "configuring group " + group;
+    ConfigResource resource = ConfigLookup.group(group);
+    ConfigEdit edit =
+        current -> {
+          Map<String, String> all = new HashMap<>(current);
+          all.putAll(configs);
+          return all;
+        };
+    if (node.cluster().isEmpty()) {
+      var altered = node.controller().alterConfigs(Map.of(resource, edit), Controller.Mode.APPLY);
+      require(Waiting.result(what, altered).get(resource), "configure group " + group);
+      return;
+    }
+    ClusterControl cluster = node.cluster().get();
+    require(
+        cluster.validateConfigs(Map.of(resource, edit)).get(resource), "configure group " + group);
+    List<AlterConfigOp> sets =
+        configs.entrySet().stream()
+            .map(
+                one ->
+                    new AlterConfigOp(
+                        new ConfigEntry(one.getKey(), one.getValue()), AlterConfigOp.OpType.SET))
+            .toList();
+    var request =
+        new IncrementalAlterConfigsRequest.Builder(
+            List.of(resource), Map.of(resource, sets), false);
+    var response =
+        (IncrementalAlterConfigsResponse) Waiting.result(what, cluster.sendToController(request));
+    ApiError error =
+        IncrementalAlterConfigsResponse.fromResponseData(response.data()).get(resource);
+    require(new Outcome<>(null, error.exception()), "configure group " + group);
   }
 
   private void storeCredential(String user, String password, ScramMechanism mechanism) {

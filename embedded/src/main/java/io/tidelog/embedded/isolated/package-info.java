@@ -4,7 +4,7 @@
  *
  * <p>Start reading at: {@link io.tidelog.embedded.isolated.IsolatedNode}.
  *
- * <p>Uses: checkpoint, metadata, embedded.bridge, console, broker, handler, net, protocol,
+ * <p>Uses: config, metrics, checkpoint, metadata, embedded.bridge, console, broker, handler, net, protocol,
  * controller, replica, coordinator.group, coordinator.txn, store, compaction, log, disk,
  * security.certificate, Kafka's clients, slf4j.
  *
