@@ -1,0 +1,75 @@
+package io.tidelog.bench;
+
+import io.tidelog.bench.load.ShareConsume;
+import io.tidelog.bench.result.Report;
+import io.tidelog.bench.run.Pairs;
+import io.tidelog.bench.run.Plan;
+import io.tidelog.bench.run.Scratch;
+import io.tidelog.bench.server.ConfiguredTidelog;
+import io.tidelog.bench.server.KafkaServer;
+import io.tidelog.bench.server.RunningServer;
+import io.tidelog.bench.server.Server;
+import java.nio.file.Path;
+import java.time.Duration;
+import java.util.List;
+import java.util.Map;
+
+/** Measures share consumers on Tidelog and on Apache Kafka. */
+public final class SharesBench {
+  private static final List<ShareConsume> LOADS =
+      List.of(
+          new ShareConsume(1, false),
+          new ShareConsume(16, false),
+          new ShareConsume(1, true),
+          new ShareConsume(16, true));
+
+  private static final Plan FULL = plan("full", 5, 3_000, 1_000);
+  private static final Plan TRY = plan("try", 1, 50, 50);
+
+  /** With the default heartbeat of 5 s, members would wait that long for their assignment. */
+  private static final Map<String, String> SETTINGS =
+      Map.of(
+          "share.coordinator.state.topic.replication.factor", "1",
+          "share.coordinator.state.topic.min.isr", "1",
+          "group.share.min.heartbeat.interval.ms", "1000",
+          "group.share.heartbeat.interval.ms", "1000");
+
+  private SharesBench() {}
+
+  private static Plan plan(String name, int pairs, long warmUpMs, long spanMs) {
+    Plan.Times times =
+        new Plan.Times(Duration.ofMillis(warmUpMs), Duration.ofMillis(spanMs), Duration.ZERO);
+    return new Plan(name, pairs, times, Plan.FULL.sizes());
+  }
+
+  /**
+   * Measures.
+   *
+   * @param args the {@code tidelog} launcher, the Java to run Kafka with, the directory for
+   *     results, and {@code try} to only show that it works
+   */
+  public static void main(String[] args) throws Exception {
+    RunningServer.killAllAtExit();
+    Plan plan = List.of(args).contains("try") ? TRY : FULL;
+    Path java = Path.of(args[1]);
+    Server tidelog = new ConfiguredTidelog(Path.of(args[0]), node -> node.with(SETTINGS));
+    Server kafka =
+        new KafkaServer(java, System.getProperty("java.class.path"), node -> node.with(SETTINGS));
+    Report report = Report.begin(java, plan.name() + ", " + plan.pairs() + " pairs");
+    try (Scratch scratch = new Scratch();
+        RunningServer our = RunningServer.startNew(tidelog, scratch.folder("tidelog"));
+        RunningServer their = RunningServer.startNew(kafka, scratch.folder("kafka"))) {
+      for (ShareConsume load : LOADS) {
+        try {
+          new Pairs(plan).run(load, our, their).forEach(report::add);
+        } catch (Exception e) {
+          report.failed(load.name(), e);
+        }
+      }
+    }
+    if (plan.equals(FULL) && !report.isEmpty()) {
+      report.write(Path.of(args[2]), "shares");
+    }
+    System.exit(report.isWhole() ? 0 : 1);
+  }
+}
