@@ -4,8 +4,8 @@
  *
  * <p>Start reading at: {@link io.tidelog.embedded.isolated.IsolatedNode}.
  *
- * <p>Uses: config, metrics, checkpoint, metadata, embedded.bridge, console, broker, handler, net, protocol,
- * controller, replica, coordinator.group, coordinator.txn, store, compaction, log, disk,
+ * <p>Uses: config, metrics, checkpoint, metadata, embedded.bridge, console, broker, handler, net,
+ * protocol, controller, replica, coordinator.group, coordinator.txn, store, compaction, log, disk,
  * security.certificate, Kafka's clients, slf4j.
  *
  * <p>Threads: calls that change a broker's state hold its node's lock. Faults are applied on the
