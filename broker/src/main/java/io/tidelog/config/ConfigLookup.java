@@ -8,6 +8,8 @@ import java.util.TreeMap;
 import org.apache.kafka.clients.admin.ConfigEntry.ConfigSource;
 import org.apache.kafka.common.config.ConfigResource;
 import org.apache.kafka.common.errors.InvalidConfigurationException;
+import org.apache.kafka.common.internals.Topic;
+import org.apache.kafka.image.ClusterImage;
 import org.apache.kafka.image.ConfigurationsImage;
 
 /**
@@ -117,17 +119,26 @@ public final class ConfigLookup {
    * @throws InvalidConfigurationException if Kafka's rules or the engine's reject them
    */
   public void check(ConfigurationsImage image, Map<String, String> own) {
-    check(altered(image), own, own);
+    check(altered(image), own, Map.of());
+    if (isTiered(own)) {
+      checkTieringIsPossible(ClusterImage.EMPTY);
+    }
+  }
+
+  void checkTieringIsPossible(ClusterImage cluster) {
+    TierRules.requireSupport(serverSettings, cluster);
   }
 
   /**
    * Validates the configs that a topic would have.
    *
-   * @param changed the part of {@code own} that the request sets
+   * @param stored the configs that it has now
    */
-  void check(Altered altered, Map<String, String> own, Map<String, String> changed) {
+  void check(Altered altered, Map<String, String> own, Map<String, String> stored) {
+    Map<String, String> changed = new TreeMap<>(own);
+    changed.entrySet().removeAll(stored.entrySet());
     try {
-      TopicConfigs.check(changed, topicValues(altered, own, TopicConfigs.keys().keySet()));
+      TopicConfigs.check(changed, topicValues(altered, own, TopicConfigs.keys().keySet()), stored);
       LogSettings.of(logValues(altered, own));
     } catch (IllegalArgumentException e) {
       throw new InvalidConfigurationException(e.getMessage(), e);
@@ -160,7 +171,7 @@ public final class ConfigLookup {
    * @param own the configs that are set on the topic
    */
   public LogSettings logSettings(ConfigurationsImage image, Map<String, String> own) {
-    return logSettings(logValues(altered(image), own), new ArrayList<>());
+    return tieredIfSet(logSettings(logValues(altered(image), own), new ArrayList<>()), own);
   }
 
   /**
@@ -169,15 +180,56 @@ public final class ConfigLookup {
    * @throws IllegalArgumentException if the engine rejects a value
    */
   public LogSettings exactLogSettings(ConfigurationsImage image, Map<String, String> own) {
-    return LogSettings.of(logValues(altered(image), own));
+    return tieredIfSet(LogSettings.of(logValues(altered(image), own)), own);
+  }
+
+  private static LogSettings tieredIfSet(LogSettings settings, Map<String, String> own) {
+    return isTiered(own) && !settings.compacts() ? settings.withTiering() : settings;
+  }
+
+  /** The tiering configs in effect for a topic. An invalid value counts as the default. */
+  public TierPolicy tierPolicy(ConfigurationsImage image, String topic) {
+    Map<String, String> own = image.configMapForResource(topic(topic));
+    LogSettings log = logSettings(image, own);
+    boolean isCopyDisabled = TierRules.isOn(own, "remote.log.copy.disable");
+    long totalMs = log.deletes() ? log.retentionMs() : -1;
+    long totalBytes = log.deletes() ? log.retentionBytes() : -1;
+    long localMs = isCopyDisabled ? totalMs : number(image, own, "local.retention.ms", -2, totalMs);
+    long localBytes =
+        isCopyDisabled ? totalBytes : number(image, own, "local.retention.bytes", -2, totalBytes);
+    return new TierPolicy(
+        log.isTiered() && !Topic.isInternal(topic) && !topic.equals(TierSettings.METADATA_TOPIC),
+        isCopyDisabled,
+        TierRules.isOn(own, "remote.log.delete.on.disable"),
+        totalMs,
+        totalBytes,
+        localMs,
+        localBytes,
+        number(image, own, "remote.copy.lag.ms", -1, localMs),
+        number(image, own, "remote.copy.lag.bytes", -1, localBytes));
+  }
+
+  /** A config whose lowest value stands for the value of another config. */
+  private long number(
+      ConfigurationsImage image, Map<String, String> own, String config, long lowest, long other) {
+    List<ConfigValue> set = ofTopic(image, own, config);
+    long value = Long.parseLong(defaultOf("log." + config));
+    try {
+      value = set.isEmpty() ? value : Long.parseLong(set.get(0).value().trim());
+    } catch (NumberFormatException invalid) {
+      // Earlier versions did not validate the broker's setting.
+    }
+    return value <= lowest ? other : value;
   }
 
   /** A sentence for each config of a topic that is not applied as it is stored. */
   public List<String> unsupported(ConfigurationsImage image, Map<String, String> own) {
     List<String> problems = new ArrayList<>();
     logSettings(logValues(altered(image), own), problems);
-    if (isTiered(own)) {
-      problems.add("tiered storage is not supported, so only local records are served.");
+    if (isTiered(own) && !TierSettings.isEnabled(serverSettings)) {
+      problems.add(
+          "this node has no remote store, so only local records are served. Set %s."
+              .formatted(TierSettings.LOCATION));
     }
     return problems;
   }

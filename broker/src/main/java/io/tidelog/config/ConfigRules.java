@@ -66,7 +66,11 @@ public final class ConfigRules {
       throw new InvalidRequestException("Default topic resources are not allowed.");
     }
     TopicNames.check(topic.name());
-    lookup.check(lookup.altered(image.configs()), wanted, changed(image, topic, wanted));
+    Map<String, String> stored = image.configs().configMapForResource(topic);
+    lookup.check(lookup.altered(image.configs()), wanted, stored);
+    if (ConfigLookup.isTiered(wanted) && !ConfigLookup.isTiered(stored)) {
+      lookup.checkTieringIsPossible(image.cluster());
+    }
     if (image.topics().getTopic(topic.name()) == null) {
       throw new UnknownTopicOrPartitionException(
           "The topic '" + topic.name() + "' does not exist.");

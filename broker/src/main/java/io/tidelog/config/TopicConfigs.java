@@ -1,6 +1,5 @@
 package io.tidelog.config;
 
-import java.util.List;
 import java.util.Map;
 import java.util.Set;
 import java.util.TreeMap;
@@ -18,9 +17,6 @@ import org.apache.kafka.storage.internals.log.LogConfig;
  * Tidelog's own. Kafka's definitions are slow to load, so startup does not use this class.
  */
 public final class TopicConfigs {
-  private static final List<String> TIERED_STORAGE =
-      List.of("remote.storage.enable", "remote.log.copy.disable");
-
   private static final ConfigDef DEFINITION = LogConfig.configDefCopy();
 
   static {
@@ -58,27 +54,28 @@ public final class TopicConfigs {
    * @param changed the values that a request sets
    * @param unchanged the topic's other values, stored or inherited. An older Kafka may have stored
    *     a name or a value that is invalid today; that must not block a change of another config.
-   * @throws InvalidConfigurationException if a changed config is unknown, invalid or not supported,
-   *     or if two configs contradict each other
+   * @param stored the topic's own values before the change
+   * @throws InvalidConfigurationException if a changed config is unknown or invalid, or if two
+   *     configs contradict each other
    */
-  static void check(Map<String, String> changed, Map<String, String> unchanged) {
+  static void check(
+      Map<String, String> changed, Map<String, String> unchanged, Map<String, String> stored) {
     Set<String> unknown = new TreeSet<>(changed.keySet());
     unknown.removeAll(keys().keySet());
     if (!unknown.isEmpty()) {
       throw new InvalidConfigurationException(
           "Unknown topic config name: " + String.join(", ", unknown));
     }
-    for (String name : TIERED_STORAGE) {
-      if ("true".equalsIgnoreCase(changed.getOrDefault(name, "false").trim())) {
-        throw new InvalidConfigurationException(
-            name + "=true is not supported: this broker has no tiered storage.");
-      }
-    }
     Map<String, String> all = new TreeMap<>(unchanged);
     all.entrySet().removeIf(config -> !isValid(config.getKey(), config.getValue()));
     all.putAll(changed);
     try {
       LogConfig.validateValues(DEFINITION.parse(all));
+      if (ConfigLookup.isTiered(all) || ConfigLookup.isTiered(stored)) {
+        all.keySet().retainAll(LogConfig.configNames());
+        // TierRules checks that the nodes have a store.
+        LogConfig.validate(stored, all, Map.of(), true);
+      }
     } catch (ConfigException e) {
       throw new InvalidConfigurationException(e.getMessage(), e);
     }

@@ -29,7 +29,7 @@ public final class RejectedDirectoryException extends IOException {
     UNSUPPORTED_METADATA,
     /** A partition starts in message format v0 or v1. */
     UNSUPPORTED_MESSAGE_FORMAT,
-    /** A topic uses tiered storage. */
+    /** The settings do not match the tiered storage that the directory uses. */
     UNSUPPORTED_TOPIC_CONFIG,
     /** The metadata log cannot be opened or read to its end. */
     UNREADABLE_METADATA_LOG,

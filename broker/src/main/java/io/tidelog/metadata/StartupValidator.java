@@ -6,6 +6,7 @@ import io.tidelog.checkpoint.TopicId;
 import io.tidelog.checkpoint.TopicPartition;
 import io.tidelog.config.ConfigLookup;
 import io.tidelog.config.ServerSettings;
+import io.tidelog.config.TierSettings;
 import io.tidelog.disk.Disk;
 import io.tidelog.disk.DiskFile;
 import io.tidelog.disk.NotAFileException;
@@ -307,14 +308,21 @@ public final class StartupValidator {
     }
   }
 
-  private static void checkConfigs(ConfigLookup configs, MetadataImage image, String topic)
+  private void checkConfigs(ConfigLookup configs, MetadataImage image, String topic)
       throws RejectedDirectoryException {
     Map<String, String> overrides = image.configs().configMapForResource(ConfigLookup.topic(topic));
-    if (ConfigLookup.isTiered(overrides)) {
+    if (ConfigLookup.isTiered(overrides) && !TierSettings.isEnabled(server)) {
       throw new RejectedDirectoryException(
           Reason.UNSUPPORTED_TOPIC_CONFIG,
-          "Topic %s has remote.storage.enable=true. Tiered storage is not supported. Use Kafka to copy the records to a topic without it, then delete this topic."
-              .formatted(topic));
+          "Topic %s has remote.storage.enable=true, but no remote store is configured. Set %s to the store that holds its segments, or keep Kafka's remote.log.storage.* and rsm.config.* settings."
+              .formatted(topic, TierSettings.LOCATION));
+    }
+    if (TierSettings.isEnabled(server) && topic.equals(TierSettings.METADATA_TOPIC)) {
+      Optional<String> mismatch =
+          TierSettings.metadataMismatch(server, image.topics().getTopic(topic).partitions().size());
+      if (mismatch.isPresent()) {
+        throw new RejectedDirectoryException(Reason.UNSUPPORTED_TOPIC_CONFIG, mismatch.get());
+      }
     }
     configs
         .unsupported(image.configs(), overrides)

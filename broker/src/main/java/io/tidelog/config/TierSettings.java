@@ -1,0 +1,376 @@
+package io.tidelog.config;
+
+import static org.apache.kafka.common.config.ConfigDef.Type.BOOLEAN;
+import static org.apache.kafka.common.config.ConfigDef.Type.INT;
+import static org.apache.kafka.common.config.ConfigDef.Type.LONG;
+import static org.apache.kafka.common.config.ConfigDef.Type.PASSWORD;
+import static org.apache.kafka.common.config.ConfigDef.Type.STRING;
+
+import io.tidelog.config.Setting.Effect;
+import io.tidelog.config.Setting.Range;
+import io.tidelog.config.Setting.Section;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Map;
+import java.util.Optional;
+import java.util.TreeMap;
+import org.apache.kafka.common.config.ConfigDef;
+
+/**
+ * The broker settings of tiered storage: their rows in {@link BrokerConfigDef}, and what they mean
+ * together. Every startup builds the rows, so that code uses no lambdas.
+ */
+public final class TierSettings {
+  public static final String METADATA_TOPIC = "__remote_log_metadata";
+  public static final String LOCATION = "tidelog.remote.location";
+  public static final String METADATA_PARTITIONS =
+      "rlmm.config.remote.log.metadata.topic.num.partitions";
+  public static final String METADATA_RETENTION_MS =
+      "rlmm.config.remote.log.metadata.topic.retention.ms";
+
+  /** The topic configs that have no broker default. */
+  static final List<String> TOPIC_FLAGS =
+      List.of("remote.storage.enable", "remote.log.copy.disable", "remote.log.delete.on.disable");
+
+  private static final String METADATA_REPLICAS =
+      "rlmm.config.remote.log.metadata.topic.replication.factor";
+  private static final String METADATA_MIN_ISR = "rlmm.config.remote.log.metadata.topic.min.isr";
+  private static final String ENABLE = "remote.log.storage.system.enable";
+  private static final String PLUGIN = "remote.log.storage.manager.class.name";
+  private static final String PLUGIN_PREFIX = "remote.log.storage.manager.impl.prefix";
+  private static final String DEFAULT_PLUGIN_PREFIX = "rsm.config.";
+  private static final String METADATA_MANAGER = "remote.log.metadata.manager.class.name";
+  private static final String TOPIC_BASED =
+      "org.apache.kafka.server.log.remote.metadata.storage.TopicBasedRemoteLogMetadataManager";
+  private static final String UNLIMITED = "9223372036854775807";
+
+  private final List<Setting> rows = new ArrayList<>();
+
+  private final Section section;
+
+  private TierSettings(Section section) {
+    this.section = section;
+  }
+
+  /** Whether this node has a remote store. */
+  public static boolean isEnabled(ServerSettings settings) {
+    return isEnabled(settings.explicit());
+  }
+
+  static boolean isEnabled(Map<String, String> settings) {
+    return !settings.getOrDefault(LOCATION, "").isBlank()
+        || (Boolean.parseBoolean(settings.getOrDefault(ENABLE, "").trim())
+            && !settings.getOrDefault(PLUGIN, "").isBlank()
+            && isTopicBased(settings));
+  }
+
+  private static boolean isTopicBased(Map<String, String> settings) {
+    return settings.getOrDefault(METADATA_MANAGER, TOPIC_BASED).trim().equals(TOPIC_BASED);
+  }
+
+  /** Empty if a plugin is used. */
+  public static String location(ServerSettings settings) {
+    return settings.explicit().getOrDefault(LOCATION, "").trim();
+  }
+
+  /** What a plugin is configured with. */
+  public static Map<String, String> pluginConfigs(ServerSettings settings) {
+    String prefix = settings.text(PLUGIN_PREFIX);
+    Map<String, String> configs = new TreeMap<>();
+    settings
+        .explicit()
+        .forEach(
+            (name, value) -> {
+              if (name.startsWith(prefix)) {
+                configs.put(name.substring(prefix.length()), value);
+              }
+            });
+    String nodeId = settings.explicit().getOrDefault("node.id", settings.text("broker.id"));
+    configs.put("broker.id", nodeId == null ? "0" : nodeId);
+    return configs;
+  }
+
+  /**
+   * Whether this setting asks for a plugin that cannot be used. Earlier versions ignored it too.
+   */
+  public static boolean isUnused(String name, Map<String, String> settings) {
+    return name.equals(ENABLE) && Boolean.parseBoolean(settings.get(name)) && !isEnabled(settings);
+  }
+
+  /** Whether a name that has no row is passed to the plugin. */
+  public static boolean isForPlugin(String name, Map<String, String> settings) {
+    return isEnabled(settings)
+        && settings.containsKey(PLUGIN)
+        && name.startsWith(settings.getOrDefault(PLUGIN_PREFIX, DEFAULT_PLUGIN_PREFIX));
+  }
+
+  public static int metadataPartitions(ServerSettings settings) {
+    return settings.integer(METADATA_PARTITIONS);
+  }
+
+  /** The replication factor that the metadata topic is created with. */
+  public static int metadataReplicas(ServerSettings settings, int brokers) {
+    int wanted = settings.integer(METADATA_REPLICAS);
+    boolean isExact = settings.isCluster() && settings.explicit().containsKey(METADATA_REPLICAS);
+    return isExact ? wanted : Math.min(wanted, brokers);
+  }
+
+  /** Without the setting, the topic stays writable when one replica is down. */
+  public static int metadataMinIsr(ServerSettings settings, int replicas) {
+    int most = settings.explicit().containsKey(METADATA_MIN_ISR) ? replicas : replicas - 1;
+    return Math.max(1, Math.min(settings.integer(METADATA_MIN_ISR), most));
+  }
+
+  /**
+   * Why a metadata topic with this many partitions cannot be used. With a wrong count, segments
+   * would be looked up in the wrong partition. A topic that was enlarged by mistake works again
+   * when the setting names its first count.
+   */
+  public static Optional<String> metadataMismatch(ServerSettings settings, int partitions) {
+    int wanted = metadataPartitions(settings);
+    boolean isGiven = settings.explicit().containsKey(METADATA_PARTITIONS);
+    return partitions == wanted || (isGiven && partitions > wanted)
+        ? Optional.empty()
+        : Optional.of(
+            "%s has %d partitions, but %s is %d. Set it to the number that the topic was created with."
+                .formatted(METADATA_TOPIC, partitions, METADATA_PARTITIONS, wanted));
+  }
+
+  /**
+   * @throws IllegalArgumentException if settings that are each valid do not work together
+   */
+  public static void check(Map<String, String> settings) {
+    String conflict = isEnabled(settings) ? conflict(settings) : null;
+    if (conflict != null) {
+      throw new IllegalArgumentException(conflict);
+    }
+  }
+
+  private static String conflict(Map<String, String> settings) {
+    boolean hasLocation = !settings.getOrDefault(LOCATION, "").isBlank();
+    boolean hasPlugin = !settings.getOrDefault(PLUGIN, "").isBlank();
+    if (hasLocation && hasPlugin) {
+      return "%s and %s both name a remote store. Remove one of them.".formatted(LOCATION, PLUGIN);
+    }
+    if (!Boolean.parseBoolean(settings.getOrDefault(ENABLE, "true").trim())) {
+      return "%s turns tiered storage on, but %s is false. Remove one of them."
+          .formatted(LOCATION, ENABLE);
+    }
+    if (!isTopicBased(settings)) {
+      return "%s is not supported: the remote segments must be listed in the topic %s."
+          .formatted(METADATA_MANAGER, METADATA_TOPIC);
+    }
+    return null;
+  }
+
+  static List<Setting> rows(Section section) {
+    TierSettings table = new TierSettings(section);
+    table.store();
+    table.work();
+    table.metadata();
+    table.topicDefaults();
+    return table.rows;
+  }
+
+  private void store() {
+    text(
+        LOCATION,
+        STRING,
+        null,
+        "Turns tiered storage on and names the store: `s3://bucket/prefix` or `file:///directory`. All nodes of a cluster need the same store.");
+    text(
+        "tidelog.remote.s3.endpoint",
+        STRING,
+        null,
+        "The URL of an S3-compatible server. Not needed for AWS.");
+    text(
+        "tidelog.remote.s3.region",
+        STRING,
+        null,
+        "The bucket's region. Without it, the AWS SDK's usual sources apply.");
+    text(
+        "tidelog.remote.s3.path.style",
+        BOOLEAN,
+        null,
+        "Whether the bucket is named in the path and not in the host name. True by default if an endpoint is set.");
+    text(
+        "tidelog.remote.s3.access.key.id",
+        PASSWORD,
+        null,
+        "The access key. Without it, the AWS SDK's usual credentials apply.");
+    text("tidelog.remote.s3.secret.access.key", PASSWORD, null, "The secret of that key.");
+    number(
+        "tidelog.remote.timeout.ms", INT, "30000", 1, "How long a request to the store may stall.");
+    number(
+        "tidelog.remote.cache.bytes",
+        LONG,
+        "1073741824",
+        0,
+        "The disk cache for remote reads. It uses at most a tenth of its file system.");
+    number(
+        "tidelog.remote.delete.delay.ms",
+        LONG,
+        "600000",
+        0,
+        "How long the objects of a deleted remote segment stay in the store.");
+    text(
+        ENABLE,
+        BOOLEAN,
+        "false",
+        "Turns tiered storage on only if `remote.log.storage.manager.class.name` names a plugin and the metadata manager is the default one.");
+    text(
+        PLUGIN,
+        STRING,
+        null,
+        "The plugin: a class that implements Kafka's `RemoteStorageManager`.");
+    text(
+        "remote.log.storage.manager.class.path",
+        STRING,
+        null,
+        "The plugin's jars and directories. An entry that ends in `/*` means all jars of a directory.");
+    text(
+        PLUGIN_PREFIX,
+        STRING,
+        DEFAULT_PLUGIN_PREFIX,
+        "Settings with this prefix are passed to the plugin. Their values are never shown.");
+  }
+
+  private void work() {
+    number(
+        "remote.log.manager.task.interval.ms",
+        LONG,
+        "30000",
+        1,
+        "How often segments are uploaded and expired.");
+    quota("remote.log.manager.copy.max.bytes.per.second", "The broker's limit for uploads.");
+    quota("remote.log.manager.fetch.max.bytes.per.second", "The broker's limit for remote reads.");
+    number("remote.log.manager.copier.thread.pool.size", INT, "10", 1, "Threads for uploads.");
+    number("remote.log.reader.threads", INT, "10", 1, "Threads for remote reads.");
+    number("remote.fetch.max.wait.ms", INT, "500", 1, "How long a fetch waits for remote records.");
+    number(
+        "remote.list.offsets.request.timeout.ms",
+        LONG,
+        "30000",
+        1,
+        "How long ListOffsets may search remote segments, unless the request has its own timeout.");
+    text(
+        "follower.fetch.last.tiered.offset.enable",
+        BOOLEAN,
+        "false",
+        "Whether an empty follower starts at the first offset that is not uploaded, instead of the leader's local start offset.");
+    number(
+        "remote.log.manager.expiration.thread.pool.size", INT, "10", 1, "Threads for deletions.");
+    number(
+        "remote.log.manager.follower.thread.pool.size",
+        INT,
+        "2",
+        1,
+        "Threads for the work of followers.");
+    number(
+        "remote.log.reader.max.pending.tasks",
+        INT,
+        "100",
+        1,
+        "Remote reads that may wait for a thread.");
+    number(
+        "remote.log.index.file.cache.total.size.bytes",
+        LONG,
+        "1073741824",
+        1,
+        "The cache for the indexes of remote segments.");
+  }
+
+  private void metadata() {
+    add(
+        METADATA_PARTITIONS,
+        INT,
+        "50",
+        new Range(1, 10_000, false),
+        Effect.STATIC,
+        "The partitions of `__remote_log_metadata`. It must not change once the topic exists.");
+    add(
+        METADATA_REPLICAS,
+        INT,
+        "3",
+        new Range(1, Short.MAX_VALUE, false),
+        Effect.STATIC,
+        "Its replication factor. Without this setting, it is at most the number of brokers.");
+    number(
+        METADATA_MIN_ISR,
+        INT,
+        "2",
+        1,
+        "Its minimum ISR. Without this setting, it is 1 for one or two replicas.");
+    add(
+        METADATA_RETENTION_MS,
+        LONG,
+        "-1",
+        new Range(1, Long.MAX_VALUE, true),
+        Effect.STATIC,
+        "Its retention. A remote segment whose record has expired is no longer found.");
+    number(
+        "remote.log.metadata.custom.metadata.max.bytes",
+        INT,
+        "128",
+        0,
+        "The most metadata that a plugin may attach to a segment.");
+    text(METADATA_MANAGER, STRING, TOPIC_BASED, "Only the default is supported.");
+  }
+
+  private void topicDefaults() {
+    topic(
+        "local.retention.ms",
+        "-2",
+        "How long uploaded segments stay on the local disk. -2 means `retention.ms`.");
+    topic(
+        "local.retention.bytes",
+        "-2",
+        "The size above which uploaded segments leave the local disk. -2 means `retention.bytes`.");
+    topic(
+        "remote.copy.lag.ms",
+        "0",
+        "A closed segment is uploaded at this age. -1 means the local retention.");
+    topic(
+        "remote.copy.lag.bytes",
+        "-1",
+        "A closed segment is also uploaded when this many bytes follow it. -1 means the local retention.");
+  }
+
+  /** Released versions ignored these settings, so any value must still start. */
+  private void topic(String config, String defaultValue, String doc) {
+    rows.add(
+        new Setting(
+            section,
+            "log." + config,
+            LONG,
+            defaultValue,
+            null,
+            Effect.DYNAMIC,
+            config,
+            1,
+            "The default of `" + config + "`. " + doc));
+  }
+
+  private void quota(String name, String doc) {
+    add(name, LONG, UNLIMITED, new Range(1, Long.MAX_VALUE, false), Effect.DYNAMIC, doc);
+  }
+
+  private void text(String name, ConfigDef.Type type, String defaultValue, String doc) {
+    add(name, type, defaultValue, null, Effect.STATIC, doc);
+  }
+
+  private void number(String name, ConfigDef.Type type, String defaultValue, long min, String doc) {
+    Range range = new Range(min, type == INT ? Integer.MAX_VALUE : Long.MAX_VALUE, false);
+    add(name, type, defaultValue, range, Effect.STATIC, doc);
+  }
+
+  private void add(
+      String name,
+      ConfigDef.Type type,
+      String defaultValue,
+      Range range,
+      Effect effect,
+      String doc) {
+    rows.add(new Setting(section, name, type, defaultValue, range, effect, null, 1, doc));
+  }
+}

@@ -1,0 +1,18 @@
+/**
+ * Job: the topic {@code __remote_log_metadata}, in Kafka's format, and the remote segments that it
+ * lists.
+ *
+ * <p>This package is internal and may change in any release.
+ *
+ * <p>Start reading at: {@link io.tidelog.tiered.metadata.RemoteMetadata}.
+ *
+ * <p>Uses: {@code replica}, {@code controller}, {@code config}, {@code store}, {@code log}, {@code
+ * producer}, {@code segment}.
+ *
+ * <p>Threads: {@code tidelog-remote-metadata} reads and writes the topic. Any thread may look up
+ * segments.
+ */
+@Internal
+package io.tidelog.tiered.metadata;
+
+import io.tidelog.disk.Internal;
