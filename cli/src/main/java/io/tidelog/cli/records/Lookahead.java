@@ -11,26 +11,34 @@ final class Lookahead {
   private static final int MAX_BYTES = 16 << 20;
   private static final int CHUNK_BYTES = 64 * 1024;
 
+  /** A slow writer that buffers its output writes no more than this at a time. */
+  private static final int STDIO_BUFFER_BYTES = 8 * 1024;
+
   private final InputStream in;
   private final byte[] arrived;
   private boolean isComplete;
 
-  /** Waits for the first bytes, and once more if they end within a line. */
+  /** Waits for the first bytes, while the writer fills the pipe, and once for the end of a line. */
   Lookahead(InputStream in) throws IOException {
     this.in = in;
     ByteArrayOutputStream all = new ByteArrayOutputStream();
     byte[] chunk = new byte[CHUNK_BYTES];
-    boolean isWithinLine = true;
-    int waits = 2;
-    while (all.size() < MAX_BYTES && (hasMore(in) || (isWithinLine && waits-- > 0))) {
+    boolean expectsMore = true;
+    boolean wasFast = true;
+    while (all.size() < MAX_BYTES) {
+      boolean isWaiting = !hasMore(in);
+      if (isWaiting && !expectsMore) {
+        break;
+      }
       int count = in.read(chunk);
       if (count < 0) {
         isComplete = true;
         break;
       }
-      waits = all.size() == 0 ? 1 : waits;
       all.write(chunk, 0, count);
-      isWithinLine = chunk[count - 1] != '\n';
+      boolean isFast = !isWaiting || count > STDIO_BUFFER_BYTES;
+      expectsMore = count == CHUNK_BYTES || (chunk[count - 1] != '\n' && (isFast || wasFast));
+      wasFast = isFast;
     }
     this.arrived = all.toByteArray();
   }
