@@ -11,6 +11,7 @@ import io.tidelog.disk.Disk;
 import java.io.IOException;
 import java.nio.file.Path;
 import java.time.InstantSource;
+import java.util.ArrayList;
 import java.util.List;
 import java.util.concurrent.Callable;
 import java.util.concurrent.CountDownLatch;
@@ -53,6 +54,26 @@ final class ConsoleCommand implements Callable<Integer> {
       description = "A loopback address (default: 127.0.0.1:9080). Port 0 picks a free port.")
   private String listen = ConsoleSettings.DEFAULT_ADDRESS;
 
+  @Option(
+      names = "--registry",
+      paramLabel = "URL",
+      description =
+          "The registry with which to decode records. The topic _schemas needs no option.")
+  private String registry = "";
+
+  @Option(
+      names = "--registry-config",
+      paramLabel = "FILE",
+      description = "A properties file with the registry's login and TLS settings.")
+  private String registryConfig = "";
+
+  @Option(
+      names = "--schema",
+      paramLabel = "TOPIC=FILE",
+      description =
+          "A schema file for a topic's values, or with TOPIC:key for its keys. Repeatable.")
+  private List<String> schemaFiles = new ArrayList<>();
+
   ConsoleCommand(Disk disk, InstantSource clock, Streams streams, StopRequest stop) {
     this.disk = disk;
     this.clock = clock;
@@ -81,7 +102,8 @@ final class ConsoleCommand implements Callable<Integer> {
           disk,
           clock,
           directories.stream().map(path -> path.toAbsolutePath().normalize()).distinct().toList(),
-          ConsoleSettings.parseAddress("--listen", listen));
+          ConsoleSettings.parseAddress("--listen", listen),
+          new Console.Schemas(registry, registryConfig, schemaFiles));
     } catch (IllegalArgumentException e) {
       throw CommandException.usage(e.getMessage());
     } catch (IOException e) {

@@ -11,6 +11,7 @@ import io.tidelog.console.access.SiteCheck.Scope;
 import io.tidelog.console.http.Route;
 import io.tidelog.console.http.Routes;
 import io.tidelog.console.http.Source;
+import io.tidelog.console.records.Decoders;
 import io.tidelog.console.server.Site;
 import io.tidelog.console.server.Site.Mode;
 import io.tidelog.console.server.WebServer;
@@ -51,10 +52,14 @@ public final class Console implements AutoCloseable {
   /** Null without a login. */
   private volatile Sessions sessions;
 
-  private Console(Source source, ConnectionQuotas connections) {
+  /** Where schemas come from, besides the topic _schemas. Each part may be empty. */
+  public record Schemas(String registryUrl, String registryConfig, List<String> files) {}
+
+  private Console(Source source, ConnectionQuotas connections, Decoders decoders) {
     this.connections = connections;
     this.source = source;
-    Features.register(routes, source, () -> sessions == null ? 0 : sessions.failedLogins());
+    Features.register(
+        routes, source, decoders, () -> sessions == null ? 0 : sessions.failedLogins());
     ApiIndex.register(routes);
   }
 
@@ -71,7 +76,8 @@ public final class Console implements AutoCloseable {
                 broker.around().clock(),
                 broker.store().directories(),
                 Optional.of(broker)),
-            broker.connections());
+            broker.connections(),
+            settings.decoders());
     try {
       if (settings.console() != null) {
         console.serveBroker(broker, settings);
@@ -95,6 +101,18 @@ public final class Console implements AutoCloseable {
   public static Console start(
       Disk disk, InstantSource clock, List<Path> directories, InetSocketAddress address)
       throws IOException {
+    return start(disk, clock, directories, address, new Schemas("", "", List.of()));
+  }
+
+  /** The same, with schema files or a registry. */
+  public static Console start(
+      Disk disk,
+      InstantSource clock,
+      List<Path> directories,
+      InetSocketAddress address,
+      Schemas schemas)
+      throws IOException {
+    Decoders decoders = new Decoders(schemas.registryUrl, schemas.registryConfig, schemas.files);
     if (!ConsoleSettings.isLoopback(address)) {
       throw new IllegalArgumentException(
           "Without a broker the console has no login, so it listens only on loopback. To reach it"
@@ -104,7 +122,8 @@ public final class Console implements AutoCloseable {
     Console console =
         new Console(
             new Source(new ReadOnlyDisk(disk), clock, List.copyOf(directories), Optional.empty()),
-            new ConnectionQuotas(defaults, Limits.of(defaults, Platform.SYSTEM), clock));
+            new ConnectionQuotas(defaults, Limits.of(defaults, Platform.SYSTEM), clock),
+            decoders);
     try {
       SiteCheck hosts = new SiteCheck(Scope.LOOPBACK, List.of(address.getHostString()));
       console.servePages(new Endpoint(CONSOLE, address, null), Mode.READ_ONLY, hosts, Gate.open());

@@ -4,6 +4,7 @@ import io.tidelog.broker.BrokerInternals;
 import io.tidelog.broker.BrokerSettings;
 import io.tidelog.config.Printable;
 import io.tidelog.console.access.SaslLogin;
+import io.tidelog.console.records.Decoders;
 import io.tidelog.net.ListenException;
 import java.io.IOException;
 import java.net.InetSocketAddress;
@@ -26,6 +27,7 @@ public final class ConsoleSettings {
 
   private static final String HOSTS = "tidelog.console.hosts";
   private static final String LISTENER = "tidelog.console.listener.name";
+  private static final String SCHEMA = "tidelog.console.schema.";
   private static final String CLIENT_AUTH = "ssl.client.auth";
   private static final String INSTEAD =
       " To expose only metrics and health checks, use --metrics HOST:PORT.";
@@ -37,6 +39,7 @@ public final class ConsoleSettings {
   private final InetSocketAddress console;
   private final InetSocketAddress metrics;
   private final String listener;
+  private final Decoders decoders;
 
   /**
    * Reads and checks the settings.
@@ -60,6 +63,13 @@ public final class ConsoleSettings {
     if (console != null) {
       checkAccess();
     }
+    decoders =
+        console == null
+            ? new Decoders()
+            : new Decoders(
+                text(SCHEMA + "registry.url"),
+                text(SCHEMA + "registry.config"),
+                items(text(SCHEMA + "files")));
     if (console != null && console.getPort() != 0 && console.equals(metrics)) {
       throw new IllegalArgumentException(
           "%s and %s must differ. The console serves metrics and health checks too."
@@ -183,6 +193,10 @@ public final class ConsoleSettings {
   /** Null if metrics have no address of their own. */
   InetSocketAddress metrics() {
     return metrics;
+  }
+
+  Decoders decoders() {
+    return decoders;
   }
 
   boolean isWritable() {

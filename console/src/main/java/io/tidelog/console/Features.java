@@ -5,18 +5,19 @@ import io.tidelog.console.http.Routes;
 import io.tidelog.console.http.Source;
 import io.tidelog.console.metrics.MetricsRoutes;
 import io.tidelog.console.pages.Pages;
+import io.tidelog.console.records.Decoders;
 import java.util.function.LongSupplier;
 
 /** The parts of the console that have routes. The file {@code features.js} lists their pages. */
 final class Features {
   private Features() {}
 
-  static void register(Routes routes, Source source, LongSupplier failedLogins) {
+  static void register(Routes routes, Source source, Decoders decoders, LongSupplier failedLogins) {
     // Topics, records, groups and transactions.
     Pages.register(routes, source);
 
     // The playground and the log of a partition.
-    BytesRoutes.register(routes, source);
+    BytesRoutes.register(routes, source, decoders);
 
     // Metrics and health checks.
     MetricsRoutes.register(routes, source, failedLogins);

@@ -87,8 +87,8 @@ public final class Schemas implements AutoCloseable {
   }
 
   /** As {@link #decode}, with the places of the first fields. */
-  public Decoded locate(ByteBuffer bytes) {
-    return decode(bytes, null, true);
+  public Decoded locate(ByteBuffer bytes, SchemaFile file) {
+    return decode(bytes, file, true);
   }
 
   private Decoded decode(ByteBuffer buffer, SchemaFile file, boolean findsFields) {
@@ -102,10 +102,10 @@ public final class Schemas implements AutoCloseable {
     }
     Decoded byFile = null;
     if (file != null) {
-      byFile = run(buffer, id, file.schema, file.message, false, 0);
+      byFile = run(buffer, id, file.schema, file.message, findsFields, 0);
       if (byFile.error() != null && id != null) {
         // Avro without a prefix can start with a zero too.
-        Decoded whole = run(buffer, null, file.schema, file.message, false, 0);
+        Decoded whole = run(buffer, null, file.schema, file.message, findsFields, 0);
         byFile = whole.error() == null ? whole : byFile;
       }
       if (byFile.error() == null || id == null) {

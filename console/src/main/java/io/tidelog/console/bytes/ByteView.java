@@ -2,9 +2,11 @@ package io.tidelog.console.bytes;
 
 import io.tidelog.console.bytes.BatchChecks.Check;
 import io.tidelog.console.bytes.Fields.Field;
+import io.tidelog.console.records.TopicDecoder;
 import io.tidelog.record.InvalidBatchException;
 import io.tidelog.record.RecordBatch;
 import io.tidelog.record.RecordFields;
+import io.tidelog.schemas.Decoded;
 import java.nio.ByteBuffer;
 import java.util.ArrayList;
 import java.util.List;
@@ -64,8 +66,13 @@ record ByteView(
    * Which windows to return.
    *
    * @param offset moves the window of the records to the record with this offset
+   * @param decoder divides keys and values into their fields; may be null
    */
-  record Position(int stored, int decompressed, OptionalLong offset) {}
+  record Position(int stored, int decompressed, OptionalLong offset, TopicDecoder decoder) {
+    Position(int stored, int decompressed, OptionalLong offset) {
+      this(stored, decompressed, offset, null);
+    }
+  }
 
   /** Bytes that are not decoded beyond the given fields. */
   static ByteView undecoded(Window stored, List<Check> checks) {
@@ -87,6 +94,7 @@ record ByteView(
         new RecordScan(
             plain,
             origin,
+            batch.isControl() ? null : position.decoder(),
             Window.startFor(at, contents.isCompressed() ? recordsEnd : bytes.limit()));
     scan.run();
 
@@ -133,6 +141,7 @@ record ByteView(
   private static final class RecordScan {
     private final RecordBatch plain;
     private final int origin;
+    private final TopicDecoder decoder;
     private final int windowFrom;
     private final List<Field> fields = new ArrayList<>();
     private int end = RecordBatch.HEADER_BYTES;
@@ -141,7 +150,8 @@ record ByteView(
     private int values;
     private int headers;
 
-    RecordScan(RecordBatch plain, int origin, int windowFrom) {
+    RecordScan(RecordBatch plain, int origin, TopicDecoder decoder, int windowFrom) {
+      this.decoder = decoder;
       this.plain = plain;
       this.origin = origin;
       this.windowFrom = windowFrom;
@@ -166,7 +176,13 @@ record ByteView(
         }
       }
       if (Window.overlaps(field.at() - origin, field.sizeBytes(), windowFrom)) {
-        fields.add(Fields.ofRecord(plain, field, origin));
+        Field whole = Fields.ofRecord(plain, field, origin);
+        boolean isKey = field.name().equals("key");
+        Decoded decoded =
+            decoder != null && (isKey || field.name().equals("value"))
+                ? decoder.show(field.bytes(), isKey, true)
+                : null;
+        fields.addAll(decoded == null ? List.of(whole) : SchemaFields.of(whole, decoded));
       }
     }
 

@@ -9,12 +9,14 @@ import io.tidelog.console.http.Call;
 import io.tidelog.console.http.HttpException;
 import io.tidelog.console.http.Routes;
 import io.tidelog.console.http.Source;
+import io.tidelog.console.records.Decoders;
 import io.tidelog.security.acl.Permission;
 import io.tidelog.segment.CorruptLogException;
 import io.tidelog.segment.TruncatedFileException;
 import java.io.IOException;
 import java.nio.channels.ClosedChannelException;
 import java.nio.file.NoSuchFileException;
+import java.time.InstantSource;
 import java.util.OptionalLong;
 import org.apache.kafka.common.protocol.ApiKeys;
 
@@ -26,6 +28,8 @@ public final class BytesRoutes {
   private static final int MAX_BATCHES = 500;
 
   private final Clusters clusters;
+  private final Decoders decoders;
+  private final InstantSource clock;
   private final LogOverviews overviews;
   private final InspectedSegment.Cache cache = new InspectedSegment.Cache();
   private final Verifications verifications = new Verifications();
@@ -34,14 +38,16 @@ public final class BytesRoutes {
     Object handle(InspectedLog log) throws IOException;
   }
 
-  private BytesRoutes(Source source, Clusters clusters) {
+  private BytesRoutes(Source source, Clusters clusters, Decoders decoders) {
+    this.decoders = decoders;
+    this.clock = source.clock();
     this.clusters = clusters;
     this.overviews = new LogOverviews(source);
   }
 
   /** Adds the routes. Reads nothing and starts no thread. */
-  public static void register(Routes routes, Source source) {
-    BytesRoutes api = new BytesRoutes(source, Clusters.open(routes, source));
+  public static void register(Routes routes, Source source, Decoders decoders) {
+    BytesRoutes api = new BytesRoutes(source, Clusters.open(routes, source), decoders);
     routes
         .post(
             "/api/playground",
@@ -156,7 +162,8 @@ public final class BytesRoutes {
         new ByteView.Position(
             position(call, "from"),
             position(call, "decompressedFrom"),
-            hasWindow ? OptionalLong.empty() : offset);
+            hasWindow ? OptionalLong.empty() : offset,
+            decoders.of(call, cluster(call), topic, clock));
     return inspect(
         call,
         topic,

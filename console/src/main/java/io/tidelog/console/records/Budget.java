@@ -8,7 +8,6 @@ final class Budget {
   private static final long MAX_BYTES = 64 << 20;
   private static final int READ_COST = 8192;
   private static final int RECORD_COST = 64;
-  private static final int DECODING_COST = 4096;
 
   private long spent;
   private long batchBytes;
@@ -31,8 +30,8 @@ final class Budget {
     spent += RECORD_COST + (long) sizeBytes;
   }
 
-  void chargeDecoding() {
-    spent += DECODING_COST;
+  void chargeDecoding(long work) {
+    spent += work;
   }
 
   boolean isSpent() {

@@ -18,6 +18,10 @@ final class PartitionScan {
   private static final int TARGET_WINDOW_BYTES = 512 << 10;
 
   private static final int MAX_WINDOW_BYTES = 8 << 20;
+
+  /** Decoding can take far more than the records' size, so it may end a window inside a batch. */
+  private static final int MAX_WINDOW_WORK = 64 << 20;
+
   private static final int MIN_READ_BYTES = 4 << 10;
   private static final int MAX_READ_BYTES = 1 << 20;
   private static final int GROWTH = 4;
@@ -76,7 +80,7 @@ final class PartitionScan {
               : Math.min(header.baseTimestamp(), header.maxTimestamp());
       long recordBytes = Math.max(1, header.sizeBytes() / Math.max(1, header.recordCount()));
       long fitting = Math.max(1, TARGET_WINDOW_BYTES / recordBytes);
-      width = query.search() == null ? Math.min(width, fitting) : fitting;
+      width = query.isSelective() ? fitting : Math.min(width, fitting);
       readBytes = (int) Math.min(MAX_READ_BYTES, Math.max(MIN_READ_BYTES, width * recordBytes));
     }
   }
@@ -128,7 +132,7 @@ final class PartitionScan {
     Window window = nextWindow();
     while (!window.scan()) {
       matches.clear();
-      width = Math.max(1, (high - window.reached) / 2);
+      width = Math.max(1, (window.isCut ? window.to - window.from : high - window.reached) / 2);
       window = nextWindow();
     }
     if (isBackward) {
@@ -137,7 +141,9 @@ final class PartitionScan {
       low = Math.min(high, window.to);
     }
     frontierMs = window.edgeMs;
-    if (window.bytes < TARGET_WINDOW_BYTES && width < Long.MAX_VALUE / GROWTH) {
+    if (window.bytes < TARGET_WINDOW_BYTES
+        && window.work < MAX_WINDOW_WORK / (2 * GROWTH)
+        && width < Long.MAX_VALUE / GROWTH) {
       width *= GROWTH;
     }
   }
@@ -156,6 +162,8 @@ final class PartitionScan {
     private long reached;
 
     private long bytes;
+    private long work;
+    private boolean isCut;
     private long edgeMs = frontierMs;
 
     Window(long from, long to) {
@@ -187,7 +195,7 @@ final class PartitionScan {
           reached = to;
         }
       }
-      return true;
+      return !(isCut && isBackward);
     }
 
     private void scan(RecordBatch batch) throws IOException {
@@ -214,6 +222,11 @@ final class PartitionScan {
       while (records.next() && records.offset() < to) {
         budget.chargeRecord(records.sizeBytes());
         if (records.offset() >= reached) {
+          if (work > MAX_WINDOW_WORK) {
+            to = records.offset();
+            isCut = true;
+            break;
+          }
           if (!isBackward || edgeMs == frontierMs) {
             edgeMs = records.timestamp();
           }
@@ -225,6 +238,17 @@ final class PartitionScan {
           }
         }
       }
+    }
+
+    private boolean isWanted(RecordBatch batch) {
+      if (!query.isSelective() || batch.isControl()) {
+        return !query.isSelective();
+      }
+      Candidate candidate = new Candidate(query, partition.index(), records);
+      boolean matches = candidate.matches();
+      work += candidate.work();
+      budget.chargeDecoding(candidate.work());
+      return matches;
     }
 
     private void add(Chunk.Unreadable range) {
@@ -258,20 +282,5 @@ final class PartitionScan {
     }
     budget.chargeRead(0);
     return partition.outcome(batch) != PartitionRecords.Outcome.COMMITTED;
-  }
-
-  private boolean isWanted(RecordBatch batch) {
-    TextSearch search = query.search();
-    if (search == null || batch.isControl()) {
-      return search == null;
-    }
-    if (query.topic().isInternal()) {
-      budget.chargeDecoding();
-      Decoded decoded = Decoded.of(query.topic().name(), records);
-      if (decoded.error() == null) {
-        return search.matches(decoded.keyJson(), decoded.valueJson(), records);
-      }
-    }
-    return search.matches(records.key(), records.value(), records);
   }
 }

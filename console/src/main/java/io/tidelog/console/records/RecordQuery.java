@@ -4,6 +4,7 @@ import io.tidelog.console.backend.PartitionRecords;
 import io.tidelog.console.backend.TopicData;
 import io.tidelog.console.http.Call;
 import io.tidelog.console.http.HttpException;
+import io.tidelog.schemas.Filter;
 import java.io.IOException;
 import java.util.List;
 import java.util.OptionalLong;
@@ -12,6 +13,9 @@ import java.util.OptionalLong;
  * Which records a request asks for.
  *
  * @param search null if every record matches
+ * @param pasted the search as a filter, if it is a field of JSON such as "id": 7; or null
+ * @param filter null if every record matches
+ * @param withSchemas whether a decoded key or value comes with its schema's text
  * @param payloadBytes the most bytes to return of a key or a value
  */
 record RecordQuery(
@@ -22,6 +26,10 @@ record RecordQuery(
     OptionalLong timeMs,
     int limit,
     TextSearch search,
+    Filter pasted,
+    Filter filter,
+    TopicDecoder decoder,
+    boolean withSchemas,
     boolean onlyCommitted,
     int payloadBytes) {
   private static final int DEFAULT_LIMIT = 50;
@@ -34,7 +42,7 @@ record RecordQuery(
     OLDEST
   }
 
-  static RecordQuery parse(Call call, TopicData topic) {
+  static RecordQuery parse(Call call, TopicData topic, TopicDecoder decoder) {
     OptionalLong offset = call.optionalNumber("offset", 0, Long.MAX_VALUE);
     OptionalLong time = call.optionalNumber("time", 0, Long.MAX_VALUE - 1);
     if (offset.isPresent() && time.isPresent()) {
@@ -44,6 +52,10 @@ record RecordQuery(
     String text = call.text("q", "");
     TextSearch.Scope scope = call.choice("in", TextSearch.Scope.ALL);
     boolean matchCase = call.flag("matchCase");
+    int limit = call.integer("limit", DEFAULT_LIMIT, 1, MAX_LIMIT);
+    if (call.flag("schemas") && limit > 1) {
+      throw HttpException.badRequest("The parameter schemas needs limit=1.");
+    }
     return new RecordQuery(
         topic,
         call.has("partition")
@@ -52,10 +64,35 @@ record RecordQuery(
         call.choice("order", usual) == Order.NEWEST,
         offset,
         time,
-        call.integer("limit", DEFAULT_LIMIT, 1, MAX_LIMIT),
+        limit,
         text.isEmpty() ? null : new TextSearch(text, scope, matchCase),
+        pasted(text),
+        filter(call.text("filter", "")),
+        decoder,
+        call.flag("schemas"),
         call.flag("committed"),
         call.integer("bytes", DEFAULT_PAYLOAD_BYTES, 0, MAX_PAYLOAD_BYTES));
+  }
+
+  private static Filter filter(String text) {
+    try {
+      return text.isBlank() ? null : Filter.parse(text);
+    } catch (IllegalArgumentException e) {
+      throw HttpException.badRequest("Invalid filter: " + e.getMessage() + ".");
+    }
+  }
+
+  /** The page prints JSON with spaces that the record may lack, and users search for that. */
+  private static Filter pasted(String text) {
+    try {
+      return text.stripLeading().startsWith("\"") ? Filter.parse(text) : null;
+    } catch (IllegalArgumentException ordinaryText) {
+      return null;
+    }
+  }
+
+  boolean isSelective() {
+    return search != null || filter != null;
   }
 
   /** Where the scan of a partition begins: its first offset, or one past it if it goes backward. */

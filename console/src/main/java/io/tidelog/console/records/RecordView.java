@@ -85,8 +85,8 @@ sealed interface RecordView {
         record.offset(),
         record.timestamp(),
         batch.timestampType() == TimestampType.LOG_APPEND_TIME ? "LogAppendTime" : "CreateTime",
-        Payload.of(record.key(), query.payloadBytes()),
-        Payload.of(record.value(), query.payloadBytes()),
+        payload(record.key(), true, batch, query),
+        payload(record.value(), false, batch, query),
         headers(record.headers(), query.payloadBytes()),
         record.headerCount(),
         lowerCase(batch.compression()),
@@ -96,6 +96,13 @@ sealed interface RecordView {
         query.topic().isInternal() && !batch.isControl()
             ? Decoded.of(query.topic().name(), record)
             : null);
+  }
+
+  private static Payload payload(
+      ByteBuffer bytes, boolean isKey, RecordBatch batch, RecordQuery query) {
+    return batch.isControl()
+        ? Payload.of(bytes, query.payloadBytes())
+        : Payload.of(bytes, isKey, query);
   }
 
   private static ControlType controlType(ByteBuffer key) {

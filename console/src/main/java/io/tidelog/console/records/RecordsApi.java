@@ -16,12 +16,15 @@ import io.tidelog.record.RecordCursor;
 import io.tidelog.record.compress.KafkaCodecs;
 import java.io.IOException;
 import java.nio.ByteBuffer;
+import java.time.InstantSource;
 import java.util.List;
 import java.util.Locale;
 
 /** The routes that return records. */
 public final class RecordsApi {
   private final Clusters clusters;
+  private final Decoders decoders;
+  private final InstantSource clock;
   private final Cursors cursors = new Cursors();
 
   private enum Part {
@@ -44,12 +47,19 @@ public final class RecordsApi {
       long remaining,
       List<Missing> missing) {}
 
-  private RecordsApi(Clusters clusters) {
+  private RecordsApi(Clusters clusters, Decoders decoders, InstantSource clock) {
+    this.decoders = decoders;
+    this.clock = clock;
     this.clusters = clusters;
   }
 
   public static void register(Routes routes, Clusters clusters) {
-    RecordsApi api = new RecordsApi(clusters);
+    register(routes, clusters, new Decoders(), InstantSource.system());
+  }
+
+  public static void register(
+      Routes routes, Clusters clusters, Decoders decoders, InstantSource clock) {
+    RecordsApi api = new RecordsApi(clusters, decoders, clock);
     routes
         .scan("/api/topics/{topic}/records", "Lists or searches the records of a topic.", api::list)
         .param("partition", "One partition. The default is all of them, merged by timestamp.")
@@ -62,6 +72,8 @@ public final class RecordsApi {
         .param("q", "The text to search for.")
         .param("in", "Where to search: all, key, value or headers.")
         .param("matchCase", "Makes the search case-sensitive.")
+        .param("filter", "A condition on fields, such as value.status = \"FAILED\".")
+        .param("schemas", "Adds the text of the schemas. It needs limit=1.")
         .param("committed", "Only the records that a read_committed consumer gets.")
         .param("bytes", "The most bytes to return of each key and value. The default is 2048.")
         .example("/api/topics/orders/records?limit=10");
@@ -75,7 +87,8 @@ public final class RecordsApi {
 
   private Page list(Call call) throws IOException {
     Cluster cluster = clusters.of(call.user());
-    RecordQuery query = RecordQuery.parse(call, cluster.readableTopic(call.path("topic")));
+    TopicData data = cluster.readableTopic(call.path("topic"));
+    RecordQuery query = RecordQuery.parse(call, data, decoders.of(call, cluster, data, clock));
     List<Integer> partitions = query.partitions();
     long[] from = cursors.decode("cursor", call.text("cursor", ""), partitions.size());
     long[] after = cursors.decode("after", call.text("after", ""), partitions.size());

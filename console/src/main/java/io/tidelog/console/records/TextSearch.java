@@ -73,7 +73,7 @@ public final class TextSearch {
     return false;
   }
 
-  private boolean covers(Scope part) {
+  boolean covers(Scope part) {
     return scope == Scope.ALL || scope == part;
   }
 

@@ -1,11 +1,13 @@
 /**
- * Job: pages through and searches the records of a topic. One request does a bounded amount of work
- * and returns a cursor, so a long search needs no state, and a client cancels it by not continuing.
+ * Job: pages through, decodes and searches the records of a topic. One request does a bounded
+ * amount of work and returns a cursor, so a long search needs no state, and a client cancels it by
+ * not continuing.
  *
  * <p>Start reading at: {@link io.tidelog.console.records.RecordsApi}, then {@link
  * io.tidelog.console.records.TopicScan}.
  *
- * <p>Uses: console.backend, console.http, inspect, record, record.compress.
+ * <p>Uses: console.backend, console.http, inspect, record, record.compress, schemas,
+ * schemas.format, schemas.source.
  *
  * <p>Threads: the console's request threads; at most two read records at a time.
  */

@@ -24,6 +24,12 @@ public final class Decoding {
   /** Of the input, and of the JSON. */
   public static final int MAX_BYTES = 16 << 20;
 
+  /** The most fields whose places are noted. */
+  public static final int MAX_FIELDS = 500;
+
+  /** The path of the field that holds Protobuf's message indexes. */
+  public static final String INDEXES = "message indexes";
+
   static final int MAX_DEPTH = 200;
   static final int MAX_VALUES = 1_000_000;
 
@@ -31,7 +37,6 @@ public final class Decoding {
   private static final int FREE_VALUES = 10_000;
 
   private static final int VALUES_PER_BYTE = 128;
-  private static final int MAX_FIELDS = 500;
   private static final int MAX_FIELD_CHARS = 200;
 
   private static final JsonFactory FACTORY =

@@ -62,31 +62,54 @@ final class ProtobufSchema extends Schema {
     return type.getFullName();
   }
 
+  /** Older versions of Confluent's Python client, such as 1.7, write plain varints. */
   private Descriptor readIndexes(Decoding in, String message) throws SchemaException {
     int start = in.position;
-    long count = in.zigzag();
-    if (count < 0 || count > Decoding.MAX_DEPTH) {
-      throw in.mismatch("the count of message indexes is " + count);
+    List<Long> indexes = indexes(in, true);
+    boolean isTagNext = in.position == in.limit || (in.bytes[in.position] & 0xf8) != 0;
+    if (!isTagNext || indexes.isEmpty() || (message == null && at(indexes) == null)) {
+      in.position = start;
+      List<Long> plain = indexes(in, false);
+      if (plain.isEmpty() || (message == null && at(plain) == null)) {
+        throw new SchemaException("the schema has no message with the indexes " + indexes);
+      }
+      indexes = plain;
+    }
+    in.addField(Decoding.INDEXES, start, in.position, indexes.toString());
+    return message == null ? at(indexes) : find(message);
+  }
+
+  /** Empty if they are impossible. */
+  private static List<Long> indexes(Decoding in, boolean isZigzag) throws SchemaException {
+    long count = isZigzag ? in.zigzag() : in.varint();
+    if (count < 0 || count > Math.min(Decoding.MAX_DEPTH, in.limit - in.position)) {
+      return List.of();
     }
     List<Long> indexes = new ArrayList<>();
-    for (int i = 0; i < Math.max(1, count); i++) {
-      indexes.add(count == 0 ? 0 : in.zigzag());
+    for (int i = 0; i < count; i++) {
+      indexes.add(isZigzag ? in.zigzag() : in.varint());
     }
-    in.addField("message indexes", start, in.position, indexes.toString());
-    if (message != null) {
-      return find(message);
-    }
+    return count == 0 ? List.of(0L) : indexes.stream().allMatch(i -> i >= 0) ? indexes : List.of();
+  }
+
+  /** Null if there is no such message. */
+  private Descriptor at(List<Long> indexes) {
     Descriptor type = null;
     for (long index : indexes) {
       List<Descriptor> level = type == null ? file.getMessageTypes() : type.getNestedTypes();
-      if (index < 0 || index >= level.size()) {
-        throw new SchemaException("the schema has no message with the indexes " + indexes);
+      if (index >= level.size()) {
+        return null;
       }
       type = level.get((int) index);
       if (type.getOptions().getMapEntry()) {
-        // The client counted the entries of maps, as protoc does, and they came first.
-        long entries = level.stream().filter(other -> other.getOptions().getMapEntry()).count();
-        type = level.get((int) Math.max(0, index - entries));
+        // Clients differ in whether they count the entries of maps, and no record is one.
+        List<Descriptor> declared =
+            level.stream().filter(other -> !other.getOptions().getMapEntry()).toList();
+        long other = index < declared.size() ? index : index - (level.size() - declared.size());
+        if (other < 0) {
+          return null;
+        }
+        type = declared.get((int) other);
       }
     }
     return type;

@@ -181,6 +181,30 @@ const ENTRIES = {
     short: 'value',
     meaning: "The header's value. The broker does not interpret these bytes.",
   },
+  'magic byte': {
+    group: 'format',
+    type: 'int8',
+    short: '0',
+    meaning: "A zero starts Confluent's prefix. The serializer writes it; to the broker it is data.",
+  },
+  'schema id': {
+    group: 'format',
+    type: 'int32',
+    short: 'schema',
+    meaning: 'The id under which the registry has the schema that wrote these bytes.',
+  },
+  'message indexes': {
+    group: 'format',
+    type: 'bytes',
+    short: 'msg',
+    meaning: "Which message of the Protobuf schema follows: a count, then an index for each level. One zero means the first.",
+  },
+  framing: {
+    group: 'length',
+    type: 'bytes',
+    short: '·',
+    meaning: 'What the encoding puts around its fields, such as the count of an array or the length of a message.',
+  },
   'compressed records': {
     group: 'compressed',
     type: 'opaque',
@@ -240,7 +264,12 @@ const ENTRIES = {
  * @returns {Entry}
  */
 export function entryOf(field) {
-  return ENTRIES[field.name.replace(/^header \d+ /, 'header ')] ?? ENTRIES['not decoded']
+  const inside = /^(key|value)([.[].*)$/s.exec(field.name)
+  if (inside) {
+    const meaning = 'A field of the schema, with the tag, length or branch that its encoding puts before it.'
+    return { group: inside[1], type: 'bytes', short: inside[2].split('.').at(-1), meaning }
+  }
+  return ENTRIES[field.name.replace(/^header \d+ /, 'header ').replace(/^(key|value) /, '')] ?? ENTRIES['not decoded']
 }
 
 /**

@@ -7,7 +7,7 @@ const MAX_PAYLOAD_BYTES = 2 * 1024 * 1024
 const MAX_FILE_BYTES = 200 * 1024 * 1024
 
 /**
- * Saves the records that match the filters as JSON lines.
+ * Saves the records that match the filters as JSON lines, oldest first, so that `tidelog produce` can replay them.
  * @param {{topic: string, params: import('./record-reader.js').Params, onClose: () => void}} props
  */
 export function DownloadDialog({ topic, params, onClose }) {
@@ -20,19 +20,21 @@ export function DownloadDialog({ topic, params, onClose }) {
     /** @type {Blob[]} */
     const parts = []
     let size = 0
+    const isNewestFirst = params.order ? params.order === 'newest' : !params.offset && !params.time
     const found = await readRecords(
       { ...params, bytes: MAX_PAYLOAD_BYTES },
       wanted,
       controller.signal,
       ({ records, passed, remaining }, page) => {
-        const part = new Blob(page.records.map((record) => `${JSON.stringify(record)}\n`))
+        const lines = page.records.map((record) => `${JSON.stringify(record)}\n`)
+        const part = new Blob(isNewestFirst ? lines.reverse() : lines)
         parts.push(part)
         size += part.size
         setProgress({ records: records.length, share: Math.max(records.length / wanted, passed / (passed + remaining || 1)) })
         return size < MAX_FILE_BYTES
       }
     )
-    save(new Blob(parts, { type: 'application/x-ndjson' }), `${topic}.jsonl`)
+    save(new Blob(isNewestFirst ? parts.reverse() : parts, { type: 'application/x-ndjson' }), `${topic}.jsonl`)
     const gaps = found.missing.map(({ reason }) => ` ${reason}`).join('')
     const rest = gaps ? ` The file is incomplete.${gaps}` : found.remaining > 0 ? ' The topic has more.' : ''
     toast(`Downloaded ${plural(found.records.length, 'record')}.${rest}`, gaps ? 'warn' : 'good')
@@ -41,7 +43,8 @@ export function DownloadDialog({ topic, params, onClose }) {
   return html`<${Dialog} title="Download records" submitLabel="Save" onSubmit=${download.run} onClose=${onClose} error=${download.error}
     disabled=${download.busy || !(Number.isInteger(wanted) && wanted >= 1 && wanted <= MAX_RECORDS)}>
     <div class="stack">
-      <p>The file has the records that match the filters, one JSON object on each line.${' '}
+      <p>The file has the records that match the filters, oldest first, one JSON object on each line.${' '}
+        <code>tidelog produce --format json</code> replays it.${' '}
         It ends at 200 MiB. A key or value over 2 MiB is truncated and marked.</p>
       <${Field} label="Most records" hint="Up to 100,000.">
         <input type="number" min="1" max=${MAX_RECORDS} value=${limit} onInput=${onValue(setLimit)} autofocus />

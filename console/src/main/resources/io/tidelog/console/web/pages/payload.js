@@ -1,13 +1,18 @@
 // Shows keys and values. Everything becomes text nodes, never markup.
-import { html } from '../kit/index.js'
+import { Badge, html } from '../kit/index.js'
 
-/** @typedef {import('./types.js').Payload} Payload */
+/**
+ * @typedef {{id?: number, type?: 'AVRO' | 'PROTOBUF' | 'JSON', name?: string, json?: string, truncated: boolean,
+ *   error?: string, schema?: string}} AsJson
+ * @typedef {import('./types.js').Payload & {decoded?: AsJson}} Payload
+ */
 
 const PREVIEW_CHARS = 240
 const MAX_INDENT = 24
 /** Longer JSON is indented, but not coloured. */
 const MAX_COLOURED_TOKENS = 10_000
-const JSON_TOKEN = /"(?:[^"\\]|\\.)*"|[{}[\],:]|[^\s{}[\],:"]+/g
+/** A string may lack its end, if the JSON is truncated. */
+const JSON_TOKEN = /"(?:[^"\\]|\\.)*"?|[{}[\],:]|[^\s{}[\],:"]+/g
 
 /** @param {Payload} payload */
 function bytesOf(payload) {
@@ -38,12 +43,19 @@ function isJson(text) {
 /** Resolves the format `auto`, and falls back to text for what is not JSON. @param {Payload} payload @param {string} format */
 export function formatFor(payload, format) {
   if (format === 'hex' || format === 'text') return format
+  if (payload.decoded?.json !== undefined) return 'decoded'
   if (payload.text === undefined) return format === 'auto' ? 'hex' : 'text'
   return !payload.truncated && /^\s*[{[]/.test(payload.text) && isJson(payload.text) ? 'json' : 'text'
 }
 
 /** One line. @param {{payload: Payload, format: string, highlight?: string}} props */
 export function Preview({ payload, format, highlight }) {
+  const { json, error } = (format === 'auto' && payload.decoded) || {}
+  if (json !== undefined) return html`<${Highlighted} text=${json} part=${highlight} />`
+  if (error) {
+    return html`<span title=${error}><${Badge} tone="warn">not decoded<//></span>
+      <${Preview} payload=${{ ...payload, decoded: undefined }} format=${format} highlight=${highlight} />`
+  }
   if (payload.size === 0) return html`<span class="muted">empty</span>`
   if (format === 'hex' || (format !== 'text' && payload.text === undefined)) {
     return html`<span class="payload-hex">${hex(bytesOf(payload).subarray(0, PREVIEW_CHARS / 3))}</span>`
@@ -62,9 +74,15 @@ export function Highlighted({ text, part }) {
 
 /** @param {{payload: Payload, format: string}} props */
 export function Contents({ payload, format }) {
+  if (format === 'decoded') return html`<${JsonText} text=${payload.decoded?.json ?? ''} />`
   if (format === 'json') return html`<${JsonText} text=${textOf(payload)} />`
   if (format === 'hex') return html`<pre class="code payload" tabindex="0">${hexDump(bytesOf(payload))}</pre>`
   return html`<pre class="code payload payload-wrapped" tabindex="0">${textOf(payload)}</pre>`
+}
+
+/** @param {{text: string}} props */
+export function SchemaText({ text }) {
+  return isJson(text) ? html`<${JsonText} text=${text} />` : html`<pre class="code payload payload-wrapped" tabindex="0">${text}</pre>`
 }
 
 /** @param {Uint8Array} bytes */

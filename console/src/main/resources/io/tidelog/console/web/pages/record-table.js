@@ -17,17 +17,18 @@ import {
   useState
 } from '../kit/index.js'
 import { bytesUrl, logUrl, recordsUrl } from './links.js'
-import { Contents, formatFor, hexOf, Highlighted, JsonText, Preview, textOf } from './payload.js'
+import { Contents, formatFor, hexOf, Highlighted, JsonText, Preview, SchemaText, textOf } from './payload.js'
 
 /**
  * @typedef {import('./types.js').Entry} Entry
  * @typedef {import('./types.js').StoredRecord} StoredRecord
  * @typedef {import('./types.js').UnreadableRange} UnreadableRange
- * @typedef {import('./types.js').Payload} Payload
+ * @typedef {import('./payload.js').Payload} Payload
  */
 
 /** How much of a key or value an expanded record shows. */
 const DETAIL_BYTES = 128 * 1024
+const SCHEMA_TYPES = { AVRO: 'Avro', PROTOBUF: 'Protobuf', JSON: 'JSON Schema' }
 
 /** @param {Entry} entry @returns {entry is StoredRecord} */
 const isStored = (entry) => entry.kind === 'record' || entry.kind === 'control'
@@ -36,7 +37,7 @@ const isStored = (entry) => entry.kind === 'record' || entry.kind === 'control'
 export function RecordTable({ topic, records, format, highlight }) {
   /** @type {import('../kit/index.js').Column<Entry>[]} */
   const columns = [
-    { title: 'Partition', numeric: true, wide: true, cell: (row) => row.partition },
+    { title: 'Partition', numeric: true, cell: (row) => row.partition },
     {
       title: 'Offset',
       numeric: true,
@@ -103,15 +104,16 @@ function RangeDetail({ topic, range }) {
 }
 
 /**
- * The list has only the start of a large record, so more of it is loaded here.
+ * The list has only the start of a large record, and no schemas, so more of it is loaded here.
  * @param {{topic: string, listed: StoredRecord, format: string}} props
  */
 function RecordDetail({ topic, listed, format }) {
   const { partition, offset } = listed
-  const isPartial =
-    [listed.key, listed.value, ...listed.headers.map(({ value }) => value)].some((payload) => payload?.truncated) ||
-    listed.headers.length < listed.headerCount
-  const more = useApi(isPartial ? url('/api/topics/:topic/records', { topic, partition, offset, limit: 1, bytes: DETAIL_BYTES }) : null)
+  /** @type {(Payload | null)[]} */
+  const payloads = [listed.key, listed.value, ...listed.headers.map(({ value }) => value)]
+  const isPartial = payloads.some((payload) => payload?.truncated || payload?.decoded) || listed.headers.length < listed.headerCount
+  const params = { topic, partition, offset, limit: 1, bytes: DETAIL_BYTES, schemas: 'true' }
+  const more = useApi(isPartial ? url('/api/topics/:topic/records', params) : null)
   /** @type {Entry | undefined} */
   const loaded = more.data?.records[0]
   const record = loaded && isStored(loaded) && loaded.offset === offset ? loaded : listed
@@ -150,10 +152,14 @@ function RecordDetail({ topic, listed, format }) {
 /** @param {{title: string, payload: Payload | null, format: string, href: string}} props */
 function PayloadSection({ title, payload, format, href }) {
   const [chosen, setChosen] = useState(format)
-  if (!payload || payload.size === 0)
+  if (!payload || (payload.size === 0 && !payload.decoded))
     return html`<section><h3>${title} <span class="muted small">${payload ? 'empty' : 'null'}</span></h3></section>`
   const shown = formatFor(payload, chosen)
+  const { decoded } = payload
+  const isTruncated = shown === 'decoded' ? decoded?.truncated : payload.truncated
+  const copied = shown === 'decoded' ? decoded?.json : shown === 'hex' ? hexOf(payload) : textOf(payload)
   const options = [
+    ...(decoded?.json === undefined ? [] : [{ value: 'decoded', label: 'Decoded' }]),
     ...(formatFor(payload, 'auto') === 'json' ? [{ value: 'json', label: 'JSON' }] : []),
     { value: 'text', label: 'Text' },
     { value: 'hex', label: 'Hex' }
@@ -162,12 +168,26 @@ function PayloadSection({ title, payload, format, href }) {
     <div class="row">
       <h3 class="grow">${title} <span class="muted small">${formatBytes(payload.size)}</span></h3>
       <${Segmented} label=${`${title} format`} options=${options} value=${shown} onChange=${setChosen} />
-      ${!payload.truncated && html`<${CopyButton} text=${shown === 'hex' ? hexOf(payload) : textOf(payload)} />`}
+      ${!isTruncated && html`<${CopyButton} text=${copied} />`}
       <a class="small" href=${href} download>Download</a>
     </div>
+    ${decoded?.error && html`<${Notice} tone="warn" title="Not decoded">Reason: ${decoded.error}.<//>`}
     <${Contents} payload=${payload} format=${shown} />
-    ${payload.truncated && html`<p class="muted small">Truncated. The download has all ${formatCount(payload.size)} bytes.</p>`}
+    ${isTruncated && html`<p class="muted small">Truncated. The download has all ${formatCount(payload.size)} bytes.</p>`}
+    ${decoded?.type && html`<${Schema} decoded=${decoded} type=${SCHEMA_TYPES[decoded.type]} />`}
   </section>`
+}
+
+/** @param {{decoded: import('./payload.js').AsJson, type: string}} props */
+function Schema({ decoded: { id, name, schema }, type }) {
+  const [isOpen, setOpen] = useState(false)
+  return html`<div class="record-schema">
+    <p class="row">
+      <span class="muted small grow">${[type, name, id === undefined ? 'from a file' : `schema id ${id}`].filter(Boolean).join(' · ')}</span>
+      <${Button} small disabled=${schema === undefined} onClick=${() => setOpen(!isOpen)}>${isOpen ? 'Hide schema' : 'Show schema'}<//>
+    </p>
+    ${isOpen && schema !== undefined && html`<${SchemaText} text=${schema} />`}
+  </div>`
 }
 
 /** @param {{record: StoredRecord, format: string}} props */

@@ -45,8 +45,8 @@ export function Records({ topic }) {
   /** The cursor of the page before each one that was visited. */
   const previous = useRef(/** @type {Map<string, string | undefined>} */ (new Map()))
   const isTail = isLive && query.tail === 'true'
-  const { partition, q, matchCase, committed, order, offset, time, cursor } = query
-  const filters = { topic: topic.name, partition, q, in: query.in, matchCase, committed }
+  const { partition, q, filter, matchCase, committed, order, offset, time, cursor } = query
+  const filters = { topic: topic.name, partition, q, filter, in: query.in, matchCase, committed }
   const params = isTail ? filters : { ...filters, order, offset, time }
   const reader = useRecords(isTail ? params : { ...params, cursor }, PAGE_SIZE, isTail)
   const format = query.format ?? 'auto'
@@ -61,7 +61,7 @@ export function Records({ topic }) {
     <${MissingNodes} missing=${reader.missing} />
     <${Card} flush>
       <div class="records-bar">
-        <${Status} reader=${reader} isSearch=${Boolean(q)} isTail=${isTail} />
+        <${Status} reader=${reader} isSearch=${Boolean(q || filter)} isTail=${isTail} />
         <${Segmented} label="Format" options=${FORMATS} value=${format}
           onChange=${(/** @type {string} */ value) => setQuery({ format: value === 'auto' ? null : value })} />
         ${isLive && html`<${Button} small icon=${isTail ? 'pause' : 'play'}
@@ -99,6 +99,7 @@ function formOf(query) {
     offset: query.offset ?? '',
     time: toLocalInput(query.time ? Number(query.time) : Date.now() - 3_600_000),
     q: query.q ?? '',
+    filter: query.filter ?? '',
     in: query.in ?? 'all',
     matchCase: query.matchCase === 'true',
     committed: query.committed === 'true'
@@ -125,6 +126,7 @@ function Filters({ query, isTail, apply }) {
       offset: next.start === 'offset' ? next.offset.trim() || '0' : null,
       time: next.start === 'time' && !Number.isNaN(time) ? String(Math.max(0, time)) : null,
       q: next.q,
+      filter: next.filter.trim(),
       in: next.in === 'all' ? null : next.in,
       matchCase: next.matchCase ? 'true' : null,
       committed: next.committed ? 'true' : null
@@ -164,6 +166,10 @@ function Filters({ query, isTail, apply }) {
         <option value="headers">Headers</option>
       </select>
     <//>
+    <div class="record-search"><${Field} label="Filter">
+      <input class="mono" type="search" placeholder=${'value.status = "FAILED"'} maxlength="2000" value=${form.filter}
+        onInput=${onValue((filter) => edit({ filter }))} spellcheck=${false} autocapitalize="off" />
+    <//></div>
     <${Button} type="submit" icon="search">Apply<//>
     <div class="row record-options">
       <${Checkbox} label="Match case" checked=${form.matchCase} onChange=${(/** @type {boolean} */ matchCase) => submit({ matchCase })} />
@@ -202,7 +208,7 @@ function NoRecords({ reader, query, isTail }) {
   if (reader.busy) return html`<${Loading} />`
   if (isTail) return html`<${Empty} icon="clock" title="Waiting for records" />`
   if (reader.missing.length > 0) return html`<${Empty} icon="topics" title="The nodes that responded have no such records" />`
-  if (query.q)
+  if (query.q || query.filter)
     return html`<${Empty} icon="search"
       title=${reader.remaining > 0 || reader.cursor === undefined ? 'No result so far' : 'No record matches'} />`
   return html`<${Empty} icon="topics" title=${query.offset || query.time || query.cursor ? 'No records from here on' : 'No records'} />`

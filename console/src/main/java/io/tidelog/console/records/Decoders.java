@@ -1,0 +1,119 @@
+package io.tidelog.console.records;
+
+import io.tidelog.console.backend.Cluster;
+import io.tidelog.console.backend.TopicData;
+import io.tidelog.console.http.Call;
+import io.tidelog.schemas.SchemaFile;
+import io.tidelog.schemas.Schemas;
+import io.tidelog.schemas.format.SchemaException;
+import io.tidelog.schemas.source.Registry;
+import io.tidelog.schemas.source.SchemaSource;
+import io.tidelog.schemas.source.SchemasTopic;
+import java.io.IOException;
+import java.io.Reader;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.time.InstantSource;
+import java.util.ArrayList;
+import java.util.HashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.Objects;
+import java.util.Properties;
+
+/**
+ * The schemas of a console, which all users share. Without settings, nothing of the module schemas
+ * is loaded until a record has a prefix. Thread-safe.
+ */
+public final class Decoders {
+  /** By topic, or by topic and ":key". */
+  private final Map<String, SchemaFile> files = new HashMap<>();
+
+  private final List<SchemaSource> registry = new ArrayList<>();
+  private Schemas shared;
+  private SchemasTopic index;
+  private String indexedTopicId;
+
+  /** Has only the topic _schemas. */
+  public Decoders() {}
+
+  /**
+   * Reads the files, and contacts nothing.
+   *
+   * @param url of the registry; may be empty
+   * @param config a properties file for the registry; may be empty
+   * @param schemaFiles each as TOPIC=FILE or TOPIC:key=FILE, with #MESSAGE for Protobuf
+   * @throws IllegalArgumentException with a sentence for the user
+   */
+  public Decoders(String url, String config, List<String> schemaFiles) {
+    if (!url.isEmpty() || !config.isEmpty()) {
+      Map<String, String> settings = config.isEmpty() ? new HashMap<>() : read(config);
+      if (!url.isEmpty()) {
+        settings.put(Registry.URL, url);
+      }
+      registry.add(
+          Registry.of(settings)
+              .orElseThrow(
+                  () ->
+                      new IllegalArgumentException(
+                          "%s has no %s, and no URL is given.".formatted(config, Registry.URL))));
+    }
+    schemaFiles.forEach(this::addFile);
+  }
+
+  private static Map<String, String> read(String config) {
+    Properties properties = new Properties();
+    try (Reader in = Files.newBufferedReader(Path.of(config))) {
+      properties.load(in);
+    } catch (IOException e) {
+      throw new IllegalArgumentException(
+          "The registry's settings in %s cannot be read: %s.".formatted(config, e), e);
+    }
+    Map<String, String> settings = new HashMap<>();
+    properties.forEach((name, value) -> settings.put(name.toString(), value.toString().strip()));
+    return settings;
+  }
+
+  private void addFile(String entry) {
+    if (!entry.matches("[\\w.-]+(:key|:value)?=.+")) {
+      throw new IllegalArgumentException(
+          "Invalid schema file \"%s\": expected TOPIC=FILE or TOPIC:key=FILE.".formatted(entry));
+    }
+    String[] parts = entry.split("=", 2);
+    String[] file = parts[1].split("#(?=[\\w.]+$)", 2);
+    try {
+      files.put(
+          parts[0].replace(":value", ""),
+          SchemaFile.read(Path.of(file[0]), file.length > 1 ? file[1] : null));
+    } catch (SchemaException e) {
+      throw new IllegalArgumentException(
+          "The schema of %s cannot be used: %s.".formatted(parts[0], e.getMessage()), e);
+    }
+  }
+
+  /** For one request to a topic that the user may read. */
+  public TopicDecoder of(Call call, Cluster cluster, TopicData topic, InstantSource clock) {
+    return new TopicDecoder(
+        topic.isInternal(),
+        files.get(topic.name() + ":key"),
+        files.get(topic.name()),
+        clock,
+        () -> StoredSchemas.after(shared(clock), this, call, cluster));
+  }
+
+  private synchronized Schemas shared(InstantSource clock) {
+    if (shared == null) {
+      shared = new Schemas(registry, clock);
+    }
+    return shared;
+  }
+
+  /** A topic that was deleted and created again gets a new index. */
+  synchronized SchemasTopic indexOf(TopicData topic) {
+    if (index == null || !Objects.equals(indexedTopicId, topic.id())) {
+      index = new SchemasTopic();
+      indexedTopicId = topic.id();
+    }
+    return index;
+  }
+}

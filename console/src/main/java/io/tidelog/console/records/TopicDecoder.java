@@ -1,0 +1,89 @@
+package io.tidelog.console.records;
+
+import io.tidelog.schemas.Decoded;
+import io.tidelog.schemas.SchemaFile;
+import io.tidelog.schemas.Schemas;
+import java.nio.ByteBuffer;
+import java.time.InstantSource;
+import java.util.function.Supplier;
+
+/** Decodes the keys and values of one topic for one request. Not thread-safe. */
+public final class TopicDecoder {
+  /** A few bytes can decode to much JSON, so the records of one response share these limits. */
+  private static final long MAX_SHOWN_WORK = 251 << 20;
+
+  private static final long MAX_SHOWN_MS = 10_000;
+  private static final int MAX_SHOWN_JSON_BYTES = 6 << 20;
+  private static final int MIN_JSON_BYTES = 256;
+
+  private final boolean isInternal;
+  private final SchemaFile keyFile;
+  private final SchemaFile valueFile;
+  private final InstantSource clock;
+  private final Supplier<Schemas> source;
+  private Schemas schemas;
+  private long shownWork;
+  private long shownMs;
+  private long shownJsonBytes;
+
+  TopicDecoder(
+      boolean isInternal,
+      SchemaFile keyFile,
+      SchemaFile valueFile,
+      InstantSource clock,
+      Supplier<Schemas> source) {
+    this.isInternal = isInternal;
+    this.keyFile = keyFile;
+    this.valueFile = valueFile;
+    this.clock = clock;
+    this.source = source;
+  }
+
+  /** Null if there is nothing to decode. The caller bounds the work. */
+  Decoded decode(ByteBuffer bytes, boolean isKey) {
+    return applies(bytes, isKey) ? schemas().decode(bytes, isKey ? keyFile : valueFile) : null;
+  }
+
+  private boolean applies(ByteBuffer bytes, boolean isKey) {
+    return bytes != null
+        && !isInternal
+        && ((isKey ? keyFile : valueFile) != null
+            || (bytes.remaining() >= Schemas.PREFIX_BYTES && bytes.get(bytes.position()) == 0));
+  }
+
+  private Schemas schemas() {
+    if (schemas == null) {
+      schemas = source.get();
+    }
+    return schemas;
+  }
+
+  /**
+   * Decodes for the response. Null if there is nothing to decode.
+   *
+   * @param findsFields whether the result says where the fields are
+   */
+  public Decoded show(ByteBuffer bytes, boolean isKey, boolean findsFields) {
+    if (!applies(bytes, isKey)) {
+      return null;
+    }
+    if (shownWork > MAX_SHOWN_WORK || shownMs > MAX_SHOWN_MS) {
+      String error = "the records before it took all the work that one response may do";
+      return new Decoded(null, error, null, null, null, null, 0);
+    }
+    long startMs = clock.millis();
+    Decoded decoded =
+        findsFields ? schemas().locate(bytes, isKey ? keyFile : valueFile) : decode(bytes, isKey);
+    shownMs += clock.millis() - startMs;
+    shownWork += decoded == null ? 0 : decoded.work();
+    return decoded;
+  }
+
+  /** The most bytes of this JSON that the response has space for. */
+  int take(int jsonBytes) {
+    int taken =
+        (int) Math.min(jsonBytes, Math.max(MIN_JSON_BYTES, MAX_SHOWN_JSON_BYTES - shownJsonBytes));
+    shownJsonBytes += taken;
+    return taken;
+  }
+}
