@@ -14,7 +14,7 @@ final class Features {
 
   static void register(Routes routes, Source source, Decoders decoders, LongSupplier failedLogins) {
     // Topics, records, groups and transactions.
-    Pages.register(routes, source);
+    Pages.register(routes, source, decoders);
 
     // The playground and the log of a partition.
     BytesRoutes.register(routes, source, decoders);

@@ -3,17 +3,18 @@ package io.tidelog.console.pages;
 import io.tidelog.console.backend.Clusters;
 import io.tidelog.console.http.Routes;
 import io.tidelog.console.http.Source;
+import io.tidelog.console.records.Decoders;
 import io.tidelog.console.records.RecordsApi;
 
 /** The entry point of this package. */
 public final class Pages {
   private Pages() {}
 
-  public static void register(Routes routes, Source source) {
+  public static void register(Routes routes, Source source, Decoders decoders) {
     Clusters clusters = Clusters.open(routes, source);
     new OverviewApi(clusters).register(routes);
     new TopicsApi(clusters).register(routes);
-    RecordsApi.register(routes, clusters);
+    RecordsApi.register(routes, clusters, decoders, source.clock());
     new GroupsApi(clusters).register(routes);
     new TransactionsApi(clusters, source.clock()).register(routes);
     source

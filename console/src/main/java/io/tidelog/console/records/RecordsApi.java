@@ -53,10 +53,6 @@ public final class RecordsApi {
     this.clusters = clusters;
   }
 
-  public static void register(Routes routes, Clusters clusters) {
-    register(routes, clusters, new Decoders(), InstantSource.system());
-  }
-
   public static void register(
       Routes routes, Clusters clusters, Decoders decoders, InstantSource clock) {
     RecordsApi api = new RecordsApi(clusters, decoders, clock);
