@@ -1,5 +1,6 @@
 package io.tidelog.broker;
 
+import org.apache.kafka.server.common.ShareVersion;
 import io.tidelog.controller.ClusterControl;
 import io.tidelog.protocol.BrokerFacts;
 import io.tidelog.protocol.BrokerFacts.FeatureRange;
@@ -27,6 +28,8 @@ final class ClusterFacts implements BrokerFacts {
               MetadataVersion.LATEST_PRODUCTION.featureLevel()),
           GroupVersion.FEATURE_NAME,
           new FeatureRange(GroupVersion.GV_0.featureLevel(), GroupVersion.GV_1.featureLevel()),
+          ShareVersion.FEATURE_NAME,
+ new FeatureRange(ShareVersion.SV_0.featureLevel(), ShareVersion.SV_2.featureLevel()),
           StreamsVersion.FEATURE_NAME,
           new FeatureRange(StreamsVersion.SV_0.featureLevel(), StreamsVersion.SV_1.featureLevel()),
           TransactionVersion.FEATURE_NAME,

@@ -36,6 +36,13 @@ public final class BrokerConfigDef {
   private static final long MINUTE_MS = 60_000;
   private static final long HOUR_MS = 3_600_000;
 
+  static final String SHARE_STATE_REPLICAS = "share.coordinator.state.topic.replication.factor";
+  static final String SHARE_STATE_MIN_ISR = "share.coordinator.state.topic.min.isr";
+
+  /** In a cluster these default to another setting, so that a small one needs no more settings. */
+  private static final Map<String, String> INHERITED =
+      Map.of(SHARE_STATE_REPLICAS, "offsets.topic.replication.factor", SHARE_STATE_MIN_ISR, "transaction.state.log.min.isr");
+
   /** The defaults that are different on a node of a cluster. */
   private static final Map<String, String> CLUSTER_DEFAULTS =
       Map.of(
@@ -70,6 +77,7 @@ public final class BrokerConfigDef {
     cleaner();
     metadata();
     groups();
+    shareGroups();
     transactions();
     nodes();
     cluster();
@@ -92,6 +100,10 @@ public final class BrokerConfigDef {
 
   /** The default that a node with these settings uses; null if it has none. */
   public static String defaultOf(String name, Map<String, String> explicit) {
+    String other = INHERITED.get(name);
+    if (other != null && ClusterSettings.isCluster(explicit)) {
+      return explicit.getOrDefault(other, defaultOf(other, explicit)).trim();
+    }
     String inCluster = CLUSTER_DEFAULTS.get(name);
     return inCluster != null && ClusterSettings.isCluster(explicit) ? inCluster : defaultOf(name);
   }
@@ -134,6 +146,7 @@ public final class BrokerConfigDef {
     List<Setting> settings = TABLE.byTopicConfig.get(topicConfig);
     if (settings == null) {
       return topicConfig.equals("internal.segment.bytes")
+          || topicConfig.equals("errors.deadletterqueue.group.enable")
           || value.isEmpty()
           || value.equalsIgnoreCase("false");
     }
@@ -537,6 +550,8 @@ public final class BrokerConfigDef {
         LONG,
         1,
         "The most partitions in all fetch sessions together.");
+    derived("tidelog.max.share.partitions", LONG, 1, "The most partitions in share sessions, plus the loaded share partitions.");
+    derived("tidelog.max.share.ranges", LONG, 1, "The most ranges of in-flight records of all share partitions.");
     derived(
         "tidelog.max.request.elements",
         LONG,
@@ -677,6 +692,9 @@ public final class BrokerConfigDef {
         "compression.type",
         STRING,
         "The codec of stored batches. `producer` keeps the producer's codec.");
+    topic("compression.gzip.level", "compression.gzip.level", INT, "The level, 1 to 9 or -1, if the broker recompresses a batch with gzip.");
+    topic("compression.lz4.level", "compression.lz4.level", INT, "The level, 1 to 17, if the broker recompresses a batch with lz4.");
+    topic("compression.zstd.level", "compression.zstd.level", INT, "The level, -131072 to 22, if the broker recompresses a batch with zstd.");
     topic(
         "log.message.timestamp.type",
         "message.timestamp.type",
@@ -810,7 +828,7 @@ public final class BrokerConfigDef {
         "group.coordinator.rebalance.protocols",
         LIST,
         "classic,consumer,streams",
-        "The enabled group protocols. `share` is not supported.");
+        "The enabled group protocols. As in Kafka, `share` has no effect here: `share.version` turns share groups on.");
     define("group.coordinator.threads", INT, "4", "Threads that process group requests.");
     define(
         "group.coordinator.background.threads",
@@ -883,7 +901,7 @@ public final class BrokerConfigDef {
         "1800000",
         "The longest session timeout in a classic group.");
     define("group.max.size", INT, "2147483647", "The most members of a classic group.");
-    groupProtocol("group.consumer.");
+    groupProtocol("group.consumer.", "2147483647");
     define(
         "group.consumer.assignors",
         LIST,
@@ -899,7 +917,7 @@ public final class BrokerConfigDef {
         INT,
         "600000",
         "How often subscriptions by regular expression are resolved again.");
-    groupProtocol("group.streams.");
+    groupProtocol("group.streams.", "2147483647");
     define(
         "group.streams.assignors", LIST, "sticky", "The task assignors. The first is the default.");
     define(
@@ -945,8 +963,38 @@ public final class BrokerConfigDef {
         "The client tags for rack-aware task assignment.");
   }
 
-  /** The settings that consumer groups and streams groups have in common. */
-  private void groupProtocol(String prefix) {
+  private void shareGroups() {
+    groupProtocol("group.share.", "200");
+    define("group.share.assignors", LIST, "simple", "The assignor of share groups.");
+    define("group.share.initialize.retry.interval.ms", INT, "30000", "How long the group coordinator waits before it repeats the initialization of a share partition.");
+    withBounds("record.lock.duration.ms", "30000", "15000", "60000", "How long a consumer may hold a record before it is delivered again.");
+    withBounds("delivery.count.limit", "5", "2", "10", "The most deliveries of a record.");
+    withBounds("partition.max.record.locks", "2000", "100", "4000", "The most records that a share partition has in flight.");
+    define("group.share.max.share.sessions", INT, "2000", "The most share sessions on this broker.");
+    define("errors.deadletterqueue.topic.name.prefix", STRING, "dlq.", "What the name of a dead-letter topic must begin with.");
+    define("errors.deadletterqueue.auto.create.topics.enable", BOOLEAN, "false", "Whether a missing dead-letter topic is created.");
+    define("share.coordinator.threads", INT, "1", "Threads that read and write the state of share groups.");
+    define("share.coordinator.append.linger.ms", INT, "-1", "`group.coordinator.append.linger.ms` for the share coordinator.");
+    define("share.coordinator.cached.buffer.max.bytes", INT, "1048588", "`group.coordinator.cached.buffer.max.bytes` for the share coordinator.");
+    define("share.coordinator.write.timeout.ms", INT, "5000", "The timeout for a write of the share coordinator.");
+    define("share.coordinator.load.buffer.size", INT, "5242880", "The read size for loading `__share_group_state`.");
+    define("share.coordinator.snapshot.update.records.per.snapshot", INT, "500", "Updates of a share partition between two snapshots of its state.");
+    define("share.coordinator.cold.partition.snapshot.interval.ms", INT, "300000", "How often an idle share partition gets a snapshot, so that older records can be deleted.");
+    define("share.coordinator.state.topic.prune.interval.ms", INT, "300000", "How often records that a snapshot has replaced are deleted.");
+    define("share.coordinator.state.topic.num.partitions", INT, "50", "Partitions of `__share_group_state` when it is created.");
+    define("share.coordinator.state.topic.segment.bytes", INT, "104857600", "The segment size of `__share_group_state` when it is created.");
+    define("share.coordinator.state.topic.compression.codec", INT, "0", "The id of the codec for `__share_group_state`. 0 means no compression.");
+  }
+
+  /** The default of a share group's config, and the bounds for a group's own value. */
+  private void withBounds(String name, String usual, String min, String max, String doc) {
+    define("group.share.".concat(name), INT, usual, doc);
+    define("group.share.min.".concat(name), INT, min, "The lower bound for a group's own value.");
+    define("group.share.max.".concat(name), INT, max, "The upper bound for a group's own value.");
+  }
+
+  /** The settings that consumer groups, streams groups and share groups have in common. */
+  private void groupProtocol(String prefix, String maxSize) {
     define(
         prefix.concat("session.timeout.ms"),
         INT,
@@ -994,7 +1042,7 @@ public final class BrokerConfigDef {
         BOOLEAN,
         "true",
         "Whether assignments are computed on the background threads.");
-    define(prefix.concat("max.size"), INT, "2147483647", "The most members of a group.");
+    define(prefix.concat("max.size"), INT, maxSize, "The most members of a group.");
   }
 
   /** Kafka's transaction config classes validate these. */
@@ -1139,6 +1187,9 @@ public final class BrokerConfigDef {
 
   private void cluster() {
     section = Section.CLUSTER;
+    Range replicas = new Range(1, Short.MAX_VALUE, false);
+    add(SHARE_STATE_REPLICAS, SHORT, "1", replicas, Effect.CLUSTER, "Replicas of `__share_group_state`. In a cluster the default is `offsets.topic.replication.factor`.");
+    add(SHARE_STATE_MIN_ISR, SHORT, "1", replicas, Effect.CLUSTER, "`min.insync.replicas` of `__share_group_state`. In a cluster the default is `transaction.state.log.min.isr`.");
     inCluster("broker.rack", STRING, null, "The rack of this broker.");
     inCluster(
         "metadata.log.dir",
@@ -1298,19 +1349,12 @@ public final class BrokerConfigDef {
   /** Listed because a topic config inherits them, or because Kafka's own file sets them. */
   private void withoutEffect() {
     section = Section.WITHOUT_EFFECT;
-    String defaultLevel = "The broker compresses at the codec's default level.";
     String noTiers = "Tiered storage is not supported.";
-    String noShareGroups = "Share groups are not supported.";
-    unused("compression.gzip.level", "compression.gzip.level", INT, "-1", defaultLevel);
-    unused("compression.lz4.level", "compression.lz4.level", INT, "9", defaultLevel);
-    unused("compression.zstd.level", "compression.zstd.level", INT, "3", defaultLevel);
     unused("log.preallocate", "preallocate", BOOLEAN, "false", "Segments are not preallocated.");
     unused("log.local.retention.ms", "local.retention.ms", LONG, "-2", noTiers);
     unused("log.local.retention.bytes", "local.retention.bytes", LONG, "-2", noTiers);
     unused("log.remote.copy.lag.ms", "remote.copy.lag.ms", LONG, "0", noTiers);
     unused("log.remote.copy.lag.bytes", "remote.copy.lag.bytes", LONG, "-1", noTiers);
-    unused("share.coordinator.state.topic.replication.factor", null, SHORT, "1", noShareGroups);
-    unused("share.coordinator.state.topic.min.isr", null, SHORT, "1", noShareGroups);
     unused(
         "transaction.two.phase.commit.enable",
         null,

@@ -59,6 +59,8 @@ public final class Limits {
   private final Limit transactionPartitions;
   private final Limit fetchSessions;
   private final Limit fetchSessionPartitions;
+  private final Limit sharePartitions;
+  private final Limit shareRanges;
   private final Limit requestElements;
   private final Limit requestMemoryBytes;
   private final Limit requestDecompressedBytes;
@@ -142,6 +144,8 @@ public final class Limits {
             "tidelog.max.fetch.session.partitions",
             heap / (8 * KIB),
             fullFetches);
+    sharePartitions = define("share_partitions", "tidelog.max.share.partitions", heap / (16 * KIB), "Stop share consumers, or " + RAISE);
+    shareRanges = define("share_ranges", "tidelog.max.share.ranges", heap / (4 * KIB), "Acknowledge records sooner, or " + RAISE);
     requestElements =
         define(
             "request_elements",
@@ -346,6 +350,14 @@ public final class Limits {
 
   public Limit fetchSessionPartitions() {
     return fetchSessionPartitions;
+  }
+
+  public Limit sharePartitions() {
+    return sharePartitions;
+  }
+
+  public Limit shareRanges() {
+    return shareRanges;
   }
 
   public Limit requestElements() {

@@ -92,6 +92,30 @@ public record ServerSettings(Map<String, String> explicit) {
         "segment.bytes", text("transaction.state.log.segment.bytes"));
   }
 
+  /** Releases without share groups started with any value, so an invalid one means the default. */
+  private String positive(String name) {
+    return text(name).matches("0*[1-9][0-9]*") ? text(name) : BrokerConfigDef.defaultOf(name);
+  }
+
+  public int shareStateTopicPartitions() {
+    return Integer.parseInt(positive("share.coordinator.state.topic.num.partitions"));
+  }
+
+  public int shareStateTopicReplicas() {
+    return isCluster() ? integer(BrokerConfigDef.SHARE_STATE_REPLICAS) : 1;
+  }
+
+  /** The configs that {@code __share_group_state} is created with. Its coordinator prunes it. */
+  public Map<String, String> shareStateTopicConfigs() {
+    return Map.of(
+        "cleanup.policy", "delete",
+        "retention.ms", "-1",
+        "retention.bytes", "-1", // Unlike Kafka's: log.retention.bytes would delete live state.
+        "compression.type", "producer",
+        "min.insync.replicas", isCluster() ? text(BrokerConfigDef.SHARE_STATE_MIN_ISR) : "1",
+        "segment.bytes", positive("share.coordinator.state.topic.segment.bytes"));
+  }
+
   /**
    * The metadata log has no retention and ends at corruption: each record needs those before it.
    */

@@ -142,6 +142,10 @@ public final class LazyCoordinator<C extends LazyCoordinator.Hosted> implements 
     return isInCluster;
   }
 
+  public boolean isClosed() {
+    return closed;
+  }
+
   /** Whether this broker leads a partition of the topic. */
   public boolean leadsAny() {
     return node.cache()

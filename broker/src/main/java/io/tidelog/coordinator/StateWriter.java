@@ -1,5 +1,6 @@
 package io.tidelog.coordinator;
 
+import java.util.concurrent.Executor;
 import io.tidelog.config.SystemLimits;
 import io.tidelog.coordinator.LedPartitions.Led;
 import io.tidelog.log.FencedLogException;
@@ -55,6 +56,7 @@ public final class StateWriter implements PartitionWriter {
   private final LedPartitions led;
   private final TransactionAdmission admission;
   private final ObjIntConsumer<MemoryRecords> written;
+  private final Executor pruner;
   private final Set<TopicPartition> unwritable = ConcurrentHashMap.newKeySet();
 
   /** Keyed by max.message.bytes, the only config that the coordinator reads. */
@@ -78,9 +80,25 @@ public final class StateWriter implements PartitionWriter {
    */
   public StateWriter(
       LedPartitions led, TransactionAdmission admission, ObjIntConsumer<MemoryRecords> written) {
+    this(led, admission, written, Runnable::run);
+  }
+
+  private StateWriter(
+      LedPartitions led, TransactionAdmission admission, ObjIntConsumer<MemoryRecords> written, Executor pruner) {
     this.written = written;
     this.led = led;
     this.admission = admission;
+    this.pruner = pruner;
+  }
+
+  /**
+   * For a coordinator that writes no transactional batch.
+   *
+   * @param pruner runs {@link #deleteRecords}, which waits for the disk
+   */
+  public static StateWriter withoutTransactions(
+      LedPartitions led, ObjIntConsumer<MemoryRecords> written, Executor pruner) {
+    return new StateWriter(led, null, written, pruner);
   }
 
   /**
@@ -237,14 +255,26 @@ public final class StateWriter implements PartitionWriter {
     return kafkas;
   }
 
+  /**
+   * The share coordinator deletes the records that later snapshots have replaced. The new log start
+   * offset is durable at once, so those snapshots must be on the disk before it.
+   */
   @Override
   public CompletableFuture<Void> deleteRecords(TopicPartition partition, long beforeOffset) {
-    try {
-      led.require(partition).advanceStart(beforeOffset);
-      return CompletableFuture.completedFuture(null);
-    } catch (IOException e) {
-      return CompletableFuture.failedFuture(new KafkaStorageException(e.getMessage(), e));
-    }
+    return CompletableFuture.runAsync(
+        () -> {
+          // After a change of leader the new one prunes.
+          Partition target = led.find(partition).map(Led::partition).orElse(null);
+          try {
+            if (target != null && target.isStillLeader() && beforeOffset > target.offsets().start()) {
+              target.log().flush();
+              target.advanceStart(beforeOffset);
+            }
+          } catch (IOException e) {
+            throw new KafkaStorageException(e.getMessage(), e);
+          }
+        },
+        pruner);
   }
 
   /** Reports each increase of the high watermark once and in order, although the callers race. */

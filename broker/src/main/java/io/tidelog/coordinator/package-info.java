@@ -1,5 +1,5 @@
 /**
- * Job: what the group and transaction coordinators share: starting on first use, and the loader,
+ * Job: what the three coordinators have in common: starting on first use, and the loader,
  * writer and timer that connect Kafka's coordinator runtime to the logs of an internal topic. In a
  * cluster they follow the leadership of its partitions, and send requests to other brokers.
  *

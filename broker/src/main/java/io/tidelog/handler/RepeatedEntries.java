@@ -1,5 +1,7 @@
 package io.tidelog.handler;
 
+import org.apache.kafka.common.requests.ShareGroupDescribeRequest;
+import org.apache.kafka.common.requests.DescribeShareGroupOffsetsRequest;
 import io.tidelog.protocol.Request;
 import io.tidelog.protocol.RequestFaults;
 import java.util.HashMap;
@@ -64,6 +66,8 @@ final class RepeatedEntries {
           checkIds(request.body(ConsumerGroupDescribeRequest.class).data().groupIds());
       case STREAMS_GROUP_DESCRIBE ->
           checkIds(request.body(StreamsGroupDescribeRequest.class).data().groupIds());
+      case SHARE_GROUP_DESCRIBE -> checkIds(request.body(ShareGroupDescribeRequest.class).data().groupIds());
+      case DESCRIBE_SHARE_GROUP_OFFSETS -> checkShareOffsets(request.body(DescribeShareGroupOffsetsRequest.class));
       case DESCRIBE_TRANSACTIONS ->
           checkIds(request.body(DescribeTransactionsRequest.class).data().transactionalIds());
       case DESCRIBE_PRODUCERS -> checkProducers(request.body(DescribeProducersRequest.class));
@@ -107,6 +111,21 @@ final class RepeatedEntries {
         String name = byId ? topic.topicId().toString() : topic.name();
         for (int index : topic.partitionIndexes()) {
           entries.count(new Partition(group.groupId(), name, index));
+        }
+      }
+    }
+  }
+
+  private static void checkShareOffsets(DescribeShareGroupOffsetsRequest request) {
+    RepeatedEntries entries = new RepeatedEntries();
+    for (var group : request.groups()) {
+      if (group.topics() == null) {
+        entries.count(group.groupId());
+        continue;
+      }
+      for (var topic : group.topics()) {
+        for (int index : topic.partitions()) {
+          entries.count(new Partition(group.groupId(), topic.topicName(), index));
         }
       }
     }

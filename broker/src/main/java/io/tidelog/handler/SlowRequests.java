@@ -73,11 +73,13 @@ final class SlowRequests {
     return switch (api) {
       case METADATA ->
           request -> isLarge(request) || describesMany(request) ? workers.compute() : null;
-      // The last three build keyed responses, which take quadratic time for numbered entries.
+      // The last four build keyed responses, which take quadratic time for numbered entries.
       case LIST_OFFSETS,
+          DESCRIBE_SHARE_GROUP_OFFSETS,
           OFFSET_FOR_LEADER_EPOCH,
           ADD_PARTITIONS_TO_TXN,
           OFFSET_DELETE,
+          ALTER_SHARE_GROUP_OFFSETS,
           DELETE_GROUPS ->
           request -> isLarge(request) ? workers.compute() : null;
       // A few bytes of these requests can ask for thousands of entries.

@@ -1,5 +1,6 @@
 package io.tidelog.metadata;
 
+import org.apache.kafka.server.common.ShareVersion;
 import java.util.ArrayList;
 import java.util.List;
 import org.apache.kafka.common.metadata.FeatureLevelRecord;
@@ -48,6 +49,7 @@ public final class Features {
         MetadataRecords.featureLevel(
             MetadataVersion.FEATURE_NAME, MetadataVersion.LATEST_PRODUCTION.featureLevel()),
         MetadataRecords.featureLevel(GroupVersion.FEATURE_NAME, GroupVersion.GV_1.featureLevel()),
+        MetadataRecords.featureLevel(ShareVersion.FEATURE_NAME, ShareVersion.SV_2.featureLevel()),
         MetadataRecords.featureLevel(
             StreamsVersion.FEATURE_NAME, StreamsVersion.SV_1.featureLevel()),
         MetadataRecords.featureLevel(

@@ -64,7 +64,7 @@ final class ClientQuotas {
     ClientQuota.Account usage =
         switch (request.apiKey()) {
           case PRODUCE -> produce.of(request);
-          case FETCH -> fetch.of(request);
+          case FETCH, SHARE_FETCH -> fetch.of(request);
           case CREATE_TOPICS, CREATE_PARTITIONS, DELETE_TOPICS, METADATA -> mutations.of(request);
           default -> null;
         };

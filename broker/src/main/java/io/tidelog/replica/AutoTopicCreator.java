@@ -1,6 +1,7 @@
 package io.tidelog.replica;
 
 import static org.apache.kafka.common.internals.Topic.GROUP_METADATA_TOPIC_NAME;
+import static org.apache.kafka.common.internals.Topic.SHARE_GROUP_STATE_TOPIC_NAME;
 import static org.apache.kafka.common.internals.Topic.TRANSACTION_STATE_TOPIC_NAME;
 import static org.apache.kafka.common.internals.Topic.isInternal;
 
@@ -45,7 +46,7 @@ public final class AutoTopicCreator {
 
   /**
    * Returns the topic, and first creates it with the defaults if auto.create.topics.enable allows.
-   * {@code __consumer_offsets} and {@code __transaction_state} are created regardless of that
+   * The three coordinators' topics are created regardless of that
    * setting, with the partitions and configs that Kafka gives them.
    *
    * <p>Fails with UnknownTopicOrPartitionException if the topic may not be created, and with
@@ -113,6 +114,12 @@ public final class AutoTopicCreator {
           .withPartitions(settings.transactionsTopicPartitions())
           .withReplicationFactor(settings.integer("transaction.state.log.replication.factor"))
           .withConfigs(settings.transactionsTopicConfigs());
+    }
+    if (name.equals(SHARE_GROUP_STATE_TOPIC_NAME)) {
+      return NewTopic.named(name)
+          .withPartitions(settings.shareStateTopicPartitions())
+          .withReplicationFactor(settings.shareStateTopicReplicas())
+          .withConfigs(settings.shareStateTopicConfigs());
     }
     if (isInternal(name) || !settings.createsTopicsOnDemand()) {
       throw new UnknownTopicOrPartitionException("Topic '" + name + "' does not exist.");

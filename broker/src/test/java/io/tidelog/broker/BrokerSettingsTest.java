@@ -266,7 +266,7 @@ class BrokerSettingsTest {
         "socket.request.max.bytes | 0 | whole number from 1",
         "fetch.max.bytes | 10 | whole number from 1024",
         "offsets.topic.num.partitions | 0 | offsets.topic.num.partitions",
-        "group.coordinator.rebalance.protocols | share | supported protocols are",
+        "group.coordinator.rebalance.protocols | other | must be one of",
         "tidelog.durability | mostly | tidelog.durability",
         "tidelog.batch.validation | crc | tidelog.batch.validation",
       })

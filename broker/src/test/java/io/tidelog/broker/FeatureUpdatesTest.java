@@ -50,7 +50,7 @@ class FeatureUpdatesTest extends WithBroker {
     assertRefused(request(GROUPS, 2, UpgradeType.UPGRADE), "only supports versions 0-1");
     assertRefused(request(GROUPS, -1, UpgradeType.SAFE_DOWNGRADE), "cannot be less than 0");
     assertRefused(request("no.such.feature", 1, UpgradeType.UPGRADE), "no such feature");
-    assertRefused(request("share.version", 1, UpgradeType.UPGRADE), "leaves the feature at 0");
+    assertRefused(request("share.version", 3, UpgradeType.UPGRADE), "only supports versions 0-2");
     assertRefused(
         request("eligible.leader.replicas.version", 1, UpgradeType.UPGRADE),
         "leaves the feature at 0");

@@ -99,7 +99,7 @@ class BrokerConfigDefTest {
   void every_setting_of_a_supported_group_protocol_is_in_the_table() {
     assertThat(GroupCoordinatorConfig.CONFIG_DEF.names())
         .filteredOn(name -> BrokerConfigDef.find(name).isEmpty())
-        .allMatch(name -> name.matches("(group\\.share|group\\.streams\\.topology|errors)\\..*"));
+        .allMatch(name -> name.matches("group\\.streams\\.topology\\..*"));
   }
 
   @Test

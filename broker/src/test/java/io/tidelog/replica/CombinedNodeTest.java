@@ -100,9 +100,6 @@ class CombinedNodeTest {
           .isInstanceOf(UnknownTopicOrPartitionException.class);
       assertThatThrownBy(() -> TestTopics.await(topics.autoCreator().findOrCreate("a/b")))
           .isInstanceOf(InvalidTopicException.class);
-      assertThatThrownBy(
-              () -> TestTopics.await(topics.autoCreator().findOrCreate("__share_group_state")))
-          .isInstanceOf(UnknownTopicOrPartitionException.class);
     }
   }
 

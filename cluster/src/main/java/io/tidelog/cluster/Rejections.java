@@ -17,7 +17,6 @@ import org.apache.kafka.server.common.MetadataVersion;
 
 /** The rules by which a cluster and a node do not fit, with their messages. */
 final class Rejections {
-  private static final String SHARE_VERSION = "share.version";
   private static final long KAFKA_SESSION_MS = 9000;
 
   private Rejections() {}
@@ -27,27 +26,17 @@ final class Rejections {
    */
   static void checkFeatures(ClusterHost host, Map<String, Short> finalized)
       throws BrokerStartException {
-    check(
-        host,
-        finalized,
-        "The cluster has",
-        "turn them off with: kafka-features.sh --bootstrap-controller %s disable --feature %s"
-            .formatted(host.cluster().quorumAddresses(), SHARE_VERSION));
+    check(host, finalized, "The cluster has");
   }
 
   /** Checks the levels with which a formatted directory would start a new cluster. */
   static void checkFormatted(ClusterHost host, Path directory, Map<String, Short> levels)
       throws BrokerStartException {
-    check(
-        host,
-        levels,
-        directory + " was formatted with",
-        "empty it and format it with --feature %s=0, or set cluster.id and do not format it."
-            .formatted(SHARE_VERSION));
+    check(host, levels, directory + " was formatted with");
   }
 
   private static void check(
-      ClusterHost host, Map<String, Short> finalized, String subject, String withoutShareGroups)
+      ClusterHost host, Map<String, Short> finalized, String subject)
       throws BrokerStartException {
     for (Map.Entry<String, Short> feature : new TreeMap<>(finalized).entrySet()) {
       BrokerFacts.FeatureRange range =
@@ -59,9 +48,7 @@ final class Rejections {
       }
       throw BrokerStartException.of(
           StartupError.UNSUPPORTED_FEATURE,
-          feature.getKey().equals(SHARE_VERSION)
-              ? subject + " share groups on, which Tidelog does not support; " + withoutShareGroups
-              : "%s %s at level %d, but this release supports levels %d to %d."
+"%s %s at level %d, but this release supports levels %d to %d."
                   .formatted(
                       subject,
                       Printable.of(feature.getKey()),

@@ -40,15 +40,13 @@ class ClusterSetupTest {
     return settings;
   }
 
-  /** Formats node 1 with these levels of share.version, one after the other. */
-  private static void format(Path directory, int... shareVersions) throws Exception {
+  /** Formats node 1 with this level of share.version. */
+  private static void format(Path directory, int shareVersion) throws Exception {
     List<ApiMessageAndVersion> records = new ArrayList<>();
     records.add(
         MetadataRecords.featureLevel(
             MetadataVersion.FEATURE_NAME, MetadataVersion.LATEST_PRODUCTION.featureLevel()));
-    for (int level : shareVersions) {
-      records.add(MetadataRecords.featureLevel("share.version", (short) level));
-    }
+records.add(MetadataRecords.featureLevel("share.version", (short) shareVersion));
     Files.createDirectories(directory);
     Formatter.writeBoostrapSnapshot(
         directory.toString(),
@@ -62,47 +60,31 @@ class ClusterSetupTest {
   }
 
   @Test
-  void a_directory_that_was_formatted_with_share_groups_is_rejected_with_the_option_to_use()
-      throws Exception {
+  void a_directory_that_was_formatted_with_share_groups_starts() throws Exception {
+    try (TestCluster cluster = new TestCluster(root, 1, Map.of())) {
+      format(cluster.directory(1), 2);
+
+      assertThat(cluster.start(1, cluster.settingsOf(1)).whyNotReady()).isEmpty();
+    }
+  }
+
+  @Test
+  void a_directory_that_was_formatted_with_an_unknown_level_is_rejected() throws Exception {
     TestCluster cluster = new TestCluster(root, 1, Map.of());
-    format(cluster.directory(1), 1);
+    format(cluster.directory(1), 3);
 
     assertThat(Startups.rejection(dedicated(cluster, 1), StartupError.UNSUPPORTED_FEATURE))
-        .contains(cluster.directory(1).toString(), "--feature share.version=0");
+        .contains(cluster.directory(1).toString(), "share.version at level 3");
   }
 
   @Test
   @Tag("long")
-  void such_a_directory_joins_a_cluster_that_has_no_share_groups() throws Exception {
+  void such_a_directory_joins_a_cluster_that_has_a_known_level() throws Exception {
     try (TestCluster cluster = new TestCluster(root, 3, Map.of())) {
       cluster.start(2, 3);
-      format(cluster.directory(1), 1);
+      format(cluster.directory(1), 3);
 
       assertThat(cluster.start(1, cluster.settingsOf(1)).whyNotReady()).isEmpty();
-    }
-  }
-
-  @Test
-  void a_controller_replays_a_log_in_which_share_groups_were_on_for_a_while() throws Exception {
-    try (TestCluster cluster = new TestCluster(root, 1, Map.of())) {
-      format(cluster.directory(1), 1, 0);
-
-      assertThat(cluster.start(1, cluster.settingsOf(1)).whyNotReady()).isEmpty();
-    }
-  }
-
-  @Test
-  void a_controller_whose_log_still_has_share_groups_stops_and_says_how_to_turn_them_off()
-      throws Exception {
-    try (TestCluster cluster = new TestCluster(root, 1, Map.of())) {
-      format(cluster.directory(1), 1);
-      Path log = cluster.directory(1).resolve("__cluster_metadata-0");
-      Files.move(
-          log.resolve("00000000000000000000-0000000000.checkpoint"),
-          log.resolve("00000000000000000010-0000000001.checkpoint"));
-
-      assertThat(cluster.start(1, dedicated(cluster, 1)).failure().get())
-          .contains("disable --feature share.version");
     }
   }
 

@@ -38,8 +38,7 @@ class UnsupportedFeatureTest {
 
   @ParameterizedTest
   @CsvSource({
-    "3, share.version, 1, disable --feature share.version",
-    "2, share.version, 1, disable --feature share.version",
+    "3, share.version, 3, share.version at level 3",
     "3, metadata.version, 999, metadata.version at level 999",
     "2, transaction.version, 99, transaction.version at level 99",
     "3, future.version, 1, future.version at level 1"

@@ -1,5 +1,8 @@
 package io.tidelog.coordinator.group;
 
+import io.tidelog.coordinator.share.ShareSettings;
+import java.util.HashMap;
+import java.util.stream.Stream;
 import java.util.List;
 import java.util.Map;
 import java.util.TreeSet;
@@ -10,12 +13,10 @@ import org.apache.kafka.common.errors.InvalidConfigurationException;
 import org.apache.kafka.coordinator.group.GroupConfig;
 
 /**
- * The group configs of Kafka's consumer and streams protocols. A config that a group does not set
+ * The configs of consumer groups, streams groups and share groups. A config that a group does not set
  * falls back to its broker synonym.
  */
 public final class GroupConfigs {
-  private static final List<String> OFFERED = List.of("consumer.", "streams.");
-
   private final GroupSettings settings;
 
   /**
@@ -27,8 +28,9 @@ public final class GroupConfigs {
 
   /** All keys, sorted by name. */
   public static List<ConfigKey> keys() {
-    return GroupConfig.CONFIG_DEF.configKeys().values().stream()
-        .filter(key -> OFFERED.stream().anyMatch(key.name::startsWith) && !key.internalConfig)
+    return Stream.of(GroupConfig.CONFIG_DEF, ShareSettings.OWN_GROUP_CONFIGS)
+        .flatMap(definition -> definition.configKeys().values().stream())
+        .filter(key -> !key.internalConfig)
         .sorted((a, b) -> a.name.compareTo(b.name))
         .toList();
   }
@@ -61,7 +63,10 @@ public final class GroupConfigs {
           "Unknown group config name: " + String.join(", ", unknown));
     }
     try {
-      GroupConfig.validate(wanted, settings.config(), settings.shareConfig());
+      ShareSettings.OWN_GROUP_CONFIGS.parse(wanted);
+      Map<String, String> kafkas = new HashMap<>(wanted);
+      kafkas.keySet().removeAll(ShareSettings.OWN_GROUP_CONFIGS.names());
+      GroupConfig.validate(kafkas, settings.config(), settings.shares().groups());
     } catch (ConfigException e) {
       throw new InvalidConfigurationException(e.getMessage(), e);
     }

@@ -1,5 +1,6 @@
 package io.tidelog.coordinator.group;
 
+import org.apache.kafka.coordinator.group.generated.ShareGroupMetadataKey;
 import io.tidelog.config.Limits;
 import io.tidelog.limit.Holding;
 import io.tidelog.limit.Limit;
@@ -47,6 +48,7 @@ final class GroupLedger {
   private static final short CLASSIC_GROUP = new GroupMetadataKey().apiKey();
   private static final short CONSUMER_GROUP = new ConsumerGroupMetadataKey().apiKey();
   private static final short STREAMS_GROUP = new StreamsGroupMetadataKey().apiKey();
+  private static final short SHARE_GROUP = new ShareGroupMetadataKey().apiKey();
   private static final int GROUP_ID_AT = 2 * Short.BYTES;
   private static final int MAX_NEW_GROUPS = 256;
 
@@ -98,7 +100,7 @@ final class GroupLedger {
     int start = key.position();
     short type = key.getShort(start);
     long id = hash(key, start + GROUP_ID_AT, key.getShort(start + Short.BYTES));
-    boolean isGroup = type == CLASSIC_GROUP || type == CONSUMER_GROUP || type == STREAMS_GROUP;
+    boolean isGroup = type == CLASSIC_GROUP || type == CONSUMER_GROUP || type == STREAMS_GROUP || type == SHARE_GROUP;
     Group group = groups.get(id);
     if (value != null) {
       if (group == null) {
@@ -166,7 +168,7 @@ final class GroupLedger {
     return OFFSET_BYTES + (long) keyBytes + (isShort ? 0 : 2L * metadata.length());
   }
 
-  /** The estimate for a record about a member of a consumer group or a streams group. */
+  /** The estimate for a record about a member of a group that is not classic. */
   static long memberRecordBytes(long recordBytes) {
     return MEMBER_RECORD_BYTES + MEMBER_RECORD_EXPANSION * recordBytes;
   }
@@ -198,10 +200,9 @@ final class GroupLedger {
     return offsetBytes(key.remaining(), metadata) - bytesOf(offsetBytes, hashOfOffset(key));
   }
 
-  /** The estimate for the subscription of a consumer group's member; 0 for an unknown member. */
-  long subscriptionBytes(String groupId, String memberId) {
-    ByteBuffer key =
-        serialize(new ConsumerGroupMemberMetadataKey().setGroupId(groupId).setMemberId(memberId));
+  /** The estimate for a record about a member; 0 if there is none with this key. */
+  long bytesOfRecord(ApiMessage memberKey) {
+    ByteBuffer key = serialize(memberKey);
     return bytesOf(memberBytes, hash(key, 0, key.remaining()));
   }
 

@@ -1,5 +1,10 @@
 package io.tidelog.coordinator.group;
 
+import org.apache.kafka.common.message.ShareGroupHeartbeatRequestData;
+import org.apache.kafka.common.message.AlterShareGroupOffsetsRequestData;
+import org.apache.kafka.coordinator.group.generated.ShareGroupMemberMetadataKey;
+import org.apache.kafka.coordinator.group.generated.ConsumerGroupMemberMetadataKey;
+import org.apache.kafka.common.protocol.ApiMessage;
 import io.tidelog.config.Limits;
 import io.tidelog.config.Printable;
 import io.tidelog.coordinator.LazyCoordinator;
@@ -144,13 +149,34 @@ final class GroupLimits {
   }
 
   void check(ConsumerGroupHeartbeatRequestData request, String client) {
-    List<String> topics = request.subscribedTopicNames();
-    String regex = request.subscribedTopicRegex();
-    boolean isJoin = request.memberEpoch() == JOIN_EPOCH;
-    if (request.memberEpoch() < JOIN_EPOCH || (!isJoin && topics == null && regex == null)) {
+    checkSubscription(
+        request.groupId(),
+        request.memberEpoch(),
+        request.subscribedTopicNames(),
+        request.subscribedTopicRegex(),
+        new ConsumerGroupMemberMetadataKey().setGroupId(request.groupId()).setMemberId(request.memberId()),
+        client);
+  }
+
+  void check(ShareGroupHeartbeatRequestData request, String client) {
+    checkSubscription(
+        request.groupId(),
+        request.memberEpoch(),
+        request.subscribedTopicNames(),
+        null,
+        new ShareGroupMemberMetadataKey().setGroupId(request.groupId()).setMemberId(request.memberId()),
+        client);
+  }
+
+  /**
+   * @param member the key of the record that holds the member's subscription
+   */
+  private void checkSubscription(
+      String groupId, int epoch, List<String> topics, String regex, ApiMessage member, String client) {
+    if (epoch < JOIN_EPOCH || (epoch != JOIN_EPOCH && topics == null && regex == null)) {
       return;
     }
-    GroupLedger ledger = ledgerOf(request.groupId());
+    GroupLedger ledger = ledgerOf(groupId);
     if (ledger == null) {
       return;
     }
@@ -158,12 +184,16 @@ final class GroupLimits {
     for (String topic : topics == null ? List.<String>of() : topics) {
       size += topic.length() + 1;
     }
-    checkGroup(ledger, request.groupId(), client);
-    checkMember(
-        request.groupId(),
-        client,
-        GroupLedger.memberRecordBytes(size)
-            - ledger.subscriptionBytes(request.groupId(), request.memberId()));
+    checkGroup(ledger, groupId, client);
+    checkMember(groupId, client, GroupLedger.memberRecordBytes(size) - ledger.bytesOfRecord(member));
+  }
+
+  /** The share coordinator limits the partitions. */
+  void check(AlterShareGroupOffsetsRequestData request, String client) {
+    GroupLedger ledger = ledgerOf(request.groupId());
+    if (ledger != null) {
+      checkGroup(ledger, request.groupId(), client);
+    }
   }
 
   void check(StreamsGroupHeartbeatRequestData request, int version, String client) {

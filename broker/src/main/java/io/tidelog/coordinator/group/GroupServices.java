@@ -1,5 +1,6 @@
 package io.tidelog.coordinator.group;
 
+import io.tidelog.coordinator.share.GroupSide;
 import io.tidelog.coordinator.NoRuntimeMetrics;
 import java.lang.reflect.Constructor;
 import java.time.Duration;
@@ -40,6 +41,7 @@ record GroupServices(
     GroupSettings settings,
     Time time,
     Timer timer,
+    GroupSide shares,
     GroupCoordinatorMetrics metrics,
     Optional<Plugin<Authorizer>> authorizer) {
 
@@ -50,7 +52,7 @@ record GroupServices(
     GroupCoordinatorConfig config = settings.config();
     String name = "GroupCoordinator id=" + nodeId;
     LogContext logging = new LogContext("[" + name + "] ");
-    GroupConfigManager groupConfigs = new GroupConfigManager(config, settings.shareConfig());
+    GroupConfigManager groupConfigs = new GroupConfigManager(config, settings.shares().groups());
     NoRuntimeMetrics dropped = new NoRuntimeMetrics();
     CoordinatorRuntime<GroupCoordinatorShard, CoordinatorRecord> runtime =
         new CoordinatorRuntime.Builder<GroupCoordinatorShard, CoordinatorRecord>()
@@ -84,9 +86,9 @@ record GroupServices(
               runtime,
               metrics,
               groupConfigs,
-              new NoOpStatePersister(),
+              shares,
               timer,
-              new NoShareGroups(),
+              shares,
               Optional.ofNullable(config.streamsGroupTopologyDescriptionPlugin(Map.of())),
               time);
     } catch (ReflectiveOperationException e) {
@@ -109,17 +111,5 @@ record GroupServices(
             Time.class);
     constructor.setAccessible(true);
     return constructor;
-  }
-
-  /** Only share groups use this client, and they are not supported. */
-  private static final class NoShareGroups implements PartitionMetadataClient {
-    @Override
-    public Map<TopicPartition, CompletableFuture<OffsetResponse>> listLatestOffsets(
-        Set<TopicPartition> partitions) {
-      return Map.of();
-    }
-
-    @Override
-    public void close() {}
   }
 }

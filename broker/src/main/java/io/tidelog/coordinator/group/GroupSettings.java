@@ -1,5 +1,7 @@
 package io.tidelog.coordinator.group;
 
+import io.tidelog.coordinator.share.ShareSettings;
+import org.slf4j.LoggerFactory;
 import io.tidelog.config.BrokerConfigDef;
 import io.tidelog.config.Setting;
 import io.tidelog.coordinator.StateWriter;
@@ -18,13 +20,15 @@ import org.apache.kafka.coordinator.group.modern.share.ShareGroupConfig;
 /** The group section of {@link BrokerConfigDef}, as Kafka's group coordinator takes it. */
 public final class GroupSettings {
   private static final String PROTOCOLS = "group.coordinator.rebalance.protocols";
-  private static final List<String> SUPPORTED_PROTOCOLS = List.of("classic", "consumer", "streams");
 
   private final Map<String, String> given;
   private final Set<String> protocols;
 
   /** Null until first needed: Kafka's table of group configs takes a tenth of startup to load. */
   private GroupCoordinatorConfig config;
+
+  /** Null until first needed. */
+  private ShareSettings shares;
 
   private GroupSettings(Map<String, String> given) {
     this.given = new HashMap<>(given);
@@ -38,21 +42,37 @@ public final class GroupSettings {
     if (!given.isEmpty()) {
       config();
     }
+    for (String name : given.keySet()) {
+      if (isForShareGroups(name)) {
+        shares(); // Validates them.
+      }
+    }
   }
 
   /**
    * Picks the group settings from the settings given at startup.
    *
-   * @throws IllegalArgumentException if a value is invalid or names an unsupported protocol
+   * @throws IllegalArgumentException if a value is invalid
    */
   public static GroupSettings of(Map<String, String> serverSettings) {
     Map<String, String> ours = new HashMap<>(serverSettings);
     ours.keySet().retainAll(names());
     try {
       return new GroupSettings(ours);
-    } catch (ConfigException e) {
-      throw new IllegalArgumentException(e.getMessage(), e);
+    } catch (ConfigException | IllegalArgumentException e) {
+      if (!ours.keySet().removeIf(GroupSettings::isForShareGroups)) {
+        throw new IllegalArgumentException(e.getMessage(), e);
+      }
+      // Releases without share groups started with any value of these settings.
+      GroupSettings rest = of(ours);
+      LoggerFactory.getLogger(GroupSettings.class)
+          .warn("Share groups use their default settings, because one is invalid: {}", e.getMessage());
+      return rest;
     }
+  }
+
+  private static boolean isForShareGroups(String name) {
+    return name.startsWith("group.share.") || name.startsWith("share.");
   }
 
   /** The names of the group settings that have an effect. */
@@ -61,19 +81,13 @@ public final class GroupSettings {
   }
 
   static ConfigKey key(String name) {
-    return GroupCoordinatorConfig.CONFIG_DEF.configKeys().get(name);
+    ConfigKey key = GroupCoordinatorConfig.CONFIG_DEF.configKeys().get(name);
+    return key != null ? key : ShareGroupConfig.CONFIG_DEF.configKeys().get(name);
   }
 
   private static Set<String> protocols(List<String> names) {
     Set<String> wanted = new TreeSet<>();
     names.forEach(protocol -> wanted.add(protocol.toLowerCase(Locale.ROOT)));
-    for (String protocol : wanted) {
-      if (!SUPPORTED_PROTOCOLS.contains(protocol)) {
-        throw new IllegalArgumentException(
-            "Group protocol \"%s\" in %s is not supported; the supported protocols are %s"
-                .formatted(protocol, PROTOCOLS, SUPPORTED_PROTOCOLS));
-      }
-    }
     return wanted;
   }
 
@@ -104,7 +118,10 @@ public final class GroupSettings {
     return config;
   }
 
-  ShareGroupConfig shareConfig() {
-    return ShareGroupConfig.fromProps(Map.of());
+  synchronized ShareSettings shares() {
+    if (shares == null) {
+      shares = new ShareSettings(given);
+    }
+    return shares;
   }
 }

@@ -1,5 +1,16 @@
 package io.tidelog.coordinator.group;
 
+import io.tidelog.coordinator.MetadataFeed;
+import io.tidelog.coordinator.share.ShareCoordination;
+import org.apache.kafka.common.message.ShareGroupHeartbeatResponseData;
+import org.apache.kafka.common.message.ShareGroupHeartbeatRequestData;
+import org.apache.kafka.common.message.ShareGroupDescribeResponseData;
+import org.apache.kafka.common.message.DescribeShareGroupOffsetsResponseData.DescribeShareGroupOffsetsResponseGroup;
+import org.apache.kafka.common.message.DescribeShareGroupOffsetsRequestData.DescribeShareGroupOffsetsRequestGroup;
+import org.apache.kafka.common.message.AlterShareGroupOffsetsResponseData;
+import org.apache.kafka.common.message.AlterShareGroupOffsetsRequestData;
+import org.apache.kafka.common.message.DeleteShareGroupOffsetsResponseData;
+import org.apache.kafka.common.message.DeleteShareGroupOffsetsRequestData;
 import io.tidelog.coordinator.LazyCoordinator;
 import io.tidelog.coordinator.MarkerWriter;
 import io.tidelog.coordinator.PartitionVerificationMode;
@@ -77,6 +88,7 @@ public final class Groups implements TopicsListener, Closeable {
   private final MetadataCache topics;
   private final LazyCoordinator<RunningGroups> host;
   private final LostOffsetMarkers unended;
+  private final ShareCoordination shares;
 
   private Groups(
       CombinedNode node,
@@ -84,6 +96,7 @@ public final class Groups implements TopicsListener, Closeable {
       TransactionAdmission admission,
       Surroundings around) {
     this.topics = node.cache();
+    this.shares = ShareCoordination.over(node, settings::shares, around);
     this.unended =
         new LostOffsetMarkers(
             topics, admission, new MarkerWriter(topics, this::completeTransaction));
@@ -96,7 +109,7 @@ public final class Groups implements TopicsListener, Closeable {
             around.platform(),
             (offsets, executor) ->
                 RunningGroups.start(
-                    offsets, topics, node.access(), settings, admission, around, executor));
+                    offsets, topics, node.access(), settings, admission, shares.groupSide(), around, executor));
   }
 
   /**
@@ -204,6 +217,50 @@ public final class Groups implements TopicsListener, Closeable {
         groups ->
             groups.streamsGroupDescribe(
                 from, request.groupIds(), request.includeTopologyDescription()));
+  }
+
+  /** The stored state, the settings and the dead letters of share groups. */
+  public ShareCoordination shareServices() {
+    return shares;
+  }
+
+  public CompletableFuture<ShareGroupHeartbeatResponseData> shareHeartbeat(
+      AuthorizableRequestContext from, ShareGroupHeartbeatRequestData request) {
+    return limited(
+        (groups, limits) -> {
+          limits.check(request, ClientName.of(from));
+          return groups.shareGroupHeartbeat(from, request);
+        });
+  }
+
+  public CompletableFuture<List<ShareGroupDescribeResponseData.DescribedGroup>> describeShare(
+      AuthorizableRequestContext from, List<String> groupIds) {
+    return call(groups -> groups.shareGroupDescribe(from, groupIds));
+  }
+
+  /** The start offsets and the lag of a share group, for all topics if the request has null. */
+  public CompletableFuture<DescribeShareGroupOffsetsResponseGroup> describeShareOffsets(
+      AuthorizableRequestContext from, DescribeShareGroupOffsetsRequestGroup request) {
+    return call(
+        groups ->
+            request.topics() == null
+                ? groups.describeShareGroupAllOffsets(from, request)
+                : groups.describeShareGroupOffsets(from, request));
+  }
+
+  /** Sets the start offsets of an empty share group, and creates the group if necessary. */
+  public CompletableFuture<AlterShareGroupOffsetsResponseData> alterShareOffsets(
+      AuthorizableRequestContext from, AlterShareGroupOffsetsRequestData request) {
+    return limited(
+        (groups, limits) -> {
+          limits.check(request, ClientName.of(from));
+          return groups.alterShareGroupOffsets(from, request.groupId(), request);
+        });
+  }
+
+  public CompletableFuture<DeleteShareGroupOffsetsResponseData> deleteShareOffsets(
+      AuthorizableRequestContext from, DeleteShareGroupOffsetsRequestData request) {
+    return call(groups -> groups.deleteShareGroupOffsets(from, request));
   }
 
   public CompletableFuture<List<DescribeGroupsResponseData.DescribedGroup>> describeClassic(
@@ -357,5 +414,6 @@ public final class Groups implements TopicsListener, Closeable {
   @Override
   public void close() {
     host.close();
+    shares.close();
   }
 }

@@ -1,5 +1,6 @@
 package io.tidelog.coordinator.group;
 
+import io.tidelog.coordinator.MetadataFeed;
 import java.nio.ByteBuffer;
 import java.util.Map;
 import java.util.Optional;

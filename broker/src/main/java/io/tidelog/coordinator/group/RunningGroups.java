@@ -1,5 +1,9 @@
 package io.tidelog.coordinator.group;
 
+import io.tidelog.coordinator.MetadataFeed;
+import io.tidelog.coordinator.share.GroupSide;
+import java.util.Set;
+import org.apache.kafka.common.config.ConfigResource;
 import com.yammer.metrics.core.MetricsRegistry;
 import io.tidelog.coordinator.ClockTime;
 import io.tidelog.coordinator.ClockTimer;
@@ -52,6 +56,7 @@ final class RunningGroups implements LazyCoordinator.Hosted {
       AccessControl access,
       GroupSettings settings,
       TransactionAdmission admission,
+      GroupSide shares,
       Surroundings around,
       Executor executor) {
     this.topics = topics;
@@ -69,6 +74,7 @@ final class RunningGroups implements LazyCoordinator.Hosted {
                 settings,
                 time,
                 timer,
+ shares,
                 new GroupCoordinatorMetrics(registry, metrics),
                 access.isEnforced()
                     ? Optional.of(access.authorizer().orElseThrow().plugin())
@@ -78,7 +84,7 @@ final class RunningGroups implements LazyCoordinator.Hosted {
                 new StateWriter(led, admission, limits::written),
                 new StateLoader<CoordinatorRecord>(
                     led, executor, time, config.offsetsLoadBufferSize(), this::deserializerOf));
-    feed = new MetadataFeed(coordinator, executor);
+    feed = new MetadataFeed("group coordinator", this::apply, executor);
   }
 
   /** Starts a coordinator that leads no partition yet and knows no topic. */
@@ -88,11 +94,12 @@ final class RunningGroups implements LazyCoordinator.Hosted {
       AccessControl access,
       GroupSettings settings,
       TransactionAdmission admission,
+      GroupSide shares,
       Surroundings around,
       Executor executor) {
     RunningGroups groups =
         new RunningGroups(
-            offsets.partitionCount(), topics, access, settings, admission, around, executor);
+            offsets.partitionCount(), topics, access, settings, admission, shares, around, executor);
     groups.coordinator.startup(offsets::partitionCount);
     return groups;
   }
@@ -100,7 +107,22 @@ final class RunningGroups implements LazyCoordinator.Hosted {
   /** Publishes the current image to the coordinator, and all changes from now on. */
   @Override
   public void isCurrent() {
-    feed.open(topics::image);
+    feed.open(topics::image, image -> updateConfigs(image.configs().resourceData().keySet(), image));
+  }
+
+  private void apply(MetadataDelta delta, MetadataImage image) {
+    coordinator.onMetadataUpdate(delta, image);
+    if (delta.configsDelta() != null) {
+      updateConfigs(delta.configsDelta().changes().keySet(), image);
+    }
+  }
+
+  private void updateConfigs(Set<ConfigResource> resources, MetadataImage image) {
+    for (ConfigResource resource : resources) {
+      if (resource.type() == ConfigResource.Type.GROUP) {
+        coordinator.updateGroupConfig(resource.name(), image.configs().configProperties(resource));
+      }
+    }
   }
 
   /** Reads the records of one load, and counts them. */

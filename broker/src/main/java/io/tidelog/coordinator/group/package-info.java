@@ -1,13 +1,12 @@
 /**
  * Job: groups and their committed offsets. It hosts Kafka's group coordinator for the classic,
- * consumer and streams protocols on the logs of {@code __consumer_offsets}. Share groups are not
- * supported.
+ * consumer, streams and share protocols on the logs of {@code __consumer_offsets}.
  *
  * <p>This package is internal and may change in any release.
  *
  * <p>Start reading at: {@link io.tidelog.coordinator.group.Groups}, then {@code RunningGroups}.
  *
- * <p>Uses: limit, config, controller, coordinator, coordinator.txn, metadata, producer, protocol,
+ * <p>Uses: limit, config, controller, coordinator, coordinator.share, coordinator.txn, metadata, producer, protocol,
  * replica, security.acl, store, Kafka's group classes, slf4j.
  *
  * <p>Threads: every call returns a future at once. {@code EventQueues} gives the state of a

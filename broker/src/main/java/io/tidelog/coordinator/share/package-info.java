@@ -1,14 +1,17 @@
 /**
- * Job: the control side of share groups: their stored state, their settings and the topics of their
- * dead letters.
+ * Job: the control side of share groups. It hosts Kafka's share coordinator on the logs of {@code
+ * __share_group_state}, takes each call to the broker that coordinates its share partition, resolves
+ * a group's settings and appends dead letters.
  *
  * <p>This package is internal and may change in any release.
  *
- * <p>Start reading at: {@link io.tidelog.coordinator.share.ShareServices}.
+ * <p>Start reading at: {@link io.tidelog.coordinator.share.ShareCoordination}, then {@code
+ * StateCalls}.
  *
- * <p>Uses: Kafka's share coordinator.
+ * <p>Uses: config, controller, coordinator, limit, log, replica, store, Kafka's share coordinator.
  *
- * <p>Threads: none.
+ * <p>Threads: every call returns a future at once. {@code EventQueues} gives the state of a
+ * partition to one thread at a time: one of its pool, or the caller of a small write.
  */
 @Internal
 package io.tidelog.coordinator.share;

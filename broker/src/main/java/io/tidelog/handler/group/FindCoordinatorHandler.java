@@ -1,5 +1,10 @@
 package io.tidelog.handler.group;
 
+import java.util.Map;
+import java.util.HashMap;
+import java.util.Optional;
+import org.apache.kafka.common.resource.Resource;
+import org.apache.kafka.server.share.SharePartitionKey;
 import io.tidelog.coordinator.LazyCoordinator;
 import io.tidelog.coordinator.group.Groups;
 import io.tidelog.coordinator.txn.Transactions;
@@ -31,11 +36,11 @@ import org.apache.kafka.common.requests.FindCoordinatorRequest.CoordinatorType;
  * until the coordinator has started, so the client need not retry. In a cluster the coordinator is
  * the leader of the key's partition of the internal topic.
  *
- * <p>Share groups are not supported. They get INVALID_REQUEST, which fails the client at once with
- * the message; COORDINATOR_NOT_AVAILABLE would make it retry until its timeout.
+ * <p>A key of type SHARE names a share partition, and only brokers ask for it.
  */
 final class FindCoordinatorHandler implements RequestHandler {
   private static final int FIRST_VERSION_WITH_KEYS = 4;
+  private static final int FIRST_VERSION_WITH_SHARE = 6;
   private static final int NO_NODE = -1;
 
   private final Groups groups;
@@ -64,38 +69,72 @@ final class FindCoordinatorHandler implements RequestHandler {
   @Override
   public void handle(Request request, Responder responder) {
     FindCoordinatorRequestData requested = request.body(FindCoordinatorRequest.class).data();
-    boolean isGroup = requested.keyType() == CoordinatorType.GROUP.id();
-    if (!isGroup && requested.keyType() != CoordinatorType.TRANSACTION.id()) {
-      responder.complete(response(request, key -> rejection(requested.keyType())));
+    byte type = requested.keyType();
+    if (type < CoordinatorType.GROUP.id() || type > CoordinatorType.SHARE.id()) {
+      String message = "Coordinators of type " + type + " are not supported by this broker.";
+      responder.complete(response(request, key -> withoutNode(Errors.INVALID_REQUEST, message)));
       return;
     }
-    Permission permission =
-        isGroup ? Permission.DESCRIBE_GROUP : Permission.DESCRIBE_TRANSACTIONAL_ID;
-    Set<String> allowed =
-        new HashSet<>(
-            request.version() >= FIRST_VERSION_WITH_KEYS
-                ? requested.coordinatorKeys()
-                : List.of(requested.key()));
-    allowed.removeIf(key -> !access.allows(request, permission, key));
-    Coordinator denial = withoutNode(permission.error(), permission.error().message());
-    if (allowed.isEmpty()) {
+    List<String> keys =
+        request.version() >= FIRST_VERSION_WITH_KEYS
+            ? requested.coordinatorKeys()
+            : List.of(requested.key());
+    Map<String, Coordinator> rejected = new HashMap<>();
+    for (String key : new HashSet<>(keys)) {
+      rejection(request, CoordinatorType.forId(type), key).ifPresent(why -> rejected.put(key, why));
+    }
+    if (rejected.keySet().containsAll(keys)) {
       // A client without permission must not cause the creation of the coordinator's topic.
-      responder.complete(response(request, key -> denial));
+      responder.complete(response(request, rejected::get));
       return;
     }
     responder.completeWhenDone(
-        coordinators(request, isGroup).exceptionally(failure -> key -> unavailable(failure)),
-        found -> response(request, key -> allowed.contains(key) ? found.apply(key) : denial));
+        coordinators(request, CoordinatorType.forId(type)).exceptionally(failure -> key -> unavailable(failure)),
+        found -> response(request, key -> rejected.containsKey(key) ? rejected.get(key) : found.apply(key)));
   }
 
-  private CompletableFuture<Function<String, Coordinator>> coordinators(
-      Request request, boolean isGroup) {
-    if (isInCluster) {
-      return (isGroup ? groups.topic() : transactions.topic())
-          .thenApply(topic -> key -> leader(request, topic, key));
+  private Optional<Coordinator> rejection(Request request, CoordinatorType type, String key) {
+    if (type == CoordinatorType.SHARE) {
+      return request.version() < FIRST_VERSION_WITH_SHARE
+          ? Optional.of(withoutNode(Errors.INVALID_REQUEST, "Share groups need version 6 of FindCoordinator."))
+          : denial(request, Permission.CLUSTER_ACTION, Resource.CLUSTER_NAME).or(() -> invalidShareKey(key));
     }
-    return (isGroup ? groups.ready() : transactions.ready())
-        .thenApply(ready -> key -> thisBroker(request));
+    return denial(
+        request, type == CoordinatorType.GROUP ? Permission.DESCRIBE_GROUP : Permission.DESCRIBE_TRANSACTIONAL_ID, key);
+  }
+
+  private Optional<Coordinator> denial(Request request, Permission permission, String resource) {
+    return access.allows(request, permission, resource)
+        ? Optional.empty()
+        : Optional.of(withoutNode(permission.error(), permission.error().message()));
+  }
+
+  private static Optional<Coordinator> invalidShareKey(String key) {
+    try {
+      SharePartitionKey.validate(key);
+      return Optional.empty();
+    } catch (IllegalArgumentException invalid) {
+      return Optional.of(withoutNode(Errors.INVALID_REQUEST, "The key of a share partition is GROUP:TOPIC_ID:PARTITION."));
+    }
+  }
+
+  private CompletableFuture<Function<String, Coordinator>> coordinators(Request request, CoordinatorType type) {
+    if (isInCluster) {
+      CompletableFuture<Topic> state =
+          switch (type) {
+            case GROUP -> groups.topic();
+            case TRANSACTION -> transactions.topic();
+            case SHARE -> groups.shareServices().topic();
+          };
+      return state.thenApply(topic -> key -> leader(request, topic, key));
+    }
+    CompletableFuture<?> ready =
+        switch (type) {
+          case GROUP -> groups.ready();
+          case TRANSACTION -> transactions.ready();
+          case SHARE -> groups.shareServices().ready();
+        };
+    return ready.thenApply(done -> key -> thisBroker(request));
   }
 
   private Coordinator leader(Request request, Topic topic, String key) {
@@ -119,14 +158,6 @@ final class FindCoordinatorHandler implements RequestHandler {
         .setNodeId(nodeId)
         .setHost(advertised.getHostString())
         .setPort(advertised.getPort());
-  }
-
-  private static Coordinator rejection(byte keyType) {
-    String wanted =
-        keyType == CoordinatorType.SHARE.id()
-            ? "Share groups are"
-            : "Coordinators of type " + keyType + " are";
-    return withoutNode(Errors.INVALID_REQUEST, wanted + " not supported by this broker.");
   }
 
   private static Coordinator unavailable(Throwable failure) {

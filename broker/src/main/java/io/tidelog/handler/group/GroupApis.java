@@ -1,5 +1,6 @@
 package io.tidelog.handler.group;
 
+import org.apache.kafka.server.common.ShareVersion;
 import io.tidelog.coordinator.group.GroupSettings;
 import io.tidelog.coordinator.group.Groups;
 import io.tidelog.coordinator.txn.Transactions;
@@ -59,6 +60,26 @@ public final class GroupApis {
       handlers.put(
           ApiKeys.STREAMS_GROUP_TOPOLOGY_DESCRIPTION_UPDATE, gate.before(streams.topologyUpdate()));
     }
+    addShareGroups(handlers, groups, cache, access);
     return handlers;
+  }
+
+  /** As in Kafka, only share.version turns them on, and it does not apply to the stored state. */
+  private static void addShareGroups(
+      Map<ApiKeys, RequestHandler> handlers, Groups groups, MetadataCache cache, AccessControl access) {
+    RequestHandler forClients =
+        new FeatureGate(cache, ShareVersion.FEATURE_NAME)
+            .before((request, responder) -> new ShareGroupHandlers(groups, cache, access, request, responder).handle());
+    handlers.put(ApiKeys.SHARE_GROUP_HEARTBEAT, forClients);
+    handlers.put(ApiKeys.SHARE_GROUP_DESCRIBE, forClients);
+    handlers.put(ApiKeys.DESCRIBE_SHARE_GROUP_OFFSETS, forClients);
+    handlers.put(ApiKeys.ALTER_SHARE_GROUP_OFFSETS, forClients);
+    handlers.put(ApiKeys.DELETE_SHARE_GROUP_OFFSETS, forClients);
+    RequestHandler forBrokers = new ShareStateHandler(groups.shareServices());
+    handlers.put(ApiKeys.INITIALIZE_SHARE_GROUP_STATE, forBrokers);
+    handlers.put(ApiKeys.READ_SHARE_GROUP_STATE, forBrokers);
+    handlers.put(ApiKeys.WRITE_SHARE_GROUP_STATE, forBrokers);
+    handlers.put(ApiKeys.DELETE_SHARE_GROUP_STATE, forBrokers);
+    handlers.put(ApiKeys.READ_SHARE_GROUP_STATE_SUMMARY, forBrokers);
   }
 }

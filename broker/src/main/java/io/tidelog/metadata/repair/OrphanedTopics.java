@@ -131,6 +131,7 @@ final class OrphanedTopics {
     return switch (topic) {
       case Topic.GROUP_METADATA_TOPIC_NAME -> DEFAULTS.offsetsTopicConfigs();
       case Topic.TRANSACTION_STATE_TOPIC_NAME -> DEFAULTS.transactionsTopicConfigs();
+      case Topic.SHARE_GROUP_STATE_TOPIC_NAME -> DEFAULTS.shareStateTopicConfigs();
       default -> compacted.contains(topic) ? COMPACTED_NEVER_AGAIN : KEEP_ALL;
     };
   }

@@ -40,12 +40,21 @@ class GroupSettingsTest {
   @Test
   void a_protocol_that_is_not_offered_is_refused_and_consumer_can_be_turned_off() {
     String protocols = "group.coordinator.rebalance.protocols";
-    assertThatThrownBy(() -> GroupSettings.of(Map.of(protocols, "classic,share")))
+    assertThatThrownBy(() -> GroupSettings.of(Map.of(protocols, "classic,other")))
         .isInstanceOf(IllegalArgumentException.class)
-        .hasMessageContaining("share");
+        .hasMessageContaining("other");
     assertThat(GroupSettings.of(Map.of(protocols, "classic")).offersConsumerProtocol()).isFalse();
     assertThat(GroupSettings.of(Map.of(protocols, "classic")).offersStreamsProtocol()).isFalse();
     assertThat(GroupSettings.of(Map.of()).offersStreamsProtocol()).isTrue();
+  }
+
+  @Test
+  void an_invalid_setting_of_share_groups_still_starts_and_leaves_the_other_groups_alone() {
+    GroupSettings settings =
+        GroupSettings.of(Map.of("group.share.delivery.count.limit", "99", "group.max.size", "7"));
+
+    assertThat(settings.shares().groups().shareGroupDeliveryCountLimit()).isEqualTo(5);
+    assertThat(settings.config().classicGroupMaxSize()).isEqualTo(7);
   }
 
   @Test
@@ -57,7 +66,7 @@ class GroupSettingsTest {
             "group.streams.session.timeout.ms",
             "offsets.retention.check.interval.ms",
             "offset.metadata.max.bytes")
-        .noneMatch(name -> name.contains("share") || name.contains("plugin"))
+        .noneMatch(name -> name.contains("plugin"))
         .doesNotContain("offsets.topic.replication.factor");
   }
 }

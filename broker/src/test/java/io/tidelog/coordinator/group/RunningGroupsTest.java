@@ -2,6 +2,8 @@ package io.tidelog.coordinator.group;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import io.tidelog.coordinator.share.ShareCoordination;
+import io.tidelog.coordinator.share.ShareSettings;
 import io.tidelog.config.Limits;
 import io.tidelog.config.ServerSettings;
 import io.tidelog.controller.Controller;
@@ -92,6 +94,7 @@ class RunningGroupsTest {
             AccessControl.OPEN,
             GroupSettings.of(Map.of()),
             OffsetsLog.ADMITS_ALL,
+ ShareCoordination.over(topics, () -> new ShareSettings(Map.of()), around).groupSide(),
             around,
             executor);
     groups.isCurrent();

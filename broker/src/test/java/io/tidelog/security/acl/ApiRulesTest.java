@@ -22,10 +22,10 @@ import org.junit.jupiter.api.Test;
 class ApiRulesTest {
   @Test
   void an_api_without_a_rule_cannot_be_registered() {
-    Map<ApiKeys, RequestHandler> family = Map.of(ApiKeys.SHARE_FETCH, Frames.UNUSED);
+    Map<ApiKeys, RequestHandler> family = Map.of(ApiKeys.PUSH_TELEMETRY, Frames.UNUSED);
     assertThatThrownBy(() -> new RequestDispatcher(new Frames.NoFacts(), List.of(family)))
         .isInstanceOf(IllegalArgumentException.class)
-        .hasMessageContaining("ShareFetch has no authorization rule");
+        .hasMessageContaining("PushTelemetry has no authorization rule");
   }
 
   @Test

@@ -158,15 +158,7 @@ final class AdminHandlers {
   }
 
   private CompletableFuture<? extends ApiMessage> updateFeatures(Request request) {
-    UpdateFeaturesRequestData wanted = request.body(UpdateFeaturesRequest.class).data();
-    for (UpdateFeaturesRequestData.FeatureUpdateKey update : wanted.featureUpdates()) {
-      if (update.feature().equals(ShareVersion.FEATURE_NAME) && update.maxVersionLevel() > 0) {
-        return CompletableFuture.failedFuture(
-            Errors.INVALID_UPDATE_VERSION.exception(
-                "Tidelog does not support share groups, so share.version stays at 0."));
-      }
-    }
-    return controller.updateFeatures(Contexts.of(request), wanted);
+    return controller.updateFeatures(Contexts.of(request), request.body(UpdateFeaturesRequest.class).data());
   }
 
   private CompletableFuture<Map<ClientQuotaEntity, ApiError>> alterQuotas(

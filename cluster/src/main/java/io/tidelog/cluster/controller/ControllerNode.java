@@ -73,8 +73,6 @@ public final class ControllerNode {
         .supportedFeatures()
         .forEach(
             (name, range) -> features.put(name, VersionRange.of(range.lowest(), range.highest())));
-    // A log from Kafka may turn share groups on and later off, and the controller replays both.
-    features.put(ShareVersion.FEATURE_NAME, VersionRange.of(0, Short.MAX_VALUE));
     long idleMs = settings.number("metadata.max.idle.interval.ms");
     long balanceS = settings.number("leader.imbalance.check.interval.seconds");
     QuorumController.Builder builder =

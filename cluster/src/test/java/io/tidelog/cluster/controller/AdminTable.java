@@ -465,8 +465,8 @@ final class AdminTable {
         .add(
             new UpdateFeaturesRequestData.FeatureUpdateKey()
                 .setFeature("share.version")
-                .setMaxVersionLevel((short) 1));
+                .setMaxVersionLevel((short) 3));
     addAsGuest("denied", request, CLUSTER_AUTHORIZATION_FAILED);
-    add("share groups", request, INVALID_UPDATE_VERSION);
+    add("unknown level", request, INVALID_UPDATE_VERSION);
   }
 }

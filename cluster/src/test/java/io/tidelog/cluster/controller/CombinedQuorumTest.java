@@ -89,17 +89,11 @@ class CombinedQuorumTest {
   }
 
   @Test
-  void a_new_cluster_has_eligible_leader_replicas_and_cannot_get_share_groups() throws Exception {
-    assertThat(controllers.describeFeatures().featureMetadata().get().finalizedFeatures())
-        .containsKeys("metadata.version", "transaction.version", "eligible.leader.replicas.version")
-        .doesNotContainKey("share.version");
+  void a_new_cluster_has_eligible_leader_replicas_and_share_groups() throws Exception {
+    var features = controllers.describeFeatures().featureMetadata().get().finalizedFeatures();
 
-    FeatureUpdate on = new FeatureUpdate((short) 1, FeatureUpdate.UpgradeType.UPGRADE);
-    failureOf(
-            controllers
-                .updateFeatures(Map.of("share.version", on), new UpdateFeaturesOptions())
-                .all())
-        .isInstanceOf(InvalidUpdateVersionException.class);
+    assertThat(features).containsKeys("metadata.version", "transaction.version", "eligible.leader.replicas.version");
+    assertThat(features.get("share.version").maxVersionLevel()).isEqualTo((short) 2);
   }
 
   @Test

@@ -1,5 +1,7 @@
-package io.tidelog.coordinator.group;
+package io.tidelog.coordinator;
 
+import java.util.function.BiConsumer;
+import java.util.function.Consumer;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.Executor;
 import java.util.function.Supplier;
@@ -11,32 +13,41 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Passes changes of topics and group configs to a running coordinator, in order.
+ * Passes metadata changes to one of Kafka's coordinators, in order.
  *
  * <p>A change is normally passed at once, so that groups know a topic when its creation returns.
- * The coordinator blocks while it deletes the offsets of a deleted topic, so a deletion, and every
+ * The coordinator blocks while it deletes the state of a deleted topic, so a deletion, and every
  * change behind it, goes through the executor. That thread also loads the logs, so a deletion
- * reaches the offsets of partitions that were still loading.
+ * reaches the state of partitions that were still loading.
  */
-final class MetadataFeed {
+public final class MetadataFeed {
   private static final Logger LOG = LoggerFactory.getLogger(MetadataFeed.class);
 
-  private final GroupCoordinator coordinator;
+  private final String name;
+  private final BiConsumer<MetadataDelta, MetadataImage> coordinator;
   private final Executor executor;
   private int handedOver;
   private boolean open;
 
-  MetadataFeed(GroupCoordinator coordinator, Executor executor) {
+  /**
+   * @param name of the coordinator, for log lines
+   */
+  public MetadataFeed(String name, BiConsumer<MetadataDelta, MetadataImage> coordinator, Executor executor) {
+    this.name = name;
     this.coordinator = coordinator;
     this.executor = executor;
   }
 
-  /** Gives a new coordinator its first image, and accepts changes from then on. */
-  synchronized void open(Supplier<MetadataImage> current) {
+  /**
+   * Gives a new coordinator its first image, and accepts changes from then on.
+   *
+   * @param first gets that image too, before any change is passed
+   */
+  public synchronized void open(Supplier<MetadataImage> current, Consumer<MetadataImage> first) {
     open = true;
     MetadataImage image = current.get();
-    coordinator.onMetadataUpdate(new MetadataDelta.Builder().setImage(image).build(), image);
-    image.configs().resourceData().keySet().forEach(resource -> updateConfig(resource, image));
+    coordinator.accept(new MetadataDelta.Builder().setImage(image).build(), image);
+    first.accept(image);
   }
 
   /**
@@ -44,7 +55,7 @@ final class MetadataFeed {
    *
    * @param current the image after the change, or a later one
    */
-  synchronized void changed(MetadataDelta delta, Supplier<MetadataImage> current) {
+  public synchronized void changed(MetadataDelta delta, Supplier<MetadataImage> current) {
     if (!open) {
       return;
     }
@@ -61,25 +72,16 @@ final class MetadataFeed {
     }
   }
 
-  static boolean deletesTopics(MetadataDelta delta) {
+  public static boolean deletesTopics(MetadataDelta delta) {
     return delta.topicsDelta() != null && !delta.topicsDelta().deletedTopicIds().isEmpty();
   }
 
   private void pass(MetadataDelta delta, MetadataImage image) {
     try {
-      coordinator.onMetadataUpdate(delta, image);
-      if (delta.configsDelta() != null) {
-        delta.configsDelta().changes().keySet().forEach(resource -> updateConfig(resource, image));
-      }
+      coordinator.accept(delta, image);
     } catch (RuntimeException e) {
       LOG.error(
-          "The group coordinator could not apply the metadata up to offset {}", image.offset(), e);
-    }
-  }
-
-  private void updateConfig(ConfigResource resource, MetadataImage image) {
-    if (resource.type() == ConfigResource.Type.GROUP) {
-      coordinator.updateGroupConfig(resource.name(), image.configs().configProperties(resource));
+          "The {} could not apply the metadata up to offset {}", name, image.offset(), e);
     }
   }
 
@@ -88,7 +90,7 @@ final class MetadataFeed {
   }
 
   /** Stops accepting changes. Completes when the queued ones are applied. */
-  synchronized CompletableFuture<Void> close() {
+  public synchronized CompletableFuture<Void> close() {
     open = false;
     return handedOver == 0
         ? CompletableFuture.completedFuture(null)

@@ -1,0 +1,157 @@
+package io.tidelog.coordinator.share;
+
+import io.tidelog.config.ConfigLookup;
+import io.tidelog.config.Printable;
+import io.tidelog.controller.Controller;
+import io.tidelog.controller.NewTopic;
+import io.tidelog.coordinator.share.ShareServices.DeadLetterTopic;
+import io.tidelog.log.AppendSource;
+import io.tidelog.replica.CombinedNode;
+import io.tidelog.replica.Partition;
+import io.tidelog.replica.Topic;
+import io.tidelog.store.Scheduler;
+import java.io.IOException;
+import java.nio.ByteBuffer;
+import java.util.List;
+import java.util.Map;
+import java.util.Optional;
+import java.util.concurrent.CompletableFuture;
+import org.apache.kafka.common.TopicPartition;
+import org.apache.kafka.common.errors.InvalidConfigurationException;
+import org.apache.kafka.common.errors.KafkaStorageException;
+import org.apache.kafka.common.errors.LeaderNotAvailableException;
+import org.apache.kafka.common.errors.TimeoutException;
+import org.apache.kafka.common.errors.TopicExistsException;
+import org.apache.kafka.common.errors.UnknownTopicOrPartitionException;
+import org.apache.kafka.common.message.ProduceRequestData;
+import org.apache.kafka.common.message.ProduceRequestData.PartitionProduceData;
+import org.apache.kafka.common.message.ProduceRequestData.TopicProduceData;
+import org.apache.kafka.common.protocol.Errors;
+import org.apache.kafka.common.record.internal.MemoryRecords;
+import org.apache.kafka.common.requests.ProduceRequest;
+import org.apache.kafka.common.requests.ProduceResponse;
+import org.apache.kafka.image.ConfigurationsImage;
+
+/** Checks the topics of dead letters by Kafka's rules, and appends to them. Thread-safe. */
+record DeadLetterWriter(CombinedNode node, ShareSettings settings, Scheduler scheduler) {
+  private static final String ENABLE = "errors.deadletterqueue.group.enable";
+
+  /** Below the timeout of a request to another broker, so that its error arrives. */
+  private static final int COMMIT_TIMEOUT_MS = 15_000;
+
+  /**
+   * The prefix and the topic's config are its only protection: a client that may alter a group
+   * needs no permission to write to the topic.
+   */
+  CompletableFuture<DeadLetterTopic> topic(String name) {
+    if (name.startsWith("__") || !name.startsWith(settings.deadLetterPrefix())) {
+      return CompletableFuture.failedFuture(
+          new InvalidConfigurationException(
+              "The name of the dead-letter topic %s must begin with \"%s\", and not with \"__\". Change errors.deadletterqueue.topic.name of the group."
+                  .formatted(Printable.of(name), settings.deadLetterPrefix())));
+    }
+    boolean mustCreate = settings.createsDeadLetterTopics() && node.cache().find(name).isEmpty();
+    return (mustCreate ? create(name) : CompletableFuture.completedFuture(null))
+        .thenApply(done -> checked(name));
+  }
+
+  private CompletableFuture<?> create(String name) {
+    NewTopic wanted =
+        NewTopic.named(name).withConfigs(Map.of(ENABLE, "true", "message.timestamp.type", "CreateTime"));
+    return node.control()
+        .createTopics(List.of(wanted), Controller.Mode.APPLY)
+        .thenAccept(
+            outcomes -> {
+              if (outcomes.get(0).isRejected() && !(outcomes.get(0).error() instanceof TopicExistsException)) {
+                throw outcomes.get(0).error();
+              }
+            });
+  }
+
+  private DeadLetterTopic checked(String name) {
+    Topic topic = node.cache().find(name).orElseThrow(() -> missing(name));
+    ConfigurationsImage configs = node.cache().image().configs();
+    Map<String, String> own = configs.configMapForResource(ConfigLookup.topic(name));
+    if (!Boolean.parseBoolean(own.getOrDefault(ENABLE, "").trim())) {
+      throw new InvalidConfigurationException(
+          "The topic %s does not accept dead letters. Set its config %s=true.".formatted(name, ENABLE));
+    }
+    return new DeadLetterTopic(
+        name, topic.partitionCount(), node.cache().configs().logSettings(configs, own).maxMessageBytes());
+  }
+
+  private static UnknownTopicOrPartitionException missing(String name) {
+    return new UnknownTopicOrPartitionException(
+        "The dead-letter topic %s does not exist. Create it with the config %s=true.".formatted(Printable.of(name), ENABLE));
+  }
+
+  CompletableFuture<Void> append(TopicPartition name, MemoryRecords batch) {
+    Optional<Topic> topic = node.cache().find(name.topic());
+    Partition partition = topic.flatMap(found -> found.partition(name.partition())).orElse(null);
+    if (partition == null) {
+      return CompletableFuture.failedFuture(missing(name.topic()));
+    } else if (partition.isLeader()) {
+      return CompletableFuture.supplyAsync(() -> appendHere(partition, batch), scheduler::execute)
+          .thenCompose(lastOffset -> awaitCommit(partition, lastOffset));
+    } else if (node.cluster().isEmpty() || partition.state().leader < 0) {
+      return CompletableFuture.failedFuture(new LeaderNotAvailableException(name + " has no leader."));
+    }
+    return send(topic.get(), partition, batch);
+  }
+
+  private static long appendHere(Partition partition, MemoryRecords batch) {
+    partition.requireMinIsr();
+    // A copy, because the log writes the offset into it and the caller may send the batch again.
+    ByteBuffer copy = ByteBuffer.allocate(batch.sizeInBytes()).put(batch.buffer()).flip();
+    try {
+      return partition.log().append(copy, partition.leaderEpoch(), AppendSource.CLIENT).lastOffset();
+    } catch (IOException e) {
+      throw new KafkaStorageException(e.getMessage(), e);
+    }
+  }
+
+  private CompletableFuture<Void> awaitCommit(Partition partition, long lastOffset) {
+    CompletableFuture<Void> commit = partition.awaitCommit(lastOffset);
+    if (!commit.isDone()) {
+      scheduler.after(
+          COMMIT_TIMEOUT_MS,
+          () ->
+              commit.completeExceptionally(
+                  new TimeoutException(
+                      "The replicas of %s did not confirm the write in time.".formatted(partition.topicPartition()))));
+    }
+    return commit;
+  }
+
+  private CompletableFuture<Void> send(Topic topic, Partition partition, MemoryRecords batch) {
+    ProduceRequestData request = new ProduceRequestData().setAcks((short) -1).setTimeoutMs(COMMIT_TIMEOUT_MS);
+    request
+        .topicData()
+        .add(
+            new TopicProduceData()
+                .setName(topic.name())
+                .setTopicId(topic.id())
+                .setPartitionData(List.of(new PartitionProduceData().setIndex(partition.index()).setRecords(batch))));
+    int leader = partition.state().leader;
+    return node.cluster()
+        .orElseThrow()
+        .sendToBroker(leader, ProduceRequest.builder(request))
+        .thenAccept(
+            response -> {
+              var result = ((ProduceResponse) response).data().responses().iterator().next().partitionResponses().get(0);
+              Errors error = Errors.forCode(result.errorCode());
+              if (error != Errors.NONE) {
+                throw error.exception(
+                    "Broker %d returned %s for %s-%d.%s"
+                        .formatted(
+                            leader,
+                            error,
+                            topic.name(),
+                            partition.index(),
+                            error == Errors.TOPIC_AUTHORIZATION_FAILED
+                                ? " Allow the brokers' principal to write to the topic."
+                                : ""));
+              }
+            });
+  }
+}

@@ -1,0 +1,212 @@
+package io.tidelog.coordinator.share;
+
+import io.tidelog.coordinator.ClockTime;
+import io.tidelog.coordinator.ClockTimer;
+import io.tidelog.coordinator.EventQueues;
+import io.tidelog.coordinator.LazyCoordinator;
+import io.tidelog.coordinator.LedPartitions;
+import io.tidelog.coordinator.MetadataFeed;
+import io.tidelog.coordinator.NoRuntimeMetrics;
+import io.tidelog.coordinator.StateLoader;
+import io.tidelog.coordinator.StateWriter;
+import io.tidelog.replica.MetadataCache;
+import io.tidelog.replica.Partition;
+import io.tidelog.replica.Topic;
+import io.tidelog.store.Surroundings;
+import java.time.Duration;
+import java.util.List;
+import java.util.OptionalInt;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.Executor;
+import java.util.stream.IntStream;
+import org.apache.kafka.common.compress.Compression;
+import org.apache.kafka.common.message.DeleteShareGroupStateRequestData;
+import org.apache.kafka.common.message.InitializeShareGroupStateRequestData;
+import org.apache.kafka.common.message.ReadShareGroupStateRequestData;
+import org.apache.kafka.common.message.ReadShareGroupStateSummaryRequestData;
+import org.apache.kafka.common.message.WriteShareGroupStateRequestData;
+import org.apache.kafka.common.metrics.Metrics;
+import org.apache.kafka.common.protocol.ApiMessage;
+import org.apache.kafka.common.record.internal.CompressionType;
+import org.apache.kafka.common.utils.internals.LogContext;
+import org.apache.kafka.coordinator.common.runtime.CoordinatorRecord;
+import org.apache.kafka.coordinator.common.runtime.CoordinatorResult;
+import org.apache.kafka.coordinator.common.runtime.CoordinatorRuntime;
+import org.apache.kafka.coordinator.common.runtime.Deserializer;
+import org.apache.kafka.coordinator.share.ShareCoordinator;
+import org.apache.kafka.coordinator.share.ShareCoordinatorConfig;
+import org.apache.kafka.coordinator.share.ShareCoordinatorRecordSerde;
+import org.apache.kafka.coordinator.share.ShareCoordinatorService;
+import org.apache.kafka.coordinator.share.ShareCoordinatorShard;
+import org.apache.kafka.coordinator.share.metrics.ShareCoordinatorMetrics;
+import org.apache.kafka.server.share.SharePartitionKey;
+
+/** Assembles and runs Kafka's share coordinator for one {@code __share_group_state} topic. */
+final class RunningShareState implements LazyCoordinator.Hosted {
+  /** A write with up to this many ranges may run on its caller's thread. */
+  private static final int MAX_QUICK_RANGES = 1_000;
+
+  private static final int QUICK_BATCH_BYTES = 64 << 10;
+
+  private final MetadataCache topics;
+  private final int partitionCount;
+  private final LedPartitions led = new LedPartitions();
+  private final Metrics metrics = new Metrics();
+  private final StateLedger ledger;
+  private final ClockTimer timer;
+  private final EventQueues events;
+  private final CoordinatorRuntime<ShareCoordinatorShard, CoordinatorRecord> runtime;
+  private final ShareCoordinator coordinator;
+  private final MetadataFeed feed;
+
+  /** With a linger time, a write may have to append the batch of other requests. */
+  private final boolean hasQuickWrites;
+
+  /** Starts a coordinator that leads no partition yet and knows no topic. */
+  RunningShareState(
+      Topic state,
+      MetadataCache topics,
+      ShareCoordinatorConfig config,
+      Surroundings around,
+      Executor executor) {
+    this.topics = topics;
+    partitionCount = state.partitionCount();
+    ledger = new StateLedger(topics.limits().committedOffsetBytes());
+    ClockTime time = new ClockTime(around.clock(), around.platform());
+    timer = new ClockTimer(time, around.scheduler());
+    events =
+        new EventQueues(
+            around.platform(), "tidelog-share-events-", config.shareCoordinatorNumThreads());
+    CompressionType codec = config.shareCoordinatorStateTopicCompressionType();
+    hasQuickWrites =
+        config.shareCoordinatorAppendLingerMs().isEmpty() && codec == CompressionType.NONE;
+    String name = "ShareCoordinator id=" + topics.node().nodeId();
+    LogContext logging = new LogContext("[" + name + "] ");
+    ShareCoordinatorMetrics counters = new ShareCoordinatorMetrics(metrics);
+    StateWriter writer = StateWriter.withoutTransactions(led, ledger::written, executor);
+    runtime =
+        new CoordinatorRuntime.Builder<ShareCoordinatorShard, CoordinatorRecord>()
+            .withLogPrefix(name)
+            .withLogContext(logging)
+            .withTime(time)
+            .withTimer(timer)
+            .withEventProcessor(events)
+            .withExecutorService(around.platform().newPool("tidelog-share-background", 1))
+            .withCoordinatorShardBuilderSupplier(() -> new ShareCoordinatorShard.Builder(config))
+            .withLoader(
+                new StateLoader<CoordinatorRecord>(
+                    led, executor, time, config.shareCoordinatorLoadBufferSize(), this::deserializerOf))
+            .withPartitionWriter(writer)
+            .withSerializer(new ShareCoordinatorRecordSerde())
+            .withCompression(Compression.of(codec).build())
+            .withAppendLingerMs(config.shareCoordinatorAppendLingerMs())
+            .withCachedBufferMaxBytesSupplier(config::shareCoordinatorCachedBufferMaxBytes)
+            .withWriteTimeout(Duration.ofMillis(config.shareCoordinatorWriteTimeoutMs()))
+            .withCoordinatorMetrics(counters)
+            .withCoordinatorRuntimeMetrics(new NoRuntimeMetrics())
+            .build();
+    coordinator =
+        new ShareCoordinatorService(logging, config, runtime, counters, time, timer, writer);
+    feed = new MetadataFeed("share coordinator", coordinator::onMetadataUpdate, executor);
+    coordinator.startup(state::partitionCount);
+  }
+
+  /** Reads the records of one load, and counts them. */
+  private Deserializer<CoordinatorRecord> deserializerOf(int partition) {
+    ShareCoordinatorRecordSerde records = new ShareCoordinatorRecordSerde();
+    ledger.unloaded(partition);
+    return (key, value) -> {
+      CoordinatorRecord record =
+          records.deserialize(key.duplicate(), value == null ? null : value.duplicate());
+      ledger.count(partition, key, value);
+      return record;
+    };
+  }
+
+  /**
+   * Passes a request of one of the five APIs to the coordinator, which needs nothing of its sender.
+   *
+   * @throws org.apache.kafka.common.errors.PolicyViolationException if the state would not fit
+   */
+  CompletableFuture<? extends ApiMessage> serve(ApiMessage request) {
+    if (request instanceof WriteShareGroupStateRequestData write) {
+      ledger.check(write);
+      return write(write);
+    } else if (request instanceof InitializeShareGroupStateRequestData initialize) {
+      ledger.check(initialize);
+      return coordinator.initializeState(null, initialize);
+    } else if (request instanceof ReadShareGroupStateRequestData read) {
+      return coordinator.readState(null, read);
+    } else if (request instanceof DeleteShareGroupStateRequestData delete) {
+      return coordinator.deleteState(null, delete);
+    }
+    return coordinator.readStateSummary(null, (ReadShareGroupStateSummaryRequestData) request);
+  }
+
+  /** Each acknowledgement is a small write, and two hand-offs would cost more than the write. */
+  private CompletableFuture<? extends ApiMessage> write(WriteShareGroupStateRequestData request) {
+    var topic = request.topics().get(0);
+    var first = topic.partitions().get(0);
+    if (!hasQuickWrites
+        || request.topics().size() > 1
+        || topic.partitions().size() > 1
+        || first.stateBatches().size() > MAX_QUICK_RANGES) {
+      return coordinator.writeState(null, request);
+    }
+    int partition =
+        LazyCoordinator.partitionFor(
+            SharePartitionKey.asCoordinatorKey(request.groupId(), topic.topicId(), first.partition()),
+            partitionCount);
+    return events.runOnCaller(
+        partition,
+        () -> led.canAppendAtOnce(partition, QUICK_BATCH_BYTES),
+        () -> coordinator.writeState(null, request));
+  }
+
+  MetadataFeed feed() {
+    return feed;
+  }
+
+  @Override
+  public void isCurrent() {
+    feed.open(topics::image, image -> {});
+  }
+
+  @Override
+  public LedPartitions.Led lead(Partition partition) {
+    LedPartitions.Led added = led.add(partition);
+    coordinator.onElection(partition.index(), partition.leaderEpoch());
+    return added;
+  }
+
+  @Override
+  public void resign(int partition) {
+    led.remove(partition);
+    ledger.unloaded(partition);
+    coordinator.onResignation(partition, OptionalInt.empty());
+  }
+
+  @Override
+  public CompletableFuture<Void> settled() {
+    return led.settled(timer);
+  }
+
+  /** An empty write to each shard completes after all earlier ones. */
+  @Override
+  public CompletableFuture<?> finish() {
+    return feed.close()
+        .thenCompose(
+            done ->
+                CompletableFuture.allOf(
+                    runtime
+                        .scheduleWriteAllOperation("finish", shard -> new CoordinatorResult<>(List.of()))
+                        .toArray(CompletableFuture<?>[]::new)));
+  }
+
+  @Override
+  public void close() {
+    coordinator.shutdown();
+    metrics.close();
+    IntStream.range(0, partitionCount).forEach(ledger::unloaded);
+  }
+}
