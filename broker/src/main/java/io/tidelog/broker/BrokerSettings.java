@@ -12,6 +12,7 @@ import io.tidelog.config.ServerSettings;
 import io.tidelog.config.Setting;
 import io.tidelog.config.SettingsFile;
 import io.tidelog.config.SystemLimits;
+import io.tidelog.config.TierSettings;
 import io.tidelog.coordinator.group.GroupSettings;
 import io.tidelog.coordinator.txn.TransactionSettings;
 import io.tidelog.log.LogSettings;
@@ -114,6 +115,7 @@ public final class BrokerSettings {
       transactions = TransactionSettings.of(values);
       cleaner = CleanerConfigs.settings(values);
       new ConnectionLimits(values).check();
+      TierSettings.check(values);
       if (cluster != null) {
         ReplicaSelectors.find(values);
       }
@@ -158,7 +160,10 @@ public final class BrokerSettings {
       if (!(isCluster && needsCluster)
           && !BrokerConfigDef.isHonored(entry.getKey(), entry.getValue())
           && !ConnectionLimits.isListenerOverride(entry.getKey())
+          && !TierSettings.isForPlugin(entry.getKey(), values)
           && !entry.getKey().startsWith(ConfigProviders.SETTING + ".")) {
+        ignored.add(entry.getKey());
+      } else if (TierSettings.isUnused(entry.getKey(), values)) {
         ignored.add(entry.getKey());
       }
     }

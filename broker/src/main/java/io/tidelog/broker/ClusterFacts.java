@@ -1,6 +1,5 @@
 package io.tidelog.broker;
 
-import org.apache.kafka.server.common.ShareVersion;
 import io.tidelog.controller.ClusterControl;
 import io.tidelog.protocol.BrokerFacts;
 import io.tidelog.protocol.BrokerFacts.FeatureRange;
@@ -15,6 +14,7 @@ import org.apache.kafka.server.common.EligibleLeaderReplicasVersion;
 import org.apache.kafka.server.common.GroupVersion;
 import org.apache.kafka.server.common.KRaftVersion;
 import org.apache.kafka.server.common.MetadataVersion;
+import org.apache.kafka.server.common.ShareVersion;
 import org.apache.kafka.server.common.StreamsVersion;
 import org.apache.kafka.server.common.TransactionVersion;
 
@@ -29,7 +29,7 @@ final class ClusterFacts implements BrokerFacts {
           GroupVersion.FEATURE_NAME,
           new FeatureRange(GroupVersion.GV_0.featureLevel(), GroupVersion.GV_1.featureLevel()),
           ShareVersion.FEATURE_NAME,
- new FeatureRange(ShareVersion.SV_0.featureLevel(), ShareVersion.SV_2.featureLevel()),
+          new FeatureRange(ShareVersion.SV_0.featureLevel(), ShareVersion.SV_2.featureLevel()),
           StreamsVersion.FEATURE_NAME,
           new FeatureRange(StreamsVersion.SV_0.featureLevel(), StreamsVersion.SV_1.featureLevel()),
           TransactionVersion.FEATURE_NAME,

@@ -41,7 +41,11 @@ public final class BrokerConfigDef {
 
   /** In a cluster these default to another setting, so that a small one needs no more settings. */
   private static final Map<String, String> INHERITED =
-      Map.of(SHARE_STATE_REPLICAS, "offsets.topic.replication.factor", SHARE_STATE_MIN_ISR, "transaction.state.log.min.isr");
+      Map.of(
+          SHARE_STATE_REPLICAS,
+          "offsets.topic.replication.factor",
+          SHARE_STATE_MIN_ISR,
+          "transaction.state.log.min.isr");
 
   /** The defaults that are different on a node of a cluster. */
   private static final Map<String, String> CLUSTER_DEFAULTS =
@@ -81,6 +85,9 @@ public final class BrokerConfigDef {
     transactions();
     nodes();
     cluster();
+    for (Setting row : TierSettings.rows(Section.TIERING)) {
+      add(row);
+    }
     withoutEffect();
   }
 
@@ -147,6 +154,7 @@ public final class BrokerConfigDef {
     if (settings == null) {
       return topicConfig.equals("internal.segment.bytes")
           || topicConfig.equals("errors.deadletterqueue.group.enable")
+          || TierSettings.TOPIC_FLAGS.contains(topicConfig)
           || value.isEmpty()
           || value.equalsIgnoreCase("false");
     }
@@ -550,8 +558,16 @@ public final class BrokerConfigDef {
         LONG,
         1,
         "The most partitions in all fetch sessions together.");
-    derived("tidelog.max.share.partitions", LONG, 1, "The most partitions in share sessions, plus the loaded share partitions.");
-    derived("tidelog.max.share.ranges", LONG, 1, "The most ranges of in-flight records of all share partitions.");
+    derived(
+        "tidelog.max.share.partitions",
+        LONG,
+        1,
+        "The most partitions in share sessions, plus the loaded share partitions.");
+    derived(
+        "tidelog.max.share.ranges",
+        LONG,
+        1,
+        "The most ranges of in-flight records of all share partitions.");
     derived(
         "tidelog.max.request.elements",
         LONG,
@@ -692,9 +708,21 @@ public final class BrokerConfigDef {
         "compression.type",
         STRING,
         "The codec of stored batches. `producer` keeps the producer's codec.");
-    topic("compression.gzip.level", "compression.gzip.level", INT, "The level, 1 to 9 or -1, if the broker recompresses a batch with gzip.");
-    topic("compression.lz4.level", "compression.lz4.level", INT, "The level, 1 to 17, if the broker recompresses a batch with lz4.");
-    topic("compression.zstd.level", "compression.zstd.level", INT, "The level, -131072 to 22, if the broker recompresses a batch with zstd.");
+    topic(
+        "compression.gzip.level",
+        "compression.gzip.level",
+        INT,
+        "The level, 1 to 9 or -1, if the broker recompresses a batch with gzip.");
+    topic(
+        "compression.lz4.level",
+        "compression.lz4.level",
+        INT,
+        "The level, 1 to 17, if the broker recompresses a batch with lz4.");
+    topic(
+        "compression.zstd.level",
+        "compression.zstd.level",
+        INT,
+        "The level, -131072 to 22, if the broker recompresses a batch with zstd.");
     topic(
         "log.message.timestamp.type",
         "message.timestamp.type",
@@ -966,24 +994,91 @@ public final class BrokerConfigDef {
   private void shareGroups() {
     groupProtocol("group.share.", "200");
     define("group.share.assignors", LIST, "simple", "The assignor of share groups.");
-    define("group.share.initialize.retry.interval.ms", INT, "30000", "How long the group coordinator waits before it repeats the initialization of a share partition.");
-    withBounds("record.lock.duration.ms", "30000", "15000", "60000", "How long a consumer may hold a record before it is delivered again.");
+    define(
+        "group.share.initialize.retry.interval.ms",
+        INT,
+        "30000",
+        "How long the group coordinator waits before it repeats the initialization of a share partition.");
+    withBounds(
+        "record.lock.duration.ms",
+        "30000",
+        "15000",
+        "60000",
+        "How long a consumer may hold a record before it is delivered again.");
     withBounds("delivery.count.limit", "5", "2", "10", "The most deliveries of a record.");
-    withBounds("partition.max.record.locks", "2000", "100", "4000", "The most records that a share partition has in flight.");
-    define("group.share.max.share.sessions", INT, "2000", "The most share sessions on this broker.");
-    define("errors.deadletterqueue.topic.name.prefix", STRING, "dlq.", "What the name of a dead-letter topic must begin with.");
-    define("errors.deadletterqueue.auto.create.topics.enable", BOOLEAN, "false", "Whether a missing dead-letter topic is created.");
-    define("share.coordinator.threads", INT, "1", "Threads that read and write the state of share groups.");
-    define("share.coordinator.append.linger.ms", INT, "-1", "`group.coordinator.append.linger.ms` for the share coordinator.");
-    define("share.coordinator.cached.buffer.max.bytes", INT, "1048588", "`group.coordinator.cached.buffer.max.bytes` for the share coordinator.");
-    define("share.coordinator.write.timeout.ms", INT, "5000", "The timeout for a write of the share coordinator.");
-    define("share.coordinator.load.buffer.size", INT, "5242880", "The read size for loading `__share_group_state`.");
-    define("share.coordinator.snapshot.update.records.per.snapshot", INT, "500", "Updates of a share partition between two snapshots of its state.");
-    define("share.coordinator.cold.partition.snapshot.interval.ms", INT, "300000", "How often an idle share partition gets a snapshot, so that older records can be deleted.");
-    define("share.coordinator.state.topic.prune.interval.ms", INT, "300000", "How often records that a snapshot has replaced are deleted.");
-    define("share.coordinator.state.topic.num.partitions", INT, "50", "Partitions of `__share_group_state` when it is created.");
-    define("share.coordinator.state.topic.segment.bytes", INT, "104857600", "The segment size of `__share_group_state` when it is created.");
-    define("share.coordinator.state.topic.compression.codec", INT, "0", "The id of the codec for `__share_group_state`. 0 means no compression.");
+    withBounds(
+        "partition.max.record.locks",
+        "2000",
+        "100",
+        "4000",
+        "The most records that a share partition has in flight.");
+    define(
+        "group.share.max.share.sessions", INT, "2000", "The most share sessions on this broker.");
+    define(
+        "errors.deadletterqueue.topic.name.prefix",
+        STRING,
+        "dlq.",
+        "What the name of a dead-letter topic must begin with.");
+    define(
+        "errors.deadletterqueue.auto.create.topics.enable",
+        BOOLEAN,
+        "false",
+        "Whether a missing dead-letter topic is created.");
+    define(
+        "share.coordinator.threads",
+        INT,
+        "1",
+        "Threads that read and write the state of share groups.");
+    define(
+        "share.coordinator.append.linger.ms",
+        INT,
+        "-1",
+        "`group.coordinator.append.linger.ms` for the share coordinator.");
+    define(
+        "share.coordinator.cached.buffer.max.bytes",
+        INT,
+        "1048588",
+        "`group.coordinator.cached.buffer.max.bytes` for the share coordinator.");
+    define(
+        "share.coordinator.write.timeout.ms",
+        INT,
+        "5000",
+        "The timeout for a write of the share coordinator.");
+    define(
+        "share.coordinator.load.buffer.size",
+        INT,
+        "5242880",
+        "The read size for loading `__share_group_state`.");
+    define(
+        "share.coordinator.snapshot.update.records.per.snapshot",
+        INT,
+        "500",
+        "Updates of a share partition between two snapshots of its state.");
+    define(
+        "share.coordinator.cold.partition.snapshot.interval.ms",
+        INT,
+        "300000",
+        "How often an idle share partition gets a snapshot, so that older records can be deleted.");
+    define(
+        "share.coordinator.state.topic.prune.interval.ms",
+        INT,
+        "300000",
+        "How often records that a snapshot has replaced are deleted.");
+    define(
+        "share.coordinator.state.topic.num.partitions",
+        INT,
+        "50",
+        "Partitions of `__share_group_state` when it is created.");
+    define(
+        "share.coordinator.state.topic.segment.bytes",
+        INT,
+        "104857600",
+        "The segment size of `__share_group_state` when it is created.");
+    define(
+        "share.coordinator.state.topic.compression.codec",
+        INT,
+        "0",
+        "The id of the codec for `__share_group_state`. 0 means no compression.");
   }
 
   /** The default of a share group's config, and the bounds for a group's own value. */
@@ -1188,8 +1283,20 @@ public final class BrokerConfigDef {
   private void cluster() {
     section = Section.CLUSTER;
     Range replicas = new Range(1, Short.MAX_VALUE, false);
-    add(SHARE_STATE_REPLICAS, SHORT, "1", replicas, Effect.CLUSTER, "Replicas of `__share_group_state`. In a cluster the default is `offsets.topic.replication.factor`.");
-    add(SHARE_STATE_MIN_ISR, SHORT, "1", replicas, Effect.CLUSTER, "`min.insync.replicas` of `__share_group_state`. In a cluster the default is `transaction.state.log.min.isr`.");
+    add(
+        SHARE_STATE_REPLICAS,
+        SHORT,
+        "1",
+        replicas,
+        Effect.CLUSTER,
+        "Replicas of `__share_group_state`. In a cluster the default is `offsets.topic.replication.factor`.");
+    add(
+        SHARE_STATE_MIN_ISR,
+        SHORT,
+        "1",
+        replicas,
+        Effect.CLUSTER,
+        "`min.insync.replicas` of `__share_group_state`. In a cluster the default is `transaction.state.log.min.isr`.");
     inCluster("broker.rack", STRING, null, "The rack of this broker.");
     inCluster(
         "metadata.log.dir",
@@ -1349,12 +1456,7 @@ public final class BrokerConfigDef {
   /** Listed because a topic config inherits them, or because Kafka's own file sets them. */
   private void withoutEffect() {
     section = Section.WITHOUT_EFFECT;
-    String noTiers = "Tiered storage is not supported.";
     unused("log.preallocate", "preallocate", BOOLEAN, "false", "Segments are not preallocated.");
-    unused("log.local.retention.ms", "local.retention.ms", LONG, "-2", noTiers);
-    unused("log.local.retention.bytes", "local.retention.bytes", LONG, "-2", noTiers);
-    unused("log.remote.copy.lag.ms", "remote.copy.lag.ms", LONG, "0", noTiers);
-    unused("log.remote.copy.lag.bytes", "remote.copy.lag.bytes", LONG, "-1", noTiers);
     unused(
         "transaction.two.phase.commit.enable",
         null,

@@ -144,8 +144,18 @@ public final class Limits {
             "tidelog.max.fetch.session.partitions",
             heap / (8 * KIB),
             fullFetches);
-    sharePartitions = define("share_partitions", "tidelog.max.share.partitions", heap / (16 * KIB), "Stop share consumers, or " + RAISE);
-    shareRanges = define("share_ranges", "tidelog.max.share.ranges", heap / (4 * KIB), "Acknowledge records sooner, or " + RAISE);
+    sharePartitions =
+        define(
+            "share_partitions",
+            "tidelog.max.share.partitions",
+            heap / (16 * KIB),
+            "Stop share consumers, or " + RAISE);
+    shareRanges =
+        define(
+            "share_ranges",
+            "tidelog.max.share.ranges",
+            heap / (4 * KIB),
+            "Acknowledge records sooner, or " + RAISE);
     requestElements =
         define(
             "request_elements",

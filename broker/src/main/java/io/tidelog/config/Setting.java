@@ -38,6 +38,7 @@ public record Setting(
     TRANSACTIONS,
     NODES,
     CLUSTER,
+    TIERING,
     WITHOUT_EFFECT
   }
 

@@ -1,12 +1,10 @@
 package io.tidelog.coordinator;
 
-import java.util.function.BiConsumer;
-import java.util.function.Consumer;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.Executor;
+import java.util.function.BiConsumer;
+import java.util.function.Consumer;
 import java.util.function.Supplier;
-import org.apache.kafka.common.config.ConfigResource;
-import org.apache.kafka.coordinator.group.GroupCoordinator;
 import org.apache.kafka.image.MetadataDelta;
 import org.apache.kafka.image.MetadataImage;
 import org.slf4j.Logger;
@@ -32,7 +30,8 @@ public final class MetadataFeed {
   /**
    * @param name of the coordinator, for log lines
    */
-  public MetadataFeed(String name, BiConsumer<MetadataDelta, MetadataImage> coordinator, Executor executor) {
+  public MetadataFeed(
+      String name, BiConsumer<MetadataDelta, MetadataImage> coordinator, Executor executor) {
     this.name = name;
     this.coordinator = coordinator;
     this.executor = executor;
@@ -80,8 +79,7 @@ public final class MetadataFeed {
     try {
       coordinator.accept(delta, image);
     } catch (RuntimeException e) {
-      LOG.error(
-          "The {} could not apply the metadata up to offset {}", name, image.offset(), e);
+      LOG.error("The {} could not apply the metadata up to offset {}", name, image.offset(), e);
     }
   }
 

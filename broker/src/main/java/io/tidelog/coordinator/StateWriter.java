@@ -1,6 +1,5 @@
 package io.tidelog.coordinator;
 
-import java.util.concurrent.Executor;
 import io.tidelog.config.SystemLimits;
 import io.tidelog.coordinator.LedPartitions.Led;
 import io.tidelog.log.FencedLogException;
@@ -22,6 +21,7 @@ import java.util.Set;
 import java.util.WeakHashMap;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ConcurrentHashMap;
+import java.util.concurrent.Executor;
 import java.util.function.ObjIntConsumer;
 import org.apache.kafka.common.TopicPartition;
 import org.apache.kafka.common.errors.KafkaStorageException;
@@ -84,7 +84,10 @@ public final class StateWriter implements PartitionWriter {
   }
 
   private StateWriter(
-      LedPartitions led, TransactionAdmission admission, ObjIntConsumer<MemoryRecords> written, Executor pruner) {
+      LedPartitions led,
+      TransactionAdmission admission,
+      ObjIntConsumer<MemoryRecords> written,
+      Executor pruner) {
     this.written = written;
     this.led = led;
     this.admission = admission;
@@ -266,7 +269,9 @@ public final class StateWriter implements PartitionWriter {
           // After a change of leader the new one prunes.
           Partition target = led.find(partition).map(Led::partition).orElse(null);
           try {
-            if (target != null && target.isStillLeader() && beforeOffset > target.offsets().start()) {
+            if (target != null
+                && target.isStillLeader()
+                && beforeOffset > target.offsets().start()) {
               target.log().flush();
               target.advanceStart(beforeOffset);
             }

@@ -1,7 +1,7 @@
 /**
- * Job: what the three coordinators have in common: starting on first use, and the loader,
- * writer and timer that connect Kafka's coordinator runtime to the logs of an internal topic. In a
- * cluster they follow the leadership of its partitions, and send requests to other brokers.
+ * Job: what the three coordinators have in common: starting on first use, and the loader, writer
+ * and timer that connect Kafka's coordinator runtime to the logs of an internal topic. In a cluster
+ * they follow the leadership of its partitions, and send requests to other brokers.
  *
  * <p>This package is internal and may change in any release.
  *

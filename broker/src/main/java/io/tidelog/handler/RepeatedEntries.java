@@ -1,7 +1,5 @@
 package io.tidelog.handler;
 
-import org.apache.kafka.common.requests.ShareGroupDescribeRequest;
-import org.apache.kafka.common.requests.DescribeShareGroupOffsetsRequest;
 import io.tidelog.protocol.Request;
 import io.tidelog.protocol.RequestFaults;
 import java.util.HashMap;
@@ -15,8 +13,10 @@ import org.apache.kafka.common.requests.ConsumerGroupDescribeRequest;
 import org.apache.kafka.common.requests.DeleteRecordsRequest;
 import org.apache.kafka.common.requests.DescribeGroupsRequest;
 import org.apache.kafka.common.requests.DescribeProducersRequest;
+import org.apache.kafka.common.requests.DescribeShareGroupOffsetsRequest;
 import org.apache.kafka.common.requests.DescribeTransactionsRequest;
 import org.apache.kafka.common.requests.OffsetFetchRequest;
+import org.apache.kafka.common.requests.ShareGroupDescribeRequest;
 import org.apache.kafka.common.requests.StreamsGroupDescribeRequest;
 
 /**
@@ -66,8 +66,10 @@ final class RepeatedEntries {
           checkIds(request.body(ConsumerGroupDescribeRequest.class).data().groupIds());
       case STREAMS_GROUP_DESCRIBE ->
           checkIds(request.body(StreamsGroupDescribeRequest.class).data().groupIds());
-      case SHARE_GROUP_DESCRIBE -> checkIds(request.body(ShareGroupDescribeRequest.class).data().groupIds());
-      case DESCRIBE_SHARE_GROUP_OFFSETS -> checkShareOffsets(request.body(DescribeShareGroupOffsetsRequest.class));
+      case SHARE_GROUP_DESCRIBE ->
+          checkIds(request.body(ShareGroupDescribeRequest.class).data().groupIds());
+      case DESCRIBE_SHARE_GROUP_OFFSETS ->
+          checkShareOffsets(request.body(DescribeShareGroupOffsetsRequest.class));
       case DESCRIBE_TRANSACTIONS ->
           checkIds(request.body(DescribeTransactionsRequest.class).data().transactionalIds());
       case DESCRIBE_PRODUCERS -> checkProducers(request.body(DescribeProducersRequest.class));

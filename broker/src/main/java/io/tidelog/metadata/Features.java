@@ -1,6 +1,5 @@
 package io.tidelog.metadata;
 
-import org.apache.kafka.server.common.ShareVersion;
 import java.util.ArrayList;
 import java.util.List;
 import org.apache.kafka.common.metadata.FeatureLevelRecord;
@@ -10,6 +9,7 @@ import org.apache.kafka.server.common.EligibleLeaderReplicasVersion;
 import org.apache.kafka.server.common.Feature;
 import org.apache.kafka.server.common.GroupVersion;
 import org.apache.kafka.server.common.MetadataVersion;
+import org.apache.kafka.server.common.ShareVersion;
 import org.apache.kafka.server.common.StreamsVersion;
 import org.apache.kafka.server.common.TransactionVersion;
 

@@ -46,8 +46,8 @@ public final class AutoTopicCreator {
 
   /**
    * Returns the topic, and first creates it with the defaults if auto.create.topics.enable allows.
-   * The three coordinators' topics are created regardless of that
-   * setting, with the partitions and configs that Kafka gives them.
+   * The three coordinators' topics are created regardless of that setting, with the partitions and
+   * configs that Kafka gives them.
    *
    * <p>Fails with UnknownTopicOrPartitionException if the topic may not be created, and with
    * InvalidTopicException if the name is invalid.

@@ -22,6 +22,7 @@ class BrokerConfigDefTest {
   private static List<Setting> kafkaSettings() {
     return BrokerConfigDef.all().stream()
         .filter(s -> !s.name().startsWith("tidelog.") && !s.name().equals("cluster.id"))
+        .filter(s -> !s.name().startsWith("rlmm.config."))
         // StandardAuthorizer reads these two without a definition.
         .filter(s -> !Set.of("super.users", "allow.everyone.if.no.acl.found").contains(s.name()))
         .toList();

@@ -53,7 +53,8 @@ class ConfigurationDocTest {
         assertThat(page).containsPattern("higher `min.insync.replicas`.*no effect");
       } else if (name.equals("unclean.leader.election.enable")) {
         assertThat(page.substring(page.indexOf("### Only in a cluster"))).contains(code(name));
-      } else if (LogSettings.NAMES.containsKey(name) || name.equals("internal.segment.bytes") || name.equals("errors.deadletterqueue.group.enable")) {
+      } else if (LogSettings.NAMES.containsKey(name)
+          || name.matches("(remote|local|errors|internal)\\..*")) {
         assertThat(BrokerConfigDef.isTopicConfigHonored(name, "2")).as(name).isTrue();
       } else {
         assertThat(BrokerConfigDef.isTopicConfigHonored(name, "2")).as(name).isFalse();

@@ -150,9 +150,12 @@ class FirstNeedOfGroupsTest {
   }
 
   @ParameterizedTest
-  @CsvSource({"2, 5, need version 6", "2, 6, GROUP:TOPIC_ID:PARTITION", "9, 4, type 9 are not supported"})
-  void other_kinds_of_keys_are_rejected_with_the_reason(
-      byte type, short version, String named) {
+  @CsvSource({
+    "2, 5, need version 6",
+    "2, 6, GROUP:TOPIC_ID:PARTITION",
+    "9, 4, type 9 are not supported"
+  })
+  void other_kinds_of_keys_are_rejected_with_the_reason(byte type, short version, String named) {
     for (Coordinator answer : find(new CoordinatorKey(type, version)).coordinators()) {
       assertThat(Errors.forCode(answer.errorCode())).isEqualTo(Errors.INVALID_REQUEST);
       assertThat(answer.errorMessage()).contains(named);

@@ -71,10 +71,18 @@ class ShareGroupStateTest {
         .add(
             new AlterShareGroupOffsetsRequestTopic()
                 .setTopicName("jobs")
-                .setPartitions(List.of(new AlterShareGroupOffsetsRequestPartition().setStartOffset(offset))));
-    var response = server.ask(new AlterShareGroupOffsetsRequest.Builder(data).build(), AlterShareGroupOffsetsResponse.class).data();
+                .setPartitions(
+                    List.of(new AlterShareGroupOffsetsRequestPartition().setStartOffset(offset))));
+    var response =
+        server
+            .ask(
+                new AlterShareGroupOffsetsRequest.Builder(data).build(),
+                AlterShareGroupOffsetsResponse.class)
+            .data();
     return Errors.forCode(
-        response.errorCode() != 0 ? response.errorCode() : response.responses().find("jobs").partitions().get(0).errorCode());
+        response.errorCode() != 0
+            ? response.errorCode()
+            : response.responses().find("jobs").partitions().get(0).errorCode());
   }
 
   private PartitionResult read(int leaderEpoch) {
@@ -83,7 +91,10 @@ class ShareGroupStateTest {
 
   /** Stores a start offset, and one acknowledged record behind the first unfinished one. */
   private Errors write(int leaderEpoch, int stateEpoch, long start) {
-    var done = new WriteShareGroupStateRequestData.StateBatch().setFirstOffset(start + 1).setLastOffset(start + 1);
+    var done =
+        new WriteShareGroupStateRequestData.StateBatch()
+            .setFirstOffset(start + 1)
+            .setLastOffset(start + 1);
     return server.join(
         shares()
             .writeState(
@@ -94,22 +105,39 @@ class ShareGroupStateTest {
                     .setStateEpoch(stateEpoch)
                     .setStartOffset(start)
                     .setDeliveryCompleteCount(1)
-                    .setStateBatches(List.of(done.setDeliveryState(ACKNOWLEDGED).setDeliveryCount((short) 1)))));
+                    .setStateBatches(
+                        List.of(done.setDeliveryState(ACKNOWLEDGED).setDeliveryCount((short) 1)))));
   }
 
   private DescribeShareGroupOffsetsResponsePartition offsets() {
     var data =
         new DescribeShareGroupOffsetsRequestData()
-            .setGroups(List.of(new DescribeShareGroupOffsetsRequestGroup().setGroupId("workers").setTopics(null)));
+            .setGroups(
+                List.of(
+                    new DescribeShareGroupOffsetsRequestGroup()
+                        .setGroupId("workers")
+                        .setTopics(null)));
     return server
-        .ask(new DescribeShareGroupOffsetsRequest.Builder(data).build(), DescribeShareGroupOffsetsResponse.class)
-        .data().groups().get(0).topics().get(0).partitions().get(0);
+        .ask(
+            new DescribeShareGroupOffsetsRequest.Builder(data).build(),
+            DescribeShareGroupOffsetsResponse.class)
+        .data()
+        .groups()
+        .get(0)
+        .topics()
+        .get(0)
+        .partitions()
+        .get(0);
   }
 
   private void append(String topic, int count) {
     SimpleRecord[] records = new SimpleRecord[count];
     Arrays.fill(records, new SimpleRecord(server.time.millis(), new byte[1]));
-    server.join(shares().appendDeadLetters(new TopicPartition(topic, 0), MemoryRecords.withRecords(Compression.NONE, records)));
+    server.join(
+        shares()
+            .appendDeadLetters(
+                new TopicPartition(topic, 0),
+                MemoryRecords.withRecords(Compression.NONE, records)));
   }
 
   private long countedBytes() {
@@ -155,7 +183,8 @@ class ShareGroupStateTest {
   }
 
   @Test
-  void new_state_is_rejected_at_the_limit_and_deleting_its_group_or_topic_frees_it() throws IOException {
+  void new_state_is_rejected_at_the_limit_and_deleting_its_group_or_topic_frees_it()
+      throws IOException {
     start(Map.of("tidelog.max.committed.offset.bytes", "2000"));
     assertThat(reset("workers", 0)).isEqualTo(Errors.NONE);
     assertThat(reset("others", 0)).isEqualTo(Errors.POLICY_VIOLATION);
@@ -182,12 +211,23 @@ class ShareGroupStateTest {
     NewTopic open =
         NewTopic.named("dlq.open")
             .withPartitions(2)
-            .withConfigs(Map.of("errors.deadletterqueue.group.enable", "true", "max.message.bytes", "500"));
+            .withConfigs(
+                Map.of("errors.deadletterqueue.group.enable", "true", "max.message.bytes", "500"));
     server.join(server.node.controller().createTopics(List.of(open), Controller.Mode.APPLY));
 
-    Map.of("jobs", "must begin with \"dlq.\"", "dlq.missing", "does not exist", "dlq.closed", "group.enable=true")
-        .forEach((name, advice) -> assertThatThrownBy(shares().deadLetterTopic(name)::join).hasMessageContaining(advice));
-    assertThat(shares().deadLetterTopic("dlq.open").join()).isEqualTo(new ShareServices.DeadLetterTopic("dlq.open", 2, 500));
+    Map.of(
+            "jobs",
+            "must begin with \"dlq.\"",
+            "dlq.missing",
+            "does not exist",
+            "dlq.closed",
+            "group.enable=true")
+        .forEach(
+            (name, advice) ->
+                assertThatThrownBy(shares().deadLetterTopic(name)::join)
+                    .hasMessageContaining(advice));
+    assertThat(shares().deadLetterTopic("dlq.open").join())
+        .isEqualTo(new ShareServices.DeadLetterTopic("dlq.open", 2, 500));
     assertThatThrownBy(() -> append("dlq.open", 100)).hasMessageContaining("500");
   }
 

@@ -35,8 +35,7 @@ final class Rejections {
     check(host, levels, directory + " was formatted with");
   }
 
-  private static void check(
-      ClusterHost host, Map<String, Short> finalized, String subject)
+  private static void check(ClusterHost host, Map<String, Short> finalized, String subject)
       throws BrokerStartException {
     for (Map.Entry<String, Short> feature : new TreeMap<>(finalized).entrySet()) {
       BrokerFacts.FeatureRange range =
@@ -48,13 +47,9 @@ final class Rejections {
       }
       throw BrokerStartException.of(
           StartupError.UNSUPPORTED_FEATURE,
-"%s %s at level %d, but this release supports levels %d to %d."
-                  .formatted(
-                      subject,
-                      Printable.of(feature.getKey()),
-                      level,
-                      range.lowest(),
-                      range.highest()));
+          "%s %s at level %d, but this release supports levels %d to %d."
+              .formatted(
+                  subject, Printable.of(feature.getKey()), level, range.lowest(), range.highest()));
     }
   }
 

@@ -46,7 +46,7 @@ class ClusterSetupTest {
     records.add(
         MetadataRecords.featureLevel(
             MetadataVersion.FEATURE_NAME, MetadataVersion.LATEST_PRODUCTION.featureLevel()));
-records.add(MetadataRecords.featureLevel("share.version", (short) shareVersion));
+    records.add(MetadataRecords.featureLevel("share.version", (short) shareVersion));
     Files.createDirectories(directory);
     Formatter.writeBoostrapSnapshot(
         directory.toString(),

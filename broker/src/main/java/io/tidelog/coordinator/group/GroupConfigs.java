@@ -2,10 +2,10 @@ package io.tidelog.coordinator.group;
 
 import io.tidelog.coordinator.share.ShareSettings;
 import java.util.HashMap;
-import java.util.stream.Stream;
 import java.util.List;
 import java.util.Map;
 import java.util.TreeSet;
+import java.util.stream.Stream;
 import org.apache.kafka.common.config.ConfigDef;
 import org.apache.kafka.common.config.ConfigDef.ConfigKey;
 import org.apache.kafka.common.config.ConfigException;
@@ -13,8 +13,8 @@ import org.apache.kafka.common.errors.InvalidConfigurationException;
 import org.apache.kafka.coordinator.group.GroupConfig;
 
 /**
- * The configs of consumer groups, streams groups and share groups. A config that a group does not set
- * falls back to its broker synonym.
+ * The configs of consumer groups, streams groups and share groups. A config that a group does not
+ * set falls back to its broker synonym.
  */
 public final class GroupConfigs {
   private final GroupSettings settings;

@@ -1,6 +1,5 @@
 package io.tidelog.coordinator.group;
 
-import org.apache.kafka.coordinator.group.generated.ShareGroupMetadataKey;
 import io.tidelog.config.Limits;
 import io.tidelog.limit.Holding;
 import io.tidelog.limit.Limit;
@@ -14,12 +13,12 @@ import org.apache.kafka.common.record.internal.MemoryRecords;
 import org.apache.kafka.common.record.internal.Record;
 import org.apache.kafka.coordinator.common.runtime.CoordinatorRecord;
 import org.apache.kafka.coordinator.group.GroupCoordinatorRecordSerde;
-import org.apache.kafka.coordinator.group.generated.ConsumerGroupMemberMetadataKey;
 import org.apache.kafka.coordinator.group.generated.ConsumerGroupMetadataKey;
 import org.apache.kafka.coordinator.group.generated.GroupMetadataKey;
 import org.apache.kafka.coordinator.group.generated.LegacyOffsetCommitKey;
 import org.apache.kafka.coordinator.group.generated.OffsetCommitKey;
 import org.apache.kafka.coordinator.group.generated.OffsetCommitValue;
+import org.apache.kafka.coordinator.group.generated.ShareGroupMetadataKey;
 import org.apache.kafka.coordinator.group.generated.StreamsGroupMetadataKey;
 
 /**
@@ -100,7 +99,11 @@ final class GroupLedger {
     int start = key.position();
     short type = key.getShort(start);
     long id = hash(key, start + GROUP_ID_AT, key.getShort(start + Short.BYTES));
-    boolean isGroup = type == CLASSIC_GROUP || type == CONSUMER_GROUP || type == STREAMS_GROUP || type == SHARE_GROUP;
+    boolean isGroup =
+        type == CLASSIC_GROUP
+            || type == CONSUMER_GROUP
+            || type == STREAMS_GROUP
+            || type == SHARE_GROUP;
     Group group = groups.get(id);
     if (value != null) {
       if (group == null) {

@@ -1,10 +1,5 @@
 package io.tidelog.coordinator.group;
 
-import org.apache.kafka.common.message.ShareGroupHeartbeatRequestData;
-import org.apache.kafka.common.message.AlterShareGroupOffsetsRequestData;
-import org.apache.kafka.coordinator.group.generated.ShareGroupMemberMetadataKey;
-import org.apache.kafka.coordinator.group.generated.ConsumerGroupMemberMetadataKey;
-import org.apache.kafka.common.protocol.ApiMessage;
 import io.tidelog.config.Limits;
 import io.tidelog.config.Printable;
 import io.tidelog.coordinator.LazyCoordinator;
@@ -24,15 +19,20 @@ import org.apache.kafka.common.TopicPartition;
 import org.apache.kafka.common.errors.GroupMaxSizeReachedException;
 import org.apache.kafka.common.errors.PolicyViolationException;
 import org.apache.kafka.common.internals.Topic;
+import org.apache.kafka.common.message.AlterShareGroupOffsetsRequestData;
 import org.apache.kafka.common.message.ConsumerGroupHeartbeatRequestData;
 import org.apache.kafka.common.message.JoinGroupRequestData;
 import org.apache.kafka.common.message.JoinGroupResponseData;
 import org.apache.kafka.common.message.OffsetCommitRequestData;
+import org.apache.kafka.common.message.ShareGroupHeartbeatRequestData;
 import org.apache.kafka.common.message.StreamsGroupHeartbeatRequestData;
 import org.apache.kafka.common.message.SyncGroupRequestData;
 import org.apache.kafka.common.message.TxnOffsetCommitRequestData;
+import org.apache.kafka.common.protocol.ApiMessage;
 import org.apache.kafka.common.protocol.ObjectSerializationCache;
 import org.apache.kafka.common.record.internal.MemoryRecords;
+import org.apache.kafka.coordinator.group.generated.ConsumerGroupMemberMetadataKey;
+import org.apache.kafka.coordinator.group.generated.ShareGroupMemberMetadataKey;
 
 /**
  * Rejects the requests that would grow the group coordinator beyond its limits, before it sees
@@ -154,7 +154,9 @@ final class GroupLimits {
         request.memberEpoch(),
         request.subscribedTopicNames(),
         request.subscribedTopicRegex(),
-        new ConsumerGroupMemberMetadataKey().setGroupId(request.groupId()).setMemberId(request.memberId()),
+        new ConsumerGroupMemberMetadataKey()
+            .setGroupId(request.groupId())
+            .setMemberId(request.memberId()),
         client);
   }
 
@@ -164,7 +166,9 @@ final class GroupLimits {
         request.memberEpoch(),
         request.subscribedTopicNames(),
         null,
-        new ShareGroupMemberMetadataKey().setGroupId(request.groupId()).setMemberId(request.memberId()),
+        new ShareGroupMemberMetadataKey()
+            .setGroupId(request.groupId())
+            .setMemberId(request.memberId()),
         client);
   }
 
@@ -172,7 +176,12 @@ final class GroupLimits {
    * @param member the key of the record that holds the member's subscription
    */
   private void checkSubscription(
-      String groupId, int epoch, List<String> topics, String regex, ApiMessage member, String client) {
+      String groupId,
+      int epoch,
+      List<String> topics,
+      String regex,
+      ApiMessage member,
+      String client) {
     if (epoch < JOIN_EPOCH || (epoch != JOIN_EPOCH && topics == null && regex == null)) {
       return;
     }
@@ -185,7 +194,8 @@ final class GroupLimits {
       size += topic.length() + 1;
     }
     checkGroup(ledger, groupId, client);
-    checkMember(groupId, client, GroupLedger.memberRecordBytes(size) - ledger.bytesOfRecord(member));
+    checkMember(
+        groupId, client, GroupLedger.memberRecordBytes(size) - ledger.bytesOfRecord(member));
   }
 
   /** The share coordinator limits the partitions. */

@@ -1,14 +1,11 @@
 package io.tidelog.coordinator.group;
 
-import io.tidelog.coordinator.share.GroupSide;
 import io.tidelog.coordinator.NoRuntimeMetrics;
+import io.tidelog.coordinator.share.GroupSide;
 import java.lang.reflect.Constructor;
 import java.time.Duration;
 import java.util.Map;
 import java.util.Optional;
-import java.util.Set;
-import java.util.concurrent.CompletableFuture;
-import org.apache.kafka.common.TopicPartition;
 import org.apache.kafka.common.compress.Compression;
 import org.apache.kafka.common.internals.Plugin;
 import org.apache.kafka.common.utils.Time;
@@ -27,7 +24,6 @@ import org.apache.kafka.coordinator.group.GroupCoordinatorService;
 import org.apache.kafka.coordinator.group.GroupCoordinatorShard;
 import org.apache.kafka.coordinator.group.metrics.GroupCoordinatorMetrics;
 import org.apache.kafka.server.authorizer.Authorizer;
-import org.apache.kafka.server.share.persister.NoOpStatePersister;
 import org.apache.kafka.server.share.persister.Persister;
 import org.apache.kafka.server.util.PartitionMetadataClient;
 import org.apache.kafka.server.util.timer.Timer;

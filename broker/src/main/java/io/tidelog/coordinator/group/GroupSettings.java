@@ -1,10 +1,9 @@
 package io.tidelog.coordinator.group;
 
-import io.tidelog.coordinator.share.ShareSettings;
-import org.slf4j.LoggerFactory;
 import io.tidelog.config.BrokerConfigDef;
 import io.tidelog.config.Setting;
 import io.tidelog.coordinator.StateWriter;
+import io.tidelog.coordinator.share.ShareSettings;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Locale;
@@ -16,6 +15,7 @@ import org.apache.kafka.common.config.ConfigDef.ConfigKey;
 import org.apache.kafka.common.config.ConfigException;
 import org.apache.kafka.coordinator.group.GroupCoordinatorConfig;
 import org.apache.kafka.coordinator.group.modern.share.ShareGroupConfig;
+import org.slf4j.LoggerFactory;
 
 /** The group section of {@link BrokerConfigDef}, as Kafka's group coordinator takes it. */
 public final class GroupSettings {
@@ -66,7 +66,9 @@ public final class GroupSettings {
       // Releases without share groups started with any value of these settings.
       GroupSettings rest = of(ours);
       LoggerFactory.getLogger(GroupSettings.class)
-          .warn("Share groups use their default settings, because one is invalid: {}", e.getMessage());
+          .warn(
+              "Share groups use their default settings, because one is invalid: {}",
+              e.getMessage());
       return rest;
     }
   }

@@ -1,18 +1,16 @@
 package io.tidelog.coordinator.group;
 
-import io.tidelog.coordinator.MetadataFeed;
-import io.tidelog.coordinator.share.GroupSide;
-import java.util.Set;
-import org.apache.kafka.common.config.ConfigResource;
 import com.yammer.metrics.core.MetricsRegistry;
 import io.tidelog.coordinator.ClockTime;
 import io.tidelog.coordinator.ClockTimer;
 import io.tidelog.coordinator.EventQueues;
 import io.tidelog.coordinator.LazyCoordinator;
 import io.tidelog.coordinator.LedPartitions;
+import io.tidelog.coordinator.MetadataFeed;
 import io.tidelog.coordinator.StateLoader;
 import io.tidelog.coordinator.StateWriter;
 import io.tidelog.coordinator.TransactionAdmission;
+import io.tidelog.coordinator.share.GroupSide;
 import io.tidelog.replica.MetadataCache;
 import io.tidelog.replica.Partition;
 import io.tidelog.replica.Topic;
@@ -20,9 +18,11 @@ import io.tidelog.security.acl.AccessControl;
 import io.tidelog.store.Surroundings;
 import java.util.Optional;
 import java.util.OptionalInt;
+import java.util.Set;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.Executor;
 import java.util.function.Supplier;
+import org.apache.kafka.common.config.ConfigResource;
 import org.apache.kafka.common.message.ListGroupsRequestData;
 import org.apache.kafka.common.metrics.Metrics;
 import org.apache.kafka.coordinator.common.runtime.CoordinatorRecord;
@@ -74,7 +74,7 @@ final class RunningGroups implements LazyCoordinator.Hosted {
                 settings,
                 time,
                 timer,
- shares,
+                shares,
                 new GroupCoordinatorMetrics(registry, metrics),
                 access.isEnforced()
                     ? Optional.of(access.authorizer().orElseThrow().plugin())
@@ -99,7 +99,14 @@ final class RunningGroups implements LazyCoordinator.Hosted {
       Executor executor) {
     RunningGroups groups =
         new RunningGroups(
-            offsets.partitionCount(), topics, access, settings, admission, shares, around, executor);
+            offsets.partitionCount(),
+            topics,
+            access,
+            settings,
+            admission,
+            shares,
+            around,
+            executor);
     groups.coordinator.startup(offsets::partitionCount);
     return groups;
   }
@@ -107,7 +114,8 @@ final class RunningGroups implements LazyCoordinator.Hosted {
   /** Publishes the current image to the coordinator, and all changes from now on. */
   @Override
   public void isCurrent() {
-    feed.open(topics::image, image -> updateConfigs(image.configs().resourceData().keySet(), image));
+    feed.open(
+        topics::image, image -> updateConfigs(image.configs().resourceData().keySet(), image));
   }
 
   private void apply(MetadataDelta delta, MetadataImage image) {

@@ -57,12 +57,14 @@ record DeadLetterWriter(CombinedNode node, ShareSettings settings, Scheduler sch
 
   private CompletableFuture<?> create(String name) {
     NewTopic wanted =
-        NewTopic.named(name).withConfigs(Map.of(ENABLE, "true", "message.timestamp.type", "CreateTime"));
+        NewTopic.named(name)
+            .withConfigs(Map.of(ENABLE, "true", "message.timestamp.type", "CreateTime"));
     return node.control()
         .createTopics(List.of(wanted), Controller.Mode.APPLY)
         .thenAccept(
             outcomes -> {
-              if (outcomes.get(0).isRejected() && !(outcomes.get(0).error() instanceof TopicExistsException)) {
+              if (outcomes.get(0).isRejected()
+                  && !(outcomes.get(0).error() instanceof TopicExistsException)) {
                 throw outcomes.get(0).error();
               }
             });
@@ -74,15 +76,19 @@ record DeadLetterWriter(CombinedNode node, ShareSettings settings, Scheduler sch
     Map<String, String> own = configs.configMapForResource(ConfigLookup.topic(name));
     if (!Boolean.parseBoolean(own.getOrDefault(ENABLE, "").trim())) {
       throw new InvalidConfigurationException(
-          "The topic %s does not accept dead letters. Set its config %s=true.".formatted(name, ENABLE));
+          "The topic %s does not accept dead letters. Set its config %s=true."
+              .formatted(name, ENABLE));
     }
     return new DeadLetterTopic(
-        name, topic.partitionCount(), node.cache().configs().logSettings(configs, own).maxMessageBytes());
+        name,
+        topic.partitionCount(),
+        node.cache().configs().logSettings(configs, own).maxMessageBytes());
   }
 
   private static UnknownTopicOrPartitionException missing(String name) {
     return new UnknownTopicOrPartitionException(
-        "The dead-letter topic %s does not exist. Create it with the config %s=true.".formatted(Printable.of(name), ENABLE));
+        "The dead-letter topic %s does not exist. Create it with the config %s=true."
+            .formatted(Printable.of(name), ENABLE));
   }
 
   CompletableFuture<Void> append(TopicPartition name, MemoryRecords batch) {
@@ -94,7 +100,8 @@ record DeadLetterWriter(CombinedNode node, ShareSettings settings, Scheduler sch
       return CompletableFuture.supplyAsync(() -> appendHere(partition, batch), scheduler::execute)
           .thenCompose(lastOffset -> awaitCommit(partition, lastOffset));
     } else if (node.cluster().isEmpty() || partition.state().leader < 0) {
-      return CompletableFuture.failedFuture(new LeaderNotAvailableException(name + " has no leader."));
+      return CompletableFuture.failedFuture(
+          new LeaderNotAvailableException(name + " has no leader."));
     }
     return send(topic.get(), partition, batch);
   }
@@ -104,7 +111,10 @@ record DeadLetterWriter(CombinedNode node, ShareSettings settings, Scheduler sch
     // A copy, because the log writes the offset into it and the caller may send the batch again.
     ByteBuffer copy = ByteBuffer.allocate(batch.sizeInBytes()).put(batch.buffer()).flip();
     try {
-      return partition.log().append(copy, partition.leaderEpoch(), AppendSource.CLIENT).lastOffset();
+      return partition
+          .log()
+          .append(copy, partition.leaderEpoch(), AppendSource.CLIENT)
+          .lastOffset();
     } catch (IOException e) {
       throw new KafkaStorageException(e.getMessage(), e);
     }
@@ -118,27 +128,38 @@ record DeadLetterWriter(CombinedNode node, ShareSettings settings, Scheduler sch
           () ->
               commit.completeExceptionally(
                   new TimeoutException(
-                      "The replicas of %s did not confirm the write in time.".formatted(partition.topicPartition()))));
+                      "The replicas of %s did not confirm the write in time."
+                          .formatted(partition.topicPartition()))));
     }
     return commit;
   }
 
   private CompletableFuture<Void> send(Topic topic, Partition partition, MemoryRecords batch) {
-    ProduceRequestData request = new ProduceRequestData().setAcks((short) -1).setTimeoutMs(COMMIT_TIMEOUT_MS);
+    ProduceRequestData request =
+        new ProduceRequestData().setAcks((short) -1).setTimeoutMs(COMMIT_TIMEOUT_MS);
     request
         .topicData()
         .add(
             new TopicProduceData()
                 .setName(topic.name())
                 .setTopicId(topic.id())
-                .setPartitionData(List.of(new PartitionProduceData().setIndex(partition.index()).setRecords(batch))));
+                .setPartitionData(
+                    List.of(
+                        new PartitionProduceData().setIndex(partition.index()).setRecords(batch))));
     int leader = partition.state().leader;
     return node.cluster()
         .orElseThrow()
         .sendToBroker(leader, ProduceRequest.builder(request))
         .thenAccept(
             response -> {
-              var result = ((ProduceResponse) response).data().responses().iterator().next().partitionResponses().get(0);
+              var result =
+                  ((ProduceResponse) response)
+                      .data()
+                      .responses()
+                      .iterator()
+                      .next()
+                      .partitionResponses()
+                      .get(0);
               Errors error = Errors.forCode(result.errorCode());
               if (error != Errors.NONE) {
                 throw error.exception(

@@ -43,37 +43,46 @@ public final class GroupSide implements Persister, PartitionMetadataClient {
   }
 
   @Override
-  public CompletableFuture<InitializeShareGroupStateResult> initializeState(InitializeShareGroupStateParameters wanted) {
+  public CompletableFuture<InitializeShareGroupStateResult> initializeState(
+      InitializeShareGroupStateParameters wanted) {
     return state.get().initialize(wanted);
   }
 
   @Override
-  public CompletableFuture<DeleteShareGroupStateResult> deleteState(DeleteShareGroupStateParameters wanted) {
+  public CompletableFuture<DeleteShareGroupStateResult> deleteState(
+      DeleteShareGroupStateParameters wanted) {
     return state.get().delete(wanted);
   }
 
   @Override
-  public CompletableFuture<ReadShareGroupStateSummaryResult> readSummary(ReadShareGroupStateSummaryParameters wanted) {
+  public CompletableFuture<ReadShareGroupStateSummaryResult> readSummary(
+      ReadShareGroupStateSummaryParameters wanted) {
     return state.get().summarize(wanted);
   }
 
   @Override
-  public CompletableFuture<ReadShareGroupStateResult> readState(ReadShareGroupStateParameters wanted) {
+  public CompletableFuture<ReadShareGroupStateResult> readState(
+      ReadShareGroupStateParameters wanted) {
     throw new UnsupportedOperationException("Only a share partition reads its state.");
   }
 
   @Override
-  public CompletableFuture<WriteShareGroupStateResult> writeState(WriteShareGroupStateParameters wanted) {
+  public CompletableFuture<WriteShareGroupStateResult> writeState(
+      WriteShareGroupStateParameters wanted) {
     throw new UnsupportedOperationException("Only a share partition writes its state.");
   }
 
   @Override
-  public Map<TopicPartition, CompletableFuture<OffsetResponse>> listLatestOffsets(Set<TopicPartition> names) {
+  public Map<TopicPartition, CompletableFuture<OffsetResponse>> listLatestOffsets(
+      Set<TopicPartition> names) {
     Map<TopicPartition, CompletableFuture<OffsetResponse>> results = new HashMap<>();
     Map<Integer, List<TopicPartition>> elsewhere = new HashMap<>();
     for (TopicPartition name : names) {
       Partition partition =
-          node.cache().find(name.topic()).flatMap(topic -> topic.partition(name.partition())).orElse(null);
+          node.cache()
+              .find(name.topic())
+              .flatMap(topic -> topic.partition(name.partition()))
+              .orElse(null);
       int leader = partition == null ? -1 : partition.state().leader;
       if (node.cluster().isPresent() && leader >= 0 && leader != node.cache().node().nodeId()) {
         elsewhere.computeIfAbsent(leader, id -> new ArrayList<>()).add(name);
@@ -86,7 +95,10 @@ public final class GroupSide implements Persister, PartitionMetadataClient {
           CompletableFuture<Map<TopicPartition, OffsetResponse>> response = ask(leader, partitions);
           OffsetResponse missing = failure(Errors.LEADER_NOT_AVAILABLE);
           for (TopicPartition name : partitions) {
-            results.put(name, response.handle((all, failure) -> all == null ? missing : all.getOrDefault(name, missing)));
+            results.put(
+                name,
+                response.handle(
+                    (all, failure) -> all == null ? missing : all.getOrDefault(name, missing)));
           }
         });
     return results;
@@ -101,12 +113,15 @@ public final class GroupSide implements Persister, PartitionMetadataClient {
         : failure(Errors.LEADER_NOT_AVAILABLE);
   }
 
-  private CompletableFuture<Map<TopicPartition, OffsetResponse>> ask(int leader, List<TopicPartition> partitions) {
+  private CompletableFuture<Map<TopicPartition, OffsetResponse>> ask(
+      int leader, List<TopicPartition> partitions) {
     Map<TopicPartition, ListOffsetsPartition> wanted = new HashMap<>();
     for (TopicPartition name : partitions) {
       wanted.put(
           name,
-          new ListOffsetsPartition().setPartitionIndex(name.partition()).setTimestamp(ListOffsetsRequest.LATEST_TIMESTAMP));
+          new ListOffsetsPartition()
+              .setPartitionIndex(name.partition())
+              .setTimestamp(ListOffsetsRequest.LATEST_TIMESTAMP));
     }
     return node.cluster()
         .orElseThrow()

@@ -95,7 +95,11 @@ final class RunningShareState implements LazyCoordinator.Hosted {
             .withCoordinatorShardBuilderSupplier(() -> new ShareCoordinatorShard.Builder(config))
             .withLoader(
                 new StateLoader<CoordinatorRecord>(
-                    led, executor, time, config.shareCoordinatorLoadBufferSize(), this::deserializerOf))
+                    led,
+                    executor,
+                    time,
+                    config.shareCoordinatorLoadBufferSize(),
+                    this::deserializerOf))
             .withPartitionWriter(writer)
             .withSerializer(new ShareCoordinatorRecordSerde())
             .withCompression(Compression.of(codec).build())
@@ -155,7 +159,8 @@ final class RunningShareState implements LazyCoordinator.Hosted {
     }
     int partition =
         LazyCoordinator.partitionFor(
-            SharePartitionKey.asCoordinatorKey(request.groupId(), topic.topicId(), first.partition()),
+            SharePartitionKey.asCoordinatorKey(
+                request.groupId(), topic.topicId(), first.partition()),
             partitionCount);
     return events.runOnCaller(
         partition,
@@ -199,7 +204,8 @@ final class RunningShareState implements LazyCoordinator.Hosted {
             done ->
                 CompletableFuture.allOf(
                     runtime
-                        .scheduleWriteAllOperation("finish", shard -> new CoordinatorResult<>(List.of()))
+                        .scheduleWriteAllOperation(
+                            "finish", shard -> new CoordinatorResult<>(List.of()))
                         .toArray(CompletableFuture<?>[]::new)));
   }
 

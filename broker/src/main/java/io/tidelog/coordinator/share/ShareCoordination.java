@@ -62,7 +62,8 @@ public final class ShareCoordination implements ShareServices, TopicsListener, C
             "tidelog-share-state",
             around.platform(),
             (state, executor) ->
-                new RunningShareState(state, node.cache(), settings.get().coordinator(), around, executor));
+                new RunningShareState(
+                    state, node.cache(), settings.get().coordinator(), around, executor));
   }
 
   /** Creates the entry point, which loads nothing before its first use. */
@@ -137,7 +138,9 @@ public final class ShareCoordination implements ShareServices, TopicsListener, C
   public ShareGroupSettings settingsOf(String group) {
     MetadataImage image = node.cache().image();
     Effective known = effective;
-    if (known == null || known.image.configs() != image.configs() || known.image.features() != image.features()) {
+    if (known == null
+        || known.image.configs() != image.configs()
+        || known.image.features() != image.features()) {
       known = new Effective(image, settings.get().of(Map.of(), false), new ConcurrentHashMap<>());
       effective = known;
     }
@@ -145,7 +148,9 @@ public final class ShareCoordination implements ShareServices, TopicsListener, C
     return own == null
         ? known.usual
         : known.byGroup.computeIfAbsent(
-            group, name -> settings.get().of(own.toMap(), level(image) >= ShareVersion.SV_2.featureLevel()));
+            group,
+            name ->
+                settings.get().of(own.toMap(), level(image) >= ShareVersion.SV_2.featureLevel()));
   }
 
   @Override

@@ -87,20 +87,36 @@ public final class ShareSettings {
     ShareGroupSettings usual = ShareGroupSettings.DEFAULTS;
     return new ShareGroupSettings(
         within(
-            value(own, "share.record.lock.duration.ms", Integer::valueOf, groups.shareGroupRecordLockDurationMs()),
+            value(
+                own,
+                "share.record.lock.duration.ms",
+                Integer::valueOf,
+                groups.shareGroupRecordLockDurationMs()),
             groups.shareGroupMinRecordLockDurationMs(),
             groups.shareGroupMaxRecordLockDurationMs()),
         within(
-            value(own, "share.delivery.count.limit", Integer::valueOf, groups.shareGroupDeliveryCountLimit()),
+            value(
+                own,
+                "share.delivery.count.limit",
+                Integer::valueOf,
+                groups.shareGroupDeliveryCountLimit()),
             groups.shareGroupMinDeliveryCountLimit(),
             groups.shareGroupMaxDeliveryCountLimit()),
         within(
-            value(own, "share.partition.max.record.locks", Integer::valueOf, groups.shareGroupPartitionMaxRecordLocks()),
+            value(
+                own,
+                "share.partition.max.record.locks",
+                Integer::valueOf,
+                groups.shareGroupPartitionMaxRecordLocks()),
             groups.shareGroupMinPartitionMaxRecordLocks(),
             groups.shareGroupMaxPartitionMaxRecordLocks()),
         value(own, "share.renew.acknowledge.enable", Boolean::valueOf, usual.allowsRenewal()),
         value(own, "share.isolation.level", "read_committed"::equalsIgnoreCase, false),
-        value(own, "share.auto.offset.reset", AutoOffsetResetStrategy::fromString, usual.offsetReset()),
+        value(
+            own,
+            "share.auto.offset.reset",
+            AutoOffsetResetStrategy::fromString,
+            usual.offsetReset()),
         hasDeadLetters ? value(own, "errors.deadletterqueue.topic.name", name -> name, "") : "",
         value(own, "errors.deadletterqueue.copy.record.enable", Boolean::valueOf, false),
         value(own, DELAY, Long::valueOf, usual.redeliveryDelayMs()),

@@ -4,7 +4,6 @@ import java.util.List;
 import java.util.Map;
 import java.util.function.BiFunction;
 import java.util.function.Function;
-import java.util.function.ToIntFunction;
 import org.apache.kafka.common.Uuid;
 import org.apache.kafka.common.message.DeleteShareGroupStateRequestData;
 import org.apache.kafka.common.message.DeleteShareGroupStateRequestData.DeleteStateData;
@@ -45,65 +44,134 @@ record StateApi<P, R>(
 
   record Result<R>(Uuid topicId, int partition, Errors error, R body) {}
 
-  static final StateApi<InitializeShareGroupStateRequestData.PartitionData, InitializeShareGroupStateResponseData.PartitionResult> INITIALIZE =
-      new StateApi<>(
-          (group, topics) ->
-              new InitializeShareGroupStateRequest.Builder(
-                  new InitializeShareGroupStateRequestData()
-                      .setGroupId(group)
-                      .setTopics(list(topics, (id, all) -> new InitializeStateData().setTopicId(id).setPartitions(all)))),
-          response ->
-              ((InitializeShareGroupStateResponseData) response).results().stream()
-                  .flatMap(t -> t.partitions().stream().map(p -> result(t.topicId(), p.partition(), p.errorCode(), p)))
-                  .toList());
+  static final StateApi<
+          InitializeShareGroupStateRequestData.PartitionData,
+          InitializeShareGroupStateResponseData.PartitionResult>
+      INITIALIZE =
+          new StateApi<>(
+              (group, topics) ->
+                  new InitializeShareGroupStateRequest.Builder(
+                      new InitializeShareGroupStateRequestData()
+                          .setGroupId(group)
+                          .setTopics(
+                              list(
+                                  topics,
+                                  (id, all) ->
+                                      new InitializeStateData()
+                                          .setTopicId(id)
+                                          .setPartitions(all)))),
+              response ->
+                  ((InitializeShareGroupStateResponseData) response)
+                      .results().stream()
+                          .flatMap(
+                              t ->
+                                  t.partitions().stream()
+                                      .map(
+                                          p ->
+                                              result(t.topicId(), p.partition(), p.errorCode(), p)))
+                          .toList());
 
-  static final StateApi<ReadShareGroupStateRequestData.PartitionData, ReadShareGroupStateResponseData.PartitionResult> READ =
-      new StateApi<>(
-          (group, topics) ->
-              new ReadShareGroupStateRequest.Builder(
-                  new ReadShareGroupStateRequestData()
-                      .setGroupId(group)
-                      .setTopics(list(topics, (id, all) -> new ReadStateData().setTopicId(id).setPartitions(all)))),
-          response ->
-              ((ReadShareGroupStateResponseData) response).results().stream()
-                  .flatMap(t -> t.partitions().stream().map(p -> result(t.topicId(), p.partition(), p.errorCode(), p)))
-                  .toList());
+  static final StateApi<
+          ReadShareGroupStateRequestData.PartitionData,
+          ReadShareGroupStateResponseData.PartitionResult>
+      READ =
+          new StateApi<>(
+              (group, topics) ->
+                  new ReadShareGroupStateRequest.Builder(
+                      new ReadShareGroupStateRequestData()
+                          .setGroupId(group)
+                          .setTopics(
+                              list(
+                                  topics,
+                                  (id, all) ->
+                                      new ReadStateData().setTopicId(id).setPartitions(all)))),
+              response ->
+                  ((ReadShareGroupStateResponseData) response)
+                      .results().stream()
+                          .flatMap(
+                              t ->
+                                  t.partitions().stream()
+                                      .map(
+                                          p ->
+                                              result(t.topicId(), p.partition(), p.errorCode(), p)))
+                          .toList());
 
-  static final StateApi<WriteShareGroupStateRequestData.PartitionData, WriteShareGroupStateResponseData.PartitionResult> WRITE =
-      new StateApi<>(
-          (group, topics) ->
-              new WriteShareGroupStateRequest.Builder(
-                  new WriteShareGroupStateRequestData()
-                      .setGroupId(group)
-                      .setTopics(list(topics, (id, all) -> new WriteStateData().setTopicId(id).setPartitions(all)))),
-          response ->
-              ((WriteShareGroupStateResponseData) response).results().stream()
-                  .flatMap(t -> t.partitions().stream().map(p -> result(t.topicId(), p.partition(), p.errorCode(), p)))
-                  .toList());
+  static final StateApi<
+          WriteShareGroupStateRequestData.PartitionData,
+          WriteShareGroupStateResponseData.PartitionResult>
+      WRITE =
+          new StateApi<>(
+              (group, topics) ->
+                  new WriteShareGroupStateRequest.Builder(
+                      new WriteShareGroupStateRequestData()
+                          .setGroupId(group)
+                          .setTopics(
+                              list(
+                                  topics,
+                                  (id, all) ->
+                                      new WriteStateData().setTopicId(id).setPartitions(all)))),
+              response ->
+                  ((WriteShareGroupStateResponseData) response)
+                      .results().stream()
+                          .flatMap(
+                              t ->
+                                  t.partitions().stream()
+                                      .map(
+                                          p ->
+                                              result(t.topicId(), p.partition(), p.errorCode(), p)))
+                          .toList());
 
-  static final StateApi<DeleteShareGroupStateRequestData.PartitionData, DeleteShareGroupStateResponseData.PartitionResult> DELETE =
-      new StateApi<>(
-          (group, topics) ->
-              new DeleteShareGroupStateRequest.Builder(
-                  new DeleteShareGroupStateRequestData()
-                      .setGroupId(group)
-                      .setTopics(list(topics, (id, all) -> new DeleteStateData().setTopicId(id).setPartitions(all)))),
-          response ->
-              ((DeleteShareGroupStateResponseData) response).results().stream()
-                  .flatMap(t -> t.partitions().stream().map(p -> result(t.topicId(), p.partition(), p.errorCode(), p)))
-                  .toList());
+  static final StateApi<
+          DeleteShareGroupStateRequestData.PartitionData,
+          DeleteShareGroupStateResponseData.PartitionResult>
+      DELETE =
+          new StateApi<>(
+              (group, topics) ->
+                  new DeleteShareGroupStateRequest.Builder(
+                      new DeleteShareGroupStateRequestData()
+                          .setGroupId(group)
+                          .setTopics(
+                              list(
+                                  topics,
+                                  (id, all) ->
+                                      new DeleteStateData().setTopicId(id).setPartitions(all)))),
+              response ->
+                  ((DeleteShareGroupStateResponseData) response)
+                      .results().stream()
+                          .flatMap(
+                              t ->
+                                  t.partitions().stream()
+                                      .map(
+                                          p ->
+                                              result(t.topicId(), p.partition(), p.errorCode(), p)))
+                          .toList());
 
-  static final StateApi<ReadShareGroupStateSummaryRequestData.PartitionData, ReadShareGroupStateSummaryResponseData.PartitionResult> SUMMARY =
-      new StateApi<>(
-          (group, topics) ->
-              new ReadShareGroupStateSummaryRequest.Builder(
-                  new ReadShareGroupStateSummaryRequestData()
-                      .setGroupId(group)
-                      .setTopics(list(topics, (id, all) -> new ReadStateSummaryData().setTopicId(id).setPartitions(all)))),
-          response ->
-              ((ReadShareGroupStateSummaryResponseData) response).results().stream()
-                  .flatMap(t -> t.partitions().stream().map(p -> result(t.topicId(), p.partition(), p.errorCode(), p)))
-                  .toList());
+  static final StateApi<
+          ReadShareGroupStateSummaryRequestData.PartitionData,
+          ReadShareGroupStateSummaryResponseData.PartitionResult>
+      SUMMARY =
+          new StateApi<>(
+              (group, topics) ->
+                  new ReadShareGroupStateSummaryRequest.Builder(
+                      new ReadShareGroupStateSummaryRequestData()
+                          .setGroupId(group)
+                          .setTopics(
+                              list(
+                                  topics,
+                                  (id, all) ->
+                                      new ReadStateSummaryData()
+                                          .setTopicId(id)
+                                          .setPartitions(all)))),
+              response ->
+                  ((ReadShareGroupStateSummaryResponseData) response)
+                      .results().stream()
+                          .flatMap(
+                              t ->
+                                  t.partitions().stream()
+                                      .map(
+                                          p ->
+                                              result(t.topicId(), p.partition(), p.errorCode(), p)))
+                          .toList());
 
   static <P, T> List<T> list(Map<Uuid, List<P>> topics, BiFunction<Uuid, List<P>, T> topic) {
     return topics.entrySet().stream().map(e -> topic.apply(e.getKey(), e.getValue())).toList();

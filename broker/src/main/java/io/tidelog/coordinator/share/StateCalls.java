@@ -91,12 +91,14 @@ final class StateCalls<P, R> {
     } else {
       CompletableFuture<?> unused =
           host.topic()
-              .whenComplete((topic, failure) -> route(call, failure == null ? leader(topic, call) : -1));
+              .whenComplete(
+                  (topic, failure) -> route(call, failure == null ? leader(topic, call) : -1));
     }
   }
 
   private int leader(Topic state, Call call) {
-    String key = SharePartitionKey.asCoordinatorKey(call.group, call.key.topicId, call.key.partition);
+    String key =
+        SharePartitionKey.asCoordinatorKey(call.group, call.key.topicId, call.key.partition);
     int index = LazyCoordinator.partitionFor(key, state.partitionCount());
     return state.partitions().get(index).state().leader;
   }

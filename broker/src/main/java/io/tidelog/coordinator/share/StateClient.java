@@ -35,11 +35,26 @@ import org.apache.kafka.server.share.persister.TopicData;
 
 /** What share partitions and the group coordinator ask of the share coordinators. Thread-safe. */
 final class StateClient {
-  private final StateCalls<ReadShareGroupStateRequestData.PartitionData, ReadShareGroupStateResponseData.PartitionResult> reads;
-  private final StateCalls<WriteShareGroupStateRequestData.PartitionData, WriteShareGroupStateResponseData.PartitionResult> writes;
-  private final StateCalls<InitializeShareGroupStateRequestData.PartitionData, InitializeShareGroupStateResponseData.PartitionResult> initializations;
-  private final StateCalls<DeleteShareGroupStateRequestData.PartitionData, DeleteShareGroupStateResponseData.PartitionResult> deletions;
-  private final StateCalls<ReadShareGroupStateSummaryRequestData.PartitionData, ReadShareGroupStateSummaryResponseData.PartitionResult> summaries;
+  private final StateCalls<
+          ReadShareGroupStateRequestData.PartitionData,
+          ReadShareGroupStateResponseData.PartitionResult>
+      reads;
+  private final StateCalls<
+          WriteShareGroupStateRequestData.PartitionData,
+          WriteShareGroupStateResponseData.PartitionResult>
+      writes;
+  private final StateCalls<
+          InitializeShareGroupStateRequestData.PartitionData,
+          InitializeShareGroupStateResponseData.PartitionResult>
+      initializations;
+  private final StateCalls<
+          DeleteShareGroupStateRequestData.PartitionData,
+          DeleteShareGroupStateResponseData.PartitionResult>
+      deletions;
+  private final StateCalls<
+          ReadShareGroupStateSummaryRequestData.PartitionData,
+          ReadShareGroupStateSummaryResponseData.PartitionResult>
+      summaries;
 
   StateClient(CombinedNode node, LazyCoordinator<RunningShareState> host, Surroundings around) {
     reads = new StateCalls<>(StateApi.READ, node, host, around);
@@ -55,7 +70,9 @@ final class StateClient {
         group,
         topicId,
         partition,
-        new ReadShareGroupStateRequestData.PartitionData().setPartition(partition).setLeaderEpoch(leaderEpoch));
+        new ReadShareGroupStateRequestData.PartitionData()
+            .setPartition(partition)
+            .setLeaderEpoch(leaderEpoch));
   }
 
   CompletableFuture<Errors> write(
@@ -65,7 +82,8 @@ final class StateClient {
         .thenApply(result -> Errors.forCode(result.errorCode()));
   }
 
-  CompletableFuture<InitializeShareGroupStateResult> initialize(InitializeShareGroupStateParameters wanted) {
+  CompletableFuture<InitializeShareGroupStateResult> initialize(
+      InitializeShareGroupStateParameters wanted) {
     return callAll(
             initializations,
             wanted.groupTopicPartitionData(),
@@ -75,19 +93,27 @@ final class StateClient {
                     .setStateEpoch(each.stateEpoch())
                     .setStartOffset(each.startOffset()),
             (id, all) -> new InitializeStateResult().setTopicId(id).setPartitions(all))
-        .thenApply(all -> InitializeShareGroupStateResult.from(new InitializeShareGroupStateResponseData().setResults(all)));
+        .thenApply(
+            all ->
+                InitializeShareGroupStateResult.from(
+                    new InitializeShareGroupStateResponseData().setResults(all)));
   }
 
   CompletableFuture<DeleteShareGroupStateResult> delete(DeleteShareGroupStateParameters wanted) {
     return callAll(
             deletions,
             wanted.groupTopicPartitionData(),
-            each -> new DeleteShareGroupStateRequestData.PartitionData().setPartition(each.partition()),
+            each ->
+                new DeleteShareGroupStateRequestData.PartitionData().setPartition(each.partition()),
             (id, all) -> new DeleteStateResult().setTopicId(id).setPartitions(all))
-        .thenApply(all -> DeleteShareGroupStateResult.from(new DeleteShareGroupStateResponseData().setResults(all)));
+        .thenApply(
+            all ->
+                DeleteShareGroupStateResult.from(
+                    new DeleteShareGroupStateResponseData().setResults(all)));
   }
 
-  CompletableFuture<ReadShareGroupStateSummaryResult> summarize(ReadShareGroupStateSummaryParameters wanted) {
+  CompletableFuture<ReadShareGroupStateSummaryResult> summarize(
+      ReadShareGroupStateSummaryParameters wanted) {
     return callAll(
             summaries,
             wanted.groupTopicPartitionData(),
@@ -96,7 +122,10 @@ final class StateClient {
                     .setPartition(each.partition())
                     .setLeaderEpoch(each.leaderEpoch()),
             (id, all) -> new ReadStateSummaryResult().setTopicId(id).setPartitions(all))
-        .thenApply(all -> ReadShareGroupStateSummaryResult.from(new ReadShareGroupStateSummaryResponseData().setResults(all)));
+        .thenApply(
+            all ->
+                ReadShareGroupStateSummaryResult.from(
+                    new ReadShareGroupStateSummaryResponseData().setResults(all)));
   }
 
   /** Makes one call for each partition, and collects the results by topic. */
@@ -109,7 +138,8 @@ final class StateClient {
     for (TopicData<D> topic : wanted.topicsData()) {
       List<CompletableFuture<R>> partitions = new ArrayList<>();
       for (D each : topic.partitions()) {
-        partitions.add(calls.call(wanted.groupId(), topic.topicId(), each.partition(), toRequest.apply(each)));
+        partitions.add(
+            calls.call(wanted.groupId(), topic.topicId(), each.partition(), toRequest.apply(each)));
       }
       topics.add(allOf(partitions).thenApply(results -> toResult.apply(topic.topicId(), results)));
     }

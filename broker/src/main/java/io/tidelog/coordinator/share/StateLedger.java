@@ -69,7 +69,8 @@ final class StateLedger {
       long before = old == null ? 0 : old.bytes;
       long after = 0;
       if (value != null) {
-        after = (isSnapshot ? emptyBytes(name.length) : before) + (long) EXPANSION * value.remaining();
+        after =
+            (isSnapshot ? emptyBytes(name.length) : before) + (long) EXPANSION * value.remaining();
         entries.put(ByteBuffer.wrap(name), new Entry(partition, after));
       }
       memory.add(after - before);

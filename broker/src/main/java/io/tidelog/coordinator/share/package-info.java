@@ -1,7 +1,7 @@
 /**
  * Job: the control side of share groups. It hosts Kafka's share coordinator on the logs of {@code
- * __share_group_state}, takes each call to the broker that coordinates its share partition, resolves
- * a group's settings and appends dead letters.
+ * __share_group_state}, takes each call to the broker that coordinates its share partition,
+ * resolves a group's settings and appends dead letters.
  *
  * <p>This package is internal and may change in any release.
  *

@@ -1,10 +1,5 @@
 package io.tidelog.handler.group;
 
-import java.util.Map;
-import java.util.HashMap;
-import java.util.Optional;
-import org.apache.kafka.common.resource.Resource;
-import org.apache.kafka.server.share.SharePartitionKey;
 import io.tidelog.coordinator.LazyCoordinator;
 import io.tidelog.coordinator.group.Groups;
 import io.tidelog.coordinator.txn.Transactions;
@@ -18,9 +13,11 @@ import io.tidelog.replica.Topic;
 import io.tidelog.security.acl.AccessControl;
 import io.tidelog.security.acl.Permission;
 import java.net.InetSocketAddress;
+import java.util.HashMap;
 import java.util.HashSet;
 import java.util.List;
-import java.util.Set;
+import java.util.Map;
+import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionException;
 import java.util.function.Function;
@@ -30,6 +27,8 @@ import org.apache.kafka.common.message.FindCoordinatorResponseData.Coordinator;
 import org.apache.kafka.common.protocol.Errors;
 import org.apache.kafka.common.requests.FindCoordinatorRequest;
 import org.apache.kafka.common.requests.FindCoordinatorRequest.CoordinatorType;
+import org.apache.kafka.common.resource.Resource;
+import org.apache.kafka.server.share.SharePartitionKey;
 
 /**
  * FindCoordinator: a single node coordinates every group and transaction. The first request waits
@@ -89,18 +88,28 @@ final class FindCoordinatorHandler implements RequestHandler {
       return;
     }
     responder.completeWhenDone(
-        coordinators(request, CoordinatorType.forId(type)).exceptionally(failure -> key -> unavailable(failure)),
-        found -> response(request, key -> rejected.containsKey(key) ? rejected.get(key) : found.apply(key)));
+        coordinators(request, CoordinatorType.forId(type))
+            .exceptionally(failure -> key -> unavailable(failure)),
+        found ->
+            response(
+                request, key -> rejected.containsKey(key) ? rejected.get(key) : found.apply(key)));
   }
 
   private Optional<Coordinator> rejection(Request request, CoordinatorType type, String key) {
     if (type == CoordinatorType.SHARE) {
       return request.version() < FIRST_VERSION_WITH_SHARE
-          ? Optional.of(withoutNode(Errors.INVALID_REQUEST, "Share groups need version 6 of FindCoordinator."))
-          : denial(request, Permission.CLUSTER_ACTION, Resource.CLUSTER_NAME).or(() -> invalidShareKey(key));
+          ? Optional.of(
+              withoutNode(
+                  Errors.INVALID_REQUEST, "Share groups need version 6 of FindCoordinator."))
+          : denial(request, Permission.CLUSTER_ACTION, Resource.CLUSTER_NAME)
+              .or(() -> invalidShareKey(key));
     }
     return denial(
-        request, type == CoordinatorType.GROUP ? Permission.DESCRIBE_GROUP : Permission.DESCRIBE_TRANSACTIONAL_ID, key);
+        request,
+        type == CoordinatorType.GROUP
+            ? Permission.DESCRIBE_GROUP
+            : Permission.DESCRIBE_TRANSACTIONAL_ID,
+        key);
   }
 
   private Optional<Coordinator> denial(Request request, Permission permission, String resource) {
@@ -114,11 +123,14 @@ final class FindCoordinatorHandler implements RequestHandler {
       SharePartitionKey.validate(key);
       return Optional.empty();
     } catch (IllegalArgumentException invalid) {
-      return Optional.of(withoutNode(Errors.INVALID_REQUEST, "The key of a share partition is GROUP:TOPIC_ID:PARTITION."));
+      return Optional.of(
+          withoutNode(
+              Errors.INVALID_REQUEST, "The key of a share partition is GROUP:TOPIC_ID:PARTITION."));
     }
   }
 
-  private CompletableFuture<Function<String, Coordinator>> coordinators(Request request, CoordinatorType type) {
+  private CompletableFuture<Function<String, Coordinator>> coordinators(
+      Request request, CoordinatorType type) {
     if (isInCluster) {
       CompletableFuture<Topic> state =
           switch (type) {

@@ -1,6 +1,5 @@
 package io.tidelog.handler.group;
 
-import org.apache.kafka.server.common.ShareVersion;
 import io.tidelog.coordinator.group.GroupSettings;
 import io.tidelog.coordinator.group.Groups;
 import io.tidelog.coordinator.txn.Transactions;
@@ -13,6 +12,7 @@ import java.util.EnumMap;
 import java.util.Map;
 import org.apache.kafka.common.protocol.ApiKeys;
 import org.apache.kafka.server.common.GroupVersion;
+import org.apache.kafka.server.common.ShareVersion;
 import org.apache.kafka.server.common.StreamsVersion;
 
 /** The entry point of this package. */
@@ -66,10 +66,15 @@ public final class GroupApis {
 
   /** As in Kafka, only share.version turns them on, and it does not apply to the stored state. */
   private static void addShareGroups(
-      Map<ApiKeys, RequestHandler> handlers, Groups groups, MetadataCache cache, AccessControl access) {
+      Map<ApiKeys, RequestHandler> handlers,
+      Groups groups,
+      MetadataCache cache,
+      AccessControl access) {
     RequestHandler forClients =
         new FeatureGate(cache, ShareVersion.FEATURE_NAME)
-            .before((request, responder) -> new ShareGroupHandlers(groups, cache, access, request, responder).handle());
+            .before(
+                (request, responder) ->
+                    new ShareGroupHandlers(groups, cache, access, request, responder).handle());
     handlers.put(ApiKeys.SHARE_GROUP_HEARTBEAT, forClients);
     handlers.put(ApiKeys.SHARE_GROUP_DESCRIBE, forClients);
     handlers.put(ApiKeys.DESCRIBE_SHARE_GROUP_OFFSETS, forClients);

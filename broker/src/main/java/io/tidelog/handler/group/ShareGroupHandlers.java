@@ -40,7 +40,11 @@ import org.apache.kafka.common.requests.ShareGroupHeartbeatRequest;
 
 /** The membership and the offsets of share groups. One object serves one request. */
 record ShareGroupHandlers(
-    Groups groups, MetadataCache cache, AccessControl access, Request request, Responder responder) {
+    Groups groups,
+    MetadataCache cache,
+    AccessControl access,
+    Request request,
+    Responder responder) {
   private static final int MAX_MEMBER_ID_CHARS = 36;
   private static final Errors DENIED = Errors.TOPIC_AUTHORIZATION_FAILED;
 
@@ -58,10 +62,12 @@ record ShareGroupHandlers(
   private void heartbeat() {
     ShareGroupHeartbeatRequestData wanted = request.body(ShareGroupHeartbeatRequest.class).data();
     if (wanted.memberId().isEmpty() || wanted.memberId().length() > MAX_MEMBER_ID_CHARS) {
-      throw new InvalidRequestException("A member id has 1 to " + MAX_MEMBER_ID_CHARS + " characters.");
+      throw new InvalidRequestException(
+          "A member id has 1 to " + MAX_MEMBER_ID_CHARS + " characters.");
     }
     if (wanted.subscribedTopicNames() != null
-        && !new GroupAccess(access, request).mayDescribeTopics(wanted.subscribedTopicNames().stream())) {
+        && !new GroupAccess(access, request)
+            .mayDescribeTopics(wanted.subscribedTopicNames().stream())) {
       responder.complete(new ShareGroupHeartbeatResponseData().setErrorCode(DENIED.code()));
       return;
     }
@@ -88,7 +94,8 @@ record ShareGroupHandlers(
                     client.mayDescribeTopics(assignedTopics(group))
                         ? group
                         : denial(group.groupId(), DENIED)
-                            .setErrorMessage("The group uses a topic that the client may not describe."));
+                            .setErrorMessage(
+                                "The group uses a topic that the client may not describe."));
           }
           return body;
         });
@@ -107,47 +114,65 @@ record ShareGroupHandlers(
   private void describeOffsets() {
     List<CompletableFuture<DescribeShareGroupOffsetsResponseGroup>> all = new ArrayList<>();
     for (var group : request.body(DescribeShareGroupOffsetsRequest.class).groups()) {
-      all.add(offsetsOf(group).exceptionally(failure -> failed(group, Errors.forException(failure))));
+      all.add(
+          offsetsOf(group).exceptionally(failure -> failed(group, Errors.forException(failure))));
     }
     responder.completeWhenDone(
         CompletableFuture.allOf(all.toArray(CompletableFuture<?>[]::new)),
-        done -> new DescribeShareGroupOffsetsResponseData().setGroups(all.stream().map(CompletableFuture::join).toList()));
+        done ->
+            new DescribeShareGroupOffsetsResponseData()
+                .setGroups(all.stream().map(CompletableFuture::join).toList()));
   }
 
-  private CompletableFuture<DescribeShareGroupOffsetsResponseGroup> offsetsOf(DescribeShareGroupOffsetsRequestGroup group) {
+  private CompletableFuture<DescribeShareGroupOffsetsResponseGroup> offsetsOf(
+      DescribeShareGroupOffsetsRequestGroup group) {
     if (!access.allows(request, Permission.DESCRIBE_GROUP, group.groupId())) {
       return CompletableFuture.completedFuture(failed(group, Errors.GROUP_AUTHORIZATION_FAILED));
     }
     if (group.topics() == null) {
       return groups
           .describeShareOffsets(request, group)
-          .thenApply(found -> found.setTopics(found.topics().stream().filter(topic -> mayDescribe(topic.topicName())).toList()));
+          .thenApply(
+              found ->
+                  found.setTopics(
+                      found.topics().stream()
+                          .filter(topic -> mayDescribe(topic.topicName()))
+                          .toList()));
     }
     Map<Boolean, List<DescribeShareGroupOffsetsRequestTopic>> byPermission =
-        group.topics().stream().collect(Collectors.partitioningBy(topic -> mayDescribe(topic.topicName())));
+        group.topics().stream()
+            .collect(Collectors.partitioningBy(topic -> mayDescribe(topic.topicName())));
     CompletableFuture<DescribeShareGroupOffsetsResponseGroup> allowed =
         byPermission.get(true).isEmpty()
-            ? CompletableFuture.completedFuture(new DescribeShareGroupOffsetsResponseGroup().setGroupId(group.groupId()))
+            ? CompletableFuture.completedFuture(
+                new DescribeShareGroupOffsetsResponseGroup().setGroupId(group.groupId()))
             : groups.describeShareOffsets(
                 request,
-                new DescribeShareGroupOffsetsRequestGroup().setGroupId(group.groupId()).setTopics(byPermission.get(true)));
+                new DescribeShareGroupOffsetsRequestGroup()
+                    .setGroupId(group.groupId())
+                    .setTopics(byPermission.get(true)));
     return allowed.thenApply(
         found ->
             found.errorCode() != Errors.NONE.code()
                 ? found
                 : found.setTopics(
-                    Stream.concat(found.topics().stream(), byPermission.get(false).stream().map(ShareGroupHandlers::denial)).toList()));
+                    Stream.concat(
+                            found.topics().stream(),
+                            byPermission.get(false).stream().map(ShareGroupHandlers::denial))
+                        .toList()));
   }
 
   private boolean mayDescribe(String topic) {
     return access.allows(request, Permission.DESCRIBE_TOPIC, topic);
   }
 
-  private static DescribeShareGroupOffsetsResponseGroup failed(DescribeShareGroupOffsetsRequestGroup group, Errors error) {
+  private static DescribeShareGroupOffsetsResponseGroup failed(
+      DescribeShareGroupOffsetsRequestGroup group, Errors error) {
     return DescribeShareGroupOffsetsRequest.getErrorDescribedGroup(group.groupId(), error);
   }
 
-  private static DescribeShareGroupOffsetsResponseTopic denial(DescribeShareGroupOffsetsRequestTopic topic) {
+  private static DescribeShareGroupOffsetsResponseTopic denial(
+      DescribeShareGroupOffsetsRequestTopic topic) {
     var denied = new DescribeShareGroupOffsetsResponseTopic().setTopicName(topic.topicName());
     for (int index : topic.partitions()) {
       denied
@@ -176,7 +201,9 @@ record ShareGroupHandlers(
       } else {
         ApiError error = new ApiError(mayRead ? Errors.UNKNOWN_TOPIC_OR_PARTITION : DENIED);
         // Without permission a client does not learn the topic's id.
-        topic.partitions().forEach(each -> response.addPartition(name, each.partitionIndex(), Map.of(), error));
+        topic
+            .partitions()
+            .forEach(each -> response.addPartition(name, each.partitionIndex(), Map.of(), error));
       }
     }
     responder.completeWhenDone(

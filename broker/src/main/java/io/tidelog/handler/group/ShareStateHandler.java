@@ -56,7 +56,10 @@ final class ShareStateHandler implements RequestHandler {
     };
   }
 
-  private static <T> boolean isComplete(String group, List<T> topics, Function<T, List<?>> partitions) {
-    return !group.isEmpty() && !topics.isEmpty() && topics.stream().map(partitions).noneMatch(List::isEmpty);
+  private static <T> boolean isComplete(
+      String group, List<T> topics, Function<T, List<?>> partitions) {
+    return !group.isEmpty()
+        && !topics.isEmpty()
+        && topics.stream().map(partitions).noneMatch(List::isEmpty);
   }
 }

@@ -1,20 +1,20 @@
 package io.tidelog.security.acl;
 
-import org.apache.kafka.common.requests.ShareGroupHeartbeatRequest;
-import org.apache.kafka.common.requests.AlterShareGroupOffsetsRequest;
-import org.apache.kafka.common.requests.DeleteShareGroupOffsetsRequest;
 import io.tidelog.protocol.Request;
 import io.tidelog.protocol.RequestHandler;
 import io.tidelog.protocol.Responder;
 import java.util.List;
 import org.apache.kafka.common.requests.AddOffsetsToTxnRequest;
+import org.apache.kafka.common.requests.AlterShareGroupOffsetsRequest;
 import org.apache.kafka.common.requests.ConsumerGroupHeartbeatRequest;
+import org.apache.kafka.common.requests.DeleteShareGroupOffsetsRequest;
 import org.apache.kafka.common.requests.EndTxnRequest;
 import org.apache.kafka.common.requests.HeartbeatRequest;
 import org.apache.kafka.common.requests.JoinGroupRequest;
 import org.apache.kafka.common.requests.LeaveGroupRequest;
 import org.apache.kafka.common.requests.OffsetCommitRequest;
 import org.apache.kafka.common.requests.OffsetDeleteRequest;
+import org.apache.kafka.common.requests.ShareGroupHeartbeatRequest;
 import org.apache.kafka.common.requests.StreamsGroupHeartbeatRequest;
 import org.apache.kafka.common.requests.StreamsGroupTopologyDescriptionUpdateRequest;
 import org.apache.kafka.common.requests.SyncGroupRequest;
@@ -73,8 +73,10 @@ public final class RequestGate implements RequestHandler {
       case STREAMS_GROUP_TOPOLOGY_DESCRIPTION_UPDATE ->
           request.body(StreamsGroupTopologyDescriptionUpdateRequest.class).data().groupId();
       case SHARE_GROUP_HEARTBEAT -> request.body(ShareGroupHeartbeatRequest.class).data().groupId();
-      case ALTER_SHARE_GROUP_OFFSETS -> request.body(AlterShareGroupOffsetsRequest.class).data().groupId();
-      case DELETE_SHARE_GROUP_OFFSETS -> request.body(DeleteShareGroupOffsetsRequest.class).data().groupId();
+      case ALTER_SHARE_GROUP_OFFSETS ->
+          request.body(AlterShareGroupOffsetsRequest.class).data().groupId();
+      case DELETE_SHARE_GROUP_OFFSETS ->
+          request.body(DeleteShareGroupOffsetsRequest.class).data().groupId();
       case OFFSET_COMMIT -> request.body(OffsetCommitRequest.class).data().groupId();
       case OFFSET_DELETE -> request.body(OffsetDeleteRequest.class).data().groupId();
       case ADD_OFFSETS_TO_TXN -> request.body(AddOffsetsToTxnRequest.class).data().groupId();

@@ -2,14 +2,14 @@ package io.tidelog.coordinator.group;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import io.tidelog.coordinator.share.ShareCoordination;
-import io.tidelog.coordinator.share.ShareSettings;
 import io.tidelog.config.Limits;
 import io.tidelog.config.ServerSettings;
 import io.tidelog.controller.Controller;
 import io.tidelog.controller.NewTopic;
 import io.tidelog.coordinator.MovedTime;
 import io.tidelog.coordinator.OffsetsLog;
+import io.tidelog.coordinator.share.ShareCoordination;
+import io.tidelog.coordinator.share.ShareSettings;
 import io.tidelog.disk.NioDisk;
 import io.tidelog.limit.Limit;
 import io.tidelog.log.AppendSource;
@@ -94,7 +94,7 @@ class RunningGroupsTest {
             AccessControl.OPEN,
             GroupSettings.of(Map.of()),
             OffsetsLog.ADMITS_ALL,
- ShareCoordination.over(topics, () -> new ShareSettings(Map.of()), around).groupSide(),
+            ShareCoordination.over(topics, () -> new ShareSettings(Map.of()), around).groupSide(),
             around,
             executor);
     groups.isCurrent();

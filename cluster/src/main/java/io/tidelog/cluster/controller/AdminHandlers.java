@@ -27,7 +27,6 @@ import org.apache.kafka.common.message.ExpireDelegationTokenRequestData;
 import org.apache.kafka.common.message.RenewDelegationTokenRequestData;
 import org.apache.kafka.common.message.UnregisterBrokerResponseData;
 import org.apache.kafka.common.message.UnregisterControllerResponseData;
-import org.apache.kafka.common.message.UpdateFeaturesRequestData;
 import org.apache.kafka.common.protocol.ApiKeys;
 import org.apache.kafka.common.protocol.ApiMessage;
 import org.apache.kafka.common.protocol.Errors;
@@ -42,7 +41,6 @@ import org.apache.kafka.common.requests.UnregisterBrokerRequest;
 import org.apache.kafka.common.requests.UnregisterControllerRequest;
 import org.apache.kafka.common.requests.UpdateFeaturesRequest;
 import org.apache.kafka.controller.QuorumController;
-import org.apache.kafka.server.common.ShareVersion;
 
 /** The admin APIs of a controller. */
 final class AdminHandlers {
@@ -158,7 +156,8 @@ final class AdminHandlers {
   }
 
   private CompletableFuture<? extends ApiMessage> updateFeatures(Request request) {
-    return controller.updateFeatures(Contexts.of(request), request.body(UpdateFeaturesRequest.class).data());
+    return controller.updateFeatures(
+        Contexts.of(request), request.body(UpdateFeaturesRequest.class).data());
   }
 
   private CompletableFuture<Map<ClientQuotaEntity, ApiError>> alterQuotas(

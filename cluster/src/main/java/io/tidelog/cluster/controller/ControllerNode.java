@@ -18,7 +18,6 @@ import org.apache.kafka.common.utils.Utils;
 import org.apache.kafka.controller.QuorumController;
 import org.apache.kafka.controller.QuorumFeatures;
 import org.apache.kafka.metadata.VersionRange;
-import org.apache.kafka.server.common.ShareVersion;
 
 /** Assembles the controller of a node. */
 public final class ControllerNode {

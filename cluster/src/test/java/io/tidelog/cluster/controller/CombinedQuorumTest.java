@@ -16,14 +16,11 @@ import java.util.Set;
 import java.util.stream.Collectors;
 import org.apache.kafka.clients.admin.Admin;
 import org.apache.kafka.clients.admin.CreateTopicsResult;
-import org.apache.kafka.clients.admin.FeatureUpdate;
 import org.apache.kafka.clients.admin.NewPartitions;
 import org.apache.kafka.clients.admin.NewTopic;
-import org.apache.kafka.clients.admin.UpdateFeaturesOptions;
 import org.apache.kafka.common.config.ConfigResource;
 import org.apache.kafka.common.errors.InvalidConfigurationException;
 import org.apache.kafka.common.errors.InvalidRequestException;
-import org.apache.kafka.common.errors.InvalidUpdateVersionException;
 import org.apache.kafka.common.errors.PolicyViolationException;
 import org.apache.kafka.common.errors.UnknownTopicOrPartitionException;
 import org.apache.kafka.common.message.DeleteTopicsRequestData;
@@ -92,7 +89,9 @@ class CombinedQuorumTest {
   void a_new_cluster_has_eligible_leader_replicas_and_share_groups() throws Exception {
     var features = controllers.describeFeatures().featureMetadata().get().finalizedFeatures();
 
-    assertThat(features).containsKeys("metadata.version", "transaction.version", "eligible.leader.replicas.version");
+    assertThat(features)
+        .containsKeys(
+            "metadata.version", "transaction.version", "eligible.leader.replicas.version");
     assertThat(features.get("share.version").maxVersionLevel()).isEqualTo((short) 2);
   }
 
