@@ -3,6 +3,7 @@ package io.tidelog.replica;
 import io.tidelog.config.ConfigLookup;
 import io.tidelog.config.Limits;
 import io.tidelog.config.ServerSettings;
+import io.tidelog.config.TierSettings;
 import io.tidelog.metadata.NodeIdentity;
 import io.tidelog.metrics.Probes;
 import io.tidelog.metrics.TopicTraffic;
@@ -46,7 +47,7 @@ public final class MetadataCache {
 
   public MetadataCache(NodeIdentity node, ServerSettings settings, Limits limits) {
     this.limits = limits;
-    this.remote = new RemoteLogs(false);
+    this.remote = new RemoteLogs(TierSettings.isEnabled(settings));
     this.node = node;
     this.settings = settings;
     this.configs = new ConfigLookup(settings.explicit(), node.nodeId());

@@ -1,0 +1,90 @@
+package io.tidelog.tiered.log;
+
+import io.tidelog.metadata.Ids;
+import io.tidelog.replica.Topic;
+import io.tidelog.tiered.metadata.MetadataRecords;
+import io.tidelog.tiered.metadata.RemoteSegments;
+import java.util.List;
+import java.util.Set;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.ConcurrentHashMap;
+import org.apache.kafka.common.Uuid;
+
+/**
+ * Deletes the remote segments of deleted topics. The leader of the metadata partition that lists
+ * them does it, so no crash or change of leaders leaks them.
+ */
+final class DeletedTopics {
+  /** Leaders change, so every broker looks now and then. */
+  private static final int QUIET_ROUNDS = 20;
+
+  private final Services services;
+  private final Deleter deleter;
+  private final Job job;
+  private final long startedMs;
+
+  /** The topics whose deletion this broker has seen. */
+  private final Set<Uuid> seen = ConcurrentHashMap.newKeySet();
+
+  private volatile int quietRounds;
+
+  DeletedTopics(Services services, Deleter deleter) {
+    this.services = services;
+    this.deleter = deleter;
+    this.job = new Job(services, MetadataRecords.TOPIC, "deleting the segments of deleted topics");
+    this.startedMs = services.nowMs();
+  }
+
+  void deleted(Uuid topicId) {
+    seen.add(topicId);
+    quietRounds = 0;
+  }
+
+  CompletableFuture<Void> round(boolean isForced) {
+    if (!isForced && quietRounds > 0) {
+      quietRounds = quietRounds - 1;
+      return job.idle();
+    }
+    return job.start(this::sweep);
+  }
+
+  private CompletableFuture<Void> sweep() {
+    Topic topic = services.cache.find(MetadataRecords.TOPIC).orElse(null);
+    if (topic == null || topic.ledPartitions().isEmpty()) {
+      return CompletableFuture.completedFuture(null);
+    }
+    return services
+        .metadata
+        .catchUpAll()
+        .thenComposeAsync(all -> sweep(topic, all), services.local);
+  }
+
+  private CompletableFuture<Void> sweep(Topic topic, List<RemoteSegments> all) {
+    List<RemoteSegments> orphans =
+        all.stream().filter(each -> each.count() > 0 && isDeleted(each)).toList();
+    quietRounds = orphans.isEmpty() ? QUIET_ROUNDS : 0;
+    return CompletableFuture.allOf(
+        orphans.stream()
+            .filter(
+                each ->
+                    topic
+                        .partitions()
+                        .get(MetadataRecords.partitionOf(each.partition(), topic.partitionCount()))
+                        .isStillLeader())
+            .map(each -> deleter.run(each, any -> true))
+            .toArray(CompletableFuture<?>[]::new));
+  }
+
+  /**
+   * A topic that is not in the image may be newer than the image, unless it had segments before
+   * this broker started. A log that is still on disk shows that only the metadata was lost.
+   */
+  private boolean isDeleted(RemoteSegments segments) {
+    Uuid id = segments.partition().topicId();
+    return services.cache.image().topics().getTopic(id) == null
+        && (seen.contains(id)
+            || segments.all().stream().anyMatch(each -> each.eventTimestampMs() < startedMs))
+        && services.node.store().partitions().stream()
+            .noneMatch(log -> log.topicId().equals(Ids.topicId(id)));
+  }
+}

@@ -1,0 +1,87 @@
+package io.tidelog.tiered.log;
+
+import io.tidelog.metrics.RemoteProbe.Counters;
+import io.tidelog.tiered.metadata.RemoteSegment;
+import io.tidelog.tiered.metadata.RemoteSegments;
+import java.io.IOException;
+import java.util.List;
+import java.util.concurrent.CompletableFuture;
+import java.util.function.Predicate;
+import org.apache.kafka.server.log.remote.storage.RemoteLogSegmentMetadata;
+import org.apache.kafka.server.log.remote.storage.RemoteLogSegmentState;
+
+/**
+ * Deletes remote segments in two steps. The first makes a segment unreadable. The second removes
+ * its objects after a delay, which outlasts the reads and uploads in progress.
+ */
+final class Deleter {
+  /** The rest wait for the next run. */
+  private static final int MAX_SEGMENTS = 1000;
+
+  private final Services services;
+  private final long delayMs;
+
+  Deleter(Services services) {
+    this.services = services;
+    this.delayMs = services.setting("tidelog.remote.delete.delay.ms");
+  }
+
+  static boolean isMarked(RemoteSegment segment) {
+    return segment.state() == RemoteLogSegmentState.DELETE_SEGMENT_STARTED;
+  }
+
+  /** Marks the doomed segments of a partition, and removes those that are due. */
+  CompletableFuture<Void> run(RemoteSegments segments, Predicate<RemoteSegment> isDoomed) {
+    CompletableFuture<?>[] marks =
+        segments.all().stream()
+            .filter(each -> !isMarked(each) && isDoomed.test(each))
+            .limit(MAX_SEGMENTS)
+            .toList()
+            .stream()
+            .map(each -> write(each, RemoteLogSegmentState.DELETE_SEGMENT_STARTED))
+            .toArray(CompletableFuture<?>[]::new);
+    return CompletableFuture.allOf(marks).thenCompose(none -> removeDue(segments));
+  }
+
+  private CompletableFuture<Void> removeDue(RemoteSegments segments) {
+    List<RemoteSegment> due =
+        segments.all().stream().filter(this::isDue).limit(MAX_SEGMENTS).toList();
+    CompletableFuture<Void> removed = CompletableFuture.completedFuture(null);
+    for (RemoteSegment segment : due) {
+      removed =
+          removed
+              .thenCompose(none -> Services.on(services.deleters, () -> remove(segment)))
+              .thenCompose(gone -> write(gone, RemoteLogSegmentState.DELETE_SEGMENT_FINISHED));
+    }
+    return removed;
+  }
+
+  private boolean isDue(RemoteSegment segment) {
+    return isMarked(segment) && services.nowMs() - segment.eventTimestampMs() >= delayMs;
+  }
+
+  private RemoteSegment remove(RemoteSegment segment) throws IOException {
+    Services.check(isMarked(segment), "only a marked segment is removed", segment.id());
+    RemoteLogSegmentMetadata described = segment.toKafka();
+    String topic = segment.partition().topic();
+    Counters counters =
+        services.cache.find(topic).isPresent() ? services.countersOf(topic) : new Counters();
+    counters.deleteRequests.increment();
+    try {
+      services.callStore(
+          () -> {
+            services.manager.deleteLogSegmentData(described);
+            return null;
+          });
+    } catch (IOException e) {
+      counters.deleteErrors.increment();
+      throw e;
+    }
+    services.reader.forget(described.remoteLogSegmentId());
+    return segment;
+  }
+
+  private CompletableFuture<Void> write(RemoteSegment segment, RemoteLogSegmentState state) {
+    return services.metadata.write(segment.update(state, services.nowMs(), services.nodeId()));
+  }
+}

@@ -1,0 +1,53 @@
+package io.tidelog.tiered.log;
+
+import java.util.concurrent.CompletableFuture;
+import java.util.function.Supplier;
+
+/** Asynchronous work of which one run at a time is in progress. Thread-safe. */
+final class Job {
+  private final Services services;
+  private final Object subject;
+  private final String name;
+  private CompletableFuture<Void> running = CompletableFuture.completedFuture(null);
+  private volatile String error;
+
+  Job(Services services, Object subject, String name) {
+    this.services = services;
+    this.subject = subject;
+    this.name = name;
+  }
+
+  /** Starts a run unless one is in progress. The result is that of either, and never fails. */
+  CompletableFuture<Void> start(Supplier<CompletableFuture<?>> work) {
+    CompletableFuture<Void> run = new CompletableFuture<>();
+    synchronized (this) {
+      if (!running.isDone()) {
+        return running;
+      }
+      running = run;
+    }
+    CompletableFuture<?> unused =
+        CompletableFuture.completedFuture(null)
+            .thenCompose(none -> work.get())
+            .whenComplete(
+                (result, failure) -> {
+                  error = failure == null ? null : services.report(subject, name, failure, error);
+                  run.complete(null);
+                });
+    return run;
+  }
+
+  /** Completes when the run in progress has ended. */
+  synchronized CompletableFuture<Void> idle() {
+    return running;
+  }
+
+  /** Why the last run failed, or null. */
+  String error() {
+    return error;
+  }
+
+  void clearError() {
+    error = null;
+  }
+}

@@ -1,0 +1,215 @@
+package io.tidelog.tiered.log;
+
+import io.tidelog.checkpoint.TopicPartition;
+import io.tidelog.config.ServerSettings;
+import io.tidelog.log.FencedLogException;
+import io.tidelog.log.LogChangedException;
+import io.tidelog.log.LogClosedException;
+import io.tidelog.log.OffsetOutOfRangeException;
+import io.tidelog.log.PartitionLog;
+import io.tidelog.metadata.Ids;
+import io.tidelog.metrics.RemoteProbe.Counters;
+import io.tidelog.replica.CombinedNode;
+import io.tidelog.replica.MetadataCache;
+import io.tidelog.store.Platform;
+import io.tidelog.store.Surroundings;
+import io.tidelog.tiered.metadata.RemoteMetadata;
+import io.tidelog.tiered.metadata.RemoteSegments;
+import io.tidelog.tiered.read.RemoteReader;
+import java.io.Closeable;
+import java.io.IOException;
+import java.util.Map;
+import java.util.concurrent.Callable;
+import java.util.concurrent.CancellationException;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.ConcurrentHashMap;
+import java.util.concurrent.Executor;
+import java.util.concurrent.RejectedExecutionException;
+import java.util.concurrent.ScheduledExecutorService;
+import org.apache.kafka.common.TopicIdPartition;
+import org.apache.kafka.common.protocol.Errors;
+import org.apache.kafka.common.utils.Utils;
+import org.apache.kafka.server.log.remote.storage.RemoteStorageException;
+import org.apache.kafka.server.log.remote.storage.RemoteStorageManager;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+
+/** What the tiered partitions of a broker share. Thread-safe. */
+final class Services implements Closeable {
+  private static final Logger LOG = LoggerFactory.getLogger(Tier.class);
+
+  final CombinedNode node;
+  final MetadataCache cache;
+  final Surroundings around;
+  final RemoteStorageManager manager;
+  final RemoteMetadata metadata;
+  final RemoteReader reader;
+
+  /** For work on local logs. It never calls the store. */
+  final Executor local;
+
+  final Platform.Pool copiers;
+  final Platform.Pool deleters;
+  final ScheduledExecutorService timer;
+  final ByteRate copyRate = new ByteRate();
+  final ByteRate fetchRate = new ByteRate();
+  final Map<String, Counters> counters = new ConcurrentHashMap<>();
+
+  /** Whether a call of the store has failed since its last check. */
+  volatile boolean isStoreSuspect = true;
+
+  volatile boolean isClosed;
+
+  Services(CombinedNode node, Surroundings around, RemoteStorageManager manager) {
+    this.node = node;
+    this.cache = node.cache();
+    this.around = around;
+    this.manager = manager;
+    this.local = around.scheduler()::execute;
+    ServerSettings settings = cache.settings();
+    Platform platform = around.platform();
+    this.metadata = RemoteMetadata.open(node, around);
+    this.reader =
+        new RemoteReader(
+            manager,
+            around.disk(),
+            node.store().directories().get(0).resolve("remote-log-index-cache"),
+            settings.number("tidelog.remote.cache.bytes"),
+            (int) settings.number("remote.log.reader.threads"),
+            platform);
+    this.copiers =
+        platform.newPool(
+            "tidelog-remote-copy-",
+            (int) settings.number("remote.log.manager.copier.thread.pool.size"));
+    this.deleters =
+        platform.newPool(
+            "tidelog-remote-delete-",
+            (int) settings.number("remote.log.manager.expiration.thread.pool.size"));
+    this.timer = platform.newTimer("tidelog-remote-timer");
+  }
+
+  long setting(String name) {
+    return cache.settings().number(name);
+  }
+
+  int nodeId() {
+    return cache.node().nodeId();
+  }
+
+  /** The wall clock. */
+  long nowMs() {
+    return around.clock().millis();
+  }
+
+  long elapsedMs() {
+    return around.scheduler().elapsedMs(around.clock());
+  }
+
+  Counters countersOf(String topic) {
+    return counters.computeIfAbsent(topic, name -> new Counters());
+  }
+
+  static TopicIdPartition idOf(PartitionLog log) {
+    TopicPartition name = log.topicPartition();
+    return new TopicIdPartition(Ids.uuid(log.topicId()), name.partition(), name.topic());
+  }
+
+  /** Whether no other replica could have offsets that this one lacks. */
+  static boolean isSole(PartitionLog log) {
+    return log.healing() == null || log.healing().isSole();
+  }
+
+  /** Completes on a thread that must not block. */
+  CompletableFuture<RemoteSegments> catchUp(PartitionLog log) {
+    return metadata.catchUp(idOf(log));
+  }
+
+  static <T> CompletableFuture<T> on(Executor executor, Callable<T> work) {
+    CompletableFuture<T> result = new CompletableFuture<>();
+    try {
+      executor.execute(
+          () -> {
+            try {
+              result.complete(work.call());
+            } catch (Exception | LinkageError | VirtualMachineError e) {
+              result.completeExceptionally(e);
+            }
+          });
+    } catch (RejectedExecutionException closed) {
+      result.completeExceptionally(closed);
+    }
+    return result;
+  }
+
+  /** A call of the storage manager. */
+  interface StoreCall<T> {
+    T run() throws RemoteStorageException;
+  }
+
+  /** A plugin may throw anything. */
+  <T> T callStore(StoreCall<T> call) throws IOException {
+    try {
+      return call.run();
+    } catch (RemoteStorageException | RuntimeException e) {
+      isStoreSuspect = true;
+      throw new IOException(e.getMessage() == null ? e.toString() : e.getMessage(), e);
+    }
+  }
+
+  /**
+   * Logs a failure, unless it repeats the last one.
+   *
+   * @return its message; null if it only shows that the log has changed
+   */
+  String report(Object subject, String work, Throwable failure, String last) {
+    Throwable cause = Errors.maybeUnwrapException(failure);
+    if (isClosed
+        || cause instanceof LogClosedException
+        || cause instanceof FencedLogException
+        || cause instanceof LogChangedException
+        || cause instanceof OffsetOutOfRangeException
+        || cause instanceof CancellationException) {
+      return null;
+    }
+    String message = cause.getMessage() == null ? cause.toString() : cause.getMessage();
+    if (cause instanceof NullPointerException
+        || cause instanceof IndexOutOfBoundsException
+        || cause instanceof Broken
+        || cause instanceof Error) {
+      LOG.error("{}: {} failed with an internal error", subject, work, cause);
+    } else if (last == null) {
+      LOG.warn("{}: {} failed and is retried: {}", subject, work, message);
+    }
+    return message;
+  }
+
+  /** One of the package's invariants does not hold. */
+  static final class Broken extends IllegalStateException {
+    private static final long serialVersionUID = 1L;
+
+    private Broken(String message) {
+      super(message);
+    }
+  }
+
+  static void check(boolean holds, String invariant, Object subject) {
+    if (!holds) {
+      throw new Broken("Expected that " + invariant + ": " + subject);
+    }
+  }
+
+  /** Does not wait for calls of the store. */
+  @Override
+  public void close() throws IOException {
+    isClosed = true;
+    copiers.shutdownNow();
+    deleters.shutdownNow();
+    timer.shutdownNow();
+    reader.close();
+    try {
+      metadata.close();
+    } finally {
+      Utils.closeQuietly(manager, "the remote storage manager");
+    }
+  }
+}

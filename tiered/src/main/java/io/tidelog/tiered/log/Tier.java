@@ -1,0 +1,273 @@
+package io.tidelog.tiered.log;
+
+import io.tidelog.config.ConfigLookup;
+import io.tidelog.config.ConfigValue;
+import io.tidelog.log.LogSlice;
+import io.tidelog.log.LogTier.RemoteEnd;
+import io.tidelog.log.OffsetAtTime;
+import io.tidelog.log.PartitionLog;
+import io.tidelog.log.ReadUpTo;
+import io.tidelog.metrics.RemoteProbe;
+import io.tidelog.replica.CombinedNode;
+import io.tidelog.replica.Partition;
+import io.tidelog.replica.RemoteTier;
+import io.tidelog.replica.Topic;
+import io.tidelog.replica.TopicsListener;
+import io.tidelog.store.Surroundings;
+import io.tidelog.tiered.layout.StorageManagers;
+import io.tidelog.tiered.store.ObjectStore;
+import java.io.Closeable;
+import java.io.IOException;
+import java.util.ArrayList;
+import java.util.Comparator;
+import java.util.LinkedHashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.Objects;
+import java.util.SplittableRandom;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.atomic.AtomicBoolean;
+import org.apache.kafka.image.MetadataDelta;
+import org.apache.kafka.image.MetadataImage;
+import org.apache.kafka.server.log.remote.storage.RemoteStorageManager;
+
+/**
+ * The tiered storage of one broker: finds the tiered replicas and runs their rounds. Thread-safe.
+ */
+public final class Tier implements RemoteTier, RemoteProbe, Closeable {
+  static final String INTERVAL = "remote.log.manager.task.interval.ms";
+
+  /** A fast producer would fill a small disk between two rounds. */
+  static final long TICK_MS = 250;
+
+  private final Services services;
+  private final Continuation continuation;
+  private final Deleter deleter;
+  private final DeletedTopics deletedTopics;
+  private final Lookups lookups;
+  private final Job storeCheck;
+  private final AtomicBoolean isTickQueued = new AtomicBoolean();
+
+  /** Guarded by this, like the generator. */
+  private final Map<PartitionLog, TieredLog> logs = new LinkedHashMap<>();
+
+  private final SplittableRandom random;
+
+  private Tier(Services services) {
+    this.services = services;
+    this.continuation = new Continuation(services);
+    this.deleter = new Deleter(services);
+    this.deletedTopics = new DeletedTopics(services, deleter);
+    this.lookups = new Lookups(services);
+    this.storeCheck = new Job(services, "The remote store", "a check");
+    this.random = new SplittableRandom(services.around.random().nextLong());
+  }
+
+  /** Does not wait for the store. Closing the result closes the manager. */
+  public static Tier start(CombinedNode node, Surroundings around, RemoteStorageManager manager) {
+    Tier tier = new Tier(new Services(node, around, manager));
+    tier.followQuotas();
+    node.cache().remote().start(tier);
+    node.cache().probes().setRemote(tier);
+    node.cache().addListener(tier.new Changes());
+    long intervalMs = tier.services.setting(INTERVAL);
+    around.scheduler().every(intervalMs, tier::round);
+    around.scheduler().every(TICK_MS, () -> tier.tick(false));
+    around.scheduler().execute(tier::round);
+    return tier;
+  }
+
+  private final class Changes implements TopicsListener {
+    @Override
+    public void changed(MetadataDelta delta, MetadataImage image) {
+      if (delta.configsDelta() != null) {
+        followQuotas();
+      }
+      if (!isTickQueued.getAndSet(true)) {
+        services.local.execute(
+            () -> {
+              isTickQueued.set(false);
+              tick(false);
+            });
+      }
+    }
+
+    @Override
+    public void deleted(Topic topic) {
+      deletedTopics.deleted(topic.id());
+      services.counters.remove(topic.name());
+    }
+  }
+
+  private void followQuotas() {
+    services.copyRate.limitTo(quota("remote.log.manager.copy.max.bytes.per.second"));
+    services.fetchRate.limitTo(quota("remote.log.manager.fetch.max.bytes.per.second"));
+  }
+
+  private long quota(String name) {
+    List<ConfigValue> set =
+        services.cache.configs().ofServer(services.cache.image().configs(), List.of(name));
+    try {
+      return set.isEmpty()
+          ? Long.MAX_VALUE
+          : Math.max(1, Long.parseLong(set.get(0).value().trim()));
+    } catch (NumberFormatException invalid) {
+      return Long.MAX_VALUE;
+    }
+  }
+
+  private void round() {
+    if (!services.isClosed) {
+      checkStore();
+      tick(true);
+      CompletableFuture<?> unused = deletedTopics.round(false);
+    }
+  }
+
+  private void checkStore() {
+    ObjectStore store = StorageManagers.storeOf(services.manager).orElse(null);
+    if (store != null && (services.isStoreSuspect || storeCheck.error() != null)) {
+      services.isStoreSuspect = false;
+      CompletableFuture<?> unused =
+          storeCheck.start(
+              () ->
+                  Services.on(
+                      services.deleters,
+                      () -> {
+                        store.check();
+                        return null;
+                      }));
+    }
+  }
+
+  /** Returns the replicas that have, or may have, remote segments. */
+  private synchronized List<TieredLog> tick(boolean isRound) {
+    List<TieredLog> ticked = new ArrayList<>();
+    logs.keySet().removeIf(PartitionLog::isClosed);
+    for (Topic topic : services.isClosed ? List.<Topic>of() : services.cache.all()) {
+      boolean wasTiered = isRound && deletesOnDisable(topic);
+      for (Partition partition : topic.partitions()) {
+        if (!partition.isLocal() || partition.isClosed()) {
+          continue;
+        }
+        PartitionLog log = partition.log();
+        if (log.settings().isTiered() || log.isHeld() || wasTiered) {
+          TieredLog tiered =
+              logs.computeIfAbsent(
+                  log,
+                  added ->
+                      new TieredLog(services, continuation, deleter, partition, random.split()));
+          tiered.tick(partition, isRound);
+          ticked.add(tiered);
+        }
+      }
+    }
+    return ticked;
+  }
+
+  private boolean deletesOnDisable(Topic topic) {
+    Map<String, String> own =
+        services.cache.image().configs().configMapForResource(ConfigLookup.topic(topic.name()));
+    return Boolean.parseBoolean(own.getOrDefault("remote.log.delete.on.disable", "").trim());
+  }
+
+  // ---- For the partitions
+
+  @Override
+  public CompletableFuture<LogSlice> read(
+      PartitionLog log, long offset, int maxBytes, ReadUpTo bound) {
+    return lookups.read(log, offset, maxBytes, bound);
+  }
+
+  @Override
+  public CompletableFuture<OffsetAtTime> search(PartitionLog log, long timestampMs) {
+    return lookups.search(log, timestampMs);
+  }
+
+  @Override
+  public CompletableFuture<Long> lastUploaded(PartitionLog log) {
+    return lookups.lastUploaded(log);
+  }
+
+  @Override
+  public CompletableFuture<Void> settle(PartitionLog log, int leaderEpoch) {
+    return continuation
+        .settle(log, leaderEpoch)
+        .exceptionallyCompose(
+            failure -> {
+              String problem =
+                  services.report(
+                      log.topicPartition(), "comparing it with the remote log", failure, "");
+              return CompletableFuture.failedFuture(
+                  new IOException(
+                      "It does not lead until it is compared with the remote log: "
+                          + Objects.requireNonNullElse(problem, "its role has changed")));
+            });
+  }
+
+  @Override
+  public CompletableFuture<RemoteEnd> endOf(
+      PartitionLog log, int leaderEpoch, long offset, int attempt) {
+    return continuation.endOf(log, leaderEpoch, offset, attempt);
+  }
+
+  // ---- For metrics and health
+
+  @Override
+  public String storeError() {
+    return storeCheck.error();
+  }
+
+  @Override
+  public synchronized List<Uploads> uploads() {
+    return logs.entrySet().stream()
+        .filter(entry -> entry.getKey().settings().isTiered())
+        .map(entry -> entry.getValue().stats())
+        .filter(Objects::nonNull)
+        .sorted(Comparator.comparing(Uploads::topic).thenComparingInt(Uploads::partition))
+        .toList();
+  }
+
+  @Override
+  public Map<String, Counters> counters() {
+    return Map.copyOf(services.counters);
+  }
+
+  @Override
+  public List<Segment> segments(String topic, int partition) {
+    Partition found =
+        services
+            .cache
+            .find(topic)
+            .flatMap(each -> each.partition(partition))
+            .filter(Partition::isLocal)
+            .orElse(null);
+    return found == null
+        ? List.of()
+        : services.metadata.segments(Services.idOf(found.log())).stream()
+            .flatMap(segments -> new Lineage(found.log(), segments.finished()).pieces().stream())
+            .map(Lineage.Piece::segment)
+            .map(
+                each ->
+                    new Segment(
+                        each.startOffset(),
+                        each.endOffset(),
+                        each.sizeBytes(),
+                        each.maxTimestampMs()))
+            .toList();
+  }
+
+  @Override
+  public CompletableFuture<Void> runNow() {
+    checkStore();
+    return CompletableFuture.allOf(
+            tick(true).stream().map(TieredLog::runNow).toArray(CompletableFuture<?>[]::new))
+        .thenCompose(none -> deletedTopics.round(true))
+        .thenCompose(none -> storeCheck.idle());
+  }
+
+  @Override
+  public void close() throws IOException {
+    services.close();
+  }
+}

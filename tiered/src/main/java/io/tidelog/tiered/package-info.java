@@ -1,0 +1,16 @@
+/**
+ * Job: starts tiered storage for a broker.
+ *
+ * <p>This package is internal and may change in any release.
+ *
+ * <p>Start reading at: {@link io.tidelog.tiered.TieredProvider}, then {@link
+ * io.tidelog.tiered.log.Tier}.
+ *
+ * <p>Uses: broker, replica, store, tiered.layout, tiered.log, Kafka's storage API.
+ *
+ * <p>Threads: the thread that starts the broker.
+ */
+@Internal
+package io.tidelog.tiered;
+
+import io.tidelog.disk.Internal;
