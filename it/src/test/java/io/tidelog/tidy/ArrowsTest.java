@@ -75,6 +75,7 @@ class ArrowsTest {
           Set.of("console.records"),
           Set.of("console.server", "console.metrics", "console.pages", "console.bytes"),
           Set.of("console"),
+          Set.of("cli.remote"),
           Set.of("cli.client", "cli.dump", "cli.verify"),
           Set.of("cli.topics", "cli.records", "cli.groups", "cli.configs"),
           Set.of("cli.transactions", "cli.cluster", "cli.security"),
