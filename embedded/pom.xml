@@ -20,7 +20,13 @@
     <dependency><groupId>io.tidelog</groupId><artifactId>tidelog-broker</artifactId><scope>provided</scope></dependency>
     <dependency><groupId>io.tidelog</groupId><artifactId>tidelog-console</artifactId><scope>provided</scope></dependency>
     <dependency><groupId>io.tidelog</groupId><artifactId>tidelog-cluster</artifactId><scope>provided</scope></dependency>
-    <dependency><groupId>io.tidelog</groupId><artifactId>tidelog-tiered</artifactId><scope>provided</scope></dependency>
+    <!-- The embedded broker tiers only to a directory. -->
+    <dependency>
+      <groupId>io.tidelog</groupId><artifactId>tidelog-tiered</artifactId><scope>provided</scope>
+      <exclusions>
+        <exclusion><groupId>software.amazon.awssdk</groupId><artifactId>*</artifactId></exclusion>
+      </exclusions>
+    </dependency>
     <dependency><groupId>io.tidelog</groupId><artifactId>tidelog-testkit</artifactId><scope>test</scope></dependency>
     <dependency><groupId>org.slf4j</groupId><artifactId>slf4j-simple</artifactId><scope>test</scope></dependency>
   </dependencies>

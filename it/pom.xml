@@ -24,12 +24,21 @@
     <dependency><groupId>io.tidelog</groupId><artifactId>tidelog-embedded</artifactId><scope>test</scope></dependency>
     <dependency><groupId>io.tidelog</groupId><artifactId>tidelog-junit</artifactId><scope>test</scope></dependency>
     <dependency><groupId>io.tidelog</groupId><artifactId>tidelog-broker</artifactId><scope>test</scope></dependency>
+    <dependency><groupId>io.tidelog</groupId><artifactId>tidelog-tiered</artifactId><scope>test</scope></dependency>
     <dependency><groupId>io.tidelog</groupId><artifactId>tidelog-storage</artifactId><scope>test</scope></dependency>
     <dependency><groupId>io.tidelog</groupId><artifactId>tidelog-disk</artifactId><scope>test</scope></dependency>
     <dependency><groupId>io.tidelog</groupId><artifactId>tidelog-record</artifactId><scope>test</scope></dependency>
     <dependency><groupId>io.tidelog</groupId><artifactId>tidelog-testkit</artifactId><scope>test</scope></dependency>
     <dependency><groupId>org.apache.kafka</groupId><artifactId>kafka-clients</artifactId><scope>test</scope></dependency>
     <dependency><groupId>org.apache.kafka</groupId><artifactId>kafka-storage</artifactId><scope>test</scope></dependency>
+    <!-- LocalTieredStorage, Kafka's storage plugin for tests. -->
+    <dependency>
+      <groupId>org.apache.kafka</groupId><artifactId>kafka-storage</artifactId><version>${kafka.version}</version>
+      <classifier>test-fixtures</classifier><scope>test</scope>
+      <exclusions>
+        <exclusion><groupId>*</groupId><artifactId>*</artifactId></exclusion>
+      </exclusions>
+    </dependency>
     <dependency><groupId>org.apache.kafka</groupId><artifactId>kafka-tools</artifactId><scope>test</scope></dependency>
     <!-- Apache Kafka itself, started as a process of its own. -->
     <dependency><groupId>org.apache.kafka</groupId><artifactId>kafka_2.13</artifactId><scope>test</scope></dependency>
@@ -84,6 +93,7 @@
             <artifactItem><groupId>org.xerial.snappy</groupId><artifactId>snappy-java</artifactId><version>${snappy.version}</version><outputDirectory>${clients}/java-${kafka.version}</outputDirectory></artifactItem>
             <artifactItem><groupId>com.github.luben</groupId><artifactId>zstd-jni</artifactId><version>${zstd.version}</version><outputDirectory>${clients}/java-${kafka.version}</outputDirectory></artifactItem>
             <artifactItem><groupId>org.slf4j</groupId><artifactId>slf4j-api</artifactId><version>${slf4j.version}</version><outputDirectory>${clients}/java-${kafka.version}</outputDirectory></artifactItem>
+            <artifactItem><groupId>io.apicurio</groupId><artifactId>apicurio-registry-app</artifactId><version>2.3.1.Final</version><type>tar.gz</type><classifier>all</classifier><outputDirectory>${project.build.directory}/apicurio</outputDirectory></artifactItem>
               </artifactItems>
             </configuration>
           </execution>
