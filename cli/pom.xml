@@ -31,6 +31,7 @@
     <dependency><groupId>org.slf4j</groupId><artifactId>slf4j-api</artifactId></dependency>
     <dependency><groupId>org.slf4j</groupId><artifactId>slf4j-simple</artifactId><scope>runtime</scope></dependency>
     <!-- Last, so that a command that does not use them does not open their jars. -->
+    <dependency><groupId>org.apache.kafka</groupId><artifactId>kafka-storage-api</artifactId></dependency>
     <dependency><groupId>io.tidelog</groupId><artifactId>tidelog-tiered</artifactId></dependency>
     <dependency><groupId>io.tidelog</groupId><artifactId>tidelog-schemas</artifactId></dependency>
     <dependency><groupId>io.tidelog</groupId><artifactId>tidelog-testkit</artifactId><scope>test</scope></dependency>

@@ -29,6 +29,10 @@ public final class S3Server implements AutoCloseable {
       "SeaweedFS is missing; ./dev test installs it with micromamba";
 
   private static final String HOST = "127.0.0.1";
+
+  /** Each has two consecutive ports, for HTTP and for gRPC. */
+  private static final List<String> SERVICES = List.of("s3", "filer", "master", "volume");
+
   private static final Disk DISK = new NioDisk();
   private static final int STARTUP_POLLS = 2400;
   private static final int POLL_MS = 50;
@@ -58,7 +62,7 @@ public final class S3Server implements AutoCloseable {
   /** Starts a server with its files in a new subdirectory, and waits until it takes uploads. */
   public static S3Server start(Path parent) throws IOException, InterruptedException {
     System.setProperty("aws.disableEc2Metadata", "true");
-    int first = Ports.firstOfFree(8);
+    int first = Ports.firstOfFree(2 * SERVICES.size());
     Path directory = parent.toAbsolutePath().resolve("s3-" + first);
     DISK.createDirectories(directory);
     Path users = directory.resolve("users.json");
@@ -74,11 +78,10 @@ public final class S3Server implements AutoCloseable {
     command.addAll(List.of("-ip=" + HOST, "-ip.bind=" + HOST, "-s3.ip.bind=" + HOST));
     command.addAll(List.of("-master.telemetry=false", "-s3.port.iceberg=0"));
     command.addAll(List.of("-dir=" + directory, "-filer", "-s3", "-s3.config=" + users));
-    command.addAll(List.of("-master.volumeSizeLimitMB=1024", "-volume.max=100"));
     command.addAll(List.of("-volume.minFreeSpace=0", "-master.electionTimeout=100ms"));
     command.addAll(List.of("-filer.localSocket=filer.sock", "-s3.localSocket=s3.sock"));
     int next = first;
-    for (String service : List.of("s3", "filer", "master", "volume")) {
+    for (String service : SERVICES) {
       command.add("-" + service + ".port=" + next++);
       command.add("-" + service + ".port.grpc=" + next++);
     }
@@ -89,11 +92,15 @@ public final class S3Server implements AutoCloseable {
             .redirectErrorStream(true)
             .redirectOutput(log.toFile());
     builder.environment().clear(); // No proxy, and none of the user's credentials.
+    // By default a bucket gets seven volumes, and all but the first wait 15 s after startup.
+    builder.environment().put("WEED_MASTER_VOLUME_GROWTH_COPY_1", "1");
     S3Server server = new S3Server(builder.start(), first);
     // The filer needs no signature, and a directory below /buckets is a bucket.
     String probe = "http://%s:%d/buckets/%s/ready".formatted(HOST, first + 2, BUCKET);
     for (int poll = 0; poll < STARTUP_POLLS; poll++) {
-      if (status("GET", server.endpoint() + "/status") == HttpURLConnection.HTTP_OK
+      // An upload that comes before the filer has its lock ring waits for 20 s.
+      if (textOf(log).contains("applying master ring update")
+          && status("GET", server.endpoint() + "/status") == HttpURLConnection.HTTP_OK
           && status("PUT", probe) == HttpURLConnection.HTTP_CREATED
           && status("DELETE", probe) == HttpURLConnection.HTTP_NO_CONTENT) {
         return server;
@@ -103,8 +110,11 @@ public final class S3Server implements AutoCloseable {
       }
     }
     server.close();
-    throw new IOException(
-        "SeaweedFS did not start:\n" + StandardCharsets.UTF_8.decode(DISK.readFirst(log, 20_000)));
+    throw new IOException("SeaweedFS did not start:\n" + textOf(log));
+  }
+
+  private static String textOf(Path log) throws IOException {
+    return StandardCharsets.UTF_8.decode(DISK.readFirst(log, 1 << 20)).toString();
   }
 
   private static int status(String method, String url) {
@@ -154,8 +164,16 @@ public final class S3Server implements AutoCloseable {
   }
 
   @Override
-  public void close() {
+  public void close() throws IOException {
     process.destroyForcibly().onExit().join();
     Runtime.getRuntime().removeShutdownHook(killer);
+    for (int i = 0; i < SERVICES.size(); i++) {
+      // No option moves these.
+      Path socket =
+          Path.of("/tmp/seaweedfs-" + SERVICES.get(i) + "-grpc-" + (port + 2 * i + 1) + ".sock");
+      if (DISK.exists(socket)) {
+        DISK.delete(socket);
+      }
+    }
   }
 }

@@ -1,0 +1,82 @@
+package io.tidelog.tiered.store;
+
+import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatThrownBy;
+import static org.junit.jupiter.api.Assumptions.assumeTrue;
+
+import io.tidelog.disk.NioDisk;
+import io.tidelog.testkit.S3Server;
+import java.io.IOException;
+import java.io.InputStream;
+import java.nio.file.Path;
+import java.util.HashMap;
+import java.util.Map;
+import java.util.Random;
+import org.junit.jupiter.api.AfterAll;
+import org.junit.jupiter.api.BeforeAll;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.io.TempDir;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.CsvSource;
+
+/** The store on a real S3 server. */
+class S3StoreTest extends ObjectStoreContract {
+  private static S3Server server;
+  private static ObjectStore store;
+
+  @BeforeAll
+  static void start(@TempDir Path directory) throws Exception {
+    assumeTrue(S3Server.isInstalled(), S3Server.MISSING);
+    server = S3Server.start(directory);
+    store = StoreSettings.from(server.settings("", "some/prefix/"), "").open(new NioDisk());
+  }
+
+  @AfterAll
+  static void stop() throws IOException {
+    if (server != null) {
+      server.close();
+      store.close();
+    }
+  }
+
+  @Override
+  ObjectStore store() {
+    return store;
+  }
+
+  @Test
+  void a_large_object_is_read_whole_after_a_read_that_was_abandoned() throws IOException {
+    byte[] bytes = new byte[5 << 20];
+    new Random(1).nextBytes(bytes);
+    store.put("large", Content.of(bytes));
+
+    try (InputStream in = store.get("large", 7, bytes.length)) {
+      assertThat(in.read()).isEqualTo(bytes[7] & 0xff);
+    }
+    try (InputStream in = store.get("large", 0, bytes.length)) {
+      assertThat(in.readAllBytes()).isEqualTo(bytes);
+    }
+  }
+
+  @ParameterizedTest
+  @CsvSource({
+    "location, s3://no-such-bucket, NoSuchBucket",
+    "s3.access.key.id, another-key, InvalidAccessKeyId",
+    "s3.secret.access.key, another-secret, SignatureDoesNotMatch"
+  })
+  void a_wrong_setting_is_named_with_the_servers_message(String name, String value, String error)
+      throws IOException {
+    Map<String, String> settings = new HashMap<>(server.settings("", "p"));
+    settings.put(name, value);
+    try (ObjectStore wrong = StoreSettings.from(settings, "").open(new NioDisk())) {
+      assertThatThrownBy(wrong::check)
+          .hasMessageContainingAll(wrong.location(), server.endpoint(), error)
+          .hasMessageNotContainingAny("another-", S3Server.SECRET_KEY, S3Server.ACCESS_KEY);
+      assertThatThrownBy(() -> wrong.get("x", 0, 1)).hasMessageContaining(error);
+      if (!name.equals("location")) { // This server creates a bucket at its first upload.
+        assertThatThrownBy(() -> wrong.put("x", Content.of(new byte[2 << 20])))
+            .hasMessageContaining(error);
+      }
+    }
+  }
+}
