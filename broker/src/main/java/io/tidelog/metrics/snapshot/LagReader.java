@@ -16,6 +16,8 @@ import java.util.concurrent.TimeUnit;
 import java.util.concurrent.TimeoutException;
 import java.util.function.LongSupplier;
 import org.apache.kafka.common.TopicPartition;
+import org.apache.kafka.common.message.DescribeShareGroupOffsetsRequestData.DescribeShareGroupOffsetsRequestGroup;
+import org.apache.kafka.common.message.DescribeShareGroupOffsetsResponseData.DescribeShareGroupOffsetsResponseTopic;
 import org.apache.kafka.common.message.ListGroupsRequestData;
 import org.apache.kafka.common.message.ListGroupsResponseData;
 import org.apache.kafka.common.message.ListGroupsResponseData.ListedGroup;
@@ -88,6 +90,7 @@ final class LagReader {
       Thread.currentThread().interrupt();
       isComplete = false;
     }
+    found.sort(Comparator.comparing(GroupLag::groupId));
     return new GroupLags(List.copyOf(found), isComplete);
   }
 
@@ -110,14 +113,58 @@ final class LagReader {
     for (int from = 0; from < listed.size(); from += GROUPS_AT_A_TIME) {
       List<ListedGroup> some =
           listed.subList(from, Math.min(listed.size(), from + GROUPS_AT_A_TIME));
-      List<Asked> pending = some.stream().map(this::ask).toList();
+      List<Asked> pending = some.stream().filter(group -> !isShare(group)).map(this::ask).toList();
       if (leaders != null) {
         leaders.read(partitionsOf(pending));
       }
       for (Asked asked : pending) {
         add(asked.group, await(asked.offsets), await(asked.members));
       }
+      readShares(some.stream().filter(LagReader::isShare).toList());
     }
+  }
+
+  private static boolean isShare(ListedGroup group) {
+    return group.groupType().equals("share");
+  }
+
+  /** Their coordinator computes the lag, because it leaves out the finished records. */
+  private void readShares(List<ListedGroup> shares)
+      throws ExecutionException, InterruptedException, TimeoutException {
+    var pending =
+        shares.stream()
+            .map(
+                group ->
+                    new DescribeShareGroupOffsetsRequestGroup()
+                        .setGroupId(group.groupId())
+                        .setTopics(null))
+            .map(request -> groups.describeShareOffsets(null, request))
+            .toList();
+    for (int i = 0; i < shares.size(); i++) {
+      var offsets = await(pending.get(i));
+      isComplete &= offsets.errorCode() == Errors.NONE.code();
+      List<TopicLag> topics =
+          offsets.topics().stream()
+              .map(this::lagOf)
+              .sorted(Comparator.comparing(TopicLag::topic))
+              .toList();
+      ListedGroup group = shares.get(i);
+      found.add(new GroupLag(group.groupId(), group.groupState(), await(members(group)), topics));
+    }
+  }
+
+  private TopicLag lagOf(DescribeShareGroupOffsetsResponseTopic topic) {
+    List<PartitionLag> partitions = new ArrayList<>();
+    for (var one : topic.partitions()) {
+      isComplete &= one.errorCode() == Errors.NONE.code();
+      partitions.add(new PartitionLag(one.partitionIndex(), one.startOffset(), one.lag()));
+    }
+    partitions.sort(Comparator.comparing(PartitionLag::partition));
+    long sum = partitions.stream().mapToLong(one -> Math.max(0, one.lag())).sum();
+    boolean fits = partitions.size() <= partitionsLeft;
+    partitionsLeft -= fits ? partitions.size() : 0;
+    isComplete &= fits;
+    return new TopicLag(topic.topicName(), sum, fits ? partitions : List.of());
   }
 
   private List<TopicPartition> partitionsOf(List<Asked> pending)
@@ -150,6 +197,7 @@ final class LagReader {
     return switch (group.groupType()) {
       case "consumer" ->
           groups.describeConsumer(null, id).thenApply(all -> all.get(0).members().size());
+      case "share" -> groups.describeShare(null, id).thenApply(all -> all.get(0).members().size());
       case "streams" ->
           groups
               .describeStreams(null, new StreamsGroupDescribeRequestData().setGroupIds(id))
