@@ -204,6 +204,7 @@ public final class Broker implements AutoCloseable {
     node.takeCertificatesFrom(host == null ? listeners::certificates : host::certificates);
     node.control()
         .checkBrokerConfigsWith(host == null ? listeners::validate : host::validateListeners);
+    Tiering.startIfConfigured(node, around, parts);
     Transactions transactions = parts.add(Transactions.over(node, settings.transactions(), around));
     Groups groups = parts.add(Groups.over(node, settings.groups(), transactions, around));
     BrokerApis apis =
