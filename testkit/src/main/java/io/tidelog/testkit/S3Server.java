@@ -59,7 +59,10 @@ public final class S3Server implements AutoCloseable {
     return DISK.exists(program());
   }
 
-  /** Starts a server with its files in a new subdirectory, and waits until it takes uploads. */
+  /**
+   * Starts a server with its files in a new subdirectory. The first upload is served at once, but
+   * SeaweedFS delays all others until about 20 s after its startup.
+   */
   public static S3Server start(Path parent) throws IOException, InterruptedException {
     System.setProperty("aws.disableEc2Metadata", "true");
     int first = Ports.firstOfFree(2 * SERVICES.size());
@@ -92,17 +95,15 @@ public final class S3Server implements AutoCloseable {
             .redirectErrorStream(true)
             .redirectOutput(log.toFile());
     builder.environment().clear(); // No proxy, and none of the user's credentials.
-    // By default a bucket gets seven volumes, and all but the first wait 15 s after startup.
+    // By default the first upload waits for seven new volumes.
     builder.environment().put("WEED_MASTER_VOLUME_GROWTH_COPY_1", "1");
     S3Server server = new S3Server(builder.start(), first);
     // The filer needs no signature, and a directory below /buckets is a bucket.
-    String probe = "http://%s:%d/buckets/%s/ready".formatted(HOST, first + 2, BUCKET);
+    String bucket = "http://%s:%d/buckets/%s/".formatted(HOST, first + 2, BUCKET);
     for (int poll = 0; poll < STARTUP_POLLS; poll++) {
-      // An upload that comes before the filer has its lock ring waits for 20 s.
-      if (textOf(log).contains("applying master ring update")
+      if (textOf(log).contains("added volume server")
           && status("GET", server.endpoint() + "/status") == HttpURLConnection.HTTP_OK
-          && status("PUT", probe) == HttpURLConnection.HTTP_CREATED
-          && status("DELETE", probe) == HttpURLConnection.HTTP_NO_CONTENT) {
+          && status("POST", bucket) == HttpURLConnection.HTTP_CREATED) {
         return server;
       }
       if (server.process.waitFor(POLL_MS, TimeUnit.MILLISECONDS)) {
@@ -123,10 +124,6 @@ public final class S3Server implements AutoCloseable {
           (HttpURLConnection) URI.create(url).toURL().openConnection(Proxy.NO_PROXY);
       http.setRequestMethod(method);
       http.setReadTimeout(30_000);
-      if (method.equals("PUT")) {
-        http.setDoOutput(true);
-        http.getOutputStream().write(new byte[1 << 10]);
-      }
       int status = http.getResponseCode();
       http.disconnect();
       return status;

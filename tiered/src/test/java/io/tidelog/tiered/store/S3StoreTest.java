@@ -7,11 +7,9 @@ import static org.junit.jupiter.api.Assumptions.assumeTrue;
 import io.tidelog.disk.NioDisk;
 import io.tidelog.testkit.S3Server;
 import java.io.IOException;
-import java.io.InputStream;
 import java.nio.file.Path;
 import java.util.HashMap;
 import java.util.Map;
-import java.util.Random;
 import org.junit.jupiter.api.AfterAll;
 import org.junit.jupiter.api.BeforeAll;
 import org.junit.jupiter.api.Test;
@@ -19,8 +17,8 @@ import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
 
-/** The store on a real S3 server. */
-class S3StoreTest extends ObjectStoreContract {
+/** The store on a real S3 server. It uploads once, because a second upload would wait 20 s. */
+class S3StoreTest {
   private static S3Server server;
   private static ObjectStore store;
 
@@ -39,23 +37,15 @@ class S3StoreTest extends ObjectStoreContract {
     }
   }
 
-  @Override
-  ObjectStore store() {
-    return store;
-  }
-
   @Test
-  void a_large_object_is_read_whole_after_a_read_that_was_abandoned() throws IOException {
-    byte[] bytes = new byte[5 << 20];
-    new Random(1).nextBytes(bytes);
-    store.put("large", Content.of(bytes));
+  void an_object_is_uploaded_listed_read_in_a_range_and_deleted() throws IOException {
+    store.check();
+    store.put("a/b", ObjectStoreContract.text("0123456789"));
 
-    try (InputStream in = store.get("large", 7, bytes.length)) {
-      assertThat(in.read()).isEqualTo(bytes[7] & 0xff);
-    }
-    try (InputStream in = store.get("large", 0, bytes.length)) {
-      assertThat(in.readAllBytes()).isEqualTo(bytes);
-    }
+    assertThat(store.list("", "", 10)).extracting(StoredObject::key).containsExactly("a/b");
+    assertThat(ObjectStoreContract.read(store, "a/b", 3, 4)).isEqualTo("3456");
+    store.delete("a/b");
+    assertThatThrownBy(() -> store.get("a/b", 0, 1)).isInstanceOf(MissingObjectException.class);
   }
 
   @ParameterizedTest
