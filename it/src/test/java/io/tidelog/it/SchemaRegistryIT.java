@@ -161,7 +161,8 @@ class SchemaRegistryIT {
   void the_python_client_and_tidelog_read_each_others_records() throws Exception {
     Prerequisite.PYTHON_CLIENTS.require();
     String program = Path.of("src/test/python/schemas.py").toAbsolutePath().toString();
-    exchange("python", List.of("/usr/bin/python3", "-B", program), List.of("avro", "json", "protobuf"));
+    exchange(
+        "python", List.of("/usr/bin/python3", "-B", program), List.of("avro", "json", "protobuf"));
   }
 
   private static void exchange(String client, List<String> program, List<String> readable)

@@ -72,9 +72,12 @@ class AvroTest {
 
   @Test
   void encoding_fills_in_defaults_and_takes_wrapped_unions() throws SchemaException {
-    assertThat(roundTrip(only(ORDER), "{'id':1,'next':{'shop.Order':{'id':'2','note':{'string':'x'}}}}"))
+    assertThat(
+            roundTrip(
+                only(ORDER), "{'id':1,'next':{'shop.Order':{'id':'2','note':{'string':'x'}}}}"))
         .isEqualTo(
-            json("{'id':1,'note':null,'tags':['B'],'next':{'id':2,'note':'x','tags':['B'],'next':null}}"));
+            json(
+                "{'id':1,'note':null,'tags':['B'],'next':{'id':2,'note':'x','tags':['B'],'next':null}}"));
   }
 
   @ParameterizedTest
@@ -130,7 +133,8 @@ class AvroTest {
 
   @Test
   void a_default_that_holds_itself_is_an_error() {
-    Schemas schemas = only("{'type':'record','name':'R','fields':[{'name':'r','type':'R','default':{}}]}");
+    Schemas schemas =
+        only("{'type':'record','name':'R','fields':[{'name':'r','type':'R','default':{}}]}");
     assertThatThrownBy(() -> encode(schemas, "{}")).hasMessageContaining("nested too deeply");
   }
 

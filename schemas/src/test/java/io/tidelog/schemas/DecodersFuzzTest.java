@@ -76,10 +76,15 @@ class DecodersFuzzTest implements FuzzTarget {
     List<byte[]> seeds = new ArrayList<>();
     for (int i = 0; i < SCHEMAS.size(); i++) {
       byte[] bytes = schemas.encoder(i + 1, null).encode(Known.json(VALUES.get(i)).getBytes(UTF_8));
-      seeds.add(ByteBuffer.allocate(bytes.length - 4).put((byte) i).put(bytes, 5, bytes.length - 5).array());
+      seeds.add(
+          ByteBuffer.allocate(bytes.length - 4)
+              .put((byte) i)
+              .put(bytes, 5, bytes.length - 5)
+              .array());
       seeds.add(((char) SCHEMAS.size() + SCHEMAS.get(i)).getBytes(UTF_8));
     }
-    seeds.add(((char) (SCHEMAS.size() + 1) + "not (value.a[*]..b >= \"c\" or key = 1)").getBytes(UTF_8));
+    seeds.add(
+        ((char) (SCHEMAS.size() + 1) + "not (value.a[*]..b >= \"c\" or key = 1)").getBytes(UTF_8));
     return seeds;
   }
 

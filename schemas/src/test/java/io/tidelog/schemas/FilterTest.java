@@ -70,7 +70,8 @@ class FilterTest {
 
   @Test
   void a_decoded_string_a_tombstone_and_broken_json_can_be_filtered() {
-    assertThat(Filter.parse("key = abc and value = null").matches(Input.of("\"abc\"", null))).isTrue();
+    assertThat(Filter.parse("key = abc and value = null").matches(Input.of("\"abc\"", null)))
+        .isTrue();
     assertThat(Filter.parse("value.a = 1").matches(Input.of("", "{\"b\":["))).isFalse();
     assertThat(Filter.parse("value..a = 1").matches(Input.of("", "[".repeat(100_000)))).isFalse();
   }

@@ -57,7 +57,9 @@ class JsonSchemaTest {
 
   @Test
   void json_becomes_compact_and_keeps_its_digits() {
-    Decoded decoded = with("'title':'T'").locate(prefixed("{\n 'a': [1.10, 123456789012345678901], 'b': 'x' }"), null);
+    Decoded decoded =
+        with("'title':'T'")
+            .locate(prefixed("{\n 'a': [1.10, 123456789012345678901], 'b': 'x' }"), null);
     assertThat(Known.text(decoded)).isEqualTo(json("{'a':[1.10,123456789012345678901],'b':'x'}"));
     assertThat(decoded.fields()).startsWith(new Decoding.Field("a[0]", 14, 18, "1.10"));
     assertThat(with("'title':'T'").decode(prefixed("1 2"), null).error()).contains("more than one");

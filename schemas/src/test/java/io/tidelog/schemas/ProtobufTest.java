@@ -96,7 +96,8 @@ class ProtobufTest {
         .asHexString()
         .isEqualTo("0000000001040200");
     assertThatThrownBy(() -> SCHEMAS.encoder(1, "Nod"))
-        .hasMessage("the schema has no message Nod, only t.Node, t.Node.Pair, t.Other, t.Other.Inner");
+        .hasMessage(
+            "the schema has no message Nod, only t.Node, t.Node.Pair, t.Other, t.Other.Inner");
     assertThatThrownBy(() -> encode(SCHEMAS, "{'text':'a','pair':{}}"))
         .hasMessage("pair is a second field of the oneof kind");
   }
@@ -129,7 +130,8 @@ class ProtobufTest {
   @Test
   void an_invalid_schema_is_a_reason() {
     assertThat(decode(only("import 'a/b.proto'; message M { optional B b = 1; }"), "00").error())
-        .contains("Protobuf schema is invalid", "\"B\" is not defined", "Missing imports: a/b.proto");
+        .contains(
+            "Protobuf schema is invalid", "\"B\" is not defined", "Missing imports: a/b.proto");
     assertThat(decode(only("message M {".repeat(100_000)), "00").error())
         .contains("nested too deeply");
   }

@@ -51,7 +51,9 @@ class RegistryTest {
         exchange -> {
           try (exchange) {
             requests.add(
-                exchange.getRequestURI() + " " + exchange.getRequestHeaders().getFirst("Authorization"));
+                exchange.getRequestURI()
+                    + " "
+                    + exchange.getRequestHeaders().getFirst("Authorization"));
             exchange.getResponseHeaders().add("Location", location);
             exchange.sendResponseHeaders(status, 0);
             exchange.getResponseBody().write(json(body).getBytes(UTF_8));
@@ -73,7 +75,8 @@ class RegistryTest {
     for (int i = 0; i < more.length; i += 2) {
       settings.put(more[i], more[i + 1]);
     }
-    return decode(new Schemas(List.of(Registry.of(settings).orElseThrow()), InstantSource.system()), "32");
+    return decode(
+        new Schemas(List.of(Registry.of(settings).orElseThrow()), InstantSource.system()), "32");
   }
 
   @Test
@@ -84,7 +87,9 @@ class RegistryTest {
     decodeWith(site.url, Registry.TOKEN, "t");
     assertThat(site.requests)
         .containsExactly(
-            "/api/schemas/ids/1 Basic YTpwQA==", "/schemas/ids/1 Basic YTpi", "/schemas/ids/1 Bearer t");
+            "/api/schemas/ids/1 Basic YTpwQA==",
+            "/schemas/ids/1 Basic YTpi",
+            "/schemas/ids/1 Bearer t");
   }
 
   @Test
@@ -99,7 +104,8 @@ class RegistryTest {
 
   @Test
   void the_next_url_is_tried() throws IOException {
-    assertThat(text(decodeWith(serve(503, "", "").url + ", " + serve(200, INT, "").url))).isEqualTo("25");
+    assertThat(text(decodeWith(serve(503, "", "").url + ", " + serve(200, INT, "").url)))
+        .isEqualTo("25");
   }
 
   @Test
@@ -119,7 +125,8 @@ class RegistryTest {
   }
 
   @Test
-  void tls_checks_the_registry_and_can_present_a_certificate(@TempDir Path directory) throws Exception {
+  void tls_checks_the_registry_and_can_present_a_certificate(@TempDir Path directory)
+      throws Exception {
     TestAuthority authority = new TestAuthority("CN=registry");
     HttpsServer server = HttpsServer.create(ANY_PORT, 0);
     server.setHttpsConfigurator(
@@ -137,20 +144,25 @@ class RegistryTest {
     String ssl = "schema.registry.ssl.";
 
     assertThat(decodeWith(site.url).error()).contains("SSLHandshakeException");
-    assertThat(decodeWith(site.url, ssl + "truststore.location", ca.toString()).error()).isNotNull();
+    assertThat(decodeWith(site.url, ssl + "truststore.location", ca.toString()).error())
+        .isNotNull();
     assertThat(site.requests).isEmpty();
     assertThat(
             text(
                 decodeWith(
                     site.url,
-                    ssl + "truststore.location", ca.toString(),
-                    ssl + "keystore.location", key.toString(),
-                    ssl + "keystore.password", TestAuthority.PASSWORD)))
+                    ssl + "truststore.location",
+                    ca.toString(),
+                    ssl + "keystore.location",
+                    key.toString(),
+                    ssl + "keystore.password",
+                    TestAuthority.PASSWORD)))
         .isEqualTo("25");
   }
 
   @ParameterizedTest
-  @ValueSource(strings = {"file:///schemas", "http://a:secret@", "http://localhost:x", "http://localhost,"})
+  @ValueSource(
+      strings = {"file:///schemas", "http://a:secret@", "http://localhost:x", "http://localhost,"})
   void an_invalid_url_is_rejected_at_once(String url) {
     assertThatIllegalArgumentException()
         .isThrownBy(() -> Registry.of(Map.of(Registry.URL, url)))

@@ -67,8 +67,11 @@ class SchemasTest {
   void a_file_imports_from_its_source_tree() throws Exception {
     write("shop/b.proto", "syntax = 'proto3'; message B { int32 n = 1; }");
     Path proto =
-        write("shop/a.proto", "syntax = 'proto3'; import 'shop/b.proto'; message X {} message A { B b = 1; }");
-    assertThat(SchemaFile.read(proto, "A").encoder(null).encode(json("{'b':{'n':1}}").getBytes(UTF_8)))
+        write(
+            "shop/a.proto",
+            "syntax = 'proto3'; import 'shop/b.proto'; message X {} message A { B b = 1; }");
+    assertThat(
+            SchemaFile.read(proto, "A").encoder(null).encode(json("{'b':{'n':1}}").getBytes(UTF_8)))
         .asHexString()
         .isEqualTo("0A020801");
 
@@ -85,7 +88,9 @@ class SchemasTest {
     Known source =
         new Known()
             .add("{'type':'array','items':'B'}", new Reference("B", "s2", 1))
-            .add("{'type':'record','name':'B','fields':[{'name':'c','type':'C'}]}", new Reference("C", "s3", 1))
+            .add(
+                "{'type':'record','name':'B','fields':[{'name':'c','type':'C'}]}",
+                new Reference("C", "s3", 1))
             .add("{'type':'enum','name':'C','symbols':['X']}", new Reference("B", "s2", 1))
             .add("'D'", new Reference("D", "s9", 1));
     assertThat(text(decode(source.schemas(), "020000"))).isEqualTo(json("[{'c':'X'}]"));
@@ -162,7 +167,8 @@ class SchemasTest {
     assertThat(topic.byId(2).orElseThrow().text()).isEqualTo("a2");
     assertThat(topic.bySubject("a", SchemaSource.LATEST).orElseThrow().id()).isEqualTo(1);
 
-    log.put(5L, List.of("{'keytype':'DELETE_SUBJECT','subject':'a'}", "{'subject':'a','version':2}"));
+    log.put(
+        5L, List.of("{'keytype':'DELETE_SUBJECT','subject':'a'}", "{'subject':'a','version':2}"));
     assertThat(topic.bySubject("a", SchemaSource.LATEST)).isEmpty();
     assertThat(topic.bySubject("a", 1)).isPresent();
     assertThat(topic.byId(3)).isEmpty();

@@ -51,7 +51,8 @@ class DecodedRecordsTest {
         {"name":"status","type":{"type":"enum","name":"Status","symbols":["PAID","FAILED"]}},
         {"name":"notes","type":{"type":"map","values":"string"}}]}"""
           .formatted(MARKUP);
-  private static final String POINT = "syntax = 'proto3'; /* " + MARKUP + " */ message Point { int32 x = 1; }";
+  private static final String POINT =
+      "syntax = 'proto3'; /* " + MARKUP + " */ message Point { int32 x = 1; }";
   private static final String NULLS = "{\"type\":\"array\",\"items\":\"null\"}";
 
   /** The id is 2^53 + 1, and the markup is the key and the value of a note. */
@@ -69,7 +70,8 @@ class DecodedRecordsTest {
         "/schemas/ids/7",
         exchange -> {
           try (exchange) {
-            boolean isKnown = "Basic YTpi".equals(exchange.getRequestHeaders().getFirst("Authorization"));
+            boolean isKnown =
+                "Basic YTpi".equals(exchange.getRequestHeaders().getFirst("Authorization"));
             exchange.sendResponseHeaders(isKnown ? 200 : 401, 0);
             exchange.getResponseBody().write(JSON.writeValueAsBytes(Map.of("schema", POINT)));
           }
@@ -110,7 +112,8 @@ class DecodedRecordsTest {
     try (var producer = producer(target)) {
       for (String value : values) {
         var unused =
-            producer.send(new ProducerRecord<>(topic, HexFormat.of().parseHex(value.replace(" ", ""))));
+            producer.send(
+                new ProducerRecord<>(topic, HexFormat.of().parseHex(value.replace(" ", ""))));
       }
     }
   }
@@ -125,7 +128,8 @@ class DecodedRecordsTest {
             Map.of("subject", "s", "version", id, "id", id, "schema", schemas.get(id - 1));
         var unused =
             producer.send(
-                new ProducerRecord<>("_schemas", JSON.writeValueAsBytes(key), JSON.writeValueAsBytes(value)));
+                new ProducerRecord<>(
+                    "_schemas", JSON.writeValueAsBytes(key), JSON.writeValueAsBytes(value)));
       }
     }
     send(
@@ -141,11 +145,13 @@ class DecodedRecordsTest {
   }
 
   private static JsonNode values(ApiClient client, String query) {
-    return Clients.expect(200, client.get("/api/topics/orders/records?order=oldest" + query)).get("records");
+    return Clients.expect(200, client.get("/api/topics/orders/records?order=oldest" + query))
+        .get("records");
   }
 
   private static List<String> offsets(String name, String text) {
-    return column(values(console.anonymous(), "&" + name + "=" + URLEncoder.encode(text, UTF_8)), "/offset");
+    return column(
+        values(console.anonymous(), "&" + name + "=" + URLEncoder.encode(text, UTF_8)), "/offset");
   }
 
   @Test
@@ -167,17 +173,25 @@ class DecodedRecordsTest {
   @Test
   void a_schema_file_decodes_records_without_a_prefix(@TempDir Path directory) {
     send(console, "bare", List.of("0805"));
-    assertThat(console.get("/api/topics/bare/records").json().at("/records/0/value/decoded/json").asText())
+    assertThat(
+            console
+                .get("/api/topics/bare/records")
+                .json()
+                .at("/records/0/value/decoded/json")
+                .asText())
         .isEqualTo("{\"x\":5}");
     assertThatIllegalArgumentException()
-        .isThrownBy(() -> TestConsole.start(directory, Map.of("tidelog.console.schema.files", "t=none.avsc")))
+        .isThrownBy(
+            () ->
+                TestConsole.start(directory, Map.of("tidelog.console.schema.files", "t=none.avsc")))
         .withMessageContaining("none.avsc does not exist");
   }
 
   @Test
   void filters_and_searches_see_the_fields_of_decoded_records_and_of_plain_json() {
     assertThat(offsets("filter", "value.status = \"FAILED\"")).containsExactly("1", "4");
-    assertThat(offsets("filter", "value.id > 9007199254740992 or value.x = 3")).containsExactly("1", "5");
+    assertThat(offsets("filter", "value.id > 9007199254740992 or value.x = 3"))
+        .containsExactly("1", "5");
     assertThat(offsets("q", "\"status\": \"FAILED\"")).containsExactly("1", "4");
     assertThat(offsets("q", "paid")).containsExactly("0");
     assertError(console.get("/api/topics/orders/records?filter=status"), 400, "at column 1");
@@ -211,19 +225,25 @@ class DecodedRecordsTest {
       fill(secured);
       ApiClient alice = secured.as("alice", "alice-secret");
       allowRead(secured, "orders");
-      assertThat(values(secured.as("admin", "admin-secret"), "").at("/0/value/decoded").has("json")).isTrue();
+      assertThat(values(secured.as("admin", "admin-secret"), "").at("/0/value/decoded").has("json"))
+          .isTrue();
 
       assertThat(values(alice, "").at("/0/value/decoded/error").asText())
           .endsWith("the user lacks READ on the topic _schemas");
       assertThat(values(alice, "&limit=1&schemas=true").toString()).doesNotContain("Order");
       assertThat(values(alice, "&filter=value.id%3D1")).isEmpty();
-      assertThat(alice.get("/api/topics/orders/partitions/0/batch?offset=0").text()).doesNotContain("PAID");
+      assertThat(alice.get("/api/topics/orders/partitions/0/batch?offset=0").text())
+          .doesNotContain("PAID");
 
       allowRead(secured, "_schemas");
-      assertThat(values(alice, "&limit=1&schemas=true").at("/0/value/decoded/schema").asText()).isEqualTo(ORDER);
+      assertThat(values(alice, "&limit=1&schemas=true").at("/0/value/decoded/schema").asText())
+          .isEqualTo(ORDER);
     }
     try (TestConsole stopped = TestConsole.onDirectory(directory)) {
-      assertThat(column(values(stopped.anonymous(), "&filter=value.status%3DPAID"), "/value/decoded/name"))
+      assertThat(
+              column(
+                  values(stopped.anonymous(), "&filter=value.status%3DPAID"),
+                  "/value/decoded/name"))
           .containsExactly("Order");
     }
   }
@@ -311,7 +331,8 @@ class DecodedRecordsTest {
     BROWSER.open(console.url("/topics/orders"));
     BROWSER.awaitText(".records thead", "Partition");
     assertThat(BROWSER.text(".records thead")).doesNotContain("Timestamp");
-    assertThat(BROWSER.script("return document.documentElement.scrollWidth <= innerWidth")).isEqualTo(true);
+    assertThat(BROWSER.script("return document.documentElement.scrollWidth <= innerWidth"))
+        .isEqualTo(true);
     BROWSER.screenshot("records-phone");
   }
 }
