@@ -144,6 +144,49 @@
 - api: DeleteGroups
   request: {groupsNames: [app-consumers, secret-consumers, app-other, secret-other]}
 
+# Share groups. The state of the group "app-none" does not exist.
+- api: FindCoordinator
+  since: 6
+  request: {keyType: 2, coordinatorKeys: ["app-queue:AAAAAAAAAAAAAAAAAAAAAg:0"]}
+- api: ShareGroupHeartbeat
+  request: {groupId: app-shares-of-app-a, memberId: stranger, memberEpoch: 5, subscribedTopicNames: [$topic]}
+- api: ShareGroupHeartbeat
+  request: {groupId: secret-queue, memberId: stranger, memberEpoch: 5}
+- api: ShareGroupDescribe
+  request: {groupIds: [app-shares-of-app-a, app-shares-of-secret-a, secret-queue, app-other], includeAuthorizedOperations: true}
+  mask: [members, groupEpoch, assignmentEpoch]
+- api: DescribeShareGroupOffsets
+  request: {groups: [{groupId: app-queue, topics: [{topicName: $topic, partitions: [0, 7]}]}, {groupId: secret-queue, topics: []}]}
+  mask: [lag]
+- api: DescribeShareGroupOffsets
+  request: {groups: [{groupId: app-queue, topics: null}, {groupId: secret-queue, topics: null}]}
+  mask: [lag]
+- api: AlterShareGroupOffsets
+  request: {groupId: app-queue, topics: [{topicName: $topic, partitions: [{partitionIndex: 0}, {partitionIndex: 7}]}]}
+  mask: [topicId]
+- api: AlterShareGroupOffsets
+  request: {groupId: secret-queue, topics: []}
+- api: DeleteShareGroupOffsets
+  request: {groupId: app-queue, topics: [{topicName: app-b}, {topicName: secret-missing}]}
+- api: DeleteShareGroupOffsets
+  request: {groupId: secret-queue, topics: []}
+- api: ShareFetch
+  request: {groupId: $group, memberId: AAAAAAAAAAAAAAAAAAAAAg, shareSessionEpoch: 5}
+  denialsOnly: true
+- api: ShareAcknowledge
+  request: {groupId: $group, memberId: AAAAAAAAAAAAAAAAAAAAAg, shareSessionEpoch: 5}
+  denialsOnly: true
+- api: InitializeShareGroupState
+  request: {groupId: app-none, topics: [{topicId: "$id:app-b", partitions: [{partition: 7}]}]}
+- api: ReadShareGroupState
+  request: {groupId: app-none, topics: [{topicId: "$id:app-b", partitions: [{partition: 0}]}]}
+- api: WriteShareGroupState
+  request: {groupId: app-none, topics: [{topicId: "$id:app-b", partitions: [{partition: 0}]}]}
+- api: ReadShareGroupStateSummary
+  request: {groupId: app-none, topics: [{topicId: "$id:app-b", partitions: [{partition: 0}]}]}
+- api: DeleteShareGroupState
+  request: {groupId: app-none, topics: [{topicId: "$id:app-b", partitions: [{partition: 0}]}]}
+
 # Transactions. Producer 999999 does not exist.
 - api: DescribeTransactions
   request: {transactionalIds: [$txn, app-other]}

@@ -69,7 +69,8 @@ final class AuthorizingBroker implements Closeable {
     // Kafka's broker and controller talk to each other as the anonymous user.
     settings.put("super.users", "User:ANONYMOUS;User:" + AuthorizedUsers.SUPER_USER);
     settings.put("delegation.token.secret.key", "token-secret");
-    for (String protocol : List.of("consumer", "streams")) {
+    settings.putAll(Queues.QUICK);
+    for (String protocol : List.of("consumer", "streams", "share")) {
       settings.put("group." + protocol + ".session.timeout.ms", LONG_TIMEOUT_MS);
       settings.put("group." + protocol + ".max.session.timeout.ms", LONG_TIMEOUT_MS);
     }
@@ -187,6 +188,7 @@ final class AuthorizingBroker implements Closeable {
         join(suffix.equals("streams"), group.getKey(), group.getValue());
       }
     }
+    createShareGroups();
     for (JsonNode topic : asSuperUser(ApiKeys.METADATA, "{topics: null}").get("topics")) {
       topicIds.put(topic.get("name").asText(), topic.get("topicId").asText());
     }
@@ -199,6 +201,29 @@ final class AuthorizingBroker implements Closeable {
     until(
         () -> asSuperUser(ApiKeys.DESCRIBE_DELEGATION_TOKEN, "{owners: null}"),
         tokens -> !tokens.get("tokens").isEmpty());
+  }
+
+  /** The first two have offsets and no member; the others have a member with its partition. */
+  private void createShareGroups() throws Exception {
+    for (String group : List.of("app-queue", "secret-queue")) {
+      asSuperUser(
+          ApiKeys.ALTER_SHARE_GROUP_OFFSETS,
+          "{groupId: %s, topics: [{topicName: app-a, partitions: [{partitionIndex: 0}]}, {topicName: secret-a, partitions: [{partitionIndex: 0}]}]}"
+              .formatted(group));
+    }
+    for (String topic : List.of("app-a", "secret-a")) {
+      String group = "app-shares-of-" + topic;
+      ApiKeys api = ApiKeys.SHARE_GROUP_HEARTBEAT;
+      heartbeatUntil(
+          AuthorizedUsers.SUPER_USER,
+          api,
+          group,
+          asSuperUser(
+              api,
+              "{groupId: %s, memberId: member, subscribedTopicNames: [%s]}"
+                  .formatted(group, topic)),
+          response -> !response.findValues("partitions").isEmpty());
+    }
   }
 
   private void commitOffsets(String group) throws Exception {

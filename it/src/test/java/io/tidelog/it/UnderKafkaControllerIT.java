@@ -20,7 +20,6 @@ import io.tidelog.testkit.security.TestAuthority;
 import java.io.IOException;
 import java.io.OutputStream;
 import java.io.PrintStream;
-import java.lang.reflect.Method;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Duration;
@@ -46,7 +45,6 @@ import org.apache.kafka.common.resource.ResourcePattern;
 import org.apache.kafka.common.resource.ResourceType;
 import org.apache.kafka.image.MetadataImage;
 import org.apache.kafka.metadata.BrokerRegistration;
-import org.apache.kafka.tools.FeatureCommand;
 import org.junit.jupiter.api.AfterAll;
 import org.junit.jupiter.api.BeforeAll;
 import org.junit.jupiter.api.Tag;
@@ -63,10 +61,9 @@ class UnderKafkaControllerIT {
   private static String controller;
   private static String secureController;
   private static final TestAuthority AUTHORITY = new TestAuthority("CN=cluster");
-  private static BrokerStartException withShareGroups;
 
   @BeforeAll
-  static void startKafkaAndTurnShareGroupsOff() throws Exception {
+  static void startKafka() throws Exception {
     controller = "127.0.0.1:" + Ports.free();
     Map<String, String> settings = new HashMap<>();
     settings.put("process.roles", "controller");
@@ -104,14 +101,6 @@ class UnderKafkaControllerIT {
                       .finalizedFeatures()
                       .containsKey("share.version"));
     }
-
-    withShareGroups =
-        catchThrowableOfType(BrokerStartException.class, () -> start(settingsOf(1, "share")));
-    assertThat(root.resolve("share")).doesNotExist();
-    String command = withShareGroups.getMessage().replaceFirst(".*kafka-features.sh ", "");
-    Method run = FeatureCommand.class.getDeclaredMethod("mainNoExit", String[].class);
-    run.setAccessible(true);
-    assertThat(run.invoke(null, (Object) command.split(" "))).isEqualTo(0);
   }
 
   @AfterAll
@@ -207,12 +196,6 @@ class UnderKafkaControllerIT {
   }
 
   @Test
-  void share_groups_are_rejected_with_a_command_that_turns_them_off() {
-    assertThat(withShareGroups.error()).isEqualTo(StartupError.UNSUPPORTED_FEATURE);
-    assertThat(withShareGroups).hasMessageContaining("share groups");
-  }
-
-  @Test
   void a_forwarded_change_is_visible_on_the_broker_when_its_response_arrives() throws Exception {
     try (Broker broker = start(settingsOf(1, "one"));
         Admin admin = adminOf(broker)) {
@@ -250,7 +233,7 @@ class UnderKafkaControllerIT {
     broker.close();
 
     assertThat(running.fenced()).isFalse();
-    assertThat(running.supportedFeatures()).doesNotContainKey("share.version");
+    assertThat(running.supportedFeatures()).containsKey("share.version");
     assertThat(imageOf(broker).cluster().broker(2).fenced()).isTrue();
     assertThat(root.resolve("two/.kafka_cleanshutdown"))
         .content()

@@ -17,6 +17,7 @@ public final class ClusterCommand {
   public static CommandLine commandLine(Streams streams) {
     return new CommandLine(new ClusterCommand())
         .addSubcommand(new ClusterDescribeCommand(streams))
+        .addSubcommand(new FeaturesCommand(streams))
         .addSubcommand(new CanStopCommand(streams))
         .addSubcommand(new AddNodeCommand(streams))
         .addSubcommand(new RemoveNodeCommand(streams))

@@ -29,11 +29,12 @@ final class ReplicatedDefaults {
       if (isOne(admin, Configs.broker(Reassignment.brokers(admin).get(0).id()))) {
         steps.add(raise(admin, new ConfigResource(ConfigResource.Type.BROKER, ""), "by default"));
       }
-      // This topic has a value of its own, which the default does not override.
-      String name = Topic.TRANSACTION_STATE_TOPIC_NAME;
-      ConfigResource transactions = Configs.topic(name);
-      if (isOne(admin, transactions)) {
-        steps.add(raise(admin, transactions, "for " + name));
+      // These topics have a value of their own, which the default does not override.
+      for (String name :
+          List.of(Topic.TRANSACTION_STATE_TOPIC_NAME, Topic.SHARE_GROUP_STATE_TOPIC_NAME)) {
+        if (isOne(admin, Configs.topic(name))) {
+          steps.add(raise(admin, Configs.topic(name), "for " + name));
+        }
       }
     }
     return steps;

@@ -17,7 +17,9 @@ import java.time.Duration;
 import java.util.List;
 import java.util.Map;
 import java.util.concurrent.TimeUnit;
+import org.apache.kafka.clients.admin.FeatureUpdate;
 import org.apache.kafka.clients.admin.NewTopic;
+import org.apache.kafka.clients.admin.UpdateFeaturesOptions;
 import org.apache.kafka.clients.consumer.OffsetAndMetadata;
 import org.apache.kafka.clients.producer.KafkaProducer;
 import org.apache.kafka.clients.producer.ProducerRecord;
@@ -53,6 +55,14 @@ class MixedConsoleIT {
       settings.put("tidelog.console.writable", "true");
       cluster.launch(Program.TIDELOG, 1, settings, List.of());
       cluster.awaitReady(1);
+      if (peer == Program.RELEASED) {
+        FeatureUpdate off = new FeatureUpdate((short) 0, FeatureUpdate.UpgradeType.SAFE_DOWNGRADE);
+        cluster
+            .admin()
+            .updateFeatures(Map.of("share.version", off), new UpdateFeaturesOptions())
+            .all()
+            .get();
+      }
       cluster.start(peer, PEER);
       fill(cluster);
 

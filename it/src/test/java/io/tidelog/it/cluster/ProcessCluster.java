@@ -158,15 +158,13 @@ final class ProcessCluster implements AutoCloseable {
             .start());
   }
 
-  /** In this JVM, which saves starting another. Tidelog does not join if share groups are on. */
+  /** In this JVM, which saves starting another. */
   private void formatIfNew(int id, Path properties) throws IOException {
     if (Files.exists(directory(id).resolve("meta.properties"))) {
       return;
     }
     ByteArrayOutputStream output = new ByteArrayOutputStream();
-    String[] arguments =
-        KafkaNode.formatArguments(properties, "--feature", "share.version=0")
-            .toArray(String[]::new);
+    String[] arguments = KafkaNode.formatArguments(properties).toArray(String[]::new);
     if (StorageTool.execute(arguments, new PrintStream(output, true, UTF_8)) != 0) {
       throw new IOException("Kafka could not format node " + id + ":\n" + output.toString(UTF_8));
     }

@@ -42,6 +42,9 @@ class UpgradeGuideIT {
       guide.assertSurvivesLossOf("node1");
       guide.run("new/bin/tidelog serve cluster/node1/server.properties");
 
+      guide.follow(PAGE, "Turn share groups on");
+      assertThat(guide.run("new/bin/tidelog cluster features")).contains("share.version level=2");
+
       guide.follow(PAGE, "Go back");
 
       assertThat(guide.run("old/bin/tidelog consume orders --exit-at-end 2>/dev/null"))
