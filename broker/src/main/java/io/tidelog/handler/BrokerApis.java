@@ -9,6 +9,7 @@ import io.tidelog.handler.config.ConfigApis;
 import io.tidelog.handler.fetch.FetchApis;
 import io.tidelog.handler.group.GroupApis;
 import io.tidelog.handler.produce.ProduceApis;
+import io.tidelog.handler.share.ShareApis;
 import io.tidelog.handler.token.TokenApis;
 import io.tidelog.handler.txn.TransactionApis;
 import io.tidelog.protocol.BrokerFacts;
@@ -29,6 +30,7 @@ import org.apache.kafka.common.protocol.Errors;
 public final class BrokerApis implements Closeable {
   private final Workers workers;
   private final FetchApis fetch;
+  private final ShareApis shares;
   private final RequestDispatcher dispatcher;
 
   /**
@@ -59,6 +61,9 @@ public final class BrokerApis implements Closeable {
     fetch =
         new FetchApis(
             node, address, config.fetchSessionSlots(), config.fetchMaxBytes(), around, workers);
+    shares =
+        new ShareApis(
+            node, groups::shareServices, address, config.fetchMaxBytes(), around, workers);
     SlowRequests slow = new SlowRequests(cache, workers);
     dispatcher =
         new RequestDispatcher(
@@ -67,6 +72,7 @@ public final class BrokerApis implements Closeable {
             List.of(
                 ProduceApis.handlers(cache, node.access(), transactions, workers),
                 slow.offload(fetch.handlers()),
+                shares.handlers(),
                 SaslApis.handlers(),
                 TokenApis.handlers(node, around),
                 slow.offload(
@@ -106,5 +112,6 @@ public final class BrokerApis implements Closeable {
   @Override
   public void close() {
     fetch.close();
+    shares.close();
   }
 }

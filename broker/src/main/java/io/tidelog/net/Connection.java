@@ -296,6 +296,7 @@ final class Connection implements Loop.Selectable {
     responses.discard();
     account.leave();
     loop.forget(this);
+    peer.closed();
   }
 
   private void takeTurn(boolean isReadable) {

@@ -1,6 +1,8 @@
 package io.tidelog.protocol;
 
 import java.net.InetSocketAddress;
+import java.util.ArrayList;
+import java.util.List;
 import org.apache.kafka.common.security.auth.KafkaPrincipal;
 import org.apache.kafka.common.security.auth.SecurityProtocol;
 
@@ -17,6 +19,11 @@ public final class Peer {
   private volatile KafkaPrincipal principal = KafkaPrincipal.ANONYMOUS;
   private volatile boolean knowsApiVersions;
   private volatile String clientName;
+
+  /** Guarded by this. Null while there are none. */
+  private List<Runnable> closeActions;
+
+  private boolean isClosed;
 
   /**
    * @param connectionId unique in this process while the connection lives
@@ -84,6 +91,43 @@ public final class Peer {
 
   public void setKnowsApiVersions() {
     knowsApiVersions = true;
+  }
+
+  /** Runs the action when the connection closes, or now if it has. */
+  public void whenClosed(Runnable action) {
+    synchronized (this) {
+      if (!isClosed) {
+        closeActions = closeActions == null ? new ArrayList<>(1) : closeActions;
+        closeActions.add(action);
+        return;
+      }
+    }
+    action.run();
+  }
+
+  /** Undoes {@link #whenClosed}. */
+  public synchronized void forgetWhenClosed(Runnable action) {
+    if (closeActions != null) {
+      closeActions.remove(action);
+    }
+  }
+
+  /** The number of actions that wait for the connection to close. */
+  public synchronized int closeActions() {
+    return closeActions == null ? 0 : closeActions.size();
+  }
+
+  /** The connection has closed. */
+  public void closed() {
+    List<Runnable> actions;
+    synchronized (this) {
+      isClosed = true;
+      actions = closeActions == null ? List.of() : closeActions;
+      closeActions = null;
+    }
+    for (Runnable action : actions) {
+      action.run();
+    }
   }
 
   /** The client's address and port, as log lines show it. */

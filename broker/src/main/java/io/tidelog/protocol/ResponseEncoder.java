@@ -3,6 +3,8 @@ package io.tidelog.protocol;
 import java.nio.ByteBuffer;
 import org.apache.kafka.common.message.FetchResponseData;
 import org.apache.kafka.common.message.ResponseHeaderData;
+import org.apache.kafka.common.message.ShareFetchResponseData;
+import org.apache.kafka.common.protocol.ApiKeys;
 import org.apache.kafka.common.protocol.ApiMessage;
 import org.apache.kafka.common.protocol.ByteBufferAccessor;
 import org.apache.kafka.common.protocol.MessageSizeAccumulator;
@@ -102,6 +104,10 @@ public final class ResponseEncoder {
       fetch
           .responses()
           .forEach(topic -> topic.partitions().forEach(partition -> release(partition.records())));
+    } else if (body != null && body.apiKey() == ApiKeys.SHARE_FETCH.id) {
+      for (var topic : ((ShareFetchResponseData) body).responses()) {
+        topic.partitions().forEach(partition -> release(partition.records()));
+      }
     }
   }
 

@@ -9,6 +9,7 @@ import java.util.Set;
 import org.apache.kafka.common.errors.ApiException;
 import org.apache.kafka.common.errors.ThrottlingQuotaExceededException;
 import org.apache.kafka.common.message.FetchRequestData;
+import org.apache.kafka.common.message.ShareFetchRequestData;
 import org.apache.kafka.common.protocol.ApiKeys;
 import org.apache.kafka.common.protocol.ApiMessage;
 import org.apache.kafka.common.protocol.Errors;
@@ -67,7 +68,7 @@ final class MeteredRequest implements Responder, RequestQuota {
     request.setQuota(this);
     if (request.apiKey() == ApiKeys.PRODUCE) {
       admitProduce();
-    } else if (request.apiKey() == ApiKeys.FETCH) {
+    } else if (isFetch()) {
       admitFetch();
     }
     isTiming = time != null;
@@ -92,10 +93,17 @@ final class MeteredRequest implements Responder, RequestQuota {
   /** Decides before the read, so that a throttled fetch costs nothing and pins no file. */
   private void admitFetch() {
     throttleMs = Math.max(usage == null ? 0 : usage.throttleMs(), timeThrottleMs());
-    if (usage != null) {
+    if (usage != null && request.apiKey() == ApiKeys.SHARE_FETCH) {
+      ShareFetchRequestData fetch = (ShareFetchRequestData) request.body().data();
+      fetch.setMaxBytes((int) Math.min(fetch.maxBytes(), usage.allowance()));
+    } else if (usage != null) {
       FetchRequestData fetch = request.body(FetchRequest.class).data();
       fetch.setMaxBytes((int) Math.min(fetch.maxBytes(), usage.allowance()));
     }
+  }
+
+  private boolean isFetch() {
+    return request.apiKey() == ApiKeys.FETCH || request.apiKey() == ApiKeys.SHARE_FETCH;
   }
 
   private int timeThrottleMs() {
@@ -156,7 +164,7 @@ final class MeteredRequest implements Responder, RequestQuota {
 
   @Override
   public void complete(ApiMessage body) {
-    if (usage != null && request.apiKey() == ApiKeys.FETCH && !rejectsFetch()) {
+    if (usage != null && isFetch() && !rejectsFetch()) {
       usage.record(sizeBytes(body));
     }
     int delayMs = throttle();
@@ -197,8 +205,7 @@ final class MeteredRequest implements Responder, RequestQuota {
   private int throttle() {
     recordTime();
     // Clients expect a throttled fetch to be empty, so the next fetch pays for this one.
-    int delayMs =
-        request.apiKey() == ApiKeys.FETCH ? throttleMs : Math.max(throttleMs, timeThrottleMs());
+    int delayMs = isFetch() ? throttleMs : Math.max(throttleMs, timeThrottleMs());
     int mutedMs = request.apiKey() == ApiKeys.PRODUCE ? throttleMs : 0;
     if (delayMs > mutedMs) {
       responder.mute(Math.min(delayMs, MAX_MUTE_MS));

@@ -1,0 +1,68 @@
+package io.tidelog.handler.share;
+
+import io.tidelog.coordinator.share.ShareServices;
+import io.tidelog.handler.common.AdvertisedAddress;
+import io.tidelog.protocol.RequestHandler;
+import io.tidelog.protocol.Workers;
+import io.tidelog.replica.CombinedNode;
+import io.tidelog.store.Surroundings;
+import java.io.Closeable;
+import java.util.Map;
+import java.util.function.Supplier;
+import org.apache.kafka.common.protocol.ApiKeys;
+import org.apache.kafka.common.protocol.Errors;
+
+/** The entry point of this package. It loads the rest at the first request. */
+public final class ShareApis implements Closeable {
+  private final CombinedNode node;
+  private final Supplier<? extends ShareServices> services;
+  private final AdvertisedAddress address;
+  private final int maxBytes;
+  private final Surroundings around;
+  private final Workers workers;
+  private volatile ShareHandler handler;
+  private boolean isClosed;
+
+  /**
+   * @param maxBytes fetch.max.bytes
+   */
+  public ShareApis(
+      CombinedNode node,
+      Supplier<? extends ShareServices> services,
+      AdvertisedAddress address,
+      int maxBytes,
+      Surroundings around,
+      Workers workers) {
+    this.node = node;
+    this.services = services;
+    this.address = address;
+    this.maxBytes = maxBytes;
+    this.around = around;
+    this.workers = workers;
+  }
+
+  public Map<ApiKeys, RequestHandler> handlers() {
+    RequestHandler both =
+        (request, responder) -> (handler == null ? start() : handler).handle(request, responder);
+    return Map.of(ApiKeys.SHARE_FETCH, both, ApiKeys.SHARE_ACKNOWLEDGE, both);
+  }
+
+  private synchronized ShareHandler start() {
+    if (isClosed && handler == null) {
+      throw Errors.SHARE_SESSION_NOT_FOUND.exception();
+    }
+    if (handler == null) {
+      handler = new ShareHandler(node, services.get(), address, maxBytes, around, workers.disk());
+    }
+    return handler;
+  }
+
+  /** Completes the fetches that wait for records, and unloads the share partitions. */
+  @Override
+  public synchronized void close() {
+    isClosed = true;
+    if (handler != null) {
+      handler.close();
+    }
+  }
+}

@@ -1,0 +1,278 @@
+package io.tidelog.handler.share;
+
+import io.tidelog.handler.common.LogErrors;
+import io.tidelog.handler.common.PartitionLookup;
+import io.tidelog.protocol.EventLoop;
+import io.tidelog.protocol.Responder;
+import io.tidelog.share.Demand;
+import io.tidelog.share.PartitionId;
+import io.tidelog.share.SharePartition;
+import java.io.IOException;
+import java.util.ArrayList;
+import java.util.LinkedHashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.Set;
+import java.util.concurrent.ConcurrentHashMap;
+import java.util.concurrent.Executor;
+import java.util.concurrent.RejectedExecutionException;
+import java.util.concurrent.atomic.AtomicBoolean;
+import java.util.function.Consumer;
+import org.apache.kafka.common.errors.ApiException;
+import org.apache.kafka.common.message.ShareFetchRequestData;
+import org.apache.kafka.common.message.ShareFetchResponseData.AcquiredRecords;
+import org.apache.kafka.common.message.ShareFetchResponseData.PartitionData;
+import org.apache.kafka.common.protocol.Errors;
+
+/**
+ * The part of a ShareFetch that acquires records, and waits while there are none. It responds as
+ * soon as it has any. Runs on one event loop; any thread may call {@link #wake}.
+ */
+final class ShareFetch implements SharePartition.Waiter {
+  static final byte RECORD_LIMIT = 1;
+
+  /** Further partitions have their turn in later requests. */
+  private static final int MAX_PARTITIONS_WITH_RECORDS = 256;
+
+  /** What all fetches of a broker share. */
+  static final class Purgatory {
+    private final Set<ShareFetch> fetches = ConcurrentHashMap.newKeySet();
+
+    /** A fetch reads this after it has added itself, so none can miss {@link #close}. */
+    private volatile boolean isClosed;
+
+    void close() {
+      isClosed = true;
+      fetches.forEach(ShareFetch::wake);
+    }
+  }
+
+  private static final class Target {
+    private final PartitionId id;
+    private SharePartition share;
+
+    Target(PartitionId id) {
+      this.id = id;
+    }
+  }
+
+  private final ShareCall call;
+  private final ShareSessions.Session session;
+  private final ShareFetchRequestData data;
+  private final Purgatory purgatory;
+  private final LogErrors errors;
+  private final Executor disk;
+  private final EventLoop loop;
+  private final int maxBytes;
+  private final List<Target> targets = new ArrayList<>();
+  private final Map<PartitionId, PartitionData> results = new LinkedHashMap<>();
+  private final AtomicBoolean isRetryQueued = new AtomicBoolean();
+  private volatile boolean needsMoreBytes;
+  private Consumer<Map<PartitionId, PartitionData>> then;
+  private EventLoop.Timeout timeout;
+  private boolean isExpired;
+  private boolean mustRespond;
+  private boolean isDone;
+  private int bytes;
+  private long records;
+
+  /**
+   * @param maxBytes the broker's limit
+   */
+  ShareFetch(
+      ShareCall call,
+      ShareSessions.Session session,
+      ShareFetchRequestData data,
+      int maxBytes,
+      Purgatory purgatory,
+      LogErrors errors,
+      Executor disk) {
+    this.call = call;
+    this.session = session;
+    this.data = data;
+    this.maxBytes = Math.min(maxBytes, data.maxBytes());
+    this.purgatory = purgatory;
+    this.errors = errors;
+    this.disk = disk;
+    this.loop = call.request().loop();
+    this.needsMoreBytes = Math.min(data.minBytes(), this.maxBytes) > 1;
+  }
+
+  /**
+   * @param then gets the partitions with records or errors, unless the fetch is abandoned
+   */
+  void start(Responder responder, long waitMs, Consumer<Map<PartitionId, PartitionData>> then) {
+    this.then = then;
+    // Each request begins with another partition, so that none starves.
+    List<PartitionId> ids = session.partitions();
+    for (int i = 0; i < ids.size(); i++) {
+      targets.add(new Target(ids.get((int) (((long) data.shareSessionEpoch() + i) % ids.size()))));
+    }
+    isExpired = waitMs <= 0;
+    responder.whenAbandoned(this::abandon); // Runs at once if the connection has closed already.
+    tryComplete();
+    if (!isDone) {
+      timeout = loop.schedule(this::expire, waitMs);
+      purgatory.fetches.add(this);
+      if (purgatory.isClosed) {
+        tryComplete();
+      }
+    }
+  }
+
+  @Override
+  public boolean needsMoreBytes() {
+    return needsMoreBytes;
+  }
+
+  @Override
+  public void wake() {
+    if (isRetryQueued.compareAndSet(false, true)) {
+      try {
+        loop.execute(
+            () -> {
+              isRetryQueued.set(false);
+              tryComplete();
+            });
+      } catch (RejectedExecutionException loopEnded) {
+        // The connection closed with its loop.
+      }
+    }
+  }
+
+  private void expire() {
+    isExpired = true;
+    tryComplete();
+  }
+
+  private void tryComplete() {
+    if (isDone) {
+      return;
+    }
+    isExpired |= purgatory.isClosed || !session.isOpen();
+    if (needsMoreBytes) {
+      needsMoreBytes = !isExpired && !hasMinBytes();
+    }
+    if (!needsMoreBytes && session.isOpen()) {
+      acquire();
+    }
+    if (isExpired || mustRespond || records > 0 || results.size() == targets.size()) {
+      abandon();
+      then.accept(results);
+    }
+  }
+
+  private boolean hasMinBytes() {
+    long missing = Math.min(data.minBytes(), maxBytes);
+    for (int i = 0; i < targets.size() && missing > 0; i++) {
+      Target target = targets.get(i);
+      PartitionLookup found = open(target);
+      try {
+        int probeBytes = (int) Math.min(maxBytes, 2 * missing + (1 << 20));
+        missing -= found == null ? 0 : target.share.readableBytes(probeBytes, this);
+      } catch (IOException | RuntimeException e) {
+        fail(target, found, e);
+      }
+    }
+    return missing <= 0;
+  }
+
+  private void acquire() {
+    int served = 0;
+    for (Target target : targets) {
+      PartitionLookup found = open(target);
+      if (found == null
+          || records >= data.maxRecords()
+          || bytes >= maxBytes
+          || served == MAX_PARTITIONS_WITH_RECORDS) {
+        continue;
+      }
+      Demand demand =
+          new Demand(
+              session.member(),
+              (int) (data.maxRecords() - records),
+              data.batchSize(),
+              data.shareAcquireMode() == RECORD_LIMIT);
+      try {
+        boolean isFirst = records == 0;
+        SharePartition.Waiter waiter = isFirst && !isExpired ? this : null;
+        SharePartition.Fetched fetched =
+            target.share.fetch(demand, maxBytes - bytes, isFirst, waiter, disk);
+        if (fetched != null) {
+          add(target, found, fetched);
+          served++;
+        }
+      } catch (IOException | RuntimeException e) {
+        fail(target, found, e);
+      }
+    }
+  }
+
+  /** Finds the target's share partition. Returns null if the target has an error. */
+  private PartitionLookup open(Target target) {
+    if (results.containsKey(target.id)) {
+      return null;
+    }
+    PartitionLookup found = call.lookUp(target.id);
+    if (found.isUsable() && found.partition().isClosed()) {
+      found = found.withError(errors.ofClosedLog(found));
+    }
+    if (!found.isUsable()) {
+      fail(target, found.error(), null);
+      return null;
+    }
+    try {
+      if (target.share == null || target.share.isReplaceable()) {
+        target.share = session.group().open(target.id, found.partition());
+      }
+      return found;
+    } catch (RuntimeException e) {
+      fail(target, found, e);
+      return null;
+    }
+  }
+
+  private void add(Target target, PartitionLookup found, SharePartition.Fetched fetched) {
+    for (AcquiredRecords each : fetched.acquired()) {
+      records += each.lastOffset() - each.firstOffset() + 1;
+    }
+    bytes += fetched.records().sizeInBytes();
+    found.topic().traffic().fetched(fetched.records().sizeInBytes(), false);
+    results.put(
+        target.id,
+        ShareResponses.empty(target.id)
+            .setRecords(fetched.records())
+            .setAcquiredRecords(fetched.acquired()));
+  }
+
+  private void fail(Target target, PartitionLookup found, Exception cause) {
+    found.topic().traffic().fetched(0, true);
+    String message = cause instanceof ApiException ? cause.getMessage() : null;
+    fail(target, errors.ofConsumerRead(cause, found), message);
+  }
+
+  /** As in Kafka, the fetch still waits for the other partitions, unless a leader has moved. */
+  private void fail(Target target, Errors error, String message) {
+    if (target.share != null) {
+      target.share.unwatch(this);
+    }
+    mustRespond |= error == Errors.NOT_LEADER_OR_FOLLOWER;
+    results.put(
+        target.id,
+        ShareResponses.empty(target.id).setErrorCode(error.code()).setErrorMessage(message));
+  }
+
+  /** Stops waiting. It holds no records while it waits. */
+  private void abandon() {
+    isDone = true;
+    if (timeout != null) {
+      timeout.cancel();
+      purgatory.fetches.remove(this);
+    }
+    for (Target target : targets) {
+      if (target.share != null) {
+        target.share.unwatch(this);
+      }
+    }
+  }
+}

@@ -1,0 +1,42 @@
+package io.tidelog.share;
+
+import io.tidelog.log.OffsetAtTime;
+import io.tidelog.log.ReadUpTo;
+import io.tidelog.replica.Partition;
+import io.tidelog.store.Surroundings;
+import java.io.IOException;
+import java.util.concurrent.CompletableFuture;
+import org.apache.kafka.clients.consumer.internals.AutoOffsetResetStrategy;
+
+/** Applies share.auto.offset.reset. */
+final class StartOffsets {
+  private StartOffsets() {}
+
+  static CompletableFuture<Long> of(
+      Partition source, AutoOffsetResetStrategy reset, Surroundings around) {
+    long latest = source.offsets().highWatermark();
+    if (reset.duration().isEmpty()) {
+      boolean isEarliest = reset.type() == AutoOffsetResetStrategy.StrategyType.EARLIEST;
+      return CompletableFuture.completedFuture(isEarliest ? source.offsets().start() : latest);
+    }
+    long nowMs = around.clock().millis();
+    long seconds = reset.duration().get().toSeconds();
+    long sinceMs = seconds >= nowMs / 1000 ? 0 : nowMs - reset.duration().get().toMillis();
+    return source
+        .searchRemote(sinceMs)
+        .thenComposeAsync(
+            remote -> {
+              try {
+                OffsetAtTime found =
+                    remote.offset() >= 0
+                        ? remote
+                        : source.offsetAtTime(sinceMs, ReadUpTo.HIGH_WATERMARK);
+                return CompletableFuture.completedFuture(
+                    found.offset() >= 0 ? found.offset() : latest);
+              } catch (IOException e) {
+                return CompletableFuture.failedFuture(e);
+              }
+            },
+            around.scheduler()::execute);
+  }
+}
