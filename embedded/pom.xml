@@ -18,6 +18,8 @@
   <dependencies>
     <!-- Provided, so that users inherit nothing: the jar carries the broker and its libraries. -->
     <dependency><groupId>io.tidelog</groupId><artifactId>tidelog-broker</artifactId><scope>provided</scope></dependency>
+    <!-- Early, because a lookup copies all jars before the one that it needs. -->
+    <dependency><groupId>com.github.luben</groupId><artifactId>zstd-jni</artifactId><scope>provided</scope></dependency>
     <dependency><groupId>io.tidelog</groupId><artifactId>tidelog-console</artifactId><scope>provided</scope></dependency>
     <dependency><groupId>io.tidelog</groupId><artifactId>tidelog-cluster</artifactId><scope>provided</scope></dependency>
     <!-- The embedded broker tiers only to a directory. -->

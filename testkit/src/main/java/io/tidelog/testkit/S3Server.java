@@ -16,8 +16,9 @@ import java.util.Map;
 import java.util.concurrent.TimeUnit;
 
 /**
- * A real S3 server on loopback: SeaweedFS, with one bucket and one user. {@code ./dev test}
- * installs it; the system property {@code tidelog.weed} names another copy of its program.
+ * A real S3 server on loopback: SeaweedFS, with one bucket and one user. Unsigned requests may
+ * read. {@code ./dev test} installs it; the system property {@code tidelog.weed} names another copy
+ * of its program.
  */
 public final class S3Server implements AutoCloseable {
   public static final String BUCKET = "tidelog";
@@ -73,7 +74,8 @@ public final class S3Server implements AutoCloseable {
       String json =
           """
           {"identities": [{"name": "test", "actions": ["Admin", "Read", "Write", "List"],
-            "credentials": [{"accessKey": "%s", "secretKey": "%s"}]}]}"""
+            "credentials": [{"accessKey": "%s", "secretKey": "%s"}]},
+            {"name": "anonymous", "actions": ["Read", "List"]}]}"""
               .formatted(ACCESS_KEY, SECRET_KEY);
       file.write(ByteBuffer.wrap(json.getBytes(StandardCharsets.UTF_8)), 0);
     }
