@@ -1,7 +1,10 @@
 package io.tidelog.it;
 
 import static org.assertj.core.api.Assertions.assertThat;
+import static org.junit.jupiter.api.Assumptions.assumeTrue;
 
+import io.tidelog.testkit.ChildJvm;
+import io.tidelog.testkit.S3Server;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -129,6 +132,30 @@ class PackageIT {
     assertThat(archive.resolve("share/monitoring/grafana-dashboard.json")).isNotEmptyFile();
     assertThat(archive.resolve("licenses"))
         .isDirectoryRecursivelyContaining("glob:**/kafka-clients-*/NOTICE");
+  }
+
+  @Test
+  void the_plugin_jar_needs_only_kafkas_jars() throws Exception {
+    assumeTrue(S3Server.isInstalled(), S3Server.MISSING);
+    List<String> classPath = new ArrayList<>();
+    for (String entry : System.getProperty("java.class.path").split(":", -1)) {
+      if (entry.matches(".*/(test-classes|(kafka|jackson|slf4j|zstd)-[^/]*)")) {
+        classPath.add(entry);
+      }
+    }
+    list(directory.resolve("packages")).stream()
+        .map(Path::toString)
+        .filter(file -> file.endsWith(".jar"))
+        .forEach(classPath::add);
+    Path segment = Files.writeString(directory.resolve("segment"), "contents");
+    try (S3Server s3 = S3Server.start(directory)) {
+      List<String> command =
+          ChildJvm.commandOn(String.join(":", classPath), "-Daws.disableEc2Metadata=true");
+      command.addAll(List.of(PluginProgram.class.getName(), segment.toString()));
+      s3.settings("", "plugin").forEach((name, value) -> command.add(name + "=" + value));
+
+      assertThat(run(command.toArray())).containsExactly("contents");
+    }
   }
 
   @ParameterizedTest
