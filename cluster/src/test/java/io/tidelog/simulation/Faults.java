@@ -117,7 +117,7 @@ final class Faults {
     ReplicaFiles files = ReplicaFiles.of(machine.disks, partition);
     return !files.hasCorruption
         && (partition.topic.isCompacted()
-            || files.isDenseFrom(machine.log(partition).view().start()));
+            || files.isDenseFrom(machine.log(partition).view().localStart()));
   }
 
   private void inject(Fault fault, Machine machine) {
@@ -401,7 +401,10 @@ final class Faults {
 
   private void deleteRecords(History partition) {
     int leader = sim.controller.state(partition).leader;
-    if (partition.topic.isCompacted() || leader < 0 || partition.deletedBelow >= partition.end()) {
+    if (partition.topic.isCompacted()
+        || partition.topic.isInternal()
+        || leader < 0
+        || partition.deletedBelow >= partition.end()) {
       return;
     }
     partition.deletedBelow = events.random.nextLong(partition.deletedBelow, partition.end()) + 1;

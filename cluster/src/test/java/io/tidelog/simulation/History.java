@@ -156,7 +156,7 @@ final class History {
       committed.add(entry);
       if (entry != null && !topic.isInternal()) {
         apply(entry);
-      } else if (entry != null) {
+      } else if (entry != null && topic.isCompacted()) {
         supersede(entry);
       }
     }

@@ -166,7 +166,7 @@ final class Reader extends Client {
     if (entry.transaction() != null) {
       partition.filtered(brokerId, entry, !isAborted);
     }
-    if (!isAborted) {
+    if (!isAborted && entry.key() != null) {
       values.compute(entry.key(), (key, old) -> entry.value());
     }
   }

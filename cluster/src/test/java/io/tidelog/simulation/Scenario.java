@@ -42,7 +42,7 @@ record Scenario(
     }
 
     boolean isInternal() {
-      return name.startsWith("__");
+      return name.startsWith("__") || name.startsWith("dlq."); // Only brokers write to these.
     }
   }
 

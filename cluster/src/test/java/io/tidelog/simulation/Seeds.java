@@ -17,6 +17,7 @@ import java.util.concurrent.Executors;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicLong;
 import java.util.function.BiConsumer;
+import java.util.function.LongFunction;
 import java.util.stream.IntStream;
 import org.apache.kafka.common.utils.Utils;
 
@@ -25,6 +26,7 @@ import org.apache.kafka.common.utils.Utils;
  *
  * <ul>
  *   <li>{@code sim.trace}: how many of the last lines of a failure's trace are printed;
+ *   <li>{@code sim.tiered}: whether each seed has a {@link TierWorkload};
  *   <li>{@code sim.without}: faults that no seed has, separated by commas.
  * </ul>
  */
@@ -103,6 +105,23 @@ public final class Seeds {
    */
   static void run(
       long first, long count, Map<String, Integer> counts, BiConsumer<Simulation, Violation> then) {
+    run(
+        first,
+        count,
+        seed ->
+            Boolean.getBoolean("sim.tiered")
+                ? TierWorkload.simulation(scenario(seed), Flaw.NONE)
+                : new Simulation(scenario(seed), Flaw.NONE),
+        counts,
+        then);
+  }
+
+  static void run(
+      long first,
+      long count,
+      LongFunction<Simulation> simulations,
+      Map<String, Integer> counts,
+      BiConsumer<Simulation, Violation> then) {
     AtomicLong next = new AtomicLong(first);
     int threads =
         (int)
@@ -115,7 +134,7 @@ public final class Seeds {
           for (long seed = next.getAndIncrement();
               seed < first + count;
               seed = next.getAndIncrement()) {
-            Simulation sim = new Simulation(scenario(seed), Flaw.NONE);
+            Simulation sim = simulations.apply(seed);
             Violation violation = violationOf(sim);
             synchronized (next) {
               sim.events.counts().forEach((what, times) -> counts.merge(what, times, Integer::sum));
@@ -161,7 +180,11 @@ public final class Seeds {
         violation == null
             ? "All checks hold; digest " + sim.events.digest()
             : violation.getMessage());
-    lines.add("Repeat it with: ./dev sim 1 " + sim.scenario.seed());
+    lines.add(
+        "Repeat it with: "
+            + (sim.workload instanceof TierWorkload ? "JAVA_TOOL_OPTIONS=-Dsim.tiered=true " : "")
+            + "./dev sim 1 "
+            + sim.scenario.seed());
     return String.join("\n", lines);
   }
 }

@@ -55,6 +55,9 @@ final class Simulation {
   /** No producer begins a batch or a transaction until then. */
   long quietUntilMs;
 
+  /** Whether replicas may be elected without their records, which a remote store has. */
+  boolean mayLoseLogs;
+
   /** Set it before {@link #run}. */
   Workload workload = Workload.NONE;
 
@@ -93,9 +96,8 @@ final class Simulation {
       checkWrites();
       checkRecovery();
       await(workload::awaited, () -> workload.awaited() == null);
-      for (int turn = 0; turn < REPLICAS; turn++) {
-        checkReplicas(turn);
-      }
+      checkAllReplicas();
+      workload.finish();
     } finally {
       BrokerLog.release();
     }
@@ -181,7 +183,7 @@ final class Simulation {
     }
   }
 
-  private void writeTo(List<History> targets) {
+  void writeTo(List<History> targets) {
     Set<History> waiting = new LinkedHashSet<>(targets);
     targets.forEach(
         partition ->
@@ -209,6 +211,12 @@ final class Simulation {
   private boolean isInSync(History partition) {
     PartitionRegistration state = controller.state(partition);
     return state.replicas.length == REPLICAS && state.isr.length == REPLICAS;
+  }
+
+  void checkAllReplicas() {
+    for (int turn = 0; turn < REPLICAS; turn++) {
+      checkReplicas(turn);
+    }
   }
 
   /** Makes one replica of each partition its leader, and reads all from it. */
@@ -264,7 +272,7 @@ final class Simulation {
   }
 
   /** The deadline is an event, because a broker that waits in its startup runs the events too. */
-  private void await(Supplier<String> subject, BooleanSupplier isDone) {
+  void await(Supplier<String> subject, BooleanSupplier isDone) {
     Events.Event deadline =
         events.after(
             RECOVERY_MS,
@@ -318,7 +326,7 @@ final class Simulation {
 
   /** The controller knows of a loss once the broker has registered, which is before it serves. */
   private void checkElectable(Machine machine) {
-    if (machine.components == null || faults.isDamaged(machine)) {
+    if (machine.components == null || mayLoseLogs || faults.isDamaged(machine)) {
       return;
     }
     for (History partition : partitions) {
@@ -415,6 +423,9 @@ final class Simulation {
                 + (log == null
                     ? "no open log"
                     : log.view().offsets()
+                        + (log.settings().isTiered()
+                            ? ", local from " + log.view().localStart()
+                            : "")
                         + (log.lostRanges().isEmpty() ? "" : ", lost " + log.lostRanges())));
       }
     }

@@ -29,4 +29,7 @@ interface Workload {
   default String awaited() {
     return null;
   }
+
+  /** Runs its own phases, after all other checks have passed. */
+  default void finish() {}
 }

@@ -29,6 +29,7 @@ import org.apache.kafka.common.metadata.PartitionChangeRecord;
 import org.apache.kafka.common.metadata.PartitionRecord;
 import org.apache.kafka.common.metadata.ProducerIdsRecord;
 import org.apache.kafka.common.metadata.RegisterBrokerRecord;
+import org.apache.kafka.common.metadata.RemoveTopicRecord;
 import org.apache.kafka.common.metadata.TopicRecord;
 import org.apache.kafka.common.protocol.ApiKeys;
 import org.apache.kafka.common.protocol.ApiMessage;
@@ -239,6 +240,7 @@ public final class SteppedController {
       case BROKER_REGISTRATION_CHANGE_RECORD ->
           cluster.replay((BrokerRegistrationChangeRecord) record);
       case TOPIC_RECORD -> replication.replay((TopicRecord) record);
+      case REMOVE_TOPIC_RECORD -> replication.replay((RemoveTopicRecord) record);
       case PARTITION_RECORD -> replication.replay((PartitionRecord) record);
       case PARTITION_CHANGE_RECORD -> replication.replay((PartitionChangeRecord) record);
       case PRODUCER_IDS_RECORD -> producerIds.replay((ProducerIdsRecord) record);

@@ -1,0 +1,99 @@
+package io.tidelog.simulation;
+
+import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.fail;
+
+import io.tidelog.testkit.Sample;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Map;
+import java.util.Set;
+import java.util.TreeMap;
+import java.util.concurrent.TimeUnit;
+import org.junit.jupiter.api.Tag;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.Timeout;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.EnumSource;
+
+/** The {@link Simulation} with a {@link TierWorkload}. */
+@Timeout(value = 30, unit = TimeUnit.MINUTES)
+class TierSimulationTest {
+  @Test
+  void no_record_is_lost_or_wrongly_exposed_and_no_object_is_leaked() {
+    Map<String, Integer> counts = new TreeMap<>();
+    List<String> failures = new ArrayList<>();
+    Seeds.run(
+        0,
+        Sample.isLongRun() ? 400 : 4,
+        seed -> TierWorkload.simulation(Scenario.of(seed), Flaw.NONE),
+        counts,
+        (sim, violation) -> {
+          if (violation != null) {
+            failures.add(
+                failures.isEmpty()
+                    ? Seeds.report(sim, violation)
+                    : "seed " + sim.scenario.seed() + ": " + violation.getMessage());
+          }
+        });
+    assertThat(failures).withFailMessage(() -> String.join("\n", failures)).isEmpty();
+    assertThat(counts)
+        .as("what the seeds went through")
+        .containsKeys(
+            "store: error",
+            "store: hang",
+            "store: lost response",
+            "store: late request",
+            "object read",
+            "object deleted",
+            "unclean election",
+            "lost log",
+            "aborted transaction",
+            "KILL");
+  }
+
+  @Test
+  @Tag("long")
+  void clients_go_on_while_the_store_is_down_for_ten_minutes_and_all_catches_up() {
+    Simulation sim = calm(1, Flaw.NONE);
+    ((TierWorkload) sim.workload).outageMs = TimeUnit.MINUTES.toMillis(10);
+    Violation violation = Seeds.violationOf(sim);
+    assertThat(violation).withFailMessage(() -> Seeds.report(sim, violation)).isNull();
+    assertThat(sim.events.counts()).containsKeys("outage", "store: hang");
+  }
+
+  @Test
+  @Tag("long")
+  void one_seed_gives_the_same_trace_twice() {
+    for (long seed = 0; seed < 5; seed++) {
+      Simulation first = TierWorkload.simulation(Scenario.of(seed), Flaw.NONE);
+      Simulation second = TierWorkload.simulation(Scenario.of(seed), Flaw.NONE);
+      Seeds.violationOf(first);
+      Seeds.violationOf(second);
+      assertThat(second.events.trace()).as("seed %d", seed).isEqualTo(first.events.trace());
+    }
+  }
+
+  /** A failure counts only if it is no exception, and if the same seed passes without the flaw. */
+  @ParameterizedTest
+  @EnumSource
+  @Tag("long")
+  void the_simulation_finds_a_broker_that_lacks_one_rule(TierFlaw flaw) {
+    for (long seed = 0; seed < 50; seed++) {
+      Violation found = Seeds.violationOf(calm(seed, flaw));
+      if (found != null
+          && found.getCause() == null
+          && Seeds.violationOf(calm(seed, Flaw.NONE)) == null) {
+        System.out.println(flaw + " is found by seed " + seed + ": " + found.getMessage());
+        return;
+      }
+    }
+    fail("No seed shows that the simulation finds " + flaw);
+  }
+
+  /** Only the store has faults. */
+  private static Simulation calm(long seed, Flaw flaw) {
+    return TierWorkload.simulation(
+        new Scenario(seed, 3, false, 4000, false, true, -1, 900, Set.of()), flaw);
+  }
+}

@@ -1,0 +1,209 @@
+package io.tidelog.tiered;
+
+import static org.awaitility.Awaitility.await;
+
+import io.tidelog.broker.Broker;
+import io.tidelog.broker.BrokerSettings;
+import io.tidelog.log.LogView;
+import io.tidelog.metrics.RemoteProbe;
+import io.tidelog.replica.Partition;
+import java.io.IOException;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.time.Duration;
+import java.util.ArrayList;
+import java.util.HashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.concurrent.Callable;
+import java.util.stream.Stream;
+import org.apache.kafka.clients.admin.Admin;
+import org.apache.kafka.clients.admin.AlterConfigOp;
+import org.apache.kafka.clients.admin.ConfigEntry;
+import org.apache.kafka.clients.admin.NewTopic;
+import org.apache.kafka.clients.admin.OffsetSpec;
+import org.apache.kafka.clients.consumer.ConsumerRecord;
+import org.apache.kafka.clients.consumer.KafkaConsumer;
+import org.apache.kafka.clients.producer.KafkaProducer;
+import org.apache.kafka.clients.producer.ProducerRecord;
+import org.apache.kafka.common.TopicPartition;
+import org.apache.kafka.common.config.ConfigResource;
+import org.apache.kafka.common.serialization.StringDeserializer;
+import org.apache.kafka.common.serialization.StringSerializer;
+
+/** A single node that tiers to a directory, with Kafka's clients. Its topics have one partition. */
+final class TieredNode implements AutoCloseable {
+  /** The timestamp of the record at offset 0; each later one is a millisecond newer. */
+  final long firstMs = System.currentTimeMillis() - 60_000;
+
+  final Path data;
+  final Path bucket;
+  Admin admin;
+
+  private final BrokerSettings settings;
+  private Broker broker;
+
+  TieredNode(Path directory) throws Exception {
+    data = directory.resolve("data");
+    bucket = Files.createDirectories(directory.resolve("bucket"));
+    settings =
+        BrokerSettings.embedded(data)
+            .with("tidelog.remote.location", bucket.toUri().toString())
+            .with("tidelog.remote.delete.delay.ms", "0")
+            .with("tidelog.remote.cache.bytes", "0")
+            .with("rlmm.config.remote.log.metadata.topic.num.partitions", "2");
+    start();
+  }
+
+  void start() throws Exception {
+    broker = Broker.start(settings);
+    admin = Admin.create(client(Map.of()));
+  }
+
+  private Map<String, Object> client(Map<String, Object> more) {
+    Map<String, Object> configs = new HashMap<>(more);
+    configs.put("bootstrap.servers", "127.0.0.1:" + broker.port());
+    configs.put("retry.backoff.ms", "10");
+    return configs;
+  }
+
+  /** Each segment has a few records, and leaves the disk as soon as it is uploaded. */
+  void create(String topic, String... more) throws Exception {
+    Map<String, String> configs = new HashMap<>();
+    configs.putAll(
+        Map.of(
+            "remote.storage.enable",
+            "true",
+            "internal.segment.bytes",
+            "1024",
+            "retention.ms",
+            "-1",
+            "local.retention.ms",
+            "1"));
+    for (int i = 0; i < more.length; i += 2) {
+      configs.put(more[i], more[i + 1]);
+    }
+    admin.createTopics(List.of(new NewTopic(topic, 1, (short) 1).configs(configs))).all().get();
+  }
+
+  void alter(ConfigResource.Type type, String name, String... pairs) throws Exception {
+    List<AlterConfigOp> changes = new ArrayList<>();
+    for (int i = 0; i < pairs.length; i += 2) {
+      changes.add(
+          new AlterConfigOp(new ConfigEntry(pairs[i], pairs[i + 1]), AlterConfigOp.OpType.SET));
+    }
+    admin.incrementalAlterConfigs(Map.of(new ConfigResource(type, name), changes)).all().get();
+  }
+
+  KafkaProducer<String, String> producer(Map<String, Object> more) {
+    Map<String, Object> configs = client(more);
+    configs.put("linger.ms", "0");
+    return new KafkaProducer<>(configs, new StringSerializer(), new StringSerializer());
+  }
+
+  static String value(long number) {
+    return number + "-" + "x".repeat(200);
+  }
+
+  /** Writes one batch for each number, and returns the last offset. */
+  long write(String topic, int from, int to) throws Exception {
+    long offset = -1;
+    try (KafkaProducer<String, String> producer = producer(Map.of())) {
+      for (int i = from; i < to; i++) {
+        offset =
+            producer
+                .send(new ProducerRecord<>(topic, 0, firstMs + i, null, value(i)))
+                .get()
+                .offset();
+      }
+    }
+    return offset;
+  }
+
+  KafkaConsumer<String, String> consumer(String topic, long offset) {
+    KafkaConsumer<String, String> consumer =
+        new KafkaConsumer<>(
+            client(
+                Map.of(
+                    "isolation.level",
+                    "read_committed",
+                    "auto.offset.reset",
+                    "none",
+                    "fetch.max.wait.ms",
+                    "10")),
+            new StringDeserializer(),
+            new StringDeserializer());
+    consumer.assign(List.of(new TopicPartition(topic, 0)));
+    consumer.seek(new TopicPartition(topic, 0), offset);
+    return consumer;
+  }
+
+  /** The numbers of the committed records from an offset to the end. */
+  List<Integer> read(String topic, long offset) {
+    List<Integer> numbers = new ArrayList<>();
+    try (KafkaConsumer<String, String> consumer = consumer(topic, offset)) {
+      TopicPartition partition = new TopicPartition(topic, 0);
+      long end = consumer.endOffsets(List.of(partition)).get(partition);
+      while (consumer.position(partition) < end) {
+        for (ConsumerRecord<String, String> record : consumer.poll(Duration.ofMillis(20))) {
+          numbers.add(Integer.valueOf(record.value().substring(0, record.value().indexOf('-'))));
+        }
+      }
+    }
+    return numbers;
+  }
+
+  long list(String topic, OffsetSpec spec) throws Exception {
+    TopicPartition partition = new TopicPartition(topic, 0);
+    return admin.listOffsets(Map.of(partition, spec)).partitionResult(partition).get().offset();
+  }
+
+  Partition partition(String topic) {
+    return broker.internals().node().cache().find(topic).orElseThrow().partitions().get(0);
+  }
+
+  LogView offsets(String topic) {
+    return partition(topic).offsets();
+  }
+
+  RemoteProbe probe() {
+    return broker.internals().node().cache().probes().remote().orElseThrow();
+  }
+
+  /** Runs rounds until the condition holds. */
+  void until(Callable<Boolean> condition) {
+    await()
+        .atMost(Duration.ofMinutes(1))
+        .pollInterval(Duration.ofMillis(5))
+        .pollInSameThread()
+        .until(
+            () -> {
+              probe().runNow().get();
+              return condition.call();
+            });
+  }
+
+  void tierAll(String topic) {
+    until(() -> offsets(topic).localStart() == offsets(topic).end());
+  }
+
+  /** A topic's objects with this suffix, by offset. */
+  List<Path> objects(String topic, String suffix) throws IOException {
+    try (Stream<Path> files = Files.walk(bucket)) {
+      return files
+          .filter(
+              file ->
+                  bucket.relativize(file).toString().startsWith(topic + "-")
+                      && file.toString().endsWith(suffix))
+          .filter(Files::isRegularFile)
+          .sorted()
+          .toList();
+    }
+  }
+
+  @Override
+  public void close() throws IOException {
+    admin.close(Duration.ZERO);
+    broker.close();
+  }
+}
