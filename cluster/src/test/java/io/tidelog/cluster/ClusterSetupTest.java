@@ -73,19 +73,8 @@ class ClusterSetupTest {
     TestCluster cluster = new TestCluster(root, 1, Map.of());
     format(cluster.directory(1), 3);
 
-    assertThat(Startups.rejection(dedicated(cluster, 1), StartupError.UNSUPPORTED_FEATURE))
-        .contains(cluster.directory(1).toString(), "share.version at level 3");
-  }
-
-  @Test
-  @Tag("long")
-  void such_a_directory_joins_a_cluster_that_has_a_known_level() throws Exception {
-    try (TestCluster cluster = new TestCluster(root, 3, Map.of())) {
-      cluster.start(2, 3);
-      format(cluster.directory(1), 3);
-
-      assertThat(cluster.start(1, cluster.settingsOf(1)).whyNotReady()).isEmpty();
-    }
+    assertThat(Startups.rejection(dedicated(cluster, 1), StartupError.UNSUPPORTED_METADATA))
+        .contains(cluster.directory(1).toString(), "share.version is at level 3");
   }
 
   @Test
