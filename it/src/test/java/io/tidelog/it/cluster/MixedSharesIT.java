@@ -142,7 +142,7 @@ class MixedSharesIT {
       assertThat(enable(cluster)).as("while it is down").contains("Broker 2");
 
       cluster.start(Program.TIDELOG, 2);
-      assertThat(enable(cluster)).contains("level=2");
+      assertThat(enable(cluster)).contains("Share groups are on");
 
       ClusterPartition.create(cluster, "jobs", Map.of(), 2);
       Queues.configure(cluster.admin(), "workers");
