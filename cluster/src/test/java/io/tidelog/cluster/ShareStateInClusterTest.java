@@ -41,7 +41,11 @@ class ShareStateInClusterTest {
         new TestCluster(
             root,
             1,
-            Map.of("offsets.topic.num.partitions", "1", "share.coordinator.state.topic.num.partitions", "1"));
+            Map.of(
+                "offsets.topic.num.partitions",
+                "1",
+                "share.coordinator.state.topic.num.partitions",
+                "1"));
     cluster.start(1, 2);
     admin = cluster.admin();
   }
@@ -57,10 +61,20 @@ class ShareStateInClusterTest {
 
   @Test
   void state_dead_letters_and_lag_work_from_both_brokers() throws Exception {
-    Uuid id = admin.createTopics(List.of(new NewTopic("jobs", Map.of(0, List.of(1), 1, List.of(2))))).topicId("jobs").get();
-    List<TopicPartition> jobs = List.of(new TopicPartition("jobs", 0), new TopicPartition("jobs", 1));
+    Uuid id =
+        admin
+            .createTopics(List.of(new NewTopic("jobs", Map.of(0, List.of(1), 1, List.of(2)))))
+            .topicId("jobs")
+            .get();
+    List<TopicPartition> jobs =
+        List.of(new TopicPartition("jobs", 0), new TopicPartition("jobs", 1));
     eventually()
-        .untilAsserted(() -> admin.alterShareGroupOffsets("workers", Map.of(jobs.get(0), 0L, jobs.get(1), 0L)).all().get());
+        .untilAsserted(
+            () ->
+                admin
+                    .alterShareGroupOffsets("workers", Map.of(jobs.get(0), 0L, jobs.get(1), 0L))
+                    .all()
+                    .get());
     int stateEpoch = sharesOf(1).readState("workers", id, 0, 0).get().stateEpoch();
     SimpleRecord record = new SimpleRecord("job".getBytes(StandardCharsets.UTF_8));
 
@@ -68,29 +82,50 @@ class ShareStateInClusterTest {
       ShareServices shares = sharesOf(node);
       int leaderEpoch = node;
       for (TopicPartition partition : jobs) {
-        shares.appendDeadLetters(partition, MemoryRecords.withRecords(Compression.NONE, record)).get();
-        assertThat(shares.readState("workers", id, partition.partition(), leaderEpoch).get().errorCode()).isZero();
+        shares
+            .appendDeadLetters(partition, MemoryRecords.withRecords(Compression.NONE, record))
+            .get();
+        assertThat(
+                shares
+                    .readState("workers", id, partition.partition(), leaderEpoch)
+                    .get()
+                    .errorCode())
+            .isZero();
       }
       // At once, so that they share requests, with several for one partition.
       List<CompletableFuture<Errors>> writes =
           IntStream.range(0, 6)
-              .mapToObj(i -> new PartitionData().setPartition(i % 2).setLeaderEpoch(i < 4 ? leaderEpoch : 0))
-              .map(state -> state.setStateEpoch(stateEpoch).setStartOffset(1).setDeliveryCompleteCount(0))
+              .mapToObj(
+                  i ->
+                      new PartitionData()
+                          .setPartition(i % 2)
+                          .setLeaderEpoch(i < 4 ? leaderEpoch : 0))
+              .map(
+                  state ->
+                      state.setStateEpoch(stateEpoch).setStartOffset(1).setDeliveryCompleteCount(0))
               .map(state -> shares.writeState("workers", id, state))
               .toList();
       assertThat(writes.subList(0, 4)).map(CompletableFuture::join).containsOnly(Errors.NONE);
-      assertThat(writes.subList(4, 6)).map(CompletableFuture::join).containsOnly(Errors.FENCED_LEADER_EPOCH);
+      assertThat(writes.subList(4, 6))
+          .map(CompletableFuture::join)
+          .containsOnly(Errors.FENCED_LEADER_EPOCH);
     }
 
-    var offsets = admin.listShareGroupOffsets(Map.of("workers", new ListShareGroupOffsetsSpec())).partitionsToOffsetInfo("workers").get();
+    var offsets =
+        admin
+            .listShareGroupOffsets(Map.of("workers", new ListShareGroupOffsetsSpec()))
+            .partitionsToOffsetInfo("workers")
+            .get();
     assertThat(offsets).containsOnlyKeys(jobs);
-    assertThat(offsets.values()).allMatch(each -> each.startOffset() == 1 && each.lag().equals(Optional.of(1L)));
+    assertThat(offsets.values())
+        .allMatch(each -> each.startOffset() == 1 && each.lag().equals(Optional.of(1L)));
   }
 
   private static boolean set(String name, String value) {
     AlterConfigOp edit = new AlterConfigOp(new ConfigEntry(name, value), AlterConfigOp.OpType.SET);
     return admin
-        .incrementalAlterConfigs(Map.of(new ConfigResource(ConfigResource.Type.GROUP, "tuned"), List.of(edit)))
+        .incrementalAlterConfigs(
+            Map.of(new ConfigResource(ConfigResource.Type.GROUP, "tuned"), List.of(edit)))
         .all()
         .toCompletionStage()
         .handle((done, failure) -> failure == null)

@@ -230,7 +230,7 @@ class ShareGroupsAsKafkaIT {
     try (Admin admin = Admin.create(Map.of("bootstrap.servers", bootstrap))) {
       eventually()
           .untilAsserted(
-() -> assertThat(Queues.offsets(admin, "workers").get(JOBS).lag()).contains(lag));
+              () -> assertThat(Queues.offsets(admin, "workers").get(JOBS).lag()).contains(lag));
     }
   }
 }

@@ -111,6 +111,7 @@ public final class ApiRules {
               DESCRIBE_GROUP_CONFIGS,
               DESCRIBE_CLUSTER_CONFIGS,
               DESCRIBE_TOPIC,
+              DESCRIBE_GROUP,
               DESCRIBE_CLUSTER,
               CLUSTER_ACTION,
               READ_TOPIC);
