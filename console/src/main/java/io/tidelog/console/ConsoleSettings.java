@@ -63,6 +63,12 @@ public final class ConsoleSettings {
     if (console != null) {
       checkAccess();
     }
+    if (text(SCHEMA + "registry.url").contains("@")) {
+      throw new IllegalArgumentException(
+          ("%1$sregistry.url must not hold a login, because clients can describe it. Put"
+                  + " basic.auth.user.info into the file that %1$sregistry.config names.")
+              .formatted(SCHEMA));
+    }
     decoders =
         console == null
             ? new Decoders()

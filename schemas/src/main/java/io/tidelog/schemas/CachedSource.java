@@ -1,5 +1,6 @@
 package io.tidelog.schemas;
 
+import io.tidelog.schemas.format.Schema;
 import io.tidelog.schemas.source.Registered;
 import io.tidelog.schemas.source.SchemaSource;
 import java.io.IOException;
@@ -20,7 +21,7 @@ final class CachedSource implements SchemaSource {
   static final long KEEP_MS = 300_000;
 
   static final int MAX_MISSES = 100;
-  private static final long MAX_CHARS = 8 << 20;
+  private static final long MAX_CHARS = 2L * Schema.MAX_CHARS;
 
   private record Entry(Optional<Registered> found, long untilMs) {}
 

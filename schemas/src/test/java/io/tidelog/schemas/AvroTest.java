@@ -109,7 +109,7 @@ class AvroTest {
           02 04                | index 2 is outside the 2 branches of a union at byte 7, in note
           02 00 04 00          | the data ends at byte 9, in tags[1]
           02 00 00 00 00       | 1 bytes are left over at byte 9
-          02 00 feffffff0f     | a count of 2147483647 is over the limit of 1000000
+          02 00 feffffff0f     | a count of 2147483647 is over the limit
           """)
   void decoding_says_where_the_bytes_do_not_fit(String hex, String message) {
     assertThat(decode(only(ORDER), hex).error()).contains(message);
@@ -123,7 +123,7 @@ class AvroTest {
 
   @Test
   void a_few_bytes_cannot_claim_many_values_much_text_or_a_deep_stack() {
-    assertThat(decode(only("{'type':'array','items':'null'}"), "80897a00").error())
+    assertThat(decode(only("{'type':'array','items':'null'}"), "c09a0c00").error())
         .contains("more than 11152 values");
     String wide = "{'type':'record','name':'R','fields':[{'name':'%s','type':'null'}]}";
     String array = "{'type':'array','items':%s}".formatted(wide.formatted("n".repeat(10_000)));

@@ -132,7 +132,7 @@ class ProtobufTest {
     assertThat(decode(only("import 'a/b.proto'; message M { optional B b = 1; }"), "00").error())
         .contains(
             "Protobuf schema is invalid", "\"B\" is not defined", "Missing imports: a/b.proto");
-    assertThat(decode(only("message M {".repeat(100_000)), "00").error())
+    assertThat(decode(only("message M {".repeat(50_000)), "00").error())
         .contains("nested too deeply");
   }
 }

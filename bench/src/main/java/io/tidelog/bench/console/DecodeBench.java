@@ -39,7 +39,7 @@ import org.apache.kafka.common.utils.internals.ByteUtils;
 
 /**
  * Measures {@code consume --decode} beside plain {@code consume}, and a producer's latency while
- * the console filters 1 GiB of small Avro records. The schema is in the topic _schemas.
+ * the console filters 1 GiB of Avro records. The schema is in the topic _schemas.
  */
 public final class DecodeBench {
   private static final String TOPIC = "orders";
@@ -115,29 +115,40 @@ public final class DecodeBench {
               new SimpleRecord(
                   System.currentTimeMillis(), key.getBytes(UTF_8), value.getBytes(UTF_8))),
           1);
-      SimpleRecord[] paid = new SimpleRecord[BATCH_RECORDS];
-      Arrays.setAll(paid, n -> order(n, false));
       Topic topic = Topic.create(port, TOPIC, 1, Map.of());
-      append(
-          serving, topic, batch(paid), (isTrial ? 32 << 20 : 1 << 30) / batch(paid).sizeInBytes());
-      append(serving, topic, batch(order(0, true)), 1);
+      // consume reads the small records at the start. The search reads these and the larger ones.
+      int small = isTrial ? 200_000 : 2_000_000;
+      append(serving, topic, paid(0), small / BATCH_RECORDS);
+      append(serving, topic, paid(200), (isTrial ? 32 << 20 : 1 << 30) / paid(200).sizeInBytes());
+      append(serving, topic, batch(order(0, true, 0)), 1);
 
-      measureConsume(port, Files.createDirectories(scratch.folder("output")).resolve("records"));
+      measureConsume(
+          port, small, Files.createDirectories(scratch.folder("output")).resolve("records"));
       measureSearch(serving);
     }
   }
 
-  private static SimpleRecord order(int n, boolean hasFailed) {
+  private static SimpleRecord order(int n, boolean hasFailed, int noteBytes) {
     byte[] customer = ("customer-" + n).getBytes(UTF_8);
-    ByteBuffer value = ByteBuffer.allocate(64).put((byte) 0).putInt(1);
+    ByteBuffer value = ByteBuffer.allocate(64 + noteBytes).put((byte) 0).putInt(1);
     ByteUtils.writeVarlong(1_000_000L + n, value);
     ByteUtils.writeVarint(customer.length, value);
     value.put(customer).putLong(Long.reverseBytes(Double.doubleToLongBits(n / 100.0)));
     ByteUtils.writeVarint(hasFailed ? 1 : 0, value);
     ByteUtils.writeVarlong(1_717_156_800_000L + n, value);
-    value.put((byte) 0);
+    ByteUtils.writeVarint(noteBytes == 0 ? 0 : 1, value);
+    if (noteBytes > 0) {
+      ByteUtils.writeVarint(noteBytes, value);
+      value.put("n".repeat(noteBytes).getBytes(UTF_8));
+    }
     return new SimpleRecord(
         System.currentTimeMillis(), null, Arrays.copyOf(value.array(), value.position()));
+  }
+
+  private static MemoryRecords paid(int noteBytes) {
+    SimpleRecord[] records = new SimpleRecord[BATCH_RECORDS];
+    Arrays.setAll(records, n -> order(n, false, noteBytes));
+    return batch(records);
   }
 
   private static MemoryRecords batch(SimpleRecord... records) {
@@ -150,11 +161,10 @@ public final class DecodeBench {
         .run(Duration.ofMinutes(10), times);
   }
 
-  private void measureConsume(int port, Path output) throws Exception {
-    int count = isTrial ? 500_000 : 2_000_000;
+  private void measureConsume(int port, int count, Path output) throws Exception {
     List<Double> decoded = new ArrayList<>();
     List<Double> raw = new ArrayList<>();
-    for (int pair = 0; pair < (isTrial ? 1 : 5); pair++) {
+    for (int pair = 0; pair < (isTrial ? 1 : 3); pair++) {
       raw.add(consume(port, count, output));
       decoded.add(consume(port, count, output, "--decode"));
       try (BufferedReader lines = Files.newBufferedReader(output)) {

@@ -3,6 +3,7 @@ package io.tidelog.console.records;
 import io.tidelog.record.HeaderCursor;
 import io.tidelog.record.RecordCursor;
 import io.tidelog.schemas.Filter;
+import io.tidelog.schemas.format.Decoding;
 import java.nio.ByteBuffer;
 import java.nio.charset.StandardCharsets;
 import java.util.ArrayList;
@@ -74,10 +75,14 @@ final class Candidate implements Filter.Input {
     return parts[index];
   }
 
-  /** Each comparison reads it again. */
+  /** Each comparison reads and copies it again, so it sees no more than could be decoded. */
   private ByteBuffer counted(ByteBuffer bytes) {
-    work += bytes == null ? 0 : bytes.remaining();
-    return bytes;
+    if (bytes == null) {
+      return null;
+    }
+    int length = Math.min(bytes.remaining(), Decoding.MAX_BYTES);
+    work += length;
+    return bytes.slice(bytes.position(), length);
   }
 
   @Override
@@ -98,8 +103,7 @@ final class Candidate implements Filter.Input {
     HeaderCursor headers = record.headers();
     while (headers.next() && values.size() < MAX_HEADERS) {
       if (headers.key().equals(wanted)) {
-        ByteBuffer value = headers.value();
-        values.add(value == null ? null : value.slice());
+        values.add(counted(headers.value()));
       }
     }
     return values;

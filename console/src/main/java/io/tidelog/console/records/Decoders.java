@@ -58,7 +58,9 @@ public final class Decoders {
                       new IllegalArgumentException(
                           "%s has no %s, and no URL is given.".formatted(config, Registry.URL))));
     }
-    schemaFiles.forEach(this::addFile);
+    for (String entry : schemaFiles) {
+      FileEntry.add(entry, files);
+    }
   }
 
   private static Map<String, String> read(String config) {
@@ -74,20 +76,23 @@ public final class Decoders {
     return settings;
   }
 
-  private void addFile(String entry) {
-    if (!entry.matches("[\\w.-]+(:key|:value)?=.+")) {
-      throw new IllegalArgumentException(
-          "Invalid schema file \"%s\": expected TOPIC=FILE or TOPIC:key=FILE.".formatted(entry));
-    }
-    String[] parts = entry.split("=", 2);
-    String[] file = parts[1].split("#(?=[\\w.]+$)", 2);
-    try {
-      files.put(
-          parts[0].replace(":value", ""),
-          SchemaFile.read(Path.of(file[0]), file.length > 1 ? file[1] : null));
-    } catch (SchemaException e) {
-      throw new IllegalArgumentException(
-          "The schema of %s cannot be used: %s.".formatted(parts[0], e.getMessage()), e);
+  /** A class of its own, because the JVM loads what a class catches, and opens its jar. */
+  private static final class FileEntry {
+    static void add(String entry, Map<String, SchemaFile> files) {
+      if (!entry.matches("[\\w.-]+(:key|:value)?=.+")) {
+        throw new IllegalArgumentException(
+            "Invalid schema file \"%s\": expected TOPIC=FILE or TOPIC:key=FILE.".formatted(entry));
+      }
+      String[] parts = entry.split("=", 2);
+      String[] file = parts[1].split("#(?=[\\w.]+$)", 2);
+      try {
+        files.put(
+            parts[0].replace(":value", ""),
+            SchemaFile.read(Path.of(file[0]), file.length > 1 ? file[1] : null));
+      } catch (SchemaException e) {
+        throw new IllegalArgumentException(
+            "The schema of %s cannot be used: %s.".formatted(parts[0], e.getMessage()), e);
+      }
     }
   }
 

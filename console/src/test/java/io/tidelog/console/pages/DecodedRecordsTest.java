@@ -6,6 +6,7 @@ import static io.tidelog.console.pages.Clients.join;
 import static java.nio.charset.StandardCharsets.UTF_8;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatIllegalArgumentException;
+import static org.awaitility.Awaitility.await;
 
 import com.fasterxml.jackson.databind.JsonNode;
 import com.fasterxml.jackson.databind.ObjectMapper;
@@ -13,11 +14,13 @@ import com.sun.net.httpserver.HttpServer;
 import io.tidelog.console.testing.ApiClient;
 import io.tidelog.console.testing.Browser;
 import io.tidelog.console.testing.TestConsole;
+import io.tidelog.testkit.Ports;
 import java.io.IOException;
 import java.net.InetSocketAddress;
 import java.net.URLEncoder;
 import java.nio.file.Files;
 import java.nio.file.Path;
+import java.time.Duration;
 import java.util.ArrayList;
 import java.util.HexFormat;
 import java.util.List;
@@ -34,6 +37,7 @@ import org.apache.kafka.common.resource.ResourceType;
 import org.apache.kafka.common.serialization.ByteArraySerializer;
 import org.junit.jupiter.api.AfterAll;
 import org.junit.jupiter.api.BeforeAll;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.extension.RegisterExtension;
 import org.junit.jupiter.api.io.TempDir;
@@ -188,6 +192,18 @@ class DecodedRecordsTest {
   }
 
   @Test
+  void a_setting_that_clients_can_describe_takes_no_password(@TempDir Path directory) {
+    Map<String, String> settings =
+        Map.of(
+            "tidelog.console.schema.registry.url",
+            "http://a:secret@127.0.0.1:" + registry.getAddress().getPort());
+    assertThatIllegalArgumentException()
+        .isThrownBy(() -> TestConsole.start(directory, settings))
+        .withMessageContaining("must not hold a login")
+        .withMessageNotContaining("secret");
+  }
+
+  @Test
   void filters_and_searches_see_the_fields_of_decoded_records_and_of_plain_json() {
     assertThat(offsets("filter", "value.status = \"FAILED\"")).containsExactly("1", "4");
     assertThat(offsets("filter", "value.id > 9007199254740992 or value.x = 3"))
@@ -245,6 +261,32 @@ class DecodedRecordsTest {
                   values(stopped.anonymous(), "&filter=value.status%3DPAID"),
                   "/value/decoded/name"))
           .containsExactly("Order");
+    }
+  }
+
+  @Test
+  @Tag("long")
+  void a_node_without_a_replica_reads_the_schemas_from_their_leader(@TempDir Path directory)
+      throws IOException {
+    int controller = Ports.free();
+    try (TestConsole one =
+        TestConsole.secured(
+            directory.resolve("1"), TestNodes.settings(1, Ports.free(), controller))) {
+      fill(one);
+      try (TestConsole two =
+          TestConsole.secured(
+              directory.resolve("2"), TestNodes.settings(2, Ports.free(), controller))) {
+        ApiClient admin = two.as("admin", "admin-secret");
+        await()
+            .atMost(Duration.ofMinutes(1))
+            .untilAsserted(
+                () ->
+                    assertThat(
+                            column(
+                                values(admin, "&filter=value.status%3DPAID"),
+                                "/value/decoded/name"))
+                        .containsExactly("Order"));
+      }
     }
   }
 

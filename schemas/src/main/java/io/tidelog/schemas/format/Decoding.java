@@ -21,8 +21,9 @@ import java.util.List;
  * JSON nests, so its depth bounds their stack.
  */
 public final class Decoding {
-  /** Of the input, and of the JSON. */
-  public static final int MAX_BYTES = 16 << 20;
+  /** Of the input, and of the JSON. Decoding takes several times as much of a broker's heap. */
+  public static final int MAX_BYTES =
+      (int) Math.min(16 << 20, Runtime.getRuntime().maxMemory() / 64);
 
   /** The most fields whose places are noted. */
   public static final int MAX_FIELDS = 500;
@@ -31,7 +32,7 @@ public final class Decoding {
   public static final String INDEXES = "message indexes";
 
   static final int MAX_DEPTH = 200;
-  static final int MAX_VALUES = 1_000_000;
+  static final int MAX_VALUES = Math.min(1_000_000, MAX_BYTES / 8);
 
   /** Nulls, empty records and Protobuf's defaults take no bytes. */
   private static final int FREE_VALUES = 10_000;

@@ -21,7 +21,7 @@ import java.util.stream.Stream;
 /** A JSON Schema. The data is JSON already, so it is only validated and made compact. */
 final class JsonSchema extends Schema {
   /** Validation needs a tree, which takes many times the size of the text. */
-  private static final int MAX_VALIDATED_BYTES = 1 << 20;
+  private static final int MAX_VALIDATED_BYTES = Decoding.MAX_BYTES / 16;
 
   private final JsonNode root;
 

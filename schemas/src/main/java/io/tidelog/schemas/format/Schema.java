@@ -8,7 +8,7 @@ import java.util.function.UnaryOperator;
 /** A parsed schema. The library of a type is loaded when its first schema is parsed. */
 public abstract class Schema {
   /** The most text in a schema and all that it refers to. */
-  public static final int MAX_CHARS = 4 << 20;
+  public static final int MAX_CHARS = Decoding.MAX_BYTES / 4;
 
   /** The most schemas that one refers to, directly or not. */
   public static final int MAX_REFERENCES = 500;

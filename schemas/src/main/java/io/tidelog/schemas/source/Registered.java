@@ -16,7 +16,7 @@ import java.util.Optional;
  */
 public record Registered(int id, String type, String text, List<Reference> references) {
   /** The most JSON for one schema. */
-  static final int MAX_BYTES = 8 << 20;
+  static final int MAX_BYTES = (int) Math.min(8 << 20, Runtime.getRuntime().maxMemory() / 128);
 
   private static final ObjectMapper MAPPER =
       new ObjectMapper(

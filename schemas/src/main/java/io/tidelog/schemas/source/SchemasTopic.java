@@ -20,7 +20,7 @@ public final class SchemasTopic {
   public static final String NAME = "_schemas";
 
   /** Ids and versions, each with one more for every 64 characters of a new subject. */
-  static final int MAX_ENTRIES = 400_000;
+  private static final long MAX_ENTRIES = Runtime.getRuntime().maxMemory() / 2048;
 
   /** The topic's first partition. */
   public interface Log {
