@@ -108,7 +108,9 @@ final class InFlightRecords {
               new Range.Unit(first, batch.lastOffset()));
       boolean isExhausted = range.deliveryCount >= settings.deliveryCountLimit();
       range.acknowledgement = isExhausted ? Acknowledgement.RELEASE : Acknowledgement.REJECT;
-      enter(range, State.ofStored(batch.deliveryState()), nowMs);
+      // Without a delay: one that began anew with each load might never end.
+      range.become(State.ofStored(batch.deliveryState()));
+      mayHaveLetters |= range.state == State.ARCHIVING;
       ranges.add(range);
       end = range.last + 1;
     }
@@ -360,7 +362,7 @@ final class InFlightRecords {
     check(!range.state.isFinished(), "a finished record never changes", range);
     range.become(state);
     mayHaveLetters |= state == State.ARCHIVING;
-    if (state == State.AVAILABLE && range.deliveryCount > 0 && settings.redeliveryDelayMs() > 0) {
+    if (state == State.AVAILABLE && settings.redeliveryDelayMs() > 0) {
       long doubled = settings.redeliveryDelayMs() << Math.min(range.deliveryCount - 1, 32);
       range.deadlineMs = nowMs + Math.min(doubled, settings.maxRedeliveryDelayMs());
       earliestDeadlineMs = Math.min(earliestDeadlineMs, range.deadlineMs);

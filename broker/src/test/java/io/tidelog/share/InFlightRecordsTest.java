@@ -109,12 +109,10 @@ class InFlightRecordsTest {
   }
 
   @Test
-  void a_new_leader_begins_the_delay_anew() {
+  void a_new_leader_delivers_a_delayed_record_at_once() {
     StateBatch released = new StateBatch().setDeliveryCount((short) 2);
     records = load(settings(5, 100), new PartitionResult().setStateBatches(List.of(released)));
-    advance(199);
-    assertThat(records.nextOffset()).isEqualTo(1);
-    advance(1);
+
     assertThat(records.nextOffset()).isZero();
   }
 
@@ -162,6 +160,17 @@ class InFlightRecordsTest {
     store();
     assertThat(records.start()).isEqualTo(5000);
     assertThat(records.isAtRest()).isTrue();
+  }
+
+  @Test
+  void a_gap_in_the_stored_state_ends_when_compaction_has_removed_its_records() {
+    StateBatch accepted =
+        new StateBatch().setFirstOffset(10).setLastOffset(19).setDeliveryState((byte) 2);
+    records = load(settings(5, 0), new PartitionResult().setStateBatches(List.of(accepted)));
+    assertThat(records.nextOffset()).isZero();
+    List<Batch> read = List.of(new Batch(10, 19, 0, 0, false));
+    assertThat(records.acquire(new Demand("a", 10, 10, false), 0, read, nowMs)).isEmpty();
+    assertThat(records.start()).isEqualTo(20);
   }
 
   @Test
