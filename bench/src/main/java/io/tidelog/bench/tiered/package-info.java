@@ -1,0 +1,10 @@
+/**
+ * Job: measures tiered storage: reads from a slow S3 server, and startup with many remote segments.
+ *
+ * <p>Start reading at: {@link io.tidelog.bench.tiered.TieredBench}.
+ *
+ * <p>Uses: server, wire, run, result, testkit, Kafka's clients and its remote log metadata.
+ *
+ * <p>Threads: two for each connection of the proxy, and those of the bare download.
+ */
+package io.tidelog.bench.tiered;
