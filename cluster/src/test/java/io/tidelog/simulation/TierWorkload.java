@@ -154,7 +154,8 @@ final class TierWorkload implements Workload {
     loseLogs();
     awaitUploads();
     sim.await(
-        () -> "the deletion of unreadable segments: " + leaderStats(),
+        () ->
+            "the deletion of unreadable segments: " + leaderStats() + " " + store.objects.keySet(),
         () ->
             store.objects.size() == 3 * leaderStats().segments()
                 && leaderStats().deleteLagSegments() == 0);
@@ -210,6 +211,8 @@ final class TierWorkload implements Workload {
     events.note("---- The store is down");
     awaitUploads();
     long uploadedTo = history.end();
+    long uploadedSegments = leaderStats().segments() + 1; // The last may not be counted yet.
+
     store.downUntilMs = events.nowMs() + outageMs;
     Reader tail = new Reader(sim, history, IsolationLevel.READ_COMMITTED, false);
     tail.position = uploadedTo;
@@ -240,6 +243,8 @@ final class TierWorkload implements Workload {
         stuck.error() != null && stuck.waitingMs() > outageMs - 30_000,
         "The outage is reported as %s",
         stuck);
+    events.check(
+        stuck.segments() <= uploadedSegments + 1, "The retries have added segments: %s", stuck);
     events.check(
         behind.position < uploadedTo, "A consumer has read remote records during the outage");
     sim.await(() -> "the consumer of remote records", () -> behind.position == history.end());

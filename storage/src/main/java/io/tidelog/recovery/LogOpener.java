@@ -116,7 +116,8 @@ public final class LogOpener {
       aborted.check(segments, end);
       long highWatermark = end;
       if (lost != null) {
-        highWatermark = Math.max(start, Math.min(known.highWatermark(), end));
+        // Not from the local start: a tiered log may have lost uncommitted first segments.
+        highWatermark = Math.max(logStart, Math.min(known.highWatermark(), end));
         producers.commitTo(highWatermark);
       }
       producers.restore(

@@ -50,7 +50,6 @@ final class TieredNode implements AutoCloseable {
         BrokerSettings.embedded(data)
             .with("tidelog.remote.location", bucket.toUri().toString())
             .with("tidelog.remote.delete.delay.ms", "0")
-            .with("tidelog.remote.cache.bytes", "0")
             .with("rlmm.config.remote.log.metadata.topic.num.partitions", "2");
     start();
   }

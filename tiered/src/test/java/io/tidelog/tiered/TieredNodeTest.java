@@ -72,6 +72,8 @@ class TieredNodeTest {
     node.alter(TOPIC, "plain", "local.retention.ms", "-2");
     node.write("plain", 10, 12);
     node.close();
+    Path cache = Files.createDirectories(node.data.resolve("remote-log-index-cache"));
+    Files.writeString(cache.resolve("left-by-a-crash.tmp"), "x");
     node.start();
 
     assertThat(node.read("plain", 0)).isEqualTo(numbers(0, 12));
@@ -249,6 +251,28 @@ class TieredNodeTest {
       node.alter(BROKER, "", copy, "1000000000", fetch, "1000000000");
     }
     assertThat(node.read("slow", 0)).isEqualTo(numbers(0, 10));
+  }
+
+  @Test
+  void a_store_that_rejects_writes_is_reported_and_costs_no_local_record() throws Exception {
+    node.create("blocked", "remote.log.copy.disable", "true", "local.retention.ms", "-2");
+    node.write("blocked", 0, 7);
+    Path moved = Files.move(node.bucket, directory.resolve("moved"));
+    try {
+      Files.writeString(node.bucket, "not a directory");
+      node.alter(TOPIC, "blocked", "remote.log.copy.disable", "false", "local.retention.ms", "1");
+      node.until(() -> uploads("blocked").error() != null && node.probe().storeError() != null);
+      node.write("blocked", 7, 10);
+      assertThat(node.offsets("blocked").localStart()).isZero();
+      assertThat(node.read("blocked", 0)).isEqualTo(numbers(0, 10));
+    } finally {
+      Files.delete(node.bucket);
+      Files.move(moved, node.bucket);
+    }
+    node.tierAll("blocked");
+    assertThat(node.probe().storeError()).isNull();
+    assertThat(uploads("blocked").segments()).isEqualTo(4);
+    assertThat(node.read("blocked", 0)).isEqualTo(numbers(0, 10));
   }
 
   @Test

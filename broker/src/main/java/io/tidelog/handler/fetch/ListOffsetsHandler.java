@@ -6,6 +6,7 @@ import io.tidelog.handler.common.PartitionLookup;
 import io.tidelog.log.LogView;
 import io.tidelog.log.OffsetAtTime;
 import io.tidelog.log.ReadUpTo;
+import io.tidelog.protocol.EventLoop;
 import io.tidelog.protocol.Request;
 import io.tidelog.protocol.RequestHandler;
 import io.tidelog.protocol.Responder;
@@ -77,7 +78,7 @@ final class ListOffsetsHandler implements RequestHandler {
   }
 
   private void respond(Request request, Responder responder) {
-    List<CompletableFuture<?>> remote = new ArrayList<>();
+    List<Lookup> remote = new ArrayList<>();
     ListOffsetsRequest requested = request.body(ListOffsetsRequest.class);
     ListOffsetsResponseData response = new ListOffsetsResponseData();
     Set<TopicPartition> reported = new HashSet<>();
@@ -101,10 +102,33 @@ final class ListOffsetsHandler implements RequestHandler {
     if (remote.isEmpty()) {
       responder.complete(response);
     } else {
-      CompletableFuture<?> unused =
-          CompletableFuture.allOf(remote.toArray(CompletableFuture<?>[]::new))
-              .whenComplete((done, failure) -> responder.complete(response));
+      request.loop().execute(() -> await(remote, request, () -> responder.complete(response)));
     }
+  }
+
+  /** A lookup in the remote store, and the entry of its result in the response. */
+  private record Lookup(CompletableFuture<?> result, CompletableFuture<?> entered) {}
+
+  /** On the request's loop. A request without a timeout has only that of the broker. */
+  private static void await(List<Lookup> lookups, Request request, Runnable respond) {
+    int timeoutMs = request.body(ListOffsetsRequest.class).timeoutMs();
+    EventLoop loop = request.loop();
+    EventLoop.Timeout timeout =
+        loop.schedule(
+            () ->
+                lookups.forEach(
+                    each ->
+                        each.result.completeExceptionally(Errors.REQUEST_TIMED_OUT.exception())),
+            timeoutMs > 0 ? timeoutMs : Integer.MAX_VALUE);
+    CompletableFuture<?> unused =
+        CompletableFuture.allOf(
+                lookups.stream().map(Lookup::entered).toArray(CompletableFuture<?>[]::new))
+            .whenCompleteAsync(
+                (done, failure) -> {
+                  timeout.cancel();
+                  respond.run();
+                },
+                loop::execute);
   }
 
   /**
@@ -114,7 +138,7 @@ final class ListOffsetsHandler implements RequestHandler {
       ListOffsetsRequest requested,
       String topic,
       ListOffsetsPartition partition,
-      List<CompletableFuture<?>> remote) {
+      List<Lookup> remote) {
     int index = partition.partitionIndex();
     ListOffsetsPartitionResponse response = unknown(partition);
     if (requested.version() < firstVersionWith(partition.timestamp())) {
@@ -144,7 +168,7 @@ final class ListOffsetsHandler implements RequestHandler {
       set(response, result, requested.version());
       CompletableFuture<OffsetAtTime> lookup = findRemote(found.partition(), partition.timestamp());
       if (lookup != null) {
-        remote.add(amend(response, lookup, found, requested.version()));
+        remote.add(new Lookup(lookup, amend(response, lookup, found, requested.version())));
       }
       return response;
     } catch (IOException | RuntimeException thrown) {

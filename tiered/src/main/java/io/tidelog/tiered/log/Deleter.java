@@ -4,6 +4,7 @@ import io.tidelog.metrics.RemoteProbe.Counters;
 import io.tidelog.tiered.metadata.RemoteSegment;
 import io.tidelog.tiered.metadata.RemoteSegments;
 import java.io.IOException;
+import java.util.Iterator;
 import java.util.List;
 import java.util.concurrent.CompletableFuture;
 import java.util.function.Predicate;
@@ -17,6 +18,8 @@ import org.apache.kafka.server.log.remote.storage.RemoteLogSegmentState;
 final class Deleter {
   /** The rest wait for the next run. */
   private static final int MAX_SEGMENTS = 1000;
+
+  private static final int MAX_FAILURES = 5;
 
   private final Services services;
   private final long delayMs;
@@ -46,14 +49,36 @@ final class Deleter {
   private CompletableFuture<Void> removeDue(RemoteSegments segments) {
     List<RemoteSegment> due =
         segments.all().stream().filter(this::isDue).limit(MAX_SEGMENTS).toList();
-    CompletableFuture<Void> removed = CompletableFuture.completedFuture(null);
-    for (RemoteSegment segment : due) {
-      removed =
-          removed
-              .thenCompose(none -> Services.on(services.deleters, () -> remove(segment)))
-              .thenCompose(gone -> write(gone, RemoteLogSegmentState.DELETE_SEGMENT_FINISHED));
+    CompletableFuture<Void> done = new CompletableFuture<>();
+    removeNext(due.iterator(), 0, null, done);
+    return done;
+  }
+
+  /**
+   * One segment that cannot be deleted does not hold up the others, but a store that is down does.
+   */
+  private void removeNext(
+      Iterator<RemoteSegment> due,
+      int failuresInARow,
+      Throwable lastFailure,
+      CompletableFuture<Void> done) {
+    if (due.hasNext() && failuresInARow < MAX_FAILURES) {
+      RemoteSegment segment = due.next();
+      CompletableFuture<?> unused =
+          Services.on(services.deleters, () -> remove(segment))
+              .thenCompose(gone -> write(gone, RemoteLogSegmentState.DELETE_SEGMENT_FINISHED))
+              .whenComplete(
+                  (none, failure) ->
+                      removeNext(
+                          due,
+                          failure == null ? 0 : failuresInARow + 1,
+                          failure == null ? lastFailure : failure,
+                          done));
+    } else if (lastFailure == null) {
+      done.complete(null);
+    } else {
+      done.completeExceptionally(lastFailure);
     }
-    return removed;
   }
 
   private boolean isDue(RemoteSegment segment) {

@@ -9,6 +9,7 @@ import io.tidelog.log.PartitionLog;
 import io.tidelog.log.ReadUpTo;
 import io.tidelog.metrics.RemoteProbe.Counters;
 import io.tidelog.segment.AbortedTransaction;
+import io.tidelog.segment.CorruptLogException;
 import io.tidelog.tiered.log.Lineage.Piece;
 import io.tidelog.tiered.metadata.RemoteSegment;
 import io.tidelog.tiered.metadata.RemoteSegments;
@@ -144,7 +145,9 @@ final class Lookups {
     } catch (IOException e) {
       counters.fetchErrors.increment();
       services.isStoreSuspect = true;
-      throw e;
+      throw e instanceof CorruptLogException
+          ? e
+          : new IOException("The remote read failed: " + e.getMessage(), e);
     } finally {
       heapBytes.addAndGet(-limit);
     }
@@ -330,7 +333,11 @@ final class Lookups {
                   long deleted = Math.min(segments.deletedBelow(), log.view().start());
                   return (last == null ? deleted : last.to()) - 1;
                 },
-                services.local));
+                services.local)
+            .exceptionallyCompose(
+                failure ->
+                    CompletableFuture.failedFuture(
+                        forClient(Errors.maybeUnwrapException(failure)))));
   }
 
   private <T> CompletableFuture<T> withTimeout(CompletableFuture<T> result) {

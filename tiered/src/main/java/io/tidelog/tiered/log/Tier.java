@@ -30,6 +30,8 @@ import java.util.concurrent.atomic.AtomicBoolean;
 import org.apache.kafka.image.MetadataDelta;
 import org.apache.kafka.image.MetadataImage;
 import org.apache.kafka.server.log.remote.storage.RemoteStorageManager;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
 
 /**
  * The tiered storage of one broker: finds the tiered replicas and runs their rounds. Thread-safe.
@@ -39,6 +41,8 @@ public final class Tier implements RemoteTier, RemoteProbe, Closeable {
 
   /** A fast producer would fill a small disk between two rounds. */
   static final long TICK_MS = 250;
+
+  private static final Logger LOG = LoggerFactory.getLogger(Tier.class);
 
   private final Services services;
   private final Continuation continuation;
@@ -52,6 +56,8 @@ public final class Tier implements RemoteTier, RemoteProbe, Closeable {
   private final Map<PartitionLog, TieredLog> logs = new LinkedHashMap<>();
 
   private final SplittableRandom random;
+
+  private volatile List<String> problems = List.of();
 
   private Tier(Services services) {
     this.services = services;
@@ -119,9 +125,16 @@ public final class Tier implements RemoteTier, RemoteProbe, Closeable {
   private void round() {
     if (!services.isClosed) {
       checkStore();
+      reportMetadata();
       tick(true);
       CompletableFuture<?> unused = deletedTopics.round(false);
     }
+  }
+
+  private void reportMetadata() {
+    List<String> now = services.metadata.problems();
+    now.stream().filter(problem -> !problems.contains(problem)).forEach(LOG::warn);
+    problems = now;
   }
 
   private void checkStore() {

@@ -65,7 +65,10 @@ final class TierRetention {
             .firstFrom(view.start(), any -> true)
             .map(RemoteSegment::startOffset)
             .orElse(Long.MAX_VALUE);
-    long start = Math.min(Math.min(first, view.localStart()), segments.deletedBelow());
+    long start =
+        Math.min(
+            Math.min(first, view.localStart()),
+            Math.min(segments.deletedBelow(), view.highWatermark()));
     if (start > view.start() && segments.isComplete()) {
       log.advanceStart(start);
     }

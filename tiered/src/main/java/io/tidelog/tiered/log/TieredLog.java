@@ -165,7 +165,7 @@ final class TieredLog {
     LogView before = log.view();
     Lineage lineage = new Lineage(log, segments.finished());
     if (dropsAll) {
-      log.advanceStart(before.localStart());
+      log.advanceStart(Math.min(before.localStart(), before.highWatermark()));
     }
     if (isTiered && segments.isComplete()) {
       CompletableFuture<Void> gap = continuation.closeGap(log, before, lineage);

@@ -37,6 +37,13 @@ final class Uploader {
   /** The upload in progress, or null. */
   private volatile Uuid current;
 
+  /**
+   * The last upload, if the store has failed it. Retries reuse it, so an outage adds no metadata.
+   */
+  private volatile Attempt failed;
+
+  private record Attempt(RemoteLogSegmentMetadata segment, LogTier.Sealed checked) {}
+
   /** The segments that are due. */
   record Backlog(int first, int segments, long bytes) {}
 
@@ -152,17 +159,30 @@ final class Uploader {
   }
 
   private CompletableFuture<Void> upload(LogTier.Sealed checked) {
-    RemoteLogSegmentMetadata segment;
+    Attempt last = failed;
+    failed = null;
+    boolean isRetry =
+        last != null
+            && last.checked.end() == checked.end()
+            && last.checked.isCurrent().getAsBoolean()
+            && isStarted(last.segment);
+    Attempt attempt;
     try {
-      segment = describe(checked);
+      attempt = isRetry ? last : new Attempt(describe(checked), checked);
     } catch (IOException e) {
       return CompletableFuture.failedFuture(e);
     }
+    RemoteLogSegmentMetadata segment = attempt.segment;
     current = segment.remoteLogSegmentId().id();
-    return services
-        .metadata
-        .write(segment)
-        .thenCompose(none -> Services.on(services.copiers, () -> copy(segment, checked)))
+    return (isRetry
+            ? CompletableFuture.<Void>completedFuture(null)
+            : services.metadata.write(segment))
+        .thenCompose(none -> copyAndFinish(attempt));
+  }
+
+  private CompletableFuture<Void> copyAndFinish(Attempt attempt) {
+    RemoteLogSegmentMetadata segment = attempt.segment;
+    return Services.on(services.copiers, () -> copy(attempt))
         .thenCompose(
             custom ->
                 services.metadata.write(
@@ -174,8 +194,17 @@ final class Uploader {
                         services.nodeId())))
         .exceptionallyCompose(
             failure ->
-                deleteIfAbandoned(segment)
+                announceIfForgotten(segment)
                     .thenCompose(none -> CompletableFuture.failedFuture(failure)));
+  }
+
+  private boolean isStarted(RemoteLogSegmentMetadata segment) {
+    return services
+        .metadata
+        .segments(segment.topicIdPartition())
+        .flatMap(all -> all.find(segment.remoteLogSegmentId().id()))
+        .filter(known -> known.state() == RemoteLogSegmentState.COPY_SEGMENT_STARTED)
+        .isPresent();
   }
 
   private RemoteLogSegmentMetadata describe(LogTier.Sealed checked) throws IOException {
@@ -207,8 +236,9 @@ final class Uploader {
         !checked.hasAborts());
   }
 
-  private Optional<CustomMetadata> copy(RemoteLogSegmentMetadata segment, LogTier.Sealed checked)
-      throws IOException {
+  private Optional<CustomMetadata> copy(Attempt attempt) throws IOException {
+    RemoteLogSegmentMetadata segment = attempt.segment;
+    LogTier.Sealed checked = attempt.checked;
     SegmentInfo files = checked.files();
     LogSegmentData data =
         new LogSegmentData(
@@ -229,12 +259,14 @@ final class Uploader {
     } catch (IOException e) {
       requireCurrent(checked);
       counters.copyErrors.increment();
+      failed = attempt;
       throw e;
     }
     requireCurrent(checked); // Otherwise the store may have read other files under these names.
     long maxBytes = services.setting("remote.log.metadata.custom.metadata.max.bytes");
     if (custom.isPresent() && custom.get().value().length > maxBytes) {
       counters.copyErrors.increment();
+      failed = attempt;
       // Only this metadata may find the objects, and it cannot be recorded.
       delete(
           segment.createWithUpdates(
@@ -258,17 +290,19 @@ final class Uploader {
     }
   }
 
-  /** Another leader may have deleted the segment before a slow upload wrote its objects. */
-  private CompletableFuture<Object> deleteIfAbandoned(RemoteLogSegmentMetadata segment) {
+  /**
+   * Another leader may have deleted the segment before a slow upload wrote its objects. As an
+   * unfinished upload, it is deleted again.
+   */
+  private CompletableFuture<Void> announceIfForgotten(RemoteLogSegmentMetadata segment) {
     return services
         .catchUp(log)
         .thenCompose(
             segments ->
-                !segments.isComplete()
-                        || segments.find(segment.remoteLogSegmentId().id()).isPresent()
-                    ? CompletableFuture.completedFuture(null)
-                    : Services.on(services.deleters, () -> delete(segment)))
-        .exceptionally(failure -> null); // verify finds the orphan.
+                segments.find(segment.remoteLogSegmentId().id()).isPresent()
+                    ? CompletableFuture.<Void>completedFuture(null)
+                    : services.metadata.write(segment))
+        .exceptionally(failure -> null); // Then only verify finds the objects.
   }
 
   private Object delete(RemoteLogSegmentMetadata segment) throws IOException {
