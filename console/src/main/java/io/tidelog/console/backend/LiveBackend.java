@@ -92,7 +92,7 @@ final class LiveBackend implements Backend {
     List<PartitionData> partitions = new ArrayList<>(topic.partitionCount());
     topic
         .localPartitions()
-        .forEach(partition -> partitions.add(new LivePartition(disk, partition.log())));
+        .forEach(partition -> partitions.add(new LivePartition(disk, partition, cache.probes())));
     return new TopicData(
         topic.name(),
         topic.id().toString(),

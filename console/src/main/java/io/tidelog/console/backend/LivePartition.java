@@ -1,5 +1,11 @@
 package io.tidelog.console.backend;
 
+import io.tidelog.replica.Partition;
+import io.tidelog.metrics.Probes;
+import java.util.stream.LongStream;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.CompletionException;
+import java.util.concurrent.TimeUnit;
 import io.tidelog.checkpoint.TopicPartition;
 import io.tidelog.console.http.HttpException;
 import io.tidelog.disk.Disk;
@@ -24,11 +30,15 @@ import java.util.Optional;
 /** A partition of the running broker. It is read up to the high watermark, as a consumer would. */
 final class LivePartition implements PartitionData {
   private final Disk disk;
+  private final Probes probes;
+  private final Partition partition;
   private final PartitionLog log;
 
-  LivePartition(Disk disk, PartitionLog log) {
+  LivePartition(Disk disk, Partition partition, Probes probes) {
+    this.probes = probes;
     this.disk = disk;
-    this.log = log;
+    this.partition = partition;
+    this.log = partition.log();
   }
 
   @Override
@@ -103,10 +113,11 @@ final class LivePartition implements PartitionData {
   }
 
   private long endOfSegment(long offset) {
-    return log.segmentInfos().stream()
-        .mapToLong(SegmentInfo::baseOffset)
+    return LongStream.concat(
+            probes.remote().stream().flatMap(remote -> remote.segments(id().topic(), id().partition()).stream()).mapToLong(one -> one.endOffset() + 1),
+            log.segmentInfos().stream().mapToLong(SegmentInfo::baseOffset))
         .filter(base -> base > offset)
-        .findFirst()
+        .min()
         .orElse(endOffset());
   }
 
@@ -128,16 +139,43 @@ final class LivePartition implements PartitionData {
   private LogSlice slice(long offset, int maxBytes) throws IOException {
     while (true) {
       long from = Math.max(offset, startOffset());
+      boolean isRemote = partition.isRemote(from);
       try {
-        return log.read(from, maxBytes, ReadUpTo.HIGH_WATERMARK);
+        return isRemote
+            ? remoteSlice(from, maxBytes, ReadUpTo.HIGH_WATERMARK)
+            : log.read(from, maxBytes, ReadUpTo.HIGH_WATERMARK);
       } catch (OffsetOutOfRangeException outside) {
-        if (from >= startOffset()) {
+        if (from >= startOffset() && isRemote == partition.isRemote(from)) {
           return LogSlice.EMPTY;
         }
-        // Retention has just moved the log start offset.
+        // Retention has just moved the log start offset, or the local one.
       } catch (LogClosedException closed) {
         throw offline();
       }
+    }
+  }
+
+  private LogSlice remoteSlice(long offset, int maxBytes, ReadUpTo bound) throws IOException {
+    LogSlice slice = await(partition.readRemote(offset, maxBytes, bound));
+    if (slice.sizeBytes() == 0) {
+      slice.release();
+      throw HttpException.unavailable("Remote reads are over their quota or memory limit. Try again.");
+    }
+    return slice;
+  }
+
+  private <T> T await(CompletableFuture<T> remote) throws IOException {
+    try {
+      // A slice that arrives after the timeout is released.
+      return remote.orTimeout(BrokerClient.TIMEOUT_MS, TimeUnit.MILLISECONDS).join();
+    } catch (CompletionException e) {
+      if (e.getCause() instanceof CorruptLogException corrupt) {
+        throw corrupt;
+      } else if (e.getCause() instanceof OffsetOutOfRangeException outside) {
+        throw outside;
+      }
+      throw HttpException.unavailable(
+          "The remote segments of %s cannot be read. Health gives the reason.".formatted(id()));
     }
   }
 
@@ -157,7 +195,8 @@ final class LivePartition implements PartitionData {
     long end = endOffset();
     try {
       long found = log.offsetAtTime(timestampMs, ReadUpTo.HIGH_WATERMARK).offset();
-      return found < 0 ? end : found;
+      long remote = await(partition.searchRemote(timestampMs)).offset();
+      return remote >= 0 ? remote : found < 0 ? end : found;
     } catch (LostOffsetsException lost) {
       return lost.stretch().part().firstOffset();
     } catch (CorruptLogException corrupt) {
@@ -171,13 +210,29 @@ final class LivePartition implements PartitionData {
   @Override
   public Outcome outcome(RecordBatch batch) throws IOException {
     try {
-      return log.transactionOutcome(batch.producerId(), batch.lastOffset())
+      Outcome local = log.transactionOutcome(batch.producerId(), batch.lastOffset())
           .map(
               ended ->
                   ended == EndTransactionMarker.Outcome.ABORT ? Outcome.ABORTED : Outcome.COMMITTED)
           .orElse(Outcome.OPEN);
+      // Asked last, because retention may delete the local segment at any time.
+      return partition.isRemote(batch.lastOffset()) ? remoteOutcome(batch) : local;
     } catch (LogClosedException closed) {
       throw offline();
+    }
+  }
+
+  /** No transaction of a remote segment is open. */
+  private Outcome remoteOutcome(RecordBatch batch) throws IOException {
+    long offset = batch.lastOffset();
+    LogSlice slice = remoteSlice(offset, 1, ReadUpTo.LAST_STABLE_OFFSET);
+    try {
+      return slice.aborted().stream()
+              .anyMatch(one -> one.producerId() == batch.producerId() && one.firstOffset() <= offset && offset <= one.lastOffset())
+          ? Outcome.ABORTED
+          : Outcome.COMMITTED;
+    } finally {
+      slice.release();
     }
   }
 
