@@ -18,7 +18,13 @@ import org.junit.jupiter.api.io.TempDir;
 
 class TieredStorageTest {
   private static final Map<String, String> TIERED =
-      Map.of("remote.storage.enable", "true", "segment.ms", "3600000", "local.retention.ms", "3600000");
+      Map.of(
+          "remote.storage.enable",
+          "true",
+          "segment.ms",
+          "3600000",
+          "local.retention.ms",
+          "3600000");
 
   private static String get(EmbeddedTidelog broker, String path) throws Exception {
     try (InputStream body = URI.create(broker.consoleUrl()).resolve(path).toURL().openStream()) {
@@ -27,9 +33,14 @@ class TieredStorageTest {
   }
 
   @Test
-  void advancing_the_clock_moves_records_to_a_directory_where_clients_and_the_console_read_them(@TempDir Path parent) throws Exception {
+  void advancing_the_clock_moves_records_to_a_directory_where_clients_and_the_console_read_them(
+      @TempDir Path parent) throws Exception {
     try (EmbeddedTidelog broker =
-            EmbeddedTidelog.builder().dataDirectory(parent.resolve("my data")).tieredStorage().topic("orders", 1, TIERED).start()) {
+        EmbeddedTidelog.builder()
+            .dataDirectory(parent.resolve("my data"))
+            .tieredStorage()
+            .topic("orders", 1, TIERED)
+            .start()) {
       try (var producer = Clients.producer(broker, "transactional.id", "shop")) {
         producer.initTransactions();
         producer.beginTransaction();
@@ -50,12 +61,15 @@ class TieredStorageTest {
       }
       assertThat(Clients.read(broker, "orders")).containsExactly("paid");
       String partition = "/api/topics/orders/partitions/0/";
-      assertThat(get(broker, partition + "log")).contains("\"endOffset\":\"4\",\"segments\":1").contains("\"state\":\"REMOTE\"");
+      assertThat(get(broker, partition + "log"))
+          .contains("\"endOffset\":\"4\",\"segments\":1")
+          .contains("\"state\":\"REMOTE\"");
       assertThat(get(broker, partition + "lookup?offset=2")).contains("from the remote store");
       assertThat(get(broker, "/api/topics/orders/records?time=1"))
           .containsPattern("cancelled[^\\]]*][^}]*\"aborted\"")
           .containsPattern("paid[^\\]]*][^}]*\"committed\"");
-      assertThat(get(broker, "/metrics")).contains("remotecopyrequests_total{topic=\"orders\"} 1\n");
+      assertThat(get(broker, "/metrics"))
+          .contains("remotecopyrequests_total{topic=\"orders\"} 1\n");
       assertThat(get(broker, "/api/health/cluster")).contains("no upload is stuck");
 
       broker.restart();

@@ -92,7 +92,7 @@ final class GroupsInFlightCommand implements Callable<Integer> {
 
   private void print(List<ShareWindow> windows, Map<String, String> clientIds) {
     Output output = format.open(streams);
-    Instant now = clock.instant();
+    Instant now = Instant.ofEpochMilli(clock.millis());
     List<Row> ranges = new ArrayList<>();
     for (ShareWindow window : windows) {
       for (ShareWindow.Range range : window.ranges()) {

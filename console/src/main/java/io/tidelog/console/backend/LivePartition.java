@@ -1,11 +1,5 @@
 package io.tidelog.console.backend;
 
-import io.tidelog.replica.Partition;
-import io.tidelog.metrics.Probes;
-import java.util.stream.LongStream;
-import java.util.concurrent.CompletableFuture;
-import java.util.concurrent.CompletionException;
-import java.util.concurrent.TimeUnit;
 import io.tidelog.checkpoint.TopicPartition;
 import io.tidelog.console.http.HttpException;
 import io.tidelog.disk.Disk;
@@ -17,8 +11,10 @@ import io.tidelog.log.OffsetOutOfRangeException;
 import io.tidelog.log.PartitionLog;
 import io.tidelog.log.ReadUpTo;
 import io.tidelog.log.SegmentInfo;
+import io.tidelog.metrics.Probes;
 import io.tidelog.producer.EndTransactionMarker;
 import io.tidelog.record.RecordBatch;
+import io.tidelog.replica.Partition;
 import io.tidelog.segment.CorruptLogException;
 import io.tidelog.segment.LostOffsetsException;
 import java.io.IOException;
@@ -26,6 +22,10 @@ import java.nio.ByteBuffer;
 import java.nio.file.Path;
 import java.util.List;
 import java.util.Optional;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.CompletionException;
+import java.util.concurrent.TimeUnit;
+import java.util.stream.LongStream;
 
 /** A partition of the running broker. It is read up to the high watermark, as a consumer would. */
 final class LivePartition implements PartitionData {
@@ -114,7 +114,9 @@ final class LivePartition implements PartitionData {
 
   private long endOfSegment(long offset) {
     return LongStream.concat(
-            probes.remote().stream().flatMap(remote -> remote.segments(id().topic(), id().partition()).stream()).mapToLong(one -> one.endOffset() + 1),
+            probes.remote().stream()
+                .flatMap(remote -> remote.segments(id().topic(), id().partition()).stream())
+                .mapToLong(one -> one.endOffset() + 1),
             log.segmentInfos().stream().mapToLong(SegmentInfo::baseOffset))
         .filter(base -> base > offset)
         .min()
@@ -159,7 +161,8 @@ final class LivePartition implements PartitionData {
     LogSlice slice = await(partition.readRemote(offset, maxBytes, bound));
     if (slice.sizeBytes() == 0) {
       slice.release();
-      throw HttpException.unavailable("Remote reads are over their quota or memory limit. Try again.");
+      throw HttpException.unavailable(
+          "Remote reads are over their quota or memory limit. Try again.");
     }
     return slice;
   }
@@ -210,11 +213,14 @@ final class LivePartition implements PartitionData {
   @Override
   public Outcome outcome(RecordBatch batch) throws IOException {
     try {
-      Outcome local = log.transactionOutcome(batch.producerId(), batch.lastOffset())
-          .map(
-              ended ->
-                  ended == EndTransactionMarker.Outcome.ABORT ? Outcome.ABORTED : Outcome.COMMITTED)
-          .orElse(Outcome.OPEN);
+      Outcome local =
+          log.transactionOutcome(batch.producerId(), batch.lastOffset())
+              .map(
+                  ended ->
+                      ended == EndTransactionMarker.Outcome.ABORT
+                          ? Outcome.ABORTED
+                          : Outcome.COMMITTED)
+              .orElse(Outcome.OPEN);
       // Asked last, because retention may delete the local segment at any time.
       return partition.isRemote(batch.lastOffset()) ? remoteOutcome(batch) : local;
     } catch (LogClosedException closed) {
@@ -228,7 +234,11 @@ final class LivePartition implements PartitionData {
     LogSlice slice = remoteSlice(offset, 1, ReadUpTo.LAST_STABLE_OFFSET);
     try {
       return slice.aborted().stream()
-              .anyMatch(one -> one.producerId() == batch.producerId() && one.firstOffset() <= offset && offset <= one.lastOffset())
+              .anyMatch(
+                  one ->
+                      one.producerId() == batch.producerId()
+                          && one.firstOffset() <= offset
+                          && offset <= one.lastOffset())
           ? Outcome.ABORTED
           : Outcome.COMMITTED;
     } finally {

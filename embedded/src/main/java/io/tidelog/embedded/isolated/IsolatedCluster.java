@@ -119,7 +119,6 @@ final class IsolatedCluster implements Node {
     settings.put("offsets.topic.replication.factor", replicas);
     settings.put("transaction.state.log.replication.factor", replicas);
     settings.put("transaction.state.log.min.isr", "1");
-    settings.put("share.coordinator.state.topic.min.isr", "1");
     settings.put("controller.quorum.append.linger.ms", "1");
     settings.putAll(spec.settings());
     settings.put("controller.listener.names", "CONTROLLER");

@@ -36,6 +36,15 @@ public final class IsolatedNode implements Node {
           "share.coordinator.state.topic.num.partitions", "1",
           "transaction.state.log.num.partitions", "1");
 
+  /**
+   * A share consumer gets its first partitions with its second heartbeat. These bound each other.
+   */
+  private static final Map<String, String> QUICK_SHARE_GROUPS =
+      Map.of(
+          "group.share.min.heartbeat.interval.ms", "200",
+          "group.share.heartbeat.interval.ms", "200",
+          "group.share.assignment.interval.ms", "0");
+
   private final NodeSpec spec;
   private final BrokerContext context = new BrokerContext();
   private final MovableClock clock = new MovableClock();
@@ -159,6 +168,10 @@ public final class IsolatedNode implements Node {
 
   private BrokerSettings settings() {
     Map<String, String> values = new HashMap<>(TEST_DEFAULTS);
+    if (spec.settings().keySet().stream()
+        .noneMatch(name -> name.startsWith("group.share.") && name.endsWith("interval.ms"))) {
+      values.putAll(QUICK_SHARE_GROUPS);
+    }
     values.putAll(spec.settings());
     values.put("log.dirs", spec.directory().toString());
     values.put("listeners", spec.protocol() + "://" + address());
