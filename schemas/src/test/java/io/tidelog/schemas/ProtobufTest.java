@@ -128,6 +128,28 @@ class ProtobufTest {
   }
 
   @Test
+  void options_extensions_and_services_do_not_get_in_the_way() throws SchemaException {
+    String schema =
+        """
+        syntax = 'proto2';
+        option java_package = 'x';
+        message M {
+          option (rule) = { limits: [1, 2], inner { a: B } };
+          reserved 5, 'old';
+          extensions 100 to max;
+          repeated int32 packed = 1 [packed = true];
+          repeated int32 loose = 2;
+          optional string some_text = 3 [default = 'a', json_name = 'other', deprecated = true];
+          optional group G = 4 { optional int32 n = 1; }
+        }
+        extend M { optional int32 more = 100; }
+        service S { rpc Call (stream M) returns (M) { option (http).get = '/'; } }""";
+    assertThat(encode(only(schema), "{'packed':[1,2],'loose':[1,2],'other':''}"))
+        .asHexString()
+        .isEqualTo("0000000001000A020102100110021A00");
+  }
+
+  @Test
   void an_invalid_schema_is_a_reason() {
     assertThat(decode(only("import 'a/b.proto'; message M { optional B b = 1; }"), "00").error())
         .contains(

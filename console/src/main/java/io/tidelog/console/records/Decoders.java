@@ -1,5 +1,6 @@
 package io.tidelog.console.records;
 
+import io.tidelog.config.SettingsFile;
 import io.tidelog.console.backend.Cluster;
 import io.tidelog.console.backend.TopicData;
 import io.tidelog.console.http.Call;
@@ -10,8 +11,6 @@ import io.tidelog.schemas.source.Registry;
 import io.tidelog.schemas.source.SchemaSource;
 import io.tidelog.schemas.source.SchemasTopic;
 import java.io.IOException;
-import java.io.Reader;
-import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.InstantSource;
 import java.util.ArrayList;
@@ -19,7 +18,6 @@ import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Objects;
-import java.util.Properties;
 
 /**
  * The schemas of a console, which all users share. Without settings, nothing of the module schemas
@@ -64,16 +62,12 @@ public final class Decoders {
   }
 
   private static Map<String, String> read(String config) {
-    Properties properties = new Properties();
-    try (Reader in = Files.newBufferedReader(Path.of(config))) {
-      properties.load(in);
-    } catch (IOException e) {
+    try {
+      return new HashMap<>(SettingsFile.read(Path.of(config)));
+    } catch (IOException | IllegalArgumentException e) {
       throw new IllegalArgumentException(
           "The registry's settings in %s cannot be read: %s.".formatted(config, e), e);
     }
-    Map<String, String> settings = new HashMap<>();
-    properties.forEach((name, value) -> settings.put(name.toString(), value.toString().strip()));
-    return settings;
   }
 
   /** A class of its own, because the JVM loads what a class catches, and opens its jar. */
