@@ -6,6 +6,8 @@ import io.tidelog.controller.ClusterControl;
 import io.tidelog.controller.Controller;
 import io.tidelog.controller.NewTopic;
 import io.tidelog.controller.Outcome;
+import io.tidelog.coordinator.group.GroupConfigs;
+import io.tidelog.coordinator.group.GroupSettings;
 import io.tidelog.embedded.bridge.AclSpec;
 import io.tidelog.embedded.bridge.NodeSpec;
 import io.tidelog.embedded.bridge.TopicSpec;
@@ -78,6 +80,7 @@ record Provisioning(CombinedNode node) {
         current -> {
           Map<String, String> all = new HashMap<>(current);
           all.putAll(configs);
+          new GroupConfigs(GroupSettings.of(node.cache().settings().explicit())).check(all);
           return all;
         };
     if (node.cluster().isEmpty()) {
