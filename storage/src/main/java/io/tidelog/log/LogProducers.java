@@ -40,6 +40,7 @@ public final class LogProducers {
   private volatile long syncedTo;
   private TransactionReplay transactions;
   private long recoveryCutoffMs = Long.MIN_VALUE;
+  private volatile boolean isTiered;
 
   /** Starts empty; {@link #restore} loads the state. */
   public LogProducers(TopicPartition partition, ProducerSnapshots snapshots) {
@@ -47,6 +48,12 @@ public final class LogProducers {
     this.states = new ProducerStates(partition);
     this.snapshots = snapshots;
     this.transactions = new TransactionReplay(states, 0, 0);
+  }
+
+  /** Sets whether records before the first segment may still be read, from a remote store. */
+  @Internal
+  public void setTiered(boolean tiered) {
+    isTiered = tiered;
   }
 
   /**
@@ -254,6 +261,9 @@ public final class LogProducers {
   private void replay(List<Segment> segments, long from, long end) throws IOException {
     long start = segments.isEmpty() ? end : segments.get(0).baseOffset();
     transactions = new TransactionReplay(states, from, start);
+    if (isTiered) {
+      transactions.indexEveryAbort();
+    }
     for (int i = 0; i < segments.size(); i++) {
       Segment segment = segments.get(i);
       long next = i + 1 < segments.size() ? segments.get(i + 1).baseOffset() : end;
@@ -272,6 +282,7 @@ public final class LogProducers {
    */
   public LogProducers before(long offset, List<Segment> earlier) throws IOException {
     LogProducers then = new LogProducers(partition, snapshots);
+    then.isTiered = isTiered;
     then.states.expireDuringReplay(recoveryCutoffMs);
     long from = snapshots.load(then.states, offset).orElse(0);
     then.replay(earlier, from, offset);

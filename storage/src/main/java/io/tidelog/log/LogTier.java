@@ -1,6 +1,7 @@
 package io.tidelog.log;
 
 import io.tidelog.checkpoint.EpochEntry;
+import io.tidelog.disk.DiskFullException;
 import io.tidelog.disk.Internal;
 import io.tidelog.log.ReplicaRole.Kind;
 import io.tidelog.producer.ActiveProducer;
@@ -115,8 +116,12 @@ public final class LogTier {
     }
     log.completeSideFiles(view, index);
     log.flush();
-    // So that a log which loses these files does not assign their offsets again.
-    log.surroundings().host().saveRecoveryPoint(log);
+    try {
+      // So that a log which loses these files does not assign their offsets again.
+      log.surroundings().host().saveRecoveryPoint(log);
+    } catch (DiskFullException full) {
+      // The upload is what frees space.
+    }
     segment.syncIndexes();
     return new Sealed(
         new SegmentInfo(segment),

@@ -163,6 +163,7 @@ public final class PartitionLog implements Appender {
 
   /** Applies new settings to the next append, roll, retention run and flush. */
   public void apply(LogSettings next) {
+    producers.setTiered(next.isTiered());
     settings = effective(next);
     if (replica != null && replica.ledEpoch() >= 0) {
       syncSoon();
@@ -1318,10 +1319,10 @@ public final class PartitionLog implements Appender {
       pendingStart = start;
       host.saveStart(this);
       if (remote.producers() != null) { // Durable before the segment that depends on them.
+        producers.putSnapshot(offset, remote.producers());
         epochs.prepend(remote.epochs());
         epochs.advanceTo(start);
         epochs.save();
-        producers.putSnapshot(offset, remote.producers());
       }
       Segment empty = Segment.create(segmentSetting(before.directory()), offset);
       if (remote.producers() != null) {
@@ -1379,6 +1380,7 @@ public final class PartitionLog implements Appender {
       if (recoveryPoint() < firstKept) {
         sync(); // Recovery could not rebuild the epochs and the snapshot without these segments.
       }
+      completeSnapshot(now, count - 1);
       int dropped = count;
       holding(lock, () -> publish(view.withoutOldest(dropped)));
       // No checkpoint has the local start offset, so a crash must leave no gap.
@@ -1393,11 +1395,15 @@ public final class PartitionLog implements Appender {
 
   /** Makes the transaction index and the last snapshot of a sealed segment right. */
   void completeSideFiles(LogView at, int index) throws IOException {
-    long end = at.endOf(index);
     Segment segment = at.segment(index);
     if (!segment.aborted().isChecked()) {
       checkTxnIndex(segment, false);
     }
+    completeSnapshot(at, index);
+  }
+
+  private void completeSnapshot(LogView at, int index) throws IOException {
+    long end = at.endOf(index);
     if (!producers.hasValidSnapshot(end)) {
       exclusively(
           () -> {

@@ -57,7 +57,7 @@ public final class TransactionReplay {
 
   private final ProducerStates states;
   private final long start;
-  private final Set<Long> withoutBatches;
+  private Set<Long> withoutBatches;
   private final List<OffsetRange> gaps = new ArrayList<>(0);
   private NavigableMap<Long, AbortedTransaction> indexed = new TreeMap<>();
   private Consumer<AbortedTransaction> sink = aborted -> {};
@@ -85,6 +85,13 @@ public final class TransactionReplay {
       }
     }
     return ids;
+  }
+
+  /**
+   * The earlier batches of a transaction may be in a remote store, so every abort needs its entry.
+   */
+  void indexEveryAbort() {
+    withoutBatches = Set.of();
   }
 
   /**

@@ -86,6 +86,7 @@ public final class LogOpener {
         new LogProducers(
             partition,
             ProducerSnapshots.among(listing.names(), around.disk(), identity.directory()));
+    producers.setTiered(settings.isTiered());
     producers.beginRecovery(settings.producerCutoffMs(around.clock().millis()));
     TxnIndexRecovery aborted = new TxnIndexRecovery(producers, warnings);
     for (long base : directory.bases(SegmentFiles.TXN_INDEX)) {

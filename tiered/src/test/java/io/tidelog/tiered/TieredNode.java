@@ -44,11 +44,27 @@ final class TieredNode implements AutoCloseable {
   private Broker broker;
 
   TieredNode(Path directory) throws Exception {
+    this(directory, null);
+  }
+
+  /**
+   * @param plugin gets the location; null for the built-in store
+   */
+  TieredNode(Path directory, Class<?> plugin) throws Exception {
     data = directory.resolve("data");
     bucket = Files.createDirectories(directory.resolve("bucket"));
+    BrokerSettings embedded = BrokerSettings.embedded(data);
+    String location = bucket.toUri().toString();
+    BrokerSettings tiered =
+        plugin == null
+            ? embedded.with("tidelog.remote.location", location)
+            : embedded
+                .with("remote.log.storage.manager.class.name", plugin.getName())
+                .with("remote.log.storage.system.enable", "true")
+                .with("rsm.config.location", location)
+                .with("remote.fetch.max.wait.ms", "50");
     settings =
-        BrokerSettings.embedded(data)
-            .with("tidelog.remote.location", bucket.toUri().toString())
+        tiered
             .with("tidelog.remote.delete.delay.ms", "0")
             .with("rlmm.config.remote.log.metadata.topic.num.partitions", "2");
     start();
@@ -57,6 +73,11 @@ final class TieredNode implements AutoCloseable {
   void start() throws Exception {
     broker = Broker.start(settings);
     admin = Admin.create(client(Map.of()));
+  }
+
+  void restart() throws Exception {
+    close();
+    start();
   }
 
   private Map<String, Object> client(Map<String, Object> more) {

@@ -115,6 +115,25 @@ class TieredNodeTest {
   }
 
   @Test
+  void a_rebuilt_transaction_index_has_the_abort_of_remote_records() throws Exception {
+    node.create("rebuilt");
+    try (KafkaProducer<String, String> producer = node.producer(Map.of("transactional.id", "r"))) {
+      producer.initTransactions();
+      producer.beginTransaction();
+      producer.send(new ProducerRecord<>("rebuilt", TieredNode.value(1))).get();
+      node.write("rebuilt", 10, 13);
+      node.alter(TOPIC, "rebuilt", "local.retention.ms", "-2", "local.retention.bytes", "1");
+      producer.abortTransaction();
+    }
+    node.until(() -> node.offsets("rebuilt").localStart() == 3);
+    node.close();
+    Files.delete(node.data.resolve("rebuilt-0").resolve("%020d.txnindex".formatted(3)));
+    node.start();
+
+    assertThat(node.read("rebuilt", 0)).isEqualTo(numbers(10, 13));
+  }
+
+  @Test
   void total_retention_counts_records_that_are_both_local_and_remote_once() throws Exception {
     node.create("sized", "local.retention.ms", "-2", "local.retention.bytes", "2500");
     node.write("sized", 0, 18);

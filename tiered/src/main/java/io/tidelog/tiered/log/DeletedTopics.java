@@ -18,6 +18,8 @@ final class DeletedTopics {
   /** Leaders change, so every broker looks now and then. */
   private static final int QUIET_ROUNDS = 20;
 
+  private static final int MAX_SEEN = 100_000;
+
   private final Services services;
   private final Deleter deleter;
   private final Job job;
@@ -36,6 +38,9 @@ final class DeletedTopics {
   }
 
   void deleted(Uuid topicId) {
+    if (seen.size() >= MAX_SEEN) {
+      seen.clear(); // The next startup finds what is left of these.
+    }
     seen.add(topicId);
     quietRounds = 0;
   }
