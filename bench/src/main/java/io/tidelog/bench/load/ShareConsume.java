@@ -124,10 +124,10 @@ public record ShareConsume(int consumers, boolean isPerRecord) implements Load.O
           == consumers;
     }
 
-    /** The same backlog for both brokers: about what a second of the span can work off. */
+    /** The backlog grows with the span, and is the same for both brokers. */
     @Override
     Sample run(Duration span) throws Exception {
-      return work(span.toMillis() * (isPerRecord ? 3 : 100));
+      return work(span.toMillis() * (isPerRecord ? 2 : 100));
     }
 
     private Sample work(long records) throws Exception {
