@@ -262,6 +262,8 @@ class ArrowsTest {
         .and()
         .doNotHaveFullyQualifiedName("io.tidelog.config.SettingsFile") // It is not data.
         .and()
+        .doNotHaveFullyQualifiedName("io.tidelog.schemas.SchemaFile") // It is not data.
+        .and()
         .doNotHaveFullyQualifiedName("io.tidelog.config.SystemLimits") // It reads /proc.
         .and()
         // Kafka's Raft client opens the metadata log of a cluster itself.
