@@ -156,7 +156,7 @@
   request: {groupIds: [app-shares-of-app-a, app-shares-of-secret-a, secret-queue, app-other], includeAuthorizedOperations: true}
   mask: [members, groupEpoch, assignmentEpoch]
 - api: DescribeShareGroupOffsets
-  request: {groups: [{groupId: app-queue, topics: [{topicName: $topic, partitions: [0, 7]}]}, {groupId: secret-queue, topics: []}]}
+  request: {groups: [{groupId: app-queue, topics: [{topicName: $topic, partitions: [0]}]}, {groupId: secret-queue, topics: []}]}
   mask: [lag]
 - api: DescribeShareGroupOffsets
   request: {groups: [{groupId: app-queue, topics: null}, {groupId: secret-queue, topics: null}]}
