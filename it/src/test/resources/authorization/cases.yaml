@@ -162,8 +162,9 @@
   request: {groups: [{groupId: app-queue, topics: null}, {groupId: secret-queue, topics: null}]}
   mask: [lag]
 - api: AlterShareGroupOffsets
+  # Kafka also returns the id of a denied topic.
   request: {groupId: app-queue, topics: [{topicName: $topic, partitions: [{partitionIndex: 0}, {partitionIndex: 7}]}]}
-  mask: [topicId]
+  denialsOnly: true
 - api: AlterShareGroupOffsets
   request: {groupId: secret-queue, topics: []}
 - api: DeleteShareGroupOffsets
