@@ -1,0 +1,168 @@
+package io.tidelog.cluster;
+
+import static org.assertj.core.api.Assertions.assertThat;
+import static org.awaitility.Awaitility.await;
+
+import io.tidelog.replica.Partition;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.time.Duration;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Map;
+import java.util.Optional;
+import java.util.concurrent.Callable;
+import java.util.stream.IntStream;
+import java.util.stream.Stream;
+import org.apache.kafka.clients.admin.NewPartitionReassignment;
+import org.apache.kafka.clients.admin.NewTopic;
+import org.apache.kafka.clients.consumer.KafkaConsumer;
+import org.apache.kafka.clients.producer.KafkaProducer;
+import org.apache.kafka.clients.producer.ProducerRecord;
+import org.apache.kafka.common.TopicPartition;
+import org.apache.kafka.common.serialization.StringDeserializer;
+import org.apache.kafka.common.serialization.StringSerializer;
+import org.apache.kafka.common.utils.Utils;
+import org.junit.jupiter.api.Tag;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.io.TempDir;
+
+/** A tiered partition in a cluster with real sockets and threads. Node 1 is the quorum. */
+@Tag("long")
+class TieredReplicationTest {
+  private static final TopicPartition ORDERS = new TopicPartition("orders", 0);
+
+  @TempDir private Path root;
+  private TestCluster cluster;
+
+  @Test
+  void a_new_replica_copies_only_the_local_part_and_a_lost_sole_replica_continues()
+      throws Exception {
+    Path bucket = Files.createDirectory(root.resolve("bucket"));
+    Map<String, String> settings =
+        Map.of(
+            "tidelog.remote.location", bucket.toUri().toString(),
+            "tidelog.remote.delete.delay.ms", "0",
+            "remote.log.manager.task.interval.ms", "200",
+            "rlmm.config.remote.log.metadata.topic.num.partitions", "2");
+    try (TestCluster nodes = new TestCluster(root, 1, settings)) {
+      cluster = nodes;
+      cluster.start(1, 2, 3);
+      Map<String, String> configs =
+          Map.of(
+              "remote.storage.enable",
+              "true",
+              "internal.segment.bytes",
+              "1024",
+              "local.retention.bytes",
+              "1");
+      cluster
+          .admin()
+          .createTopics(List.of(new NewTopic("orders", Map.of(0, List.of(1))).configs(configs)))
+          .all()
+          .get();
+      produce(0, 5);
+      moveTo(2); // So that the remote log has two leader epochs.
+      produce(5, 14);
+      until(() -> partitionOn(2).offsets().localStart() == 12);
+
+      moveTo(3);
+      assertThat(partitionOn(3).offsets().start()).isZero();
+      assertThat(partitionOn(3).offsets().localStart()).isEqualTo(12);
+      assertThat(
+              cluster
+                  .broker(3)
+                  .internals()
+                  .node()
+                  .cache()
+                  .probes()
+                  .remote()
+                  .orElseThrow()
+                  .counters()
+                  .get("orders")
+                  .buildAuxStateRequests
+                  .sum())
+          .isPositive();
+      assertThat(consumeAll()).isEqualTo(values(0, 14));
+
+      // Offsets 15 and 16 are only local, and are lost with the directory.
+      produce(14, 17);
+      until(() -> partitionOn(3).offsets().localStart() == 15);
+      Path directory = partitionOn(3).directory();
+      cluster.stop(3);
+      Utils.delete(directory.toFile());
+      cluster.start(3);
+      produce(17, 18);
+      assertThat(partitionOn(3).offsets().end()).isEqualTo(18);
+      assertThat(consumeAll())
+          .isEqualTo(Stream.concat(values(0, 15).stream(), values(17, 18).stream()).toList());
+
+      cluster.admin().deleteTopics(List.of("orders")).all().get();
+      until(
+          () -> {
+            try (Stream<Path> files = Files.walk(bucket)) {
+              return files.noneMatch(Files::isRegularFile);
+            }
+          });
+    }
+  }
+
+  private static void until(Callable<Boolean> condition) {
+    await().atMost(Duration.ofMinutes(1)).ignoreExceptions().until(condition);
+  }
+
+  private void moveTo(int id) throws Exception {
+    cluster
+        .admin()
+        .alterPartitionReassignments(
+            Map.of(ORDERS, Optional.of(new NewPartitionReassignment(List.of(id)))))
+        .all()
+        .get();
+    until(() -> partitionOn(id).isLeader() && partitionOn(id).state().replicas.length == 1);
+  }
+
+  private static List<String> values(int from, int to) {
+    return IntStream.range(from, to).mapToObj(i -> i + "x".repeat(200)).toList();
+  }
+
+  private void produce(int from, int to) throws Exception {
+    try (KafkaProducer<String, String> producer =
+        new KafkaProducer<>(
+            Map.of("bootstrap.servers", cluster.address(1)),
+            new StringSerializer(),
+            new StringSerializer())) {
+      for (String value : values(from, to)) {
+        producer.send(new ProducerRecord<>(ORDERS.topic(), value)).get();
+      }
+    }
+  }
+
+  private List<String> consumeAll() {
+    List<String> values = new ArrayList<>();
+    try (KafkaConsumer<String, String> consumer =
+        new KafkaConsumer<>(
+            Map.of("bootstrap.servers", cluster.address(1), "auto.offset.reset", "none"),
+            new StringDeserializer(),
+            new StringDeserializer())) {
+      consumer.assign(List.of(ORDERS));
+      consumer.seek(ORDERS, 0);
+      long end = consumer.endOffsets(List.of(ORDERS)).get(ORDERS);
+      while (consumer.position(ORDERS) < end) {
+        consumer.poll(Duration.ofMillis(100)).forEach(record -> values.add(record.value()));
+      }
+    }
+    return values;
+  }
+
+  private Partition partitionOn(int id) {
+    return cluster
+        .broker(id)
+        .internals()
+        .node()
+        .cache()
+        .find(ORDERS.topic())
+        .orElseThrow()
+        .partitions()
+        .get(0);
+  }
+}
