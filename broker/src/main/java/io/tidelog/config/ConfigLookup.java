@@ -189,7 +189,11 @@ public final class ConfigLookup {
 
   /** The tiering configs in effect for a topic. An invalid value counts as the default. */
   public TierPolicy tierPolicy(ConfigurationsImage image, String topic) {
-    Map<String, String> own = image.configMapForResource(topic(topic));
+    return tierPolicy(image, topic, image.configMapForResource(topic(topic)));
+  }
+
+  /** The same for a topic with these configs of its own. */
+  public TierPolicy tierPolicy(ConfigurationsImage image, String topic, Map<String, String> own) {
     LogSettings log = logSettings(image, own);
     boolean isCopyDisabled = TierRules.isOn(own, "remote.log.copy.disable");
     long totalMs = log.deletes() ? log.retentionMs() : -1;

@@ -13,7 +13,6 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
-import java.util.TreeMap;
 import org.apache.kafka.common.config.ConfigDef;
 
 /**
@@ -71,23 +70,6 @@ public final class TierSettings {
   /** Empty if a plugin is used. */
   public static String location(ServerSettings settings) {
     return settings.explicit().getOrDefault(LOCATION, "").trim();
-  }
-
-  /** What a plugin is configured with. */
-  public static Map<String, String> pluginConfigs(ServerSettings settings) {
-    String prefix = settings.text(PLUGIN_PREFIX);
-    Map<String, String> configs = new TreeMap<>();
-    settings
-        .explicit()
-        .forEach(
-            (name, value) -> {
-              if (name.startsWith(prefix)) {
-                configs.put(name.substring(prefix.length()), value);
-              }
-            });
-    String nodeId = settings.explicit().getOrDefault("node.id", settings.text("broker.id"));
-    configs.put("broker.id", nodeId == null ? "0" : nodeId);
-    return configs;
   }
 
   /**

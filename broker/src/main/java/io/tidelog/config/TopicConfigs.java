@@ -73,8 +73,8 @@ public final class TopicConfigs {
       LogConfig.validateValues(DEFINITION.parse(all));
       if (ConfigLookup.isTiered(all) || ConfigLookup.isTiered(stored)) {
         all.keySet().retainAll(LogConfig.configNames());
-        // TierRules checks that the nodes have a store.
-        LogConfig.validate(stored, all, Map.of(), true);
+        // Without broker defaults Kafka skips these rules. TierRules checks that there is a store.
+        LogConfig.validate(stored, all, Map.of("remote.storage.enable", "false"), true);
       }
     } catch (ConfigException e) {
       throw new InvalidConfigurationException(e.getMessage(), e);

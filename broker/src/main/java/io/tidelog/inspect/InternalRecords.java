@@ -26,6 +26,8 @@ import org.apache.kafka.coordinator.share.ShareCoordinatorRecordSerde;
 import org.apache.kafka.coordinator.transaction.TransactionCoordinatorRecordSerde;
 import org.apache.kafka.metadata.MetadataRecordSerde;
 import org.apache.kafka.server.common.ApiMessageAndVersion;
+import org.apache.kafka.server.common.serialization.AbstractApiMessageSerde;
+import org.apache.kafka.server.log.remote.metadata.storage.generated.MetadataRecordType;
 
 /**
  * Decodes the records of Kafka's internal topics into the fields {@code type}, {@code version},
@@ -41,6 +43,7 @@ public final class InternalRecords {
   public static final String OFFSETS = "__consumer_offsets";
   public static final String TRANSACTIONS = "__transaction_state";
   public static final String SHARE_STATE = "__share_group_state";
+  public static final String REMOTE_METADATA = "__remote_log_metadata";
 
   private InternalRecords() {}
 
@@ -72,12 +75,13 @@ public final class InternalRecords {
 
   private static void decodeData(
       Map<String, Object> fields, String topic, ByteBuffer key, ByteBuffer value) {
-    if ((topic.equals(METADATA) ? value : key) == null) {
-      throw new IllegalArgumentException(
-          "the record has no " + (topic.equals(METADATA) ? "value" : "key"));
+    boolean hasKeys = !topic.equals(METADATA) && !topic.equals(REMOTE_METADATA);
+    if ((hasKeys ? key : value) == null) {
+      throw new IllegalArgumentException("the record has no " + (hasKeys ? "key" : "value"));
     }
     switch (topic) {
       case METADATA -> metadata(fields, value);
+      case REMOTE_METADATA -> remoteMetadata(fields, value);
       case OFFSETS ->
           new Coordinator(
                   new GroupCoordinatorRecordSerde(),
@@ -107,7 +111,25 @@ public final class InternalRecords {
   private static void metadata(Map<String, Object> fields, ByteBuffer value) {
     ApiMessageAndVersion record =
         MetadataRecordSerde.INSTANCE.read(new ByteBufferAccessor(value), value.remaining());
-    JsonNode json = MetadataJsonConverters.writeJson(record.message(), record.version());
+    put(fields, record, MetadataJsonConverters.writeJson(record.message(), record.version()));
+  }
+
+  private static void remoteMetadata(Map<String, Object> fields, ByteBuffer value) {
+    ApiMessageAndVersion record =
+        new AbstractApiMessageSerde() {
+          @Override
+          public ApiMessage apiMessageFor(short type) {
+            return MetadataRecordType.fromId(type).newMetadataRecord();
+          }
+        }.read(new ByteBufferAccessor(value), value.remaining());
+    put(
+        fields,
+        record,
+        org.apache.kafka.server.log.remote.metadata.storage.generated.MetadataJsonConverters
+            .writeJson(record.message(), record.version()));
+  }
+
+  private static void put(Map<String, Object> fields, ApiMessageAndVersion record, JsonNode json) {
     fields.put("type", record.message().getClass().getSimpleName());
     fields.put("version", record.version());
     fields.put("decodedValue", plain(json));

@@ -2,23 +2,22 @@ package io.tidelog.explain;
 
 import io.tidelog.disk.DiskFile;
 import io.tidelog.record.RecordBatch;
-import io.tidelog.segment.BatchWalk;
 import io.tidelog.segment.CorruptLogException;
 import io.tidelog.segment.DamagedStretch;
 import io.tidelog.segment.IndexWalk;
 import io.tidelog.segment.LostOffsetsException;
 import io.tidelog.segment.SegmentFiles;
-import io.tidelog.segment.SoundWalk;
+import io.tidelog.segment.SegmentInspector;
+import io.tidelog.segment.SegmentInspector.Item;
 import java.io.IOException;
-import java.nio.ByteBuffer;
 import java.nio.file.NoSuchFileException;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Optional;
 
 /**
- * The search for an offset in a segment, as a broker does it: a scan of batch headers from the last
- * index entry at or below the offset.
+ * The search for an offset in a segment, as a broker does it: a scan of batches from the last index
+ * entry at or below the offset.
  *
  * @param entry the number of the index entry that was used, -1 if none was
  * @param from the position at which the scan began
@@ -51,48 +50,30 @@ public record OffsetLookup(
 
   private static OffsetLookup scan(SegmentOnDisk segment, DiskFile log, Hint hint, long offset)
       throws IOException {
-    int sizeBytes = segment.sizeBytes();
-    BatchWalk walk = BatchWalk.headers(log, hint.position, sizeBytes);
-    try {
-      while (walk.next()) {
-        if (walk.batch().lastOffset() >= offset) {
-          return found(hint, walk.position(), Optional.of(copy(walk.batch())));
-        }
-      }
-      return found(hint, sizeBytes, Optional.empty());
-    } catch (CorruptLogException damage) {
-      boolean isIndexWrong = hint.entry >= 0 && walk.position() == hint.position;
-      return scanPastDamage(
-          segment, log, isIndexWrong ? new Hint(-1, 0, Optional.of(damage)) : hint, offset);
+    SegmentInspector batches = segment.inspect(log);
+    RecordBatch first = batches.headerAt(hint.position);
+    Hint used = hint;
+    if (hint.entry >= 0 && (first == null || first.lastOffset() > offset)) {
+      String finding = "index entry %d does not point to its batch".formatted(hint.entry);
+      used =
+          new Hint(-1, 0, Optional.of(new CorruptLogException(log.path(), hint.position, finding)));
     }
-  }
-
-  /** After meeting corruption, rescans from the first byte and skips corrupt ranges. */
-  private static OffsetLookup scanPastDamage(
-      SegmentOnDisk segment, DiskFile log, Hint hint, long offset) throws IOException {
-    List<DamagedStretch> damaged = new ArrayList<>();
-    SoundWalk walk = segment.walk(log, damaged::add);
-    boolean isFound = false;
-    while (!isFound && walk.next()) {
-      isFound = walk.batch().lastOffset() >= offset;
+    batches.seek(used.position);
+    List<DamagedStretch> corrupt = new ArrayList<>();
+    Item batch = batches.nextBatch(corrupt::add);
+    while (batch != null && batch.lastOffset() < offset) {
+      batch = batches.nextBatch(corrupt::add);
     }
-    Optional<CorruptLogException> lost =
-        damaged.stream()
-            .filter(stretch -> stretch.holds(offset))
+    return new OffsetLookup(
+        used.entry,
+        used.position,
+        batch == null ? segment.sizeBytes() : batch.position(),
+        Optional.ofNullable(batch).map(Item::header),
+        corrupt.stream()
+            .filter(range -> range.holds(offset))
             .<CorruptLogException>map(LostOffsetsException::new)
-            .findFirst();
-    return new OffsetLookup(
-        -1,
-        0,
-        walk.position(),
-        isFound ? Optional.of(copy(walk.batch())) : Optional.empty(),
-        lost,
-        hint.damage);
-  }
-
-  private static OffsetLookup found(Hint hint, int position, Optional<RecordBatch> batch) {
-    return new OffsetLookup(
-        hint.entry, hint.position, position, batch, Optional.empty(), hint.damage);
+            .findFirst(),
+        used.damage);
   }
 
   private static Hint hint(SegmentOnDisk segment, long offset) throws IOException {
@@ -115,12 +96,6 @@ public record OffsetLookup(
     } catch (NoSuchFileException missing) {
       return Hint.NONE;
     }
-  }
-
-  private static RecordBatch copy(RecordBatch batch) {
-    ByteBuffer header = ByteBuffer.allocate(RecordBatch.HEADER_BYTES);
-    header.put(batch.buffer().slice(batch.position(), RecordBatch.HEADER_BYTES)).flip();
-    return RecordBatch.at(header, 0);
   }
 
   /** Bytes from where the scan began to where it ended. */

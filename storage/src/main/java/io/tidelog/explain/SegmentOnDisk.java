@@ -11,16 +11,14 @@ import io.tidelog.record.compress.KafkaCodecs;
 import io.tidelog.recovery.PartitionDirectory;
 import io.tidelog.segment.BatchWalk;
 import io.tidelog.segment.CorruptLogException;
-import io.tidelog.segment.DamagedStretch;
 import io.tidelog.segment.LegacyBatch;
 import io.tidelog.segment.LogPart;
 import io.tidelog.segment.SegmentFiles;
-import io.tidelog.segment.SoundWalk;
+import io.tidelog.segment.SegmentInspector;
 import io.tidelog.segment.TimedSegment;
 import java.io.IOException;
 import java.nio.file.Path;
 import java.util.Optional;
-import java.util.function.Consumer;
 
 /** A segment read directly from its files, without an index. Not thread-safe. */
 public final class SegmentOnDisk implements TimedSegment {
@@ -178,13 +176,11 @@ public final class SegmentOnDisk implements TimedSegment {
     return headers;
   }
 
-  /**
-   * A walk over its batches that skips corrupt ranges.
-   *
-   * @param damage notified of each corrupt range
-   */
-  SoundWalk walk(DiskFile log, Consumer<DamagedStretch> damage) {
-    LogPart all = new LogPart(0, sizeBytes, baseOffset, LogPart.OPEN);
-    return SoundWalk.over(log, new SoundWalk.Reading(all, SoundWalk.Trust.ALL, damage));
+  /** Reads its open log. The next segment's base offset bounds its offsets. */
+  SegmentInspector inspect(DiskFile log) {
+    long end = directory.nextBase(baseOffset).orElse(LogPart.OPEN);
+    boolean mayOverlap = !log.path().equals(path(SegmentFiles.LOG)); // It is a remote segment.
+    return new SegmentInspector(
+        log, new LogPart(0, sizeBytes, baseOffset, mayOverlap ? LogPart.OPEN : end), null);
   }
 }

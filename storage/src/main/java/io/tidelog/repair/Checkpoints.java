@@ -12,6 +12,7 @@ import io.tidelog.recovery.HeardStart;
 import io.tidelog.recovery.KnownState;
 import io.tidelog.recovery.LogStartOffsetResolver;
 import io.tidelog.recovery.SavedOffsets;
+import io.tidelog.recovery.TieredStart;
 import io.tidelog.verify.Finding;
 import io.tidelog.verify.FindingKind;
 import java.io.IOException;
@@ -217,7 +218,8 @@ final class Checkpoints {
       case RECOVERY_POINT -> isCleanShutdown() ? (Long) end : null;
       case HIGH_WATERMARK ->
           known != null && known <= end ? known : hasReplicas ? null : (Long) end;
-      case LOG_START -> logStart(target).start();
+      case LOG_START ->
+          target.isTiered() ? TieredStart.of(logStart(target)) : logStart(target).start();
       // The entry stays, because it shows that compaction may have left gaps.
       case CLEANER -> known == null || known <= end ? known : (Long) logStart(target).start();
     };

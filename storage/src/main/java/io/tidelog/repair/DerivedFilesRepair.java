@@ -1,6 +1,8 @@
 package io.tidelog.repair;
 
+import io.tidelog.checkpoint.EpochEntry;
 import io.tidelog.checkpoint.LeaderEpochCheckpoint;
+import io.tidelog.checkpoint.MalformedFileException;
 import io.tidelog.checkpoint.MetaProperties;
 import io.tidelog.checkpoint.TopicPartition;
 import io.tidelog.log.LeaderEpochs;
@@ -104,8 +106,11 @@ final class DerivedFilesRepair {
   }
 
   private LogProducers producers() throws IOException {
-    return new LogProducers(
-        target.partition(), ProducerSnapshots.open(target.disk(), target.folder()));
+    LogProducers producers =
+        new LogProducers(
+            target.partition(), ProducerSnapshots.open(target.disk(), target.folder()));
+    producers.setTiered(target.isTiered());
+    return producers;
   }
 
   /** Deletes a corrupt or wrong producer snapshot. */
@@ -152,13 +157,30 @@ final class DerivedFilesRepair {
               LeaderEpochs.lost(new LeaderEpochCheckpoint(target.disk(), target.folder()));
           PartitionDirectory files = target.files();
           NavigableSet<Long> bases = files.logs();
+          long first = bases.isEmpty() ? 0 : bases.first();
+          boolean hasRemote = target.isTiered() && savedStart <= first;
+          if (hasRemote) {
+            remoteEpochs(first).forEach(entry -> epochs.note(entry.epoch(), entry.startOffset()));
+          }
           for (long base : bases) {
             files.forEachHeader(
                 base, (position, header) -> epochs.note(header.leaderEpoch(), header.baseOffset()));
           }
-          epochs.advanceTo(Math.max(savedStart, bases.isEmpty() ? 0 : bases.first()));
+          if (!hasRemote) {
+            epochs.advanceTo(Math.max(savedStart, first));
+          }
           epochs.save();
         });
+  }
+
+  /** No local batch has the epochs of the offsets before the first segment, so they are kept. */
+  private List<EpochEntry> remoteEpochs(long firstLocal) throws IOException {
+    try {
+      return new LeaderEpochCheckpoint(target.disk(), target.folder())
+          .read().stream().filter(entry -> entry.startOffset() < firstLocal).toList();
+    } catch (MalformedFileException lost) {
+      return List.of();
+    }
   }
 
   /** Continues the log after lost offsets, so that new records do not reuse them. */

@@ -27,6 +27,9 @@ final class LogStartRepair {
   /** Returns the step; empty if nothing needs to change. */
   Optional<RepairStep> step() throws IOException {
     HeardStart heard = checkpoints.logStart(target);
+    if (target.isTiered() && heard.start() <= heard.firstLog()) {
+      return Optional.empty(); // A higher log start offset would delete the remote segments.
+    }
     if (heard.ruling() == Ruling.AGREED && !heard.lacksLogs()) {
       return Optional.empty();
     }

@@ -12,6 +12,7 @@ import io.tidelog.segment.SegmentFiles;
 import io.tidelog.verify.Finding;
 import io.tidelog.verify.FindingKind;
 import io.tidelog.verify.Severity;
+import io.tidelog.verify.TieredLogs;
 import io.tidelog.verify.TopicCatalog;
 import io.tidelog.verify.Verifier;
 import io.tidelog.verify.VerifyOptions;
@@ -217,7 +218,7 @@ final class Planner {
   private RepairStep folder(Path missing, Checkpoints checkpoints) {
     TopicPartition partition =
         PartitionFolder.parse(missing.getFileName().toString()).orElseThrow().partition();
-    Target target = new Target(disk, partition, missing, intervalOf(partition));
+    Target target = target(partition, missing);
     return new DerivedFilesRepair(target).continueAfter(checkpoints.missing(partition));
   }
 
@@ -243,10 +244,13 @@ final class Planner {
   private Map<TopicPartition, Target> targets() throws IOException {
     Map<TopicPartition, Target> targets = new TreeMap<>();
     PartitionFolder.live(disk, directory)
-        .forEach(
-            (partition, folder) ->
-                targets.put(partition, new Target(disk, partition, folder, intervalOf(partition))));
+        .forEach((partition, folder) -> targets.put(partition, target(partition, folder)));
     return targets;
+  }
+
+  private Target target(TopicPartition partition, Path folder) {
+    boolean isTiered = TieredLogs.isTiered(disk, folder, partition.topic(), topics);
+    return new Target(disk, partition, folder, intervalOf(partition), isTiered);
   }
 
   private int intervalOf(TopicPartition partition) {

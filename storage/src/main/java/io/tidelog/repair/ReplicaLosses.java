@@ -66,7 +66,11 @@ record ReplicaLosses(Disk disk, Path directory) {
     for (Map.Entry<TopicPartition, Path> live : PartitionFolder.live(disk, directory).entrySet()) {
       Target target =
           new Target(
-              disk, live.getKey(), live.getValue(), LogSettings.DEFAULTS.indexIntervalBytes());
+              disk,
+              live.getKey(),
+              live.getValue(),
+              LogSettings.DEFAULTS.indexIntervalBytes(),
+              false);
       if (UnreadableFiles.in(target, List.of()).isEmpty()
           && committed.getOrDefault(live.getKey(), 0L) > target.end()) {
         record(live.getValue(), List.of(UNKNOWN_END));

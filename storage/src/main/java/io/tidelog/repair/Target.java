@@ -21,8 +21,10 @@ import java.util.stream.Stream;
  * @param partition its name
  * @param folder its directory
  * @param indexIntervalBytes bytes of log per index entry
+ * @param isTiered whether offsets before its first segment may be in a remote store
  */
-record Target(Disk disk, TopicPartition partition, Path folder, int indexIntervalBytes) {
+record Target(
+    Disk disk, TopicPartition partition, Path folder, int indexIntervalBytes, boolean isTiered) {
 
   Path path(long baseOffset, String suffix) {
     return SegmentFiles.path(folder, baseOffset, suffix);

@@ -26,6 +26,7 @@ final class DirectoryCheck {
           CleanShutdownMarker.FILE_NAME,
           CleanShutdownMarker.FSYNC_FILE_NAME,
           PendingTopics.FILE_NAME,
+          TieredLogs.CACHE_DIRECTORY,
           ".lock");
 
   /** Written by kafka-storage.sh for the first startup. */

@@ -329,7 +329,45 @@ public enum FindingKind {
   REPLICA_INCOMPLETE(
       Severity.DAMAGE,
       "this replica lacks offsets that another replica has",
-      "keep the other replica, and start both nodes: this one fetches a missing range again. It does not fetch offsets that were given up; for those, move this partition directory away while its node is stopped, but only if the other replica leads and has no finding");
+      "keep the other replica, and start both nodes: this one fetches a missing range again. It does not fetch offsets that were given up; for those, move this partition directory away while its node is stopped, but only if the other replica leads and has no finding"),
+
+  // The remote store
+  REMOTE_OBJECT_MISSING(
+      Severity.DAMAGE,
+      "the remote store lacks an object of a finished segment, so reads of its offsets fail",
+      "check that this is the broker's store; restore the object from a backup or an earlier version, or delete the records with tidelog topics delete-records"),
+  REMOTE_OBJECT_CORRUPT(
+      Severity.DAMAGE,
+      "an object of a remote segment differs from what was uploaded",
+      "restore the object from a backup or an earlier version, or delete the records with tidelog topics delete-records"),
+  REMOTE_UNREADABLE(
+      Severity.DAMAGE,
+      "a remote segment could not be read",
+      "run the command again if the store was unavailable; otherwise restore the segment's objects"),
+  REMOTE_OFFSETS_MISSING(
+      Severity.DAMAGE,
+      "offsets above the log start offset are neither local nor in a finished remote segment",
+      "add the data directory of the node that leads __remote_log_metadata, because a replica may be behind; if they stay missing, restore that topic from a backup"),
+  REMOTE_METADATA_INCOMPLETE(
+      Severity.DAMAGE,
+      "records of __remote_log_metadata are lost or malformed, so its orphans were not looked for",
+      "restore that partition from another replica or a backup"),
+  REMOTE_ORPHAN(
+      Severity.WARNING,
+      "no metadata lists this object, so no broker reads or deletes it",
+      "delete it, but only if no other cluster uses this location and no remote offsets are missing"),
+  REMOTE_PENDING(
+      Severity.NOTE,
+      "the upload or deletion of a remote segment has not finished",
+      "none, because a broker finishes it or deletes its objects"),
+  REMOTE_NAME_UNKNOWN(
+      Severity.NOTE,
+      "an object in the remote store is not part of a segment",
+      "none, because Tidelog ignores it"),
+  REMOTE_NOT_CHECKED(
+      Severity.NOTE,
+      "a part of the remote store was not checked, or not searched for orphans",
+      "in a cluster, pass the data directories of more nodes with --replicas; orphans are found only in the built-in stores");
 
   private final Severity severity;
   private final String meaning;

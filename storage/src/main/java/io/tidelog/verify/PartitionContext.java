@@ -61,6 +61,10 @@ record PartitionContext(
     return facts().map(TopicFacts::indexIntervalBytes).orElse(DEFAULT_INDEX_INTERVAL_BYTES);
   }
 
+  boolean isTiered() {
+    return TieredLogs.isTiered(disk, files.folder(), partition.topic(), state.topics());
+  }
+
   boolean isMetadata() {
     return partition.equals(TopicPartition.METADATA);
   }

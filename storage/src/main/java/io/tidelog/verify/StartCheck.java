@@ -34,8 +34,11 @@ final class StartCheck {
     }
     try {
       HeardStart heard = LogStartOffsetResolver.resolve(context.files(), known.get());
-      reportMissing(heard);
-      reportWrong(heard);
+      // Only the remote store shows whether a tiered log has the offsets before its first segment.
+      if (heard.start() > heard.firstLog() || !context.isTiered()) {
+        reportMissing(heard);
+        reportWrong(heard);
+      }
       return OptionalLong.of(heard.start());
     } catch (IOException toldByOtherChecks) {
       return OptionalLong.empty(); // a file that cannot be read contradicts nothing

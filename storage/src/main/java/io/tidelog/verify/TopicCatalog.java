@@ -2,6 +2,7 @@ package io.tidelog.verify;
 
 import io.tidelog.checkpoint.TopicId;
 import io.tidelog.disk.Disk;
+import io.tidelog.disk.Internal;
 import java.io.IOException;
 import java.nio.file.Path;
 import java.util.List;
@@ -14,6 +15,12 @@ public interface TopicCatalog {
 
   /** Returns a topic; empty if the metadata has none of this name. */
   Optional<TopicFacts> find(String topic);
+
+  /** Whether the first offsets of a topic may be in a remote store. */
+  @Internal
+  default boolean isTiered(String topic) {
+    return false;
+  }
 
   /** Whether the metadata still records the deletion of a topic with this id. */
   default boolean wasDeleted(TopicId id) {

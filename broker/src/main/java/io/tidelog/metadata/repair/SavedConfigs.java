@@ -7,6 +7,7 @@ import io.tidelog.checkpoint.TopicPartition;
 import io.tidelog.config.CleanerConfigs;
 import io.tidelog.config.ConfigLookup;
 import io.tidelog.config.ServerSettings;
+import io.tidelog.config.TierPolicy;
 import io.tidelog.disk.Disk;
 import io.tidelog.log.LogSettings;
 import io.tidelog.metadata.Ids;
@@ -27,7 +28,6 @@ import java.util.Set;
 import java.util.TreeMap;
 import java.util.TreeSet;
 import org.apache.kafka.common.Uuid;
-import org.apache.kafka.image.ConfigurationsImage;
 import org.apache.kafka.image.MetadataImage;
 import org.apache.kafka.image.TopicImage;
 import org.apache.kafka.metadata.PartitionRegistration;
@@ -125,11 +125,22 @@ public final class SavedConfigs {
     if (topic.equals(TopicPartition.METADATA.topic())) {
       return new ServerSettings(serverSettings).metadataLog();
     }
-    ConfigurationsImage configs = image.configs();
+    return new ConfigLookup(serverSettings, nodeId)
+        .exactLogSettings(image.configs(), overrides(topic, whatIf));
+  }
+
+  /** Like {@link #of}, for the tiering configs. */
+  public TierPolicy tierPolicy(
+      String topic, Map<String, String> serverSettings, Map<String, String> whatIf) {
+    return new ConfigLookup(serverSettings, nodeId)
+        .tierPolicy(image.configs(), topic, overrides(topic, whatIf));
+  }
+
+  private Map<String, String> overrides(String topic, Map<String, String> whatIf) {
     Map<String, String> overrides =
-        new TreeMap<>(configs.configMapForResource(ConfigLookup.topic(topic)));
+        new TreeMap<>(image.configs().configMapForResource(ConfigLookup.topic(topic)));
     overrides.putAll(whatIf);
-    return new ConfigLookup(serverSettings, nodeId).exactLogSettings(configs, overrides);
+    return overrides;
   }
 
   /**
@@ -151,6 +162,11 @@ public final class SavedConfigs {
     @Override
     public Optional<TopicFacts> find(String topic) {
       return Optional.ofNullable(image.topics().getTopic(topic)).map(this::facts);
+    }
+
+    @Override
+    public boolean isTiered(String topic) {
+      return ConfigLookup.isTiered(overrides(topic, Map.of()));
     }
 
     @Override

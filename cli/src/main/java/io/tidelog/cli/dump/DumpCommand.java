@@ -2,6 +2,7 @@ package io.tidelog.cli.dump;
 
 import io.tidelog.checkpoint.MalformedFileException;
 import io.tidelog.checkpoint.PartitionFolder;
+import io.tidelog.cli.remote.RemoteOptions;
 import io.tidelog.cli.terminal.CommandException;
 import io.tidelog.cli.terminal.ExitCode;
 import io.tidelog.cli.terminal.JsonRows;
@@ -14,6 +15,7 @@ import io.tidelog.explain.FileKind;
 import io.tidelog.inspect.InternalRecords;
 import io.tidelog.producer.CorruptSnapshotException;
 import io.tidelog.segment.CorruptLogException;
+import io.tidelog.tiered.inspect.RemoteTier;
 import java.io.IOException;
 import java.nio.file.AccessDeniedException;
 import java.nio.file.NoSuchFileException;
@@ -22,6 +24,7 @@ import java.util.List;
 import java.util.Optional;
 import java.util.concurrent.Callable;
 import picocli.CommandLine.Command;
+import picocli.CommandLine.Mixin;
 import picocli.CommandLine.Option;
 import picocli.CommandLine.Parameters;
 
@@ -36,8 +39,11 @@ import picocli.CommandLine.Parameters;
           + " .deleted or .cut), the offset and leader epoch checkpoints, partition.metadata,"
           + " meta.properties and .kafka_cleanshutdown.",
       "",
-      "Records of __cluster_metadata, __consumer_offsets, __transaction_state and"
-          + " __share_group_state are decoded. On a terminal their raw bytes are omitted.",
+      "Records of __cluster_metadata, __consumer_offsets, __transaction_state, __share_group_state"
+          + " and __remote_log_metadata are decoded. On a terminal their raw bytes are omitted.",
+      "",
+      "With --remote or --config, a partition directory lists its remote segments, and a file that"
+          + " has left the directory is read from the remote store.",
       "",
       "Corruption is reported at its position, and the exit code is 1.",
       ""
@@ -46,7 +52,8 @@ import picocli.CommandLine.Parameters;
       "",
       "Examples:",
       "  tidelog dump data/orders-0/00000000000000000000.log",
-      "  tidelog dump --json data/__consumer_offsets-*/*.log"
+      "  tidelog dump --json data/__consumer_offsets-*/*.log",
+      "  tidelog dump --config server.properties data/orders-0"
     })
 public final class DumpCommand implements Callable<Integer> {
   private static final List<String> INTERNAL_TOPICS =
@@ -54,7 +61,8 @@ public final class DumpCommand implements Callable<Integer> {
           InternalRecords.METADATA,
           InternalRecords.OFFSETS,
           InternalRecords.TRANSACTIONS,
-          InternalRecords.SHARE_STATE);
+          InternalRecords.SHARE_STATE,
+          InternalRecords.REMOTE_METADATA);
 
   private final Disk disk;
   private final Streams streams;
@@ -83,6 +91,8 @@ public final class DumpCommand implements Callable<Integer> {
       description = "Print the passwords and SCRAM keys of metadata records (default: hide them).")
   private boolean showsSecrets;
 
+  @Mixin private RemoteOptions remote;
+
   public DumpCommand(Disk disk, Streams streams) {
     this.disk = disk;
     this.streams = streams;
@@ -95,17 +105,41 @@ public final class DumpCommand implements Callable<Integer> {
           "--decode-as is \"%s\", expected one of %s"
               .formatted(decodeAs, String.join(", ", INTERNAL_TOPICS)));
     }
-    for (Path file : files) {
-      requireShowable(file);
-    }
     Findings rows = new Findings(json ? new JsonRows(streams.out()) : new TextRows(streams.out()));
-    for (Path file : files) {
-      show(file, rows);
+    if (remote.isGiven()) {
+      files.forEach(file -> showWithRemote(file, rows));
+    } else {
+      files.forEach(file -> requireShowable(disk, file));
+      files.forEach(file -> show(disk, file, rows));
     }
     return rows.count() == 0 ? ExitCode.OK : ExitCode.FAILED;
   }
 
-  private void requireShowable(Path file) {
+  private void showWithRemote(Path file, Findings rows) {
+    if (disk.exists(file) && !disk.isDirectory(file)) {
+      requireShowable(disk, file);
+      show(disk, file, rows);
+      return;
+    }
+    Path path = file.toAbsolutePath().normalize();
+    Path partition = disk.isDirectory(file) ? path : path.getParent();
+    if (PartitionFolder.parse(String.valueOf(partition.getFileName())).isEmpty()) {
+      throw CommandException.usage(partition + " is not a partition directory");
+    }
+    try (RemoteTier tier = remote.open(disk, List.of(partition.getParent()))) {
+      if (disk.isDirectory(file)) {
+        RemoteDump.of(tier.segmentsOf(partition), file).to(rows);
+      } else {
+        Disk both = tier.withRemoteSegments(partition);
+        requireShowable(both, file);
+        show(both, file, rows);
+      }
+    } catch (IOException e) {
+      throw unreadable(file, e);
+    }
+  }
+
+  private void requireShowable(Disk disk, Path file) {
     if (disk.isDirectory(file)) {
       throw CommandException.usage(
           file + " is a directory; pass the files in it, for example " + file.resolve("*.log"));
@@ -113,16 +147,16 @@ public final class DumpCommand implements Callable<Integer> {
     if (!disk.exists(file)) {
       throw CommandException.unreachable(file + " does not exist");
     }
-    if (dumpOf(file, Progress.of(streams, "bytes")) == null) {
+    if (dumpOf(disk, file, Progress.of(streams, "bytes")) == null) {
       throw CommandException.usage(
           file + ": unknown file type; `tidelog dump --help` lists the supported file names");
     }
   }
 
-  private void show(Path file, Findings rows) {
-    rows.row(Row.of("file").with("file", file.toString()).with("bytes", sizeBytes(file)));
-    try (Progress progress = Progress.of(streams, "bytes of " + file.getFileName())) {
-      dumpOf(file, progress).to(rows);
+  private void show(Disk disk, Path file, Findings rows) {
+    rows.row(Row.of("file").with("file", file.toString()).with("bytes", sizeBytes(disk, file)));
+    try (Progress progress = Progress.ofOutput(streams, "bytes of " + file.getFileName())) {
+      dumpOf(disk, file, progress).to(rows);
     } catch (CorruptLogException | CorruptSnapshotException | MalformedFileException damage) {
       rows.damage(file, damage.getMessage());
     } catch (IOException e) {
@@ -132,7 +166,7 @@ public final class DumpCommand implements Callable<Integer> {
   }
 
   /** Null if the name matches no known format. */
-  private FileDump dumpOf(Path file, Progress progress) {
+  private FileDump dumpOf(Disk disk, Path file, Progress progress) {
     long baseOffset = FileKind.baseOffset(file);
     return switch (FileKind.of(file)) {
       case LOG -> new LogDump(disk, file, detail(), internalTopic(file), showsSecrets, progress);
@@ -167,7 +201,7 @@ public final class DumpCommand implements Callable<Integer> {
         .orElse(null);
   }
 
-  private long sizeBytes(Path file) {
+  private static long sizeBytes(Disk disk, Path file) {
     try {
       return disk.sizeBytes(file);
     } catch (IOException e) {

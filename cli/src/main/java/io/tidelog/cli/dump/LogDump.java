@@ -18,11 +18,10 @@ import io.tidelog.record.RecordCursor;
 import io.tidelog.record.TimestampType;
 import io.tidelog.record.UnpackLimits;
 import io.tidelog.record.compress.KafkaCodecs;
-import io.tidelog.segment.BatchWalk;
-import io.tidelog.segment.CorruptLogException;
 import io.tidelog.segment.LegacyBatch;
 import io.tidelog.segment.LogPart;
-import io.tidelog.segment.SoundBatches;
+import io.tidelog.segment.SegmentInspector;
+import io.tidelog.segment.SegmentInspector.Item;
 import java.io.IOException;
 import java.nio.ByteBuffer;
 import java.nio.file.Path;
@@ -33,9 +32,8 @@ import java.util.Locale;
 import java.util.Set;
 
 /**
- * Dumps the batches and records of a segment or a metadata snapshot. A batch with a wrong CRC or a
- * malformed record is reported and skipped, because its length still locates the next one. An
- * invalid header ends the dump.
+ * Dumps the batches and records of a segment or a metadata snapshot. A corrupt range is reported
+ * and skipped, after its header if that is plausible.
  */
 final class LogDump implements FileDump {
 
@@ -78,56 +76,46 @@ final class LogDump implements FileDump {
         KafkaCodecs codecs = KafkaCodecs.create()) {
       int sizeBytes = (int) Math.min(log.sizeBytes(), Integer.MAX_VALUE);
       RecordCursor records = new RecordCursor(codecs);
-      BatchWalk walk = BatchWalk.scan(log, 0, sizeBytes);
-      int end = 0;
-      while (end < sizeBytes) {
-        try {
-          walk.next();
-        } catch (CorruptLogException notFormat2) {
-          int afterLegacy = showLegacy(log, end, sizeBytes, rows);
-          if (afterLegacy == end) {
-            throw notFormat2;
-          }
-          end = afterLegacy;
-          walk = BatchWalk.scan(log, end, sizeBytes);
-          continue;
+      // The file may be a copy or a fragment, so its name says nothing about its offsets.
+      SegmentInspector segment =
+          new SegmentInspector(log, new LogPart(0, sizeBytes, 0, LogPart.OPEN), null);
+      for (int at = 0; at < sizeBytes; ) {
+        Item item = segment.at(at);
+        if (item.kind() == SegmentInspector.Kind.LEGACY) {
+          showLegacy(log, at, LegacyBatch.at(log, at, sizeBytes), rows);
+        } else if (item.problem() != null && LegacyBatch.at(log, item.end(), sizeBytes) != null) {
+          damage(at, "no valid message up to byte " + item.end(), rows);
+        } else {
+          show(segment, item, records, rows);
         }
-        end = walk.end();
-        rows.row(batchRow(walk));
-        if (!isShown(walk, records, rows)) {
-          walk = BatchWalk.scan(log, end, sizeBytes);
-        }
-        progress.at(end, sizeBytes);
-      }
-    }
-  }
-
-  /** Shows the messages in format 0 or 1 that start at a position; returns where they end. */
-  private int showLegacy(DiskFile log, int from, int sizeBytes, Findings rows) throws IOException {
-    int at = from;
-    while (at < sizeBytes) {
-      LegacyBatch message = LegacyBatch.at(log, at, sizeBytes);
-      if (message != null) {
-        showLegacy(log, at, message, rows);
-        at += message.sizeBytes();
+        at = item.end();
         progress.at(at, sizeBytes);
-        continue;
       }
-      int next = at == from && from > 0 ? sizeBytes : nextLegacy(log, at, sizeBytes);
-      if (next == sizeBytes) {
-        break;
-      }
-      rows.damage(file, "%s at byte %d: no valid message up to byte %d".formatted(file, at, next));
-      at = next;
     }
-    return at;
   }
 
-  /** The next valid legacy message before any format 2 batch; the end of the file if none. */
-  private static int nextLegacy(DiskFile log, int at, int sizeBytes) throws IOException {
-    int format2 = SoundBatches.next(log, new LogPart(at, sizeBytes, 0, LogPart.OPEN));
-    int next = LegacyBatch.next(log, new LogPart(at, format2, 0, LogPart.OPEN));
-    return next < format2 ? next : sizeBytes;
+  private void show(SegmentInspector segment, Item item, RecordCursor records, Findings rows)
+      throws IOException {
+    RecordBatch header = item.header() == null ? segment.headerAt(item.position()) : item.header();
+    if (header != null) {
+      rows.row(batchRow(item.position(), header));
+    }
+    if (item.problem() != null) {
+      damage(item.position(), item.problem(), rows);
+    }
+    // The records of a batch whose offsets are out of order are intact.
+    if (detail != Detail.BATCHES
+        && (item.problem() == null || segment.isWholeBatchAt(item.position()))) {
+      try {
+        showRecords(segment.contents(item), records, rows);
+      } catch (InvalidBatchException malformed) {
+        damage(item.position(), malformed.getMessage(), rows);
+      }
+    }
+  }
+
+  private void damage(int position, String problem, Findings rows) {
+    rows.damage(file, "%s at byte %d: %s".formatted(file, position, problem));
   }
 
   private void showLegacy(DiskFile log, int position, LegacyBatch message, Findings rows)
@@ -138,7 +126,7 @@ final class LogDump implements FileDump {
     try {
       contents = LegacyRecords.parse(bytes.flip());
     } catch (IllegalArgumentException malformed) {
-      rows.damage(file, "%s at byte %d: %s".formatted(file, position, malformed.getMessage()));
+      damage(position, malformed.getMessage(), rows);
       return;
     }
     List<LegacyRecords.Entry> entries = contents.entries();
@@ -157,30 +145,11 @@ final class LogDump implements FileDump {
     }
   }
 
-  /** Shows the records of a batch; false if the walk cannot go on from it. */
-  private boolean isShown(BatchWalk walk, RecordCursor records, Findings rows) throws IOException {
-    try {
-      if (detail == Detail.BATCHES) {
-        walk.checkCrc();
-      } else {
-        showRecords(walk.soundBatch(), records, rows);
-      }
-    } catch (CorruptLogException wrongCrc) {
-      rows.damage(file, wrongCrc.getMessage());
-      return false;
-    } catch (InvalidBatchException malformed) {
-      rows.damage(
-          file, "%s at byte %d: %s".formatted(file, walk.position(), malformed.getMessage()));
-    }
-    return true;
-  }
-
-  private static Row batchRow(BatchWalk walk) {
-    RecordBatch batch = walk.batch();
+  private static Row batchRow(int position, RecordBatch batch) {
     int codecCode = batch.attributes() & 0x07;
     Row row =
         Row.of("batch")
-            .with("position", walk.position())
+            .with("position", position)
             .with("bytes", batch.sizeBytes())
             .with("baseOffset", batch.baseOffset())
             .with("lastOffset", batch.lastOffset())

@@ -4,8 +4,8 @@
  * <p>Start reading at: {@link io.tidelog.cli.dump.DumpCommand}, then {@link
  * io.tidelog.cli.dump.LogDump}.
  *
- * <p>Uses: config, cli.decode, cli.terminal, inspect, explain, log, segment, producer, checkpoint,
- * record, record.compress, disk, picocli.
+ * <p>Uses: cli.remote, tiered.inspect, tiered.metadata, config, cli.decode, cli.terminal, inspect,
+ * explain, log, segment, producer, checkpoint, record, record.compress, disk, picocli.
  *
  * <p>Threads: one.
  */

@@ -1,5 +1,6 @@
 package io.tidelog.cli.explain;
 
+import io.tidelog.checkpoint.PartitionFolder;
 import io.tidelog.checkpoint.TopicPartition;
 import io.tidelog.cli.client.BrokerAdmin;
 import io.tidelog.cli.terminal.ExitCode;
@@ -16,6 +17,7 @@ import java.time.Instant;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
+import java.util.Set;
 import java.util.concurrent.Callable;
 import org.apache.kafka.clients.admin.ProducerState;
 import org.apache.kafka.clients.admin.TransactionDescription;
@@ -31,9 +33,11 @@ import picocli.CommandLine.Mixin;
       "Show the open transactions that hold back the last stable offset.",
       "",
       "Consumers with isolation.level=read_committed do not read past that offset. The output says how to end each transaction.",
+      "",
+      "A topic's name stands for all its partitions.",
       ""
     },
-    footer = {"", "Example:", "  tidelog explain lso orders-0"})
+    footer = {"", "Examples:", "  tidelog explain lso orders-0", "  tidelog explain lso orders"})
 public final class ExplainLsoCommand implements Callable<Integer> {
   private static final String ABORT_TOOL = "tidelog transactions abort";
 
@@ -52,9 +56,10 @@ public final class ExplainLsoCommand implements Callable<Integer> {
   public Integer call() {
     return Reading.exitCodeOf(
         () -> {
-          Rows rows = presentation.isForReading(streams) ? this::print : presentation.rows(streams);
+          Rows rows =
+              presentation.isForReading(streams) ? this::print : presentation.quotedRows(streams);
           if (where.isDirectory()) {
-            explain(where.files(disk), rows);
+            explainDirectory(rows);
           } else {
             explainRunning(rows);
           }
@@ -91,6 +96,18 @@ public final class ExplainLsoCommand implements Callable<Integer> {
     int command = toEnd.indexOf(ABORT_TOOL);
     Paragraph.print(out, "  ", toEnd.substring(0, command).strip());
     out.println("    " + toEnd.substring(command));
+  }
+
+  private void explainDirectory(Rows rows) throws IOException {
+    Set<TopicPartition> all =
+        disk.isDirectory(where.dataDirectory())
+            ? PartitionFolder.live(disk, where.dataDirectory()).keySet()
+            : Set.of();
+    for (TopicPartition partition :
+        where.partitions(
+            topic -> all.stream().filter(each -> each.topic().equals(topic)).sorted().toList())) {
+      explain(where.files(disk, partition), rows);
+    }
   }
 
   private static void explain(PartitionOnDisk log, Rows rows) throws IOException {
@@ -137,21 +154,22 @@ public final class ExplainLsoCommand implements Callable<Integer> {
   }
 
   private void explainRunning(Rows rows) {
-    TopicPartition partition = where.partition();
     try (BrokerAdmin admin = BrokerAdmin.open(where.broker())) {
       RunningBroker broker = new RunningBroker(admin, where.broker());
-      rows.row(
-          logRow(
-              partition,
-              broker.latest(partition, IsolationLevel.READ_COMMITTED),
-              broker.latest(partition, IsolationLevel.READ_UNCOMMITTED)));
-      for (ProducerState producer : broker.openTransactions(partition)) {
-        rows.row(runningRow(broker, producer));
+      for (TopicPartition partition : where.partitions(broker::partitionsOf)) {
+        rows.row(
+            logRow(
+                partition,
+                broker.latest(partition, IsolationLevel.READ_COMMITTED),
+                broker.latest(partition, IsolationLevel.READ_UNCOMMITTED)));
+        for (ProducerState producer : broker.openTransactions(partition)) {
+          rows.row(runningRow(broker, partition, producer));
+        }
       }
     }
   }
 
-  private Row runningRow(RunningBroker broker, ProducerState producer) {
+  private Row runningRow(RunningBroker broker, TopicPartition partition, ProducerState producer) {
     Optional<String> id = broker.transactionalId(producer.producerId());
     Row row = Row.of("open");
     id.ifPresent(known -> row.with("transactionalId", known));
@@ -161,7 +179,7 @@ public final class ExplainLsoCommand implements Callable<Integer> {
         .with("firstOffset", firstOffset)
         .with("lastTimestamp", Instant.ofEpochMilli(producer.lastTimestamp()))
         .with("coordinatorEpoch", producer.coordinatorEpoch().orElse(-1));
-    String abort = abort(where.broker().bootstrap(), where.partition(), firstOffset);
+    String abort = abort(where.broker().bootstrap(), partition, firstOffset);
     Optional<TransactionDescription> ongoing =
         id.map(broker::transaction)
             .filter(found -> found.state() == TransactionState.ONGOING)

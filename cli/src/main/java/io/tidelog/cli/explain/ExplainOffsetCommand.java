@@ -1,5 +1,6 @@
 package io.tidelog.cli.explain;
 
+import io.tidelog.cli.remote.RemoteOptions;
 import io.tidelog.cli.terminal.CommandException;
 import io.tidelog.cli.terminal.ExitCode;
 import io.tidelog.cli.terminal.Paragraph;
@@ -14,11 +15,17 @@ import io.tidelog.explain.OffsetLookup;
 import io.tidelog.explain.PartitionOnDisk;
 import io.tidelog.explain.RecordedLoss;
 import io.tidelog.log.Filler;
+import io.tidelog.metadata.repair.SavedConfigs;
 import io.tidelog.producer.OffsetRange;
 import io.tidelog.record.RecordBatch;
+import io.tidelog.tiered.inspect.RemoteTier;
+import io.tidelog.verify.TieredLogs;
+import io.tidelog.verify.TopicCatalog;
 import java.io.IOException;
 import java.io.PrintStream;
+import java.nio.file.Path;
 import java.time.Instant;
+import java.util.List;
 import java.util.Locale;
 import java.util.Optional;
 import java.util.concurrent.Callable;
@@ -40,6 +47,7 @@ public final class ExplainOffsetCommand implements Callable<Integer> {
   @Parameters(index = "1", paramLabel = "OFFSET", description = "The offset to look up.")
   private long offset;
 
+  @Mixin private RemoteOptions remote;
   @Mixin private Presentation presentation;
 
   public ExplainOffsetCommand(Disk disk, Streams streams) {
@@ -56,7 +64,35 @@ public final class ExplainOffsetCommand implements Callable<Integer> {
   }
 
   private int explain() throws IOException {
-    PartitionOnDisk log = where.files(disk);
+    PartitionOnDisk local = where.files(disk);
+    if (offset >= local.segments().get(0).baseOffset() || !isTiered(local)) {
+      return explain(local);
+    }
+    if (!remote.isGiven()) {
+      throw CommandException.usage(
+          "offset %d is before the first local segment of the tiered partition %s; pass --remote or --config to read the remote store"
+              .formatted(offset, local.partition()));
+    }
+    Path data = local.directory().toAbsolutePath().getParent();
+    try (RemoteTier tier = remote.open(disk, List.of(data))) {
+      Disk both = tier.withRemoteSegments(local.directory());
+      return explain(PartitionOnDisk.find(both, data, local.partition()));
+    }
+  }
+
+  private boolean isTiered(PartitionOnDisk log) {
+    Optional<TopicCatalog> topics;
+    try {
+      topics =
+          SavedConfigs.read(disk, log.directory().toAbsolutePath().getParent())
+              .map(SavedConfigs::catalog);
+    } catch (IOException unreadableMetadata) {
+      topics = Optional.empty();
+    }
+    return TieredLogs.isTiered(disk, log.directory(), log.partition().topic(), topics);
+  }
+
+  private int explain(PartitionOnDisk log) throws IOException {
     OffsetExplanation found = OffsetExplanation.of(log, offset);
     Optional<RecordedLoss> loss =
         found.place() == Place.GAP || found.place() == Place.BELOW_START
@@ -74,6 +110,9 @@ public final class ExplainOffsetCommand implements Callable<Integer> {
               .with("startOffset", log.start())
               .with("lastStableOffset", found.stable())
               .with("endOffset", log.end());
+      if (isRemote(found)) {
+        row.with("remote", true);
+      }
       found.leaderEpoch().ifPresent(epoch -> row.with("leaderEpoch", epoch));
       loss.ifPresent(known -> row.with("lost", true).with("lostAt", known.time()));
       rows.row(row.with("givenUp", isGivenUp(found)).with("why", why));
@@ -104,11 +143,18 @@ public final class ExplainOffsetCommand implements Callable<Integer> {
               : "Compaction removed the record from its batch.";
       case GAP -> "No batch has this offset. " + causeOfGap();
       case DAMAGED ->
-          "The record is unreadable: %s. Restore the segment from a backup, or run `tidelog repair` to remove the corrupt range. A node of a cluster restores it from another replica; if none has it, run `tidelog cluster give-up`."
-              .formatted(found.damage().orElseThrow().getMessage());
+          isRemote(found)
+              ? "The record is unreadable: %s. Restore the object in the remote store."
+                  .formatted(found.damage().orElseThrow().getMessage())
+              : "The record is unreadable: %s. Restore the segment from a backup, or run `tidelog repair` to remove the corrupt range. A node of a cluster restores it from another replica; if none has it, run `tidelog cluster give-up`."
+                  .formatted(found.damage().orElseThrow().getMessage());
       case BELOW_START -> "The record was deleted: the offset is below the log start offset.";
       case PAST_END -> "No record has this offset yet.";
     };
+  }
+
+  private boolean isRemote(OffsetExplanation found) {
+    return found.log().filter(file -> !disk.exists(file)).isPresent();
   }
 
   private static boolean isGivenUp(OffsetExplanation found) {
@@ -154,7 +200,10 @@ public final class ExplainOffsetCommand implements Callable<Integer> {
     }
     OffsetLookup lookup = found.lookup().get();
     out.println();
-    Presentation.labelled(out, "Segment", found.log().orElseThrow());
+    Presentation.labelled(
+        out,
+        "Segment",
+        found.log().orElseThrow() + (isRemote(found) ? " (in the remote store)" : ""));
     Presentation.labelled(
         out,
         "Lookup",

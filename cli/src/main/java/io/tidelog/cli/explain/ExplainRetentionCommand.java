@@ -6,6 +6,7 @@ import io.tidelog.cli.terminal.Row;
 import io.tidelog.cli.terminal.Rows;
 import io.tidelog.cli.terminal.Streams;
 import io.tidelog.cli.terminal.Table;
+import io.tidelog.config.TierPolicy;
 import io.tidelog.disk.Disk;
 import io.tidelog.explain.PartitionOnDisk;
 import io.tidelog.explain.RetentionExplanation;
@@ -18,6 +19,8 @@ import java.time.Instant;
 import java.time.InstantSource;
 import java.util.List;
 import java.util.Locale;
+import java.util.Map;
+import java.util.TreeMap;
 import java.util.concurrent.Callable;
 import picocli.CommandLine.Command;
 import picocli.CommandLine.Mixin;
@@ -33,6 +36,9 @@ import picocli.CommandLine.Mixin;
       "  tidelog explain retention orders-0 --dir data --setting retention.ms=3600000"
     })
 public final class ExplainRetentionCommand implements Callable<Integer> {
+  private static final String TIERED =
+      "The topic is tiered. Only its local segments are shown, and each stays until it is uploaded. The remote store keeps them for retention.ms and retention.bytes.";
+
   private final Disk disk;
   private final InstantSource clock;
   private final Streams streams;
@@ -57,7 +63,11 @@ public final class ExplainRetentionCommand implements Callable<Integer> {
     SettingOptions.Known known = settingOptions.of(where, disk);
     LogSettings settings = known.settings();
     long nowMs = clock.millis();
-    List<Answer> answers = RetentionExplanation.of(log, settings, nowMs);
+    TierPolicy tiering = known.tiering();
+    List<Answer> answers =
+        tiering.isEnabled()
+            ? localAnswers(log, settings, tiering, nowMs)
+            : RetentionExplanation.of(log, settings, nowMs);
     if (presentation.isForReading(streams)) {
       print(log, known, answers, nowMs);
       return ExitCode.OK;
@@ -74,10 +84,35 @@ public final class ExplainRetentionCommand implements Callable<Integer> {
             .with("retentionClock", settings.values().get("tidelog.retention.clock"))
             .with("defaultsAssumed", known.areAssumed())
             .with("now", Instant.ofEpochMilli(nowMs)));
+    if (tiering.isEnabled()) {
+      rows.row(
+          Row.of("tiered")
+              .with("local.retention.ms", tiering.localRetentionMs())
+              .with("local.retention.bytes", tiering.localRetentionBytes())
+              .with("why", TIERED));
+    }
     for (Answer answer : answers) {
       rows.row(row(answer));
     }
     return ExitCode.OK;
+  }
+
+  /** The local segments of a tiered log follow the same rules, with the local limits. */
+  private static List<Answer> localAnswers(
+      PartitionOnDisk log, LogSettings settings, TierPolicy tiering, long nowMs)
+      throws IOException {
+    Map<String, String> local = new TreeMap<>(settings.values());
+    local.put("cleanup.policy", "delete");
+    local.put("retention.ms", Long.toString(tiering.localRetentionMs()));
+    local.put("retention.bytes", Long.toString(tiering.localRetentionBytes()));
+    return RetentionExplanation.of(log, LogSettings.of(local), nowMs).stream()
+        .map(
+            each -> new Answer(each.verdict(), each.newest(), each.goesAtMs(), asLocal(each.why())))
+        .toList();
+  }
+
+  private static String asLocal(String reason) {
+    return reason.replaceAll("retention\\.(ms|bytes)", "local.$0");
   }
 
   private void print(
@@ -93,6 +128,9 @@ public final class ExplainRetentionCommand implements Callable<Integer> {
                 settings.retentionMs(),
                 settings.retentionBytes()));
     known.warnIfAssumed(out);
+    if (known.tiering().isEnabled()) {
+      Paragraph.print(out, TIERED);
+    }
     out.println();
     Table table = new Table("SEGMENT", "BYTES", "AGE COUNTS FROM", "DELETABLE", "REASON");
     for (Answer answer : answers) {
@@ -103,7 +141,7 @@ public final class ExplainRetentionCommand implements Callable<Integer> {
           verdict.segment().sizeBytes(),
           verdict.decidingMs() == Verdict.NO_TIME ? null : Presentation.time(verdict.decidingMs()),
           atMs <= nowMs ? "now" : atMs == Verdict.NEVER ? "not by age" : Presentation.time(atMs),
-          reason(answer, nowMs));
+          known.tiering().isEnabled() ? asLocal(reason(answer, nowMs)) : reason(answer, nowMs));
     }
     table.print(out);
     // Only the oldest kept segment needs its full reason: it blocks all later ones.

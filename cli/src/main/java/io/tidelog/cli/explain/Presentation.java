@@ -1,6 +1,7 @@
 package io.tidelog.cli.explain;
 
 import io.tidelog.cli.terminal.JsonRows;
+import io.tidelog.cli.terminal.Output;
 import io.tidelog.cli.terminal.Paragraph;
 import io.tidelog.cli.terminal.Rows;
 import io.tidelog.cli.terminal.Streams;
@@ -10,6 +11,7 @@ import java.io.IOException;
 import java.io.PrintStream;
 import java.time.Instant;
 import java.time.temporal.ChronoUnit;
+import java.util.List;
 import picocli.CommandLine.Option;
 
 /** Chooses the output format: JSON, {@code key=value} lines on a pipe, or text on a terminal. */
@@ -37,6 +39,12 @@ final class Presentation {
   /** A time in UTC, to the second. */
   static String time(long ms) {
     return Instant.ofEpochMilli(ms).truncatedTo(ChronoUnit.SECONDS).toString();
+  }
+
+  /** Rows in which a value with spaces is quoted, for values that clients choose. */
+  Rows quotedRows(Streams streams) {
+    Output output = new Output(streams, json);
+    return row -> output.table(List.of(row));
   }
 
   Rows rows(Streams streams) {

@@ -23,6 +23,7 @@ import org.apache.kafka.clients.admin.TransactionListing;
 import org.apache.kafka.common.IsolationLevel;
 import org.apache.kafka.common.Node;
 import org.apache.kafka.common.config.ConfigResource;
+import org.apache.kafka.common.errors.UnknownTopicOrPartitionException;
 
 /** What a broker that runs says about a partition. */
 final class RunningBroker {
@@ -63,6 +64,19 @@ final class RunningBroker {
                 CommandException.unreachable(
                     "the broker at %s has no data directory that contains %s"
                         .formatted(options.bootstrap(), partition)));
+  }
+
+  /** None if the topic does not exist. */
+  List<TopicPartition> partitionsOf(String topic) {
+    return admin
+        .awaitUnless(
+            UnknownTopicOrPartitionException.class,
+            topic + " could not be described",
+            client().describeTopics(List.of(topic)).topicNameValues().get(topic))
+        .stream()
+        .flatMap(found -> found.partitions().stream())
+        .map(info -> new TopicPartition(topic, info.partition()))
+        .toList();
   }
 
   private int leaderOf(TopicPartition partition) {

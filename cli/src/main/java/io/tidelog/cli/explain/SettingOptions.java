@@ -4,6 +4,7 @@ import io.tidelog.cli.client.BrokerAdmin;
 import io.tidelog.cli.terminal.CommandException;
 import io.tidelog.config.CleanerConfigs;
 import io.tidelog.config.SettingsFile;
+import io.tidelog.config.TierPolicy;
 import io.tidelog.disk.Disk;
 import io.tidelog.log.LogSettings;
 import io.tidelog.metadata.repair.SavedConfigs;
@@ -27,6 +28,9 @@ final class SettingOptions {
           "log.cleaner.threads",
           "log.cleaner.io.buffer.load.factor");
 
+  private static final Set<String> LOCAL_RETENTION =
+      Set.of("local.retention.ms", "local.retention.bytes");
+
   @Option(
       names = "--config",
       paramLabel = "FILE",
@@ -45,7 +49,7 @@ final class SettingOptions {
    * @param settings the engine's settings
    * @param areAssumed whether the topic's own configs are unknown, so that defaults are used
    */
-  record Known(LogSettings settings, boolean areAssumed) {
+  record Known(LogSettings settings, TierPolicy tiering, boolean areAssumed) {
 
     void warnIfAssumed(PrintStream out) {
       if (areAssumed) {
@@ -58,7 +62,9 @@ final class SettingOptions {
   /** The settings of the topic of a partition. */
   Known of(Where where, Disk disk) throws IOException {
     for (String name : whatIf.keySet()) {
-      if (!LogSettings.NAMES.containsKey(name) && !CLEANER_MEMORY.contains(name)) {
+      if (!LogSettings.NAMES.containsKey(name)
+          && !CLEANER_MEMORY.contains(name)
+          && !LOCAL_RETENTION.contains(name)) {
         throw CommandException.usage("--setting: unknown topic config " + name);
       }
     }
@@ -105,18 +111,23 @@ final class SettingOptions {
     try (BrokerAdmin admin = BrokerAdmin.open(where.broker())) {
       Map<String, String> values =
           new RunningBroker(admin, where.broker()).settingsOf(where.partition().topic());
-      values.keySet().retainAll(LogSettings.NAMES.keySet());
       values.putAll(topicWhatIf());
-      return new Known(LogSettings.of(values), false);
+      TierPolicy tiering =
+          SavedConfigs.none().tierPolicy(where.partition().topic(), Map.of(), values);
+      values.keySet().retainAll(LogSettings.NAMES.keySet());
+      return new Known(LogSettings.of(values), tiering, false);
     }
   }
 
   private Known saved(Where where, Disk disk) throws IOException {
     Map<String, String> server = serverSettings();
     Optional<SavedConfigs> saved = metadata(where, disk, server);
-    LogSettings settings =
-        saved.orElseGet(SavedConfigs::none).of(where.partition().topic(), server, topicWhatIf());
-    return new Known(settings, saved.isEmpty());
+    SavedConfigs configs = saved.orElseGet(SavedConfigs::none);
+    String topic = where.partition().topic();
+    return new Known(
+        configs.of(topic, server, topicWhatIf()),
+        configs.tierPolicy(topic, server, topicWhatIf()),
+        saved.isEmpty());
   }
 
   /** The metadata log may lie in another directory than the partition. */

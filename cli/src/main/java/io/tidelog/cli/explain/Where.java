@@ -11,7 +11,9 @@ import io.tidelog.explain.PartitionOnDisk;
 import java.io.IOException;
 import java.nio.file.NoSuchFileException;
 import java.nio.file.Path;
+import java.util.List;
 import java.util.Optional;
+import java.util.function.Function;
 import picocli.CommandLine.Mixin;
 import picocli.CommandLine.Option;
 import picocli.CommandLine.Parameters;
@@ -42,15 +44,37 @@ final class Where {
     return broker;
   }
 
-  TopicPartition partition() {
+  private Optional<TopicPartition> parsed() {
     return PartitionFolder.parse(partitionName)
         .filter(folder -> folder.state() == PartitionFolder.State.LIVE)
-        .map(PartitionFolder::partition)
+        .map(PartitionFolder::partition);
+  }
+
+  TopicPartition partition() {
+    String example = partitionName.matches("[\\w.-]{1,249}") ? partitionName : "orders";
+    return parsed()
         .orElseThrow(
             () ->
                 CommandException.usage(
-                    "\"%s\" is not a partition name, expected TOPIC-N such as orders-0"
-                        .formatted(partitionName)));
+                    "\"%s\" is not a partition name, expected TOPIC-N such as %s-0"
+                        .formatted(partitionName, example)));
+  }
+
+  /**
+   * The named partition, or all partitions of the named topic. If a name is both, the partition.
+   *
+   * @param partitionsOf the existing partitions of a topic
+   */
+  List<TopicPartition> partitions(Function<String, List<TopicPartition>> partitionsOf) {
+    if (parsed().filter(one -> partitionsOf.apply(one.topic()).contains(one)).isPresent()) {
+      return List.of(partition());
+    }
+    List<TopicPartition> all = partitionsOf.apply(partitionName);
+    if (all.isEmpty() && parsed().isEmpty()) {
+      throw CommandException.usage(
+          "\"%s\" is neither a topic nor a partition here".formatted(partitionName));
+    }
+    return all.isEmpty() ? List.of(partition()) : all;
   }
 
   /**
@@ -59,7 +83,10 @@ final class Where {
    * @throws CommandException if they are not there, or not on this machine
    */
   PartitionOnDisk files(Disk disk) throws IOException {
-    TopicPartition partition = partition();
+    return files(disk, partition());
+  }
+
+  PartitionOnDisk files(Disk disk, TopicPartition partition) throws IOException {
     Path directory = isDirectory() ? dataDirectory : directoryOfBroker(disk, partition);
     try {
       return PartitionOnDisk.find(disk, directory, partition);

@@ -3,6 +3,7 @@ package io.tidelog.cli.verify;
 import io.tidelog.cli.terminal.Row;
 import io.tidelog.cli.terminal.Rows;
 import io.tidelog.disk.Disk;
+import io.tidelog.tiered.inspect.BucketCheck;
 import io.tidelog.verify.Finding;
 import io.tidelog.verify.FindingKind;
 import io.tidelog.verify.ReplicaComparison;
@@ -22,8 +23,14 @@ final class ReportText {
   private final Disk disk;
   private final VerifyReport report;
   private final Optional<ReplicaComparison> comparison;
+  private final Optional<BucketCheck.Report> bucket;
 
-  ReportText(Disk disk, VerifyReport report, Optional<ReplicaComparison> comparison) {
+  ReportText(
+      Disk disk,
+      VerifyReport report,
+      Optional<ReplicaComparison> comparison,
+      Optional<BucketCheck.Report> bucket) {
+    this.bucket = bucket;
     this.comparison = comparison;
     this.disk = disk;
     this.report = report;
@@ -49,6 +56,17 @@ final class ReportText {
           counted(comparison.get().partitions(), "partition", "partitions"),
           counted(comparison.get().batches(), "pair of equal batches", "pairs of equal batches"));
     }
+    if (bucket.isPresent()) {
+      out.printf(
+          PLAIN,
+          "Checked %s with %s in %s%s%n",
+          counted(bucket.get().segments(), "remote segment", "remote segments"),
+          counted(bucket.get().bytes(), "byte", "bytes"),
+          bucket.get().location(),
+          bucket.get().orphanBytes() == 0
+              ? ""
+              : "; orphans take " + counted(bucket.get().orphanBytes(), "byte", "bytes"));
+    }
     out.printf(
         PLAIN,
         "Checked %s, %s, %s, %s: %s%n",
@@ -68,7 +86,7 @@ final class ReportText {
         first.kind().code(),
         alike.place(),
         alike.findings().size(),
-        alike.files().size() < alike.findings().size()
+        alike.files().size() < alike.findings().size() || first.kind().code().startsWith("remote-")
             ? ""
             : String.format(PLAIN, " in files of %,d bytes", alike.bytes(disk)),
         alike.place().relativize(first.file()));
@@ -157,6 +175,14 @@ final class ReportText {
           Row.of("replicas")
               .with("partitions", comparison.get().partitions())
               .with("batchPairs", comparison.get().batches()));
+    }
+    if (bucket.isPresent()) {
+      rows.row(
+          Row.of("remote")
+              .with("location", bucket.get().location())
+              .with("segments", bucket.get().segments())
+              .with("logBytes", bucket.get().bytes())
+              .with("orphanBytes", bucket.get().orphanBytes()));
     }
     rows.row(
         Row.of("summary")

@@ -1,11 +1,15 @@
 package io.tidelog.cli.verify;
 
+import io.tidelog.checkpoint.PartitionMetadata;
+import io.tidelog.cli.remote.RemoteOptions;
 import io.tidelog.cli.terminal.CommandException;
 import io.tidelog.cli.terminal.ExitCode;
 import io.tidelog.cli.terminal.JsonRows;
 import io.tidelog.cli.terminal.Progress;
 import io.tidelog.cli.terminal.Streams;
 import io.tidelog.disk.Disk;
+import io.tidelog.tiered.inspect.BucketCheck;
+import io.tidelog.tiered.inspect.RemoteTier;
 import io.tidelog.verify.Finding;
 import io.tidelog.verify.FindingKind;
 import io.tidelog.verify.NotALogDirectoryException;
@@ -20,8 +24,10 @@ import java.util.HashSet;
 import java.util.List;
 import java.util.Optional;
 import java.util.Set;
+import java.util.TreeSet;
 import java.util.concurrent.Callable;
 import picocli.CommandLine.Command;
+import picocli.CommandLine.Mixin;
 import picocli.CommandLine.Option;
 import picocli.CommandLine.Parameters;
 
@@ -33,6 +39,9 @@ import picocli.CommandLine.Parameters;
       "",
       "It reads directories of Tidelog and Kafka, changes nothing, and works while a broker runs. It"
           + " checks each batch's CRC and offsets, the indexes and the checkpoints.",
+      "",
+      "With --remote or --config it also checks the remote store of tiered topics against their"
+          + " metadata, and finds orphaned objects. With --deep it downloads each remote segment.",
       "",
       "Each finding has a code (see docs/reference/errors.md) and a severity:",
       "  NOTE     an expected state that needs no action",
@@ -46,7 +55,8 @@ import picocli.CommandLine.Parameters;
       "Examples:",
       "  tidelog verify data",
       "  tidelog verify --deep data/orders-0",
-      "  tidelog verify --replicas node-1 node-2 node-3"
+      "  tidelog verify --replicas node-1 node-2 node-3",
+      "  tidelog verify --remote s3://my-bucket/tidelog data"
     })
 public final class VerifyCommand implements Callable<Integer> {
   private final Disk disk;
@@ -76,6 +86,9 @@ public final class VerifyCommand implements Callable<Integer> {
       paramLabel = "N",
       description = "Number of threads (default: one per processor).")
   private Integer threads;
+
+  /** Null if the command line was read without the parser. */
+  @Mixin private RemoteOptions remote;
 
   public VerifyCommand(Disk disk, Streams streams) {
     this.disk = disk;
@@ -118,12 +131,17 @@ public final class VerifyCommand implements Callable<Integer> {
     if (replicas && directories.size() < 2) {
       throw CommandException.usage("--replicas needs at least two directories");
     }
+    Optional<BucketCheck.Report> bucket =
+        remote != null && remote.isGiven() ? Optional.of(checkBucket()) : Optional.empty();
     VerifyReport report = replicas ? verifyEach() : verify(directories);
     Optional<ReplicaComparison> comparison = replicas ? Optional.of(compare()) : Optional.empty();
     if (comparison.isPresent()) {
       report = sum(report, new VerifyReport(comparison.get().findings(), 0, 0, 0, 0));
     }
-    ReportText text = new ReportText(disk, report, comparison);
+    if (bucket.isPresent()) {
+      report = sum(report, new VerifyReport(bucket.get().findings(), 0, 0, 0, 0));
+    }
+    ReportText text = new ReportText(disk, report, comparison, bucket);
     if (json) {
       text.to(new JsonRows(streams.out()));
     } else {
@@ -172,6 +190,26 @@ public final class VerifyCommand implements Callable<Integer> {
         one.segments() + other.segments(),
         one.batches() + other.batches(),
         one.logBytes() + other.logBytes());
+  }
+
+  /** Only the given partitions are checked, unless a data directory is given too. */
+  private BucketCheck.Report checkBucket() {
+    Set<Path> partitions = new TreeSet<>();
+    List<Path> around = new ArrayList<>();
+    for (Path directory : directories) {
+      Path full = directory.toAbsolutePath().normalize();
+      if (disk.exists(full.resolve(PartitionMetadata.FILE_NAME))) {
+        partitions.add(full);
+      }
+      around.add(partitions.contains(full) ? full.getParent() : full);
+    }
+    Set<Path> only = partitions.size() == directories.size() ? partitions : Set.of();
+    try (RemoteTier tier = remote.open(disk, around);
+        Progress progress = Progress.of(streams, "remote bytes")) {
+      return BucketCheck.run(tier, only, deep, progress::at);
+    } catch (IOException e) {
+      throw CommandException.unreachable("Cannot check the remote store: " + e.getMessage());
+    }
   }
 
   private ReplicaComparison compare() {

@@ -220,14 +220,22 @@ class ExplainDirectoryTest {
     assertThat(run.exitCode()).isEqualTo(ExitCode.OK);
     assertThat(run.lines())
         .containsExactly(
-            "log partition=orders-0 lastStableOffset=3 endOffset=4 why=The transaction that starts"
-                + " at offset 3 is open; read_committed consumers stop there.",
+            "log partition=orders-0 lastStableOffset=3 endOffset=4 why=\"The transaction that starts"
+                + " at offset 3 is open; read_committed consumers stop there.\"",
             "open producerId=77 producerEpoch=1 firstOffset=3 since=2023-11-14T22:13:20.005Z"
-                + " lastTimestamp=2023-11-14T22:13:20.005Z coordinatorEpoch=-1 toEnd=While a"
+                + " lastTimestamp=2023-11-14T22:13:20.005Z coordinatorEpoch=-1 toEnd=\"While a"
                 + " broker runs, the producer ends it, or the coordinator aborts it after"
                 + " transaction.timeout.ms. If it hangs, run:"
                 + " tidelog transactions abort --bootstrap-server HOST:PORT --topic orders"
-                + " --partition 0 --start-offset 3 --execute");
+                + " --partition 0 --start-offset 3 --execute\"");
+  }
+
+  @Test
+  void lso_takes_a_topic_and_the_other_commands_suggest_its_partition() {
+    assertThat(explain("lso", "orders", "--dir", data.toString()).lines())
+        .isNotEmpty()
+        .isEqualTo(explain("lso", "orders-0", "--dir", data.toString()).lines());
+    assertThat(explain("retention", "paid", "--dir", data.toString()).err()).contains("paid-0");
   }
 
   @Test

@@ -35,6 +35,7 @@ class ExplainRunningBrokerTest {
       admin
           .createTopics(
               List.of(
+                  new NewTopic("till-7", 2, (short) 1),
                   new NewTopic("paid", 1, (short) 1).configs(Map.of("retention.ms", "7200000"))))
           .all()
           .get();
@@ -43,7 +44,7 @@ class ExplainRunningBrokerTest {
         new KafkaProducer<>(
             Map.of(
                 "bootstrap.servers", bootstrap(),
-                "transactional.id", "till",
+                "transactional.id", "till 1 producerId=0",
                 "transaction.timeout.ms", "600000"),
             new StringSerializer(),
             new StringSerializer());
@@ -52,7 +53,8 @@ class ExplainRunningBrokerTest {
     producer.send(new ProducerRecord<>("paid", "k", "settled")).get();
     producer.commitTransaction();
     producer.beginTransaction();
-    producer.send(new ProducerRecord<>("paid", "k", "pending")).get();
+    long afterMarkerMs = System.currentTimeMillis() + 1000;
+    producer.send(new ProducerRecord<>("paid", 0, afterMarkerMs, "k", "pending")).get();
   }
 
   @AfterAll
@@ -79,13 +81,20 @@ class ExplainRunningBrokerTest {
     assertThat(lines).hasSize(2);
     assertThat(lines.get(0)).startsWith("log partition=paid-0 lastStableOffset=2 endOffset=3 ");
     assertThat(lines.get(1))
-        .startsWith("open transactionalId=till producerId=")
+        .startsWith("open transactionalId=\"till 1 producerId=0\" producerId=")
         .contains(" firstOffset=2 ", " since=", " timeoutAt=")
-        .contains("toEnd=The producer ends it, or the coordinator aborts it shortly after ")
+        .contains("toEnd=\"The producer ends it, or the coordinator aborts it shortly after ")
         .endsWith(
             ". To abort it now, run: tidelog transactions abort --bootstrap-server "
                 + bootstrap()
-                + " --topic paid --partition 0 --start-offset 2 --execute");
+                + " --topic paid --partition 0 --start-offset 2 --execute\"");
+  }
+
+  @Test
+  void lso_of_a_topic_shows_each_partition_even_if_its_name_ends_in_a_number() {
+    assertThat(explain("explain", "lso", "till-7", "--bootstrap", bootstrap()))
+        .map(line -> line.split(" ", -1)[1])
+        .containsExactly("partition=till-7-0", "partition=till-7-1");
   }
 
   @Test

@@ -3,14 +3,15 @@ package io.tidelog.console.backend;
 import io.tidelog.disk.DiskFile;
 import io.tidelog.record.RecordBatch;
 import io.tidelog.recovery.PartitionDirectory;
-import io.tidelog.segment.BatchWalk;
 import io.tidelog.segment.CorruptLogException;
 import io.tidelog.segment.DamagedStretch;
+import io.tidelog.segment.IndexView;
 import io.tidelog.segment.IndexWalk;
 import io.tidelog.segment.LegacyBatch;
 import io.tidelog.segment.LogPart;
 import io.tidelog.segment.SegmentFiles;
-import io.tidelog.segment.SoundWalk;
+import io.tidelog.segment.SegmentInspector;
+import io.tidelog.segment.SegmentInspector.Item;
 import java.io.Closeable;
 import java.io.IOException;
 import java.nio.ByteBuffer;
@@ -18,21 +19,18 @@ import java.nio.file.NoSuchFileException;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Optional;
+import java.util.function.Consumer;
 
 /**
  * One segment of a directory without a broker, open for reading. Its indexes are only hints: they
  * may be missing, preallocated or wrong. For one thread.
  */
 final class SegmentFile implements Closeable {
-  private static final int INDEX_ENTRY_BYTES = 8;
-
-  /** After this many index entries that point to no valid batch, the scan starts at byte 0. */
-  private static final int MAX_BAD_ENTRIES = 64;
-
   private final PartitionDirectory files;
   private final long baseOffset;
   private final DiskFile log;
   private final LogPart whole;
+  private final SegmentInspector batches;
 
   /**
    * The end of a segment.
@@ -49,15 +47,37 @@ final class SegmentFile implements Closeable {
     this.baseOffset = baseOffset;
     this.whole =
         new LogPart(0, sizeBytes, baseOffset, files.nextBase(baseOffset).orElse(LogPart.OPEN));
+    IndexView index = index();
     this.log = files.disk().openReadOnly(files.path(baseOffset, SegmentFiles.LOG));
+    this.batches = new SegmentInspector(log, whole, index);
+  }
+
+  private IndexView index() throws IOException {
+    try {
+      return IndexView.ofFiles(files.disk(), files.folder(), baseOffset);
+    } catch (NoSuchFileException | CorruptLogException unusable) {
+      return null;
+    }
+  }
+
+  /** The first valid batch that ends at or after an offset; null if there is none. */
+  private Item find(long offset, Consumer<DamagedStretch> corrupt) throws IOException {
+    batches.seekOffset(offset);
+    Item batch = batches.nextBatch(corrupt);
+    while (batch != null && batch.lastOffset() < offset) {
+      batch = batches.nextBatch(corrupt);
+    }
+    return batch;
   }
 
   End end() throws IOException {
     List<DamagedStretch> corrupt = new ArrayList<>();
-    SoundWalk walk = walkFrom(Long.MAX_VALUE, corrupt);
+    batches.seekOffset(Long.MAX_VALUE);
     long end = baseOffset;
-    while (walk.next()) {
-      end = walk.batch().nextOffset();
+    for (Item batch = batches.nextBatch(corrupt::add);
+        batch != null;
+        batch = batches.nextBatch(corrupt::add)) {
+      end = batch.lastOffset() + 1;
       corrupt.clear();
     }
     return new End(end, !corrupt.isEmpty() && !isPreallocated(corrupt.get(0).part().from()));
@@ -72,30 +92,27 @@ final class SegmentFile implements Closeable {
   /** Like {@link PartitionData#read}, within this segment and below {@code readLimit}. */
   Chunk read(long offset, int maxBytes, long readLimit) throws IOException {
     List<DamagedStretch> corrupt = new ArrayList<>();
-    SoundWalk walk = walkFrom(offset, corrupt);
-    boolean isFound = false;
-    while (!isFound && walk.next()) {
-      isFound = walk.batch().lastOffset() >= offset;
-    }
+    Item first = find(offset, corrupt::add);
     for (DamagedStretch range : corrupt) {
       Chunk.Unreadable lost = Chunk.Unreadable.of(range, readLimit);
       if (lost.nextOffset() > Math.max(offset, lost.offset())) {
         return LegacyBatch.at(log, range.part().from(), whole.to()) == null ? lost : legacy(lost);
       }
     }
-    if (!isFound) {
+    if (first == null) {
       return Chunk.END;
     }
-    if (walk.batch().sizeBytes() > PartitionData.MAX_BATCH_BYTES) {
-      return Chunk.Unreadable.tooLarge(walk.batch());
+    if (first.sizeBytes() > PartitionData.MAX_BATCH_BYTES) {
+      return Chunk.Unreadable.tooLarge(first.header());
     }
-    int from = walk.position();
-    int to = walk.end();
-    while (to - from < maxBytes
-        && walk.next()
-        && walk.position() == to
-        && walk.end() - from <= maxBytes) {
-      to = walk.end();
+    int from = first.position();
+    int to = first.end();
+    while (to - from < maxBytes && to < whole.to()) {
+      Item next = batches.at(to);
+      if (next.header() == null || next.end() - from > maxBytes) {
+        break;
+      }
+      to = next.end();
     }
     ByteBuffer bytes = ByteBuffer.allocate(to - from);
     log.read(bytes, from);
@@ -114,29 +131,19 @@ final class SegmentFile implements Closeable {
 
   /** Like {@link PartitionData#header}, within this segment. */
   Optional<RecordBatch> header(long offset) throws IOException {
-    BatchWalk walk = BatchWalk.headers(log, partFrom(offset).from(), whole.to());
-    try {
-      while (walk.next()) {
-        if (walk.batch().lastOffset() >= offset) {
-          return Optional.of(walk.batch());
-        }
-      }
-      return Optional.empty();
-    } catch (CorruptLogException reportedByRead) {
-      return Optional.empty();
-    }
+    List<DamagedStretch> corrupt = new ArrayList<>();
+    return Optional.ofNullable(find(offset, corrupt::add))
+        .filter(batch -> corrupt.stream().noneMatch(range -> range.holds(offset)))
+        .map(Item::header);
   }
 
   /** The base offset of the first batch from an offset on that reaches a time; -1 if none does. */
   long batchAtTime(long timestampMs, long fromOffset) throws IOException {
-    SoundWalk walk =
-        walkFrom(Math.max(fromOffset, offsetBeforeTime(timestampMs)), new ArrayList<>());
-    while (walk.next()) {
-      if (walk.batch().maxTimestamp() >= timestampMs && walk.batch().lastOffset() >= fromOffset) {
-        return walk.batch().baseOffset();
-      }
+    Item batch = find(Math.max(fromOffset, offsetBeforeTime(timestampMs)), range -> {});
+    while (batch != null && batch.header().maxTimestamp() < timestampMs) {
+      batch = batches.nextBatch(range -> {});
     }
-    return -1;
+    return batch == null ? -1 : batch.header().baseOffset();
   }
 
   private long offsetBeforeTime(long timestampMs) throws IOException {
@@ -151,53 +158,6 @@ final class SegmentFile implements Closeable {
     } catch (NoSuchFileException | CorruptLogException unusable) {
       return baseOffset;
     }
-  }
-
-  private SoundWalk walkFrom(long offset, List<DamagedStretch> corrupt) throws IOException {
-    return SoundWalk.over(
-        log, new SoundWalk.Reading(partFrom(offset), SoundWalk.Trust.NONE, corrupt::add));
-  }
-
-  /** The rest of the segment, from a valid batch that starts at or before an offset. */
-  private LogPart partFrom(long offset) throws IOException {
-    try (DiskFile index =
-        files.disk().openReadOnly(files.path(baseOffset, SegmentFiles.OFFSET_INDEX))) {
-      ByteBuffer entry = ByteBuffer.allocate(INDEX_ENTRY_BYTES);
-      long floor = floorEntry(index, entry, offset);
-      for (long n = floor; n >= 0 && n > floor - MAX_BAD_ENTRIES; n--) {
-        index.read(entry.clear(), n * INDEX_ENTRY_BYTES);
-        long indexed = baseOffset + entry.getInt(0);
-        int position = entry.getInt(Integer.BYTES);
-        if (position > 0 && position < whole.to() && indexed <= offset) {
-          BatchWalk walk = BatchWalk.oneHeader(log, position, whole.to());
-          if (walk.nextValid()
-              && walk.batch().baseOffset() >= baseOffset
-              && walk.batch().lastOffset() <= indexed) {
-            return new LogPart(position, whole.to(), walk.batch().baseOffset(), whole.endOffset());
-          }
-        }
-      }
-      return whole;
-    } catch (NoSuchFileException noIndex) {
-      return whole;
-    }
-  }
-
-  /** The last entry at or below an offset, or -1. The zeros of a preallocated index sort last. */
-  private long floorEntry(DiskFile index, ByteBuffer entry, long offset) throws IOException {
-    long low = -1;
-    long high = index.sizeBytes() / INDEX_ENTRY_BYTES - 1;
-    while (low < high) {
-      long middle = (low + high + 1) / 2;
-      index.read(entry.clear(), middle * INDEX_ENTRY_BYTES);
-      boolean isUnused = middle > 0 && entry.getLong(0) == 0;
-      if (isUnused || baseOffset + entry.getInt(0) > offset) {
-        high = middle - 1;
-      } else {
-        low = middle;
-      }
-    }
-    return low;
   }
 
   @Override

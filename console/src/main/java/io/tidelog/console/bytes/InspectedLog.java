@@ -9,6 +9,7 @@ import io.tidelog.log.PartitionLog;
 import io.tidelog.log.SegmentInfo;
 import io.tidelog.recovery.LogStartOffsetResolver;
 import io.tidelog.recovery.PartitionDirectory;
+import io.tidelog.segment.LogPart;
 import io.tidelog.segment.SegmentFiles;
 import java.io.IOException;
 import java.util.ArrayList;
@@ -35,9 +36,9 @@ record InspectedLog(
     List<SegmentInfo> infos = log.segmentInfos();
     List<InspectedSegment> segments = new ArrayList<>(infos.size());
     for (SegmentInfo info : infos) {
-      boolean isActive = segments.size() == infos.size() - 1;
-      segments.add(
-          new InspectedSegment(folder, info.baseOffset(), info.sizeBytes(), isActive, info));
+      int next = segments.size() + 1;
+      long end = next < infos.size() ? infos.get(next).baseOffset() : LogPart.OPEN;
+      segments.add(new InspectedSegment(folder, info.baseOffset(), end, info.sizeBytes(), info));
     }
     return new InspectedLog(log.topicPartition(), log.settings(), folder, segments, offsets, log);
   }
@@ -53,7 +54,8 @@ record InspectedLog(
       long bytes = folder.disk().sizeBytes(files.path(base, SegmentFiles.LOG));
       int sizeBytes = (int) Math.min(bytes, Integer.MAX_VALUE);
       segments.add(
-          new InspectedSegment(folder, base, sizeBytes, base == files.logs().last(), null));
+          new InspectedSegment(
+              folder, base, files.nextBase(base).orElse(LogPart.OPEN), sizeBytes, null));
     }
     long start = LogStartOffsetResolver.resolve(files, partition).start();
     long end = Math.max(start, segments.get(segments.size() - 1).tail().endOffset());

@@ -1,13 +1,14 @@
 package io.tidelog.console.bytes;
 
-import io.tidelog.console.bytes.SegmentReader.Item;
 import io.tidelog.disk.Disk;
 import io.tidelog.disk.DiskFile;
 import io.tidelog.log.SegmentInfo;
 import io.tidelog.record.RecordBatch;
 import io.tidelog.segment.IndexView;
 import io.tidelog.segment.IndexWalk;
+import io.tidelog.segment.LogPart;
 import io.tidelog.segment.SegmentFiles;
+import io.tidelog.segment.SegmentInspector.Item;
 import io.tidelog.segment.TimedSegment;
 import java.io.IOException;
 import java.nio.ByteBuffer;
@@ -26,6 +27,7 @@ final class InspectedSegment implements TimedSegment {
 
   private final Folder folder;
   private final long baseOffset;
+  private final long endOffset;
   private final int sizeBytes;
   private final boolean isActive;
   private final SegmentInfo live;
@@ -57,14 +59,16 @@ final class InspectedSegment implements TimedSegment {
   /**
    * A segment of a folder.
    *
+   * @param endOffset the base offset of the next segment, or {@link LogPart#OPEN}
    * @param live null without a broker
    */
   InspectedSegment(
-      Folder folder, long baseOffset, int sizeBytes, boolean isActive, SegmentInfo live) {
+      Folder folder, long baseOffset, long endOffset, int sizeBytes, SegmentInfo live) {
+    this.endOffset = endOffset;
     this.folder = folder;
     this.baseOffset = baseOffset;
     this.sizeBytes = sizeBytes;
-    this.isActive = isActive;
+    this.isActive = endOffset == LogPart.OPEN;
     this.live = live;
   }
 
@@ -76,6 +80,10 @@ final class InspectedSegment implements TimedSegment {
   @Override
   public int sizeBytes() {
     return sizeBytes;
+  }
+
+  long endOffset() {
+    return endOffset;
   }
 
   Path path(String suffix) {

@@ -1,10 +1,10 @@
 package io.tidelog.console.bytes;
 
-import io.tidelog.console.bytes.SegmentReader.Item;
-import io.tidelog.console.bytes.SegmentReader.Kind;
 import io.tidelog.record.InvalidBatchException;
 import io.tidelog.record.RecordCursor;
 import io.tidelog.segment.IndexView;
+import io.tidelog.segment.SegmentInspector.Item;
+import io.tidelog.segment.SegmentInspector.Kind;
 import java.io.IOException;
 import java.util.ArrayDeque;
 import java.util.ArrayList;

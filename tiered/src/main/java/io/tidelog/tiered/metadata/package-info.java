@@ -6,8 +6,7 @@
  *
  * <p>Start reading at: {@link io.tidelog.tiered.metadata.RemoteMetadata}.
  *
- * <p>Uses: {@code replica}, {@code controller}, {@code config}, {@code store}, {@code log}, {@code
- * producer}, {@code segment}.
+ * <p>Uses: replica, controller, config, store, log, producer, segment, disk.
  *
  * <p>Threads: {@code tidelog-remote-metadata} reads and writes the topic. Any thread may look up
  * segments.

@@ -1,0 +1,13 @@
+/**
+ * Job: the options with which the offline commands find a remote store.
+ *
+ * <p>Start reading at: {@link io.tidelog.cli.remote.RemoteOptions}.
+ *
+ * <p>Uses: tiered.inspect, cli.terminal, config, disk, picocli.
+ *
+ * <p>Threads: none.
+ */
+@Internal
+package io.tidelog.cli.remote;
+
+import io.tidelog.disk.Internal;

@@ -1,0 +1,39 @@
+package io.tidelog.verify;
+
+import io.tidelog.disk.Disk;
+import io.tidelog.disk.Internal;
+import java.io.IOException;
+import java.nio.file.Path;
+import java.util.Optional;
+
+/**
+ * Recognizes a log whose first offsets may be in a remote store, so that their absence is no loss.
+ */
+@Internal
+public final class TieredLogs {
+  /** A broker with tiered storage keeps a cache under this name in a data directory. */
+  static final String CACHE_DIRECTORY = "remote-log-index-cache";
+
+  private static final String METADATA_PREFIX = "__remote_log_metadata-";
+
+  private TieredLogs() {}
+
+  /**
+   * The cluster metadata decides. Without it, every user's topic counts as tiered in a data
+   * directory that shows tiered storage: a repair that raised its start would delete remote
+   * records.
+   */
+  public static boolean isTiered(
+      Disk disk, Path partitionDirectory, String topic, Optional<TopicCatalog> topics) {
+    if (topics.isPresent() && topics.get().find(topic).isPresent()) {
+      return topics.get().isTiered(topic);
+    }
+    try {
+      return !topic.startsWith("__")
+          && disk.list(partitionDirectory.toAbsolutePath().normalize().getParent()).stream()
+              .anyMatch(name -> name.equals(CACHE_DIRECTORY) || name.startsWith(METADATA_PREFIX));
+    } catch (IOException reportedByOtherChecks) {
+      return false;
+    }
+  }
+}

@@ -1,0 +1,201 @@
+package io.tidelog.tiered.inspect;
+
+import io.tidelog.checkpoint.EpochEntry;
+import io.tidelog.checkpoint.LeaderEpochCheckpoint;
+import io.tidelog.checkpoint.PartitionFolder;
+import io.tidelog.checkpoint.PartitionMetadata;
+import io.tidelog.checkpoint.TopicPartition;
+import io.tidelog.config.ServerSettings;
+import io.tidelog.config.TierSettings;
+import io.tidelog.disk.Disk;
+import io.tidelog.metadata.Ids;
+import io.tidelog.metadata.repair.SavedConfigs;
+import io.tidelog.producer.OffsetRange;
+import io.tidelog.recovery.HeardStart;
+import io.tidelog.recovery.LogStartOffsetResolver;
+import io.tidelog.recovery.PartitionDirectory;
+import io.tidelog.recovery.TieredStart;
+import io.tidelog.tiered.layout.StorageManagers;
+import io.tidelog.tiered.metadata.MetadataRecords;
+import io.tidelog.tiered.metadata.RemoteSegment;
+import io.tidelog.tiered.metadata.RemoteSegments;
+import io.tidelog.tiered.metadata.SegmentCatalog;
+import io.tidelog.tiered.store.ObjectStore;
+import io.tidelog.verify.TopicCatalog;
+import java.io.Closeable;
+import java.io.IOException;
+import java.nio.file.NoSuchFileException;
+import java.nio.file.Path;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Map;
+import java.util.NavigableMap;
+import java.util.Optional;
+import java.util.TreeMap;
+import org.apache.kafka.common.TopicIdPartition;
+import org.apache.kafka.server.log.remote.storage.RemoteStorageManager;
+
+/** A remote store, and the data directories that say what is in it. For one thread. */
+public final class RemoteTier implements Closeable {
+  private final Disk disk;
+  private final RemoteStorageManager manager;
+  private final List<Path> dataDirectories;
+  private final Optional<TopicCatalog> topics;
+  private final int metadataPartitions;
+  private StoredMetadata metadata;
+
+  /**
+   * What the store has of the offsets between a replica's log start offset and its first segment.
+   *
+   * @param segments those that a broker would read, by start offset
+   * @param missing the offsets that none has
+   */
+  record Prefix(NavigableMap<Long, RemoteSegment> segments, List<OffsetRange> missing) {}
+
+  /**
+   * @param settings a broker's
+   * @param dataDirectories of one or several nodes
+   * @throws IllegalArgumentException if the settings name no valid store
+   */
+  public RemoteTier(Disk disk, Map<String, String> settings, List<Path> dataDirectories) {
+    this.disk = disk;
+    this.dataDirectories = List.copyOf(dataDirectories);
+    this.topics = topics(disk, dataDirectories);
+    int configured = TierSettings.metadataPartitions(new ServerSettings(settings));
+    this.metadataPartitions =
+        settings.containsKey(TierSettings.METADATA_PARTITIONS)
+            ? configured
+            : topics
+                .flatMap(catalog -> catalog.find(MetadataRecords.TOPIC))
+                .map(TopicCatalog.TopicFacts::partitions)
+                .orElse(configured);
+    this.metadata = new StoredMetadata(disk, this.dataDirectories, metadataPartitions);
+    this.manager = StorageManagers.open(settings, disk);
+  }
+
+  private static Optional<TopicCatalog> topics(Disk disk, List<Path> dataDirectories) {
+    for (Path directory : dataDirectories) {
+      try {
+        Optional<SavedConfigs> saved = SavedConfigs.read(disk, directory);
+        if (saved.isPresent()) {
+          return Optional.of(saved.get().catalog());
+        }
+      } catch (IOException reportedByVerify) {
+        // Another directory may have a readable copy.
+      }
+    }
+    return Optional.empty();
+  }
+
+  Disk disk() {
+    return disk;
+  }
+
+  RemoteStorageManager manager() {
+    return manager;
+  }
+
+  List<Path> dataDirectories() {
+    return dataDirectories;
+  }
+
+  Optional<TopicCatalog> topics() {
+    return topics;
+  }
+
+  StoredMetadata metadata() {
+    return metadata;
+  }
+
+  /** Forgets what was read, because a running broker may have written more. */
+  void rereadMetadata() {
+    metadata = new StoredMetadata(disk, dataDirectories, metadataPartitions);
+  }
+
+  /** The store's location; for a plugin, a description. */
+  public String location() {
+    return StorageManagers.storeOf(manager).map(ObjectStore::location).orElse("the plugin's store");
+  }
+
+  /** A read-only disk on which a partition directory also has the segments that are only remote. */
+  public Disk withRemoteSegments(Path partitionDirectory) throws IOException {
+    RemoteSegments segments = segmentsOf(partitionDirectory);
+    return new RemoteDisk(
+        disk, manager, partitionDirectory, prefix(partitionDirectory, segments).segments());
+  }
+
+  /**
+   * @throws IOException if none of the data directories has the metadata of this partition
+   */
+  public RemoteSegments segmentsOf(Path partitionDirectory) throws IOException {
+    TopicIdPartition partition = idOf(partitionDirectory);
+    int index = metadata.indexOf(partition);
+    Optional<SegmentCatalog> catalog = metadata.catalog(index);
+    if (catalog.isEmpty()) {
+      throw new IOException(
+          "%s-%d lists the remote segments of %s, but it is not in %s; run the command on a node that has both"
+              .formatted(
+                  MetadataRecords.TOPIC, index, partition.topicPartition(), dataDirectories));
+    }
+    return catalog.get().of(partition);
+  }
+
+  TopicIdPartition idOf(Path partitionDirectory) throws IOException {
+    TopicPartition partition = partitionOf(partitionDirectory);
+    String idFile = partitionDirectory.resolve(PartitionMetadata.FILE_NAME).toString();
+    return new TopicIdPartition(
+        Ids.uuid(
+            new PartitionMetadata(disk, partitionDirectory)
+                .read()
+                .orElseThrow(() -> new NoSuchFileException(idFile))),
+        partition.partition(),
+        partition.topic());
+  }
+
+  private static TopicPartition partitionOf(Path directory) throws IOException {
+    return PartitionFolder.parse(
+            String.valueOf(directory.toAbsolutePath().normalize().getFileName()))
+        .map(PartitionFolder::partition)
+        .orElseThrow(() -> new IOException(directory + " is not a partition directory"));
+  }
+
+  /** Follows the replica's own leader epochs, so segments of another history are left out. */
+  Prefix prefix(Path partitionDirectory, RemoteSegments remote) throws IOException {
+    PartitionDirectory files = PartitionDirectory.list(disk, partitionDirectory);
+    HeardStart heard = LogStartOffsetResolver.resolve(files, partitionOf(partitionDirectory));
+    NavigableMap<Long, Integer> epochs = new TreeMap<>();
+    for (EpochEntry entry : new LeaderEpochCheckpoint(disk, partitionDirectory).read()) {
+      epochs.put(entry.startOffset(), entry.epoch());
+    }
+    Prefix prefix = new Prefix(new TreeMap<>(), new ArrayList<>());
+    // The checkpoint of the log start offset is written later than a deletion.
+    long offset = Math.max(TieredStart.of(heard), remote.deletedBelow());
+    while (offset < heard.firstLog()) {
+      long at = offset;
+      long epochEnd = Optional.ofNullable(epochs.higherKey(at)).orElse(heard.firstLog());
+      Map.Entry<Long, Integer> epoch = epochs.floorEntry(at);
+      Optional<RemoteSegment> found =
+          epoch == null
+              ? remote.firstFrom(at, segment -> segment.startOffset() <= at)
+              : remote.find(epoch.getValue(), at);
+      if (found.isPresent()) {
+        prefix.segments.put(found.get().startOffset(), found.get());
+        offset = Math.min(found.get().endOffset() + 1, epochEnd);
+      } else {
+        long next =
+            remote
+                .firstFrom(at, segment -> segment.startOffset() > at)
+                .map(RemoteSegment::startOffset)
+                .orElse(epochEnd);
+        offset = Math.min(Math.min(next, epochEnd), heard.firstLog());
+        prefix.missing.add(new OffsetRange(at, offset));
+      }
+    }
+    return prefix;
+  }
+
+  @Override
+  public void close() throws IOException {
+    manager.close();
+  }
+}
