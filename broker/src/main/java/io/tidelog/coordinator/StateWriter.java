@@ -13,6 +13,7 @@ import io.tidelog.producer.TransactionProtocol;
 import io.tidelog.record.InvalidBatchException;
 import io.tidelog.replica.Partition;
 import io.tidelog.replica.PartitionListener;
+import io.tidelog.replica.Pruning;
 import java.io.IOException;
 import java.util.Collections;
 import java.util.Map;
@@ -258,10 +259,7 @@ public final class StateWriter implements PartitionWriter {
     return kafkas;
   }
 
-  /**
-   * The share coordinator deletes the records that later snapshots have replaced. The new log start
-   * offset is durable at once, so those snapshots must be on the disk before it.
-   */
+  /** The share coordinator deletes the records that later snapshots have replaced. */
   @Override
   public CompletableFuture<Void> deleteRecords(TopicPartition partition, long beforeOffset) {
     return CompletableFuture.runAsync(
@@ -269,11 +267,8 @@ public final class StateWriter implements PartitionWriter {
           // After a change of leader the new one prunes.
           Partition target = led.find(partition).map(Led::partition).orElse(null);
           try {
-            if (target != null
-                && target.isStillLeader()
-                && beforeOffset > target.offsets().start()) {
-              target.log().flush();
-              target.advanceStart(beforeOffset);
+            if (target != null) {
+              Pruning.prune(target, beforeOffset);
             }
           } catch (IOException e) {
             throw new KafkaStorageException(e.getMessage(), e);

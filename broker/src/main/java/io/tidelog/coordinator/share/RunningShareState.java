@@ -23,11 +23,14 @@ import org.apache.kafka.common.compress.Compression;
 import org.apache.kafka.common.message.DeleteShareGroupStateRequestData;
 import org.apache.kafka.common.message.InitializeShareGroupStateRequestData;
 import org.apache.kafka.common.message.ReadShareGroupStateRequestData;
+import org.apache.kafka.common.message.ReadShareGroupStateResponseData;
 import org.apache.kafka.common.message.ReadShareGroupStateSummaryRequestData;
 import org.apache.kafka.common.message.WriteShareGroupStateRequestData;
 import org.apache.kafka.common.metrics.Metrics;
 import org.apache.kafka.common.protocol.ApiMessage;
+import org.apache.kafka.common.protocol.Errors;
 import org.apache.kafka.common.record.internal.CompressionType;
+import org.apache.kafka.common.requests.ReadShareGroupStateResponse;
 import org.apache.kafka.common.utils.internals.LogContext;
 import org.apache.kafka.coordinator.common.runtime.CoordinatorRecord;
 import org.apache.kafka.coordinator.common.runtime.CoordinatorResult;
@@ -140,11 +143,51 @@ final class RunningShareState implements LazyCoordinator.Hosted {
       ledger.check(initialize);
       return coordinator.initializeState(null, initialize);
     } else if (request instanceof ReadShareGroupStateRequestData read) {
-      return coordinator.readState(null, read);
+      return read(read);
     } else if (request instanceof DeleteShareGroupStateRequestData delete) {
       return coordinator.deleteState(null, delete);
     }
     return coordinator.readStateSummary(null, (ReadShareGroupStateSummaryRequestData) request);
+  }
+
+  /** Any client can fetch for a group without state, and Kafka's shard logs that as an error. */
+  private CompletableFuture<ReadShareGroupStateResponseData> read(
+      ReadShareGroupStateRequestData request) {
+    var topic = request.topics().get(0);
+    if (request.topics().size() > 1 || topic.partitions().size() > 1) {
+      return coordinator.readState(null, request);
+    }
+    int index = topic.partitions().get(0).partition();
+    var partition = new ReadShareGroupStateSummaryRequestData.PartitionData().setPartition(index);
+    var summary =
+        new ReadShareGroupStateSummaryRequestData.ReadStateSummaryData()
+            .setTopicId(topic.topicId())
+            .setPartitions(List.of(partition));
+    return coordinator
+        .readStateSummary(
+            null,
+            new ReadShareGroupStateSummaryRequestData()
+                .setGroupId(request.groupId())
+                .setTopics(List.of(summary)))
+        .thenCompose(
+            response -> {
+              boolean isAbsent =
+                  response.results().stream()
+                      .flatMap(result -> result.partitions().stream())
+                      .anyMatch(
+                          found ->
+                              found.errorCode() == 0
+                                  && found.stateEpoch() == 0
+                                  && found.startOffset() < 0);
+              return isAbsent
+                  ? CompletableFuture.completedFuture(
+                      ReadShareGroupStateResponse.toErrorResponseData(
+                          topic.topicId(),
+                          index,
+                          Errors.INVALID_REQUEST,
+                          "The group has not subscribed to this partition."))
+                  : coordinator.readState(null, request);
+            });
   }
 
   /** Each acknowledgement is a small write, and two hand-offs would cost more than the write. */
