@@ -49,6 +49,9 @@ class HostileClientsIT {
           ApiKeys.OFFSET_COMMIT,
           ApiKeys.ADD_PARTITIONS_TO_TXN,
           ApiKeys.END_TXN,
+          ApiKeys.SHARE_GROUP_HEARTBEAT,
+          ApiKeys.SHARE_FETCH,
+          ApiKeys.SHARE_ACKNOWLEDGE,
           ApiKeys.DESCRIBE_CONFIGS);
 
   @TempDir(cleanup = CleanupMode.ON_SUCCESS)
@@ -57,6 +60,9 @@ class HostileClientsIT {
   @Test
   void no_client_stops_a_single_node() throws Exception {
     HostileRun run = pass(1);
+    if (ApiKeys.SHARE_FETCH.name.matches(APIS)) {
+      assertThat(run.visits().hasAcquiredRecords()).as("a share consumer held records").isTrue();
+    }
     if (APIS.equals(ALL)) {
       for (ApiKeys api : MUST_SUCCEED) {
         assertThat(run.visits().ordinaryResults().get(api)).as(api.name).contains(Errors.NONE);

@@ -111,6 +111,7 @@ final class Nodes implements AutoCloseable {
     settings.put("tidelog.metrics.address", address(node.metrics()));
     settings.put("offsets.topic.num.partitions", "3");
     settings.put("transaction.state.log.num.partitions", "3");
+    settings.put("share.coordinator.state.topic.num.partitions", "3");
     settings.put("group.initial.rebalance.delay.ms", "0");
     settings.put("group.streams.initial.rebalance.delay.ms", "0");
     settings.put("group.consumer.heartbeat.interval.ms", "500");
@@ -133,6 +134,7 @@ final class Nodes implements AutoCloseable {
       String replicas = Integer.toString(nodes.size());
       settings.put("offsets.topic.replication.factor", replicas);
       settings.put("transaction.state.log.replication.factor", replicas);
+      settings.put("share.coordinator.state.topic.replication.factor", replicas);
       // An overloaded test machine must not cause an election.
       settings.put("controller.quorum.fetch.timeout.ms", "30000");
       settings.put("broker.session.timeout.ms", "30000");

@@ -9,11 +9,13 @@ import java.util.List;
 import java.util.Map;
 import java.util.Set;
 import java.util.SplittableRandom;
+import org.apache.kafka.clients.consumer.AcknowledgeType;
 import org.apache.kafka.clients.consumer.ConsumerPartitionAssignor.Subscription;
 import org.apache.kafka.clients.consumer.internals.ConsumerProtocol;
 import org.apache.kafka.common.Uuid;
 import org.apache.kafka.common.compress.Compression;
 import org.apache.kafka.common.protocol.ApiKeys;
+import org.apache.kafka.common.protocol.Errors;
 import org.apache.kafka.common.protocol.types.BoundField;
 import org.apache.kafka.common.protocol.types.Struct;
 import org.apache.kafka.common.record.internal.MemoryRecords;
@@ -82,6 +84,7 @@ final class Ordinary {
   private final String spareTopic;
   private String ownName;
   private int sequence;
+  private int shareSessionEpoch;
 
   Ordinary(SplittableRandom random, Uuid topicId, int partition) {
     this.random = random;
@@ -96,6 +99,7 @@ final class Ordinary {
     ownName = PREFIX + Long.toHexString(random.nextLong());
     learned.clear();
     sequence = 0;
+    shareSessionEpoch = 0;
   }
 
   void learn(Struct response) {
@@ -106,8 +110,39 @@ final class Ordinary {
     }
   }
 
+  /** Follows the share session, and learns which records the next request may acknowledge. */
+  void learnShares(ApiKeys api, Struct response) {
+    if (api != ApiKeys.SHARE_FETCH && api != ApiKeys.SHARE_ACKNOWLEDGE) {
+      return;
+    }
+    Errors error = Errors.forCode(response.getShort("error_code"));
+    if (error == Errors.NONE) {
+      shareSessionEpoch++;
+    } else if (error == Errors.SHARE_SESSION_NOT_FOUND
+        || error == Errors.INVALID_SHARE_SESSION_EPOCH) {
+      shareSessionEpoch = 0;
+    }
+    for (Object topic : response.getArray("responses")) {
+      for (Object each : ((Struct) topic).getArray("partitions")) {
+        Struct data = (Struct) each;
+        if (data.hasField("acquired_records")) {
+          for (Object range : data.getArray("acquired_records")) {
+            learned.put("first_offset", ((Struct) range).get("first_offset"));
+            learned.put("last_offset", ((Struct) range).get("last_offset"));
+          }
+        }
+      }
+    }
+  }
+
+  boolean hasAcquiredRecords() {
+    return learned.containsKey("first_offset");
+  }
+
   boolean isEmptyArray(String field) {
-    return EMPTY_ARRAYS.contains(field);
+    return EMPTY_ARRAYS.contains(field)
+        || (field.equals("acknowledgement_batches")
+            && (shareSessionEpoch == 0 || !hasAcquiredRecords()));
   }
 
   boolean isNull(ApiKeys api, String field) {
@@ -149,6 +184,9 @@ final class Ordinary {
       case "partition", "partitions", "partition_index", "partition_indexes", "index" -> partition;
       case "acks", "num_partitions", "replication_factor", "broker_ids", "endpoint_type" -> 1;
       case "resource_type", "resource_types", "resource_type_filter", "operation", "count" -> 2;
+      case "share_session_epoch" -> shareSessionEpoch;
+      case "acknowledge_types" -> AcknowledgeType.ACCEPT.id;
+      case "max_records", "batch_size" -> 500;
       case "resource_pattern_type", "pattern_type_filter", "permission_type" -> 3;
       case "max_bytes", "partition_max_bytes", "response_partition_limit" -> 1 << 20;
       case "timeout_ms", "session_timeout_ms", "rebalance_timeout_ms", "transaction_timeout_ms" ->

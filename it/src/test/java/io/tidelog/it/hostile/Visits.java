@@ -13,6 +13,8 @@ import java.util.Map;
 import java.util.Set;
 import java.util.SplittableRandom;
 import java.util.concurrent.ConcurrentHashMap;
+import java.util.concurrent.TimeUnit;
+import java.util.concurrent.locks.LockSupport;
 import org.apache.kafka.common.Uuid;
 import org.apache.kafka.common.message.ResponseHeaderData;
 import org.apache.kafka.common.protocol.ApiKeys;
@@ -45,6 +47,7 @@ final class Visits {
   private final Map<ApiKeys, Set<Errors>> ordinaryResults = new ConcurrentHashMap<>();
   private final Deque<String> lastRequests = new ArrayDeque<>();
   private long requests;
+  private volatile boolean hasAcquiredRecords;
 
   Visits(Nodes nodes, Uuid topicId, Crowd crowd) {
     this.nodes = nodes;
@@ -114,6 +117,10 @@ final class Visits {
       call(wire, ApiKeys.INIT_PRODUCER_ID, 4, ordinary);
       call(wire, ApiKeys.ADD_PARTITIONS_TO_TXN, 3, ordinary);
       call(wire, ApiKeys.ADD_OFFSETS_TO_TXN, 3, ordinary);
+    } else if (name.matches("ShareFetch|ShareAcknowledge")) {
+      acquireRecords(wire, ordinary);
+    } else if (name.contains("ShareGroup")) {
+      call(wire, ApiKeys.SHARE_GROUP_HEARTBEAT, 1, ordinary);
     } else if (name.startsWith("StreamsGroup")) {
       call(wire, ApiKeys.STREAMS_GROUP_HEARTBEAT, 0, ordinary);
     } else if (name.startsWith("ConsumerGroup")) {
@@ -134,11 +141,32 @@ final class Visits {
     }
   }
 
+  /** The group's state is created in the background, and begins at the end of the log. */
+  private void acquireRecords(Wire wire, Ordinary ordinary) throws IOException {
+    long deadlineNanos = System.nanoTime() + TimeUnit.MILLISECONDS.toNanos(LOGIN_MS);
+    while (!ordinary.hasAcquiredRecords() && System.nanoTime() - deadlineNanos < 0) {
+      call(wire, ApiKeys.SHARE_GROUP_HEARTBEAT, 1, ordinary);
+      call(wire, ApiKeys.PRODUCE, 13, ordinary);
+      call(wire, ApiKeys.SHARE_FETCH, 2, ordinary);
+      LockSupport.parkNanos(TimeUnit.MILLISECONDS.toNanos(20));
+    }
+    if (ordinary.hasAcquiredRecords()) {
+      hasAcquiredRecords = true;
+    }
+  }
+
+  /** Whether any share consumer got as far as holding records. */
+  boolean hasAcquiredRecords() {
+    return hasAcquiredRecords;
+  }
+
   private static void call(Wire wire, ApiKeys api, int version, Ordinary ordinary)
       throws IOException {
     Request request = Generator.request(api, (short) version, 0, 0, ordinary);
     wire.write(request.frame(), LOGIN_MS);
-    ordinary.learn(parse(request, wire.readFrame(LOGIN_MS)));
+    Struct response = parse(request, wire.readFrame(LOGIN_MS));
+    ordinary.learn(response);
+    ordinary.learnShares(api, response);
   }
 
   private void exchange(
@@ -154,6 +182,7 @@ final class Visits {
     crowd.consider(new Costly(sent, request, response.remaining()));
     if (response.remaining() <= MAX_PARSED_BYTES) {
       Struct body = parse(request, response);
+      ordinary.learnShares(sent.api(), body);
       if (isOrdinary) {
         ordinary.learn(body);
         ordinaryResults
