@@ -6,8 +6,8 @@
  * io.tidelog.handler.BrokerApis}.
  *
  * <p>Uses: coordinator.group, coordinator.txn, handler.admin, handler.common, handler.config,
- * handler.fetch, handler.group, handler.produce, handler.token, handler.txn, protocol, replica,
- * security.acl, store, Kafka's message and request classes.
+ * handler.fetch, handler.group, handler.produce, handler.share, handler.token, handler.txn,
+ * protocol, replica, security.acl, store, Kafka's message and request classes.
  *
  * <p>Threads: all event loops call the one dispatcher, which is immutable.
  */
