@@ -11,6 +11,7 @@ import org.apache.kafka.common.errors.InvalidConfigurationException;
 import org.apache.kafka.common.internals.Topic;
 import org.apache.kafka.image.ClusterImage;
 import org.apache.kafka.image.ConfigurationsImage;
+import org.apache.kafka.image.MetadataImage;
 
 /**
  * Finds the value of a config that is in effect. The order of precedence is Kafka's: the topic's
@@ -20,6 +21,8 @@ public final class ConfigLookup {
   /** The resource that holds the cluster-wide broker defaults. */
   public static final ConfigResource ALL_BROKERS =
       new ConfigResource(ConfigResource.Type.BROKER, "");
+
+  private static final String CLEANUP = "cleanup.policy";
 
   /** Kafka's config for tests that need segments below the minimum size. */
   private static final String INTERNAL_SEGMENT_BYTES = "internal.segment.bytes";
@@ -230,6 +233,9 @@ public final class ConfigLookup {
   public List<String> unsupported(ConfigurationsImage image, Map<String, String> own) {
     List<String> problems = new ArrayList<>();
     logSettings(logValues(altered(image), own), problems);
+    if (inheritsCompaction(altered(image), own)) {
+      problems.add("it is tiered, so the broker's default of compaction does not apply.");
+    }
     if (isTiered(own) && !TierSettings.isEnabled(serverSettings)) {
       problems.add(
           "this node has no remote store, so only local records are served. Set %s."
@@ -241,6 +247,13 @@ public final class ConfigLookup {
   /** Whether a topic with these configs of its own uses tiered storage. */
   public static boolean isTiered(Map<String, String> own) {
     return Boolean.parseBoolean(own.getOrDefault("remote.storage.enable", "false").trim());
+  }
+
+  /** Whether a topic must keep all its records, because it lists the segments of tiered topics. */
+  public static boolean listsRemoteSegments(MetadataImage image, String topic) {
+    return topic.equals(TierSettings.METADATA_TOPIC)
+        && image.topics().topicsByName().keySet().stream()
+            .anyMatch(name -> isTiered(image.configs().configMapForResource(topic(name))));
   }
 
   private static LogSettings logSettings(Map<String, String> values, List<String> problems) {
@@ -275,10 +288,22 @@ public final class ConfigLookup {
         values.put(config, set.get(0).name() + "=" + set.get(0).value()); // The engine rejects it.
       }
     }
+    if (inheritsCompaction(altered, own)) {
+      values.put(CLEANUP, values.get(CLEANUP).contains("delete") ? "delete" : "");
+    }
     if (own.containsKey(INTERNAL_SEGMENT_BYTES)) {
       values.put("segment.bytes", own.get(INTERNAL_SEGMENT_BYTES));
     }
     return values;
+  }
+
+  /** A broker default must not end a topic's tiering, because its remote records would be lost. */
+  private boolean inheritsCompaction(Altered altered, Map<String, String> own) {
+    if (!isTiered(own) || own.containsKey(CLEANUP)) {
+      return false;
+    }
+    List<ConfigValue> set = ofTopic(altered, own, CLEANUP);
+    return !set.isEmpty() && set.get(0).value().contains("compact");
   }
 
   /** The values in effect for these topic configs, without defaults. */

@@ -5,6 +5,7 @@ import static org.assertj.core.api.Assertions.assertThatCode;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import io.tidelog.broker.BrokerSettings;
+import io.tidelog.log.LogSettings;
 import java.util.HashMap;
 import java.util.Map;
 import org.apache.kafka.common.Uuid;
@@ -14,6 +15,7 @@ import org.apache.kafka.common.metadata.ConfigRecord;
 import org.apache.kafka.common.metadata.RegisterBrokerRecord;
 import org.apache.kafka.common.metadata.RegisterBrokerRecord.BrokerFeature;
 import org.apache.kafka.common.metadata.TopicRecord;
+import org.apache.kafka.image.ConfigurationsImage;
 import org.apache.kafka.image.MetadataDelta;
 import org.apache.kafka.image.MetadataImage;
 import org.apache.kafka.image.MetadataProvenance;
@@ -116,6 +118,24 @@ class TierRulesTest {
         .isEqualTo(new TierPolicy(true, false, false, 9, 70, 9, 50, 0, 50));
     assertThat(lookup.tierPolicy(image(ON + "cleanup.policy=compact").configs(), "t").isEnabled())
         .isFalse();
+  }
+
+  @ParameterizedTest
+  @CsvSource({"compact, false", "'compact,delete', true"})
+  void a_broker_default_of_compaction_does_not_end_tiering(String policy, boolean deletes) {
+    ConfigLookup lookup = new ConfigLookup(map(STORE + "log.cleanup.policy=" + policy), 1);
+    ConfigurationsImage configs = image(ON).configs();
+
+    LogSettings log = lookup.logSettings(configs, map(ON));
+
+    assertThat(log.isTiered()).isTrue();
+    assertThat(log.compacts()).isFalse();
+    assertThat(log.deletes()).isEqualTo(deletes);
+    assertThat(lookup.tierPolicy(configs, "t").isEnabled()).isTrue();
+    assertThat(lookup.unsupported(configs, map(ON)))
+        .singleElement()
+        .asString()
+        .contains("compaction");
   }
 
   @Test

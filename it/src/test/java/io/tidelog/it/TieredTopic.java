@@ -34,7 +34,10 @@ public final class TieredTopic {
 
   private final TopicPartition partition;
   private final List<String> committed = new ArrayList<>();
-  private final long firstMs = System.currentTimeMillis();
+
+  /** Later than the markers, which have the time of the broker. */
+  private final long firstMs = System.currentTimeMillis() + Duration.ofMinutes(30).toMillis();
+
   private final List<Long> offsets = new ArrayList<>();
 
   public TieredTopic(String name) {

@@ -27,6 +27,7 @@ final class FolderCheck {
           PartitionMetadata.FILE_NAME,
           LostOffsets.FILE_NAME,
           LostOffsets.MISSING_FILE_NAME,
+          TieredLogs.MARKER,
           LossTimes.FILE_NAME);
   private static final List<String> CACHES =
       List.of(SegmentFiles.OFFSET_INDEX, SegmentFiles.TIME_INDEX, SegmentFiles.TXN_INDEX);

@@ -146,8 +146,10 @@ final class ProducersCheck {
       }
     }
     isComplete &= isKnown;
-    replay =
-        new TransactionReplay(producers, isKnown ? firstOffset : 0, Math.max(start, firstOffset));
+    // In a tiered log, an abort needs its entry even if the transaction's batches are all remote.
+    long readableFrom =
+        isKnown && start <= firstOffset && context.isTiered() ? 0 : Math.max(start, firstOffset);
+    replay = new TransactionReplay(producers, isKnown ? firstOffset : 0, readableFrom);
   }
 
   /** Replays a segment's batches and returns whether that succeeded. */

@@ -14,17 +14,23 @@ public final class TieredLogs {
   /** A broker with tiered storage keeps a cache under this name in a data directory. */
   static final String CACHE_DIRECTORY = "remote-log-index-cache";
 
+  /** The file that a broker keeps in the directory of each tiered partition. */
+  public static final String MARKER = "tiered-offsets";
+
   private static final String METADATA_PREFIX = "__remote_log_metadata-";
 
   private TieredLogs() {}
 
   /**
-   * The cluster metadata decides. Without it, every user's topic counts as tiered in a data
-   * directory that shows tiered storage: a repair that raised its start would delete remote
-   * records.
+   * The marker or the cluster metadata decides. Without both, every user's topic counts as tiered
+   * in a data directory that shows tiered storage: a repair that raised its start would delete
+   * remote records.
    */
   public static boolean isTiered(
       Disk disk, Path partitionDirectory, String topic, Optional<TopicCatalog> topics) {
+    if (disk.exists(partitionDirectory.resolve(MARKER))) {
+      return true;
+    }
     if (topics.isPresent() && topics.get().find(topic).isPresent()) {
       return topics.get().isTiered(topic);
     }

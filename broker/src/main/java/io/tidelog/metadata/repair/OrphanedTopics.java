@@ -7,12 +7,17 @@ import io.tidelog.checkpoint.OffsetCheckpoint;
 import io.tidelog.checkpoint.PartitionFolder;
 import io.tidelog.checkpoint.PartitionMetadata;
 import io.tidelog.checkpoint.TopicPartition;
+import io.tidelog.config.ConfigLookup;
 import io.tidelog.config.ServerSettings;
+import io.tidelog.config.TierSettings;
 import io.tidelog.disk.Disk;
 import io.tidelog.metadata.Ids;
 import io.tidelog.metadata.MetadataRecords;
 import io.tidelog.metadata.MetadataReplay;
 import io.tidelog.metadata.NodeIdentity;
+import io.tidelog.recovery.LogStartOffsetResolver;
+import io.tidelog.recovery.PartitionDirectory;
+import io.tidelog.verify.TieredLogs;
 import java.io.IOException;
 import java.nio.file.Path;
 import java.util.ArrayList;
@@ -101,7 +106,37 @@ final class OrphanedTopics {
         addPartitions(
             known.id(), known.partitions().size(), partitionDirectories.get(topic), image);
       }
+      Map<String, String> saved = image.configs().configMapForResource(ConfigLookup.topic(topic));
+      if ((known == null || isAnother || !ConfigLookup.isTiered(saved))
+          && hasRemoteRecords(topic)) {
+        records.add(MetadataRecords.topicConfig(topic, "remote.storage.enable", "true"));
+      }
     }
+  }
+
+  /**
+   * Without its flag, startup would raise the topic's log start offsets above its remote records.
+   */
+  private boolean hasRemoteRecords(String topic) throws IOException {
+    if (partitionDirectories.get(topic).values().stream()
+        .anyMatch(path -> disk.exists(path.resolve(TieredLogs.MARKER)))) {
+      return true;
+    }
+    // Kafka writes no marker.
+    if (!partitionDirectories.containsKey(TierSettings.METADATA_TOPIC)
+        || compacted.contains(topic)
+        || Topic.isInternal(topic)
+        || topic.equals(TierSettings.METADATA_TOPIC)) {
+      return false;
+    }
+    for (Map.Entry<Integer, Path> partition : partitionDirectories.get(topic).entrySet()) {
+      PartitionDirectory files = PartitionDirectory.list(disk, partition.getValue());
+      if (LogStartOffsetResolver.resolve(files, new TopicPartition(topic, partition.getKey()))
+          .lacksLogs()) {
+        return true;
+      }
+    }
+    return false;
   }
 
   /** The topic id that most of the partition directories have. */

@@ -17,8 +17,8 @@ final class RemoteDump {
 
   private static Row row(RemoteSegment segment, Path directory) {
     return Row.of("remoteSegment")
-        .with("id", segment.id().toString())
-        .with("state", segment.state().name())
+        .with("id", segment.idText())
+        .with("state", segment.stateName())
         .with("baseOffset", segment.startOffset())
         .with("lastOffset", segment.endOffset())
         .with("bytes", segment.sizeBytes())

@@ -6,13 +6,16 @@ import io.tidelog.config.ServerSettings;
 import io.tidelog.config.SettingsFile;
 import io.tidelog.config.TierSettings;
 import io.tidelog.disk.Disk;
+import io.tidelog.metadata.repair.SavedConfigs;
 import io.tidelog.tiered.inspect.RemoteTier;
+import io.tidelog.verify.TopicCatalog;
 import java.io.IOException;
 import java.nio.file.Path;
 import java.util.Collection;
 import java.util.LinkedHashSet;
 import java.util.List;
 import java.util.Map;
+import java.util.Optional;
 import java.util.Set;
 import java.util.TreeMap;
 import picocli.CommandLine.Option;
@@ -50,10 +53,25 @@ public final class RemoteOptions {
       if (configured.stream().anyMatch(directories::contains)) {
         configured.stream().filter(disk::isDirectory).forEach(directories::add);
       }
-      return new RemoteTier(disk, settings, List.copyOf(directories));
+      List<Path> all = List.copyOf(directories);
+      return new RemoteTier(disk, settings, all, topics(disk, all));
     } catch (IllegalArgumentException invalid) {
       throw CommandException.usage(invalid.getMessage());
     }
+  }
+
+  private static Optional<TopicCatalog> topics(Disk disk, List<Path> dataDirectories) {
+    for (Path directory : dataDirectories) {
+      try {
+        Optional<SavedConfigs> saved = SavedConfigs.read(disk, directory);
+        if (saved.isPresent()) {
+          return Optional.of(saved.get().catalog());
+        }
+      } catch (IOException reportedByVerify) {
+        // Another directory may have a readable copy.
+      }
+    }
+    return Optional.empty();
   }
 
   private static List<Path> configuredDirectories(Map<String, String> settings) {

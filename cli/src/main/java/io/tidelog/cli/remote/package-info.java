@@ -3,7 +3,7 @@
  *
  * <p>Start reading at: {@link io.tidelog.cli.remote.RemoteOptions}.
  *
- * <p>Uses: tiered.inspect, cli.terminal, config, disk, picocli.
+ * <p>Uses: tiered.inspect, cli.terminal, metadata.repair, verify, config, disk, picocli.
  *
  * <p>Threads: none.
  */

@@ -8,6 +8,7 @@ import io.tidelog.broker.BrokerSettings;
 import io.tidelog.cli.CommandRun;
 import io.tidelog.cli.terminal.ExitCode;
 import io.tidelog.config.TierSettings;
+import io.tidelog.verify.TieredLogs;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -75,6 +76,7 @@ class TieredToolsTest {
         }
       }
       producer.commitTransaction();
+      abortRemoteRecords(admin, producer);
       await()
           .atMost(Duration.ofSeconds(60))
           .until(
@@ -86,6 +88,28 @@ class TieredToolsTest {
                           .offset()
                       >= 11);
     }
+  }
+
+  /** The first local segment of "aborted" has only the marker. */
+  private static void abortRemoteRecords(Admin admin, KafkaProducer<String, String> producer)
+      throws Exception {
+    Map<String, String> configs =
+        Map.of(
+            "remote.storage.enable",
+            "true",
+            "internal.segment.bytes",
+            "1024",
+            "local.retention.bytes",
+            "1",
+            "file.delete.delay.ms",
+            "0");
+    admin.createTopics(List.of(new NewTopic("aborted", 1, (short) 1).configs(configs))).all().get();
+    producer.beginTransaction();
+    producer.send(new ProducerRecord<>("aborted", "x".repeat(920))).get();
+    producer.abortTransaction();
+    await()
+        .atMost(Duration.ofSeconds(60))
+        .until(() -> !Files.exists(original.resolve("data/aborted-0/" + FIRST + ".log")));
   }
 
   @BeforeEach
@@ -108,6 +132,7 @@ class TieredToolsTest {
   private Path firstObject(String suffix) throws IOException {
     try (Stream<Path> files = Files.walk(store)) {
       return files
+          .filter(file -> store.relativize(file).toString().startsWith("orders-"))
           .filter(file -> file.getFileName().toString().matches(FIRST + ".*" + suffix))
           .findFirst()
           .orElseThrow();
@@ -138,11 +163,64 @@ class TieredToolsTest {
   }
 
   @Test
+  void repair_plans_nothing_for_a_healthy_directory() throws IOException {
+    String starts = Files.readString(data.resolve("log-start-offset-checkpoint"));
+
+    CommandRun repair = CommandRun.of("repair", "--apply", "--json", data.toString());
+
+    assertThat(repair.exitCode()).isEqualTo(ExitCode.OK);
+    assertThat(repair.out()).doesNotContain("orders-0");
+    assertThat(data.resolve("log-start-offset-checkpoint")).hasContent(starts);
+  }
+
+  @Test
+  void repair_restores_the_abort_of_a_transaction_whose_batches_are_all_remote()
+      throws IOException {
+    Path index = data.resolve("aborted-0/00000000000000000001.txnindex");
+    byte[] entry = Files.readAllBytes(index);
+    Files.delete(index);
+
+    CommandRun.of("repair", "--apply", data.toString());
+
+    assertThat(index).hasBinaryContent(entry);
+  }
+
+  @Test
+  void a_topic_is_still_tiered_after_its_lost_metadata_is_rebuilt() throws IOException {
+    try (Stream<Path> files = Files.list(data.resolve("__cluster_metadata-0"))) {
+      for (Path file : files.toList()) {
+        Files.delete(file);
+      }
+    }
+
+    CommandRun repair = CommandRun.of("repair", "--apply", data.toString());
+
+    assertThat(withStore("explain", "offset", "orders-0", "5", "--dir=" + data).out())
+        .as(repair.out() + repair.err())
+        .contains("key-4");
+    assertThat(CommandRun.of("explain", "retention", "orders-0", "--dir=" + data).out())
+        .contains("tiered local.retention.ms=-1");
+  }
+
+  @Test
+  void the_marker_alone_shows_that_a_partition_is_tiered() throws IOException {
+    Path other = Files.createDirectory(root.resolve("other"));
+    Path partition = Files.move(data.resolve("orders-0"), other.resolve("orders-0"));
+    Files.writeString(partition.resolve(TieredLogs.MARKER), "0\n1\n0 11\n");
+    Files.writeString(other.resolve("log-start-offset-checkpoint"), "0\n1\norders 0 0\n");
+    assertThat(CommandRun.of("verify", other.toString()).out())
+        .doesNotContain("offsets-missing", "name-unknown");
+
+    Files.delete(partition.resolve(TieredLogs.MARKER));
+    assertThat(CommandRun.of("verify", other.toString()).out()).contains("offsets-missing");
+  }
+
+  @Test
   void a_whole_store_is_valid() {
     CommandRun run = withStore("verify", "--deep", data.toString());
 
     assertThat(run.exitCode()).as(run.out() + run.err()).isEqualTo(ExitCode.OK);
-    assertThat(run.out()).containsPattern("Checked [5-9] remote segments").doesNotContain("orphan");
+    assertThat(run.out()).containsPattern("Checked [6-9] remote segments").doesNotContain("orphan");
   }
 
   @Test

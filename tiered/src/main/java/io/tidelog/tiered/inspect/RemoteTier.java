@@ -9,7 +9,6 @@ import io.tidelog.config.ServerSettings;
 import io.tidelog.config.TierSettings;
 import io.tidelog.disk.Disk;
 import io.tidelog.metadata.Ids;
-import io.tidelog.metadata.repair.SavedConfigs;
 import io.tidelog.producer.OffsetRange;
 import io.tidelog.recovery.HeardStart;
 import io.tidelog.recovery.LogStartOffsetResolver;
@@ -55,12 +54,17 @@ public final class RemoteTier implements Closeable {
   /**
    * @param settings a broker's
    * @param dataDirectories of one or several nodes
+   * @param topics empty if none of them has a readable metadata log
    * @throws IllegalArgumentException if the settings name no valid store
    */
-  public RemoteTier(Disk disk, Map<String, String> settings, List<Path> dataDirectories) {
+  public RemoteTier(
+      Disk disk,
+      Map<String, String> settings,
+      List<Path> dataDirectories,
+      Optional<TopicCatalog> topics) {
     this.disk = disk;
     this.dataDirectories = List.copyOf(dataDirectories);
-    this.topics = topics(disk, dataDirectories);
+    this.topics = topics;
     int configured = TierSettings.metadataPartitions(new ServerSettings(settings));
     this.metadataPartitions =
         settings.containsKey(TierSettings.METADATA_PARTITIONS)
@@ -71,20 +75,6 @@ public final class RemoteTier implements Closeable {
                 .orElse(configured);
     this.metadata = new StoredMetadata(disk, this.dataDirectories, metadataPartitions);
     this.manager = StorageManagers.open(settings, disk);
-  }
-
-  private static Optional<TopicCatalog> topics(Disk disk, List<Path> dataDirectories) {
-    for (Path directory : dataDirectories) {
-      try {
-        Optional<SavedConfigs> saved = SavedConfigs.read(disk, directory);
-        if (saved.isPresent()) {
-          return Optional.of(saved.get().catalog());
-        }
-      } catch (IOException reportedByVerify) {
-        // Another directory may have a readable copy.
-      }
-    }
-    return Optional.empty();
   }
 
   Disk disk() {

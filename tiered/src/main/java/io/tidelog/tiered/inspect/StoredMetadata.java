@@ -63,8 +63,10 @@ final class StoredMetadata {
   private SegmentCatalog read(Path replica, int index) throws IOException {
     SegmentCatalog catalog = new SegmentCatalog(index);
     PartitionDirectory files = PartitionDirectory.list(disk, replica);
-    catalog.seek(files.logs().isEmpty() ? 0 : files.logs().first());
     for (long base : files.logs()) {
+      if (base > catalog.nextOffset()) {
+        catalog.skipTo(base);
+      }
       try (DiskFile log = disk.openReadOnly(files.path(base, SegmentFiles.LOG))) {
         int sizeBytes = (int) Math.min(log.sizeBytes(), Integer.MAX_VALUE);
         SegmentInspector segment =

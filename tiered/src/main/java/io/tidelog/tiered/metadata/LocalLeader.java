@@ -32,7 +32,7 @@ record LocalLeader(Partition partition) implements MetadataLeader {
         slice.read(bytes, 0);
         requireLeader();
         return CompletableFuture.completedFuture(
-            new Read(from, from > offset, MemoryRecords.readableRecords(bytes.flip())));
+            new Read(from, MemoryRecords.readableRecords(bytes.flip())));
       } finally {
         slice.release();
       }
@@ -41,7 +41,7 @@ record LocalLeader(Partition partition) implements MetadataLeader {
       return partition.state().replicas.length > 1
           ? CompletableFuture.failedFuture(lost)
           : CompletableFuture.completedFuture(
-              new Read(lost.stretch().part().endOffset(), false, MemoryRecords.EMPTY));
+              new Read(lost.stretch().part().endOffset(), MemoryRecords.EMPTY));
     } catch (IOException e) {
       return CompletableFuture.failedFuture(e);
     }

@@ -12,10 +12,9 @@ interface MetadataLeader {
    * The result of a read.
    *
    * @param from the requested offset, or a later one if the offsets before it are deleted or lost
-   * @param isDeleted whether the requested offset is below the log start offset
    * @param records committed batches; the last one may be cut off
    */
-  record Read(long from, boolean isDeleted, MemoryRecords records) {}
+  record Read(long from, MemoryRecords records) {}
 
   /** An offset that is above all records that any leader has acknowledged, and committed. */
   CompletableFuture<Long> committedEnd();

@@ -163,9 +163,7 @@ final class MetadataPartition {
     if (offset != catalog.nextOffset()) {
       return; // A response to an attempt that has timed out.
     }
-    if (offset == 0 && read.isDeleted()) {
-      catalog.seek(read.from()); // The topic's retention is the operator's choice.
-    } else if (read.from() > offset) {
+    if (read.from() > offset) {
       catalog.skipTo(read.from());
     }
     for (RecordBatch batch : read.records().batches()) {

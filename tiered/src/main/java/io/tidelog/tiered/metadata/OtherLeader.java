@@ -80,11 +80,11 @@ record OtherLeader(ClusterControl control, Uuid topicId, Partition partition)
     FetchResponseData.PartitionData result = response.data().responses().get(0).partitions().get(0);
     if (result.errorCode() == Errors.OFFSET_OUT_OF_RANGE.code()) {
       return listOffset(ListOffsetsRequest.EARLIEST_TIMESTAMP)
-          .thenApply(start -> new Read(Math.max(offset, start), true, MemoryRecords.EMPTY));
+          .thenApply(start -> new Read(Math.max(offset, start), MemoryRecords.EMPTY));
     }
     Errors.forCode(result.errorCode()).maybeThrow();
     return CompletableFuture.completedFuture(
-        new Read(offset, false, (MemoryRecords) FetchResponse.recordsOrFail(result)));
+        new Read(offset, (MemoryRecords) FetchResponse.recordsOrFail(result)));
   }
 
   @Override

@@ -69,6 +69,16 @@ public final class RemoteSegment {
     return id;
   }
 
+  /** The id for the tools, which use no class of Kafka. */
+  public String idText() {
+    return id.toString();
+  }
+
+  /** The state for the tools. */
+  public String stateName() {
+    return state.name();
+  }
+
   public long startOffset() {
     return startOffset;
   }

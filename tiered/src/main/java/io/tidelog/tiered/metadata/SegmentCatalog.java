@@ -76,7 +76,7 @@ public final class SegmentCatalog {
 
   /** Continues after offsets that are lost. */
   public void skipTo(long offset) {
-    markIncomplete("offsets %d to %d are lost".formatted(nextOffset, offset - 1));
+    markIncomplete("offsets %d to %d are lost or deleted".formatted(nextOffset, offset - 1));
     nextOffset = offset;
   }
 

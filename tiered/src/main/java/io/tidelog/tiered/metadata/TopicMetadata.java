@@ -2,11 +2,13 @@ package io.tidelog.tiered.metadata;
 
 import static io.tidelog.tiered.metadata.MetadataRecords.TOPIC;
 
+import io.tidelog.config.ConfigLookup;
 import io.tidelog.config.ServerSettings;
 import io.tidelog.config.SystemLimits;
 import io.tidelog.config.TierSettings;
 import io.tidelog.controller.Controller;
 import io.tidelog.controller.NewTopic;
+import io.tidelog.log.LogSettings;
 import io.tidelog.replica.CombinedNode;
 import io.tidelog.replica.Partition;
 import io.tidelog.replica.Topic;
@@ -18,6 +20,7 @@ import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
+import java.util.stream.Stream;
 import org.apache.kafka.common.TopicIdPartition;
 import org.apache.kafka.common.compress.Compression;
 import org.apache.kafka.common.errors.LeaderNotAvailableException;
@@ -25,6 +28,7 @@ import org.apache.kafka.common.errors.TopicExistsException;
 import org.apache.kafka.common.errors.UnknownTopicOrPartitionException;
 import org.apache.kafka.common.record.internal.MemoryRecords;
 import org.apache.kafka.common.record.internal.SimpleRecord;
+import org.apache.kafka.image.ConfigurationsImage;
 import org.apache.kafka.server.log.remote.storage.RemoteLogMetadata;
 import org.apache.kafka.server.log.remote.storage.RemoteLogSegmentMetadataUpdate;
 import org.apache.kafka.server.log.remote.storage.RemoteLogSegmentState;
@@ -195,7 +199,27 @@ final class TopicMetadata implements RemoteMetadata {
 
   @Override
   public List<String> problems() {
-    return partitions.stream().flatMap(each -> each.problem().stream()).toList();
+    return Stream.concat(
+            configProblem().stream(), partitions.stream().flatMap(each -> each.problem().stream()))
+        .toList();
+  }
+
+  /** Somebody else may have created or altered the topic. */
+  private Optional<String> configProblem() {
+    if (node.cache().find(TOPIC).isEmpty()) {
+      return Optional.empty();
+    }
+    ConfigurationsImage configs = node.cache().image().configs();
+    LogSettings log =
+        node.cache()
+            .configs()
+            .logSettings(configs, configs.configMapForResource(ConfigLookup.topic(TOPIC)));
+    boolean expires = log.deletes() && (log.retentionMs() >= 0 || log.retentionBytes() >= 0);
+    return expires || log.compacts()
+        ? Optional.of(
+            TOPIC
+                + " may delete its records, and remote segments would then be unknown. Set its cleanup.policy=delete, retention.ms=-1 and retention.bytes=-1.")
+        : Optional.empty();
   }
 
   @Override

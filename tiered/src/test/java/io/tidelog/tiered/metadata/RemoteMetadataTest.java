@@ -12,6 +12,8 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import io.tidelog.broker.Broker;
 import io.tidelog.broker.BrokerSettings;
 import io.tidelog.config.TierSettings;
+import io.tidelog.controller.Controller;
+import io.tidelog.controller.NewTopic;
 import io.tidelog.producer.TransactionGuard;
 import io.tidelog.replica.Partition;
 import java.io.IOException;
@@ -105,6 +107,24 @@ class RemoteMetadataTest {
     assertThat(segments.finished()).hasSize(1);
     assertThat(segments.isComplete()).isFalse();
     assertThat(metadata.problems()).singleElement().asString().contains("the record at offset 1");
+  }
+
+  @Test
+  void a_list_whose_first_records_are_deleted_is_incomplete_after_a_restart() throws Exception {
+    metadata.write(first).get();
+    log().advanceStart(1);
+    stop();
+    start();
+
+    assertThat(metadata.catchUp(ORDERS).get().isComplete()).isFalse();
+  }
+
+  @Test
+  void a_topic_that_somebody_created_with_a_retention_is_reported() throws Exception {
+    List<NewTopic> topic = List.of(NewTopic.named(TOPIC).withPartitions(2));
+    broker.internals().node().control().createTopics(topic, Controller.Mode.APPLY).get();
+
+    assertThat(metadata.problems()).singleElement().asString().contains("retention.ms=-1");
   }
 
   @Test
