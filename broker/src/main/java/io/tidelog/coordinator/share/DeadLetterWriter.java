@@ -5,7 +5,7 @@ import io.tidelog.config.Printable;
 import io.tidelog.controller.Controller;
 import io.tidelog.controller.NewTopic;
 import io.tidelog.coordinator.share.ShareServices.DeadLetterTopic;
-import io.tidelog.log.AppendSource;
+import io.tidelog.log.Offer;
 import io.tidelog.replica.CombinedNode;
 import io.tidelog.replica.Partition;
 import io.tidelog.replica.Topic;
@@ -110,11 +110,10 @@ record DeadLetterWriter(CombinedNode node, ShareSettings settings, Scheduler sch
     partition.requireMinIsr();
     // A copy, because the log writes the offset into it and the caller may send the batch again.
     ByteBuffer copy = ByteBuffer.allocate(batch.sizeInBytes()).put(batch.buffer()).flip();
+    Offer offer = new Offer(copy, partition.leaderEpoch());
+    partition.appender().appendAll(List.of(offer));
     try {
-      return partition
-          .log()
-          .append(copy, partition.leaderEpoch(), AppendSource.CLIENT)
-          .lastOffset();
+      return offer.outcome().lastOffset();
     } catch (IOException e) {
       throw new KafkaStorageException(e.getMessage(), e);
     }
