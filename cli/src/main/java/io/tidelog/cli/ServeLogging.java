@@ -89,6 +89,10 @@ record ServeLogging(Map<String, String> properties, boolean isJson) {
     properties.clear();
     properties.put(PREFIX + "defaultLogLevel", libraries);
     properties.put(PREFIX + "log.org.apache.kafka", libraries);
+    if (libraries.equals("debug")) {
+      // At DEBUG the AWS SDK logs each request that it signs, with the session token.
+      properties.put(PREFIX + "log.software.amazon", "info");
+    }
     for (String logger : BROKER_LOGGERS) {
       properties.put(PREFIX + "log." + logger, level);
     }

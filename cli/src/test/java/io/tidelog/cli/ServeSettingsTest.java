@@ -138,6 +138,12 @@ class ServeSettingsTest {
         .containsEntry(prefix + "kafka.authorizer.logger", "warn");
   }
 
+  @Test
+  void trace_leaves_out_the_signed_requests_of_the_aws_sdk() {
+    assertThat(logging(Map.of(), "serve", "--log-level", "trace"))
+        .containsEntry("org.slf4j.simpleLogger.log.software.amazon", "info");
+  }
+
   private static Map<String, String> logging(Map<String, String> environment, String... args) {
     return ServeLogging.of(ServeOptions.ofPlain(args).orElseThrow(), environment).properties();
   }
